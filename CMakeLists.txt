@@ -19,19 +19,26 @@ kontiki_module(env)
 kontiki_module(calendar LIBS cctz)
 kontiki_module(raft)
 kontiki_module(storage LIBS xxhash)
-kontiki_module(kafka LIBS zlib zstd lz4 snappy)
+kontiki_module(kafka LIBS zlib zstd lz4 snappy COLD cold_codecs.cc)
 kontiki_module(sasl LIBS openssl json)
 kontiki_module(schema LIBS json protobuf re2 COLD *.cc)
 kontiki_module(share)
 kontiki_module(partition)
 kontiki_module(group)
 kontiki_module(transaction)
-kontiki_module(metadata)
+kontiki_module(metadata COLD *.cc
+  HOT acls.cc address_range.cc cluster.cc group_configs.cc names.cc partition_index.cc queue_configs.cc queue_rule_table.cc
+    quotas.cc topic_configs.cc)
 kontiki_module(multiraft)
 kontiki_module(broker LIBS spdlog xxhash re2 json
   COLD api/mirrors/mirrors.cc api/mirrors/copy_topics.cc api/mirrors/copy_jobs.cc
     admin/*.cc api/brokers/*.cc api/groups/*.cc api/security/*.cc api/topics/*.cc api/dispatch.cc api/audit_*.cc
     api/alter_*.cc api/delete_*.cc api/*describe*.cc api/list_*.cc api/redrive*.cc api/permit_admin.cc api/permit_groups.cc
+    api/schemas/*.cc api/*_schedule*.cc api/cancel_delayed.cc api/carry_facts.cc api/jobs_by_id.cc api/open_letters.cc
+    api/set_unfinished.cc api/permit_mirrors.cc api/permit_schemas.cc
+    cluster/controller_members.cc cluster/elections.cc cluster/finding_reporter.cc cluster/folder_age.cc cluster/healer.cc
+    cluster/health.cc cluster/identity.cc cluster/joint_advice.cc cluster/level_keeper.cc cluster/metadata_members.cc
+    cluster/quorum_call.cc cluster/reassigner.cc cluster/roll_call.cc cluster/stranded_logs.cc cluster/zone_risks.cc
   HOT api/topics/metadata.cc)
 kontiki_module(recovery COLD *.cc)
 kontiki_module(http LIBS spdlog prometheus)
@@ -40,8 +47,8 @@ kontiki_module(cli LIBS cli11 fmt COLD *.cc)
 kontiki_module(records LIBS json)
 kontiki_module(tasks)
 kontiki_module(remote COLD *.cc
-  HOT client.cc jobs/jobs.cc jobs/jobs_by_request.cc jobs/joined_calls.cc link.cc jobs/lost_takes.cc produce/producer.cc jobs/queue_counts.cc jobs/receipt.cc
-    jobs/riding_verdicts.cc jobs/settle.cc jobs/taken.cc topic_mark.cc)
+  HOT client.cc link.cc produce/producer.cc topic_mark.cc jobs/jobs.cc jobs/jobs_by_request.cc jobs/joined_calls.cc
+    jobs/lost_takes.cc jobs/queue_counts.cc jobs/receipt.cc jobs/riding_verdicts.cc jobs/settle.cc jobs/taken.cc)
 kontiki_module(relay COLD *.cc)
 kontiki_module(mirror LIBS re2 xxhash zlib COLD *.cc)
 kontiki_module(gateway LIBS json zlib pugixml COLD *.cc
