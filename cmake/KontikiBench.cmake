@@ -25,6 +25,7 @@ function(kontiki_load_generator target folder)
   list(REMOVE_ITEM sources ${alone})
   kontiki_batches(sources ${target} ${sources})
   add_executable(${target} ${sources} ${alone})
+  target_compile_options(${target} PRIVATE -O2)  # it must not be the limit of a load
   kontiki_link(${target} PRIVATE kontiki_flags kontiki_client ${arg_LIBS} kontiki_lib_jemalloc)
 endfunction()
 

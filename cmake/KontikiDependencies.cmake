@@ -42,6 +42,7 @@ target_compile_definitions(kontiki_lib_asio INTERFACE BOOST_ASIO_NO_DEPRECATED)
 
 # Boost.JSON without its Debian library, which is a package of its own: its code is compiled here, once.
 add_library(kontiki_lib_json STATIC ${PROJECT_SOURCE_DIR}/cmake/boost_json.cc)
+target_compile_options(kontiki_lib_json PRIVATE -O2)
 set_target_properties(kontiki_lib_json PROPERTIES ARCHIVE_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib)
 
 # The allocator of the programs that are measured and used; sanitizers bring their own.

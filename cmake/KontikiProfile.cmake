@@ -6,10 +6,10 @@ set(KONTIKI_PROFILE "" CACHE STRING "generate or use (the presets training and t
 
 # The warnings of the optimiser depend on the counts, which differ from run to run. The release build has checked the code.
 if(KONTIKI_PROFILE STREQUAL "generate")
-  set(kontiki_profile_flags -fprofile-generate -fprofile-update=atomic -Wno-error)
+  set(kontiki_profile_flags -O2 -fprofile-generate -fprofile-update=atomic -Wno-error)
 elseif(KONTIKI_PROFILE STREQUAL "use")
   # GCC would optimise for size all code that the training ran rarely or never.
-  set(kontiki_profile_flags -fprofile-use -fprofile-correction -fprofile-partial-training
+  set(kontiki_profile_flags -O2 -fprofile-use -fprofile-correction -fprofile-partial-training
     --param=hot-bb-count-ws-permille=1000 -flto=auto -fno-plt -Wno-error)
 elseif(KONTIKI_PROFILE)
   message(FATAL_ERROR "KONTIKI_PROFILE is '${KONTIKI_PROFILE}'. It must be generate, use or empty.")
