@@ -1,4 +1,4 @@
-# How everything is compiled: C++23, warnings as errors, one sanitizer set per build directory, mold if it is there.
+# How everything is compiled: C++23, warnings, one sanitizer set per build directory, mold if it is there.
 #
 # KONTIKI_SANITIZE  comma-separated list for -fsanitize (the presets set it); empty for none
 # KONTIKI_DEBUG_CHECKS  turns on the expensive invariant checks (plain CHECKs are on in every build)
@@ -6,6 +6,7 @@
 
 set(KONTIKI_SANITIZE "" CACHE STRING "value of -fsanitize for all of our code")
 option(KONTIKI_DEBUG_CHECKS "expensive invariant checks after every step" OFF)
+option(KONTIKI_WERROR "warnings are errors with any compiler" OFF)
 option(KONTIKI_FUZZ "build the fuzzers" OFF)
 
 set(CMAKE_CXX_STANDARD 23)
@@ -22,8 +23,12 @@ endif()
 add_library(kontiki_flags INTERFACE)
 target_include_directories(kontiki_flags INTERFACE ${PROJECT_SOURCE_DIR}/src)
 target_compile_options(kontiki_flags INTERFACE
-  -Wall -Wextra -Werror -Wshadow -Wnon-virtual-dtor -Woverloaded-virtual -Wimplicit-fallthrough
+  -Wall -Wextra -Wshadow -Wnon-virtual-dtor -Woverloaded-virtual -Wimplicit-fallthrough
   -Wcast-align -Wunused -Wvla -fno-omit-frame-pointer -fdiagnostics-color=auto)
+# A warning is an error in CI, and with the compilers that CI has tried. Another compiler may know further warnings.
+if(KONTIKI_WERROR OR "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 12\\.2|Clang 19)\\.")
+  target_compile_options(kontiki_flags INTERFACE -Werror)
+endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # GCC 12 gives these two for inlined libstdc++ templates (std::expected, string + literal), not for code of ours.
   target_compile_options(kontiki_flags INTERFACE -Wno-maybe-uninitialized -Wno-restrict
