@@ -2,17 +2,25 @@
 #
 # KONTIKI_BATCH  about how many files make a batch; 1 compiles each file by itself
 # KONTIKI_EDITED_ALONE  compiles each file that you edit by itself, so that a change to one file is built in seconds. A
-#   file is edited if CMake once found it changed against git's HEAD; the build directory remembers it.
+#   file is edited if CMake once found it changed against git's HEAD; the build directory remembers the newest eight.
 
 set(KONTIKI_BATCH 80 CACHE STRING "about how many files are compiled together; 1: each by itself")
+set(KONTIKI_EDITED_KEPT 8 CACHE STRING "how many edited files stay alone after their commit")
 option(KONTIKI_EDITED_ALONE "compile each file by itself that differs from git's HEAD" OFF)
 
 if(KONTIKI_EDITED_ALONE AND NOT KONTIKI_PROFILE)  # the counts of a profile belong to one set of batches
   execute_process(COMMAND git status --porcelain --no-renames --untracked-files=all -- *.cc
     WORKING_DIRECTORY ${PROJECT_SOURCE_DIR} OUTPUT_VARIABLE status ERROR_QUIET)
   string(REGEX MATCHALL "[^ \n]+\\.cc" changed "${status}")
-  set(edited ${KONTIKI_EDITED} ${changed})
+  # Each file that stays alone makes a change of a common header dearer. Files with uncommitted changes all stay.
+  set(edited "")
+  list(APPEND edited ${changed} ${KONTIKI_EDITED})
   list(REMOVE_DUPLICATES edited)
+  list(LENGTH changed kept)
+  if(kept LESS KONTIKI_EDITED_KEPT)
+    set(kept ${KONTIKI_EDITED_KEPT})
+  endif()
+  list(SUBLIST edited 0 ${kept} edited)
   set(KONTIKI_EDITED "${edited}" CACHE INTERNAL "files that are compiled by themselves")
 else()
   unset(KONTIKI_EDITED CACHE)
