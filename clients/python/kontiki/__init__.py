@@ -15,7 +15,7 @@ from ._queue import Queue
 from ._types import JobInfo, Place, QueueInfo, QueueRules
 from ._worker import Worker
 
-__version__ = "0.4.0"
+__version__ = "0.5.0"
 
 __all__ = [
     "Added",
