@@ -8,9 +8,7 @@ RUN ./setup.sh container
 COPY . .
 # A build that mounts the ccache of its host finds entries only under the same LANG.
 ARG LANG
-# A compiler takes up to 2.5 GB, and the virtual machine of a laptop has more cores than memory for that.
-RUN jobs=$(awk -v cores="$(nproc)" '/^MemTotal/ { n = int($2 / 2500000); print (n < 1 ? 1 : n < cores ? n : cores) }' /proc/meminfo) \
-    && make release JOBS="$jobs" EDITED_ALONE=OFF \
+RUN make release EDITED_ALONE=OFF \
     && packaging/image_files.sh build/release/kontiki /image
 
 # packaging/image.sh runs this stage too.

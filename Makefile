@@ -1,6 +1,7 @@
-# The commands of docs/develop/hacking.md. All of them install what they miss (setup.sh) and use every core (-j: JOBS=n).
+# The commands of docs/develop/hacking.md. All of them install what they miss (setup.sh) and use every core
+# for which the memory holds a compiler (JOBS=n).
 
-JOBS ?= $(shell nproc)
+JOBS ?= $(shell tools/compilers.sh)
 DATA ?= ./kontiki-data
 SEED ?= 1
 SECONDS ?= 60

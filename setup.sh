@@ -96,8 +96,23 @@ case "${1:-}" in
     *) fail "say which set to install: './setup.sh build', or package, libraries, image, container, arm64, chroot, test, bench, clients or deploy" ;;
 esac
 
+# Older systems lack CMake 3.25, GCC 12 or Boost 1.81. Debian's testing has no version.
+refuse_old_system() (
+    release=${OS_RELEASE:-/etc/os-release}
+    [[ -r $release ]] || return 0
+    # shellcheck source=/dev/null
+    . "$release"
+    case "${ID:-} ${VERSION_ID:-} ${UBUNTU_CODENAME:-}" in
+        "debian "[89]\ * | "debian 1"[01]\ * | "ubuntu 1"?.* | "ubuntu 2"[0-2].* | *\ bionic | *\ focal | *\ jammy)
+            fail "${PRETTY_NAME:-this system} is too old to build Kontiki, which needs Debian 12, Ubuntu 24.04 or newer." \
+                "Use the Dockerfile instead: docker build -t kontiki ."
+            ;;
+    esac
+)
+[[ $1 == libraries || $1 == chroot ]] || refuse_old_system
+
 command -v dpkg-query >/dev/null ||
-    fail "this is not a Debian system; install the equivalents of: ${wanted[*]}"
+    fail "this is not a Debian system; use the Dockerfile, or install the equivalents of: ${wanted[*]}"
 
 is_installed() {
     local package status

@@ -28,5 +28,5 @@ git worktree remove --force "$source" 2>/dev/null || rm -rf "$source"
 trap 'git worktree remove --force "$source"' EXIT
 git worktree add -q --detach "$source" "$version"
 cmake -S "$source" --preset release --log-level=WARNING "${options[@]}" >/dev/null
-cmake --build "$source/build/release" -j "${JOBS:-$(nproc)}" --target kontiki
+cmake --build "$source/build/release" -j "${JOBS:-$(tools/compilers.sh)}" --target kontiki
 mv "$source/build/release/kontiki" "$folder/"
