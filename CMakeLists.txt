@@ -7,6 +7,7 @@ include(KontikiDependencies)  # the Debian packages as targets
 include(KontikiProfile)       # profile-guided optimisation
 include(KontikiBatch)         # files that are compiled together
 include(KontikiModule)        # kontiki_module, kontiki_test, ...
+include(KontikiTestSets)      # which command runs which test
 include(KontikiCommit)        # kontiki_commit
 include(KontikiConsole)       # kontiki_console
 include(KontikiBench)         # the load generator and the micro-benchmarks
@@ -87,6 +88,7 @@ set(kontiki_test_programs kontiki_demo kontiki_verifier kontiki_client_librdkafk
 enable_testing()
 kontiki_add_tests()
 kontiki_bench_tests()
+kontiki_test_sets()
 
 # The programs that the tests with real processes need of the release build.
 add_custom_target(kontiki_programs)

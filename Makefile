@@ -21,23 +21,32 @@ BUILD =
 $(if $(filter-out tuned release,$(BUILD)),$(error BUILD is "$(BUILD)". It must be tuned or release))
 INSTALLED = $(or $(BUILD),release)
 PACKED = $(or $(BUILD),tuned)
-# The tests of `make test`. `make test-all` adds all others.
-FIRST_TESTS = ^(unit|sim|process|house)$$
+# Scripts mostly wait, so five share a core. A test that computes takes five places (cmake/KontikiTestSets.cmake).
+PLACES ?= $$((5 * ($(JOBS) < 4 ? $(JOBS) : 4)))
+FURTHER_TESTS = all other unit and process tests, crossings, console, packaging, clients, power cuts, and the address sanitizer
 # The tests of `make test-tuned`.
-LABELS = crossings|chaos
+LABELS = process|crossings|chaos
+# The parts of `make release-check`. docs/develop/testing.md says which change needs which.
+RELEASE_CHECKS = seeds explore chaos bench tidy thread address released tuned clients mutants
 # The bare systems of tools/in_system.sh.
 SYSTEMS ?= build/systems
 # ON: a file that you edit is compiled by itself, not in a batch (docs/develop/hacking.md).
 EDITED_ALONE ?= ON
+# ON: a warning stops the build with any compiler, and not only with the compilers of Debian 12.
+WERROR ?= OFF
 
 .DEFAULT_GOAL := help
 .PHONY: help run build install package tar test sim sim-soak explore mutants released fuzz chaos clients kafka-support beside-kafka bench demo format format-check check tidy setup-build setup-package setup-test setup-bench setup-clients clean
 .PHONY: dist libraries tar-arm64 image deploy-test settings-page test-all sanitizer-builds released-builds librdkafka release tuned test-tuned release-check
+.PHONY: setup-first-tests test-others test-sanitized tidy-changed $(RELEASE_CHECKS:%=release-check-%)
 
 # $(call build,<preset>,<targets>): configure and build. The lock keeps two makes out of one build directory.
 build = mkdir -p build && flock build/$(1).lock sh -c \
-  'cmake --preset $(1) --log-level=WARNING -DKONTIKI_EDITED_ALONE=$(EDITED_ALONE) $(if $(BATCH),-DKONTIKI_BATCH=$(BATCH),-UKONTIKI_BATCH) >/dev/null \
+  'cmake --preset $(1) --log-level=WARNING -DKONTIKI_EDITED_ALONE=$(EDITED_ALONE) -DKONTIKI_WERROR=$(WERROR) $(if $(BATCH),-DKONTIKI_BATCH=$(BATCH),-UKONTIKI_BATCH) >/dev/null \
   && cmake --build --preset $(1) -j $(JOBS) $(if $(2),--target $(2))'
+
+# $(call ctest,<preset>,<options>). Some scripts have an ONLY of their own.
+ctest = env -u ONLY ctest --preset $(1) --no-tests=error -j $(PLACES) $(2)
 
 help:
 	@echo 'make run                 build and start a broker on localhost:9092, data in $(DATA) (ARGS=... adds options)'
@@ -50,9 +59,9 @@ help:
 	@echo 'make dist                all files of a release, for both processors, with checksums, into build/dist; needs root'
 	@echo 'make deploy-test         test image, chart, bare systems, dashboard, alerts and first steps with the real tools; needs root (ONLY=chart)'
 	@echo 'make settings-page       write the tables of docs/reference/settings.md and docs/reference/topic-settings.md from the code'
-	@echo 'make test                run the unit, simulator and process tests on the build of make run'
-	@echo 'make test-all            the same, then crossings, console, packages, clients, chaos, and the sanitizers'
-	@echo 'make release-check       the slow checks before a release: test-tuned, released, clients and mutants'
+	@echo 'make test                the unit tests of the core, the simulator, and real processes for each feature (ONLY=broker: one module or script)'
+	@echo 'make test-all            the same, then $(FURTHER_TESTS)'
+	@echo 'make release-check       the slow checks before a release: $(RELEASE_CHECKS) (ONLY=thread)'
 	@echo 'make test-tuned          pack the profile-guided broker, and run tests with real processes against it (LABELS=process)'
 	@echo 'make sim SEED=n          run the simulator with one seed'
 	@echo 'make sim-soak MINUTES=m run fresh seeds on all cores for that long'
@@ -66,12 +75,12 @@ help:
 	@echo 'make kafka-support       write docs/reference/kafka-support.md anew'
 	@echo 'make bench               measure the machine and Kontiki on it (ARGS="--scenario latency --seconds 5", ARGS=--list)'
 	@echo 'make demo                show what Kontiki does (ARGS=healing: a cluster outlives all its brokers)'
-	@echo 'make build PRESET=p TARGETS=...   just build (release, debug, tsan, fuzz)'
+	@echo 'make build PRESET=p TARGETS=...   just build (release, debug, asan, tsan, fuzz)'
 	@echo 'make check               formatting, layers, house rules and links;   make tidy: clang-tidy, flake8, mypy'
 	@echo 'make format FILES=...    reformat;   make clean: remove build/'
 
 run: setup-build
-	@test -x build/release/kontiki || echo 'The first build compiles for some minutes: eight to twenty on two cores. Later starts are quick.'
+	@test -x build/release/kontiki || echo 'The first build compiles for some minutes: about seven on two cores. Later starts are quick.'
 	@$(call build,release,kontiki)
 	@exec build/release/kontiki server --data $(DATA) $(ARGS)
 
@@ -129,18 +138,33 @@ settings-page: setup-build
 	@sed -i '/^`make settings-page`/q' docs/reference/topic-settings.md
 	@build/release/kontiki topic settings --markdown >>docs/reference/topic-settings.md
 
-test: setup-build setup-test
-	@$(call build,release,kontiki_process_programs kontiki_tests)
-	@ctest --preset release -j $$(($(JOBS) + 1)) -L '$(FIRST_TESTS)'
+ifdef ONLY
+only_modules = $(notdir $(wildcard $(ONLY:%=tests/unit/%)))
+only_scripts = $(basename $(notdir $(wildcard $(ONLY:%=tests/process/%.py))))
+only_unknown = $(filter-out $(only_modules) $(only_scripts),$(ONLY))
+test: setup-build $(if $(only_scripts),setup-test,setup-first-tests)
+	$(if $(only_unknown),$(error ONLY has "$(only_unknown)". Name a folder of tests/unit, or a script of tests/process without .py))
+	@$(call build,release,$(only_modules:%=test_%) $(if $(only_scripts),kontiki_process_programs))
+	@$(call ctest,release,-R "^(unit|process)_($$(echo $(ONLY) | tr ' ' '|'))(_[0-9])?$$")
+else
+test: setup-build setup-first-tests
+	@$(call build,release,kontiki_first_programs)
+	@$(call ctest,release,-L first)
+	@echo '`make test-all` adds $(FURTHER_TESTS).'
+	@echo '`make test ONLY=broker` runs one module of tests/unit, or one script of tests/process.'
+endif
 
-# The tests with real processes mostly wait, so the sanitizers are built beside them, at the lowest priority.
-test-all: test librdkafka
-	@$(call build,release,)
-	@nice -n 19 $(MAKE) --no-print-directory sanitizer-builds >build/sanitizers.log 2>&1 & \
-	  ctest --preset release -j $$(($(JOBS) + 1)) -LE '$(FIRST_TESTS)'; tested=$$?; \
-	  wait $$! || { cat build/sanitizers.log; exit 1; }; exit $$tested
-	@ctest --preset debug -j $$(($(JOBS) + 1))
-	@ctest --preset tsan -j $(JOBS) -L sanitized
+test-all:
+	$(if $(ONLY),$(error make test-all takes no ONLY. Run: make test ONLY=$(ONLY)))
+	@for part in test test-others test-sanitized; do $(MAKE) --no-print-directory $$part || exit; done
+
+test-others: librdkafka
+	@$(call build,release,kontiki_other_programs)
+	@$(call ctest,release,-LE 'first|slow')
+
+test-sanitized: setup-build setup-test
+	@$(call build,asan,kontiki)
+	@$(call ctest,asan)
 
 librdkafka: setup-build setup-test
 	@python3 -B tests/clients/_librdkafka.py
@@ -150,12 +174,42 @@ sanitizer-builds: setup-build setup-test
 	@$(call build,tsan,kontiki)
 
 release-check:
-	@for check in test-tuned released clients mutants; do $(MAKE) --no-print-directory $$check || exit; done
+	$(if $(filter-out $(RELEASE_CHECKS),$(ONLY)),$(error ONLY is "$(ONLY)". The parts are: $(RELEASE_CHECKS)))
+	@for part in $(or $(ONLY),$(RELEASE_CHECKS)); do \
+	  echo "=== $$part"; $(MAKE) --no-print-directory release-check-$$part ONLY= || exit; done
 
-test-tuned: setup-test tuned
+release-check-seeds: setup-build setup-first-tests
+	@$(call build,release,kontiki_sim_main)
+	@$(call ctest,release,-L sim)
+	@tests/sim/fresh_seeds.sh build/release/kontiki_sim
+
+release-check-explore: setup-build setup-first-tests
+	@$(call build,release,kontiki_explore)
+	@$(call ctest,release,-L explore)
+
+release-check-chaos: librdkafka
+	@$(call build,release,kontiki_chaos_programs kontiki_verifier)
+	@$(call ctest,release,-L chaos)
+
+release-check-bench: setup-build setup-test
+	@$(call build,release,kontiki_programs kontiki_micro)
+	@$(call ctest,release,-L bench)
+
+release-check-thread: setup-test release
+	@$(call build,tsan,kontiki)
+	@$(call ctest,tsan,-L sanitized)
+
+release-check-address: setup-build setup-test
+	@$(call build,debug,kontiki_tests kontiki)
+	@$(call ctest,debug)
+
+release-check-tuned: test-tuned
+$(addprefix release-check-,tidy released clients mutants): release-check-%: %
+
+test-tuned: librdkafka tuned
 	@$(call build,release,kontiki_programs)
 	@KONTIKI=$(CURDIR)/build/tuned/kontiki /usr/bin/python3 -B tests/packaging/installed.py
-	@KONTIKI_BROKER=$(CURDIR)/build/tuned/kontiki ctest --preset release -j $$(($(JOBS) + 1)) -L '$(LABELS)'
+	@KONTIKI_BROKER=$(CURDIR)/build/tuned/kontiki $(call ctest,release,-L '$(LABELS)')
 
 sim: setup-build setup-test
 	@$(call build,release,kontiki_sim_main)
@@ -240,11 +294,17 @@ tidy: setup-build setup-test
 	@tools/lint.sh
 	@tools/run_tidy.sh all
 
+tidy-changed: setup-build setup-test
+	@tools/run_tidy.sh changed $(lastword $(RELEASES))
+
 setup-build:
 	@./setup.sh build
 
 setup-package:
 	@./setup.sh package
+
+setup-first-tests:
+	@./setup.sh first-tests
 
 setup-test:
 	@./setup.sh test

@@ -9,7 +9,8 @@
 #   ./setup.sh arm64   the cross compiler and the libraries of arm64; `make tar-arm64` runs this in a system of its own
 #   ./setup.sh chroot  what tools/in_system.sh needs to make such a system
 #   ./setup.sh deploy  what `make deploy-test` needs on top of the sets test and clients
-#   ./setup.sh test    what the tests, sanitizers, fuzzers and linters need on top of that
+#   ./setup.sh first-tests what `make test` needs on top of the set build
+#   ./setup.sh test    what all tests, sanitizers, fuzzers and linters need on top of that
 #   ./setup.sh bench   what `make bench` needs on top of that
 #   ./setup.sh clients what the clients of `make clients` need on top of that; npm's own are fetched by it
 #
@@ -45,20 +46,24 @@ deploy_packages=(
     "${image_packages[@]}" "${chroot_packages[@]}" podman runc socat qemu-user prometheus procps python3-matplotlib python3-yaml
     libestr0 libfastjson4 libivykis0 libjson-c5 libnet1 libwrap0 "libpcre3|libpcre2-8-0"  # of rsyslog and syslog-ng
 )
+node_packages=()
+command -v node >/dev/null || node_packages+=(nodejs)
+command -v npm >/dev/null || node_packages+=(npm)
 library_packages=(
-    python3-pip python3-setuptools python3-wheel jq
+    python3-pip python3-setuptools python3-wheel jq "${node_packages[@]}"
 )
-command -v node >/dev/null || library_packages+=(nodejs)
-command -v npm >/dev/null || library_packages+=(npm)
-test_packages=(
-    "${library_packages[@]}"
-    libgtest-dev libgmock-dev libbenchmark-dev
-    clang-19 clang-tidy-19 clang-tools-19 clang-format-19 libclang-rt-19-dev
-    flake8 mypy shellcheck lintian python3-markdown-it
-    "${package_packages[@]}" "systemd-standalone-sysusers|systemd"  # tests install what they make
+first_test_packages=(
+    libgtest-dev libgmock-dev python3 python3-markdown-it
     kcat python3-kafka python3-lz4 python3-snappy python3-zstandard python3-confluent-kafka python3-boto3
-    curl ca-certificates iproute2 jq
+    curl ca-certificates iproute2 jq openssl
     python3-avro python3-requests  # of the tests with schemas
+    "${node_packages[@]}"
+)
+test_packages=(
+    "${first_test_packages[@]}" "${library_packages[@]}" libbenchmark-dev
+    clang-19 clang-tidy-19 clang-tools-19 clang-format-19 libclang-rt-19-dev
+    flake8 mypy shellcheck lintian
+    "${package_packages[@]}" "systemd-standalone-sysusers|systemd"  # tests install what they make
     valgrind  # of the benchmark that counts instructions
     chromium python3-jsonschema  # of tests/console
 )
@@ -90,10 +95,11 @@ case "${1:-}" in
     arm64) wanted=("${arm64_packages[@]}") ;;
     chroot) wanted=("${chroot_packages[@]}") ;;
     deploy) wanted=("${deploy_packages[@]}") ;;
+    first-tests) wanted=("${first_test_packages[@]}") ;;
     test) wanted=("${test_packages[@]}") ;;
     bench) wanted=("${bench_packages[@]}") ;;
     clients) wanted=("${client_packages[@]}") ;;
-    *) fail "say which set to install: './setup.sh build', or package, libraries, image, container, arm64, chroot, test, bench, clients or deploy" ;;
+    *) fail "say which set to install: './setup.sh build', or package, libraries, image, container, arm64, chroot, first-tests, test, bench, clients or deploy" ;;
 esac
 
 # Older systems lack CMake 3.25, GCC 12 or Boost 1.81. Debian's testing has no version.

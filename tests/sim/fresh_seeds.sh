@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs 60 seeds of the simulator that the hash of the commit's tree chooses: tests/sim/fresh_seeds.sh SIMULATOR
+# Runs $SEEDS (60) seeds of the simulator that the hash of the commit's tree chooses: tests/sim/fresh_seeds.sh SIMULATOR
 # The next commit has other seeds. So a seed that fails is noted outside the clone, and runs again in every clone
 # until tests/sim/seeds.txt has it.
 set -euo pipefail
@@ -22,5 +22,5 @@ export simulator failed
 
 first=$((16#$(git rev-parse 'HEAD^{tree}' | cut -c1-8) * 1000))
 # shellcheck disable=SC2016  # the inner shell expands $0
-comm -23 <(seq "$first" $((first + 59)) | sort -u - "$failed") <(cut -d ' ' -f 1 seeds.txt | sort) |
+comm -23 <(seq "$first" $((first + ${SEEDS:-60} - 1)) | sort -u - "$failed") <(cut -d ' ' -f 1 seeds.txt | sort) |
     xargs -P "$(nproc)" -n 1 bash -c 'run_seed "$0"'
