@@ -10,6 +10,7 @@ import shutil
 import signal
 import socket
 import subprocess
+import sys
 import tempfile
 import time
 import unittest
@@ -29,6 +30,8 @@ CLAIMS_MAX = 100  # the newest ports of this process
 CLAIMS = []
 LOG_LINES_SHOWN = 40
 PR_SET_PDEATHSIG = 1
+# Job threads begin at three shards, which most users have. The scripts with these prefixes get three on any machine.
+WITH_JOB_THREADS = ("http_", "sqs", "librar", "python_", "node_")
 
 
 def die_with_parent():
@@ -97,6 +100,7 @@ class Broker:
         self.joins = False  # not as one that founds the cluster
         self.has_company = False  # others may join it: else a single broker does not open its peer address
         self.options = list(options)
+        self.defaults = {}  # flags that count unless `options` has them
         self.run_in = list(run_in)
         self.process = None
         self.binary = BROKER
@@ -105,7 +109,8 @@ class Broker:
         is_alone = self.seeds == self.peer and not self.has_company
         return [*self.run_in, self.binary, "server", "--node-id", str(self.node_id), "--data", str(self.data), "--kafka", self.kafka,
                 "--peer", self.peer, "--http", self.http,
-                *([] if is_alone else ["--join" if self.joins else "--seeds", self.seeds]), *self.options]
+                *([] if is_alone else ["--join" if self.joins else "--seeds", self.seeds]), *self.options,
+                *(word for pair in self.defaults.items() if pair[0] not in self.options for word in pair)]
 
     def start(self):
         assert self.process is None, "is running"
@@ -316,6 +321,14 @@ class ProcessTest(Brokers, unittest.TestCase):
     def setUp(self):
         Brokers.__init__(self)
         self.addCleanup(lambda: self.remove(show_logs=self.has_failed()))
+
+    def make_brokers(self, *node_ids, options=()):
+        made = super().make_brokers(*node_ids, options=options)
+        for broker in made:
+            broker.defaults["--group.initial.rebalance.delay.ms"] = "0"  # else each new group waits 3 s
+            if Path(sys.argv[0]).name.startswith(WITH_JOB_THREADS):
+                broker.defaults["--shards"] = "3"
+        return made
 
     def has_failed(self):
         """Whether this test has; a subtest counts for its test."""
