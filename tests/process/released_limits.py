@@ -79,8 +79,12 @@ class ReleasedLimits(CommandTest):
         self.assertEqual(self.values("copied"), ["one", "two"])
 
 
-class NewestReleasedLimits(ReleasedLimits):
+class LaterReleasedLimits(ReleasedLimits):
     release = "c83893a"
+
+
+class NewestReleasedLimits(ReleasedLimits):
+    release = "ad3dc72"
 
 
 if __name__ == "__main__":

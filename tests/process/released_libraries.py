@@ -1,0 +1,25 @@
+"""The libraries of a release work with today's broker. They play the situations that they were released with."""
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+FILES = ("clients", "tests/process", "tests/console/_install.sh", "tools/libraries.sh")
+
+
+class ReleasedLibraries(unittest.TestCase):
+    def play(self, release):
+        folder = self.enterContext(tempfile.TemporaryDirectory(prefix="kontiki-test-"))
+        packed = subprocess.run(["git", "-C", ROOT, "archive", release, *FILES], stdout=subprocess.PIPE, check=False)
+        self.assertEqual(packed.returncode, 0, f"this clone lacks {release}; run: git fetch --unshallow")
+        subprocess.run(["tar", "-x", "-C", folder], input=packed.stdout, check=True)
+        subprocess.run([sys.executable, "-B", f"{folder}/tests/process/libraries.py"], check=True)
+
+    def test_ad3dc72(self):
+        self.play("ad3dc72")
+
+
+if __name__ == "__main__":
+    unittest.main()
