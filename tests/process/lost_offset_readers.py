@@ -13,7 +13,7 @@ GO_ON = "at offset 2: no broker has a sound copy. Go on from offset 4."
 
 
 class LostOffsetReaders(ProcessTest):
-    def lose_offsets_2_and_3(self, size):
+    def lose(self, offsets, size):
         """A clean stop moves large messages to a segment, and leaves small ones in the write-ahead log."""
         self.broker = self.one_broker("--shards", "1", "--offsets.topic.num.partitions", "1", "--scrub-every", "1s",
                                       "--group.initial.rebalance.delay.ms", "0")
@@ -25,7 +25,7 @@ class LostOffsetReaders(ProcessTest):
             empty_wal(self, self.broker)
         for path in self.broker.files():
             if path.suffix == ".seg" or size == 0:
-                path.write_bytes(re.sub(b"<(message [23])", rb"=\1", path.read_bytes()))
+                path.write_bytes(re.sub(b"<(message [%s])" % offsets, rb"=\1", path.read_bytes()))
         self.broker.start()
         wait_until("health names the loss", lambda: "lost_offsets" in self.command("cluster", "health", "--json")[1])
 
@@ -42,7 +42,7 @@ class LostOffsetReaders(ProcessTest):
         urllib.request.urlopen(request, timeout=HANG_SECONDS).close()
 
     def test_every_reader_is_told_where_to_go_on(self):
-        self.lose_offsets_2_and_3(60_000)
+        self.lose(b"23", 60_000)
         for words in (), ("--group", "g"):
             has_failed, offsets, err = self.consume(*words)
             self.assertEqual((has_failed, offsets), (True, ["0", "1"]))
@@ -68,7 +68,7 @@ class LostOffsetReaders(ProcessTest):
         self.assertIn(GO_ON, self.broker.get("/topics/t/messages?from=0&follow=true")[1].splitlines()[-1])
 
     def test_a_partition_that_is_out_of_service_ends_the_command(self):
-        self.lose_offsets_2_and_3(0)
+        self.lose(b"2", 0)  # two messages may lie in two flushes; see damaged_flushes.py
         code, _, err = self.command("consume", "t")
         self.assertNotEqual(code, 0)
         self.assertIn("`kontiki recover --data", err)
