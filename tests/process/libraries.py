@@ -3,19 +3,17 @@
 ONLY=text runs the situations whose name and language contain the text, such as ONLY=timeout or ONLY=python.
 A handler holds its job until the situation lets it go, so no result depends on the machine's speed.
 """
-import os
 import ssl
 import subprocess
 import sys
 import unittest
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from _certificates import Certificates
 from _cluster import HANG_SECONDS, ProcessTest
 from _http import Http
 from _libraries import WITH_PYTHON_LIBRARY, adding, calls, compile_typescript, jobs, outages, refusals
-from _libraries.scene import PROGRAMS, Scene, until
+from _libraries.scene import LANGUAGES, play, until
 from _provider import Provider
 
 SHARED, ALONE, SECURED = "beside others", "with the cluster to itself", "with TLS and logins"
@@ -94,24 +92,11 @@ class Libraries(ProcessTest):
         compile_typescript()
 
     def play_all(self, kind, at_once):
-        def play(situation, language):
-            with Scene(self, situation.__name__, language) as scene:
-                try:
-                    situation(scene)
-                except Exception as error:
-                    error.add_note(scene.outputs())
-                    raise
-
-        rows = {f"{situation.__name__}-{language}": (situation, language)
-                for situation in SITUATIONS if SITUATIONS[situation] == kind for language in PROGRAMS}
-        with ThreadPoolExecutor(at_once) as pool:
-            playing = {name: pool.submit(play, *row) for name, row in rows.items() if os.getenv("ONLY", "") in name}
-            for name, outcome in playing.items():
-                with self.subTest(name):
-                    outcome.result()
+        play(self, [(situation, language) for situation in SITUATIONS if SITUATIONS[situation] == kind
+                    for language in LANGUAGES], at_once)
 
     def test_an_open_cluster(self):
-        brokers = self.cluster(1, 2, 3, options=("--shards", "1"))
+        brokers = self.cluster(1, 2, 3)
         self.http, self.urls = Http(brokers[0]), [f"http://{broker.http}" for broker in brokers]
         self.play_all(SHARED, at_once=8)
         with self.subTest("Python's client is safe across threads and fork"):
@@ -128,7 +113,7 @@ class Libraries(ProcessTest):
         self.addCleanup(self.provider.stop)
         users = Path(self.folder, "users")
         users.write_text("admin:s3:crét\n")
-        options = ["--shards", "1", "--users", users, "--acls", "true", "--peer-tls-ca", self.ca_file,
+        options = ["--users", users, "--acls", "true", "--peer-tls-ca", self.ca_file,
                    "--oauth-issuer", self.provider.issuer, "--oauth-audience", "kontiki", "--oauth-clock-skew", "1s"]
         for prefix in ("--tls", "--peer-tls"):
             options += [f"{prefix}-certificate", made.file("broker"), f"{prefix}-key", made.key("broker")]

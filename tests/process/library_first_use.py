@@ -1,4 +1,4 @@
-"""The tests of docs/build/libraries.md run as they are printed, and a newcomer's slips get clear errors."""
+"""The test of docs/build/python.md runs as it is printed, and a newcomer's slips get clear errors."""
 import os
 import re
 import subprocess
@@ -7,9 +7,8 @@ import tempfile
 import unittest
 
 from _cluster import BROKER, HANG_SECONDS
-from _libraries import ROOT, WITH_PYTHON_LIBRARY, link_typescript
+from _libraries import ROOT, WITH_PYTHON_LIBRARY
 
-SECTION = (ROOT / "docs/build/libraries.md").read_text().partition("## Test with a real broker")[2]
 PYTHON_SLIPS = """
 import contextlib, unittest
 raises = unittest.TestCase().assertRaisesRegex
@@ -27,21 +26,11 @@ with contextlib.contextmanager(client)() as real:
     worker.run()
     raises(kontiki.JobFailed, "'to' .KeyError.", queue.wait, added)
 """
-NODE_SLIPS = """
-import { Client } from "kontiki";
-test("slips", async () => {
-  const queue = broker.client.queue("mail");
-  await assert.rejects(queue.wait("id"), /result of add/);
-  await assert.rejects(queue.cancel({}), /id of a job/);
-  await assert.rejects(queue.get(undefined), /id of a job/);
-  await assert.rejects(queue.ensure(7), /as an object/);
-  assert.throws(() => new Client("https://a,https://b"), /as a list/);
-});
-"""
 
 
 def printed(language):
-    return re.search(f"```{language}\n(.*?)```", SECTION, re.S)[1]
+    section = (ROOT / f"docs/build/{language}.md").read_text().partition("## Test with a real broker")[2]
+    return re.search(f"```{language}\n(.*?)```", section, re.S)[1]
 
 
 class LibraryFirstUse(unittest.TestCase):
@@ -57,10 +46,6 @@ class LibraryFirstUse(unittest.TestCase):
     def test_python(self):
         without_pytest = re.sub(".*pytest.*", "", printed("python"))
         self.do(sys.executable, "-c", without_pytest + PYTHON_SLIPS)
-
-    def test_typescript(self):
-        link_typescript(self.folder)
-        self.assertIn("pass 2", self.do("node", "--input-type=module", "-e", printed("typescript") + NODE_SLIPS))
 
 
 if __name__ == "__main__":

@@ -8,7 +8,20 @@
     worker.run()
 """
 from ._client import Client
-from ._errors import JobFailed, KontikiError, Unavailable, WaitTimeout
+from ._errors import (
+    Aborted,
+    GraceEnded,
+    HandlerCrashed,
+    HandlerStuck,
+    HandlerTimeout,
+    JobFailed,
+    KontikiError,
+    LockLost,
+    Unavailable,
+    UnknownName,
+    WaitTimeout,
+    WorkerStuck,
+)
 from ._job import Job, Reject, Retry, Snooze
 from ._new_job import Added, NewJob
 from ._queue import Queue
@@ -18,12 +31,18 @@ from ._worker import Worker
 __version__ = "0.5.0"
 
 __all__ = [
+    "Aborted",
     "Added",
     "Client",
+    "GraceEnded",
+    "HandlerCrashed",
+    "HandlerStuck",
+    "HandlerTimeout",
     "Job",
     "JobFailed",
     "JobInfo",
     "KontikiError",
+    "LockLost",
     "NewJob",
     "Place",
     "Queue",
@@ -33,6 +52,8 @@ __all__ = [
     "Retry",
     "Snooze",
     "Unavailable",
+    "UnknownName",
     "WaitTimeout",
     "Worker",
+    "WorkerStuck",
 ]

@@ -4,7 +4,6 @@ import copy
 import math
 import os
 import threading
-import time
 from collections import deque
 from collections.abc import Container, Iterable, Iterator
 from concurrent.futures import Future
@@ -15,6 +14,7 @@ from weakref import WeakValueDictionary
 from ._errors import KontikiError, Unavailable, with_sentence
 from ._last_refusal import LastRefusal
 from ._new_job import Added, PackedJob
+from ._time import clock
 from ._transport import Request, Transport
 
 JOBS_MAX = 1000  # of a request
@@ -72,7 +72,7 @@ class Lane:
 
     def submit(self, jobs: list[PackedJob], *, may_block: bool) -> Future[list[Added]]:
         with self._lock:
-            call = Call(jobs, time.monotonic() + self._patience, Future())
+            call = Call(jobs, clock() + self._patience, Future())
             self._waiting.append(call)
             calls = self._begin_request()
         # The caller's thread sends only its own jobs, so its KeyboardInterrupt fails no other add.
@@ -117,6 +117,7 @@ class Lane:
 
     def _send(self, calls: list[Call]) -> None:
         """Gives each call its result or its error."""
+        was_sent = False
         while calls:
             try:
                 return self._request(calls)
@@ -126,18 +127,22 @@ class Lane:
                     self._send(calls[:len(calls) // 2])
                     calls = calls[len(calls) // 2:]
                     continue
-                fails_until = time.monotonic() if isinstance(error, Unavailable) else math.inf
+                if isinstance(error, Unavailable):
+                    was_sent = error.may_have_effect = was_sent or error.may_have_effect
+                fails_until = clock() if isinstance(error, Unavailable) else math.inf
                 while calls and calls[0].deadline <= fails_until:
                     own = copy.copy(error).with_traceback(error.__traceback__)  # each caller adds its own trace
                     own.__cause__ = error.__cause__
                     calls.pop(0).added.set_exception(own)
 
     def _request(self, calls: list[Call]) -> None:
-        if time.monotonic() >= calls[0].deadline:
+        if clock() >= calls[0].deadline:
             failure = Unavailable(f"Earlier adds have held this one up for {self._patience:g} s.")
-            raise self._refusal.explain(failure, calls[0].deadline - self._patience)
+            failure = self._refusal.explain(failure, calls[0].deadline - self._patience)
+            failure.may_have_effect = False
+            raise failure
         body = '{"jobs":[' + ",".join(job.json for call in calls for job in call.jobs) + "]}"
-        request = Request("POST", self._path, body.encode(), since="0.4.0")
+        request = Request("POST", self._path, body.encode(), since="0.4.0", has_tokens=True)
         places = self._transport.call(request, self._patience, calls[0].deadline, self._refusal)["jobs"]
         pairs = zip((job for call in calls for job in call.jobs), places, strict=True)
         added = iter([Added(place["partition"], place["offset"], job.id, place["is_repeat"]) for job, place in pairs])
@@ -152,7 +157,9 @@ def _collecting() -> Iterator[list[Added]]:
         yield added
     except KontikiError as error:
         if isinstance(error, Unavailable):
-            error.args = (with_sentence(error, MAY_BE_STORED),)
+            unsent = "The other jobs are not stored." if added else "The jobs are not stored."
+            error.args = (with_sentence(error, MAY_BE_STORED if error.may_have_effect else unsent),)
+            error.may_have_effect |= bool(added)
         if added:
             error.args = (f"The first {len(added)} jobs are stored, and the next request has failed. {error}",)
         raise

@@ -1,18 +1,32 @@
 """Checks of arguments. Each returns the value that it has checked."""
 import math
 import re
+from datetime import datetime, timedelta
+
+from ._time import Duration, Wait
 
 
-def seconds(name: str, value: float, *, may_be_zero: bool = True) -> float:
+def seconds(name: str, value: Duration, *, may_be_zero: bool = True) -> float:
+    if isinstance(value, timedelta):
+        value = value.total_seconds()
     if not isinstance(value, (int, float)):
-        raise TypeError(f"{name} must be a number of seconds, not {value!r}.")
+        raise TypeError(f"{name} must be a number of seconds or a timedelta, not {value!r}.")
     if not (value >= 0 if may_be_zero else value > 0):
         raise ValueError(f"{name} must be {'at least' if may_be_zero else 'above'} 0 seconds, not {value!r}.")
     return value
 
 
-def seconds_as_ms(name: str, value: float) -> int:
-    if not math.isfinite(seconds(name, value)):
+def wait(name: str, value: Wait) -> float:
+    """A time in the past means now. A datetime without a zone is local time."""
+    if isinstance(value, datetime):
+        value = value.timestamp() - datetime.now().timestamp()
+    elif isinstance(value, timedelta):
+        value = value.total_seconds()
+    return seconds(name, 0 if isinstance(value, (int, float)) and value < 0 else value)
+
+
+def seconds_as_ms(name: str, duration: Duration) -> int:
+    if not math.isfinite(value := seconds(name, duration)):
         raise ValueError(f"{name} must be a finite number of seconds.")
     return round(value * 1000)
 

@@ -1,5 +1,4 @@
 """The entry to a cluster."""
-import os
 from collections.abc import Callable, Sequence
 from typing import Self
 
@@ -8,6 +7,8 @@ from ._adder import Adder
 from ._address import Address
 from ._login import Login
 from ._queue import Queue
+from ._time import Duration
+from ._tls import File, Tls
 from ._transport import Transport
 
 
@@ -22,6 +23,8 @@ class Client:
             refuses its last token. Several threads may call it at once.
         ca_file: A PEM file with the authorities to trust, in place of the system's.
         timeout: The seconds for which a call is repeated before it raises `Unavailable`. For adds, 100 at most.
+        cert_file: A PEM file with the client's certificate, for mTLS. New connections use a renewed file.
+        key_file: A PEM file with its key, unless `cert_file` has it.
     """
 
     def __init__(
@@ -30,13 +33,17 @@ class Client:
         user: str | None = None,
         password: str | None = None,
         token: str | Callable[[], str] | None = None,
-        ca_file: str | os.PathLike[str] | None = None,
-        timeout: float = 30,
+        ca_file: File = None,
+        timeout: Duration = 30,
+        *,
+        cert_file: File = None,
+        key_file: File = None,
     ) -> None:
-        addresses = [Address(url, ca_file) for url in ([urls] if isinstance(urls, str) else urls)]
+        tls = Tls(ca_file, cert_file, key_file)
+        addresses = [Address(url, tls) for url in ([urls] if isinstance(urls, str) else urls)]
         if not addresses:
             raise ValueError("Give at least one URL, such as http://localhost:9094.")
-        _checks.seconds("timeout", timeout, may_be_zero=False)
+        timeout = _checks.seconds("timeout", timeout, may_be_zero=False)
         self._transport = Transport(addresses, Login(user, password, token), timeout)
         self._adder = Adder(self._transport)
 

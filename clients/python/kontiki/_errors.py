@@ -1,4 +1,4 @@
-"""The errors of calls, and the broker's codes that the library tells apart."""
+"""The errors of calls and workers, and the broker's codes that the library tells apart."""
 from typing import Any
 
 TOPIC_EXISTS = 40002
@@ -22,7 +22,12 @@ class KontikiError(Exception):
 
 
 class Unavailable(KontikiError):
-    """No broker has served the call in time. A change may have taken effect all the same."""
+    """No broker has served the call in time."""
+
+    may_have_effect: bool = True
+    """False if no request was sent. Otherwise a change may have taken effect all the same."""
+    retry_after: float | None = None
+    """The seconds of the last answer's header `Retry-After`."""
 
 
 class WaitTimeout(KontikiError):
@@ -41,6 +46,38 @@ class JobFailed(KontikiError):
         super().__init__(message)
         self.outcome = outcome
         self.reason = reason
+
+
+class Aborted(KontikiError):
+    """The worker has aborted a handler. The job is not accepted."""
+
+
+class HandlerTimeout(Aborted):
+    """The handler has exceeded its timeout. The try has failed."""
+
+
+class GraceEnded(Aborted):
+    """The handler has not ended within the grace of a stop. The job is given back."""
+
+
+class LockLost(Aborted):
+    """The job was cancelled, or its lock has ended."""
+
+
+class HandlerCrashed(KontikiError):
+    """A child process has ended during its job. The try has failed."""
+
+
+class HandlerStuck(KontikiError):
+    """A handler runs on after its timeout. Its job stays locked."""
+
+
+class WorkerStuck(KontikiError):
+    """All slots have stuck handlers. Only a new process can free them."""
+
+
+class UnknownName(KontikiError):
+    """The worker has no handler for a job."""
 
 
 def error_of(message: str, status: int, code: int | None = None) -> KontikiError:

@@ -6,6 +6,8 @@ from dataclasses import dataclass, field
 from typing import Any, Generic, TypeVar
 
 from . import _checks
+from ._errors import Aborted
+from ._time import Wait
 
 Data = TypeVar("Data")
 
@@ -27,6 +29,11 @@ class Job(Generic[Data]):
     """Counts from 1."""
     aborted: threading.Event = field(default_factory=threading.Event, repr=False)
     """Set at the timeout, after the grace of a stop, or when the lock is lost. The job is then never accepted."""
+    partition: int = -1
+    offset: int = -1
+    """The job's place is the same in every try. Unlike a unique id, it never names another job of the queue."""
+    abort_reason: Aborted | None = field(default=None, repr=False)
+    """Says why `aborted` is set."""
 
 
 class Reject(Exception):
@@ -40,17 +47,22 @@ class Reject(Exception):
 class Retry(Exception):
     """Raise it in a handler to fail this try. The next comes after `wait` seconds, 12 hours at most."""
 
-    def __init__(self, wait: float) -> None:
+    def __init__(self, wait: Wait) -> None:
         super().__init__(wait)
-        self.wait = _checks.seconds("wait", wait)
+        self.wait = _checks.wait("wait", wait)
 
 
 class Snooze(Exception):
     """Raise it in a handler to put the job off by `wait` seconds, 12 hours at most. This costs no try."""
 
-    def __init__(self, wait: float) -> None:
+    def __init__(self, wait: Wait) -> None:
         super().__init__(wait)
-        self.wait = _checks.seconds("wait", wait)
+        self.wait = _checks.wait("wait", wait)
+
+
+def abort(job: Job[Any], reason: Aborted) -> None:
+    object.__setattr__(job, "abort_reason", reason)
+    job.aborted.set()
 
 
 def job_in(message: dict[str, Any]) -> Job[Any]:
@@ -65,6 +77,8 @@ def job_in(message: dict[str, Any]) -> Job[Any]:
         key=_text_or_hex(message, "key"),
         queue=message["topic"],
         attempt=message["delivery_count"],
+        partition=message["partition"],
+        offset=message["offset"],
     )
 
 

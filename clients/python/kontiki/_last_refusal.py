@@ -1,7 +1,6 @@
 """Keeps a broker's reason for the error of a call whose time is over."""
-import time
-
 from ._errors import Unavailable, with_sentence
+from ._time import clock
 
 
 class LastRefusal:
@@ -12,7 +11,7 @@ class LastRefusal:
 
     def note(self, error: Unavailable) -> None:
         if error.code is not None:
-            self._noted = time.monotonic(), error
+            self._noted = clock(), error
 
     def explain(self, error: Unavailable, since: float) -> Unavailable:
         """Adds the refusal to an error without a broker's reason, unless the refusal is older than the call."""

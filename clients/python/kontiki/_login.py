@@ -27,7 +27,9 @@ class Login:
             try:
                 token = self._new_token()
             except Exception as error:
-                raise Unavailable(f"The token function has raised {type(error).__name__}.") from error
+                failure = Unavailable(f"The token function has raised {type(error).__name__}.")
+                failure.may_have_effect = False
+                raise failure from error
             header = self._header = _bearer(token)
         return header
 

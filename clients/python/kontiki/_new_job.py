@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from typing import NamedTuple, NotRequired, TypedDict
 
 from . import _checks
+from ._time import Wait
 from ._types import Place
 
 VALUE_ENCODER = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":"))
@@ -17,7 +18,7 @@ class NewJob(TypedDict):
     name: str
     data: NotRequired[object]
     key: NotRequired[str | None]
-    delay: NotRequired[float | None]
+    delay: NotRequired[Wait | None]
     unique_id: NotRequired[str | None]
 
 
@@ -46,14 +47,14 @@ def job_value(name: str, data: object) -> str:
 
 
 def pack_job(
-    name: str, data: object = None, key: str | None = None, delay: float | None = None, unique_id: str | None = None
+    name: str, data: object = None, key: str | None = None, delay: Wait | None = None, unique_id: str | None = None
 ) -> PackedJob:
     token = os.urandom(16).hex()
     fields = f'"value":{json.dumps(job_value(name, data))},"token":"{token}"'
     if key is not None:
         fields += f',"key":{json.dumps(_checks.text("key", key))}'
     if delay is not None:
-        fields += f',"delay":"{_checks.seconds_as_ms("delay", delay)}ms"'
+        fields += f',"delay":"{_checks.seconds_as_ms("delay", _checks.wait("delay", delay))}ms"'
     if unique_id is None:
         fields += f',"id":"{token}"'
     else:

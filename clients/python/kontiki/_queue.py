@@ -1,7 +1,9 @@
 """The calls that concern one queue."""
 import asyncio
+import logging
 import time
 from collections.abc import Iterable
+from datetime import timedelta
 from typing import Any, Unpack, cast
 from urllib.parse import quote
 
@@ -9,6 +11,8 @@ from . import _checks
 from ._adder import Adder
 from ._errors import CONFLICT, NO_QUEUE, NOT_FOUND, TOPIC_EXISTS, JobFailed, KontikiError, Unavailable, WaitTimeout
 from ._new_job import Added, NewJob, job_value, pack_job, pack_jobs
+from ._rules import changed_rules
+from ._time import Duration, Wait, between, clock
 from ._transport import Request, Transport
 from ._types import JobInfo, Place, QueueInfo, QueueRules
 
@@ -36,7 +40,7 @@ class Queue:
         name: str,
         data: object = None,
         key: str | None = None,
-        delay: float | None = None,
+        delay: Wait | None = None,
         unique_id: str | None = None,
     ) -> Added:
         """Stores a job, and returns once it is on disk. The queue gets one job, also if an answer is lost.
@@ -45,11 +49,11 @@ class Queue:
             name: Chooses the handler.
             data: Any value that JSON can hold.
             key: The customer or account of the job, for the queue's order, limits and fairness.
-            delay: No worker gets the job for so many seconds.
+            delay: No worker gets the job for so many seconds, or before this time. A past time means now.
             unique_id: The queue drops the job while this id is taken. It needs `unique_until` or `unique_ms`.
 
         Raises:
-            Unavailable: The job may be stored or not.
+            Unavailable: The job may be stored all the same, if the error has `may_have_effect`.
         """
         return self._adder.add(self.name, [pack_job(name, data, key, delay, unique_id)])[0]
 
@@ -62,7 +66,7 @@ class Queue:
         name: str,
         data: object = None,
         key: str | None = None,
-        delay: float | None = None,
+        delay: Wait | None = None,
         unique_id: str | None = None,
     ) -> Added:
         """Like `add`, without blocking the event loop. A cancelled call may still store its job."""
@@ -74,14 +78,23 @@ class Queue:
 
     def ensure(self, **rules: Unpack[QueueRules]) -> None:
         """Creates the queue, or alters only the given rules. Many processes may call it at once."""
+        wanted = {rule: _checks.seconds_as_ms(rule, value) if isinstance(value, timedelta) and rule.endswith("_ms")
+                  else value for rule, value in rules.items()}
         found = self._call_unless(Request("GET", self._path), NO_QUEUE)
         if found is None:
-            if self._call_unless(Request("POST", "/api/queues", dict(rules, name=self.name)), TOPIC_EXISTS):
+            if self._call_unless(Request("POST", "/api/queues", dict(wanted, name=self.name)), TOPIC_EXISTS):
                 return
             found = self.describe()
-        changes = {rule: value for rule, value in rules.items() if (rule, value) not in found.items()}
-        if changes:
-            self._transport.call(Request("PATCH", self._path, changes))
+        changes = changed_rules(wanted, found)
+        try:
+            if changes:
+                self._transport.call(Request("PATCH", self._path, changes))
+        except KontikiError as error:
+            if error.status != 403 or list(changes) != ["keep_ms"] or "keep_ms" in found:
+                raise
+            logging.getLogger("kontiki").warning(
+                "keep_ms of the queue %r stays as it is, because this user may neither read nor alter it. "
+                "To have it checked, allow describe-configs on the topic.", self.name)
 
     def describe(self) -> QueueInfo:
         """Returns the queue's rules, and the counts of its jobs."""
@@ -110,7 +123,7 @@ class Queue:
         request = Request("POST", f"{self._path}/jobs/cancel", {"ids": [id]}, since="0.3.0")
         return self._call_unless(request, NOT_FOUND, CONFLICT) is not None
 
-    def wait(self, added: Place, timeout: float = 60) -> None:
+    def wait(self, added: Place, timeout: Duration = 60) -> None:
         """Returns when a worker has accepted the job.
 
         Raises:
@@ -120,24 +133,25 @@ class Queue:
         """
         if not isinstance(added, Place):
             raise TypeError(f"wait() takes the result of add() or a Place, not {type(added).__name__}.")
-        deadline = time.monotonic() + _checks.seconds("timeout", timeout)
+        timeout = _checks.seconds("timeout", timeout)
+        deadline = clock() + timeout
         request = self._show(f"partition={added.partition}&offset={added.offset}")
         subject = f"The job {added.partition}-{added.offset} of the queue '{self.name}'"
         pause = POLL_SECONDS_FIRST
         while True:
-            patience = min(max(deadline - time.monotonic(), POLL_SECONDS_MAX), self._transport.timeout)
+            patience = min(max(deadline - clock(), POLL_SECONDS_MAX), self._transport.timeout)
             try:
                 job = self._transport.call(request, patience)
             except Unavailable as error:
-                if time.monotonic() < deadline:
+                if clock() < deadline:
                     raise
                 raise WaitTimeout(f"{subject} was not seen to end within {timeout:g} s. {error}") from error
             if _is_accepted(job, subject):
                 return
-            left = deadline - time.monotonic()
+            left = deadline - clock()
             if left <= 0:
                 raise WaitTimeout(f"{subject} is still {job['state']} after {timeout:g} s.")
-            time.sleep(min(pause, left))
+            time.sleep(min(pause * between(0.5, 1), left))
             pause = min(2 * pause, POLL_SECONDS_MAX)
 
     def schedule(
@@ -147,7 +161,7 @@ class Queue:
         data: object = None,
         cron: str | None = None,
         zone: str | None = None,
-        every: float | None = None,
+        every: Duration | None = None,
         skip_unfinished: bool = False,
     ) -> None:
         """Creates or replaces a schedule, so an application may call it at each start. A pause stays.

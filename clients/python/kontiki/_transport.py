@@ -1,15 +1,22 @@
 """Requests to a cluster: the choice of the broker, the login, JSON and repeats."""
 import json
-import ssl
+import math
+import os
+import threading
 import time
 from typing import Any, NamedTuple
 
 from ._address import Address
+from ._backoff import Backoff
+from ._connection import Response
 from ._errors import KontikiError, Unavailable, error_in, error_of, is_final
 from ._last_refusal import LastRefusal
 from ._login import Login
+from ._time import clock
 
-PAUSE_SECONDS = 0.1
+CALLS_MAX = 32  # under way; further ones wait
+SILENCE_SECONDS_FIRST = 1
+SLOW_LINK_BYTES_PER_SECOND = 100_000
 ATTEMPT_SECONDS_MAX = 60
 ATTEMPT_SHARE_MAX = 0.8  # of the timeout. A single address may be a load balancer, so it gets a second attempt
 ENCODER = json.JSONEncoder(separators=(",", ":"))
@@ -20,6 +27,15 @@ class Request(NamedTuple):
     path: str
     body: object = None  # bytes are JSON already
     since: str = "0.2.0"  # the first version of the broker that is sure to have the route
+    has_tokens: bool = False
+
+    @property
+    def first_silence(self) -> float:
+        """How long the first attempt waits for a byte. It gives up early only if a repeat gets the same answer."""
+        if self.method != "GET" and not self.has_tokens:
+            return math.inf
+        size = len(self.body) if isinstance(self.body, bytes) else 0
+        return SILENCE_SECONDS_FIRST + size / SLOW_LINK_BYTES_PER_SECOND
 
 
 class Answer(NamedTuple):
@@ -37,41 +53,44 @@ class Transport:
         self._addresses = addresses
         self._login = login
         self._current = 0
+        self._rooms: dict[int, threading.Semaphore] = {}  # by process, because a fork does not copy the callers
+
+    def new_backoff(self) -> Backoff:
+        return Backoff(len(self._addresses))
 
     def call(self, request: Request, timeout: float | None = None, deadline: float | None = None,
              refusal: LastRefusal | None = None) -> Any:
         """Repeats the request until the timeout, and returns the answer's fields. It must be safe to repeat."""
         timeout = self.timeout if timeout is None else timeout
-        deadline = time.monotonic() + timeout if deadline is None else deadline
+        deadline = clock() + timeout if deadline is None else deadline
         refusal = refusal or LastRefusal()
         # One silent broker must not use all the time.
         share = min(self.timeout * min(1 / len(self._addresses), ATTEMPT_SHARE_MAX), ATTEMPT_SECONDS_MAX)
+        backoff, silence, may_have_effect = self.new_backoff(), request.first_silence, False
         while True:
-            fields, error = self.attempt(request, min(share, deadline - time.monotonic()))
+            fields, error = self._attempt_in_turn(request, share, silence, deadline)
             if error is None:
                 return fields
             if not isinstance(error, Unavailable):
                 raise error
             refusal.note(error)
-            time.sleep(max(0, min(PAUSE_SECONDS, deadline - time.monotonic())))
-            if time.monotonic() >= deadline:
+            silence = math.inf
+            may_have_effect |= error.may_have_effect
+            time.sleep(max(0, min(backoff.after(error), deadline - clock())))
+            if clock() >= deadline:
                 message = f"No broker has served the call within {timeout:g} s. {error}"
-                failure = Unavailable(message, error.status, error.code)
-                raise refusal.explain(failure, deadline - timeout) from error.__cause__
+                failure = refusal.explain(Unavailable(message, error.status, error.code), deadline - timeout)
+                failure.may_have_effect, failure.retry_after = may_have_effect, error.retry_after
+                raise failure from error.__cause__
 
-    def attempt(self, request: Request, timeout: float) -> Answer:
+    def attempt(self, request: Request, timeout: float, silence: float = math.inf) -> Answer:
         """Asks one broker. If that broker cannot serve, the next attempt goes to the next address."""
         index = self._current
         address = self._addresses[index]
         try:
-            answer = _read(address, request, *self._exchange(address, request, time.monotonic() + timeout))
+            answer = self._exchange(address, request, clock() + timeout, silence)
         except KontikiError as error:
             return Answer({}, error)
-        except ssl.SSLCertVerificationError as error:
-            message = f"The certificate of {address.url} is not trusted: {error.verify_message}. Check ca_file."
-            answer = Answer({}, KontikiError(message))
-        except OSError as error:
-            answer = Answer({}, Unavailable(address.describe_failure(error)))
         if answer.error is not None and not is_final(answer.error) and self._current == index:
             self._current = (index + 1) % len(self._addresses)
         return answer
@@ -80,20 +99,38 @@ class Transport:
         for address in self._addresses:
             address.close()
 
-    def _exchange(self, address: Address, request: Request, deadline: float) -> tuple[int, bytes]:
+    def _attempt_in_turn(self, request: Request, timeout: float, silence: float, deadline: float) -> Answer:
+        room = self._rooms.get(os.getpid()) or self._rooms.setdefault(os.getpid(), threading.Semaphore(CALLS_MAX))
+        if not room.acquire(timeout=max(0, min(deadline - clock(), ATTEMPT_SECONDS_MAX))):
+            failure = Unavailable(f"{CALLS_MAX} other calls of this client are under way.")
+            failure.may_have_effect = False
+            return Answer({}, failure)
+        try:
+            return self.attempt(request, min(timeout, deadline - clock()), silence)
+        finally:
+            room.release()
+
+    def _exchange(self, address: Address, request: Request, deadline: float, silence: float) -> Answer:
         body = b"" if request.body is None else request.body
         encoded = body if isinstance(body, bytes) else ENCODER.encode(body).encode()
         for _ in range(2):  # the second time with a new token
             login = self._login.header()
-            status, text = address.exchange(request.method, request.path, encoded, login, deadline)
-            if status != 401 or not self._login.discard(login):
+            sent = address.encode(request.method, request.path, encoded, login)
+            response = address.exchange(sent, min(clock() + silence, deadline), deadline)
+            if isinstance(response, KontikiError):
+                return Answer({}, response)
+            answer = _read(address, request, response)
+            if isinstance(answer.error, Unavailable):
+                answer.error.retry_after = response.retry_after
+            if response.status != 401 or not self._login.discard(login):
                 break
-        return status, text
+        return answer
 
 
-def _read(address: Address, request: Request, status: int, text: bytes) -> Answer:
+def _read(address: Address, request: Request, response: Response) -> Answer:
+    status = response.status
     try:
-        fields = json.loads(text)
+        fields = json.loads(response.body)
     except ValueError:
         fields = None
     if isinstance(fields, dict):

@@ -1,24 +1,26 @@
 """The worker as an application sees it. The package `_engine` does its work."""
+import asyncio
 import inspect
-import logging
 import os
 import re
-import signal
 import socket
 import threading
-from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager
-from types import FrameType
+from collections.abc import Callable, Sequence
+from concurrent.futures import Future
+from contextlib import nullcontext
 from typing import Any
 
-from . import _checks
+from . import _checks, _signals
 from ._client import Client
-from ._engine.dispatcher import Dispatcher
+from ._engine.child_main import note_stop
+from ._engine.children import ProcessOptions
+from ._engine.dispatcher import Dispatcher, Options
 from ._engine.handlers import Handler, Handlers
+from ._engine.journal import Journal
 from ._engine.routes import Routes
+from ._engine.stop import Stop
 from ._job import Data, Job
-
-logger = logging.getLogger("kontiki")
+from ._time import Duration
 
 
 class Worker:
@@ -32,6 +34,12 @@ class Worker:
         on_error: Gets the errors of handlers and of requests, each with its job or None. Several threads may
             call it at once. The default writes to the logger `kontiki`.
         name: The console and the commands show it for this worker. The default is `HOST:PID`.
+        processes: Runs the handlers in so many child processes, one job in each, in place of `concurrency`.
+        max_jobs: A child is replaced after so many jobs.
+        max_memory: A child is replaced if it has more resident bytes after a job.
+        start_method: `fork`, `spawn` or `forkserver`. The default is that of `multiprocessing`.
+        signals: False leaves SIGTERM and SIGINT to the application.
+        unknown_name_wait: For so many seconds, the jobs of a name without a handler wait for another worker.
     """
 
     def __init__(
@@ -39,35 +47,51 @@ class Worker:
         client: Client,
         queues: str | Sequence[str],
         concurrency: int = 1,
-        grace: float = 25,
+        grace: Duration = 25,
         on_error: Callable[[BaseException, Job[Any] | None], object] | None = None,
         name: str | None = None,
+        *,
+        processes: int | None = None,
+        max_jobs: int | None = None,
+        max_memory: int | None = None,
+        start_method: str | None = None,
+        signals: bool = True,
+        unknown_name_wait: Duration = 900,
     ) -> None:
         if on_error is not None and (not callable(on_error) or inspect.iscoroutinefunction(on_error)):
             raise TypeError("on_error must be a function that is not async.")
-        self._on_error = on_error or _log_error
-        self._handlers = Handlers(self._report)
+        if not isinstance(signals, bool):
+            raise TypeError(f"signals must be True or False, not {signals!r}.")
+        if processes is None and (max_jobs, max_memory, start_method) != (None, None, None):
+            raise ValueError("max_jobs, max_memory and start_method need processes.")
+        if processes is not None and concurrency not in (1, processes):
+            raise ValueError("Each process runs one job at a time. Give either processes or concurrency.")
+        children = None if processes is None else ProcessOptions(processes, max_jobs, max_memory, start_method)
+        self._options = Options(processes or _checks.count("concurrency", concurrency),
+                                _checks.seconds("unknown_name_wait", unknown_name_wait), children)
         served = _checked_queues([queues] if isinstance(queues, str) else list(queues))
-        self._dispatcher = Dispatcher(
-            Routes(client._transport, served, _checked_name(name)),
-            self._handlers,
-            _checks.count("concurrency", concurrency),
-            _checks.seconds("grace", grace),
-        )
+        name = _checked_name(name)
+        self._routes = Routes(client._transport, served, name)
+        self._journal = Journal(name, on_error)
+        self._handlers = Handlers()
+        self._stop = Stop(_checks.seconds("grace", grace))
+        self._has_signals = signals
         self._has_run = False
 
     def handle(
-        self, name: str, function: Callable[[Job[Data]], object], tries: int | None = None, timeout: float = 3600
+        self, name: str, function: Callable[[Job[Data]], object], tries: int | None = None, timeout: Duration = 3600
     ) -> None:
         """Sets the handler for the jobs of one name. The name `"*"` gets all jobs without a handler of their own.
 
         Args:
             name: The name of the jobs.
             function: If it returns, the job is accepted. If it raises, the job is tried again; see also `Reject`,
-                `Retry` and `Snooze`. A coroutine runs to its end in an event loop of its own.
+                `Retry` and `Snooze`. Coroutines share one event loop, and an abort cancels them.
             tries: A failure in this attempt makes the job a dead letter. The queue's tries stay the upper bound.
             timeout: After so many seconds the job is aborted, and the try has failed.
         """
+        if self._has_run and self._options.processes:
+            raise RuntimeError("The child processes have started. Call handle() before run().")
         if tries is not None:
             _checks.count("tries", tries)
         self._handlers.add(name, Handler(function, tries, _checks.seconds("timeout", timeout, may_be_zero=False)))
@@ -79,31 +103,55 @@ class Worker:
 
         Raises:
             KontikiError: A queue does not exist, or the login or a right is refused. Running jobs end first.
+            WorkerStuck: All slots have handlers that run on after their timeouts. Let the process end.
         """
+        dispatcher = self._prepare(None)
+        with _signals.stopping(self._stop, blocks_main=True) if self._has_signals else nullcontext():
+            dispatcher.run()
+
+    async def run_async(self) -> None:
+        """Like `run`, with the coroutines on the caller's event loop.
+
+        A cancellation stops the worker, and waits for the running jobs. A second one ends their grace.
+        """
+        dispatcher = self._prepare(asyncio.get_running_loop())
+        outcome: Future[None] = Future()
+
+        def work() -> None:
+            try:
+                dispatcher.run()
+            except BaseException as error:
+                outcome.set_exception(error)
+            else:
+                outcome.set_result(None)
+
+        ended = asyncio.wrap_future(outcome)
+        with _signals.stopping(self._stop, blocks_main=False) if self._has_signals else nullcontext():
+            threading.Thread(target=work, name="kontiki-worker", daemon=True).start()
+            try:
+                await asyncio.shield(ended)
+            except asyncio.CancelledError:
+                self._stop.begin()
+                try:
+                    await asyncio.shield(ended)
+                except asyncio.CancelledError:
+                    self._stop.end_grace()
+                    await asyncio.shield(ended)
+                raise
+
+    def stop(self) -> None:
+        """Starts no further job, and returns at once. Any thread, handler or signal handler may call it."""
+        self._stop.begin()
+        note_stop()
+
+    def _prepare(self, event_loop: asyncio.AbstractEventLoop | None) -> Dispatcher:
         if not self._handlers:
             raise RuntimeError("The worker has no handler. Call handle() before run().")
         if self._has_run:
             raise RuntimeError("A worker runs only once. Make a new Worker.")
         self._has_run = True
-        with _on_signals(self.stop):
-            self._dispatcher.run()
-
-    def stop(self) -> None:
-        """Starts no further job, and returns at once. Any thread, handler or signal handler may call it."""
-        self._dispatcher.stop()
-
-    def _report(self, error: BaseException, job: Job[Any] | None) -> None:
-        try:
-            self._on_error(error, job)
-        except BaseException:
-            logger.exception("on_error has failed")
-
-
-def _log_error(error: BaseException, job: Job[Any] | None) -> None:
-    if job is None:
-        logger.warning("%s", error)
-    else:
-        logger.error("The job %r of the queue %r has failed in try %d", job.id, job.queue, job.attempt, exc_info=error)
+        # Its queues and locks are made only now, because gevent may have replaced their classes since the import.
+        return Dispatcher(self._routes, self._handlers, self._journal, self._stop, self._options, event_loop)
 
 
 def _checked_name(name: str | None) -> str:
@@ -123,30 +171,3 @@ def _checked_queues(queues: list[str]) -> list[str]:
     if len({":" in queue for queue in queues}) > 1:
         raise ValueError('Give a weight to all queues or to none, as in ["urgent:3", "mail:1"].')
     return queues
-
-
-@contextmanager
-def _on_signals(stop: Callable[[], None]) -> Iterator[None]:
-    """Calls `stop` at SIGTERM and SIGINT, and then the application's own handler."""
-    is_main = threading.current_thread() is threading.main_thread()
-    numbers = (signal.SIGTERM, signal.SIGINT) if is_main else ()
-    earlier = {int(number): signal.getsignal(number) or signal.SIG_DFL for number in numbers}
-    process = os.getpid()
-
-    def on_signal(number: int, frame: FrameType | None) -> None:
-        handler = earlier[number]
-        if os.getpid() != process:  # a child that a handler has forked must still end at the signal
-            signal.signal(number, handler)
-            signal.raise_signal(number)
-            return
-        stop()
-        if callable(handler) and handler is not signal.default_int_handler:
-            handler(number, frame)
-
-    for number in earlier:
-        signal.signal(number, on_signal)
-    try:
-        yield
-    finally:
-        for number, handler in earlier.items():
-            signal.signal(number, handler)

@@ -19,6 +19,7 @@ from pathlib import Path
 
 from ._client import Client
 from ._errors import KontikiError
+from ._time import clock
 
 __all__ = ["Broker", "start_broker"]
 
@@ -62,9 +63,9 @@ def start_broker(
             )
         stack.callback(process.wait)
         stack.callback(process.kill)
-        deadline = time.monotonic() + timeout
+        deadline = clock() + timeout
         while not _is_ready(http):
-            if process.poll() is not None or time.monotonic() > deadline:
+            if process.poll() is not None or clock() > deadline:
                 raise KontikiError(f"The broker has not become ready. Its log:\n{log.read_text(errors='replace')}")
             time.sleep(0.02)
         url = f"http://{http}"

@@ -40,7 +40,7 @@ def a_bad_add_stores_nothing(scene):
     has(call("add", "job", 1), kind="KontikiError", status=404)
     assert scene.queue not in scene.http.get("/topics")
     scene.create()
-    for text, options in (("delay", {"delay": -1}), ("dealy", {"dealy": 1}), ("key", {"key": 7}),
+    for text, options in (("delay", {"delay": "soon"}), ("dealy", {"dealy": 1}), ("key", {"key": 7}),
                           ("empty", {"unique_id": ""}), ("unique_until", {"unique_id": "u"})):
         assert text in call("add", "job", 1, **options)["message"], options
         assert text in call("add_many", [{"name": "fine"}, {"name": "job", **options}])["message"], options

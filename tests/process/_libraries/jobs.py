@@ -163,9 +163,11 @@ def a_timeout_fails_the_try_and_keeps_the_slot(scene):
     scene.add(later=None)
     worker = scene.worker(handlers={"once": {"timeout": 0.2, "tries": 1}, "often": {"timeout": 0.2}, "job": {}})
     scene.job("obeys", state="dead", last_error="timeout")
-    scene.job("deaf", state="waiting", last_error="timeout")
-    scene.counts(dead=1, waiting=1, ready=1)
+    worker.awaits("start", id="deaf")
+    time.sleep(3)  # beyond the time for an aborted handler
+    has(scene.job("deaf"), state="locked")
     scene.open("deaf")
+    scene.job("deaf", state="waiting", last_error="timeout")
     scene.counts(dead=1, waiting=1)
     same(worker.started(), ["obeys", "deaf", "later"])
 
@@ -177,7 +179,8 @@ def each_end_of_a_handler_has_its_verdict(scene, queues=None):
               long=["fail", "€" * 20_000], half=["Reject", "a\ud800"])
     scene.add("twice", limited=["fail", "again"], insisting=["Retry", 0])
     scene.add("newer", unknown=None)
-    worker = scene.worker(queues=queues, handlers={"job": {"tries": 9}, "twice": {"tries": 2}}, concurrency=12)
+    worker = scene.worker(queues=queues, handlers={"job": {"tries": 9}, "twice": {"tries": 2}}, concurrency=12,
+                          unknown_name_wait=0)
     scene.counts(dead=9, waiting=2)
     # A job counts as dead before its letter is written.
     until("the letters are written", lambda: len(scene.http.messages(f"dlq.{scene.queue}")) >= 9)

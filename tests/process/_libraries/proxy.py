@@ -63,7 +63,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             with self.server.broker.open(self.command, self.path, body, Content_Type="application/json") as answer:
                 status, text = answer.status, answer.read()
         self.send_response(status)
-        self.send_header("Retry-After", "3600")
+        if any(route in self.path for route in ("/extend", "/accept")):  # a lock cannot wait
+            self.send_header("Retry-After", "3600")
         self.send_header("Content-Length", str(len(text)))
         self.end_headers()
         self.wfile.write(text[:5] if fate == CUT_ANSWER else text)

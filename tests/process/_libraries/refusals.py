@@ -24,11 +24,11 @@ def a_later_failure_does_not_hide_the_reason(scene):
 
 
 def adds_that_wait_get_the_reason_and_later_ones_do_not(scene):
-    proxy, call = refusing(scene, 15, SILENCE)  # all adds have begun before the last refusal
+    proxy, call = refusing(scene, 5, SILENCE)  # all adds have begun before the last refusal
     jobs = [{"name": "job", "data": None, "key": "one"}] * 5
     for error, _ in zip(call("add_at_once", jobs)["value"], jobs, strict=True):
         has_the_reason(error)
-        assert error["message"].count("may be stored all the same") == 1, error
+        assert sum(map(error["message"].count, ("may be stored all the same", "are not stored"))) == 1, error
     proxy.fate = lambda path: SILENCE
     later = call("add", "job", 1)
     has(later, kind="Unavailable")

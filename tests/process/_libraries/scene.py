@@ -1,7 +1,9 @@
 """One situation with one library: its queue, its folder and its processes."""
 import json
+import os
 import subprocess
 import sys
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 from pathlib import Path
 
@@ -12,7 +14,9 @@ from . import WITH_PYTHON_LIBRARY
 from .proxy import Proxy
 
 HERE = Path(__file__).resolve().parent
-PROGRAMS = {"python": (sys.executable, HERE / "application.py"), "typescript": ("node", HERE / "application.mjs")}
+LANGUAGES = {"python": (sys.executable, HERE / "application.py"), "typescript": ("node", HERE / "application.mjs")}
+PROGRAMS = LANGUAGES | {way: (sys.executable, HERE / "python_worker.py", way)
+                        for way in ("threads", "asyncio", "fork", "spawn", "forkserver")}
 LONG_LOCK_MS = 300_000
 SHORT_LOCK_MS = 6000
 
@@ -30,7 +34,7 @@ def has(fields, **expected):
 
 
 class Application:
-    """A process of application.py or application.mjs."""
+    """A process of one of the PROGRAMS."""
 
     def __init__(self, scene, plan):
         self.queue = scene.queue
@@ -54,6 +58,9 @@ class Application:
             assert found or not has_ended, f"the application has ended without the event {event} {fields}"
             return found
         return wait_until(f"{count} of the event {event} {fields}", find, HANG_SECONDS)[0]
+
+    def logs(self, text):
+        until(f"the log has {text!r}", lambda: text in self.output.with_suffix(".err").read_text())
 
     def started(self):
         return [event["id"] for event in self.events("start")]
@@ -140,3 +147,21 @@ class Scene(ExitStack):
         except AssertionError as error:
             error.add_note(f"last answer: {answers[-1]}")
             raise
+
+
+def play(test, rows, at_once):
+    """Each row has a situation, and one of the PROGRAMS. The variable ONLY chooses rows by a part of their name."""
+    def play_one(situation, language):
+        with Scene(test, situation.__name__, language) as scene:
+            try:
+                situation(scene)
+            except Exception as error:
+                error.add_note(scene.outputs())
+                raise
+
+    named = {f"{situation.__name__}-{language}": (situation, language) for situation, language in rows}
+    with ThreadPoolExecutor(at_once) as pool:
+        playing = {name: pool.submit(play_one, *row) for name, row in named.items() if os.getenv("ONLY", "") in name}
+        for name, outcome in playing.items():
+            with test.subTest(name):
+                outcome.result()

@@ -1,138 +1,218 @@
 """Fills a worker's slots, and follows each job from its take to its verdict."""
+import asyncio
 import math
-import time
 from functools import partial
+from typing import NamedTuple
 
-from .._errors import KontikiError, Unavailable, is_final
-from .handlers import Handler, Handlers
+from .._errors import Aborted, KontikiError, LockLost, Unavailable, WorkerStuck, is_final
+from .._job import abort
+from .._time import between, clock
+from .children import Children, ProcessOptions
+from .handlers import Handlers
+from .journal import Journal
 from .lease import Lease
-from .loop import Loop
+from .loop import Loop, Pool
 from .renewer import Renewer
 from .reporter import Reporter
 from .routes import BATCH_MAX, Reply, Routes
+from .runner import Outcome, Runner, Threads
 from .settler import TIMEOUT_SECONDS_FIRST, TIMEOUT_SECONDS_MAX, Settler
-from .verdict import GIVE_BACK, Verdict, failure
+from .stop import Stop
+from .suspects import Suspects
+from .unknown_names import UnknownNames
+from .verdict import GIVE_BACK
+from .watchdog import Watchdog
 
-# Failed requests are repeated at this pace, because a new leader gives an overdue lock only one second.
+# Renewals and verdicts are repeated at this pace, because a new leader gives an overdue lock only one second.
 TICK_SECONDS = 0.1
-ABORT_SECONDS = 2  # for an aborted handler to end
+PAUSE_SECONDS_MAX = 30  # after a failed take, whatever Retry-After says
+CHECK_SECONDS = 60  # between two readings of the queues' rules
+LOCK_USED_MAX = 2 / 3  # a new job whose lock may be older waits for a renewal
+BEGIN_SECONDS_MIN = 30  # for a thread, a process or the event loop to call the handler
+ALL_STUCK_SECONDS = 10
 CLOSING_SECONDS = 4  # after the grace, for the aborts and the last verdicts
 
 
-class Dispatcher:
-    """Lives on the thread that calls `run`. Other threads may only call `stop`."""
+class Options(NamedTuple):
+    concurrency: int
+    unknown_name_wait: float
+    processes: ProcessOptions | None
 
-    def __init__(self, routes: Routes, handlers: Handlers, concurrency: int, grace: float) -> None:
+
+class Dispatcher:
+    """Lives on the thread that calls `run`."""
+
+    def __init__(self, routes: Routes, handlers: Handlers, journal: Journal, stop: Stop, options: Options,
+                 event_loop: asyncio.AbstractEventLoop | None) -> None:
         self._routes = routes
         self._handlers = handlers
-        self._concurrency = concurrency
-        self._grace = grace
+        self._journal = journal
+        self._stop = stop
+        self._concurrency = options.concurrency
+        self._shares_process = options.concurrency > 1 and options.processes is None
         self._loop = Loop()
-        self._reporter = Reporter(self._loop, handlers.report)
-        self._renewer = Renewer(self._loop, routes, self._reporter, self._on_lost)
-        self._settler = Settler(self._loop, routes, self._reporter, self._on_settled)
+        self._slots = Pool(self._loop, "kontiki-slot")
+        self._requests = Pool(self._loop, "kontiki-request", spares=1)
+        self._reporter = Reporter(self._requests, journal)
+        self._runner: Runner
+        if options.processes is None:
+            self._runner = Threads(journal, stop, event_loop)
+        else:
+            self._runner = Children(options.processes, handlers, self._reporter, stop)
+        self._renewer = Renewer(self._requests, routes, self._reporter, self._on_lost)
+        self._settler = Settler(self._requests, routes, self._reporter, self._on_settled)
+        self._suspects = Suspects(self._requests, routes, self._reporter)
+        self._unknown_names = UnknownNames(self._reporter, options.unknown_name_wait)
+        self._watchdog = Watchdog(handlers, self._runner, self._reporter, stop)
 
         self._leases: set[Lease] = set()
+        self._waiting: list[Lease] = []  # those that are neither running nor decided
         self._reserved = 0  # slots for the take that is under way
         self._take_at = math.inf  # until the queues are checked
-        self._stopped_at = math.inf
+        self._check_at = -math.inf
+        self._check_timeout = TIMEOUT_SECONDS_FIRST
+        self._unstuck_at = clock()  # when a slot was last without a stuck handler
         self._failure: KontikiError | None = None
 
     def run(self) -> None:
         try:
-            self._check_queues(TIMEOUT_SECONDS_FIRST)
+            self._runner.open()
             self._work()
         finally:
-            self._loop.close()
             for lease in self._leases:
-                lease.job.aborted.set()
+                abort(lease.job, lease.job.abort_reason or Aborted("The worker has ended."))
+                self._runner.interrupt(lease)
+            self._runner.close()
+            self._slots.close()
+            self._requests.close()
         if unsettled := sum(not lease.is_settled for lease in self._leases):
             message = f"No broker has answered the verdicts of {unsettled} job(s). They may run again."
-            self._handlers.report(Unavailable(message), None)
+            self._journal.error(Unavailable(message))
+        self._journal.stopped(self._failure)
         if self._failure is not None:
             raise self._failure
-
-    def stop(self) -> None:
-        self._stopped_at = min(self._stopped_at, time.monotonic())
-        self._loop.wake()
-
-    @property
-    def _is_stopping(self) -> bool:
-        return self._stopped_at < math.inf
 
     @property
     def _free(self) -> int:
         """Negative after a request that has taken jobs although some of its verdicts have failed."""
         return self._concurrency - len(self._leases) - self._reserved
 
-    def _work(self) -> None:
-        tick_at = time.monotonic()
-        while not self._is_over():
-            self._loop.turn(tick_at - time.monotonic())
-            now = time.monotonic()
-            may_take = not self._is_stopping and self._free >= 0
-            if now >= tick_at:
-                tick_at = now + TICK_SECONDS
-                self._watch_handlers(now)
-                self._renewer.tick(self._leases, now)
-                self._settler.tick(may_take=may_take)
-            self._settler.flush(may_take=may_take)
-            if may_take and self._free > 0 and not self._reserved and now >= self._take_at:
-                self._reserved = min(self._free, BATCH_MAX)
-                self._loop.spawn(partial(self._routes.take, self._reserved), self._on_taken)
+    @property
+    def _active(self) -> int:
+        return self._reserved + sum(not lease.is_stuck for lease in self._leases)
 
-    def _is_over(self) -> bool:
-        if not self._is_stopping:
-            return False
-        is_busy = self._reserved or self._reporter.is_busy or any(not lease.is_settled for lease in self._leases)
-        return not is_busy or time.monotonic() >= self._stopped_at + self._grace + CLOSING_SECONDS
+    @property
+    def _may_refill(self) -> bool:
+        return not self._stop.has_begun and self._free >= 0 and not self._suspects.limits_takes
+
+    def _work(self) -> None:
+        tick_at = clock()
+        while not self._stop.has_begun:
+            tick_at = self._turn(tick_at)
+        running = sum(lease.is_running and not lease.is_stuck for lease in self._leases)
+        self._reporter.write(partial(self._journal.stopping, self._stop, running))
+        while self._is_busy() and clock() < self._stop.grace_ends_at + CLOSING_SECONDS:
+            tick_at = self._turn(tick_at)
+
+    def _is_busy(self) -> bool:
+        return self._reserved > 0 or self._reporter.is_busy or any(not lease.is_settled for lease in self._leases)
+
+    def _turn(self, tick_at: float) -> float:
+        """Returns the time of the next tick."""
+        self._loop.turn(tick_at - clock())
+        now = clock()
+        if self._waiting:
+            self._waiting = [lease for lease in self._waiting if not self._admit(lease, now)]
+        if now >= tick_at:
+            self._renewer.tick(self._leases, now)
+            self._watch_handlers(now)
+            self._settler.tick(may_take=self._may_refill)
+            if now >= self._check_at:
+                self._check_at = math.inf
+                self._requests.spawn(partial(self._routes.check_queues, self._check_timeout), self._on_checked)
+            tick_at = now + TICK_SECONDS * between(0.5, 1.5)
+        self._settler.flush(may_take=self._may_refill)
+        if self._free > 0 and not self._reserved and now >= self._take_at and not self._stop.has_begun:
+            self._take()
+        return tick_at
 
     def _fail(self, error: KontikiError) -> None:
-        self._failure = error
-        self.stop()
+        self._failure = self._failure or error
+        self._stop.begin()
 
-    def _check_queues(self, timeout: float, pause: float = 0) -> None:
-        def check() -> KontikiError | None:
-            time.sleep(pause)
-            return self._routes.check_queues(timeout)
+    def _repeat_at(self, error: KontikiError) -> float:
+        self._reporter.report_repeated(error)
+        return clock() + min(self._routes.backoff.after(error), PAUSE_SECONDS_MAX)
 
-        def on_checked(error: KontikiError | None) -> None:
-            if error is None:
-                self._take_at = time.monotonic()
-            elif isinstance(error, Unavailable):
-                self._reporter.report_repeated(error)
-                self._check_queues(min(2 * timeout, TIMEOUT_SECONDS_MAX), TICK_SECONDS)
-            else:
-                self._fail(error)
+    def _on_checked(self, error: KontikiError | None) -> None:
+        is_first = self._take_at == math.inf
+        self._check_at = clock() + CHECK_SECONDS
+        if error is None:
+            if is_first:
+                self._take_at = clock()
+                self._reporter.write(partial(self._journal.started, self._routes.names, self._concurrency))
+        elif not is_first:
+            self._reporter.report_repeated(error)
+        elif isinstance(error, Unavailable):
+            self._check_at = self._repeat_at(error)
+            self._check_timeout = min(2 * self._check_timeout, TIMEOUT_SECONDS_MAX)
+        else:
+            self._fail(error)
 
-        self._loop.spawn(check, on_checked)
+    def _take(self) -> None:
+        if self._suspects.limits_takes and self._active:
+            return
+        self._reserved = 1 if self._suspects.limits_takes else min(self._free, BATCH_MAX)
+        self._suspects.on_take()
+        self._requests.spawn(partial(self._routes.take, self._reserved), self._on_taken)
 
     def _on_taken(self, reply: Reply) -> None:
         self._reserved = 0
         if reply.error is None:
-            self._start(reply.taken)
+            self._routes.backoff.reset()
+            self._hold(reply.taken)
+            if not self._active:
+                self._suspects.on_empty_take()
         elif is_final(reply.error):
             self._fail(reply.error)
         else:
-            self._reporter.report_repeated(reply.error)
-            self._take_at = time.monotonic() + TICK_SECONDS
+            self._take_at = self._repeat_at(reply.error)
 
-    def _start(self, leases: list[Lease]) -> None:
-        self._leases.update(leases)
-        for lease in leases:
-            handler = self._handlers.find(lease.job)
+    def _hold(self, taken: list[Lease]) -> None:
+        for lease in taken:
+            lease.is_last_try = lease.job.attempt >= (self._routes.tries[lease.job.queue] or math.inf)
+        self._leases.update(taken)
+        self._waiting += taken
+
+    def _admit(self, lease: Lease, now: float) -> bool:
+        """Starts the job, or gives it a verdict. Returns False if it must wait."""
+        assert not lease.is_running and not lease.is_decided
+        step = "start"
+        if self._stop.has_begun or lease.is_lost:
+            step = "give back"
+        elif lease.job.name not in self._handlers:
+            self._settler.add(lease, self._unknown_names.verdict_for(lease, now))
+            return True
+        elif lease.lock_used(now) > LOCK_USED_MAX:
+            step = "wait"
+        elif self._shares_process and lease.is_last_try and lease.job.attempt > 1:
+            step = self._suspects.judge(lease, is_alone=self._active == 1)
+        if step == "give back":
+            self._settler.add(lease, GIVE_BACK)
+        elif step == "start":
+            handler = self._handlers[lease.job.name]
             lease.is_running = True
-            lease.is_last_try = handler.is_last_try(lease.job)
-            lease.times_out_at = time.monotonic() + handler.timeout
-            self._loop.spawn(partial(self._run_handler, handler, lease), partial(self._on_ended, lease))
+            lease.times_out_at = now + max(handler.timeout, BEGIN_SECONDS_MIN)
+            self._slots.spawn(partial(self._runner.run, handler, lease), partial(self._on_ended, lease))
+        return step != "wait"
 
-    def _run_handler(self, handler: Handler, lease: Lease) -> Verdict:
-        """Runs on another thread."""
-        return GIVE_BACK if self._is_stopping else self._handlers.run(handler, lease.job)
-
-    def _on_ended(self, lease: Lease, verdict: Verdict) -> None:
-        lease.is_running = False
-        self._settler.add(lease, lease.abort_verdict or verdict)
+    def _on_ended(self, lease: Lease, outcome: Outcome) -> None:
+        lease.is_running = lease.is_stuck = False
+        if outcome.fatal is not None:
+            self._fail(outcome.fatal)
+        if outcome.error is not None and lease.abort_verdict is None:
+            self._reporter.report(outcome.error, lease, outcome.verdict)
+        self._settler.add(lease, lease.abort_verdict or outcome.verdict)
         if lease.is_settled:
             self._leases.remove(lease)
 
@@ -141,29 +221,23 @@ class Dispatcher:
             lease.is_settled = True
             if not lease.is_running:
                 self._leases.remove(lease)
-        self._start(taken)
+        self._hold(taken)
 
     def _on_lost(self, lease: Lease, error: KontikiError) -> None:
-        # The verdict frees the job's key, so it waits for the handler's end.
-        if not lease.is_decided:
-            self._abort(lease, GIVE_BACK, error, math.inf)
+        self._watchdog.abort(lease, LockLost(str(error), error.status, error.code))
 
     def _watch_handlers(self, now: float) -> None:
-        for lease in self._leases:
-            if lease.is_decided:
-                continue
-            if lease.abort_verdict is not None and now >= lease.abandon_at:
-                self._settler.add(lease, lease.abort_verdict)
-            elif now >= lease.times_out_at:
-                error = KontikiError("The handler has exceeded its timeout.")
-                self._abort(lease, failure("timeout", is_last=lease.is_last_try), error, now + ABORT_SECONDS)
-            elif now >= self._stopped_at + self._grace:
-                error = KontikiError("The handler has not ended within the grace of the stop. The job is given back.")
-                self._abort(lease, GIVE_BACK, error, now + ABORT_SECONDS)
-
-    def _abort(self, lease: Lease, verdict: Verdict, error: KontikiError, abandon_at: float) -> None:
-        lease.abandon_at = min(lease.abandon_at, abandon_at)
-        if lease.abort_verdict is None:
-            lease.abort_verdict = verdict
-            lease.job.aborted.set()
-            self._reporter.report(error, lease.job)
+        running = [lease for lease in self._leases if lease.is_running]
+        self._watchdog.tick(running, now)
+        stuck = [lease for lease in running if lease.is_stuck]
+        if len(stuck) < self._concurrency:
+            self._unstuck_at = now
+        elif now >= self._unstuck_at + ALL_STUCK_SECONDS:
+            self._fail(WorkerStuck(f"All {len(stuck)} slot(s) have handlers that run on after their timeouts. "
+                                   "Restart the process. With processes=N, the worker can end such handlers."))
+        # A stuck job keeps its key until a stop has nothing else to wait for.
+        is_ending = self._stop.has_begun and (
+            not self._active or now >= self._stop.grace_ends_at + self._runner.abort_seconds)
+        for lease in stuck:
+            if is_ending or not lease.has_begun:
+                self._settler.add(lease, lease.abort_verdict or GIVE_BACK)

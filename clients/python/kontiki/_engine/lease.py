@@ -4,6 +4,8 @@ from dataclasses import dataclass
 from typing import Any
 
 from .._job import Job
+from .._time import clock
+from .stop import Stop
 from .verdict import Verdict
 
 
@@ -12,17 +14,37 @@ class Lease:
     """Takes one of the worker's slots until the handler has ended and the broker has answered the verdict."""
 
     job: Job[Any]
-    receipt: str
+    message: dict[str, Any]  # of the take
     lock_ms: int
     renewed_at: float
     is_renewing: bool = False
     is_lost: bool = False
 
-    is_running: bool = False
-    is_last_try: bool = False
+    is_last_try: bool = False  # of the queue
+    is_suspect: bool | None = None  # see Suspects
+
+    is_running: bool = False  # a runner has it
+    has_begun: bool = False  # the runner has called the handler
     times_out_at: float = math.inf
     abort_verdict: Verdict | None = None  # replaces the handler's verdict
-    abandon_at: float = math.inf  # when abort_verdict is sent although the handler still runs
+    overdue_at: float = math.inf  # when the Watchdog next reports that the handler has not ended
+    is_stuck: bool = False
 
     is_decided: bool = False  # the Settler has got the one verdict of this lease
     is_settled: bool = False
+
+    @property
+    def receipt(self) -> str:
+        return str(self.message["receipt"])
+
+    def lock_used(self, now: float) -> float:
+        """From 1 on, the lock may have ended."""
+        return (now - self.renewed_at) * 1000 / max(self.lock_ms, 1)
+
+    def begin(self, stop: Stop, timeout: float) -> bool:
+        """The handler's thread calls this right before the handler. False means that the job must not start."""
+        now = clock()
+        if not stop.has_begun and self.abort_verdict is None and self.lock_used(now) < 1:
+            self.times_out_at = now + timeout
+            self.has_begun = True
+        return self.has_begun

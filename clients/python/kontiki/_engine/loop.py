@@ -1,58 +1,77 @@
 """One thread owns a worker's state. Daemon threads run everything that blocks, and post the results to it."""
+import queue
 import threading
 from collections.abc import Callable
 from functools import partial
-from queue import Empty, SimpleQueue
 from typing import Any, TypeVar
 
 Result = TypeVar("Result")
 
 
 class Loop:
-    """Only the owning thread may use it, except for `wake`. The callers of `spawn` bound the number of threads.
-
-    ThreadPoolExecutor does not fit: Python joins its threads at exit, so a stuck handler would keep the process.
-    """
-
     def __init__(self) -> None:
-        self._tasks: SimpleQueue[tuple[Callable[[], Any], Callable[[Any], None]] | None] = SimpleQueue()
-        self._events: SimpleQueue[Callable[[], None]] = SimpleQueue()
-        self._threads = 0
-        self._busy = 0
+        self._events: queue.SimpleQueue[Callable[[], None]] = queue.SimpleQueue()
 
-    def spawn(self, work: Callable[[], Result], then: Callable[[Result], None]) -> None:
-        """Runs `work` on another thread at once, and `then` in a later `turn`."""
-        self._busy += 1
-        if self._busy > self._threads:
-            self._threads += 1
-            threading.Thread(target=self._serve, name=f"kontiki-{self._threads}", daemon=True).start()
-        self._tasks.put((work, then))
-
-    def wake(self) -> None:
-        """Ends the wait of `turn`. A signal handler may call it, because SimpleQueue is reentrant."""
-        self._events.put(lambda: None)
+    def post(self, event: Callable[[], None]) -> None:
+        """Any thread may call it."""
+        self._events.put(event)
 
     def turn(self, timeout: float) -> None:
-        """Waits for one result, and handles all that have arrived. Raises the exception of a `work`."""
+        """Waits for one event, and handles all that have arrived."""
         try:
             event = self._events.get(timeout=max(timeout, 0))
-        except Empty:
+        except queue.Empty:
             return
         event()
         for _ in range(self._events.qsize()):
             self._events.get()()
 
+
+class Pool:
+    """Only the loop's thread may use it. The callers of `spawn` bound the number of threads.
+
+    ThreadPoolExecutor does not fit: Python joins its threads at exit, so a stuck handler would keep the process.
+    """
+
+    def __init__(self, loop: Loop, name: str, spares: int = 0) -> None:
+        self._loop = loop
+        self._name = name
+        self._spares = spares
+        self._tasks: queue.SimpleQueue[Callable[[], None] | None] = queue.SimpleQueue()
+        self._new_threads: queue.SimpleQueue[int | None] = queue.SimpleQueue()
+        self._threads = 0
+        self._busy = 0
+        # Starting a thread waits for it, which takes too long for the loop while handlers compute.
+        threading.Thread(target=self._start_threads, name=name, daemon=True).start()
+
+    def spawn(self, work: Callable[[], Result], then: Callable[[Result], None]) -> None:
+        """Runs `work` on another thread, and `then` in a later turn. That turn raises an exception of `work`."""
+        self._busy += 1
+        while self._threads < self._busy + self._spares:
+            self._threads += 1
+            self._new_threads.put(self._threads)
+        self._tasks.put(lambda: self._loop.post(partial(self._finish, then, work())))
+
     def close(self) -> None:
         """Lets each thread end after its present work."""
+        self._new_threads.put(None)
         for _ in range(self._threads):
             self._tasks.put(None)
 
+    def _start_threads(self) -> None:
+        for number in iter(self._new_threads.get, None):
+            self._do(threading.Thread(target=self._serve, name=f"{self._name}-{number}", daemon=True).start)
+
     def _serve(self) -> None:
-        for work, then in iter(self._tasks.get, None):
-            try:
-                self._events.put(partial(self._finish, then, work()))
-            except BaseException as error:
-                self._events.put(partial(_raise, error))
+        while task := self._tasks.get():
+            self._do(task)
+            del task  # an idle thread keeps no job's data
+
+    def _do(self, task: Callable[[], None]) -> None:
+        try:
+            task()
+        except BaseException as error:
+            self._loop.post(partial(_raise, error))
 
     def _finish(self, then: Callable[[Any], None], result: object) -> None:
         self._busy -= 1

@@ -6,7 +6,7 @@ from functools import partial
 
 from .._errors import NO_QUEUE, KontikiError, is_final
 from .lease import Lease
-from .loop import Loop
+from .loop import Pool
 from .reporter import Reporter
 from .routes import Reply, Routes, batches
 
@@ -17,7 +17,7 @@ TIMEOUT_SECONDS_MAX = 15
 class Renewer:
     """A lock is renewed until its verdict is answered, because the verdict may be stuck at a silent broker."""
 
-    loop: Loop
+    pool: Pool
     routes: Routes
     reporter: Reporter
     on_lost: Callable[[Lease, KontikiError], None]
@@ -37,13 +37,13 @@ class Renewer:
     def _renew(self, leases: list[Lease], now: float, timeout: float) -> None:
         for lease in leases:
             lease.is_renewing = True
-        self.loop.spawn(partial(self.routes.extend, leases, timeout), partial(self._on_reply, leases, now))
+        self.pool.spawn(partial(self.routes.extend, leases, timeout), partial(self._on_reply, leases, now))
 
     def _on_reply(self, leases: list[Lease], sent_at: float, reply: Reply) -> None:
         for lease in leases:
             lease.is_renewing = False
             error = reply.refused.get(lease.receipt)
-            has_ended = sent_at >= lease.renewed_at + lease.lock_ms / 1000
+            has_ended = lease.lock_used(sent_at) >= 1
             if error is None:
                 lease.renewed_at = sent_at
             elif error.status == 409 or error.code == NO_QUEUE or (has_ended and is_final(error)):

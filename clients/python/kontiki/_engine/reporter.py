@@ -1,39 +1,63 @@
-"""Passes the worker's own errors to `on_error`, which may be slow, and so must not run on the loop."""
+"""Passes the loop's reports to the Journal, which may be slow, and so must not run on the loop."""
 import math
-import time
+import threading
 from collections import deque
-from typing import Any
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from functools import partial
 
 from .._errors import KontikiError
-from .._job import Job
-from .handlers import Report
-from .loop import Loop
+from .._time import clock
+from .journal import Journal
+from .lease import Lease
+from .loop import Pool
+from .verdict import Verdict
 
 REPEAT_SECONDS = 5
-WAITING_MAX = 10_000  # then the oldest error is dropped
+PAUSE_WAIT_SECONDS = 1
+WAITING_MAX = 10_000  # then the oldest report is dropped
 
 
 class Reporter:
-    def __init__(self, loop: Loop, report: Report) -> None:
+    """Only `paused` is for other threads than the loop's."""
+
+    def __init__(self, pool: Pool, journal: Journal) -> None:
         self.is_busy = False
-        self._loop = loop
-        self._report = report
-        self._waiting: deque[tuple[KontikiError, Job[Any] | None]] = deque(maxlen=WAITING_MAX)
+        self.journal = journal
+        self._pool = pool
+        self._waiting: deque[Callable[[], None]] = deque(maxlen=WAITING_MAX)
+        self._writing = threading.Lock()
         self._quiet_until = -math.inf
 
-    def report(self, error: KontikiError, job: Job[Any] | None = None) -> None:
-        self._waiting.append((error, job))
+    def write(self, entry: Callable[[], None]) -> None:
+        self._waiting.append(entry)
         if not self.is_busy:
             self._pass_on()
 
+    def report(self, error: BaseException, lease: Lease | None = None, verdict: Verdict | None = None) -> None:
+        self.write(partial(self.journal.error, error, lease, verdict))
+
     def report_repeated(self, error: KontikiError) -> None:
         """For a request that will be repeated. An outage gives one report in REPEAT_SECONDS."""
-        if time.monotonic() >= self._quiet_until:
-            self._quiet_until = time.monotonic() + REPEAT_SECONDS
+        if clock() >= self._quiet_until:
+            self._quiet_until = clock() + REPEAT_SECONDS
             self.report(error)
+
+    @contextmanager
+    def paused(self) -> Iterator[None]:
+        """A fork during a report would leave the log's file locked in the child for ever."""
+        is_paused = self._writing.acquire(timeout=PAUSE_WAIT_SECONDS)
+        try:
+            yield
+        finally:
+            if is_paused:
+                self._writing.release()
 
     def _pass_on(self) -> None:
         self.is_busy = bool(self._waiting)
         if self.is_busy:
-            error, job = self._waiting.popleft()
-            self._loop.spawn(lambda: self._report(error, job), lambda _: self._pass_on())
+            self._pool.spawn(partial(self._write_now, self._waiting.popleft()), lambda _: self._pass_on())
+
+    def _write_now(self, entry: Callable[[], None]) -> None:
+        with self._writing:
+            entry()

@@ -1,11 +1,11 @@
 """A worker's requests. Each method makes one attempt, and blocks."""
-import time
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple, TypeVar
 
 from .._errors import KontikiError, error_in
 from .._job import job_in
+from .._time import clock
 from .._transport import Answer, Request, Transport
 from .lease import Lease
 from .verdict import Verdict
@@ -35,6 +35,8 @@ class Routes:
 
     def __init__(self, transport: Transport, queues: list[str], worker: str) -> None:
         self.names = [queue.partition(":")[0] for queue in queues]
+        self.tries: dict[str, int | None] = {}  # by queue
+        self.backoff = transport.new_backoff()  # of takes
         self._transport = transport
         self._from = ",".join(queues)
         self._worker = worker
@@ -50,14 +52,21 @@ class Routes:
             if error is not None:
                 return error
             locks_ms.append(queue["lock_ms"])
+            self.tries[name] = queue["tries"]
         if min(locks_ms) < LOCK_MS_MIN:
             self._lock = f"&lock={LOCK_MS_USUAL}ms"
         self._take_timeout = min(max(min(locks_ms) / 3000, 5), 30)
         return None
 
+    def last_error(self, lease: Lease, timeout: float) -> str | None:
+        """None if it is unknown."""
+        job = lease.job
+        request = Request("GET", f"/api/queues/{job.queue}/job?partition={job.partition}&offset={job.offset}")
+        return self._transport.attempt(request, timeout).fields.get("last_error")
+
     def take(self, count: int) -> Reply:
         path = f"/queues/take?from={self._from}&max={count}&wait={TAKE_WAIT_SECONDS}s{self._lock}"
-        return _reply(self._post_named(path, None, TAKE_WAIT_SECONDS + self._take_timeout), [])
+        return _reply(clock(), self._post_named(path, None, TAKE_WAIT_SECONDS + self._take_timeout), [])
 
     def settle_and_take(self, verdicts: Sequence[tuple[Lease, Verdict]]) -> Reply:
         """Takes up to one job for each verdict, and does not wait for jobs. It serves only one queue."""
@@ -66,7 +75,7 @@ class Routes:
             choices = {name: text for name, text in (("reason", verdict.reason), ("wait", verdict.wait)) if text}
             body[verdict.kind].append({"receipt": lease.receipt, **choices} if choices else lease.receipt)
         path = f"{_path_of(verdicts[0][0])}/next?max={len(verdicts)}{self._lock}"
-        return _reply(self._post_named(path, body, self._take_timeout), [lease for lease, _ in verdicts])
+        return _reply(clock(), self._post_named(path, body, self._take_timeout), [lease for lease, _ in verdicts])
 
     def settle(self, leases: list[Lease], verdict: Verdict, timeout: float) -> Reply:
         """The leases are of one queue."""
@@ -79,15 +88,15 @@ class Routes:
 
     def _send_receipts(self, action: str, leases: list[Lease], fields: dict[str, str], timeout: float) -> Reply:
         body: dict[str, object] = {"receipts": [lease.receipt for lease in leases], **fields}
-        return _reply(self._post(f"{_path_of(leases[0])}/{action}", body, timeout), leases)
+        return _reply(clock(), self._post(f"{_path_of(leases[0])}/{action}", body, timeout), leases)
 
     def _post_named(self, path: str, body: object, timeout: float) -> Answer:
         """Brokers before 0.4.0 refuse the worker's name."""
-        if time.monotonic() >= self._nameless_until:
+        if clock() >= self._nameless_until:
             answer = self._post(f"{path}&worker={self._worker}", body, timeout)
             if answer.error is None or answer.error.status != 400 or '"worker"' not in str(answer.error):
                 return answer
-            self._nameless_until = time.monotonic() + NAMELESS_SECONDS
+            self._nameless_until = clock() + NAMELESS_SECONDS
         return self._post(path, body, timeout)
 
     def _post(self, path: str, body: object, timeout: float) -> Answer:
@@ -98,10 +107,10 @@ def _path_of(lease: Lease) -> str:
     return f"/queues/{lease.job.queue}/{lease.job.queue}"
 
 
-def _reply(answer: Answer, sent: list[Lease]) -> Reply:
+def _reply(sent_at: float, answer: Answer, sent: list[Lease]) -> Reply:
+    """A lock counts from the request, because the answer may have waited for a frozen process."""
     fields, error = answer
-    now = time.monotonic()
-    taken = [Lease(job_in(one), one["receipt"], fields["lock_ms"], now) for one in fields.get("messages", ())]
+    taken = [Lease(job_in(one), one, fields["lock_ms"], sent_at) for one in fields.get("messages", ())]
     if error is not None and "failed" not in fields:
         return Reply(taken, {lease.receipt: error for lease in sent}, error)
     # Each receipt counts by itself, whatever the status.

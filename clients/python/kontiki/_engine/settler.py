@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from .._errors import is_final
 from .lease import Lease
-from .loop import Loop
+from .loop import Pool
 from .reporter import Reporter
 from .routes import Reply, Routes, batches
 from .verdict import Verdict
@@ -30,7 +30,7 @@ class Settler:
     Each entry holds one of the worker's slots, which bounds the lists and the requests.
     """
 
-    loop: Loop
+    pool: Pool
     routes: Routes
     reporter: Reporter
     on_reply: Callable[[list[Lease], list[Lease]], None]  # gets the settled leases, and the new ones
@@ -74,7 +74,7 @@ class Settler:
 
     def _send(self, entries: list[Entry], request: Callable[[], Reply]) -> None:
         self._requests += 1
-        self.loop.spawn(request, partial(self._read, entries))
+        self.pool.spawn(request, partial(self._read, entries))
 
     def _read(self, entries: list[Entry], reply: Reply) -> None:
         self._requests -= 1
@@ -86,6 +86,6 @@ class Settler:
                 self._failed.append(Entry(lease, verdict, min(2 * timeout, TIMEOUT_SECONDS_MAX)))
                 continue
             if error is not None and lease.abort_verdict is None:
-                self.reporter.report(error, lease.job)
+                self.reporter.report(error, lease)
             settled.append(lease)
         self.on_reply(settled, reply.taken)

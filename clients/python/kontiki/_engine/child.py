@@ -1,0 +1,108 @@
+"""One child process, as its parent sees it."""
+import multiprocessing
+import os
+import select
+import signal
+import threading
+import time
+from collections.abc import Callable
+from contextlib import suppress
+from multiprocessing.connection import Connection
+from typing import Any
+
+from .._errors import Aborted
+from .._time import clock
+from . import child_main
+from .handlers import Handlers
+
+POLL_MS = 100
+EXIT_POLL_SECONDS = 0.002
+
+# A forked process must not keep these open, or the children would not notice their parent's end.
+_parent_ends: set[Connection] = set()
+
+
+def _close_parent_ends() -> None:
+    while _parent_ends:
+        _parent_ends.pop().close()
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_close_parent_ends)
+
+
+class Child:
+    """One thread uses it at a time, except for `kill`. Siblings share `lock`, since a start also reaps processes."""
+
+    def __init__(self, start_method: str, lock: threading.Lock, handlers: Handlers, max_memory: int | None) -> None:
+        self.jobs = 0
+        self._lock = lock
+        context: Any = multiprocessing.get_context(start_method)
+        with lock:
+            self._pipe, its_pipe = context.Pipe()
+            self._its_lifeline, self._lifeline = context.Pipe(duplex=False)
+            for end in (self._pipe, its_pipe):
+                os.set_blocking(end.fileno(), True)  # gevent's sockets are not
+            _parent_ends.update((self._pipe, self._lifeline))
+            self._process = context.Process(target=child_main.main, name="kontiki-child", daemon=False,
+                                            args=(its_pipe, self._its_lifeline, handlers, max_memory))
+            with its_pipe:
+                try:
+                    self._process.start()
+                except BaseException:
+                    self._close_pipes()
+                    raise
+        self._poll = select.poll()
+        self._poll.register(self._pipe, select.POLLIN)
+
+    def is_alive(self) -> bool:
+        with self._lock:
+            return self._process.exitcode is None
+
+    def send(self, message: object) -> None:
+        with suppress(ConnectionError):  # `receive` notices the child's end
+            self._pipe.send(message)
+
+    def receive(self, gives_up: Callable[[], bool]) -> Any:
+        """Returns None if the child has ended, or once `gives_up` is true."""
+        while not self._poll.poll(POLL_MS):
+            if gives_up() or not self.is_alive():  # a process that it has forked may keep the pipe open
+                return None
+        try:
+            return self._pipe.recv()
+        except (EOFError, OSError):
+            return None
+
+    def abort(self, reason: Aborted, deadline: float) -> None:
+        """Raises the reason in the handler, and waits for the handler's end."""
+        self.send(reason)
+        with suppress(ProcessLookupError):
+            os.kill(self._process.pid, signal.SIGUSR1)
+        self.receive(lambda: clock() >= deadline)
+
+    def kill(self) -> None:
+        for kill in (os.killpg, os.kill):  # a new child has no group yet
+            with suppress(ProcessLookupError, PermissionError):  # macOS refuses a group of zombies
+                kill(self._process.pid, signal.SIGKILL)
+
+    def end(self, deadline: float = 0) -> str:
+        """Lets the child exit until the deadline, and kills its group. Returns how the child has ended."""
+        while clock() < deadline and self.is_alive():
+            time.sleep(EXIT_POLL_SECONDS)
+        self.kill()
+        while self.is_alive():
+            time.sleep(EXIT_POLL_SECONDS)
+        self.forget()
+        code = self._process.exitcode
+        names = {-number: number.name for number in signal.Signals}
+        return f"exited with {code}" if code >= 0 else f"was killed by {names.get(code, f'signal {-code}')}"
+
+    def forget(self) -> None:
+        """Sends no signal, because the id of a child that has ended long ago may name another process."""
+        with self._lock:
+            self._close_pipes()
+
+    def _close_pipes(self) -> None:
+        for end in (self._pipe, self._lifeline, self._its_lifeline):
+            _parent_ends.discard(end)
+            end.close()

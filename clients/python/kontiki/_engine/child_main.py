@@ -1,0 +1,141 @@
+"""The program of a child process, and its messages.
+
+The child sends READY. Then it gets a job's name and message, and answers with an Answer, until it gets None.
+For an abort the parent sends the reason, and then SIGUSR1. An aborted child gets no further job.
+"""
+import os
+import pickle
+import signal
+import sys
+import threading
+from contextlib import suppress
+from multiprocessing.connection import Connection
+from types import FrameType
+from typing import Any, NamedTuple
+
+from .._errors import Aborted
+from .._job import Job, abort, job_in
+from .caller import Caller
+from .coroutines import Coroutines
+from .handlers import Handlers
+from .reasons import summary_of, trace_of
+from .verdict import Verdict
+
+READY = "ready"
+
+_stopped_process: int | None = None
+
+
+def note_stop() -> None:
+    """A handler's call of `stop` reaches only the child's copy of the worker. So the Answer passes it on."""
+    global _stopped_process
+    _stopped_process = os.getpid()
+
+
+class PackedError(NamedTuple):
+    """Not every exception can be pickled, and a trace never."""
+
+    pickled: bytes
+    summary: str
+    trace: str
+
+    @staticmethod
+    def of(error: BaseException) -> "PackedError":
+        try:
+            pickled = pickle.dumps(error)
+        except Exception:
+            pickled = b""
+        return PackedError(pickled, f"{type(error).__name__}: {summary_of(error)}", trace_of(error))
+
+    def unpack(self) -> BaseException:
+        note = f"In the child process:\n{self.trace.rstrip()}"
+        try:
+            error: BaseException = pickle.loads(self.pickled)
+            error.add_note(note)
+        except Exception:
+            error = RuntimeError(self.summary)
+            error.add_note(note)
+        return error
+
+
+class Answer(NamedTuple):
+    verdict: Verdict
+    error: PackedError | None
+    is_too_large: bool
+    stops_worker: bool
+
+
+def main(pipe: Connection, lifeline: Connection, handlers: Handlers, max_memory: int | None) -> None:
+    os.setsid()
+    _end_with_parent(lifeline)
+    _leave_stops_to_parent()
+    os.set_inheritable(pipe.fileno(), False)
+    caller = Caller(Coroutines(None), lambda: False)
+    job: Job[Any] | None = None
+
+    def on_abort(number: int, frame: FrameType | None) -> None:
+        if job is not None and pipe.poll():
+            abort(job, reason := pipe.recv())
+            if not caller.coroutines.cancel(job):
+                raise reason
+
+    signal.signal(signal.SIGUSR1, on_abort)
+    try:
+        pipe.send(READY)
+        while isinstance(order := pipe.recv(), tuple):
+            name, message = order
+            errors: list[PackedError] = []
+            job = job_in(message)
+            verdict = caller.call(handlers[name], job, lambda: True,
+                                  lambda error, _: errors.append(PackedError.of(error)))
+            job = None
+            _flush_output()
+            is_too_large = max_memory is not None and _resident_bytes() > max_memory
+            pipe.send(Answer(verdict, errors[0] if errors else None, is_too_large, _stopped_process == os.getpid()))
+    except (EOFError, ConnectionError, Aborted):  # the parent has gone, or its abort has just missed the handler
+        os.killpg(0, signal.SIGKILL)
+    caller.coroutines.close()
+
+
+def _end_with_parent(lifeline: Connection) -> None:
+    """Only the parent has the other end, and never writes to it."""
+    def watch() -> None:
+        lifeline.poll(None)
+        os.killpg(0, signal.SIGKILL)
+
+    if sys.platform == "linux":  # the kernel kills the group, even while C code holds the interpreter's lock
+        import fcntl
+        fcntl.fcntl(lifeline, fcntl.F_SETOWN, -os.getpid())
+        fcntl.fcntl(lifeline, fcntl.F_SETSIG, signal.SIGKILL)
+        fcntl.fcntl(lifeline, fcntl.F_SETFL, os.O_ASYNC)
+    else:
+        threading.Thread(target=watch, daemon=True).start()
+
+
+def _leave_stops_to_parent() -> None:
+    """systemd sends SIGTERM to all processes. SIG_IGN would also hold for those that a handler starts."""
+    process = os.getpid()
+
+    def on_signal(number: int, frame: FrameType | None) -> None:
+        if os.getpid() != process:
+            signal.signal(number, signal.SIG_DFL)
+            signal.raise_signal(number)
+
+    signal.set_wakeup_fd(-1)  # it belongs to the parent's event loop
+    for number in (signal.SIGTERM, signal.SIGINT):
+        signal.signal(number, on_signal)
+
+
+def _flush_output() -> None:
+    """A later crash must not lose the output of this job."""
+    for stream in (sys.stdout, sys.stderr):
+        with suppress(AttributeError, OSError, ValueError):  # a missing or closed stream fails no job
+            stream.flush()
+
+
+def _resident_bytes() -> int:
+    import resource
+    if sys.platform == "linux":
+        with open("/proc/self/statm", "rb") as sizes:
+            return int(sizes.read().split()[1]) * resource.getpagesize()
+    return resource.getrusage(resource.RUSAGE_SELF).ru_maxrss * (1 if sys.platform == "darwin" else 1024)

@@ -1,0 +1,60 @@
+"""A worker's log, and its calls of `on_error`."""
+import logging
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import Any
+
+from .._job import Job, Reject, Retry
+from .lease import Lease
+from .stop import Stop
+from .verdict import Verdict
+
+logger = logging.getLogger("kontiki")
+
+
+@dataclass
+class Journal:
+    """Each method may block, so the loop calls them through the Reporter."""
+
+    worker: str
+    on_error: Callable[[BaseException, Job[Any] | None], object] | None
+
+    def started(self, queues: list[str], concurrency: int) -> None:
+        logger.info("The worker %s has started: queues %s; concurrency %d.",
+                    self.worker, ", ".join(queues), concurrency)
+
+    def stopping(self, stop: Stop, running: int) -> None:
+        hint = " Press Ctrl-C again to give them back now." if running and stop.signal else ""
+        logger.log(logging.WARNING if hint else logging.INFO,
+                   "The worker %s is stopping. %d running job(s) get %g s.%s", self.worker, running, stop.grace, hint)
+
+    def stopped(self, failure: Exception | None) -> None:
+        if failure is None:
+            logger.info("The worker %s has stopped.", self.worker)
+        else:  # nobody may be waiting for the thread or the task that raises it
+            logger.error("The worker %s has stopped: %s", self.worker, failure)
+
+    def suspect(self, lease: Lease) -> None:
+        logger.warning("%s has its last try after a crash. The worker runs one job at a time for it.", _subject(lease))
+
+    def error(self, error: BaseException, lease: Lease | None = None, verdict: Verdict | None = None) -> None:
+        is_chosen = isinstance(error, (Reject, Retry))
+        if self.on_error is not None and not is_chosen:
+            try:
+                self.on_error(error, lease.job if lease else None)
+            except BaseException:
+                logger.exception("on_error has failed")
+        elif lease is None:
+            logger.warning("%s", error)
+        elif verdict is None or verdict.reason is None:
+            logger.warning("%s: %r", _subject(lease), str(error))
+        else:
+            is_dead = verdict.kind == "reject" or lease.is_last_try
+            line, _, trace = verdict.reason.partition("\n")
+            logger.log(logging.WARNING if is_chosen and not is_dead else logging.ERROR, "%s %s try %d: %r",
+                       _subject(lease), "is dead after" if is_dead else "has failed in", lease.job.attempt, line,
+                       exc_info=error if trace else None)
+
+
+def _subject(lease: Lease) -> str:
+    return f"The job {lease.job.id!r} ({lease.job.name!r:.200}) of the queue {lease.job.queue!r}"
