@@ -1,6 +1,7 @@
 """Both libraries add and run jobs while brokers, workers and connections are killed.
 
 Each job is stored once, and runs again only if its worker died or lost its lock. LEDGER_JOBS sets the number of jobs.
+Beside jobs that crash, hang, leak and compute, every sound job of Python's workers succeeds.
 """
 import contextlib
 import itertools
@@ -54,9 +55,10 @@ class Cutter(socketserver.ThreadingTCPServer):
 class Application(subprocess.Popen):
     numbers = itertools.count()
 
-    def __init__(self, test, program, role, cutters):
+    def __init__(self, test, program, role, cutters=()):
         self.output = Path(test.folder, f"{role}-{next(self.numbers)}.out")
         urls = [f"http://127.0.0.1:{cutter.server_address[1]}" for cutter in cutters]
+        urls = urls or [f"http://{broker.http}" for broker in test.brokers]
         with open(self.output, "a") as output:
             super().__init__(["setpriv", "--pdeathsig", "KILL", *program, role, str(CONCURRENCY), *urls], text=True,
                              stdin=subprocess.PIPE, stdout=output, env=WITH_PYTHON_LIBRARY)
@@ -83,7 +85,7 @@ class LibraryLedger(ProcessTest):
 
     def test_each_job_is_stored_once_and_runs_again_only_for_a_reason(self):
         compile_typescript()
-        brokers = self.cluster(1, 2, 3, options=("--shards", "1"))
+        brokers = self.cluster(1, 2, 3)
         http = Http(brokers[0])
         http.post("/api/queues", {"name": "ledger", "partitions": 2, "tries": None, "lock_ms": 3000, "keep_ms": None,
                                   "backoff_ms": 0, "backoff_max_ms": 0})
@@ -133,6 +135,35 @@ class LibraryLedger(ProcessTest):
         self.assertGreater(lost_answers, 0)
         print(f"{total} jobs, {len(runs) - total} further runs; {ROUNDS} brokers and workers killed, "
               f"{lost_answers} answers to adds lost")
+
+    def test_sound_jobs_succeed_beside_bad_ones(self):
+        http = Http(self.cluster(1, 2, 3)[0])
+        queues = "processes", "threads"
+        names = (["job"] * 18 + ["leak", "compute"]) * 5
+        names[3:3] = ["hang", "crash"]
+        for queue in queues:
+            http.post("/api/queues", {"name": queue, "partitions": 2, "tries": 3, "lock_ms": 6000, "keep_ms": None,
+                                      "backoff_ms": 0, "backoff_max_ms": 0})
+            jobs = [{"value": json.dumps({"name": name, "data": n}), "id": str(n)} for n, name in enumerate(names)]
+            http.post(f"/queues/{queue}/add", {"jobs": jobs})
+        workers = {queue: [] for queue in queues}
+
+        def supervise():
+            for queue, started in workers.items():
+                if not started or started[-1].poll() is not None:
+                    started.append(Application(self, PROGRAMS[0], queue))
+
+        def end_of(queue, number):
+            supervise()
+            job = http.get(f"/api/queues/{queue}/job?id={number}")
+            return job["outcome"] or (job["state"] == "dead" and "dead")
+        for queue, (number, name) in itertools.product(queues, enumerate(names)):
+            if name != "hang" or queue == "processes":  # a thread that hangs keeps its job
+                what = f"the end of job {number} ({name}) in {queue}"
+                end = wait_until(what, lambda: end_of(queue, number), 2 * HANG_SECONDS, every=0.2)
+                self.assertEqual(end, "dead" if name in ("hang", "crash") else "accepted", what)
+        [parent] = workers["processes"]
+        self.assertEqual(sorted(job for job, _ in parent.said("ran")), [0, 1, 2, *range(5, len(names))])
 
 
 if __name__ == "__main__":
