@@ -46,7 +46,9 @@ def libraries(bench: Any) -> Result:
         beside("64 concurrent adds", "add", 64, DEFAULT, at_least=2)
         beside("concurrency 1", "work", 1, FLUSHING, at_least=1)
         beside("from add to handler at 1,000 jobs/s", "delay", 64, FLUSHING, at_most=1)
-        python_load(bench, result, servers, folder)
+        python = partial(python_load, bench, result, servers, folder)
+        python("concurrency 16", "kontiki", CELERY_POOLS, "Celery's best pool", at_least=5)
+        python("two processes", "kontiki:2", ("prefork:2",), "Celery's prefork with acks_late", at_least=2)
         memory(bench, result, ours)
     return result
 
@@ -89,7 +91,7 @@ def python_turn(pool: str, server: str, jobs: int, tally: Path) -> tuple[float, 
     log = tally.with_suffix(".log")
     with log.open("w") as output:
         worker = subprocess.Popen([sys.executable, "-B", "-P", str(ROOT / "bench/library_worker.py"), pool, server,
-                                   tally.name, str(jobs), str(tally)], stdout=output, stderr=output,
+                                   tally.name.replace(":", "-"), str(jobs), str(tally)], stdout=output, stderr=output,
                                   preexec_fn=die_with_parent, start_new_session=True)
     try:
         first, last = sample_at(jobs // 10), sample_at(jobs)
@@ -100,10 +102,11 @@ def python_turn(pool: str, server: str, jobs: int, tally: Path) -> tuple[float, 
     return 0.9 * jobs / (last[0] - first[0]), 1e6 * (last[1] - first[1]) / (0.9 * jobs)
 
 
-def python_load(bench: Any, result: Result, servers: dict[str, str], folder: Path) -> None:
-    sides = {"kontiki": (servers[OURS], 500 if bench.tiny else 10_000)}
+def python_load(bench: Any, result: Result, servers: dict[str, str], folder: Path,
+                name: str, ours: str, pools: tuple[str, ...], rival: str, at_least: float) -> None:
+    sides = {ours: (servers[OURS], 500 if bench.tiny else 10_000)}
     if DEFAULT in servers and importlib.util.find_spec("celery"):
-        sides |= dict.fromkeys(CELERY_POOLS, (servers[DEFAULT], 1500))
+        sides |= dict.fromkeys(pools, (servers[DEFAULT], 1500))
     elif DEFAULT in servers:
         result.leave_out("Celery", "it is not installed (./setup.sh bench)")
     rounds = [{pool: python_turn(pool, *its, folder / f"{pool}-{number}") for pool, its in sides.items()}
@@ -114,10 +117,9 @@ def python_load(bench: Any, result: Result, servers: dict[str, str], folder: Pat
         medians[pool] = statistics.median(rates)
         result.rows += [Row(f"Python, {pool}: jobs ({min(rates):,.0f} to {max(rates):,.0f})", medians[pool], "1/s"),
                         Row(f"Python, {pool}: CPU of the machine", statistics.median(costs), "us/job")]
-    our_rate = medians.pop("kontiki")
+    our_rate = medians.pop(ours)
     if medians:
-        result.rows.append(Row("Python, concurrency 16", our_rate, "1/s", max(medians.values()), "Celery's best pool",
-                               at_least=5))
+        result.rows.append(Row(f"Python, {name}", our_rate, "1/s", max(medians.values()), rival, at_least=at_least))
 
 
 def memory(bench: Any, result: Result, ours: Kontiki) -> None:
