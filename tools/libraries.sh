@@ -10,7 +10,7 @@ compile() (
     exec 8<tsconfig.json
     flock 8  # several tests may start together
     "$root/tests/console/_install.sh" "$PWD"
-    sources=$(find src tsconfig.json -type f -exec sha256sum {} + | sort)
+    sources=$(find src tsconfig.json build.mjs -type f -exec sha256sum {} + | sort)
     stamp=node_modules/compiled.txt
     if [[ ! -d dist || ! -f $stamp || $(<"$stamp") != "$sources" ]]; then
         rm -rf dist "$stamp"

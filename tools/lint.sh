@@ -4,7 +4,7 @@
 #   tools/lint.sh              all files but those in tools/lint_exempt.txt, which are older than this check
 #   tools/lint.sh <file>...    just these Python files and shell scripts
 #   tools/lint.sh console      just the console and its tests; a further --write formats them
-#   tools/lint.sh libraries    just clients/; `npm run format` in clients/typescript formats that library
+#   tools/lint.sh libraries    just clients/; `npm run format` in clients/typescript/lint formats that library
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -25,9 +25,10 @@ lint_libraries() {
     flake8 --max-line-length 120 clients/python/{kontiki,examples} &&
         mypy --strict --enable-incomplete-feature=Unpack --cache-dir build/mypy-strict clients/python/{kontiki,examples} &&
         tools/libraries.sh compile &&
-        npm run --silent --prefix clients/typescript lint &&
-        clients/typescript/node_modules/.bin/eslint --no-config-lookup --rule '{no-unused-vars: 2, eqeqeq: 2}' \
-            tests/process/_libraries/*.mjs
+        tests/console/_install.sh clients/typescript/lint &&
+        npm run --silent --prefix clients/typescript/lint lint &&
+        clients/typescript/lint/node_modules/.bin/eslint --no-config-lookup --rule '{no-unused-vars: 2, eqeqeq: 2}' \
+            tests/process/{_libraries,_node}/*.mjs tests/ecosystem/node/*.{mjs,cjs} clients/typescript/build.mjs
 }
 
 # Some scripts have no suffix, such as those of the Debian package.

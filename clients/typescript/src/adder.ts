@@ -1,5 +1,5 @@
-import { nowMs } from "./clock.js";
-import { KontikiError, Unavailable, withSentence } from "./errors.js";
+import { nowMs, setImmediate } from "./clock.js";
+import { KontikiError, reworded, Unavailable, withSentence } from "./errors.js";
 import { LastRefusal } from "./last-refusal.js";
 import type { Added, PackedJob } from "./new-job.js";
 import type { Request, Transport } from "./transport.js";
@@ -11,11 +11,13 @@ const REQUESTS_MAX = 2; // of a queue
 const HALVED_CALLS_MIN = 32;
 const PATIENCE_MS_MAX = 100_000; // a broker knows a token for two minutes, so a later repeat could store a second job
 const MAY_BE_STORED = "The jobs may be stored all the same, now or later. Only a unique id makes a new add safe.";
+const NOT_STORED = "The jobs are not stored.";
 
 /** The jobs of one caller. They fit into one request. */
 interface Call {
     jobs: PackedJob[];
     deadline: number;
+    mayBeStored: boolean;
     resolve: (added: Added[]) => void;
     reject: (error: unknown) => void;
 }
@@ -49,9 +51,11 @@ export class Adder {
             refusal: new LastRefusal(),
         };
         this.#lanes.set(queue, lane);
-        if (lane.waiting.length === 0) process.nextTick(() => this.#flush(lane));
+        if (lane.waiting.length === 0) setImmediate(() => this.#flush(lane));
         const deadline = nowMs() + this.#patienceMs;
-        return new Promise((resolve, reject) => lane.waiting.push({ jobs, deadline, resolve, reject }));
+        return new Promise((resolve, reject) =>
+            lane.waiting.push({ jobs, deadline, mayBeStored: false, resolve, reject }),
+        );
     }
 
     /** Sends one request after the other. */
@@ -65,11 +69,9 @@ export class Adder {
             }
         } catch (error) {
             if (!(error instanceof KontikiError) || added.length === 0) throw error;
-            const Kind = error instanceof Unavailable ? Unavailable : KontikiError;
-            throw new Kind(
-                `The first ${added.length} jobs are stored, and the next request has failed. ${error.message}`,
-                error,
-            );
+            const reason = error.message.replace(NOT_STORED, "The other jobs are not stored.");
+            const message = `The first ${added.length} jobs are stored, and the next request has failed. ${reason}`;
+            throw error instanceof Unavailable ? reworded(error, message, true) : new KontikiError(message, error);
         }
         return added;
     }
@@ -92,7 +94,7 @@ export class Adder {
         await this.#send(lane, calls);
         lane.requests -= 1;
         for (const key of keys) lane.keys.delete(key);
-        process.nextTick(() => this.#flush(lane)); // after the callers that go on at once
+        setImmediate(() => this.#flush(lane)); // after the callers that go on at once
     }
 
     /** Settles each call, and never rejects. */
@@ -111,17 +113,17 @@ export class Adder {
                     await this.#send(lane, calls.splice(0, calls.length >> 1));
                     continue;
                 }
-                const failsUntil = error instanceof Unavailable ? Math.max(deadline, nowMs()) : Infinity;
-                const failure =
-                    error instanceof Unavailable ? new Unavailable(withSentence(error, MAY_BE_STORED), error) : error;
-                while (calls[0] && calls[0].deadline <= failsUntil) calls.shift()?.reject(failure);
+                if (error instanceof Unavailable) failOverdue(calls, error, Math.max(deadline, nowMs()));
+                else for (const call of calls.splice(0)) call.reject(error);
             }
         }
     }
 
     async #request({ queue, refusal }: Lane, calls: Call[], deadline: number): Promise<void> {
         if (nowMs() >= deadline) {
-            const failure = new Unavailable(`Earlier adds have held this one up for ${this.#patienceMs} ms.`);
+            const failure = new Unavailable(`Earlier adds have held this one up for ${this.#patienceMs} ms.`, {
+                mayHaveEffect: false,
+            });
             throw refusal.explain(failure, deadline - this.#patienceMs);
         }
         const texts = [];
@@ -131,6 +133,7 @@ export class Adder {
             path: `/queues/${queue}/add`,
             body: `{"jobs":[${texts.join()}]}`,
             since: "0.4.0",
+            isIdempotent: true,
         };
         const answer = await this.transport.call<{ jobs: (Place & { is_repeat: boolean })[] }>(
             request,
@@ -147,6 +150,15 @@ export class Adder {
                 }),
             );
         }
+    }
+}
+
+/** Removes the calls whose deadlines have passed. The error is that of a request with all the calls. */
+function failOverdue(calls: Call[], error: Unavailable, now: number): void {
+    for (const call of calls) call.mayBeStored ||= error.mayHaveEffect;
+    while (calls[0] && calls[0].deadline <= now) {
+        const { mayBeStored, reject } = calls.shift()!;
+        reject(reworded(error, withSentence(error, mayBeStored ? MAY_BE_STORED : NOT_STORED), mayBeStored));
     }
 }
 

@@ -1,9 +1,16 @@
 // Checks of arguments, for the mistakes that types do not catch, and for plain JavaScript.
-import { inspect } from "node:util";
+import { inspect, types } from "node:util";
 
 export function checkMs(name: string, value: number, least = 0): number {
     if (typeof value === "number" && value >= least) return value;
     throw new RangeError(`${name} must be a number of milliseconds of at least ${least}, not ${inspect(value)}.`);
+}
+
+/** Gives the milliseconds from now. A time in the past gives 0. */
+export function checkWait(name: string, value: number | Date): number {
+    const ms = types.isDate(value) ? value.getTime() - Date.now() : value;
+    if (typeof ms === "number" && !Number.isNaN(ms)) return Math.max(ms, 0);
+    throw new RangeError(`${name} must be a number of milliseconds or a Date, not ${inspect(value)}.`);
 }
 
 /** Gives whole milliseconds. */

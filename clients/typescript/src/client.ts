@@ -1,14 +1,13 @@
-import { readFileSync } from "node:fs";
-
 import { Adder } from "./adder.js";
 import { checkMs, checkOptions } from "./checks.js";
+import { readCertificates, type CertificateFiles } from "./http/certificates.js";
 import type { Credentials } from "./login.js";
 import { Queue } from "./queue.js";
 import { Transport, type Settings } from "./transport.js";
 
-export interface ClientOptions extends Credentials {
-    /** A PEM file with the authorities to trust, in place of Node's. */
-    caFile?: string;
+const SETTINGS = Symbol.for("kontiki.settings"); // the same in each copy of the package
+
+export interface ClientOptions extends Credentials, CertificateFiles {
     /** A call is repeated so long before it fails with `Unavailable`. Default: 30,000. For adds, 100,000 at most. */
     timeoutMs?: number;
 }
@@ -21,17 +20,14 @@ export class Client {
 
     /** @param urls The HTTP addresses of the brokers, such as `["http://localhost:9094"]`. Any broker serves any call. */
     constructor(urls: string | readonly string[], options: ClientOptions = {}) {
-        checkOptions(options, ["user", "password", "token", "caFile", "timeoutMs"]);
-        const { caFile, timeoutMs = 30_000, ...credentials } = options;
+        checkOptions(options, ["user", "password", "token", "caFile", "certFile", "keyFile", "timeoutMs"]);
+        const { caFile, certFile, keyFile, timeoutMs = 30_000, ...credentials } = options;
         this.#settings = {
             ...credentials,
             urls: [urls].flat().map(String),
-            ca: caFile === undefined ? undefined : readFileSync(caFile, "utf8"),
+            certificates: readCertificates({ caFile, certFile, keyFile }),
             timeoutMs: checkMs("timeoutMs", timeoutMs, 1),
         };
-        if (this.#settings.ca?.includes("CERTIFICATE-----") === false) {
-            throw new TypeError(`caFile ${caFile} must be a file of PEM certificates.`);
-        }
         this.#transport = new Transport(this.#settings);
         this.#adder = new Adder(this.#transport);
     }
@@ -46,9 +42,14 @@ export class Client {
         this.#transport.close();
     }
 
+    /** @internal */
+    [SETTINGS](): Settings {
+        return this.#settings;
+    }
+
     /** @internal A worker's thread makes its own connections. */
     static settingsOf(client: Client): Settings {
-        if (!(client instanceof Client)) throw new TypeError("Give a Client first, and then the names of the queues.");
-        return client.#settings;
+        if (!client?.[SETTINGS]) throw new TypeError("Give a Client first, and then the names of the queues.");
+        return client[SETTINGS]();
     }
 }

@@ -1,9 +1,16 @@
 // The errors of calls, and the broker's codes that the library tells apart.
+import { brand } from "./brand.js";
 
 export const TOPIC_EXISTS = 40002;
 export const NO_QUEUE = 40401;
 export const NOT_FOUND = 40406;
 export const CONFLICT = 40903;
+
+interface Details {
+    status?: number;
+    code?: number;
+    cause?: unknown;
+}
 
 /** A call has failed. */
 export class KontikiError extends Error {
@@ -13,16 +20,23 @@ export class KontikiError extends Error {
     /** The API's `error_code`. Its first three digits are the status. */
     readonly code: number | undefined;
 
-    constructor(message: string, details: { status?: number; code?: number; cause?: unknown } = {}) {
+    constructor(message: string, details: Details = {}) {
         super(message, details);
         this.status = details.status;
         this.code = details.code;
     }
 }
 
-/** No broker has served the call in time. A change may have taken effect all the same. */
+/** No broker has served the call in time. */
 export class Unavailable extends KontikiError {
     override name = "Unavailable";
+    /** False if no request was sent. Otherwise a change may have taken effect, or may do so later. */
+    readonly mayHaveEffect: boolean;
+
+    constructor(message: string, details: Details & { mayHaveEffect?: boolean } = {}) {
+        super(message, details);
+        this.mayHaveEffect = details.mayHaveEffect ?? true;
+    }
 }
 
 /** The job has not ended within the timeout of `Queue.wait`. It stays in its queue. */
@@ -42,6 +56,13 @@ export class JobFailed extends KontikiError {
     ) {
         super(message);
     }
+}
+
+brand({ KontikiError, Unavailable, WaitTimeout, JobFailed });
+
+/** Keeps the status, the code and the cause. */
+export function reworded({ status, code, cause }: Details, message: string, mayHaveEffect: boolean): Unavailable {
+    return new Unavailable(message, { status, code, mayHaveEffect, ...(cause !== undefined && { cause }) });
 }
 
 /** An error in the API's form. */

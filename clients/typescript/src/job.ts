@@ -1,5 +1,6 @@
 // A job as its handler sees it, and the errors by which a handler chooses a verdict.
-import { checkMs } from "./checks.js";
+import { brand } from "./brand.js";
+import { checkWait } from "./checks.js";
 
 /** One try of a job. `Job<Mail>` declares the type of `data`, which is not checked at run time. */
 export interface Job<Data = unknown> {
@@ -12,6 +13,9 @@ export interface Job<Data = unknown> {
     /** A key that is not UTF-8 is shown as `0x` and hexadecimal digits. */
     readonly key: string | null;
     readonly queue: string;
+    /** With `offset`, the place of the job in its queue. Jobs with the same unique id differ in it. */
+    readonly partition: number;
+    readonly offset: number;
     /** Counts from 1. */
     readonly attempt: number;
     /** Aborts at the timeout, after the grace of a stop, or when the lock is lost. The job is then never accepted. */
@@ -22,27 +26,35 @@ export interface Job<Data = unknown> {
 export class Reject extends Error {
     override name = "Reject";
 
-    constructor(readonly reason = "rejected") {
-        super(reason);
+    constructor(
+        readonly reason = "rejected",
+        options?: { cause?: unknown },
+    ) {
+        super(reason, options);
     }
 }
 
 /** Throw it in a handler to fail this try. The next comes after `waitMs`, 12 hours at most. */
 export class Retry extends Error {
     override name = "Retry";
+    readonly waitMs: number;
 
-    constructor(readonly waitMs: number) {
-        super("The handler asked for a retry.");
-        checkMs("waitMs", waitMs);
+    /** @param options Its `cause` becomes the reason of the failure. */
+    constructor(waitMs: number | Date, options?: { cause?: unknown }) {
+        super("The handler asked for a retry.", options);
+        this.waitMs = checkWait("waitMs", waitMs);
     }
 }
 
 /** Throw it in a handler to put the job off by `waitMs`, 12 hours at most. This costs no try. */
 export class Snooze extends Error {
     override name = "Snooze";
+    readonly waitMs: number;
 
-    constructor(readonly waitMs: number) {
+    constructor(waitMs: number | Date) {
         super("The handler has put the job off.");
-        checkMs("waitMs", waitMs);
+        this.waitMs = checkWait("waitMs", waitMs);
     }
 }
+
+brand({ Reject, Retry, Snooze });

@@ -1,6 +1,6 @@
 // Keeps a broker's reason for the error of a call whose time is over.
 import { nowMs } from "./clock.js";
-import { Unavailable, withSentence } from "./errors.js";
+import { reworded, withSentence, type Unavailable } from "./errors.js";
 
 /** A call's last attempt often gets no answer, because the deadline cuts it short. */
 export class LastRefusal {
@@ -15,6 +15,6 @@ export class LastRefusal {
         if (error.code !== undefined || !this.#noted || this.#noted.whenMs < sinceMs) return error;
         const { message, status, code } = this.#noted.refusal;
         const both = withSentence(error, `An earlier request was refused: ${message}`);
-        return new Unavailable(both, { status, code, cause: error.cause });
+        return reworded({ status, code, cause: error.cause }, both, error.mayHaveEffect);
     }
 }

@@ -34,7 +34,9 @@ export class Login {
         }
         const { header } = this.#pending;
         return new Promise((resolve, reject) => {
-            const cancel = atDeadline(deadline, () => reject(new Unavailable("The token function has not answered.")));
+            const cancel = atDeadline(deadline, () =>
+                reject(new Unavailable("The token function has not answered.", { mayHaveEffect: false })),
+            );
             header.finally(cancel).then(resolve, reject);
         });
     }
@@ -51,7 +53,7 @@ export class Login {
         try {
             token = await this.#newToken?.();
         } catch (cause) {
-            throw new Unavailable("The token function has failed.", { cause });
+            throw new Unavailable("The token function has failed.", { cause, mayHaveEffect: false });
         }
         this.#header = bearer(token);
         return this.#header;

@@ -1,14 +1,14 @@
 // A job on its way into a queue.
 import { randomUUID } from "node:crypto";
 
-import { checkDuration, checkOptions, checkText } from "./checks.js";
+import { checkDuration, checkOptions, checkText, checkWait } from "./checks.js";
 import type { Place } from "./types.js";
 
 export interface AddOptions {
     /** The customer or account of the job, for the queue's order, limits and fairness. */
     key?: string;
-    /** No worker gets the job before this time has passed. */
-    delayMs?: number;
+    /** No worker gets the job before this time has passed. A time in the past means now. */
+    delayMs?: number | Date;
     /** The queue drops the job while this id is taken. It needs the rule `unique_until` or `unique_ms`. */
     uniqueId?: string;
 }
@@ -47,7 +47,7 @@ export function packJob(name: string, data: unknown, options: AddOptions): Packe
     const token = randomUUID();
     let json = `{"value":${JSON.stringify(jobValue(name, data))},"token":"${token}"`;
     if (key !== undefined) json += `,"key":${JSON.stringify(checkText("key", key))}`;
-    if (delayMs !== undefined) json += `,"delay":"${checkDuration("delayMs", delayMs)}ms"`;
+    if (delayMs !== undefined) json += `,"delay":"${checkDuration("delayMs", checkWait("delayMs", delayMs))}ms"`;
     json +=
         uniqueId === undefined
             ? `,"id":"${token}"}`

@@ -1,8 +1,6 @@
-import { setTimeout as sleep } from "node:timers/promises";
-
 import type { Adder } from "./adder.js";
 import { checkDuration, checkMs, checkOptions, checkQueueName, checkText } from "./checks.js";
-import { nowMs } from "./clock.js";
+import { jittered, nowMs, sleep } from "./clock.js";
 import {
     CONFLICT,
     JobFailed,
@@ -13,7 +11,9 @@ import {
     Unavailable,
     WaitTimeout,
 } from "./errors.js";
+import { STDERR } from "./logger.js";
 import { jobValue, packJob, type Added, type AddOptions, type NewJob } from "./new-job.js";
+import { changedRules } from "./rules.js";
 import type { Request, Transport } from "./transport.js";
 import type { JobInfo, Place, QueueInfo, QueueRules } from "./types.js";
 
@@ -56,7 +56,7 @@ export class Queue {
      *
      * @param name Chooses the handler.
      * @param data Any value that JSON can hold.
-     * @throws {Unavailable} The job may be stored or not.
+     * @throws {Unavailable} With `mayHaveEffect`, the job may be stored or not.
      */
     async add<Data = unknown>(name: string, data?: Data, options: AddOptions = {}): Promise<Added> {
         const added = await this.#adder.add(this.name, [packJob(name, data, options)]);
@@ -70,10 +70,9 @@ export class Queue {
     }
 
     /** Creates the queue, or alters only the given rules. Many processes may call it at once. */
-    async ensure(rules: QueueRules = {}): Promise<void> {
+    async ensure(rules: QueueRules & { replication_factor?: number } = {}): Promise<void> {
         if (typeof rules !== "object") throw new TypeError("Give the rules as an object, such as { tries: 7 }.");
-        const given = Object.entries(rules).filter(([, value]) => value !== undefined);
-        for (const [rule, value] of given) {
+        for (const [rule, value] of Object.entries(rules)) {
             // JSON would turn it into null, which lifts the limit.
             if (Number.isNaN(value)) throw new RangeError(`${rule} must be a number, not NaN.`);
         }
@@ -83,9 +82,17 @@ export class Queue {
             if (await this.#callUnless({ method: "POST", path: "/api/queues", body }, TOPIC_EXISTS)) return;
             found = await this.describe();
         }
-        const changes = given.filter(([rule, value]) => value !== found[rule as keyof QueueRules]);
-        if (changes.length > 0) {
-            await this.#transport.call({ method: "PATCH", path: this.#path, body: Object.fromEntries(changes) });
+        const body = changedRules(rules, found);
+        const changed = Object.keys(body).join();
+        try {
+            if (changed) await this.#transport.call({ method: "PATCH", path: this.#path, body });
+        } catch (error) {
+            const isHidden = changed === "keep_ms" && !("keep_ms" in found);
+            if (!(isHidden && error instanceof KontikiError && error.status === 403)) throw error;
+            STDERR.warn(
+                `keep_ms of the queue '${this.name}' stays as it is, because this user may neither read nor alter it. ` +
+                    "To have it checked, allow describe-configs on the topic.",
+            );
         }
     }
 
@@ -152,7 +159,7 @@ export class Queue {
             if (isAccepted(job, subject)) return;
             const leftMs = deadline - nowMs();
             if (leftMs <= 0) throw new WaitTimeout(`${subject} is still ${job.state} after ${timeoutMs} ms.`);
-            await sleep(Math.min(pauseMs, leftMs));
+            await sleep(Math.min(jittered(pauseMs, 0.75, 1), leftMs));
         }
     }
 

@@ -5,11 +5,10 @@ import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from "node:fs"
 import { createServer, type AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 
 import { checkMs, checkOptions } from "./checks.js";
 import { Client } from "./client.js";
-import { nowMs } from "./clock.js";
+import { nowMs, sleep } from "./clock.js";
 import { KontikiError } from "./errors.js";
 import { Address } from "./http/address.js";
 
@@ -102,7 +101,7 @@ async function freeAddresses(count: number): Promise<string[]> {
 }
 
 function isReady(url: string): Promise<boolean> {
-    const address = new Address(url, undefined);
+    const address = new Address(url);
     return address
         .exchange({ method: "GET", path: "/ready" }, nowMs() + 5000)
         .then(

@@ -5,7 +5,11 @@ import { checkCount, checkMs, checkOptions, checkQueueName, checkText } from "./
 import { Client } from "./client.js";
 import { Handlers } from "./engine/handlers.js";
 import { Runner } from "./engine/runner.js";
+import { watchSignals } from "./engine/signals.js";
+import { UnknownNames } from "./engine/unknown-names.js";
+import { WorkerLog } from "./engine/worker-log.js";
 import type { Job } from "./job.js";
+import { checkLogger, STDERR, type Logger } from "./logger.js";
 
 export interface WorkerOptions {
     /** The number of handlers that run at once. Default: 1. */
@@ -16,6 +20,12 @@ export interface WorkerOptions {
     onError?: (error: unknown, job: Job | undefined) => unknown;
     /** The console and the commands show it for this worker. Default: `HOST:PID`. */
     name?: string;
+    /** Gets the start, the stop, and each failure that `onError` does not get. The default writes to stderr. */
+    logger?: Logger;
+    /** With false, the worker ignores SIGTERM and SIGINT, and never ends the process. Default: true. */
+    signals?: boolean;
+    /** Jobs of a name without a handler wait so long for a newer worker, and then fail. Default: 900,000. */
+    unknownNameWaitMs?: number;
 }
 
 export interface HandleOptions {
@@ -26,7 +36,7 @@ export interface HandleOptions {
 }
 
 /**
- * Runs the jobs of some queues. A thread of its own renews their locks, also while a handler blocks the event loop.
+ * Runs the jobs of some queues. A thread renews their locks, also while a handler blocks the event loop.
  * A job can run twice, so make that harmless.
  *
  * @example
@@ -41,16 +51,22 @@ export class Worker {
 
     /** @param queues In strict order, as `["urgent", "mail"]`, or all with weights, as `["urgent:3", "mail:1"]`. */
     constructor(client: Client, queues: string | readonly string[], options: WorkerOptions = {}) {
-        checkOptions(options, ["concurrency", "graceMs", "onError", "name"]);
-        const { concurrency = 1, graceMs = 25_000, onError = logError } = options;
-        if (typeof onError !== "function") throw new TypeError("onError must be a function.");
-        this.#handlers = new Handlers(onError);
-        this.#runner = new Runner(this.#handlers, Client.settingsOf(client), {
+        checkOptions(options, ["concurrency", "graceMs", "onError", "name", "logger", "signals", "unknownNameWaitMs"]);
+        const { concurrency = 1, graceMs = 25_000, onError, logger = STDERR } = options;
+        const { signals = true, unknownNameWaitMs = 900_000 } = options;
+        if (onError !== undefined && typeof onError !== "function") throw new TypeError("onError must be a function.");
+        if (typeof signals !== "boolean") throw new TypeError("signals must be true or false.");
+        const settings = Client.settingsOf(client);
+        const plan = {
             name: checkName(options.name),
             queues: checkQueues([queues].flat()),
             concurrency: checkCount("concurrency", concurrency),
             graceMs: checkMs("graceMs", graceMs),
-        });
+            signals,
+        };
+        const log = new WorkerLog(plan, checkLogger(logger), onError);
+        this.#handlers = new Handlers(log, new UnknownNames(checkMs("unknownNameWaitMs", unknownNameWaitMs)));
+        this.#runner = new Runner(plan, settings, this.#handlers, log);
     }
 
     /**
@@ -74,32 +90,23 @@ export class Worker {
      * most `graceMs` plus 5 seconds after the stop.
      *
      * @throws {KontikiError} A queue does not exist, or the login or a right is refused. Running jobs end first.
+     * @throws {WorkerStuck} All handlers ignore their aborts. End the process.
      */
     async run(): Promise<void> {
         if (this.#handlers.isEmpty) throw new Error("The worker has no handler. Call handle() before run().");
         if (this.#hasRun) throw new Error("A worker runs only once. Make a new Worker.");
         this.#hasRun = true;
-        const stop = () => this.stop();
-        process.on("SIGTERM", stop).on("SIGINT", stop);
+        const unwatch = this.#runner.plan.signals ? watchSignals(this.#runner) : undefined;
         try {
             await this.#runner.run();
         } finally {
-            process.off("SIGTERM", stop).off("SIGINT", stop);
+            unwatch?.();
         }
     }
 
     /** Starts no further job, and returns at once, so a handler may call it. Await `run()` for the end. */
     stop(): void {
         this.#runner.stop();
-    }
-}
-
-function logError(error: unknown, job: Job | undefined): void {
-    if (job) {
-        const format = "kontiki: The job %j of the queue %j has failed in try %d:";
-        console.error(format, job.id, job.queue, job.attempt, error);
-    } else {
-        console.warn("kontiki:", String(error));
     }
 }
 

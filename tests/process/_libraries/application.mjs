@@ -35,8 +35,8 @@ const camelCase = (name) => name.replace(/_(.)/g, (_, letter) => letter.toUpperC
 function translated({ token_file, ...given }) {
     const options = token_file ? { token: () => nextToken(token_file) } : {};
     for (const [name, value] of Object.entries(given)) {
-        if (["timeout", "grace", "delay", "every"].includes(name)) options[`${name}Ms`] = value * 1000;
-        else if (/ca_file|unique_id|skip_unfinished/.test(name)) options[camelCase(name)] = value ?? undefined;
+        if (/^(timeout|grace|delay|every|unknown_name_wait)$/.test(name)) options[`${camelCase(name)}Ms`] = value * 1000;
+        else if (/_file|unique_id|skip_unfinished/.test(name)) options[camelCase(name)] = value ?? undefined;
         else options[name] = value;
     }
     return options;

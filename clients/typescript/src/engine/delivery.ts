@@ -4,9 +4,11 @@ import { parseObject } from "../json.js";
 import type { TakenMessage } from "../types.js";
 
 /** The part of a message that goes to the application's thread. */
-export interface Delivery extends Pick<Job, "id" | "key" | "queue" | "attempt"> {
+export interface Delivery extends Pick<Job, "id" | "key" | "queue" | "partition" | "offset" | "attempt"> {
     value: string | null;
     isBase64: boolean;
+    /** By the queue's rules. The Admission sets it. */
+    isLastTry: boolean;
 }
 
 export function deliveryOf(message: TakenMessage): Delivery {
@@ -16,9 +18,12 @@ export function deliveryOf(message: TakenMessage): Delivery {
         id: textOrHex(id?.value, id?.value_base64) || `${message.partition}-${message.offset}`,
         key: textOrHex(message.key, message.key_base64),
         queue: message.topic,
+        partition: message.partition,
+        offset: message.offset,
         attempt: message.delivery_count,
         value: message.value_base64 ?? message.value ?? null,
         isBase64: message.value_base64 !== undefined,
+        isLastTry: false,
     };
 }
 
@@ -28,6 +33,8 @@ export class DeliveredJob implements Job {
     readonly data: unknown;
     readonly key: string | null;
     readonly queue: string;
+    readonly partition: number;
+    readonly offset: number;
     readonly attempt: number;
     #controller?: AbortController; // made on demand, because it is costly
 
@@ -36,6 +43,8 @@ export class DeliveredJob implements Job {
         [this.name, this.data] = nameAndData(delivery);
         this.key = delivery.key;
         this.queue = delivery.queue;
+        this.partition = delivery.partition;
+        this.offset = delivery.offset;
         this.attempt = delivery.attempt;
     }
 
@@ -44,7 +53,7 @@ export class DeliveredJob implements Job {
         return this.#controller.signal;
     }
 
-    static abort(job: DeliveredJob, reason?: unknown): void {
+    static abort(job: DeliveredJob, reason: Error): void {
         job.#controller ??= new AbortController();
         job.#controller.abort(reason);
     }

@@ -1,109 +1,130 @@
-import assert from "node:assert";
-import { setTimeout as sleep } from "node:timers/promises";
-
-import { nowMs } from "../clock.js";
-import { isFinal, KontikiError, Unavailable } from "../errors.js";
+import type { Backoff, Failure } from "../backoff.js";
+import { jittered, nowMs, setImmediate, setTimeout, sleep } from "../clock.js";
+import { isFinal, Unavailable, type KontikiError } from "../errors.js";
+import type { LockLost } from "../worker-errors.js";
+import { Admission } from "./admission.js";
 import { BATCH_MAX } from "./batches.js";
 import type { Delivery } from "./delivery.js";
-import type { Lease } from "./lease.js";
-import { pack, type Plan, type ToRunner } from "./messages.js";
+import { Holdings } from "./holdings.js";
+import type { Isolation } from "./isolation.js";
+import type { Lease, Taken } from "./lease.js";
+import type { LoopWatch } from "./loop-watch.js";
+import { pack, unpack, type Opening, type Plan, type ToDispatcher, type ToRunner } from "./messages.js";
 import { Renewer } from "./renewer.js";
 import { Reporter } from "./reporter.js";
 import type { Routes } from "./routes.js";
 import { Settler, TIMEOUT_MS_FIRST, TIMEOUT_MS_MAX } from "./settler.js";
-import type { Slots } from "./slots.js";
-import { ACCEPT, failure, GIVE_BACK, type Verdict } from "./verdict.js";
+import { ONLY_SLOT, Shortcut, SHORTCUT_LOCK_MS_MIN } from "./shortcut.js";
+import { Slots } from "./slots.js";
+import { ACCEPT, GIVE_BACK, type Verdict } from "./verdict.js";
+import { Watchdog } from "./watchdog.js";
 
-// Failed requests are repeated at this pace, because a new leader gives an overdue lock only one second.
+// Failed renewals and verdicts are repeated at this pace, because a new leader gives an overdue lock only one second.
 const TICK_MS = 100;
-const ABORT_MS = 2000; // for an aborted handler to end
+const PAUSE_MS_MAX = 30_000; // whatever Retry-After says
 const CLOSING_MS = 4000; // after the grace, for the aborts and the last verdicts
 
 /** Fills a worker's slots, and follows each job from its take to its verdict. No handler can block its thread. */
 export class Dispatcher {
+    readonly #plan: Plan;
+    readonly #slots: Slots;
+    readonly #shortcut?: Shortcut;
+    readonly #held: Holdings;
     readonly #reporter: Reporter;
+    readonly #admission: Admission;
     readonly #renewer: Renewer;
+    readonly #watchdog: Watchdog;
     readonly #settler: Settler;
+    readonly #backoff: Backoff;
 
-    readonly #leases = new Set<Lease>();
-    readonly #bySlot = new Map<number, Lease>();
-    readonly #emptySlots: number[];
     #reserved = 0; // for the take that is under way
     #takeAt = Infinity; // until the queues are checked
-    #stoppedAt = Infinity;
+    #isStopping = false;
+    #graceEndsAt = Infinity;
     #failure?: KontikiError;
     #isStepDue = false;
     #isDone = false;
 
     constructor(
-        private readonly plan: Plan,
+        { plan, slots, shortcut }: Opening,
         private readonly routes: Routes,
-        private readonly slots: Slots,
+        private readonly isolation: Isolation,
+        loop: LoopWatch,
         private readonly post: (message: ToRunner) => void,
     ) {
+        this.#plan = plan;
+        this.#slots = new Slots(plan.concurrency, slots);
+        this.#shortcut = shortcut && new Shortcut(shortcut);
+        this.#held = new Holdings(plan.concurrency, this.#slots);
         this.#reporter = new Reporter(post);
-        this.#renewer = new Renewer(routes, this.#reporter, (lease, error) => this.#onLost(lease, error));
+        this.#admission = new Admission(routes, (lease) => isolation.judge(this, lease), this.#onExamined.bind(this));
+        this.#renewer = new Renewer(routes, this.#reporter, this.#onRenewed.bind(this), this.#onLost.bind(this));
+        this.#watchdog = new Watchdog(plan, this.#slots, loop, this.#reporter, post);
         this.#settler = new Settler(routes, this.#reporter, (settled, taken) => this.#onSettled(settled, taken));
-        this.#emptySlots = Array.from({ length: plan.concurrency }, (_, slot) => slot);
+        this.#backoff = routes.transport.newBackoff();
+    }
+
+    get jobsAtRisk(): number {
+        return this.#reserved + this.#held.unsettled.filter((lease) => !lease.isStuck(nowMs())).length;
+    }
+
+    get hasHandlerInTime(): boolean {
+        return this.#held.hasHandlerInTime(nowMs());
     }
 
     async start(): Promise<void> {
-        setInterval(() => this.#tick(), TICK_MS);
+        this.#tick();
         for (let timeoutMs = TIMEOUT_MS_FIRST; ; timeoutMs = Math.min(2 * timeoutMs, TIMEOUT_MS_MAX)) {
-            const error = await this.routes.checkQueues(timeoutMs);
-            if (!error) break;
-            if (!(error instanceof Unavailable)) return this.#fail(error);
-            this.#reporter.reportRepeated(error);
-            await sleep(TICK_MS);
+            const failure = await this.#admission.checkQueues(timeoutMs);
+            if (!failure) break;
+            if (!(failure.error instanceof Unavailable)) return this.#fail(failure.error);
+            await sleep(this.#pauseMsAfter(failure));
+            if (this.#isStopping) return;
         }
+        this.post({ type: "ready" });
+        this.#backoff.reset();
         this.#takeAt = 0;
         this.#stepSoon();
     }
 
-    stop(at: number): void {
-        this.#stoppedAt = Math.min(this.#stoppedAt, at);
-        this.#stepSoon();
-    }
-
-    /** The slots are only hints: a tick may have collected a success before its message. */
-    collectSuccesses(slots: Iterable<number>): void {
-        for (const slot of slots) {
-            if (this.slots.hasSucceeded(slot)) this.onEnded(slot, ACCEPT);
+    receive(message: Exclude<ToDispatcher, { type: "token" | "noToken" }>): void {
+        this.#closeShortcut();
+        switch (message.type) {
+            case "succeeded":
+                return this.#collectSuccesses(message.slots);
+            case "ended":
+                return this.#onEnded(message.slot, message.verdict);
+            case "stop":
+                return this.#stop(message.graceEndsAt);
+            case "shortcutEnded": {
+                const lease = this.#held.vacate(ONLY_SLOT);
+                if (message.error) this.#reporter.reportRepeated(unpack(message.error));
+                if (!message.isSettled) this.#settler.repeat(lease, ACCEPT);
+                return this.#onSettled(message.isSettled ? [lease] : [], message.taken);
+            }
         }
-    }
-
-    onEnded(slot: number, verdict: Verdict): void {
-        const lease = this.#bySlot.get(slot);
-        assert(lease, "A handler has ended in an empty slot.");
-        lease.slot = undefined;
-        this.slots.reset(slot);
-        this.#bySlot.delete(slot);
-        this.#emptySlots.push(slot);
-        this.#settler.add(lease, lease.abortVerdict ?? verdict);
-        if (lease.isSettled) this.#leases.delete(lease);
-        this.#stepSoon();
-    }
-
-    get #isStopping(): boolean {
-        return this.#stoppedAt < Infinity;
     }
 
     /** Negative after a request that has taken jobs although some of its verdicts have failed. */
     get #free(): number {
-        return this.plan.concurrency - this.#leases.size - this.#reserved;
+        return this.#plan.concurrency - this.#held.all.size - this.#reserved;
     }
 
-    get #mayTake(): boolean {
-        return !this.#isStopping && this.#free >= 0;
+    /** Whether a request with verdicts may also take jobs. */
+    get #mayRefill(): boolean {
+        return !this.#isStopping && this.#free >= 0 && this.#admission.isEmpty && !this.isolation.isActive;
     }
 
     #tick(): void {
+        if (this.#isDone) return;
         const now = nowMs();
-        this.collectSuccesses(this.#bySlot.keys());
+        this.#closeShortcut();
+        this.#collectSuccesses(this.#held.bySlot.keys());
         this.#watchHandlers(now);
-        this.#renewer.tick(this.#leases, now);
-        this.#settler.tick(this.#mayTake);
+        this.#renewer.tick(this.#held.all, now);
+        this.#settler.tick(this.#mayRefill);
         this.#stepSoon();
+        setTimeout(() => this.#tick(), Math.round(jittered(TICK_MS, 0.5, 1.5)));
     }
 
     /** All events of one turn of the event loop share a step, and so its requests. */
@@ -112,92 +133,139 @@ export class Dispatcher {
         this.#isStepDue = true;
         setImmediate(() => {
             this.#isStepDue = false;
-            this.#settler.flush(this.#mayTake);
+            this.#releaseAdmitted();
+            this.#settler.flush(this.#mayRefill);
             if (this.#isStopping) this.#endIfOver();
             else if (this.#free > 0 && this.#reserved === 0 && nowMs() >= this.#takeAt) void this.#take();
         });
     }
 
+    #stop(graceEndsAt: number): void {
+        this.#isStopping = true;
+        this.#graceEndsAt = Math.min(this.#graceEndsAt, graceEndsAt);
+        this.#stepSoon();
+    }
+
+    #fail(error: KontikiError, graceMs = this.#plan.graceMs): void {
+        this.#failure = error;
+        this.#stop(nowMs() + graceMs);
+    }
+
     #endIfOver(): void {
-        const unsettled = [...this.#leases].filter((lease) => !lease.isSettled).length;
-        if (unsettled + this.#reserved > 0 && nowMs() < this.#stoppedAt + this.plan.graceMs + CLOSING_MS) return;
+        const unsettled = this.#held.unsettled.length;
+        if (unsettled + this.#reserved > 0 && nowMs() < this.#graceEndsAt + CLOSING_MS) return;
         if (unsettled > 0) {
             const message = `No broker has answered the verdicts of ${unsettled} job(s). They may run again.`;
             this.#reporter.report(new Unavailable(message));
         }
         this.#isDone = true;
+        this.isolation.end(this);
         this.post({ type: "done", error: this.#failure && pack(this.#failure) });
     }
 
-    #fail(error: KontikiError): void {
-        this.#failure = error;
-        this.stop(nowMs());
-    }
-
     async #take(): Promise<void> {
-        this.#reserved = Math.min(this.#free, BATCH_MAX);
-        const { taken, error } = await this.routes.take(this.#reserved);
+        if (!this.#admission.isEmpty) return;
+        const isSingle = this.isolation.isActive;
+        this.#reserved = this.isolation.grantTake(this, Math.min(this.#free, BATCH_MAX));
+        if (this.#reserved === 0) return;
+        const { taken, error, retryAfterMs } = await this.routes.take(this.#reserved);
         this.#reserved = 0;
+        if (isSingle && taken.length === 0) this.isolation.end(this);
         if (!error) {
-            this.#handOver(taken);
+            this.#backoff.reset();
+            this.#onTaken(taken);
         } else if (isFinal(error)) {
             this.#fail(error);
         } else {
-            this.#reporter.reportRepeated(error);
-            this.#takeAt = nowMs() + TICK_MS;
+            this.#takeAt = nowMs() + this.#pauseMsAfter({ error, retryAfterMs });
+        }
+    }
+
+    #pauseMsAfter(failure: Failure): number {
+        this.#reporter.reportRepeated(failure.error);
+        return Math.min(this.#backoff.pauseMsAfter(failure), PAUSE_MS_MAX);
+    }
+
+    #onTaken(taken: Taken[]): void {
+        const now = nowMs();
+        const leases = taken.map((one) => this.#held.add(one));
+        if (this.#isStopping) for (const lease of leases) this.#settler.add(lease, GIVE_BACK);
+        else this.#handOver(leases.filter((lease) => this.#admission.admit(lease, now)));
+        if (!this.#admission.isEmpty) this.#renewer.tick(leases, now);
+        this.#stepSoon();
+    }
+
+    #onExamined(suspect?: Delivery): void {
+        if (suspect) this.post({ type: "isolating", delivery: suspect });
+        this.#stepSoon();
+    }
+
+    #releaseAdmitted(): void {
+        for (const [lease, verdict] of this.#admission.release(this.#isStopping)) {
+            if (verdict) this.#settler.add(lease, verdict);
+            else this.#handOver([lease]);
         }
     }
 
     #handOver(leases: Lease[]): void {
-        const jobs: [number, Delivery][] = [];
-        for (const lease of leases) {
-            this.#leases.add(lease);
-            if (this.#isStopping) {
-                this.#settler.add(lease, GIVE_BACK);
-                continue;
-            }
-            lease.slot = this.#emptySlots.pop();
-            assert(lease.slot !== undefined, "A take has brought more jobs than there are slots.");
-            this.#bySlot.set(lease.slot, lease);
-            jobs.push([lease.slot, lease.delivery]);
+        const [first] = leases;
+        if (!first) return;
+        const isPlain = !first.isRenewing && !first.delivery.isLastTry && this.#mayRefill;
+        if (this.#shortcut && isPlain && Math.min(first.lockMs, this.#admission.lockMs) >= SHORTCUT_LOCK_MS_MIN) {
+            this.#held.place(first);
+            this.#shortcut.open();
+            this.post({ type: "shortcut", taken: first, address: this.routes.transport.current });
+        } else {
+            this.post({ type: "start", jobs: leases.map((lease) => [this.#held.place(lease), lease.delivery]) });
         }
-        if (jobs.length > 0) this.post({ type: "start", jobs });
+    }
+
+    /** While the shortcut is open, the lease in its slot may be out of date. */
+    #closeShortcut(): void {
+        const taken = this.#shortcut?.close();
+        if (taken) this.#held.replace(ONLY_SLOT, taken);
+    }
+
+    /** The slots are only hints: a tick may have collected a success before its message. */
+    #collectSuccesses(slots: Iterable<number>): void {
+        for (const slot of slots) {
+            if (this.#slots.hasSucceeded(slot)) this.#onEnded(slot, ACCEPT);
+        }
+    }
+
+    #onEnded(slot: number, verdict: Verdict): void {
+        const lease = this.#held.vacate(slot);
+        this.#settler.add(lease, lease.abortVerdict ?? verdict);
         this.#stepSoon();
     }
 
-    #onSettled(settled: Lease[], taken: Lease[]): void {
-        for (const lease of settled) {
-            lease.isSettled = true;
-            if (lease.slot === undefined) this.#leases.delete(lease);
-        }
-        this.#handOver(taken);
+    #onSettled(settled: Lease[], taken: Taken[]): void {
+        for (const lease of settled) this.#held.settle(lease);
+        this.#onTaken(taken);
     }
 
-    /** The verdict frees the job's key, so it waits for the handler's end or timeout. */
-    #onLost(lease: Lease, error: KontikiError): void {
-        if (lease.slot === undefined) return;
-        this.#abort(lease, GIVE_BACK, error, (this.slots.timesOutAt(lease.slot) ?? Infinity) + ABORT_MS);
+    #onRenewed(lease: Lease): void {
+        if (lease.slot !== undefined) this.#slots.noteLock(lease.slot, lease);
+        this.#stepSoon();
+    }
+
+    #onLost(lease: Lease, error: LockLost): void {
+        if (lease.slot !== undefined) {
+            this.#watchdog.onLost(lease, lease.slot, error);
+        } else if (!lease.isDecided && !lease.isSettled) {
+            lease.abortVerdict = GIVE_BACK; // the Admission holds it
+            this.#reporter.report(error, lease);
+        }
     }
 
     #watchHandlers(now: number): void {
-        for (const [slot, lease] of this.#bySlot) {
-            if (lease.abortVerdict && now >= lease.abandonAt) {
-                this.#settler.add(lease, lease.abortVerdict);
-            } else if (now >= (this.slots.timesOutAt(slot) ?? Infinity)) {
-                const error = new KontikiError("The handler has exceeded its timeout.");
-                this.#abort(lease, failure("timeout", { isLast: this.slots.isLastTry(slot) }), error, now + ABORT_MS);
-            } else if (now >= this.#stoppedAt + this.plan.graceMs) {
-                const message = "The handler has not ended within the grace of the stop. The job is given back.";
-                this.#abort(lease, GIVE_BACK, new KontikiError(message), now + ABORT_MS);
-            }
+        const { bySlot } = this.#held;
+        const stuck = this.#watchdog.watch(bySlot, now, this.#graceEndsAt);
+        if (!this.#isStopping) {
+            const error = this.#watchdog.findStandstill(stuck.length, now);
+            if (error) this.#fail(error, 0);
+        } else if (stuck.length === bySlot.size) {
+            for (const lease of stuck) this.#settler.add(lease, lease.abortVerdict!);
         }
-    }
-
-    #abort(lease: Lease, verdict: Verdict, error: KontikiError, abandonAt: number): void {
-        lease.abandonAt = Math.min(lease.abandonAt, abandonAt);
-        if (lease.slot === undefined || !this.slots.abort(lease.slot)) return;
-        lease.abortVerdict = verdict;
-        this.post({ type: "abort", slot: lease.slot, error: pack(error) });
-        this.#reporter.report(error, lease);
     }
 }

@@ -1,8 +1,11 @@
-import { inspect, types } from "node:util";
+import { types } from "node:util";
 
-import { KontikiError } from "../errors.js";
 import { Reject, Retry, Snooze, type Job } from "../job.js";
+import { UnknownName } from "../worker-errors.js";
+import { reasonOf } from "./reason.js";
+import type { UnknownNames } from "./unknown-names.js";
 import { ACCEPT, failure, GIVE_BACK, snooze, type Verdict } from "./verdict.js";
+import type { WorkerLog } from "./worker-log.js";
 
 export interface Handler {
     work: (job: Job) => unknown;
@@ -10,20 +13,15 @@ export interface Handler {
     timeoutMs: number;
 }
 
-const MISSING: Handler = {
-    work({ name }) {
-        const kind = name === null ? "jobs without a name" : `the name '${name}'`;
-        throw new KontikiError(`This worker has no handler for ${kind}.`);
-    },
-    tries: Infinity,
-    timeoutMs: Infinity,
-};
-
 /** Runs the application's functions on its own thread, and turns their ends into verdicts. */
 export class Handlers {
     readonly #byName = new Map<string | null, Handler>();
+    readonly #missing: Handler = { work: (job) => this.#refuse(job), tries: Infinity, timeoutMs: Infinity };
 
-    constructor(private readonly onError: (error: unknown, job: Job | undefined) => unknown) {}
+    constructor(
+        private readonly log: WorkerLog,
+        private readonly unknownNames: UnknownNames,
+    ) {}
 
     get isEmpty(): boolean {
         return this.#byName.size === 0;
@@ -41,41 +39,39 @@ export class Handlers {
     }
 
     find(job: Job): Handler {
-        return this.#byName.get(job.name) ?? this.#byName.get("*") ?? MISSING;
+        return this.#byName.get(job.name) ?? this.#byName.get("*") ?? this.#missing;
     }
 
     /** Never rejects. */
-    async run({ work, tries }: Handler, job: Job): Promise<Verdict> {
+    async run({ work, tries }: Handler, job: Job, isLastOfQueue: boolean): Promise<Verdict> {
         try {
             await work(job);
             return ACCEPT;
         } catch (error) {
-            const isLast = job.attempt >= tries;
             if (job.signal.aborted) return GIVE_BACK; // the abort was reported, and has chosen the real verdict
-            if (error instanceof Reject) return failure(error.message, { isLast: true });
-            if (error instanceof Retry) return failure(error.message, { isLast, waitMs: error.waitMs });
             if (error instanceof Snooze) return snooze(error.waitMs);
-            this.report(error, job);
-            return failure(reasonOf(error), { isLast });
+            const isLast = error instanceof Reject || job.attempt >= tries;
+            const reason = reasonOfFailure(error);
+            this.log.failed(job, error, reason, isLast || isLastOfQueue);
+            return failure(reason, { isLast, waitMs: error instanceof Retry ? error.waitMs : undefined });
         }
     }
 
-    /** Never throws. */
-    report(error: unknown, job?: Job): void {
-        new Promise((resolve) => resolve(this.onError(error, job))).catch((second: unknown) => {
-            console.error("kontiki: onError has failed:", reasonOf(second));
-        });
+    #refuse(job: Job): never {
+        if (job.name === null) throw new UnknownName("This worker has no handler for jobs without a name.");
+        const problem = `This worker has no handler for the name '${job.name}'.`;
+        const wait = this.unknownNames.waitFor(job.name);
+        if (!wait) throw new UnknownName(problem);
+        if (wait.isFirst) {
+            const seconds = this.unknownNames.patienceMs / 1000;
+            this.log.report(new UnknownName(`${problem} Such jobs wait up to ${seconds} s for a newer worker.`), job);
+        }
+        throw new Snooze(wait.ms);
     }
 }
 
-/** An error's other properties stay out, because those of HTTP clients contain logins. */
-function reasonOf(error: unknown): string {
-    try {
-        if (error instanceof Error || types.isNativeError(error)) {
-            return `${error.message || error.name}\n${error.stack}`;
-        }
-        return typeof error === "string" ? error : inspect(error, { depth: 0 });
-    } catch {
-        return "The handler has thrown a value that cannot be printed.";
-    }
+function reasonOfFailure(error: unknown): string {
+    if (!(error instanceof Reject || error instanceof Retry)) return reasonOf(error);
+    if (error.cause === undefined) return error.message;
+    return reasonOf(error instanceof Retry ? error.cause : error);
 }

@@ -1,8 +1,26 @@
 import type { Delivery } from "./delivery.js";
 import type { Verdict } from "./verdict.js";
 
+/** What a take brings for one job. It can pass between threads. */
+export interface Taken {
+    delivery: Delivery;
+    receipt: string;
+    lockMs: number;
+    /** When the take or the renewal was sent. The broker's lock has begun later. */
+    renewedAt: number;
+}
+
+/** False if the lock must be renewed before the job starts. */
+export function isFresh({ renewedAt, lockMs }: Taken, now: number): boolean {
+    return now < renewedAt + (2 / 3) * lockMs;
+}
+
 /** A worker's hold on a job. It counts against the concurrency until the handler has ended and the job is settled. */
-export class Lease {
+export class Lease implements Taken {
+    readonly delivery: Delivery;
+    readonly receipt: string;
+    readonly lockMs: number;
+    renewedAt: number;
     isRenewing = false;
     isLost = false;
 
@@ -10,17 +28,22 @@ export class Lease {
     slot?: number;
     /** Replaces the handler's verdict. */
     abortVerdict?: Verdict;
-    /** When `abortVerdict` is sent although the handler still runs. */
-    abandonAt = Infinity;
+    /** From then on, an aborted handler that still runs is stuck. */
+    stuckAt = Infinity;
+    reportedStuckAt = -Infinity;
 
     /** The Settler has got the one verdict of this lease. */
     isDecided = false;
     isSettled = false;
 
-    constructor(
-        readonly delivery: Delivery,
-        readonly receipt: string,
-        readonly lockMs: number,
-        public renewedAt: number,
-    ) {}
+    constructor(taken: Taken) {
+        this.delivery = taken.delivery;
+        this.receipt = taken.receipt;
+        this.lockMs = taken.lockMs;
+        this.renewedAt = taken.renewedAt;
+    }
+
+    isStuck(now: number): boolean {
+        return this.slot !== undefined && now >= this.stuckAt;
+    }
 }

@@ -1,7 +1,10 @@
-// The messages between the Runner, on the application's thread, and the Dispatcher, on a thread of its own.
+// The messages between the Runner, on the application's thread, and the Dispatcher, on the library's thread.
 import { KontikiError, Unavailable } from "../errors.js";
 import type { Settings } from "../transport.js";
+import { WORKER_ERRORS } from "../worker-errors.js";
 import type { Delivery } from "./delivery.js";
+import type { Taken } from "./lease.js";
+import { summaryOf } from "./reason.js";
 import type { Verdict } from "./verdict.js";
 
 export interface Plan {
@@ -9,38 +12,52 @@ export interface Plan {
     queues: string[];
     concurrency: number;
     graceMs: number;
+    signals: boolean;
 }
 
-export interface ThreadData {
+export interface Opening {
     plan: Plan;
     settings: Settings;
     /** The token is a function, which only the application's thread can call. */
     asksForTokens: boolean;
     slots: SharedArrayBuffer;
+    /** Only for a worker that can use a Shortcut. */
+    shortcut?: SharedArrayBuffer;
 }
 
 export type ToDispatcher =
     | { type: "succeeded"; slots: number[] }
     | { type: "ended"; slot: number; verdict: Verdict }
+    | { type: "shortcutEnded"; isSettled: boolean; taken: Taken[]; error?: PackedError }
     | { type: "token"; token: string }
     | { type: "noToken"; reason: string }
-    | { type: "stop"; at: number };
+    | { type: "stop"; graceEndsAt: number };
 
 export type ToRunner =
+    | { type: "ready" }
+    | { type: "shortcut"; taken: Taken; address: number }
+    | { type: "isolating"; delivery: Delivery }
     | { type: "start"; jobs: [slot: number, delivery: Delivery][] }
     | { type: "abort"; slot: number; error: PackedError }
     | { type: "report"; error: PackedError; delivery?: Delivery }
     | { type: "needToken" }
     | { type: "done"; error?: PackedError };
 
+/** All workers of a process share the thread, and have a number there. */
+export type ToThread = { worker: number; sentAt: number } & (
+    ToDispatcher | { type: "open"; opening: Opening } | { type: "pong" }
+);
+export type FromThread = ({ worker: number } & ToRunner) | { type: "ping" };
+
 /** An Error would lose its class and its fields on the way. */
 export type PackedError = Pick<KontikiError, "name" | "message" | "status" | "code">;
 
-export function pack({ name, message, status, code, cause }: KontikiError): PackedError {
-    return { name, message: cause instanceof Error ? `${message} ${cause.message}` : message, status, code };
+const KINDS: Record<string, typeof KontikiError> = { Unavailable, ...WORKER_ERRORS };
+
+export function pack(error: KontikiError): PackedError {
+    return { ...error, message: error.cause ? summaryOf(error) : error.message };
 }
 
 export function unpack(error: PackedError): KontikiError {
-    const Kind = error.name === "Unavailable" ? Unavailable : KontikiError;
-    return new Kind(error.message, error);
+    return new (KINDS[error.name] ?? KontikiError)(error.message, error);
 }

@@ -1,4 +1,5 @@
-import { isFinal, NO_QUEUE, type KontikiError } from "../errors.js";
+import { isFinal, NO_QUEUE } from "../errors.js";
+import { LockLost } from "../worker-errors.js";
 import { batchesBy, type Batch } from "./batches.js";
 import type { Lease } from "./lease.js";
 import type { Reporter } from "./reporter.js";
@@ -11,7 +12,8 @@ export class Renewer {
     constructor(
         private readonly routes: Routes,
         private readonly reporter: Reporter,
-        private readonly onLost: (lease: Lease, error: KontikiError) => void,
+        private readonly onRenewed: (lease: Lease) => void,
+        private readonly onLost: (lease: Lease, error: LockLost) => void,
     ) {}
 
     /** Renews all locks of a queue once a third of one has passed. A failed renewal is due at the next tick. */
@@ -31,9 +33,10 @@ export class Renewer {
             const hasEnded = sentAt >= lease.renewedAt + lease.lockMs;
             if (!error) {
                 lease.renewedAt = sentAt;
+                this.onRenewed(lease);
             } else if (error.status === 409 || error.code === NO_QUEUE || (hasEnded && isFinal(error))) {
                 lease.isLost = true;
-                this.onLost(lease, error);
+                this.onLost(lease, new LockLost(error.message, error));
             } else {
                 this.reporter.reportRepeated(error);
             }

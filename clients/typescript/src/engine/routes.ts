@@ -1,10 +1,10 @@
 import { nowMs } from "../clock.js";
 import { errorIn, type KontikiError, type Problem } from "../errors.js";
-import type { Request, Transport } from "../transport.js";
-import type { QueueInfo, TakenMessage } from "../types.js";
+import type { Answer, Transport } from "../transport.js";
+import type { JobInfo, QueueInfo, TakenMessage } from "../types.js";
 import type { Batch } from "./batches.js";
-import { deliveryOf } from "./delivery.js";
-import { Lease } from "./lease.js";
+import { deliveryOf, type Delivery } from "./delivery.js";
+import type { Taken } from "./lease.js";
 import type { Verdict } from "./verdict.js";
 
 // A take whose answer is not read costs its jobs a try. So a stop waits for the last take, which must be short.
@@ -14,15 +14,16 @@ const LOCK_MS_USUAL = 30_000;
 const NAMELESS_MS = 60_000;
 
 export interface Decision {
-    lease: Lease;
+    lease: Taken;
     verdict: Verdict;
 }
 
 export interface Reply {
-    taken: Lease[];
+    taken: Taken[];
     error?: KontikiError;
+    retryAfterMs?: number;
     /** Each receipt counts by itself, whatever the status. */
-    refusalOf(lease: Lease): KontikiError | undefined;
+    refusalOf(lease: Taken): KontikiError | undefined;
 }
 
 interface Fields {
@@ -39,23 +40,24 @@ export class Routes {
     #namelessUntil = 0;
 
     constructor(
-        private readonly transport: Transport,
+        readonly transport: Transport,
         readonly queues: string[],
         private readonly worker: string,
     ) {}
 
-    /** A take alone would also work on a plain topic. */
-    async checkQueues(timeoutMs: number): Promise<KontikiError | undefined> {
-        let lockMs = Infinity;
-        for (const queue of this.queues) {
-            const request: Request = { method: "GET", path: `/api/queues/${queue.split(":")[0]}` };
-            const { fields, error } = await this.transport.attempt<QueueInfo>(request, timeoutMs);
-            if (error) return error;
-            lockMs = Math.min(lockMs, fields.lock_ms);
-        }
+    /** Fits the takes to the shortest lock of the queues. */
+    useLock(lockMs: number): void {
         if (lockMs < LOCK_MS_MIN) this.#lock = `&lock=${LOCK_MS_USUAL}ms`;
         this.#takeTimeoutMs = Math.min(Math.max(lockMs / 3, 5000), 30_000);
-        return undefined;
+    }
+
+    describe(queue: string, timeoutMs: number): Promise<Answer<QueueInfo>> {
+        return this.transport.attempt({ method: "GET", path: `/api/queues/${queue}` }, timeoutMs);
+    }
+
+    show({ queue, partition, offset }: Delivery, timeoutMs: number): Promise<Answer<JobInfo>> {
+        const path = `/api/queues/${queue}/job?partition=${partition}&offset=${offset}`;
+        return this.transport.attempt({ method: "GET", path }, timeoutMs);
     }
 
     take(count: number): Promise<Reply> {
@@ -83,7 +85,7 @@ export class Routes {
     }
 
     /** The leases are of one queue, and have the same length of lock. */
-    extend(leases: Batch<Lease>, timeoutMs: number): Promise<Reply> {
+    extend(leases: Batch<Taken>, timeoutMs: number): Promise<Reply> {
         const path = `${pathOf(leases[0])}/extend?lock=${leases[0].lockMs}ms`;
         return this.#post(path, { receipts: leases.map((lease) => lease.receipt) }, timeoutMs);
     }
@@ -99,18 +101,25 @@ export class Routes {
     }
 
     async #post(path: string, body: object | undefined, timeoutMs: number): Promise<Reply> {
-        const { fields, error } = await this.transport.attempt<Fields>({ method: "POST", path, body }, timeoutMs);
+        const renewedAt = nowMs();
+        const answer = await this.transport.attempt<Fields>({ method: "POST", path, body }, timeoutMs);
+        const { fields, error } = answer;
         const { messages = [], lock_ms = LOCK_MS_USUAL, failed, problems = [] } = fields ?? {};
-        const now = nowMs();
         const refused = new Map(problems.map((problem, index) => [failed?.[index], errorIn(problem)]));
         return {
-            taken: messages.map((message) => new Lease(deliveryOf(message), message.receipt, lock_ms, now)),
+            taken: messages.map((message) => ({
+                delivery: deliveryOf(message),
+                receipt: message.receipt,
+                lockMs: lock_ms,
+                renewedAt,
+            })),
             error,
+            retryAfterMs: answer.error && answer.retryAfterMs,
             refusalOf: (lease) => (failed ? refused.get(lease.receipt) : error),
         };
     }
 }
 
-function pathOf({ delivery }: Lease): string {
+function pathOf({ delivery }: Taken): string {
     return `/queues/${delivery.queue}/${delivery.queue}`;
 }

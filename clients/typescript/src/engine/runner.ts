@@ -1,120 +1,185 @@
-import { join } from "node:path";
-import { Worker as Thread } from "node:worker_threads";
+import { AsyncResource } from "node:async_hooks";
 
-import { nowMs } from "../clock.js";
-import type { Settings } from "../transport.js";
+import { nowMs, setImmediate } from "../clock.js";
+import { isFinal, type KontikiError } from "../errors.js";
+import { Transport, type Settings } from "../transport.js";
+import { Aborted, HandlerTimeout } from "../worker-errors.js";
 import { DeliveredJob, type Delivery } from "./delivery.js";
 import type { Handlers } from "./handlers.js";
-import { unpack, type Plan, type ThreadData, type ToDispatcher, type ToRunner } from "./messages.js";
+import { isFresh, type Taken } from "./lease.js";
+import { pack, unpack, type Opening, type Plan, type ToRunner } from "./messages.js";
+import { Routes } from "./routes.js";
+import { SharedThread, type Link } from "./shared-thread.js";
+import { ONLY_SLOT, Shortcut, SHORTCUT_LOCK_MS_MIN } from "./shortcut.js";
 import { Slots } from "./slots.js";
-import { ACCEPT, GIVE_BACK } from "./verdict.js";
+import { startInTurn } from "./turns.js";
+import { ACCEPT, GIVE_BACK, TIMEOUT_REASON, type Verdict } from "./verdict.js";
+import type { WorkerLog } from "./worker-log.js";
 
-// V8 would let the space for new objects grow to 48 MB over the first million jobs.
-const THREAD_LIMITS = { maxYoungGenerationSizeMb: 6 };
-
-/** The half of a worker on the application's thread. It starts the Dispatcher's thread, and runs the jobs from it. */
+/** The half of a worker on the application's thread. It runs the jobs that its Dispatcher hands over. */
 export class Runner {
     readonly #slots: Slots;
+    readonly #shortcut?: Shortcut;
+    readonly #routes: Routes; // for the shortcut
+
+    readonly #waiting: [slot: number, delivery: Delivery][] = [];
     readonly #running = new Map<number, DeliveredJob>();
     readonly #succeeded: number[] = [];
-    #thread?: Thread;
+    #link?: Link;
+    #token = ""; // the newest that the Dispatcher has got
     #isStopping = false;
 
     constructor(
-        private readonly handlers: Handlers,
+        readonly plan: Plan,
         private readonly settings: Settings,
-        private readonly plan: Plan,
+        private readonly handlers: Handlers,
+        private readonly log: WorkerLog,
     ) {
         this.#slots = new Slots(plan.concurrency);
+        if (Shortcut.serves(plan)) this.#shortcut = new Shortcut();
+        const token = typeof settings.token === "function" ? () => this.#token : settings.token;
+        this.#routes = new Routes(new Transport({ ...settings, token }), plan.queues, plan.name);
     }
 
     async run(): Promise<void> {
         if (this.#isStopping) return;
-        const thread = this.#startThread();
-        this.#thread = thread;
-        try {
-            await new Promise<void>((resolve, reject) => {
-                thread.on("error", reject);
-                thread.on("message", (message: ToRunner) => {
-                    if (message.type !== "done") this.#receive(message);
-                    else if (message.error) reject(unpack(message.error));
-                    else resolve();
-                });
+        // Handlers get the AsyncLocalStorage of this call, and not that of the worker which has started the thread.
+        const context = new AsyncResource("KontikiWorker");
+        const error = await new Promise<KontikiError | undefined>((resolve) => {
+            this.#link = SharedThread.open(this.#opening(), (message) => {
+                if (message.type === "done") resolve(message.error && unpack(message.error));
+                else context.runInAsyncScope(() => this.#receive(message));
             });
-        } finally {
-            this.#isStopping = true;
-            for (const job of this.#running.values()) DeliveredJob.abort(job);
-            await thread.terminate();
-        }
-    }
-
-    stop(): void {
+        });
+        const link = this.#link;
+        this.#link = undefined;
         this.#isStopping = true;
-        this.#post({ type: "stop", at: nowMs() });
+        this.#routes.transport.destroy();
+        for (const job of this.#running.values()) DeliveredJob.abort(job, new Aborted("The worker has ended."));
+        await link?.close();
+        this.log.stopped(error);
+        if (error) throw error;
     }
 
-    #startThread(): Thread {
+    stop({ isBySignal = false } = {}): void {
+        if (this.#isStopping) return;
+        this.#isStopping = true;
+        if (!this.#link) return;
+        this.#link.post({ type: "stop", graceEndsAt: nowMs() + this.plan.graceMs });
+        this.log.stopping(this.#running.size, isBySignal);
+    }
+
+    endGrace(): void {
+        this.#link?.post({ type: "stop", graceEndsAt: nowMs() });
+    }
+
+    #opening(): Opening {
         const asksForTokens = typeof this.settings.token === "function";
         const settings = asksForTokens ? { ...this.settings, token: undefined } : this.settings;
-        const workerData: ThreadData = { plan: this.plan, settings, asksForTokens, slots: this.#slots.memory };
-        // Node refuses some of the application's flags for a thread, such as --input-type.
-        return new Thread(join(__dirname, "thread.js"), { workerData, execArgv: [], resourceLimits: THREAD_LIMITS });
-    }
-
-    #post(message: ToDispatcher): void {
-        this.#thread?.postMessage(message);
+        return {
+            plan: this.plan,
+            settings,
+            asksForTokens,
+            slots: this.#slots.memory,
+            shortcut: this.#shortcut?.memory,
+        };
     }
 
     #receive(message: Exclude<ToRunner, { type: "done" }>): void {
         switch (message.type) {
+            case "ready":
+                return this.log.started();
             case "start":
-                // Each job gets its own task, so that its end is noted before the next handler can block.
-                for (const [slot, delivery] of message.jobs) setImmediate(() => void this.#runJob(slot, delivery));
-                break;
+                return this.#enqueue(message.jobs);
+            case "shortcut":
+                this.#routes.transport.current = message.address;
+                this.#routes.useLock(message.taken.lockMs);
+                return startInTurn(() => void this.#runByShortcut(this.#shortcut!, message.taken), nowMs());
+            case "isolating":
+                return this.log.isolating(new DeliveredJob(message.delivery));
             case "abort": {
                 const job = this.#running.get(message.slot);
-                if (job) DeliveredJob.abort(job, unpack(message.error));
-                break;
+                return job && DeliveredJob.abort(job, unpack(message.error));
             }
             case "report":
-                this.handlers.report(unpack(message.error), message.delivery && new DeliveredJob(message.delivery));
-                break;
+                return this.#report(unpack(message.error), message.delivery);
             case "needToken":
                 void this.#sendToken();
         }
     }
 
-    async #runJob(slot: number, delivery: Delivery): Promise<void> {
-        const job = new DeliveredJob(delivery);
-        const handler = this.handlers.find(job);
-        let verdict = GIVE_BACK;
-        if (!this.#isStopping && this.#slots.start(slot, nowMs() + handler.timeoutMs, job.attempt >= handler.tries)) {
-            this.#running.set(slot, job);
-            verdict = await this.handlers.run(handler, job);
-            this.#running.delete(slot);
-        }
-        if (verdict === ACCEPT && this.#slots.succeed(slot)) {
-            this.#announceSuccess(slot);
-        } else {
-            this.#slots.fail(slot);
-            this.#post({ type: "ended", slot, verdict });
+    /** Turns may overtake each other, so each one starts the oldest job. */
+    #enqueue(jobs: [number, Delivery][]): void {
+        const now = nowMs();
+        const startOldest = () => {
+            const [slot, delivery] = this.#waiting.shift()!;
+            void this.#runJob(slot, delivery).then((verdict) => this.#finish(slot, verdict));
+        };
+        for (const job of jobs) {
+            this.#waiting.push(job);
+            startInTurn(startOldest, now);
         }
     }
 
-    /** The successes of one turn of the event loop share a message. */
-    #announceSuccess(slot: number): void {
-        if (this.#succeeded.length === 0) {
-            setImmediate(() => this.#post({ type: "succeeded", slots: this.#succeeded.splice(0) }));
+    async #runJob(slot: number, delivery: Delivery): Promise<Verdict> {
+        const job = new DeliveredJob(delivery);
+        const handler = this.handlers.find(job);
+        if (this.#isStopping || !this.#slots.start(slot, nowMs(), handler.timeoutMs, job.attempt >= handler.tries)) {
+            return GIVE_BACK;
         }
-        this.#succeeded.push(slot);
+        this.#running.set(slot, job);
+        const verdict = await this.handlers.run(handler, job, delivery.isLastTry);
+        this.#running.delete(slot);
+        return verdict;
+    }
+
+    #finish(slot: number, verdict: Verdict): void {
+        if (verdict === ACCEPT && this.#slots.succeed(slot)) {
+            // The successes of one turn of the event loop share a message.
+            if (this.#succeeded.push(slot) > 1) return;
+            setImmediate(() => this.#link?.post({ type: "succeeded", slots: this.#succeeded.splice(0) }));
+        } else {
+            this.#slots.end(slot);
+            this.#link?.post({ type: "ended", slot, verdict });
+        }
+    }
+
+    /** Goes from one successful first try to the next. Everything else is left to the Dispatcher. */
+    async #runByShortcut(shortcut: Shortcut, lease: Taken): Promise<void> {
+        for (;;) {
+            const verdict = await this.#runJob(ONLY_SLOT, lease.delivery);
+            // The handler of another worker could block the event loop while the answer is unread.
+            const goesOn = verdict === ACCEPT && shortcut.isOpen && !this.#isStopping && this.#link?.isOnlyWorker();
+            if (!goesOn || !this.#slots.end(ONLY_SLOT)) return this.#finish(ONLY_SLOT, verdict);
+            const reply = await this.#routes.settleAndTake([{ lease, verdict }]);
+            const refusal = reply.refusalOf(lease);
+            const [next] = reply.taken;
+            if (refusal || !next || !isPlain(next) || !shortcut.moveOn(next, this.#slots)) {
+                const error = refusal && !isFinal(refusal) ? pack(refusal) : undefined;
+                return this.#link?.post({ type: "shortcutEnded", isSettled: !refusal, taken: reply.taken, error });
+            }
+            lease = next;
+        }
+    }
+
+    #report(error: KontikiError, delivery: Delivery | undefined): void {
+        if (!delivery) return this.log.report(error);
+        const job = new DeliveredJob(delivery);
+        if (!(error instanceof HandlerTimeout)) return this.log.report(error, job);
+        this.log.failed(job, error, TIMEOUT_REASON, delivery.isLastTry || job.attempt >= this.handlers.find(job).tries);
     }
 
     async #sendToken(): Promise<void> {
         const { token } = this.settings;
         try {
-            if (typeof token === "function") this.#post({ type: "token", token: await token() });
+            if (typeof token === "function") this.#token = await token();
+            this.#link?.post({ type: "token", token: this.#token });
         } catch (error) {
-            this.#post({ type: "noToken", reason: error instanceof Error ? error.message : "" });
+            this.#link?.post({ type: "noToken", reason: error instanceof Error ? error.message : "" });
         }
     }
+}
+
+function isPlain(taken: Taken): boolean {
+    return taken.delivery.attempt === 1 && taken.lockMs >= SHORTCUT_LOCK_MS_MIN && isFresh(taken, nowMs());
 }

@@ -1,6 +1,6 @@
 import { isFinal } from "../errors.js";
 import { batchesBy } from "./batches.js";
-import type { Lease } from "./lease.js";
+import type { Lease, Taken } from "./lease.js";
 import type { Reporter } from "./reporter.js";
 import type { Decision, Reply, Routes } from "./routes.js";
 import type { Verdict } from "./verdict.js";
@@ -10,6 +10,7 @@ export const TIMEOUT_MS_FIRST = 2000;
 export const TIMEOUT_MS_MAX = 16_000; // a broker needs 10 s to say which receipts have no leader
 
 interface Entry extends Decision {
+    lease: Lease;
     timeoutMs: number;
 }
 
@@ -25,7 +26,7 @@ export class Settler {
     constructor(
         private readonly routes: Routes,
         private readonly reporter: Reporter,
-        private readonly onReply: (settled: Lease[], taken: Lease[]) => void,
+        private readonly onReply: (settled: Lease[], taken: Taken[]) => void,
     ) {}
 
     /** Only the first verdict of a lease counts. */
@@ -33,6 +34,12 @@ export class Settler {
         if (lease.isDecided) return;
         lease.isDecided = true;
         this.#new.push({ lease, verdict, timeoutMs: TIMEOUT_MS_FIRST });
+    }
+
+    /** For a verdict that has failed on the Shortcut. */
+    repeat(lease: Lease, verdict: Verdict): void {
+        lease.isDecided = true;
+        this.#failed.push({ lease, verdict, timeoutMs: TIMEOUT_MS_FIRST });
     }
 
     /** With `mayTake`, the request also refills the slots of its verdicts. */

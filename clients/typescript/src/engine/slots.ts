@@ -1,8 +1,11 @@
+import type { Taken } from "./lease.js";
+
 const enum State {
     Waiting,
     Running,
     Succeeded,
-    Failed,
+    /** A message of the Runner follows. */
+    Ended,
     Aborted,
 }
 
@@ -12,23 +15,26 @@ const enum State {
  */
 export class Slots {
     readonly #timeouts: Float64Array;
+    readonly #lockEnds: Float64Array;
     readonly #states: Int32Array;
     readonly #lastTries: Uint8Array;
 
     constructor(
         count: number,
-        readonly memory = new SharedArrayBuffer(count * (8 + 4 + 1)),
+        readonly memory = new SharedArrayBuffer(count * (8 + 8 + 4 + 1)),
     ) {
         this.#timeouts = new Float64Array(memory, 0, count);
-        this.#states = new Int32Array(memory, count * 8, count);
-        this.#lastTries = new Uint8Array(memory, count * (8 + 4), count);
+        this.#lockEnds = new Float64Array(memory, count * 8, count);
+        this.#states = new Int32Array(memory, count * (8 + 8), count);
+        this.#lastTries = new Uint8Array(memory, count * (8 + 8 + 4), count);
     }
 
     // For the Runner.
 
-    /** Returns false if the job was aborted before its start. */
-    start(slot: number, timesOutAt: number, isLastTry: boolean): boolean {
-        this.#timeouts[slot] = timesOutAt;
+    /** Returns false if the job was aborted before its start, or if its lock may have ended. */
+    start(slot: number, now: number, timeoutMs: number, isLastTry: boolean): boolean {
+        if (now >= this.#lockEnds[slot]!) return false;
+        this.#timeouts[slot] = now + timeoutMs;
         this.#lastTries[slot] = Number(isLastTry);
         return this.#change(slot, State.Waiting, State.Running);
     }
@@ -38,15 +44,22 @@ export class Slots {
         return this.#change(slot, State.Running, State.Succeeded);
     }
 
-    fail(slot: number): void {
-        this.#change(slot, State.Running, State.Failed);
+    /** Returns false if the job was aborted. */
+    end(slot: number): boolean {
+        return this.#change(slot, State.Running, State.Ended);
     }
 
-    // For the Dispatcher.
+    // For the Dispatcher, and for the Runner while it moves on by the Shortcut.
+
+    noteLock(slot: number, { renewedAt, lockMs }: Taken): void {
+        this.#lockEnds[slot] = renewedAt + lockMs;
+    }
 
     reset(slot: number): void {
         Atomics.store(this.#states, slot, State.Waiting);
     }
+
+    // For the Dispatcher.
 
     /** Returns false if the handler has ended, or was aborted before. */
     abort(slot: number): boolean {

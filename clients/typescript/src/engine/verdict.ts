@@ -10,6 +10,7 @@ export interface Verdict {
     wait?: string;
 }
 
+export const TIMEOUT_REASON = "timeout";
 export const ACCEPT: Verdict = { kind: "accept" };
 export const GIVE_BACK: Verdict = { kind: "give_back" };
 

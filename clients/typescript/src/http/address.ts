@@ -1,8 +1,6 @@
-import net from "node:net";
-import tls from "node:tls";
-
 import type { Incoming } from "./answer-reader.js";
-import { Connection } from "./connection.js";
+import type { Certificates } from "./certificates.js";
+import { CONNECT_MS_FIRST, Connection, type Target } from "./connection.js";
 
 const IDLE_CONNECTIONS_MAX = 32; // further ones are closed
 
@@ -16,14 +14,15 @@ export interface Outgoing {
 
 /** HTTP with one broker. It uses plain sockets, because `node:http` takes much more CPU time for a request. */
 export class Address {
-    readonly #connect: () => net.Socket;
+    readonly #target: Target;
     readonly #host: string;
     readonly #prefix: string;
     readonly #idle: Connection[] = [];
+    readonly #busy = new Set<Connection>();
 
     constructor(
         readonly url: string,
-        ca: string | undefined,
+        certificates: Certificates = {},
     ) {
         if (/:\/\/.*:\/\//s.test(url)) throw new TypeError("Give several URLs as a list, not in one string.");
         if (/@/.test(url)) throw new TypeError("A URL must not contain a login. Give user and password as options.");
@@ -31,31 +30,51 @@ export class Address {
             throw new TypeError("Each URL must have the form http://HOST:PORT or https://HOST:PORT.");
         }
         const parts = new URL(url);
-        const host = parts.hostname.replace(/^\[|\]$/g, "");
-        if (parts.protocol === "https:") {
-            const servername = net.isIP(host) ? undefined : host;
-            this.#connect = () => tls.connect({ host, port: Number(parts.port || 443), servername, ca });
-        } else if (ca === undefined) {
-            this.#connect = () => net.connect({ host, port: Number(parts.port || 80) });
-        } else {
-            throw new TypeError(`caFile has no effect on ${url}. Use https.`);
+        const isSecure = parts.protocol === "https:";
+        if (!isSecure && (certificates.ca ?? certificates.cert)) {
+            throw new TypeError(`${certificates.ca ? "caFile" : "certFile"} has no effect on ${url}. Use https.`);
         }
+        this.#target = {
+            url,
+            host: parts.hostname.replace(/^\[|\]$/g, ""),
+            port: Number(parts.port || (isSecure ? 443 : 80)),
+            certificates: isSecure ? certificates : undefined,
+            connectMs: CONNECT_MS_FIRST,
+        };
         this.#host = parts.host;
         this.#prefix = parts.pathname.replace(/\/+$/, "");
     }
 
     /** Fails with a KontikiError if no whole answer comes before the deadline. */
-    async exchange({ method, path, login, json = "" }: Outgoing, deadline: number): Promise<Incoming> {
+    async exchange(
+        { method, path, login, json = "" }: Outgoing,
+        deadline: number,
+        firstByteMs = Infinity,
+    ): Promise<Incoming> {
         if (/[^!-~]/.test(path)) throw new TypeError(`${JSON.stringify(path)} cannot be a part of a URL.`);
         let head = `${method} ${this.#prefix}${path} HTTP/1.1\r\nHost: ${this.#host}\r\n`;
         if (login) head += `Authorization: ${login}\r\n`;
         if (json) head += "Content-Type: application/json\r\n";
         if (method !== "GET") head += `Content-Length: ${Buffer.byteLength(json)}\r\n`;
-        const connection = this.#reuse() ?? new Connection(this.url, this.#connect());
-        const incoming = await connection.exchange(`${head}\r\n${json}`, deadline);
-        if (this.#idle.length < IDLE_CONNECTIONS_MAX) this.#idle.push(connection);
-        else connection.close();
-        return incoming;
+        const connection = this.#reuse() ?? new Connection(this.#target);
+        this.#busy.add(connection);
+        try {
+            const incoming = await connection.exchange(`${head}\r\n${json}`, deadline, firstByteMs);
+            if (this.#idle.length < IDLE_CONNECTIONS_MAX) this.#idle.push(connection);
+            else connection.close();
+            return incoming;
+        } catch (error) {
+            this.close(); // after a failover, the idle connections are dead too
+            throw error;
+        } finally {
+            this.#busy.delete(connection);
+        }
+    }
+
+    /** Also ends the requests that are under way. */
+    destroy(): void {
+        this.close();
+        for (const connection of this.#busy) connection.close();
     }
 
     close(): void {

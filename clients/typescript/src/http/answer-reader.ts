@@ -5,6 +5,7 @@ const LINE_END = Buffer.from("\r\n");
 export interface Incoming {
     status: number;
     text: string;
+    retryAfterMs?: number;
 }
 
 /** Reads one answer of HTTP/1.1 from the pieces in which it arrives. It throws for bytes that are no such answer. */
@@ -17,6 +18,7 @@ export class AnswerReader {
     #bodyBytesFirst = 0; // these come before the expected part. Infinity: until the connection ends
     #unread?: Buffer;
     #status = 0;
+    #retryAfterMs?: number;
 
     /** Gives the answer once it is whole. */
     read(piece: Buffer): Incoming | undefined {
@@ -58,6 +60,7 @@ export class AnswerReader {
         if (status === undefined) throw new Error("its answer is not HTTP");
         this.#status = Number(status);
         if (this.#status < 200) return;
+        if (this.#status >= 400) this.#retryAfterMs = retryAfterMsIn(head);
         this.keepsAlive = minor === "1" && !/^connection:.*\bclose\b/im.test(head);
         this.#expects = /^transfer-encoding:.*\bchunked\b/im.test(head) ? "chunk" : "nothing";
         if (this.#expects === "chunk" || this.#status === 204 || this.#status === 304) return;
@@ -76,6 +79,13 @@ export class AnswerReader {
 
     #answer(): Incoming {
         const body = this.#body.length === 1 ? this.#body[0]! : Buffer.concat(this.#body);
-        return { status: this.#status, text: body.toString() };
+        return { status: this.#status, text: body.toString(), retryAfterMs: this.#retryAfterMs };
     }
+}
+
+/** The header has seconds, or a date. */
+function retryAfterMsIn(head: string): number | undefined {
+    const value = /^retry-after:(.*)/im.exec(head)?.[1]?.trim() ?? "";
+    const ms = /^\d+$/.test(value) ? Number(value) * 1000 : Date.parse(value) - Date.now();
+    return ms > 0 ? ms : undefined;
 }

@@ -1,58 +1,109 @@
-import type { Socket } from "node:net";
-import type { TLSSocket } from "node:tls";
+import net from "node:net";
+import tls from "node:tls";
 
 import { atDeadline, nowMs } from "../clock.js";
 import { KontikiError, Unavailable } from "../errors.js";
 import { AnswerReader, type Incoming } from "./answer-reader.js";
+import type { Certificates } from "./certificates.js";
 
-const KAFKA_PORT = "9092";
+const KAFKA_PORT = 9092;
 const IDLE_MS_MAX = 30_000; // a broker closes a connection after 60 s
+export const CONNECT_MS_FIRST = 1000;
+const CONNECT_MS_MAX = 8000;
+
+/** The connections of one address share it. */
+export interface Target {
+    readonly url: string;
+    readonly host: string;
+    readonly port: number;
+    /** Only for https. */
+    readonly certificates?: Certificates;
+    /** The time for the TCP handshake. A timeout doubles it, so that a slow link works too. */
+    connectMs: number;
+}
 
 interface Exchange {
+    request: string;
+    deadline: number;
+    firstByteMs: number;
     reader: AnswerReader;
     resolve: (incoming: Incoming) => void;
     reject: (error: KontikiError) => void;
-    cancelDeadline: () => void;
 }
 
-function portHint(url: string): string {
-    if (new URL(url).port !== KAFKA_PORT) return "";
-    return ". That port is usually for Kafka's clients. Use the HTTP port, by default 9094.";
-}
-
-/** Carries one request at a time. Only the deadline of a request keeps the process alive. */
+/** Carries one request at a time. Only the timer of a request keeps the process alive. */
 export class Connection {
+    readonly #socket: net.Socket;
+    #isConnected = false; // no byte of a request is sent before
     #exchange?: Exchange;
+    #cancelTimer?: () => void;
     #usedAt = 0;
 
-    constructor(
-        private readonly url: string,
-        private readonly socket: Socket,
-    ) {
-        socket.setNoDelay().unref();
+    constructor(private readonly target: Target) {
+        const { host, port, certificates } = target;
+        const begunAt = nowMs();
+        const servername = net.isIP(host) ? undefined : host;
+        const socket = certificates
+            ? tls.connect({ host, port, servername, ...certificates })
+            : net.connect(port, host);
+        this.#socket = socket;
+        socket.once("lookup", () => this.#limitConnect());
+        socket.once("connect", () => {
+            if (nowMs() < begunAt + CONNECT_MS_FIRST) target.connectMs = CONNECT_MS_FIRST;
+            this.#limit(this.#exchange?.firstByteMs ?? Infinity); // for the TLS handshake
+        });
+        socket.once(certificates ? "secureConnect" : "connect", () => {
+            socket.setNoDelay().unref();
+            this.#isConnected = true;
+            this.#send();
+        });
         socket.on("data", (piece: Buffer) => this.#read(piece));
-        socket.on("error", (error: NodeJS.ErrnoException) => this.#fail(error.message || error.code));
+        socket.on("error", (error: NodeJS.ErrnoException) => this.close(error.message || error.code));
         socket.on("end", () => {
             this.#finish(this.#exchange?.reader.end());
-            this.#fail("it has closed the connection");
+            this.close("it has closed the connection");
         });
     }
 
     get isReusable(): boolean {
-        return !this.socket.destroyed && nowMs() - this.#usedAt < IDLE_MS_MAX;
+        return !this.#socket.destroyed && nowMs() - this.#usedAt < IDLE_MS_MAX;
     }
 
-    /** Fails with a KontikiError if no whole answer comes before the deadline. */
-    exchange(request: string, deadline: number): Promise<Incoming> {
+    /** Fails with a KontikiError unless the answer begins within `firstByteMs`, and is whole at the deadline. */
+    exchange(request: string, deadline: number, firstByteMs: number): Promise<Incoming> {
         return new Promise((resolve, reject) => {
-            this.socket.write(request);
-            const cancelDeadline = atDeadline(deadline, () => this.#fail("timed out"));
-            this.#exchange = { reader: new AnswerReader(), resolve, reject, cancelDeadline };
+            this.#exchange = { request, deadline, firstByteMs, reader: new AnswerReader(), resolve, reject };
+            if (this.#isConnected) this.#send();
+            else if (net.isIP(this.target.host)) this.#limitConnect();
+            else this.#limit(Infinity); // until DNS has answered
         });
     }
 
-    close(): void {
-        this.socket.destroy();
+    /** A request that is under way fails. */
+    close(reason = "the client has closed the connection"): void {
+        this.#takeExchange()?.reject(this.#errorFor(reason));
+        this.#socket.destroy();
+    }
+
+    #send(): void {
+        if (!this.#exchange) return;
+        const { request, firstByteMs } = this.#exchange;
+        this.#socket.write(request);
+        this.#limit(firstByteMs);
+    }
+
+    #limitConnect(): void {
+        const { connectMs } = this.target;
+        this.#limit(connectMs, () => {
+            this.target.connectMs = Math.min(2 * connectMs, CONNECT_MS_MAX);
+            this.close("the connect timed out");
+        });
+    }
+
+    /** Sets the time for the next step of the exchange. */
+    #limit(ms: number, expire = () => this.close("timed out")): void {
+        this.#cancelTimer?.();
+        if (this.#exchange) this.#cancelTimer = atDeadline(Math.min(nowMs() + ms, this.#exchange.deadline), expire);
     }
 
     #read(piece: Buffer): void {
@@ -60,30 +111,43 @@ export class Connection {
         try {
             this.#finish(this.#exchange.reader.read(piece));
         } catch (error) {
-            this.#fail((error as Error).message);
+            this.close((error as Error).message);
+        }
+        if (this.#exchange && this.#exchange.firstByteMs < Infinity) {
+            this.#exchange.firstByteMs = Infinity;
+            this.#limit(Infinity);
         }
     }
 
     #finish(incoming: Incoming | undefined): void {
         if (!incoming) return;
-        if (!this.#exchange?.reader.keepsAlive || this.socket.writableLength > 0) this.close();
+        const exchange = this.#takeExchange();
+        if (!exchange?.reader.keepsAlive || this.#socket.writableLength > 0) this.close();
         this.#usedAt = nowMs();
-        this.#takeExchange()?.resolve(incoming);
+        exchange?.resolve(incoming);
     }
 
-    #fail(reason: string | undefined): void {
-        this.#takeExchange()?.reject(
-            (this.socket as TLSSocket).authorizationError
-                ? new KontikiError(`The certificate of ${this.url} is not trusted: ${reason}. Check caFile.`)
-                : new Unavailable(`${this.url} has not answered: ${reason}${portHint(this.url)}`),
-        );
-        this.close();
+    #errorFor(reason: string): KontikiError {
+        const { url, port } = this.target;
+        if ((this.#socket as tls.TLSSocket).authorizationError) {
+            return new KontikiError(`The certificate of ${url} is not trusted: ${reason}. Check caFile.`);
+        }
+        const alert = /alert:?[ _]([\w ]*certificate[\w ]*|unknown[ _]?ca)/i.exec(reason)?.[1];
+        if (alert) {
+            return new KontikiError(`${url} needs a client certificate that it trusts: ${alert}. Check certFile.`);
+        }
+        const hint =
+            port === KAFKA_PORT
+                ? ". That port is usually for Kafka's clients. Use the HTTP port, by default 9094."
+                : "";
+        return new Unavailable(`${url} has not answered: ${reason}${hint}`, { mayHaveEffect: this.#isConnected });
     }
 
     #takeExchange(): Exchange | undefined {
         const exchange = this.#exchange;
         this.#exchange = undefined;
-        exchange?.cancelDeadline();
+        this.#cancelTimer?.();
+        this.#cancelTimer = undefined;
         return exchange;
     }
 }

@@ -9,6 +9,8 @@ export default defineConfig(js.configs.recommended, typescript.configs.recommend
         eqeqeq: "error",
         "max-lines": ["error", 300],
         "max-lines-per-function": ["error", 100],
+        // The timers of clock.ts also work under the fake timers of a test.
+        "no-restricted-globals": ["error", "setTimeout", "setInterval", "setImmediate", "queueMicrotask"],
         "no-undef": "off", // tsc checks the names
     },
 });

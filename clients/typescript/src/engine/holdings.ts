@@ -1,0 +1,70 @@
+import assert from "node:assert";
+
+import { Lease, type Taken } from "./lease.js";
+import type { Slots } from "./slots.js";
+
+/** The leases of a worker, and their slots. A lease stays until it is settled and has left its slot. */
+export class Holdings {
+    readonly all = new Set<Lease>();
+    readonly bySlot = new Map<number, Lease>();
+    readonly #emptySlots: number[];
+
+    constructor(
+        count: number,
+        private readonly slots: Slots,
+    ) {
+        this.#emptySlots = Array.from({ length: count }, (_, slot) => slot);
+    }
+
+    get unsettled(): Lease[] {
+        return [...this.all].filter((lease) => !lease.isSettled);
+    }
+
+    /** Whether a handler is within its timeout. One with a lost lock may be. */
+    hasHandlerInTime(now: number): boolean {
+        return [...this.bySlot].some(
+            ([slot, { stuckAt }]) => this.slots.timesOutAt(slot) !== undefined || (now < stuckAt && stuckAt < Infinity),
+        );
+    }
+
+    add(taken: Taken): Lease {
+        const lease = new Lease(taken);
+        this.all.add(lease);
+        return lease;
+    }
+
+    /** Gives the lease a slot. */
+    place(lease: Lease): number {
+        lease.slot = this.#emptySlots.pop();
+        assert(lease.slot !== undefined, "A take has brought more jobs than there are slots.");
+        this.bySlot.set(lease.slot, lease);
+        this.slots.noteLock(lease.slot, lease);
+        return lease.slot;
+    }
+
+    /** For a slot in which the Runner has settled a job and begun another one. */
+    replace(slot: number, taken: Taken): void {
+        this.settle(this.#remove(slot));
+        this.place(this.add(taken));
+    }
+
+    vacate(slot: number): Lease {
+        this.slots.reset(slot);
+        return this.#remove(slot);
+    }
+
+    settle(lease: Lease): void {
+        lease.isSettled = true;
+        if (lease.slot === undefined) this.all.delete(lease);
+    }
+
+    #remove(slot: number): Lease {
+        const lease = this.bySlot.get(slot);
+        assert(lease, "A handler has ended in an empty slot.");
+        lease.slot = undefined;
+        this.bySlot.delete(slot);
+        this.#emptySlots.push(slot);
+        if (lease.isSettled) this.all.delete(lease);
+        return lease;
+    }
+}

@@ -1,0 +1,77 @@
+import type { Taken } from "./lease.js";
+import type { Plan } from "./messages.js";
+import type { Slots } from "./slots.js";
+
+/** The application's other code may block the event loop while an answer is unread. The lock must outlast that. */
+export const SHORTCUT_LOCK_MS_MIN = 30_000;
+export const ONLY_SLOT = 0;
+const JOB_BYTES_MAX = 1 << 16; // a larger job goes by the Dispatcher
+
+const enum Word {
+    State,
+    Length,
+}
+
+const enum State {
+    Closed,
+    Open,
+    Writing,
+}
+
+/**
+ * With one slot, the two messages between the threads take about as long as the broker needs for a job. So the
+ * Dispatcher lets the Runner accept a job and take the next one by itself. The Runner notes its newest job in this shared
+ * memory. The Dispatcher closes the shortcut at its next tick, and then renews and watches that job like any other.
+ */
+export class Shortcut {
+    readonly #words: Int32Array;
+    readonly #job: Buffer;
+
+    static serves({ concurrency, queues }: Plan): boolean {
+        return concurrency === 1 && queues.length === 1;
+    }
+
+    constructor(readonly memory = new SharedArrayBuffer(2 * 4 + JOB_BYTES_MAX)) {
+        this.#words = new Int32Array(memory, 0, 2);
+        this.#job = Buffer.from(memory, this.#words.byteLength);
+    }
+
+    // For the Runner.
+
+    get isOpen(): boolean {
+        return (Atomics.load(this.#words, Word.State) as State) === State.Open;
+    }
+
+    /** Puts the job into the slot, in place of a settled one. Returns false if the Dispatcher must do that. */
+    moveOn(taken: Taken, slots: Slots): boolean {
+        const json = JSON.stringify(taken);
+        if (3 * json.length > JOB_BYTES_MAX || this.#changeIfOpen(State.Writing) !== State.Open) return false;
+        this.#words[Word.Length] = this.#job.write(json);
+        slots.reset(ONLY_SLOT);
+        slots.noteLock(ONLY_SLOT, taken);
+        Atomics.store(this.#words, Word.State, State.Open);
+        return true;
+    }
+
+    // For the Dispatcher.
+
+    open(): void {
+        this.#words[Word.Length] = 0;
+        Atomics.store(this.#words, Word.State, State.Open);
+    }
+
+    /** Gives the job in the slot, if the Runner has moved on. */
+    close(): Taken | undefined {
+        let found;
+        while ((found = this.#changeIfOpen(State.Closed)) === State.Writing) {
+            Atomics.wait(this.#words, Word.State, State.Writing, 1);
+        }
+        const length = found === State.Open ? this.#words[Word.Length] : 0;
+        return length ? (JSON.parse(this.#job.toString("utf8", 0, length)) as Taken) : undefined;
+    }
+
+    /** Gives the state before. */
+    #changeIfOpen(to: State): State {
+        return Atomics.compareExchange(this.#words, Word.State, State.Open, to);
+    }
+}

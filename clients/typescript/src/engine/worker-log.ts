@@ -1,0 +1,79 @@
+import { inspect } from "node:util";
+
+import { Reject, Retry, type Job } from "../job.js";
+import { STDERR, type Logger } from "../logger.js";
+import type { Plan } from "./messages.js";
+import { reasonOf } from "./reason.js";
+
+const REASON_LENGTH_MAX = 16_384;
+
+/** Tells the application what its worker does, by `onError` or else by the logger. No method throws. */
+export class WorkerLog {
+    constructor(
+        private readonly plan: Plan,
+        private readonly logger: Logger,
+        private readonly onError?: (error: unknown, job: Job | undefined) => unknown,
+    ) {}
+
+    started(): void {
+        const { name, queues, concurrency } = this.plan;
+        this.#write("info", `The worker ${name} has started: queues ${queues.join(", ")}; concurrency ${concurrency}.`);
+    }
+
+    stopping(running: number, isBySignal: boolean): void {
+        const line = `The worker ${this.plan.name} is stopping.`;
+        if (running === 0) return this.#write("info", line);
+        const hint = isBySignal ? " Press Ctrl-C again to give them back now." : "";
+        this.#write(
+            isBySignal ? "warn" : "info",
+            `${line} ${running} running job(s) get ${this.plan.graceMs / 1000} s.${hint}`,
+        );
+    }
+
+    stopped(error?: unknown): void {
+        const line = `The worker ${this.plan.name} has stopped`;
+        if (error instanceof Error) this.#write("error", `${line}: ${escaped(error.message)}`);
+        else this.#write("info", `${line}.`);
+    }
+
+    isolating(job: Job): void {
+        const news = "has its last try after a crash. The worker runs one job at a time for it.";
+        this.#write("warn", `${subjectOf(job)} ${news}`);
+    }
+
+    failed(job: Job, error: unknown, reason: string, isDead: boolean): void {
+        if (this.onError && !(error instanceof Reject || error instanceof Retry)) return this.report(error, job);
+        const [summary = "", ...trace] = reason.slice(0, REASON_LENGTH_MAX).split("\n");
+        const fate = `${isDead ? "is dead after" : "has failed in"} try ${job.attempt}`;
+        const lines = [`${subjectOf(job)} ${fate}: ${quoted(summary)}`, ...trace.map(escaped)];
+        this.#write(isDead ? "error" : "warn", lines.join("\n    "));
+    }
+
+    report(error: unknown, job?: Job): void {
+        const { onError } = this;
+        if (onError) guarded("onError", () => onError(error, job));
+        else this.#write("warn", `${job ? `${subjectOf(job)}: ` : ""}${escaped(String(error))}`);
+    }
+
+    #write(level: keyof Logger, message: string): void {
+        guarded("The logger", () => this.logger[level](message));
+    }
+}
+
+function guarded(subject: string, call: () => unknown): void {
+    new Promise((resolve) => resolve(call())).catch((error: unknown) => {
+        STDERR.error(`${subject} has failed: ${reasonOf(error).split("\n").map(escaped).join("\n    ")}`);
+    });
+}
+
+function subjectOf({ id, name, queue }: Job): string {
+    return `The job ${quoted(id)}${name === null ? "" : ` (${quoted(name)})`} of the queue ${quoted(queue)}`;
+}
+
+function quoted(text: string): string {
+    return inspect(text, { breakLength: Infinity, colors: false });
+}
+
+function escaped(text: string): string {
+    return text.replace(/\p{Cc}/gu, (control) => quoted(control).slice(1, -1));
+}

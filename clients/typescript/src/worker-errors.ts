@@ -1,0 +1,42 @@
+// The errors of a worker about its handlers.
+import { brand } from "./brand.js";
+import { KontikiError } from "./errors.js";
+
+/** The worker has aborted a job. The job's `signal.reason` and `onError` have this error. */
+export class Aborted extends KontikiError {
+    override name = "Aborted";
+}
+
+/** The handler has exceeded its `timeoutMs`. The try has failed. */
+export class HandlerTimeout extends Aborted {
+    override name = "HandlerTimeout";
+}
+
+/** The handler has not ended within the grace of a stop. The job is given back. */
+export class GraceEnded extends Aborted {
+    override name = "GraceEnded";
+}
+
+/** The job was cancelled, or its lock could not be renewed. */
+export class LockLost extends Aborted {
+    override name = "LockLost";
+}
+
+/** A handler ignores its abort. It keeps its slot and its job until it ends. */
+export class HandlerStuck extends KontikiError {
+    override name = "HandlerStuck";
+}
+
+/** Stuck handlers keep the worker from running any job. End the process, so that its supervisor starts it again. */
+export class WorkerStuck extends KontikiError {
+    override name = "WorkerStuck";
+}
+
+/** The worker has no handler for a job. */
+export class UnknownName extends KontikiError {
+    override name = "UnknownName";
+}
+
+/** @internal */
+export const WORKER_ERRORS = { Aborted, HandlerTimeout, GraceEnded, LockLost, HandlerStuck, WorkerStuck, UnknownName };
+brand(WORKER_ERRORS);
