@@ -27,7 +27,7 @@ FURTHER_TESTS = all other unit and process tests, crossings, console, packaging,
 # The tests of `make test-tuned`.
 LABELS = process|crossings|chaos
 # The parts of `make release-check`. docs/develop/testing.md says which change needs which.
-RELEASE_CHECKS = seeds explore chaos bench tidy thread address released tuned clients mutants
+RELEASE_CHECKS = seeds explore chaos bench tidy thread address released tuned clients ecosystem mutants
 # The bare systems of tools/in_system.sh.
 SYSTEMS ?= build/systems
 # ON: a file that you edit is compiled by itself, not in a batch (docs/develop/hacking.md).
@@ -38,7 +38,7 @@ WERROR ?= OFF
 .DEFAULT_GOAL := help
 .PHONY: help run build install package tar test sim sim-soak explore mutants released fuzz chaos clients kafka-support beside-kafka bench demo format format-check check tidy setup-build setup-package setup-test setup-bench setup-clients clean
 .PHONY: dist libraries tar-arm64 image deploy-test settings-page test-all sanitizer-builds released-builds librdkafka release tuned test-tuned release-check
-.PHONY: setup-first-tests test-others test-sanitized tidy-changed $(RELEASE_CHECKS:%=release-check-%)
+.PHONY: setup-first-tests test-others test-sanitized tidy-changed ecosystem $(RELEASE_CHECKS:%=release-check-%)
 
 # $(call build,<preset>,<targets>): configure and build. The lock keeps two makes out of one build directory.
 build = mkdir -p build && flock build/$(1).lock sh -c \
@@ -71,6 +71,7 @@ help:
 	@echo 'make fuzz SECONDS=n      run each fuzzer (FUZZ=name: one) for that long'
 	@echo 'make chaos SECONDS=n     cut links, break disks and kill brokers of a real cluster, at random for that long'
 	@echo 'make clients             real Kafka clients against three brokers: every client, every scenario (ONLY="kafkajs ...")'
+	@echo 'make ecosystem           the TypeScript library with esbuild, jest, vitest, Bun and Deno'
 	@echo 'make beside-kafka        the same requests to Kafka itself and to Kontiki, and Kafka Streams (needs Java)'
 	@echo 'make kafka-support       write docs/reference/kafka-support.md anew'
 	@echo 'make bench               measure the machine and Kontiki on it (ARGS="--scenario latency --seconds 5", ARGS=--list)'
@@ -204,7 +205,7 @@ release-check-address: setup-build setup-test
 	@$(call ctest,debug)
 
 release-check-tuned: test-tuned
-$(addprefix release-check-,tidy released clients mutants): release-check-%: %
+$(addprefix release-check-,tidy released clients ecosystem mutants): release-check-%: %
 
 test-tuned: librdkafka tuned
 	@$(call build,release,kontiki_programs)
@@ -257,6 +258,9 @@ clients: setup-build setup-test setup-clients librdkafka
 	  KONTIKI=build/release/kontiki python3 -B tests/clients/$$test.py || exit; done
 	@$(if $(ONLY)$(ARGS),true,KONTIKI=build/release/kontiki /usr/bin/python3 -B tests/clients/_sqs_clients.py)
 	@$(if $(ONLY)$(ARGS),true,KONTIKI=build/release/kontiki python3 -B tests/clients/_single_sign_on.py)
+
+ecosystem: setup-test release
+	@KONTIKI=$(CURDIR)/build/release/kontiki /usr/bin/python3 -B tests/ecosystem/node_tools.py
 
 kafka-support: setup-build
 	@$(call build,release,kontiki)

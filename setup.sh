@@ -64,6 +64,7 @@ test_packages=(
     clang-19 clang-tidy-19 clang-tools-19 clang-format-19 libclang-rt-19-dev
     flake8 mypy shellcheck lintian
     "${package_packages[@]}" "systemd-standalone-sysusers|systemd"  # tests install what they make
+    python3-gevent python3-freezegun  # the Python library works under them
     valgrind  # of the benchmark that counts instructions
     chromium python3-jsonschema  # of tests/console
 )

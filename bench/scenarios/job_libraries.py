@@ -42,7 +42,7 @@ def libraries(bench: Any) -> Result:
             servers |= {side: running.enter_context(peer).servers for side, peer in peers.items()}
             pids |= {side: peer.pids for side, peer in peers.items()}
         beside = partial(typescript_load, bench, result, ours, servers, pids)
-        beside("concurrency 64", "work", 64, DEFAULT, at_least=2)
+        beside("concurrency 64", "work", 64, DEFAULT, at_least=3)
         beside("64 concurrent adds", "add", 64, DEFAULT, at_least=2)
         beside("concurrency 1", "work", 1, FLUSHING, at_least=1)
         beside("from add to handler at 1,000 jobs/s", "delay", 64, FLUSHING, at_most=1)
