@@ -99,6 +99,10 @@ void BatchStream::set_leaders(const TopicInfo& topic) {
   std::vector<std::int32_t> led;
   for (const PartitionInfo& partition : topic.partitions) {
     Route& route = routes_[partition.id];
+    // The new leader has not been asked for the batches that wait, so it must not be blamed for their timeout.
+    if (route.leader != partition.leader && route.leader >= 0 && !route.window.is_empty() &&
+        route.failure.empty() && producer_)
+      route.failure = silent_broker_text(route.leader);
     if (std::exchange(route.leader, partition.leader) != partition.leader) route.paused_until_us = 0;
     if (partition.leader >= 0) led.push_back(partition.id);
   }
@@ -145,6 +149,9 @@ std::int64_t BatchStream::advance() {
   auto taken =
       buffer_.take([this](std::int32_t partition) { return routes_[partition].window.wants_batch(); });
   for (auto& [partition, batch] : taken.batches) routes_[partition].window.add(std::move(batch));
+  for (auto& [partition, route] : routes_)
+    if (route.failure.empty() && accepting_.contains(route.leader)) route.advanced_us = now_us_;
+  accepting_.clear();
   const bool has_given_up = give_up_late_batches();
   const auto trouble = session_.dialer().trouble();
   buffer_.report(std::exchange(outcomes_, {}),
@@ -187,8 +194,9 @@ void BatchStream::remove_ended_pipes() {
   }
 }
 
+// A link may become slow when much is queued. A batch that only waits for its turn on that link does not time out.
 std::int64_t BatchStream::deadline_us(const Route& route) const {
-  return route.window.oldest_us() + options_.timeout_ms * tasks::kMillisecondUs;
+  return std::max(route.window.oldest_us(), route.advanced_us) + options_.timeout_ms * tasks::kMillisecondUs;
 }
 
 bool BatchStream::give_up_late_batches() {
@@ -249,6 +257,7 @@ void BatchStream::answered(const kafka::ProduceResponse::Partition& answer) {
   Route& route = routes_[answer.index];
   const std::string reason = reason_in(answer);
   if (auto settled = route.window.answered(answer.error_code, reason)) {
+    if (settled->error == kafka::ErrorCode::kNone) accepting_.insert(route.sent_to);
     outcomes_.push_back(std::move(*settled));
     route.pause_us = 0;
     route.failure.clear();

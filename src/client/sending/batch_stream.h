@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <stop_token>
 #include <string>
 #include <vector>
@@ -34,6 +35,8 @@ class BatchStream {
     std::int64_t pause_us = 0;  // grows with the failures in a row
     std::int64_t paused_until_us = 0;
     std::string failure;  // the latest of these
+    std::int64_t advanced_us =
+        0;  // when its leader last accepted a batch of any partition, while this one had no failure
 
     bool is_stuck() const { return !window.is_empty() && (leader < 0 || pause_us > 0); }
   };
@@ -70,6 +73,7 @@ class BatchStream {
   std::string producer_failure_;         // of the latest request for an id
   std::string lookup_failure_;           // of the latest request for leaders
   std::vector<SettledBatch> outcomes_;   // until advance() reports them
+  std::set<std::int32_t> accepting_;     // the brokers that have accepted a batch since advance()
   bool was_throttled_ = false;
   tasks::Signal changed_;
   tasks::Signal stuck_;

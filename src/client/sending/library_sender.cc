@@ -3,6 +3,7 @@
 #include "client/connection/rdkafka.h"
 #include "client/sending/stall_brake.h"
 #include "client/terminal/line_reader.h"
+#include "client/terminal/times.h"
 
 #include <fmt/format.h>
 
@@ -30,11 +31,13 @@ Headers headers_of(const RecordView& record) {
 class LibrarySender final : public Sender {
  public:
   // `brake` is null unless the producer is idempotent. The client keeps it.
-  LibrarySender(std::unique_ptr<Client> client, const TopicInfo& to, StallBrake* brake,
-                const std::string& key, std::FILE* err)
-      : Sender(to, err),
+  LibrarySender(std::unique_ptr<Client> client, const TopicInfo& to, const SendOptions& options,
+                StallBrake* brake, const std::string& key, std::FILE* err)
+      : Sender(to, options, err),
         advice_(fmt::format("to see the broker's reason, remove {} from the client file", key)),
-        client_(std::move(client)) {
+        client_(std::move(client)),
+        partitions_(std::ssize(to.partitions)),
+        timeout_(options.timeout_ms) {
     if (brake != nullptr) braking_ = brake->start(client_->handle(), to.name, to.partitions.size());
   }
 
@@ -51,6 +54,7 @@ class LibrarySender final : public Sender {
     constexpr std::chrono::milliseconds kRoomPoll{100};
     const std::size_t key_bytes = record.key.value_or("").size();
     const std::size_t value_bytes = record.value.value_or("").size();
+    if (record.partition >= partitions_) learn_of_partition(record.partition);
     count_queued(key_bytes + value_bytes);
     Headers headers = headers_of(record);
     const auto produce = [&] {
@@ -66,6 +70,17 @@ class LibrarySender final : public Sender {
     for (; error == RD_KAFKA_RESP_ERR__QUEUE_FULL; error = produce()) poll(kRoomPoll);
     if (error != RD_KAFKA_RESP_ERR_NO_ERROR) return count(key_bytes + value_bytes, error);
     static_cast<void>(headers.release());  // the message owns them now
+  }
+
+  // The KeyRouter may know of an added partition first, and librdkafka refuses a message for a partition that it does not know.
+  // That refusal reports the failure if the time runs out here.
+  void learn_of_partition(std::int32_t partition) {
+    for (const auto deadline = SteadyClock::now() + timeout_; SteadyClock::now() < deadline;) {
+      const auto found = client_->topic(topic().name);
+      if (found && partition < std::ssize(found->partitions)) break;
+      poll(std::chrono::milliseconds(100));
+    }
+    partitions_ = partition + 1;
   }
 
   void poll(std::chrono::milliseconds patience) override {
@@ -88,6 +103,8 @@ class LibrarySender final : public Sender {
 
   const std::string advice_;  // librdkafka drops the broker's reason
   const std::unique_ptr<Client> client_;
+  std::int64_t partitions_;  // that librdkafka knows at least
+  const std::chrono::milliseconds timeout_;
   std::jthread braking_;
 };
 
@@ -114,7 +131,7 @@ Outcome<std::unique_ptr<Sender>> connect_library_sender(const SendOptions& optio
   if (!client) return unexpected(client.error());
   const auto topic = (*client)->topic(options.topic);
   if (!topic) return unexpected(topic.error());
-  return std::make_unique<LibrarySender>(std::move(*client), *topic, brake.get(), key, err);
+  return std::make_unique<LibrarySender>(std::move(*client), *topic, options, brake.get(), key, err);
 }
 
 }  // namespace kontiki::client

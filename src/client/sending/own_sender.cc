@@ -34,7 +34,7 @@ class OwnSender final : public Sender {
   // The second thread takes `connected` over. `spare` serves the command's thread.
   OwnSender(std::unique_ptr<Session> connected, std::unique_ptr<Session> spare, const TopicInfo& to,
             const SendOptions& options, std::FILE* err)
-      : Sender(to, err),
+      : Sender(to, options, err),
         connected_(std::move(connected)),
         spare_(std::move(spare)),
         brokers_(connected_->dialer().brokers()),

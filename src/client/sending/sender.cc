@@ -28,9 +28,9 @@ void Sender::count_outcome(Amount amount, rd_kafka_resp_err_t error, const std::
   CHECK(amount.messages <= waiting_.messages && amount.bytes <= waiting_.bytes, "a message has one outcome");
   waiting_.messages -= amount.messages;
   waiting_.bytes -= amount.bytes;
+  window_.add(amount.link_bytes(), std::chrono::steady_clock::now());
   if (error == RD_KAFKA_RESP_ERR_NO_ERROR) {
     delivered_ += amount.messages;
-    delivered_bytes_ += amount.bytes;
     return;
   }
   Failed& of_error = failures_[error];
@@ -39,19 +39,15 @@ void Sender::count_outcome(Amount amount, rd_kafka_resp_err_t error, const std::
     of_error.reasons.insert(printable(reason));
 }
 
-// A message's timeout also runs in the queue, so the queue must stay short under a quota. Until the first answers have shown
-// whether there is one, it grows with the deliveries.
 bool Sender::is_full() const {
-  constexpr std::size_t kWindowBytes = 1u << 20;
-  constexpr std::chrono::seconds kProbing(1);
+  constexpr std::size_t kThrottledBytesMax = 1u << 20;  // a quota allows a burst, which widens the window
   if (waiting_.messages >= kUnsettledMessagesMax || waiting_.bytes >= kUnsettledBytesMax) return true;
-  if (waiting_.bytes <= kWindowBytes || !failures_.empty()) return false;
-  return was_throttled() || (waiting_.bytes > kWindowBytes + delivered_bytes_ &&
-                             std::chrono::steady_clock::now() - kProbing < first_sent_at_);
+  // Without a leader, each small window would take a whole timeout to fail.
+  if (failures_.contains(RD_KAFKA_RESP_ERR__MSG_TIMED_OUT)) return false;
+  return waiting_.link_bytes() > window_.bytes() || (waiting_.bytes > kThrottledBytesMax && was_throttled());
 }
 
 void Sender::send(const RecordView& record) {
-  if (!first_sent_at_) first_sent_at_ = std::chrono::steady_clock::now();
   while (is_full()) poll(kSenderPoll);
   enqueue(record);
   poll({});

@@ -4,6 +4,7 @@
 
 #include "client/connection/client.h"
 #include "client/records/record_format.h"
+#include "client/sending/send_window.h"
 #include "client/terminal/progress.h"
 #include "client/terminal/shared.h"
 
@@ -53,10 +54,15 @@ class Sender {
   struct Amount {
     std::uint64_t messages = 0;
     std::size_t bytes = 0;
+
+    std::size_t link_bytes() const { return bytes + 8 * messages; }  // about, with the framing of each record
   };
 
   // `err` shows the progress.
-  Sender(TopicInfo topic, std::FILE* err) : topic_(std::move(topic)), err_(err) {}
+  Sender(TopicInfo topic, const SendOptions& options, std::FILE* err)
+      : topic_(std::move(topic)),
+        err_(err),
+        window_(std::chrono::milliseconds(options.timeout_ms), std::chrono::steady_clock::now()) {}
   // Each message is counted once by each of these, with the same bytes. `reason` may be empty.
   void count_queued(std::size_t bytes);
   void count_outcome(Amount amount, rd_kafka_resp_err_t error, const std::string& reason);
@@ -78,10 +84,9 @@ class Sender {
   const TopicInfo topic_;
   std::FILE* const err_;
   std::optional<Progress> progress_;
-  std::optional<std::chrono::steady_clock::time_point> first_sent_at_;
+  SendWindow window_;
   Amount waiting_;
   std::uint64_t delivered_ = 0;
-  std::size_t delivered_bytes_ = 0;
   std::map<rd_kafka_resp_err_t, Failed> failures_;
 };
 
