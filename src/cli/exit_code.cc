@@ -29,7 +29,7 @@ constexpr std::array kClientRows{
     Row{number(ExitCode::kUnreachable), "no broker answered in time"},
     Row{number(ExitCode::kNotFound), "no such topic, partition, group or file"},
     Row{number(ExitCode::kRefused), "the cluster answered with an error"},
-    Row{number(ExitCode::kNotDelivered), "some messages were not acknowledged"},
+    Row{number(ExitCode::kNotDelivered), "some messages were not acknowledged, or a backup is incomplete"},
     Row{number(ExitCode::kInputOutput), "a local file or pipe failed"},
     Row{number(ExitCode::kDegraded),
         "the cluster serves, but not at full strength (cluster health, cluster drain)"},

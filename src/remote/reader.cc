@@ -231,6 +231,7 @@ Task<bool> Reader::take(const Fetch& fetch, records::FetchedRecords& into) {
       auto readable = records_in(*client_, answer, name, positions_[from]);
       if (!readable && !all.records.empty()) continue;  // a later read reports it
       auto fetched = co_await std::move(readable);
+      if (watch_) watch_(from, fetched.memory.front().bytes(), positions_[from], fetched.next_offset);
       all.bytes += fetched.bytes;
       std::ranges::move(fetched.records, std::back_inserter(all.records));
       std::ranges::move(fetched.memory, std::back_inserter(all.memory));

@@ -11,6 +11,7 @@
 #include "remote/offsets.h"
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <vector>
 
@@ -47,6 +48,10 @@ class Reader {
   bool has_lasting_trouble() const;
   // From now on, reads go on behind offsets of which no broker has a sound copy, and add them to `lost`.
   void pass_losses(LostOffsets& lost) { lost_ = &lost; }
+  // From now on, reads show `watch` the batches that move a position from `from` to `to`. Later batches may follow those.
+  using BatchWatch =
+      std::function<void(const TopicPartition&, Bytes batches, std::int64_t from, std::int64_t to)>;
+  void watch_batches(BatchWatch watch) { watch_ = std::move(watch); }
   bool is_throttled() const { return is_throttled_; }  // by a quota, as the latest answer said
 
  private:
@@ -70,6 +75,7 @@ class Reader {
   std::optional<std::int64_t> troubled_since_us_;
   Outcome<> stranded_;  // as the last start of fetches found the partitions
   LostOffsets* lost_ = nullptr;
+  BatchWatch watch_;
   bool is_throttled_ = false;
   Signal answered_;
   std::map<std::int32_t, Fetch> fetches_;  // by leader

@@ -3,7 +3,7 @@ import json
 import unittest
 
 from _cluster import HANG_SECONDS, wait_until
-from _commands import CommandTest
+from _commands import NOT_DELIVERED, CommandTest
 
 MESSAGES = 120
 
@@ -24,7 +24,7 @@ class Overtaken(CommandTest):
         self.do("produce t", stdin="newer than the backup\n" * 5)
         self.do(f"topic trim t --before-offset {before_offset} --yes")
         out, err = backup.communicate(timeout=HANG_SECONDS)
-        self.assertEqual(backup.returncode, 0, err)
+        self.assertEqual(backup.returncode, NOT_DELIVERED, err)
         lacking = MESSAGES - json.loads(out)["messages"]
         self.assertIn(f"the backup lacks up to {lacking} messages of topic 't'", err)
 

@@ -1,6 +1,5 @@
 #include "client/commands/backup_groups.h"
 
-#include "cli/notice.h"
 #include "metadata/levels.h"
 #include "metadata/queues.h"
 #include "remote/jobs/share_records.h"
@@ -19,21 +18,23 @@ namespace kontiki::client {
 namespace {
 
 void add_partitions(const SavedTopic& topic, std::vector<TopicPartition>& into) {
-  for (std::int32_t number = 0; number < topic.partitions; ++number) into.push_back({topic.name, number});
+  std::ranges::move(topic.all_partitions(), std::back_inserter(into));
 }
 
 class GroupSaver {
  public:
-  GroupSaver(Io& io, Session& session, Manifest& manifest, bool asks_leaders)
-      : io_(io), session_(session), manifest_(manifest), asks_leaders_(asks_leaders) {
+  GroupSaver(Session& session, Manifest& manifest, bool asks_leaders)
+      : session_(session), manifest_(manifest), asks_leaders_(asks_leaders) {
     for (const SavedTopic& topic : manifest.topics) add_partitions(topic, partitions_);
   }
 
-  Outcome<void> run() {
+  Outcome<void> run(bool has_all_topics) {
     if (auto read = read_ties(); !read) return read;
     auto configured =
         session_.run(remote::groups_with_settings(session_.client()), "list the groups that have settings");
-    if (!may_go_on(configured)) return unexpected(configured.error());
+    // That list takes a permission on the cluster. A backup of some topics can ask their groups one by one instead.
+    const bool asks_each = !configured && !has_all_topics && is_denied(configured.error());
+    if (!asks_each && !may_go_on(configured)) return unexpected(configured.error());
     configured_ = std::move(configured).value_or(std::set<std::string>{});
     const auto listed = session_.run(remote::list_every_group(session_.client()), "list the groups");
     if (!listed) return unexpected(listed.error());
@@ -49,6 +50,9 @@ class GroupSaver {
       auto added = add_unlisted(remote::own_share_group(topic.name, topic.settings), own);
       if (!added && (is_queue || !is_denied(added.error()))) return added;
     }
+    for (const auto& [name, group] : found_)
+      if (asks_each && !group.offsets.empty())
+        if (auto added = add_settings(name); !may_go_on(added)) return added;
     for (auto& [name, group] : found_)
       if (!group.offsets.empty() || !group.settings.empty()) manifest_.groups.push_back(std::move(group));
     return {};
@@ -64,7 +68,8 @@ class GroupSaver {
   template <class T>
   bool may_go_on(const Outcome<T>& step) const {
     if (step || !is_denied(step.error())) return step.has_value();
-    cli::print_notice(io_.err, "kontiki: the backup may lack settings of groups: {}\n", step.error().message);
+    manifest_.lacks.push_back(
+        {"permission", "", "the backup may lack settings of groups: " + step.error().message});
     return true;
   }
 
@@ -136,7 +141,6 @@ class GroupSaver {
     return {};
   }
 
-  Io& io_;
   Session& session_;
   Manifest& manifest_;
   const bool asks_leaders_;
@@ -148,10 +152,10 @@ class GroupSaver {
 
 }  // namespace
 
-Outcome<void> save_groups(Io& io, Session& session, Manifest& manifest) {
+Outcome<void> save_groups(Session& session, Manifest& manifest, bool has_all_topics) {
   const auto asks_leaders = session.run(session.client().has_own_apis(), "list the features of the cluster");
   if (!asks_leaders) return unexpected(asks_leaders.error());
-  return GroupSaver(io, session, manifest, *asks_leaders).run();
+  return GroupSaver(session, manifest, *asks_leaders).run(has_all_topics);
 }
 
 }  // namespace kontiki::client

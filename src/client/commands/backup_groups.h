@@ -9,6 +9,6 @@ namespace kontiki::client {
 
 // Adds the groups that have settings, or offsets in the topics of the manifest. It waits for elections, and fails rather than
 // leave out a group or a partition whose leader does not answer.
-Outcome<void> save_groups(Io& io, Session& session, Manifest& manifest);
+Outcome<void> save_groups(Session& session, Manifest& manifest, bool has_all_topics);
 
 }  // namespace kontiki::client

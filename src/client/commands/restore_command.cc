@@ -59,9 +59,12 @@ class Restore {
   }
 
   Outcome<void> run() {
+    for (const BackupLack& lack : manifest_.lacks)
+      cli::print_notice(io_.err, "kontiki: this backup is incomplete: {}\n", printable(lack.message));
     if (!plan_.begun.empty()) cli::print_notice(io_.err, "kontiki: an interrupted restore is continued\n");
     if (!options_.omits_schemas) {
-      const auto schemas = restore_schemas(session_, options_.folder, options_.topics, manifest_.schemas);
+      const auto schemas =
+          restore_schemas(session_, options_.folder, options_.topics, plan_.schema_marks, manifest_.schemas);
       if (!schemas) return unexpected(schemas.error());
       schemas_ = *schemas;
     }
@@ -75,24 +78,28 @@ class Restore {
       if (const auto set = goes_on() ? restore_facts() : Outcome<void>{}; !set)
         return incomplete(set.error());
     }
+    if (const auto set = goes_on() ? set_mark() : Outcome<void>{}; !set) return incomplete(set.error());
     // Retention starts here, when everything that depends on the records is done. A group can name only a topic that takes dead
-    // letters. The other topics come last, because a second run goes on only while one has the loading settings.
+    // letters.
     finish_topics(true);
     for (const SavedGroup& group : manifest_.groups)
       if (goes_on()) restore_settings(group);
     finish_topics(false);
-    if (stop_) return incomplete(*stop_);
     restore_schedules();
-    if (!manifest_.rules.empty() &&
+    if (goes_on() && !manifest_.rules.empty() &&
         succeeded(session_.run(remote::create_rules(session_.client(), manifest_.rules), "add the rule",
                                "`kontiki acl list` shows which rules were added")))
       rules_ = manifest_.rules.size();
     // Quotas come last, since they would slow the restore down.
-    if (!manifest_.quotas.empty() &&
+    if (goes_on() && !manifest_.quotas.empty() &&
         succeeded(session_.run(remote::change_quotas(session_.client(), manifest_.quotas), "set the quotas",
                                "`kontiki quota list` shows which quotas were set")))
       quotas_ = manifest_.quotas.size();
-    print_result(users_without_password());
+    if (!goes_on()) return incomplete(*stop_);
+    const std::vector<std::string> users = users_without_password();
+    apply(remote::SettingsOf::kTopic, marked_, unmarking_);
+    if (stop_) return incomplete(*stop_);
+    print_result(users);
     if (problems_.empty()) return {};
     return failed(ExitCode::kRefused,
                   fmt::format("these parts were not restored:\n  {}", fmt::join(problems_, "\n  ")));
@@ -278,11 +285,7 @@ class Restore {
   // waits for all brokers.
   void restore_schedules() {
     constexpr std::size_t kAtOnce = 16;
-    for (std::size_t next = 0; next < manifest_.schedules.size();) {
-      if (!goes_on())
-        return problems_.push_back(
-            fmt::format("the schedules from '{}' on; the backup's cluster.json has them",
-                        manifest_.schedules[next].name));
+    for (std::size_t next = 0; next < manifest_.schedules.size() && goes_on();) {
       std::vector<tasks::Task<remote::ChangedSchedule>> creations;
       for (; next < manifest_.schedules.size() && creations.size() < kAtOnce; ++next)
         creations.push_back(remote::change_schedule(session_.client(), kafka::ChangeScheduleRequest::kCreate,
@@ -297,6 +300,15 @@ class Restore {
     }
   }
 
+  Outcome<void> set_mark() {
+    marked_ = plan_.marked;
+    const auto loading = std::ranges::find_if(
+        manifest_.topics, [&](const SavedTopic& one) { return !plan_.finished.contains(one.name); });
+    if (!marked_.empty() || loading == manifest_.topics.end()) return {};
+    marked_ = loading->name;
+    return change_some(remote::SettingsOf::kTopic, marked_, {{kRestoreMarkSetting, restore_mark(manifest_)}});
+  }
+
   void finish_topics(bool of_dead_letters) {
     for (const SavedTopic& topic : manifest_.topics)
       if (topic.settings.contains(std::string(metadata::kTakesDeadLetters)) == of_dead_letters)
@@ -305,11 +317,16 @@ class Restore {
 
   // The dead letters of a queue may go to another queue, which comes first.
   void finish_topic(const SavedTopic& topic) {
-    if (plan_.finished.contains(topic.name) || !finishing_.insert(topic.name).second) return;
+    // A run that left its mark may have applied only some settings of a topic.
+    if ((plan_.marked.empty() && plan_.finished.contains(topic.name)) ||
+        !finishing_.insert(topic.name).second)
+      return;
     const auto letters = metadata::topic_config_value(topic.settings, metadata::kQueueDeadLetters);
     const auto target = topics_.find(letters);
     if (target != topics_.end()) finish_topic(*target->second);
-    if (goes_on()) apply(remote::SettingsOf::kTopic, topic.name, final_settings(topic));
+    SettingChanges changes = final_settings(topic);
+    if (topic.name == marked_) unmarking_.insert(changes.extract(kRestoreMarkSetting));
+    if (goes_on()) apply(remote::SettingsOf::kTopic, topic.name, changes);
   }
 
   SettingChanges final_settings(const SavedTopic& topic) {
@@ -388,6 +405,7 @@ class Restore {
                                   {"schemas", schemas_},
                                   {"schedules", schedules_},
                                   {"users_without_password", json::array(users.begin(), users.end())},
+                                  {"lacks", lacks_json(manifest_.lacks)},
                                   {"problems", json::array(problems_.begin(), problems_.end())}});
     fmt::print(io_.out, "restored {}, {}, {} and {}\n", count_of(manifest_.topics.size(), "topic"),
                count_of(manifest_.messages(), "message"), count_of(groups, "group"),
@@ -406,6 +424,8 @@ class Restore {
   RestorePlan& plan_;
   const Manifest& manifest_;
   std::map<std::string_view, const SavedTopic*> topics_;  // by name
+  std::string marked_;                                    // the topic with the mark
+  SettingChanges unmarking_;                              // gives it its saved value
   std::set<std::string> failed_groups_;
   std::set<std::string> finishing_;  // topics whose settings are applied, or about to be
   std::size_t rules_ = 0;            // that are restored

@@ -21,12 +21,13 @@
 namespace kontiki::client {
 namespace {
 
-// -1 if the topic never deletes its saved records by age.
-std::int64_t saved_retention_ms(const SavedTopic& topic) {
-  SettingValues all = topic.settings;
-  all.insert(topic.inherited.begin(), topic.inherited.end());
-  const bool deletes = all["cleanup.policy"].contains("delete") && !topic.has_only_waiting;
-  return deletes ? cli::parse_duration_ms(all["retention.ms"]).value_or(-1) : -1;
+// After a redrive from a queue, brokers show the queue's own offsets under the name of the redrive's group too. Restored, that
+// group would never go on, and so keep every job on the disk.
+void drop_redrives_of_queues(Manifest& manifest) {
+  std::set<std::string> aliases;
+  for (const SavedTopic& topic : manifest.topics)
+    if (topic.value_of(metadata::kQueueEnable) == "true") aliases.insert(kafka::redrive_group(topic.name));
+  std::erase_if(manifest.groups, [&](const SavedGroup& group) { return aliases.contains(group.name); });
 }
 
 unexpected<Failure> exists_already(const std::string& topic) {
@@ -192,7 +193,7 @@ class RestorePlanner {
     return {};
   }
 
-  // The schedules come after the last step that a second run continues, so their refusals must come first.
+  // A refusal of a schedule is found before anything is restored.
   Outcome<void> check_schedules() {
     if (plan_.manifest.schedules.empty()) return {};
     const auto nothing_restored = [](const Failure& cause) {
@@ -230,6 +231,7 @@ class RestorePlanner {
   }
 
   Outcome<void> look_at_existing() {
+    const std::string mark = restore_mark(plan_.manifest);
     for (auto& [name, ranges] : plan_.begun) {
       const auto settings =
           session_.run(remote::read_settings(session_.client(), remote::SettingsOf::kTopic, name),
@@ -239,9 +241,11 @@ class RestorePlanner {
       if (!std::ranges::all_of(loading_settings(),
                                [&](const auto& one) { return values[one.first] == one.second; }))
         plan_.finished.insert(name);
+      if (values[kRestoreMarkSetting] == mark) plan_.marked = name;
     }
     // A restore creates all its topics before it finishes one.
-    const bool is_last_step = plan_.begun.size() == topics_.size() && plan_.finished.size() < topics_.size();
+    const bool is_last_step = plan_.begun.size() == topics_.size() &&
+                              (plan_.finished.size() < topics_.size() || !plan_.marked.empty());
     if (!plan_.finished.empty() && !is_last_step) return exists_already(*plan_.finished.begin());
     if (plan_.begun.empty()) return {};
     // If this user may not create such a topic, the defaults stay unknown, and the saved ones are set on each topic.
@@ -275,11 +279,12 @@ class RestorePlanner {
   }
 
   Outcome<void> check_records(SavedTopic& topic) {
-    const std::int64_t retention_ms = saved_retention_ms(topic), now_ms = wall_clock_ms();
+    const std::int64_t retention_ms = topic.retention("retention.ms"), now_ms = wall_clock_ms();
     const bool is_begun = plan_.begun.contains(topic.name) && !plan_.finished.contains(topic.name);
     std::size_t expired = 0;
     auto read = read_saved_records(options_.folder, topic, [&](const RecordView& record) {
       plan_.offsets.add(record);
+      if (!options_.topics.empty()) plan_.schema_marks.add(record);
       if (is_begun) compare(topic.name, record);
       if (retention_ms >= 0 && record.timestamp_ms >= 0 && now_ms - record.timestamp_ms > retention_ms)
         ++expired;
@@ -338,7 +343,14 @@ NamedValues loading_settings() {
           {"retention.bytes", "-1"},
           {"max.message.bytes", std::to_string(limits::kRequestBytesMax)},
           {"message.timestamp.type", "CreateTime"},
-          {"message.timestamp.after.max.ms", std::to_string(Syntax::kLongMax)}};
+          {kRestoreMarkSetting, std::to_string(Syntax::kLongMax)}};
+}
+
+std::string restore_mark(const Manifest& manifest) {
+  RecordTally all;
+  for (const SavedTopic& topic : manifest.topics)
+    all.add(fmt::format("{} {} ", topic.name, topic.records.crc));
+  return std::to_string(Syntax::kLongMax - 1 - all.crc);
 }
 
 Outcome<RestorePlan> plan_restore(Io& io, Session& session, const RestoreOptions& options,
@@ -348,6 +360,7 @@ Outcome<RestorePlan> plan_restore(Io& io, Session& session, const RestoreOptions
       return failed(ExitCode::kNotFound,
                     fmt::format("the backup {} has no topic '{}'", options.folder, name));
   if (!options.topics.empty()) manifest.keep_only(options.topics);
+  drop_redrives_of_queues(manifest);
   RestoredOffsets offsets(manifest.topics);
   RestorePlan plan{std::move(manifest), std::move(offsets)};
   if (const auto checked = RestorePlanner(io, session, options, plan).run(); !checked)

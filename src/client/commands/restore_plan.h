@@ -2,12 +2,14 @@
 // the command's thread.
 //
 // A topic has the loading settings from its creation until its last step. A later run knows an interrupted restore by them.
+// Schedules, rules and quotas come after that. So one topic has a mark from the end of the loading until the end of the restore.
 #pragma once
 
 #include "client/commands/common_flags.h"
 #include "client/records/backup_folder.h"
 #include "client/records/restored_offsets.h"
 #include "client/records/restored_ranks.h"
+#include "client/records/saved_schemas.h"
 
 #include <cstdint>
 #include <map>
@@ -28,6 +30,9 @@ struct RestoreOptions {
 
 // While the records are loaded, a topic accepts every one of them unchanged and deletes none.
 NamedValues loading_settings();
+// The mark is a value of this setting that limits nothing, and that differs from backup to backup.
+inline constexpr const char* kRestoreMarkSetting = "message.timestamp.after.max.ms";
+std::string restore_mark(const Manifest& manifest);
 
 struct RestorePlan {
   Manifest manifest;  // with the options applied
@@ -35,11 +40,13 @@ struct RestorePlan {
   SettingValues defaults = {};             // of topics in this cluster
   std::set<std::string> deep_queues = {};  // the state of their jobs is too large for the memory
   RestoredRanks ranks = {};
+  SchemaMarks schema_marks = {};                   // of the records, if topics are chosen
   bool takes_facts = false;                        // the cluster
                                                    // The work of an interrupted restore.
   std::map<std::string, OffsetRanges> begun = {};  // topics that exist, and their records
   std::set<std::string> finished =
-      {};  // those with their own settings; then all records and offsets are restored
+      {};                   // those with their own settings; then all records and offsets are restored
+  std::string marked = {};  // the topic with the mark, which counts as finished; or empty
 };
 
 // Reads all files. Fails if one is damaged, or if a topic exists that no interrupted restore of this backup has created.

@@ -7,6 +7,8 @@
 #include "client/terminal/line_reader.h"
 #include "metadata/group_configs.h"
 #include "metadata/names.h"
+#include "metadata/queues.h"
+#include "metadata/topic_configs.h"
 #include "records/json_record.h"
 #include "remote/jobs/schedules.h"
 #include "remote/quotas.h"
@@ -14,6 +16,8 @@
 #include <boost/json/serialize.hpp>
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <charconv>
 #include <set>
 
 namespace kontiki::client {
@@ -83,6 +87,11 @@ SavedGroup saved_group(const JsonFields& fields, std::string& error) {
   return group;
 }
 
+BackupLack saved_lack(const JsonFields& fields) {
+  return {std::string(fields.text("kind")), std::string(fields.has("topic") ? fields.text("topic") : ""),
+          std::string(fields.text("message"))};
+}
+
 remote::AccessRule saved_rule(const JsonFields& fields) {
   const auto code = [&](std::string_view name) {
     return static_cast<std::int8_t>(fields.number(name, 0, 127));
@@ -103,6 +112,41 @@ void RecordTally::add(std::string_view line) {
   crc = crc32c(as_bytes(line), crc);
 }
 
+std::vector<TopicPartition> SavedTopic::all_partitions() const {
+  std::vector<TopicPartition> all;
+  for (std::int32_t number = 0; number < partitions; ++number) all.push_back({name, number});
+  return all;
+}
+
+std::string SavedTopic::value_of(std::string_view setting) const {
+  for (const SettingValues* values : {&settings, &inherited})
+    if (const auto found = values->find(std::string(setting)); found != values->end()) return found->second;
+  return {};
+}
+
+std::int64_t SavedTopic::retention(std::string_view setting) const {
+  if (!value_of("cleanup.policy").contains("delete") || has_only_waiting) return -1;
+  const std::string text = value_of(setting);
+  std::int64_t limit = -1;
+  std::from_chars(text.data(), text.data() + text.size(), limit);
+  return std::max<std::int64_t>(limit, -1);
+}
+
+bool SavedTopic::frees_finished() const {
+  return metadata::is_queue(settings) || has_only_waiting ||
+         value_of(metadata::kTakesDeadLetters) == "true" || value_of("retention.unfinished") == "true" ||
+         retention("retention.finished.ms") >= 0;
+}
+
+json::array lacks_json(const std::vector<BackupLack>& lacks) {
+  json::array all;
+  for (const BackupLack& lack : lacks)
+    all.push_back({{"kind", lack.kind},
+                   {"topic", lack.topic.empty() ? json::value() : json::value(lack.topic)},
+                   {"message", lack.message}});
+  return all;
+}
+
 std::size_t Manifest::messages() const {
   std::size_t sum = 0;
   for (const SavedTopic& topic : topics) sum += static_cast<std::size_t>(topic.records.count);
@@ -119,6 +163,8 @@ void Manifest::keep_only(const std::vector<std::string>& names) {
     return group.offsets.empty() && (letters == group.settings.end() || !kept.contains(letters->second));
   });
   std::erase_if(schedules, [&](const kafka::Schedule& one) { return !kept.contains(one.queue); });
+  std::erase_if(lacks,
+                [&](const BackupLack& one) { return !one.topic.empty() && !kept.contains(one.topic); });
   rules.clear();
   users.clear();
   quotas.clear();
@@ -173,6 +219,7 @@ Outcome<void> write_manifest(const std::string& folder, const Manifest& manifest
                         {"schedules", schedules},
                         {"unfinished", tally_json(manifest.unfinished)},
                         {"schemas", tally_json(manifest.schemas)},
+                        {"lacks", lacks_json(manifest.lacks)},
                         {"facts", tally_json(manifest.facts)}};
   return write_file(folder + kManifestFile, json::serialize(all) + "\n");
 }
@@ -201,6 +248,8 @@ Outcome<Manifest> read_manifest(const std::string& folder) {
   if (fields.has("schedules"))
     for (const json::value& one : fields.array("schedules"))
       manifest.schedules.push_back(remote::saved_schedule({one, error}));
+  if (fields.has("lacks"))
+    for (const json::value& one : fields.array("lacks")) manifest.lacks.push_back(saved_lack({one, error}));
   if (fields.has("facts")) manifest.facts = saved_tally({fields.field("facts"), error});
   if (fields.has("schemas")) manifest.schemas = saved_tally({fields.field("schemas"), error});
   if (fields.has("unfinished")) manifest.unfinished = saved_tally({fields.field("unfinished"), error});

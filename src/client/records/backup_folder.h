@@ -3,6 +3,7 @@
 
 #include "base/uuid.h"
 #include "client/records/range_reader.h"
+#include "client/terminal/json.h"
 #include "client/terminal/shared.h"
 #include "kafka/messages/schedules.h"
 #include "metadata/quotas.h"
@@ -41,6 +42,13 @@ struct SavedTopic {
   bool has_only_waiting = false;  // it has a delivery.topic, and no delivered or cancelled message was saved
   std::vector<Uuid> earlier_ids = {};  // of the topics from which mirrors had copied it
   OffsetRanges read = {};              // while a backup runs: the offsets whose records it has saved
+
+  std::vector<TopicPartition> all_partitions() const;
+  std::string value_of(std::string_view setting) const;  // its own or the inherited one; else empty
+  // The limit of retention.ms or retention.bytes. -1 if that setting deletes none of the saved records.
+  std::int64_t retention(std::string_view setting) const;
+  // Whether brokers remove its records because they are finished, delivered or sent back.
+  bool frees_finished() const;
 };
 
 struct SavedGroup {
@@ -49,6 +57,16 @@ struct SavedGroup {
   SettingValues settings;
   remote::GroupOffsets offsets;
 };
+
+// Something that a backup should have, and has not.
+struct BackupLack {
+  std::string kind;   // one of those in docs/run/backup.md
+  std::string topic;  // empty: it is not about one topic
+  std::string message;
+
+  friend bool operator==(const BackupLack&, const BackupLack&) = default;
+};
+json::array lacks_json(const std::vector<BackupLack>& lacks);
 
 struct Manifest {
   std::vector<SavedTopic> topics;
@@ -62,6 +80,7 @@ struct Manifest {
 
   RecordTally facts = {};        // the pages of facts_file.h
   bool has_job_details = false;  // a fact or a rank, which only level 9 takes
+  std::vector<BackupLack> lacks = {};
 
   std::size_t messages() const;
   // Keeps these topics, their schedules, and the groups that have offsets or their dead letters in them. Drops rules, users and quotas.

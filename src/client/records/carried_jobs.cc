@@ -1,6 +1,7 @@
 #include "client/records/carried_jobs.h"
 
 #include "client/terminal/line_reader.h"
+#include "records/json_record.h"
 
 #include <fmt/format.h>
 
@@ -19,22 +20,28 @@ unexpected<Failure> temporary_file_failed(const std::string& why = std::generic_
 
 }  // namespace
 
-Outcome<void> CarriedJobs::add(RecordView job) {
+Outcome<void> CarriedJobs::add(const RecordView& job) {
   if (file_ == nullptr) file_.reset(std::tmpfile());
-  job.offset = ranges_[job.partition].end++;
   const std::string line = to_json_line(job);
   if (file_ == nullptr || std::fwrite(line.data(), 1, line.size(), file_.get()) != line.size())
     return temporary_file_failed();
   return {};
 }
 
-Outcome<void> CarriedJobs::for_each_line(const std::function<Outcome<void>(std::string_view)>& take) {
+Outcome<void> CarriedJobs::for_each_line(std::string_view topic, OffsetRanges saved,
+                                         const std::function<Outcome<void>(std::string_view)>& take) {
   if (file_ == nullptr) return {};
   if (std::fflush(file_.get()) != 0 || ::lseek(fileno(file_.get()), 0, SEEK_SET) != 0)
     return temporary_file_failed();
   LineReader lines(fileno(file_.get()), LineReader::Bytes::kAll, kJsonLineBytesMax);
-  while (const auto line = lines.next())
-    if (auto taken = take(fmt::format("{}\n", *line)); !taken) return taken;
+  records::JsonRecord parser;
+  while (const auto line = lines.next()) {
+    auto job = parser.parse(*line);
+    if (!job) return temporary_file_failed(job.error());
+    job->topic = topic;
+    job->offset = saved[job->partition].end++;
+    if (auto taken = take(to_json_line(*job)); !taken) return taken;
+  }
   if (lines.error() || interrupted()) return temporary_file_failed(lines.error().value_or("interrupted"));
   return {};
 }

@@ -9,21 +9,18 @@
 
 #include <functional>
 #include <string_view>
-#include <utility>
 
 namespace kontiki::client {
 
 class CarriedJobs {
  public:
-  // The offsets of the jobs follow the ends of `saved`.
-  explicit CarriedJobs(OffsetRanges saved) : ranges_(std::move(saved)) {}
-
-  Outcome<void> add(RecordView job);
-  // Gives each job as a line of JSON, with its line feed.
-  Outcome<void> for_each_line(const std::function<Outcome<void>(std::string_view)>& take);
+  Outcome<void> add(const RecordView& job);
+  bool is_empty() const { return file_ == nullptr; }
+  // Gives each job as a line of JSON, with its line feed. The offsets of the jobs follow the ends of `saved`.
+  Outcome<void> for_each_line(std::string_view topic, OffsetRanges saved,
+                              const std::function<Outcome<void>(std::string_view)>& take);
 
  private:
-  OffsetRanges ranges_;
   OpenFile file_;  // null until the first job
 };
 

@@ -16,6 +16,7 @@ namespace kontiki::client {
 namespace {
 
 constexpr std::chrono::seconds kRangeSilenceMax{30};
+constexpr int kEmptyReadsMin = 3;  // one long silence may be a pause of this process
 
 }  // namespace
 
@@ -46,16 +47,22 @@ RecordView view_of(const rd_kafka_message_t& message) {
 
 Outcome<std::size_t> read_ranges(Session& session, const std::string& topic, const OffsetRanges& ranges,
                                  const RecordVisitor& visit, remote::Isolation isolation,
-                                 remote::LostOffsets* lost) {
+                                 const RangeWatch* watch) {
   constexpr std::int32_t kRangeFetchBytes = 1 << 20;
   const std::string what = fmt::format("read topic '{}'", topic);
   remote::Reader reader(session.shared_client(), remote::kBeginning, isolation, kRangeFetchBytes);
-  if (lost != nullptr) reader.pass_losses(*lost);
+  if (watch != nullptr) {
+    reader.pass_losses(watch->lost);
+    reader.watch_batches([&](const TopicPartition& at, Bytes batches, std::int64_t from, std::int64_t to) {
+      watch->on_batches(batches, {from, std::min(to, ranges.at(at.partition).end)});
+    });
+  }
   remote::Offsets& positions = reader.positions();
   for (const auto& [partition, range] : ranges)
     if (range.begin < range.end) positions[{topic, partition}] = range.begin;
   std::size_t deleted = 0;
   auto heard_at = SteadyClock::now();
+  int empty_reads = 0;  // since then
   while (!positions.empty()) {
     const remote::Offsets before = positions;
     const auto fetched = session.wait(reader.read(tasks::kSecondUs));
@@ -64,9 +71,11 @@ Outcome<std::size_t> read_ranges(Session& session, const std::string& topic, con
       return failed(ExitCode::kNotFound, fmt::format("cannot {}: it was deleted and created again", what));
     for (const auto& [at, offset] : before)
       if (positions[at] < offset) return unexpected(refused(what, kafka::ErrorCode::kOffsetOutOfRange));
-    for (const remote::TopicPartition& at : reader.reset_partitions())
-      deleted +=
-          static_cast<std::size_t>(std::min(positions[at], ranges.at(at.partition).end) - before.at(at));
+    for (const remote::TopicPartition& at : reader.reset_partitions()) {
+      const OffsetRange gone{before.at(at), std::min(positions[at], ranges.at(at.partition).end)};
+      deleted += static_cast<std::size_t>(gone.end - gone.begin);
+      if (watch != nullptr) watch->on_deleted(at.partition, gone);
+    }
     for (const RecordView& record : fetched->records) {
       if (record.offset >= ranges.at(record.partition).end) continue;
       const auto goes_on = visit(record);
@@ -75,10 +84,11 @@ Outcome<std::size_t> read_ranges(Session& session, const std::string& topic, con
     }
     if (positions != before || reader.is_throttled()) {
       heard_at = SteadyClock::now();
+      empty_reads = 0;
     } else if (const auto exists = session.topic(topic);
                !exists && exists.error().code == ExitCode::kNotFound) {
       return unexpected(exists.error());
-    } else if (SteadyClock::now() - heard_at > kRangeSilenceMax) {
+    } else if (++empty_reads >= kEmptyReadsMin && SteadyClock::now() - heard_at > kRangeSilenceMax) {
       return unexpected(session.failure(remote::unanswered(remote::kAnyBroker).error(), what));
     }
     std::erase_if(positions,

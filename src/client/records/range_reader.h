@@ -20,13 +20,19 @@ RecordView view_of(const rd_kafka_message_t& message);
 
 // Returns whether the reading goes on.
 using RecordVisitor = std::function<Outcome<bool>(const RecordView&)>;
+// Learns what a reading finds beside the records. Each range lies within those that are read.
+struct RangeWatch {
+  remote::LostOffsets& lost;
+  std::function<void(std::int32_t partition, OffsetRange)> on_deleted;  // by retention or a trim
+  std::function<void(Bytes batches, OffsetRange)> on_batches;
+};
 // Visits the committed records of the ranges, each partition in order. Returns the number of offsets that retention or a
 // trim deleted before they were read. Fails if no broker sends anything for 30 s. It fails at a lost offset, unless
-// `lost` takes it.
+// `watch` takes it.
 Outcome<std::size_t> read_ranges(Session& session, const std::string& topic, const OffsetRanges& ranges,
                                  const RecordVisitor& visit,
                                  remote::Isolation isolation = remote::Isolation::kCommitted,
-                                 remote::LostOffsets* lost = nullptr);
+                                 const RangeWatch* watch = nullptr);
 
 // The offset in each partition from which it has `count` messages, or all that it has. Transactions and compaction leave
 // gaps, so the messages are read and counted. Above kMessagesSought the offsets are counted instead.

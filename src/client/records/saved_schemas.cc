@@ -2,9 +2,11 @@
 
 #include "client/terminal/files.h"
 #include "client/terminal/json.h"
+#include "remote/schemas/record_decoder.h"
 #include "remote/schemas/schema_json.h"
 
 #include <boost/json/serialize.hpp>
+#include <fmt/format.h>
 
 namespace kontiki::client {
 namespace {
@@ -31,23 +33,73 @@ std::string add_saved_schema_line(std::string_view line, remote::SchemaSet& into
   return error;
 }
 
+// A record may have the schema of another topic, as a dead letter has that of its queue.
+void keep_schemas_of(const std::vector<std::string>& topics, const SchemaMarks& marks,
+                     remote::SchemaSet& all) {
+  if (topics.empty()) return;
+  std::set<std::string> kept(topics.begin(), topics.end());
+  remote::SchemaSet own = all;
+  own.keep_only(kept);
+  for (const auto& [place, one] : all.versions)
+    if (!own.schemas.contains(one.id) && marks.may_name(all.schemas.at(one.id)))
+      kept.emplace(topic_of_subject(one.subject));
+  all.keep_only(kept);
+}
+
+// A saved record may need a version that was deleted permanently after it was read. That one is saved as deleted softly.
+void add_deleted_versions(const remote::SchemaSet& earlier, remote::SchemaSet& all) {
+  for (const auto& [place, one] : earlier.versions)
+    if (!all.versions.contains(place))
+      all.add(
+          {.versions = {{one.subject, one.version, one.id, true}}, .schemas = {earlier.schemas.at(one.id)}});
+}
+
+// A subject gives no number twice, so a missing one shows a version that came and went between the two readings.
+void note_unseen_versions(const remote::SchemaSet& earlier, const remote::SchemaSet& all,
+                          std::vector<BackupLack>& lacks) {
+  for (const auto& [name, head] : all.subjects) {
+    std::int32_t seen = earlier.subjects.contains(name) ? earlier.subjects.at(name).last_version : 0;
+    while (seen < head.last_version && all.versions.contains({name, seen + 1})) ++seen;
+    if (seen < head.last_version)
+      lacks.push_back({"schemas", "",
+                       fmt::format("the backup lacks version {} of subject '{}', which was added and deleted "
+                                   "permanently meanwhile; make a new backup",
+                                   seen + 1, name)});
+  }
+}
+
 }  // namespace
 
+void SchemaMarks::add(const RecordView& record) {
+  for (const bool is_key : {true, false})
+    if (const std::string_view mark = remote::schema_mark_of(record, is_key); !mark.empty())
+      bits_[bit_of(mark)] = true;
+}
+
+bool SchemaMarks::may_name(const StoredSchema& schema) const {
+  std::string id;
+  for (const int shift : {24, 16, 8, 0}) id += static_cast<char>(schema.id >> shift);
+  return bits_[bit_of(id)] || bits_[bit_of(as_text(std::as_bytes(std::span(schema.guid.bytes))))];
+}
+
 Outcome<std::size_t> save_schemas(Session& session, const std::string& folder,
-                                  const std::vector<std::string>& topics, RecordTally& tally) {
+                                  const std::vector<std::string>& topics, const SchemaMarks& marks,
+                                  const std::optional<remote::SchemaSet>& earlier, Manifest& manifest) {
   constexpr std::string_view kWhat = "read the schemas";
   auto all = session.wait(remote::read_registry(session.client(), true), kWhat);
   // A cluster without a majority needs its backup most.
   if (!all && all.error().error == kafka::ErrorCode::kNotEnoughReplicas)
     all = session.wait(remote::read_registry(session.client()), kWhat);
   if (!all) return unexpected(session.failure(all.error(), kWhat));
-  if (!topics.empty()) all->keep_only({topics.begin(), topics.end()});
+  if (earlier) add_deleted_versions(*earlier, *all);
+  keep_schemas_of(topics, marks, *all);
+  if (earlier) note_unseen_versions(*earlier, *all, manifest.lacks);
   if (all->is_blank()) return 0;
   auto file = NewFile::create(folder + kSchemasFile);
   if (!file) return unexpected(file.error());
   const auto write = [&](const json::object& fields) {
     const std::string line = json::serialize(fields);
-    tally.add(line);
+    manifest.schemas.add(line);
     return file->write(line + '\n');
   };
   for (const auto& [name, head] : all->subjects) {
@@ -69,7 +121,8 @@ Outcome<std::size_t> save_schemas(Session& session, const std::string& folder,
 }
 
 Outcome<std::size_t> restore_schemas(Session& session, const std::string& folder,
-                                     const std::vector<std::string>& topics, const RecordTally& tally) {
+                                     const std::vector<std::string>& topics, const SchemaMarks& marks,
+                                     const RecordTally& tally) {
   const std::string path = folder + kSchemasFile;
   remote::SchemaSet saved;
   const auto read =
@@ -79,7 +132,7 @@ Outcome<std::size_t> restore_schemas(Session& session, const std::string& folder
         return true;
       });
   if (!read) return unexpected(read.error());
-  if (!topics.empty()) saved.keep_only({topics.begin(), topics.end()});
+  keep_schemas_of(topics, marks, saved);
   if (saved.is_blank()) return 0;
   const auto with_advice = [](Failure failure) {
     failure.message += "; no topic was restored, and --without-schemas leaves the schemas out";

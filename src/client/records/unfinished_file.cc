@@ -3,6 +3,7 @@
 #include "client/terminal/files.h"
 #include "client/terminal/json.h"
 #include "client/terminal/line_reader.h"
+#include "metadata/topic_configs.h"
 
 #include <boost/json/serialize.hpp>
 #include <fmt/format.h>
@@ -106,6 +107,17 @@ class UnfinishedSaver {
     } while (request.from_offset < ranges->begin()->second.end);
     return {};
   }
+  // The start of a queue passes a letter whose redrive is still on its way. A page from offset 0 lists that letter.
+  Outcome<void> lower_start(const std::string& queue, const TopicPartition& at, std::int64_t& start) {
+    const std::string what = fmt::format("list the unfinished jobs of queue '{}'", queue);
+    const kafka::ListUnfinishedRequest request{
+        .group_id = queue, .topic = at.topic, .partition = at.partition};
+    const auto answer =
+        session_.run(session_.client().ask_leader(at, request, what, remote::Wait(request.timeout_ms)), what);
+    if (!answer) return unexpected(answer.error());
+    if (!answer->runs.empty()) start = std::min(start, answer->runs.front().first_offset);
+    return {};
+  }
   Outcome<void> finish() { return file_ ? file_->finish() : Outcome<void>{}; }
 
   std::set<std::string> with_jobs_aside;
@@ -136,10 +148,18 @@ class UnfinishedSaver {
 Outcome<std::set<std::string>> save_unfinished(Session& session, const std::string& folder,
                                                Manifest& manifest) {
   UnfinishedSaver saver(session, folder, manifest.unfinished);
-  for (const SavedGroup& group : manifest.groups)
-    for (const auto& [at, start] : group.offsets)
-      if (auto saved = group.is_share ? saver.save(group.name, at, start.offset) : Outcome<void>{}; !saved)
-        return unexpected(saved.error());
+  std::set<std::string> with_letters;
+  for (const SavedTopic& topic : manifest.topics)
+    if (topic.value_of(metadata::kTakesDeadLetters) == "true") with_letters.insert(topic.name);
+  for (SavedGroup& group : manifest.groups) {
+    if (!group.is_share) continue;
+    for (auto& [at, start] : group.offsets) {
+      if (group.name == at.topic && with_letters.contains(at.topic))
+        if (auto lowered = saver.lower_start(group.name, at, start.offset); !lowered)
+          return unexpected(lowered.error());
+      if (auto saved = saver.save(group.name, at, start.offset); !saved) return unexpected(saved.error());
+    }
+  }
   if (auto finished = saver.finish(); !finished) return unexpected(finished.error());
   manifest.has_job_details |= saver.has_ranks;
   return std::move(saver.with_jobs_aside);

@@ -41,6 +41,14 @@ Outcome<NewFile> NewFile::create(const std::string& path) {
   return made;
 }
 
+Outcome<NewFile> NewFile::extend(const std::string& path) {
+  NewFile opened;
+  opened.path_ = opened.partial_path_ = path;
+  opened.file_.reset(std::fopen(path.c_str(), "r+e"));
+  if (!opened.file_ || std::fseek(opened.file_.get(), 0, SEEK_END) != 0) return write_failed(path);
+  return opened;
+}
+
 Outcome<void> NewFile::write(std::string_view bytes) {
   if (std::fwrite(bytes.data(), 1, bytes.size(), file_.get()) != bytes.size()) return write_failed(path_);
   return {};

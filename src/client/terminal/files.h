@@ -22,6 +22,8 @@ class NewFile {
  public:
   // Also creates the folders above it.
   static Outcome<NewFile> create(const std::string& path);
+  // Appends to a file that was finished before. That one has its name all the time.
+  static Outcome<NewFile> extend(const std::string& path);
   Outcome<void> write(std::string_view bytes);
   Outcome<void> finish();
 

@@ -57,6 +57,11 @@ MarkedBytes marked_part(const records::RecordView& record, bool is_key, std::str
 
 }  // namespace
 
+std::string_view schema_mark_of(const records::RecordView& record, bool is_key) {
+  std::string_view indexes;
+  return marked_part(record, is_key, indexes).mark;
+}
+
 // A key or a value with its schema.
 struct RecordDecoder::Piece {
   FetchedRef fetched;

@@ -13,6 +13,9 @@
 
 namespace kontiki::remote {
 
+// The 4 bytes of the id or the 16 of the GUID by which a key or a value names its schema. Empty if it names none.
+std::string_view schema_mark_of(const records::RecordView& record, bool is_key);
+
 class RecordDecoder {
  public:
   // If the registry does not answer, either the Task fails, or the records get that as their error.
