@@ -23,7 +23,7 @@ import plots
 import rig
 import table
 from scenarios import builds, by_id, cluster, depth, failover, features, healing, in_turn, job_limits, job_rates, jobs, many_queues, mirror_checks, mirroring, nearest, over_http, peers, producing, queues, quotas, reading, schedules, schemas, scrubbing, shards, steady
-from scenarios import job_cores, job_libraries, mirror_links
+from scenarios import backups, job_cores, job_libraries, mirror_links
 
 SCENARIOS = {one.__name__: one for one in (producing.latency, producing.throughput, producing.small, producing.partitions,
                                             features.transactions, features.tls, reading.catch_up, reading.cold,
@@ -34,7 +34,7 @@ SCENARIOS = {one.__name__: one for one in (producing.latency, producing.throughp
                                             by_id.jobs_by_id, job_limits.limits,
                                             job_cores.job_cores, job_libraries.libraries, mirror_links.mirror_links,
                                             over_http.http_produce, over_http.listeners, peers.peers, in_turn.in_turn,
-                                            steady.retention, steady.returning, steady.own_disk, shards.shards, quotas.quota,
+                                            steady.retention, steady.returning, steady.own_disk, shards.shards, quotas.quota, backups.backup,
                                             scrubbing.scrub, mirroring.mirror, mirror_checks.mirror_check, schedules.schedules, many_queues.many_queues, schemas.schemas, builds.other_build)}
 NAMED = {**SCENARIOS, **peers.ROWS}  # a run of everything has these rows in `peers`
 TINY_SHARE = 500  # what --tiny divides counts by
