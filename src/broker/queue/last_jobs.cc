@@ -2,6 +2,7 @@
 
 #include "broker/replicas/log_walk.h"
 #include "broker/shard/shard_context.h"
+#include "kafka/job_headers.h"
 #include "metadata/names.h"
 #include "model/record_headers.h"
 #include "model/time_headers.h"
@@ -50,13 +51,16 @@ Offset LastJobs::next_to_read(Offset from) {
 }
 
 void LastJobs::note(Offset job, const RecordBatchView::Record& record) {
-  bool is_scheduled = false;
-  for_each_header(record,
-                  [&](const RecordHeader& header) { is_scheduled |= header.name == kScheduleTimeHeader; });
+  bool is_scheduled = false, is_redriven = false;
+  for_each_header(record, [&](const RecordHeader& header) {
+    is_scheduled |= header.name == kScheduleTimeHeader;
+    is_redriven |= header.name == kafka::kRedrivesHeader;
+  });
   const std::string_view name = as_text(record.key.value_or(Bytes()));
   if (!is_scheduled || !metadata::is_valid_topic_name(name) || !is_open(job)) return;
-  if (jobs_.size() < metadata::kSchedulesMax || shard_.cluster().schedules().find(name) != nullptr)
-    jobs_.insert_or_assign(std::string(name), job);
+  if (jobs_.size() >= metadata::kSchedulesMax && shard_.cluster().schedules().find(name) == nullptr) return;
+  Newest& newest = jobs_[std::string(name)];
+  (is_redriven ? newest.redriven : newest.added) = job;
 }
 
 }  // namespace kontiki::broker

@@ -27,6 +27,12 @@ class LastJobs : public std::enable_shared_from_this<LastJobs> {
   bool is_unfinished(const std::string& schedule) const;
 
  private:
+  // A redrive appends an old job, which must not take the place of a newer one.
+  struct Newest {
+    Offset added = kNoOffset;
+    Offset redriven = kNoOffset;
+  };
+  bool is_open(const Newest& jobs) const { return is_open(jobs.added) || is_open(jobs.redriven); }
   bool is_open(Offset job) const;
   Offset next_to_read(Offset from);
   void note(Offset job, const RecordBatchView::Record& record);
@@ -35,7 +41,7 @@ class LastJobs : public std::enable_shared_from_this<LastJobs> {
   PartitionHost& host_;
   Offset read_end_{0};
   // By the schedule's name. Beyond metadata::kSchedulesMax it takes only names of schedules that exist.
-  std::map<std::string, Offset, std::less<>> jobs_;
+  std::map<std::string, Newest, std::less<>> jobs_;
   std::size_t swept_size_ = 0;  // of jobs_, when it last lost its finished jobs
 };
 
