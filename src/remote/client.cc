@@ -1,5 +1,6 @@
 #include "remote/client.h"
 
+#include "base/prng.h"
 #include "kafka/messages/api_versions.h"
 #include "kafka/messages/describe_cluster.h"
 #include "kafka/messages/describe_configs.h"
@@ -67,7 +68,10 @@ Task<> Client::before_next_try(const Problem& problem, std::int64_t since_us,
                                std::optional<std::int64_t> patience_us) {
   const std::int64_t spent_us = loop().now_us() - since_us;
   if (!problem.passes() || spent_us >= patience_us.value_or(patience_us_)) co_await unexpected(problem);
-  co_await loop().pause(std::clamp(spent_us / 2, 5 * kMillisecondUs, 200 * kMillisecondUs));
+  // The jitter keeps clients that have lost a broker together from coming back together.
+  Prng prng(static_cast<std::uint64_t>(loop().now_us()));
+  const auto longest_us = 150 * kMillisecondUs + static_cast<std::int64_t>(prng.below(50 * kMillisecondUs));
+  co_await loop().pause(std::clamp(spent_us / 2, 5 * kMillisecondUs, longest_us));
   forget_topics();
   // A broker that is cut off answers with errors that pass. Another broker may know better.
   if (loop().now_us() - std::max(since_us, home_since_us_) >= kHomeUs) change_home();
