@@ -6,6 +6,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <csignal>
+#include <cstring>
 #include <utility>
 #include <vector>
 
@@ -18,6 +20,8 @@ constexpr int kExitReject = 65;  // EX_DATAERR of sysexits.h
 constexpr int kExitNotExecutable = 126, kExitNoSuchCommand = 127;
 constexpr std::size_t kKeyVariableBytesMax = 64u << 10;        // Linux limits a variable to 128 KiB
 constexpr std::int64_t kTerminationUs = 5 * tasks::kSecondUs;  // from SIGTERM to SIGKILL
+constexpr std::int64_t kStuckUs = 5 * tasks::kSecondUs;        // after SIGKILL
+constexpr int kRenewalsBeforeStartMax = 3;  // on a very slow link, each one is old when its answer comes
 
 std::vector<std::string> variables_of(const remote::Job& job) {
   std::string_view key = job.record.key.value_or("");
@@ -28,31 +32,97 @@ std::vector<std::string> variables_of(const remote::Job& job) {
           fmt::format("KONTIKI_DELIVERY={}", job.receipt.deliveries)};
 }
 
+std::int32_t renewed_lock_ms(const HeldJob& held) {
+  return std::max(held.lock_ms, kJobLockMsMin);
+}
+
 // An outage does not end it: a late renewal counts if nobody has got the job meanwhile.
+tasks::Task<remote::Rulings> renew_lock(remote::JobSource& source, const HeldJob& held) {
+  const std::int32_t lock_ms = renewed_lock_ms(held);
+  return source.settle(held.queue, {{held.job.receipt, JobVerdict::kExtend, lock_ms}}, patience_us(lock_ms));
+}
+
 tasks::Task<> renew_until_refused(const tasks::Loop& loop, remote::JobSource& source, const HeldJob& held) {
-  const std::int32_t lock_ms = std::max(held.lock_ms, kJobLockMsMin);
-  const std::int64_t third_us = lock_ms * tasks::kMillisecondUs / 3;
-  const std::vector<remote::Verdict> renewal{{held.job.receipt, JobVerdict::kExtend, lock_ms}};
-  while (true) {
-    co_await loop.pause(third_us);
-    const auto rulings = co_await source.settle(held.queue, renewal, patience_us(lock_ms));
+  const std::int64_t third_us = renewed_lock_ms(held) * tasks::kMillisecondUs / 3;
+  for (std::int64_t wait_us = std::max<std::int64_t>(third_us - held.age.us(), 0);; wait_us = third_us) {
+    co_await loop.pause(wait_us);
+    const auto rulings = co_await renew_lock(source, held);
     if (!rulings.front()) {
-      co_await loop.pause(2 * third_us);  // the lock cannot be renewed, but it still lasts
+      co_await loop.pause(3 * third_us - wait_us);  // the lock cannot be renewed, but it still lasts
       co_await unexpected(rulings.front().error());
     }
     co_await remote::check(*rulings.front());
   }
 }
 
-tasks::Task<> end_after(const tasks::Loop& loop, std::int64_t timeout_ms, JobProcess& process,
-                        bool& is_late) {
-  if (timeout_ms == 0) co_return;
-  co_await loop.pause(timeout_ms * tasks::kMillisecondUs);
-  is_late = true;
-  process.terminate();
-  co_await loop.pause(kTerminationUs);
-  process.kill();
+JobResult given_back(const HeldJob& held, std::string cause, bool was_started) {
+  return {remote::Verdict{.receipt = held.job.receipt, .kind = JobVerdict::kGiveBack, .keeps_place = true},
+          std::move(cause), was_started};
 }
+
+// The answer of a take may have waited while the worker was frozen, and another worker may have done the job since.
+// None: the command may start.
+tasks::Task<std::optional<JobResult>> check_start(const tasks::Loop& loop, remote::JobSource& source,
+                                                  const RunControl& control, HeldJob& held) {
+  const std::int64_t lock_us = renewed_lock_ms(held) * tasks::kMillisecondUs;
+  for (int round = 0; round < kRenewalsBeforeStartMax && held.age.us() >= lock_us * 2 / 3; ++round) {
+    const LockAge age(loop);
+    const auto renewing = renew_lock(source, held);
+    while (!renewing.is_done() && !control.is_stopping()) co_await loop.pause(10 * tasks::kMillisecondUs);
+    if (!renewing.is_done()) co_return given_back(held, "", false);
+    const auto rulings = co_await renewing;
+    if (!rulings.front() && held.age.us() < lock_us) break;  // the group does not renew locks
+    if (!rulings.front()) co_return given_back(held, "its lock may have ended", false);
+    if (const auto kept = remote::check(*rulings.front()); !kept) {
+      JobResult lost{std::nullopt, kept.error().message, false};
+      co_return lost;
+    }
+    held.age = age;
+  }
+  if (control.is_stopping() && source.gives_back()) co_return given_back(held, "", false);
+  co_return std::nullopt;
+}
+
+// Ends a command before its time, and notices one that does not end.
+class CommandEnder {
+ public:
+  CommandEnder(const tasks::Loop& loop, RunControl& control, const HeldJob& held, JobProcess& process)
+      : loop_(loop), control_(control), held_(held), process_(process) {}
+
+  tasks::Task<> end_after(std::int64_t timeout_ms) {
+    if (timeout_ms == 0) co_return;
+    co_await loop_.pause(timeout_ms * tasks::kMillisecondUs);
+    is_late_ = true;
+    process_.terminate();
+    co_await loop_.pause(kTerminationUs);
+    kill();
+  }
+  tasks::Task<> kill_at_abort() {
+    co_await control_.abort.wait();
+    kill();
+  }
+  void kill() {
+    process_.kill();
+    if (!watching_) watching_ = watch();
+  }
+  bool is_late() const { return is_late_; }
+
+ private:
+  tasks::Task<> watch() {
+    co_await loop_.pause(kStuckUs);
+    if (!process_.is_alive()) co_return;
+    stuck_.emplace(control_.stuck);
+    control_.on_stuck(held_);
+  }
+
+  const tasks::Loop& loop_;
+  RunControl& control_;
+  const HeldJob& held_;
+  JobProcess& process_;
+  bool is_late_ = false;
+  std::optional<tasks::Counted> stuck_;
+  std::optional<tasks::Task<>> watching_;
+};
 
 // A shell says "sh: 1: NAME: not found", or the like.
 bool names_first_word(std::string_view line, std::string_view command) {
@@ -63,12 +133,20 @@ bool names_first_word(std::string_view line, std::string_view command) {
 
 JobResult result_of(const remote::Receipt& receipt, const JobProcess::End& end, std::string_view command) {
   if (end.code == 0) return {remote::Verdict{receipt, JobVerdict::kAccept}};
-  const std::string cause = fmt::format("the command exited with {}", end.code);
-  if (end.code == kExitNotExecutable || end.code == kExitNoSuchCommand)
-    return {remote::Verdict{receipt, JobVerdict::kGiveBack}, cause, true,
-            names_first_word(end.last_line, command)};
+  std::string cause = fmt::format("the command exited with {}", end.code);
   std::string reason(remote::error_line_of_output(end.tail));
-  if (reason.empty()) reason = end.last_line.empty() ? cause : end.last_line;
+  if (reason.empty()) reason = end.last_line;
+  if (const char* name = end.crash != 0 ? ::sigabbrev_np(end.crash) : nullptr) {
+    cause += fmt::format(" (SIG{})", name);
+    if (!reason.empty()) reason = fmt::format("{}: {}", cause, reason);
+  }
+  if (reason.empty()) reason = cause;
+  if (end.code == kExitNotExecutable || end.code == kExitNoSuchCommand)
+    return {
+        .verdict = remote::Verdict{receipt, JobVerdict::kRelease, std::nullopt, std::move(reason), end.tail},
+        .cause = cause,
+        .cannot_run = true,
+        .is_command_missing = names_first_word(end.last_line, command)};
   return {remote::Verdict{receipt, end.code == kExitReject ? JobVerdict::kReject : JobVerdict::kRelease,
                           std::nullopt, std::move(reason), end.tail},
           cause};
@@ -76,25 +154,32 @@ JobResult result_of(const remote::Receipt& receipt, const JobProcess::End& end, 
 
 }  // namespace
 
+std::int64_t LockAge::us() const {
+  return std::max(clock_->monotonic_us() - steady_us_,
+                  (clock_->wall_ms() - wall_ms_) * tasks::kMillisecondUs);
+}
+
 std::int64_t patience_us(std::int32_t lock_ms) {
   return std::clamp(lock_ms * tasks::kMillisecondUs / 8, 250 * tasks::kMillisecondUs, 2 * tasks::kSecondUs);
 }
 
-tasks::Task<JobResult> run_job(const tasks::Loop& loop, remote::JobSource& source, const HeldJob& held,
-                               JobCommand command) {
+tasks::Task<JobResult> run_job(const tasks::Loop& loop, remote::JobSource& source, RunControl& control,
+                               HeldJob& held, JobCommand command) {
+  std::optional<JobResult> refused = co_await check_start(loop, source, control, held);
+  if (refused) co_return std::move(*refused);
   const remote::Receipt& receipt = held.job.receipt;
   tasks::Future<JobProcess::End> ended(loop.executor);
   const auto process = JobProcess::start(
       {command.command, command.input, variables_of(held.job), command.error_output}, ended.setter());
   if (!process) {
-    JobResult result{remote::Verdict{receipt, JobVerdict::kGiveBack}, process.error().message, false};
+    JobResult result{remote::Verdict{receipt, JobVerdict::kGiveBack}, process.error().message, false, true};
     co_return result;
   }
-  JobProcess& running = **process;
-  bool is_late = false;
-  const tasks::Task<> timing = end_after(loop, command.timeout_ms, running, is_late);
+  CommandEnder ender(loop, control, held, **process);
+  const tasks::Task<> timing = ender.end_after(command.timeout_ms);
+  const tasks::Task<> aborting = ender.kill_at_abort();
   tasks::Task<> renewing = renew_until_refused(loop, source, held);
-  renewing.when_done([&running] { running.kill(); });
+  renewing.when_done([&ender] { ender.kill(); });
   const auto waiting = tasks::wait_for(std::move(ended));
   const JobProcess::End end = co_await waiting;
 
@@ -102,9 +187,11 @@ tasks::Task<JobResult> run_job(const tasks::Loop& loop, remote::JobSource& sourc
   if (renewing.is_done()) {
     const auto lost = co_await attempt(renewing);
     result = {std::nullopt, lost.error().message};
-  } else if (is_late) {
+  } else if (ender.is_late()) {
     const std::string cause = "the command ran longer than --job-timeout";
     result = {remote::Verdict{receipt, JobVerdict::kRelease, std::nullopt, cause, end.tail}, cause};
+  } else if (aborting.is_done() && end.crash == SIGKILL) {
+    result = given_back(held, "a second signal has killed the command", true);
   }
   co_return result;
 }

@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -13,10 +14,24 @@ namespace kontiki::client {
 
 inline constexpr std::int32_t kJobLockMsMin = 1000;
 
+// It also reads the wall clock, because the steady one stands still while the machine sleeps.
+class LockAge {
+ public:
+  explicit LockAge(const tasks::Loop& loop)
+      : clock_(&loop.clock), steady_us_(loop.now_us()), wall_ms_(loop.clock.wall_ms()) {}
+  std::int64_t us() const;
+
+ private:
+  const env::Clock* clock_;
+  std::int64_t steady_us_;
+  std::int64_t wall_ms_;
+};
+
 struct HeldJob {
   remote::Job job = {};
   std::size_t queue = 0;
   std::int32_t lock_ms = 0;
+  LockAge age;  // from the sending of the request that has got the lock
 };
 
 // How long one attempt at a verdict may take, so that further ones fit into the lock.
@@ -30,13 +45,23 @@ struct JobCommand {
 };
 
 struct JobResult {
-  std::optional<remote::Verdict> verdict = {};  // none: the lock is lost, and the command was killed
+  std::optional<remote::Verdict> verdict = {};  // none: the lock is lost
   std::string cause = {};                       // such as "the command exited with 3"; empty after a success
-  bool was_started = true;                      // false: this machine has no room for a further process
+  bool was_started = true;
+  bool cannot_run =
+      false;  // the shell cannot run a program, or this machine has no room for a further process
   bool is_command_missing = false;  // the shell has named the command itself, not one that it calls
 };
 
-tasks::Task<JobResult> run_job(const tasks::Loop& loop, remote::JobSource& source, const HeldJob& held,
-                               JobCommand command);
+// The state that a worker shares with all its runs. It outlives them.
+struct RunControl {
+  std::function<bool()> is_stopping;
+  std::function<void(const HeldJob&)> on_stuck;
+  tasks::Signal abort;    // kills the commands, and gives their jobs back
+  std::size_t stuck = 0;  // commands that SIGKILL has not ended
+};
+
+tasks::Task<JobResult> run_job(const tasks::Loop& loop, remote::JobSource& source, RunControl& control,
+                               HeldJob& held, JobCommand command);
 
 }  // namespace kontiki::client

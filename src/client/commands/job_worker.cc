@@ -4,8 +4,11 @@
 #include "cli/units.h"
 #include "client/commands/backlog_end.h"
 #include "client/commands/job_run.h"
+#include "client/commands/missing_commands.h"
+#include "client/commands/worker_log.h"
 #include "client/records/message_decoder.h"
 #include "client/records/message_writer.h"
+#include "client/terminal/stop_signals.h"
 #include "remote/jobs/job_source.h"
 #include "remote/jobs/new_group.h"
 
@@ -31,6 +34,7 @@ constexpr std::int32_t kWrittenAtOnceMax = 500;
 constexpr std::int64_t kInterruptCheckUs = 100 * kMillisecondUs;  // a signal only sets a flag
 constexpr std::int64_t kLastTakeUs = kSecondUs;
 constexpr std::int64_t kLastVerdictUs = 15 * kSecondUs;
+constexpr std::int64_t kAbortUs = 3 * kSecondUs;  // for the verdicts after a second signal
 constexpr std::int32_t kMissingCommandWaitMs = 1000;
 constexpr std::int64_t kQuietOutageUs = 5 * kSecondUs;
 
@@ -52,7 +56,8 @@ bool is_pipe(std::FILE* file) {
 
 class JobWorker {
  public:
-  JobWorker(Io& io, const remote::ClientRef& client, const remote::Wanted& wanted, const WorkOptions& options)
+  JobWorker(Io& io, const remote::ClientRef& client, const remote::Wanted& wanted, const WorkOptions& options,
+            RulesOfQueues rules)
       : io_(io),
         loop_(client->loop()),
         wanted_(wanted),
@@ -61,23 +66,29 @@ class JobWorker {
         end_(*client, io.err),
         writer_(io, options.format, options.json),
         decoder_(*client, io.err, options.decodes),
-        changed_(loop_) {}
+        changed_(loop_),
+        log_(io.err, wanted, options, std::move(rules)),
+        missing_(options.missing_command_wait_ms),
+        control_{[this] { return is_stopping(); }, [this](const HeldJob& held) { note_stuck(held); },
+                 tasks::Signal(loop_)},
+        following_rules_(log_.follow_rules(*client)) {}
 
   tasks::Task<> run() {
     if (options_.exit_at_end)
       for (const remote::Wanted::Queue& queue : wanted_.queues) co_await end_.add(queue.name);
     co_await source_.open(std::getenv("KONTIKI_SHARE_SESSIONS") != nullptr);
-    catch_interrupts();
+    catch_stop_signals(options_.exec.empty() ? 1 : 2);
+    log_.started();
+    const tasks::Task<> aborting = abort_at_second_signal();
     const tasks::Task<> taking = take_until_stopped();
     const auto taken = co_await attempt(taking);
     is_stopped_ = true;
     // A settled job counts for a moment beside the next job of its command.
-    const auto shown = std::min(running_, static_cast<std::uint64_t>(options_.jobs));
-    if (interrupted() && shown > 0)
-      cli::print_notice(io_.err, "kontiki: waiting for {} running job{}; a second signal kills {}\n", shown,
-                        shown == 1 ? "" : "s", shown == 1 ? "it" : "them");
-    while (running_ > 0) co_await changed_.wait();
-    co_await source_.close();
+    if (stop_signals() > 0) log_.stopping(std::min(running_, static_cast<std::uint64_t>(options_.jobs)));
+    while (running_ > control_.stuck && !is_out_of_time_) co_await changed_.wait();
+    jobs_.clear();
+    if (!is_out_of_time_) co_await source_.close();
+    log_.stopped();
     if (!taken) co_await unexpected(taken.error());
   }
 
@@ -85,7 +96,7 @@ class JobWorker {
   const Outcome<void>& local_outcome() const { return local_outcome_; }
 
  private:
-  bool is_stopping() const { return is_stopped_ || interrupted() || !local_outcome_; }
+  bool is_stopping() const { return is_stopped_ || stop_signals() > 0 || !local_outcome_; }
   bool has_count() const { return options_.count > 0 && taken_ >= options_.count; }
 
   // A command gets one job, and no job waits in the worker, so that the rest stay free for other workers.
@@ -97,11 +108,30 @@ class JobWorker {
     return options_.count == 0 ? UINT64_MAX : options_.count - std::min(options_.count, taken_ + asked_);
   }
 
+  tasks::Task<> abort_at_second_signal() {
+    while (stop_signals() < 2) co_await loop_.pause(kInterruptCheckUs);
+    control_.abort.notify();
+    co_await loop_.pause(kAbortUs);
+    is_out_of_time_ = true;
+    changed_.notify();
+  }
+
+  void note_stuck(const HeldJob& held) {
+    log_.stuck(held);
+    if (std::cmp_greater_equal(control_.stuck, options_.jobs))
+      local_outcome_ =
+          failed(ExitCode::kInputOutput,
+                 "all commands of this worker are stuck; check whether they wait for a disk or run as "
+                 "another user, and start the worker again");
+    changed_.notify();
+  }
+
   // Waits for `task`, but only for `grace_us` more once `is_ending` holds. Returns whether the task is done.
   template <class T, class Ending>
   tasks::Task<bool> outlast(tasks::Task<T>& task, std::int64_t grace_us, Ending is_ending) {
     task.when_done([this] { changed_.notify(); });
-    for (std::int64_t deadline_us = INT64_MAX; !task.is_done() && loop_.now_us() < deadline_us;) {
+    for (std::int64_t deadline_us = INT64_MAX;
+         !task.is_done() && !is_out_of_time_ && loop_.now_us() < deadline_us;) {
       if (is_ending()) deadline_us = std::min(deadline_us, loop_.now_us() + grace_us);
       co_await changed_.wait_until(loop_.now_us() + kInterruptCheckUs);
     }
@@ -110,7 +140,7 @@ class JobWorker {
 
   tasks::Task<> take_until_stopped() {
     served_us_ = busy_us_ = checked_us_ = loop_.now_us();
-    while (!is_stopping() && (!has_count() || running_ > 0)) {
+    while (!is_stopping() && (!has_count() || running_ > control_.stuck)) {
       std::erase_if(jobs_, [](const tasks::Task<>& one) { return one.is_done(); });
       if (running_ > 0) busy_us_ = served_us_ = loop_.now_us();
       if (room() == 0 || loop_.now_us() < paused_until_us_) {
@@ -134,6 +164,7 @@ class JobWorker {
   tasks::Task<> take_once() {
     const auto is_ending = [this] { return is_stopping(); };
     const std::int32_t jobs_max = room();
+    const LockAge age(loop_);
     tasks::Task<remote::Jobs> taking = source_.take(jobs_max);
     asked_ += static_cast<std::size_t>(jobs_max);
     const bool has_answer = co_await outlast(taking, kLastTakeUs, is_ending);
@@ -141,7 +172,7 @@ class JobWorker {
     if (!has_answer) co_return;
     const remote::Jobs taken = co_await taking;
     taken_ += taken.jobs.size();
-    if (!taken.jobs.empty()) co_await handle(taken);
+    if (!taken.jobs.empty()) co_await handle(taken, age);
 
     const bool is_check_due = taken.jobs.empty() || loop_.now_us() - checked_us_ >= kSecondUs;
     if (!options_.exit_at_end || !is_check_due) co_return;
@@ -151,7 +182,7 @@ class JobWorker {
     if (has_checked) is_stopped_ = co_await checking;
   }
 
-  tasks::Task<> handle(const remote::Jobs& taken) {
+  tasks::Task<> handle(const remote::Jobs& taken, LockAge age) {
     using Kind = remote::Verdict::Kind;
     busy_us_ = loop_.now_us();
     std::vector<records::Decoded> decoded(taken.jobs.size());
@@ -160,7 +191,7 @@ class JobWorker {
     const bool is_late = is_stopping() && source_.gives_back();
     if (!is_late && !options_.exec.empty()) {
       for (const remote::Job& job : taken.jobs)
-        jobs_.push_back(execute({job, taken.queue, taken.lock_ms}, std::move(*next++)));
+        jobs_.push_back(execute({job, taken.queue, taken.lock_ms, age}, std::move(*next++)));
       co_return;
     }
     std::vector<remote::Verdict> verdicts;
@@ -201,13 +232,15 @@ class JobWorker {
     ++running_;
     const JobCommand command{options_.exec, std::string(writer_.formatted(held.job.record, decoded)),
                              options_.job_timeout_ms, fileno(io_.err)};
-    JobResult result = co_await run_job(loop_, source_, held, command);
-    report(held, result);
+    JobResult result = co_await run_job(loop_, source_, control_, held, command);
+    if (result.cannot_run)
+      wait_for_command(held, result);
+    else if (result.was_started)
+      has_ever_run_ = true;
+    else
+      --taken_;
+    log_.ended(held, result);
     if (result.verdict) {
-      if (result.verdict->kind == remote::Verdict::Kind::kGiveBack)
-        wait_for_command(result, *result.verdict);
-      else
-        has_ever_run_ = true;
       const std::vector<remote::Verdict> verdicts{*result.verdict};
       if (may_take_next())
         co_await settle_and_take(held, verdicts);
@@ -235,7 +268,7 @@ class JobWorker {
     if (is_quick) {
       const auto rulings = asking.outcome();
       if (rulings && std::ranges::all_of(*rulings, is_ruled))
-        co_return report_conflict(held.queue, verdicts, *rulings);
+        co_return log_.ruled(held.queue, verdicts, *rulings);
     }
     co_await settle(held.queue, held.lock_ms, verdicts);
     co_await outlast(asking, kLastTakeUs, is_ending);
@@ -243,18 +276,25 @@ class JobWorker {
 
   tasks::Task<remote::Rulings> take_next(std::size_t queue, const std::vector<remote::Verdict>& verdicts) {
     std::optional<tasks::Counted> asked(std::in_place, asked_);
+    const LockAge age(loop_);
     const tasks::Task<remote::JobSource::Next> asking = source_.settle_and_take(queue, verdicts, 1);
     remote::JobSource::Next next = co_await asking;
     asked.reset();
     taken_ += next.jobs.jobs.size();
-    if (!next.jobs.jobs.empty()) co_await handle(next.jobs);
+    if (!next.jobs.jobs.empty()) co_await handle(next.jobs, age);
     co_return std::move(next.rulings);
   }
 
   // A command that has run before may be missing for a moment, as during a deployment. Else it is mistyped. A program
   // that the command calls may be missing for some jobs only.
-  void wait_for_command(const JobResult& result, remote::Verdict& verdict) {
+  void wait_for_command(const HeldJob& held, JobResult& result) {
     const bool may_work = has_ever_run_ || (result.was_started && !result.is_command_missing);
+    if (may_work && result.was_started && missing_.is_overdue(held, loop_.now_us() / kMillisecondUs)) {
+      result.cause += ", and --missing-command-wait is over";
+      return;
+    }
+    remote::Verdict& verdict =
+        result.verdict.emplace(remote::Verdict{held.job.receipt, remote::Verdict::Kind::kGiveBack});
     if (may_work && source_.gives_back()) {
       --taken_;
       paused_until_us_ = loop_.now_us() + kMissingCommandWaitMs * kMillisecondUs;
@@ -267,17 +307,6 @@ class JobWorker {
     }
   }
 
-  void report(const HeldJob& held, const JobResult& result) const {
-    if (result.cause.empty()) return;
-    const std::string_view done = !result.verdict ? "killed the command of"
-                                  : result.verdict->kind == remote::Verdict::Kind::kReject ? "rejected"
-                                                                                           : "released";
-    const std::string of_queue =
-        wanted_.queues.size() > 1 ? fmt::format(" of '{}'", held.job.record.topic) : "";
-    cli::print_notice(io_.err, "kontiki: {} offset {} of partition {}{}: {}\n", done, held.job.receipt.offset,
-                      held.job.receipt.partition, of_queue, result.cause);
-  }
-
   tasks::Task<> settle(std::size_t queue, std::int32_t lock_ms,
                        const std::vector<remote::Verdict>& verdicts) {
     const auto is_ending = [this] { return is_stopping() || has_count(); };
@@ -286,21 +315,7 @@ class JobWorker {
     std::vector<tasks::Outcome<remote::Ruling>> rulings{
         tasks::refuse(tasks::Code::kUnavailable, "No leader answers.")};
     if (has_answer) rulings = co_await settling;
-    report_conflict(queue, verdicts, rulings);
-  }
-
-  void report_conflict(std::size_t queue, const std::vector<remote::Verdict>& verdicts,
-                       const remote::Rulings& rulings) const {
-    for (std::size_t i = 0; i < rulings.size(); ++i) {
-      const tasks::Outcome<> done = rulings[i] ? remote::check(*rulings[i]) : unexpected(rulings[i].error());
-      if (done) continue;
-      cli::print_notice(
-          io_.err,
-          "kontiki: cannot acknowledge offset {} in partition {} of topic '{}', so the message may be delivered again. {}\n",
-          verdicts[i].receipt.offset, verdicts[i].receipt.partition, wanted_.queues[queue].name.topic,
-          done.error().message);
-      break;
-    }
+    log_.ruled(queue, verdicts, rulings);
   }
 
   Io& io_;
@@ -312,6 +327,10 @@ class JobWorker {
   MessageWriter writer_;
   MessageDecoder decoder_;
   tasks::Signal changed_;
+  WorkerLog log_;
+  MissingCommands missing_;
+  RunControl control_;
+  const tasks::Task<> following_rules_;
 
   std::uint64_t taken_ = 0;
   std::size_t asked_ = 0;      // jobs that the takes under way may bring
@@ -323,6 +342,7 @@ class JobWorker {
   bool has_ever_run_ = false;
   bool has_named_outage_ = false;
   bool is_stopped_ = false;
+  bool is_out_of_time_ = false;  // it waits for no broker and no command any more
   Outcome<void> local_outcome_;
   std::list<tasks::Task<>> jobs_;  // the running ones, and those that have ended since the last take
 };
@@ -338,6 +358,10 @@ void add_job_flags(Syntax command, cli::Flag exec, WorkOptions& options) {
       .duration(
           "--job-timeout DURATION", options.job_timeout_ms,
           "end a command that runs longer, by SIGTERM and 5 s later by SIGKILL; it counts as a failed try")
+      .needs(exec);
+  command
+      .duration("--missing-command-wait DURATION", options.missing_command_wait_ms,
+                "for so long, the exit codes 126 and 127 cost a job no try (default: 15m)")
       .needs(exec);
   const auto take_lock = [&options](const std::string& text) -> Syntax::Taken {
     const auto ms = cli::parse_duration_ms(text, 1000);
@@ -359,22 +383,24 @@ Outcome<void> work_on_queues(Io& io, Session& session, std::vector<remote::Wante
   remote::Wanted wanted;
   wanted.queues = std::move(queues);
   wanted.lock_ms = options.lock_ms;
-  // SQS allows a lock of 0. Such a lock would end before its first renewal.
-  for (const remote::Wanted::Queue& queue : wanted.queues) {
-    if (wanted.lock_ms || options.exec.empty()) break;
-    const auto rules = session.run(remote::rules_of_topic(session.client(), queue.name.topic));
-    if (!rules) return unexpected(rules.error());
-    const std::optional<metadata::QueueRules>& of_queue = *rules;
-    if (of_queue && of_queue->lock_ms < kJobLockMsMin) wanted.lock_ms = metadata::QueueRules().lock_ms;
+  RulesOfQueues rules(wanted.queues.size());
+  for (std::size_t i = 0; i < rules.size() && !options.exec.empty(); ++i) {
+    const auto read = session.run(remote::rules_of_topic(session.client(), wanted.queues[i].name.topic));
+    if (!read) return unexpected(read.error());
+    rules[i] = *read;
+    // SQS allows a lock of 0. Such a lock would end before its first renewal.
+    if (!wanted.lock_ms && rules[i] && rules[i]->lock_ms < kJobLockMsMin)
+      wanted.lock_ms = metadata::QueueRules().lock_ms;
   }
   if (auto made = make_room_for(options.jobs); !made) return made;
   if (options.exec.empty() && is_pipe(io.out))
     cli::print_notice(
         io.err,
         "kontiki: a message is accepted once it is in the pipe, read or not; --exec accepts it after the work\n");
-  JobWorker worker(io, session.shared_client(), wanted, options);
-  if (auto done = session.run(worker.run()); !done) return done;
-  return worker.local_outcome();
+  JobWorker worker(io, session.shared_client(), wanted, options, std::move(rules));
+  const Outcome<void> done = session.run(worker.run());
+  if (!options.exec.empty() && stop_signals() > 1) end_by_stop_signal();
+  return done ? worker.local_outcome() : done;
 }
 
 }  // namespace kontiki::client

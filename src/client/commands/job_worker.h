@@ -11,7 +11,7 @@
 
 namespace kontiki::client {
 
-// Adds --jobs, --job-timeout and --lock, which need the flag `exec`.
+// Adds --jobs, --job-timeout, --missing-command-wait and --lock, which need the flag `exec`.
 void add_job_flags(Syntax command, cli::Flag exec, WorkOptions& options);
 
 // The groups are prepared, and `options.format` has been checked.

@@ -10,6 +10,7 @@
 #include <array>
 #include <atomic>
 #include <cerrno>
+#include <chrono>
 #include <csignal>
 #include <cstring>
 #include <fcntl.h>
@@ -95,6 +96,22 @@ class OutputTail {
   std::string bytes_;
 };
 
+// A shell exits with 128 plus the signal that has killed its last program.
+int crash_of(const siginfo_t& exit) {
+  if (exit.si_code != CLD_EXITED) return exit.si_status;
+  for (const int number : {SIGKILL, SIGSEGV, SIGABRT, SIGBUS, SIGILL, SIGFPE})
+    if (exit.si_status == 128 + number) return number;
+  return 0;
+}
+
+// Killed processes keep their files and locks for a moment. The wait has a limit, because zombies count for the group.
+void await_end_of_group(pid_t group) {
+  for (int round = 0; round < 100 && ::kill(-group, 0) == 0; ++round) {
+    while (::waitpid(-group, nullptr, WNOHANG) > 0) continue;  // process 1 of a container inherits them
+    std::this_thread::sleep_for(std::chrono::milliseconds(5));
+  }
+}
+
 // Runs between fork() and exec(), so it makes only system calls.
 //
 // When one end of a pipe is closed, Linux sends a signal to the owner of the other end. Only the worker keeps the two ends of
@@ -147,20 +164,25 @@ struct JobProcess::Running {
     int unread = 0;
     if (is_open) ::ioctl(errors.ends[0], FIONREAD, &unread);
     while (unread > 0) unread -= static_cast<int>(std::max<std::size_t>(pass_on(), 1));
-    report(
-        {exit.si_code == CLD_EXITED ? exit.si_status : 128 + exit.si_status, line.finish(), tail.finish()});
+    report({exit.si_code == CLD_EXITED ? exit.si_status : 128 + exit.si_status, line.finish(), tail.finish(),
+            crash_of(exit)});
     while (is_open) is_open = pass_on() > 0;
   }
 
   void report(End end) {
-    const std::scoped_lock lock(mutex);
-    if (signal == 0)
+    std::unique_lock lock(mutex);
+    const bool leaves_group = signal == 0 && end.crash == 0;
+    if (leaves_group)
       for (const int one : lifeline.ends) ::fcntl(one, F_SETFL, 0);
     else
       ::kill(-pid, SIGKILL);
     lifeline.close(0);
     lifeline.close(1);
-    ::waitpid(std::exchange(pid, 0), nullptr, 0);
+    const pid_t group = std::exchange(pid, 0);
+    ::waitpid(group, nullptr, 0);
+    lock.unlock();
+    if (!leaves_group) await_end_of_group(group);
+    lock.lock();
     if (ended) ended(std::move(end));
   }
 
@@ -230,6 +252,14 @@ void JobProcess::terminate() {
 
 void JobProcess::kill() {
   running_->send(SIGKILL);
+}
+
+bool JobProcess::is_alive() const {
+  const std::scoped_lock lock(running_->mutex);
+  siginfo_t exit{};
+  return running_->pid != 0 &&
+         ::waitid(P_PID, static_cast<id_t>(running_->pid), &exit, WEXITED | WNOWAIT | WNOHANG) == 0 &&
+         exit.si_pid == 0;
 }
 
 }  // namespace kontiki::client

@@ -29,12 +29,13 @@ class JobProcess {
     std::string last_line = {};  // of its standard error, not blank; its first kLineBytesMax bytes
     std::string tail =
         {};  // of its standard error, as UTF-8 without the last line feeds; at most kTailBytesMax bytes
+    int crash = 0;  // the signal that has killed the shell, or by which its last program has crashed
   };
   using Ended = std::function<void(End)>;
 
   // `ended` runs once on another thread, and never after the destructor has begun.
   static Outcome<std::unique_ptr<JobProcess>> start(Launch launch, Ended ended);
-  // Kills the group, unless the command has ended by itself: then its background processes go on.
+  // Kills the group, unless the command has exited by itself without a crash: then its background processes go on.
   ~JobProcess();
   JobProcess(const JobProcess&) = delete;
   JobProcess& operator=(const JobProcess&) = delete;
@@ -42,6 +43,7 @@ class JobProcess {
   // Sends SIGTERM to the group. The command has then ended when no process holds its standard error any more.
   void terminate();
   void kill();
+  bool is_alive() const;  // the shell
 
  private:
   struct Running;
