@@ -58,11 +58,12 @@ std::vector<QueueRule> rules_of_a_job() {
        .flag_min_ms = 1'000},
       {.config = number_config(
            kRetentionFinished, "-1", -1, std::numeric_limits<std::int64_t>::max(),
-           "Like retention.ms, for records that all share groups have finished. -1: not sooner."),
+           "Like retention.ms, for records that all share groups have finished. In a queue it counts from the "
+           "end of a job. -1: not sooner."),
        .form = RuleForm::kDuration,
        .json = "keep_ms",
        .flag = "--keep DURATION",
-       .help = "age at which finished jobs are deleted, or forever",
+       .help = "how long a job stays after its end, or forever",
        .no_limit = "forever",
        .initial = "1m",
        .level = kLevelOfShareGroups},

@@ -33,6 +33,7 @@ NeededOffsets::Count NeededOffsets::count(Offset from, Offset to) const {
     count.is_whole |= records == all;
   };
   add(partition_.moves().waiting_in(from, to));
+  add(rules_.kept_ends.count(from, to));
   other_runs(from, to, [&](Offset first, Offset end) {
     add(std::max<std::int64_t>(std::min(end, to) - std::max(first, from), 0));
   });
@@ -51,6 +52,7 @@ std::vector<bool> NeededOffsets::marks(Offset from, Offset to) const {
       marks[static_cast<std::size_t>(at - from)] = true;
   };
   other_runs(kept, to, mark);
+  rules_.kept_ends.each_run(kept, to, mark);
   if (partition_.moves().waiting_in(kept, to) > 0)
     for (Offset at = kept; at < to; ++at)
       if (partition_.moves().waiting_in(at, at + 1) > 0) mark(at, at + 1);

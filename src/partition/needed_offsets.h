@@ -1,9 +1,10 @@
-// NeededOffsets: the records of a partition that must stay whatever their age: unfinished jobs, records that have yet
-// to be moved, and those of open transactions. A view of the applied state, valid until that changes.
+// NeededOffsets: the records of a partition that must stay whatever their age: jobs that are unfinished or have finished
+// lately, records that have yet to be moved, and those of open transactions. A view of the applied state, valid until that changes.
 #pragma once
 
 #include "model/ids.h"
 #include "partition/partition.h"
+#include "partition/recent_ends.h"
 
 #include <cstdint>
 #include <functional>
@@ -17,6 +18,7 @@ class NeededOffsets {
     bool keeps_unfinished = false;
     bool awaits_group = false;    // a group that has not begun yet needs every record
     bool moves_all_away = false;  // the topic has a delivery.topic
+    RecentEnds::Since kept_ends = {};
   };
   NeededOffsets(const Partition& partition, const Rules& rules) : partition_(partition), rules_(rules) {}
 

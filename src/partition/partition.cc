@@ -1,6 +1,7 @@
 #include "partition/partition.h"
 
 #include "base/check.h"
+#include "partition/recent_ends.h"
 
 #include <fmt/format.h>
 
@@ -169,7 +170,7 @@ std::optional<Slice> Partition::due_command(std::int64_t steady_ms) {
 
 // ---- log ------------------------------------------------------------------------------------------------
 
-void Partition::apply(const Entry& entry) {
+void Partition::apply(const Entry& entry, RecentEnds* ends) {
   CHECK(entry.header.index == applied_ + 1, "entries are applied in order, without gaps");
   CHECK(entry.header.base_offset == high_watermark_, "offsets have no holes");
   CHECK(entry.header.term >= started_term_, "terms never fall");
@@ -186,7 +187,7 @@ void Partition::apply(const Entry& entry) {
       apply_data(entry, announced);
       break;
     case EntryKind::kCommand:
-      apply_command(entry);
+      apply_command(entry, ends);
       break;
     case EntryKind::kConfiguration:
       break;
@@ -271,7 +272,7 @@ void Partition::apply_note(const share::NoteJobs& note) {
   if (Uniqueness* ids = uniqueness_.find()) ids->cancel(note.cancelled);
 }
 
-void Partition::apply_command(const Entry& entry) {
+void Partition::apply_command(const Entry& entry, RecentEnds* ends) {
   std::optional<Command> command = decode(entry.payload.bytes());
   if (!command)
     fatal(
@@ -280,6 +281,7 @@ void Partition::apply_command(const Entry& entry) {
             "the partition's log holds a command that this version cannot read at index {} (term {}); it was "
             "written by a newer Kontiki: run that version or a later one on this node",
             entry.header.index.value, entry.header.term.value));
+  if (ends != nullptr) ends->note(*command, *share_groups_);
   if (const auto* remove = std::get_if<DeleteRecords>(&*command)) {
     delete_below(remove->offset);
   } else if (const auto* follow = std::get_if<FollowSource>(&*command)) {

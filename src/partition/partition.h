@@ -47,6 +47,8 @@
 
 namespace kontiki::partition {
 
+class RecentEnds;
+
 enum class TimestampType : std::uint8_t { kCreateTime, kLogAppendTime };
 
 // Used by the leader only, at admit() and due_command(): replicas with different configurations do not
@@ -142,8 +144,9 @@ class Partition {
   std::optional<Slice> due_command(std::int64_t steady_ms);
 
   // ---- log ----
-  // The next entry of the log, without gaps. A violated order is a programmer's error.
-  void apply(const Entry& entry);
+  // The next entry of the log, without gaps. A violated order is a programmer's error. `ends` notes the jobs
+  // that it finishes.
+  void apply(const Entry& entry, RecentEnds* ends = nullptr);
   // The log of this replica now begins at `start`: its retention ran, or a snapshot came. Not part of the
   // state.
   void log_start_moved(const LogStart& start);
@@ -184,9 +187,10 @@ class Partition {
 
   // ---- snapshot ----
   // The applied state, with a version and a CRC. Format: docs/format/partition-snapshot.md.
-  Slice snapshot() const;
+  // The replica's own `ends` are saved with it, which needs level 10.
+  Slice snapshot(const RecentEnds* ends = nullptr) const;
   // Replaces the applied state and steps down. On an error nothing is changed.
-  Result<void, RestoreError> restore(Bytes snapshot);
+  Result<void, RestoreError> restore(Bytes snapshot, RecentEnds* ends = nullptr);
 
   // The applied state of two replicas at the same index is equal; leader's state is not compared.
   bool same_state(const Partition& other) const;
@@ -223,14 +227,14 @@ class Partition {
   void apply_data(const Entry& entry, const std::optional<UniqueJobs>& jobs);
   void apply_unique(const UniqueJobs& jobs, const EntryHeader& header);
   void apply_beginning(const TransactionEvent& event, const EntryHeader& header);
-  void apply_command(const Entry& entry);
+  void apply_command(const Entry& entry, RecentEnds* ends);
   void apply_change(const share::Change& change);
   void apply_note(const share::NoteJobs& note);
   void delete_below(Offset offset);
   void follow_source_start();
   void apply_promotion(const PromoteCopy& command);
   void pop_pending(const EntryHeader& header);
-  bool read_state(ByteReader& in, std::uint16_t version);
+  bool read_state(ByteReader& in, std::uint16_t version, RecentEnds& ends);
 
   PartitionConfig config_;
 

@@ -1,6 +1,7 @@
 // Partition::snapshot and restore. Format: docs/format/partition-snapshot.md.
 #include "base/fields.h"
 #include "partition/partition.h"
+#include "partition/recent_ends.h"
 
 namespace kontiki::partition {
 namespace {
@@ -18,6 +19,7 @@ constexpr std::uint16_t kParkedJobsVersion = 7;
 constexpr std::uint16_t kLevel8Version = 8;
 constexpr std::uint16_t kGapsVersion = 9;
 constexpr std::uint16_t kLevel9Version = 10;
+constexpr std::uint16_t kJobEndsVersion = 11;
 
 share::Form form_of_groups(std::uint16_t version) {
   return version >= kParkedJobsVersion ? share::Form::kLong : share::Form::kShort;
@@ -25,8 +27,9 @@ share::Form form_of_groups(std::uint16_t version) {
 
 }  // namespace
 
-Slice Partition::snapshot() const {
-  const bool has_level9_state = copy().cut() != kNoOffset || !spent_keys().is_empty() ||
+Slice Partition::snapshot(const RecentEnds* ends) const {
+  const bool has_ends = ends != nullptr && !ends->is_empty();
+  const bool has_level9_state = has_ends || copy().cut() != kNoOffset || !spent_keys().is_empty() ||
                                 uniqueness_->has_more() || job_notes_->has_traces();
   const bool has_gaps = has_level9_state || !gaps().is_empty();
   const bool has_level8_state =
@@ -36,7 +39,8 @@ Slice Partition::snapshot() const {
   const bool has_queue_state =
       has_jobs_state || !uniqueness_->is_empty() || share_groups_->has_reasons() || moves_->has_queue_plans();
   const PlanForm form = has_queue_state ? PlanForm::kLong : moves_->shortest_form();
-  const std::uint16_t version = has_level9_state             ? kLevel9Version
+  const std::uint16_t version = has_ends                     ? kJobEndsVersion
+                                : has_level9_state           ? kLevel9Version
                                 : has_gaps                   ? kGapsVersion
                                 : has_level8_state           ? kLevel8Version
                                 : has_jobs_state             ? kParkedJobsVersion
@@ -59,20 +63,24 @@ Slice Partition::snapshot() const {
   if (version >= kGapsVersion) gaps().write(out);
   if (version >= kLevel9Version) uniqueness_->write_more(out);
   if (version >= kLevel9Version) spent_keys().write(out);
+  if (version >= kJobEndsVersion) ends->write(out);
   return end_saved_state(std::move(out));
 }
 
-Result<void, RestoreError> Partition::restore(Bytes snapshot) {
-  auto saved = open_saved_state(snapshot, kMagic, kLevel9Version);
+Result<void, RestoreError> Partition::restore(Bytes snapshot, RecentEnds* ends) {
+  auto saved = open_saved_state(snapshot, kMagic, kJobEndsVersion);
   if (!saved) return unexpected(saved.error());
   Partition restored(config_);
-  if (!restored.read_state(saved->in, saved->version)) return unexpected(RestoreError::kDamaged);
+  RecentEnds restored_ends;
+  if (!restored.read_state(saved->in, saved->version, restored_ends))
+    return unexpected(RestoreError::kDamaged);
   restored.local_start_ = local_start_;
   *this = std::move(restored);
+  if (ends != nullptr) *ends = std::move(restored_ends);
   return {};
 }
 
-bool Partition::read_state(ByteReader& in, std::uint16_t version) {
+bool Partition::read_state(ByteReader& in, std::uint16_t version, RecentEnds& ends) {
   if (!read_fields(in, PlainFields{}, applied_, started_term_, high_watermark_, log_start_, epochs_,
                    producers_))
     return false;
@@ -88,6 +96,7 @@ bool Partition::read_state(ByteReader& in, std::uint16_t version) {
   if (version >= kGapsVersion && !rare_.edit().gaps.read(in)) return false;
   if (version >= kLevel9Version && !uniqueness_.edit().read_more(in)) return false;
   if (version >= kLevel9Version && !rare_.edit().spent_keys.read(in)) return false;
+  if (version >= kJobEndsVersion && !ends.read(in)) return false;
   if (!in.at_end()) return false;
   if (log_start_ < Offset(0) || log_start_ > high_watermark_) return false;
   const bool has_epochs = !epochs_.starts().empty();

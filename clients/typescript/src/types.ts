@@ -16,7 +16,7 @@ export interface QueueRules {
     backoff_max_ms?: number;
     /** The jobs of a worker that has died come again after this time. */
     lock_ms?: number;
-    /** The age at which finished jobs are deleted. */
+    /** How long a job stays after its end. */
     keep_ms?: number | null;
     /** The topic or queue for dead letters. */
     dead_letters?: string | null;

@@ -224,8 +224,11 @@ void JobIds::prune() {
   timer_.within(kIdPauseMs);
   if (!is_full && span->newest_ms >= shard_.clock().due_ms() - *keep_ms) return;
   const std::int64_t unfinished = window->unfinished_in(span->first, span->last + 1);
-  if (std::cmp_less_equal(2 * unfinished, span->ids))
+  const auto ended = is_full ? partition::RecentEnds::Since() : host_.kept_ends();
+  const std::int64_t kept = ended.count(span->first, span->last + 1);
+  if (std::cmp_less_equal(2 * (unfinished + kept), span->ids))
     index_.keep_only(*span, [&](Offset job) {
+      if (kept > 0 && ended.next(job) == job) return true;
       return unfinished > 0 && window->part_from(job).state != share::State::kFinished;
     });
 }

@@ -32,7 +32,9 @@ PartitionHost::PartitionHost(ShardContext& shard, LogId log_id, TopicPartition n
                              const metadata::TopicSettings& settings)
     : ReplicaHost(shard, log_id, std::move(name)),
       partition_(config_of(settings, shard.options().limits)),
-      checks_(intake::CheckList::of(settings)) {}
+      checks_(intake::CheckList::of(settings)) {
+  set_keep(settings);  // a start may apply entries before set_settings()
+}
 
 PartitionHost::~PartitionHost() = default;
 
@@ -41,6 +43,7 @@ void PartitionHost::set_settings(const metadata::TopicSettings& settings) {
   checks_ = intake::CheckList::of(settings);
   follow_copy_role();
   set_queue_settings(settings.queue);
+  set_keep(settings);
   compacted_.reset();
   if (settings.is_compacted)
     compacted_ =
@@ -68,6 +71,7 @@ void PartitionHost::gone(kafka::ErrorCode why) {
 
 void PartitionHost::upkeep(std::int64_t steady_ms) {
   order_.expire(order_now());
+  if (ends_to_note() == nullptr && !rare_->ends.is_empty()) rare_.edit().ends = {};
   if (rare_->is_empty()) rare_.reset();
   reader_.upkeep();
   shard_.replicas().recent_batches().clear();
@@ -91,9 +95,10 @@ void PartitionHost::apply(std::span<const Entry> entries) {
   QueueEvents& queues = shard_.queue_events();
   const bool was_copy = is_copy();
   bool has_released = false;
+  partition::RecentEnds* const ends = ends_to_note();
   for (const Entry& entry : entries) {
     const std::size_t groups = partition_.share_groups().windows().size();
-    partition_.apply(entry);
+    partition_.apply(entry, ends);
     if (partition_.share_groups().windows().size() != groups) queues.groups_changed(*this);
     has_released |= queues.applied(*this, entry.header);
     settle(entry.header);
@@ -129,7 +134,7 @@ void PartitionHost::role_changed(const raft::RoleChange& change) {
 }
 
 Slice PartitionHost::snapshot() const {
-  return partition_.snapshot();
+  return partition_.snapshot(shard_.cluster().level() >= metadata::kLevelOfJobEnds ? &rare_->ends : nullptr);
 }
 
 bool PartitionHost::can_restore(const Slice& snapshot) const {
@@ -137,7 +142,9 @@ bool PartitionHost::can_restore(const Slice& snapshot) const {
 }
 
 bool PartitionHost::restore(const Slice& snapshot) {
-  if (!is_usable(partition_.restore(snapshot.bytes()), state_name())) return false;
+  partition::RecentEnds ends;
+  if (!is_usable(partition_.restore(snapshot.bytes(), &ends), state_name())) return false;
+  if (!ends.is_empty()) rare_.edit().ends = std::move(ends);
   shard_.queue_events().groups_changed(*this);
   led_term_ = Term();  // restoring steps down
   shard_.queue_events().lead_ended(*this);

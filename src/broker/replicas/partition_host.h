@@ -13,6 +13,7 @@
 #include "kafka/messages/produce.h"
 #include "metadata/command.h"
 #include "partition/partition.h"
+#include "partition/recent_ends.h"
 
 #include <cstdint>
 #include <deque>
@@ -106,6 +107,8 @@ class PartitionHost final : public ReplicaHost {
   Offset batch_without_ids() const { return rare_->batch_without_ids; }
   // Below this offset all share groups of the topic have finished all records, by what is committed.
   Offset unfinished_from() const;
+  // The finished jobs of a queue that stay because of --keep, however old they are. Valid within this task.
+  partition::RecentEnds::Since kept_ends() const;
   // The log's start passes the records that wait, so they need not be carried.
   bool holds_segments() const;
   bool expires_jobs_itself() const;  // the leader finishes the jobs that are older than retention.ms
@@ -264,6 +267,9 @@ class PartitionHost final : public ReplicaHost {
   void finish(Commanded command, kafka::ErrorCode error);
   void fail_all(kafka::ErrorCode error);
   void set_queue_settings(const metadata::QueueSettings& settings);
+  void set_keep(const metadata::TopicSettings& settings);
+  partition::RecentEnds* ends_to_note();  // brought up to the present; null unless the topic is a queue
+  std::int64_t kept_since_ms() const;     // 0 without a limit
   bool awaits_group() const;  // one that reads the topic has not begun here, so no record is finished
   bool keeps_unfinished() const;
   Offset to_be_moved_from() const;  // no record below has yet to be moved
@@ -301,13 +307,15 @@ class PartitionHost final : public ReplicaHost {
     // The open transactions, by number, whose coordinator knows that they are of version 2.
     std::map<ProducerId, std::uint64_t> of_version2;
     metadata::QueueSettings queue;
+    std::optional<std::int64_t> keep_ms;  // of a queue, from the end of a job; negative: no limit
+    partition::RecentEnds ends;
     Offset plain_from = share::kOffsetMax;  // known only while this leads, with the same settings
     Offset batch_without_ids = kNoOffset;
     bool awaits_settings = false;  // a check needs newer metadata, and batches wait for it
 
     bool is_empty() const {
       return commands.empty() && events.empty() && held.empty() && joining.empty() && of_version2.empty() &&
-             queue == metadata::QueueSettings();
+             queue == metadata::QueueSettings() && ends.is_empty();
     }
   };
   Lazy<Rare> rare_;

@@ -10,6 +10,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <utility>
 
 namespace kontiki::broker {
 
@@ -23,6 +24,38 @@ void PartitionHost::set_queue_settings(const metadata::QueueSettings& settings) 
   rare_.edit().plain_from = share::kOffsetMax;
   wake();  // the queue may have been paused
   shard_.queue_events().changed(*this);
+}
+
+void PartitionHost::set_keep(const metadata::TopicSettings& settings) {
+  std::int64_t keep_ms = settings.queue.retention_finished_ms;
+  // Where retention.ms also ends unfinished jobs, it counts from the add.
+  if (storage::is_lower_limit(settings.retention_ms, keep_ms))
+    keep_ms = settings.queue.keeps_unfinished ? settings.retention_ms : -1;
+  const auto of_queue = settings.queue.rules ? std::optional(keep_ms) : std::nullopt;
+  if (of_queue != rare_->keep_ms) rare_.edit().keep_ms = of_queue;
+}
+
+std::int64_t PartitionHost::kept_since_ms() const {
+  const std::int64_t keep_ms = rare_->keep_ms.value_or(-1);
+  const std::int64_t now_ms = shard_.clock().monotonic_us() / 1000 + shard_.wall_ahead().expiring_ms;
+  return keep_ms < 0 || now_ms < keep_ms ? 0 : now_ms - keep_ms;
+}
+
+partition::RecentEnds* PartitionHost::ends_to_note() {
+  if (!rare_->keep_ms) return nullptr;
+  partition::RecentEnds& ends = rare_.edit().ends;
+  ends.set_time(shard_.dating_ms(), *rare_->keep_ms);
+  ends.forget_before(kept_since_ms());
+  return &ends;
+}
+
+partition::RecentEnds::Since PartitionHost::kept_ends() const {
+  if (rare_->keep_ms.value_or(-1) < 0 || !holds_segments()) return {};
+  // Where room is short, finishing an old backlog must free it at once.
+  const std::int64_t bytes_max = replica_->retention().bytes;
+  if (replica_->is_short_of_room() || (bytes_max >= 0 && std::cmp_greater(replica_->size_bytes(), bytes_max)))
+    return {};
+  return {&rare_->ends, kept_since_ms()};
 }
 
 void PartitionHost::take_moved(const Slice& batch, MoveDone done) {
@@ -114,7 +147,7 @@ void PartitionHost::adjust(storage::Retention& retention) const {
     return;
   }
   const Offset unfinished = unfinished_from();
-  Offset needed = to_be_moved_from();
+  Offset needed = std::min(to_be_moved_from(), kept_ends().next(log_start()));
   if (keeps_unfinished()) needed = std::min(needed, unfinished);
   retention.keep_from = std::max(needed, partition_.deleted_below());
   retention.counted = storage::Counted::kWithoutCommands;
@@ -134,7 +167,8 @@ std::optional<storage::Holding> PartitionHost::holding() const {
   const auto rules = [this] {
     return partition::NeededOffsets::Rules{.keeps_unfinished = keeps_unfinished(),
                                            .awaits_group = awaits_group(),
-                                           .moves_all_away = !rare_->queue.delivery_topic.empty()};
+                                           .moves_all_away = !rare_->queue.delivery_topic.empty(),
+                                           .kept_ends = kept_ends()};
   };
   // Every replica removes its aborted records long before the first one forgets that they were aborted.
   return storage::Holding{

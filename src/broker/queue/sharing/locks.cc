@@ -39,8 +39,12 @@ void Locks::take_on(share::Change& change) {
            log_.window(change.group)->part_from(part.first).state != share::State::kAcquired;
   };
   if (std::ranges::none_of(change.parts, is_new_lock)) journal_.announce(change);
-  const auto has_end = [](const share::Part& part) {
-    return part.state == share::State::kAcquired || part.state == share::State::kBackingOff;
+  // A replica that applies the change again after a restart must know when the job has finished.
+  const bool dates_ends =
+      host_.queue_settings().rules && shard_.cluster().level() >= metadata::kLevelOfJobEnds;
+  const auto has_end = [dates_ends](const share::Part& part) {
+    return part.state == share::State::kAcquired || part.state == share::State::kBackingOff ||
+           (dates_ends && part.state == share::State::kFinished);
   };
   if (shard_.cluster().level() >= metadata::kLevelOfParkedJobs && std::ranges::any_of(change.parts, has_end))
     change.decided_ms = std::max<std::int64_t>(shard_.clock().wall_ms() + 1, 1);  // the clock is rounded down
