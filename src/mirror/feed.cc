@@ -1,7 +1,7 @@
 #include "mirror/feed.h"
 
+#include "mirror/lost_jobs.h"
 #include "mirror/old_messages.h"
-#include "mirror/tail_check.h"
 #include "model/record_batch.h"
 
 #include <fmt/format.h>
@@ -165,7 +165,7 @@ Task<> Feed::drop_other_histories(const std::vector<LaneVerdict>& verdicts) {
     tails.push_back({lane.at, lane.source_id, lane.start, lane.end});
     asked.push_back(admitted_[i]);
   }
-  co_await check_tails(work_.home, work_.home.client().home(), *link_, tails);
+  co_await check_tails_and_jobs(work_.home, work_.home.client().home(), *link_, tails);
   for (std::size_t i = 0; i < tails.size(); ++i) {
     const Tail& tail = tails[i];
     if (!asked[i].is_valid() || tail.finding == Tail::Finding::kAgrees) continue;

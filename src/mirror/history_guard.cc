@@ -1,6 +1,6 @@
 #include "mirror/history_guard.h"
 
-#include "mirror/tail_check.h"
+#include "mirror/lost_jobs.h"
 
 #include <fmt/format.h>
 
@@ -56,7 +56,7 @@ Task<> HistoryGuard::compare(const FollowedTopics& topics, const std::vector<Top
   for (auto& some : by_leaders) {
     const auto step = [&]() -> Task<> {
       auto link = co_await source.take_link(some.first.second);
-      co_await check_tails(work_.home, some.first.first, *link, some.second);
+      co_await check_tails_and_jobs(work_.home, some.first.first, *link, some.second);
       source.give_back(std::move(link));
     };
     const Task<> checking = step();

@@ -21,7 +21,8 @@ struct CopyView {
   metadata::Copy copy = {};
   std::int32_t partitions = 0;
   metadata::Configs configs = {};
-  std::vector<std::int32_t> led = {};  // by this broker, and not stopped
+  std::vector<std::int32_t> led = {};       // by this broker, and not stopped
+  std::set<std::string> share_groups = {};  // that hold it
 };
 
 // A copy that is promoted.

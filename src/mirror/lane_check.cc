@@ -52,18 +52,11 @@ Task<> check_ranges(remote::Link& link, const std::vector<LaneTurn>& lanes,
 
 // A recovery at the source closes all connections, so no gap appears while a lane is on its feed.
 Task<> learn_gaps(remote::Link& link, const std::vector<LaneTurn>& lanes) {
-  std::map<TopicPartition, Lane*> asked;
-  for (const LaneTurn& held : lanes) asked[held.lane->at] = held.lane.get();
-  kafka::ListOffsetsRequest request;
-  for (const auto& [at, lane] : asked)
-    entry_for(request.topics, &kafka::ListOffsetsRequest::Topic::name, at.topic)
-        .partitions.push_back(
-            {.partition_index = at.partition, .timestamp = remote::kEnd, .include_gaps = true});
-  const auto response = co_await link.call(request);
-  for (const auto& topic : response.topics)
-    for (const auto& one : topic.partitions)
-      if (const auto found = asked.find({topic.name, one.partition_index}); found != asked.end())
-        found->second->source_gaps = remote::gaps_in(one);
+  std::vector<TopicPartition> asked;
+  for (const LaneTurn& held : lanes) asked.push_back(held.lane->at);
+  std::ranges::sort(asked);
+  auto gaps = co_await gaps_by_link(link, asked);
+  for (const LaneTurn& held : lanes) held.lane->source_gaps = gaps[held.lane->at];
 }
 
 }  // namespace

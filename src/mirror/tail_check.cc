@@ -194,21 +194,61 @@ Task<> compare_last_records(remote::Link& source, Probes probes) {
   }
 }
 
+using ListedOffsets = std::map<TopicPartition, kafka::ListOffsetsResponse::Partition>;
+
+Task<ListedOffsets> list_by_link(remote::Link& link, const std::vector<TopicPartition>& asked,
+                                 std::int64_t time_ms, bool with_gaps) {
+  kafka::ListOffsetsRequest request;
+  for (const TopicPartition& at : asked)
+    entry_for(request.topics, &kafka::ListOffsetsRequest::Topic::name, at.topic)
+        .partitions.push_back(
+            {.partition_index = at.partition, .timestamp = time_ms, .include_gaps = with_gaps});
+  const auto response = co_await link.call(request);
+  ListedOffsets found;
+  for (const auto& topic : response.topics)
+    for (const auto& one : topic.partitions)
+      if (one.error_code == ErrorCode::kNone && one.offset >= 0)
+        found[{topic.name, one.partition_index}] = one;
+  co_return found;
+}
+
 }  // namespace
 
 Task<Offsets> offsets_by_link(remote::Link& link, const std::vector<TopicPartition>& asked,
                               std::int64_t time_ms) {
-  kafka::ListOffsetsRequest request;
-  for (const TopicPartition& at : asked)
-    entry_for(request.topics, &kafka::ListOffsetsRequest::Topic::name, at.topic)
-        .partitions.push_back({.partition_index = at.partition, .timestamp = time_ms});
-  const auto response = co_await link.call(request);
+  const ListedOffsets listed = co_await list_by_link(link, asked, time_ms, false);
   Offsets found;
-  for (const auto& topic : response.topics)
-    for (const auto& one : topic.partitions)
-      if (one.error_code == ErrorCode::kNone && one.offset >= 0)
-        found[{topic.name, one.partition_index}] = one.offset;
+  for (const auto& [at, one] : listed) found[at] = one.offset;
   co_return found;
+}
+
+Task<std::map<TopicPartition, OffsetGaps>> gaps_by_link(remote::Link& link,
+                                                        const std::vector<TopicPartition>& asked) {
+  const ListedOffsets listed = co_await list_by_link(link, asked, remote::kEnd, true);
+  std::map<TopicPartition, OffsetGaps> found;
+  for (const auto& [at, one] : listed) found[at] = remote::gaps_in(one);
+  co_return found;
+}
+
+Task<bool> has_record_in(Home& home, std::int32_t node, Tail& tail, OffsetGap offsets) {
+  ErrorCode error = ErrorCode::kNone;
+  bool is_found = false;
+  const std::function<void(const Probe&, const ProbeAnswer&, Bytes)> take =
+      [&](const Probe&, const ProbeAnswer& answer, Bytes records) {
+        error = answer.error_code;
+        is_found = std::ranges::any_of(whole_batches(records), [&](const RecordBatchView& batch) {
+          const auto last = last_record_to(batch, offsets.to.value - 1);
+          return last && last->first >= offsets.from.value;
+        });
+      };
+  auto link = co_await home.client().take_link(node);
+  Probes probes;
+  probes[tail.at] = {&tail, offsets.from.value};
+  const Task<> probing = run_probes(*link, false, std::move(probes), take);
+  co_await probing;
+  home.client().give_back(std::move(link));
+  co_await check(error, fmt::format("read the copy of the topic '{}'", tail.at.topic));
+  co_return is_found;
 }
 
 Task<> check_tails(Home& home, std::int32_t node, remote::Link& source, std::vector<Tail>& tails) {
@@ -230,6 +270,10 @@ Task<> check_tails(Home& home, std::int32_t node, remote::Link& source, std::vec
 }
 
 std::string difference_of(const Tail& tail) {
+  if (tail.has_lost_job)
+    return fmt::format(
+        "The source has lost jobs that are unfinished in the copy, from offset {} in partition {} of the topic '{}'. {}",
+        tail.offset, tail.at.partition, tail.at.topic, kSaveTheCopy);
   return fmt::format(
       "The source has another message than the copy at offset {} in partition {} of the topic '{}', so it was put back "
       "to an older state. {}",

@@ -3,8 +3,10 @@
 #pragma once
 
 #include "mirror/home.h"
+#include "model/offset_gaps.h"
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -28,6 +30,7 @@ struct Tail {
   std::int64_t offset = -1;
   std::optional<Problem> problem = {};
   bool is_beyond_source = false;  // the source has answered OFFSET_OUT_OF_RANGE, and starts below the record
+  bool has_lost_job = false;      // with kDiffers: the source has a gap where the copy has an unfinished job
 };
 
 // Sets the findings. The broker `node` of this cluster leads the copies, and `source` goes to their leader at the source. It
@@ -37,6 +40,13 @@ Task<> check_tails(Home& home, std::int32_t node, remote::Link& source, std::vec
 // It leaves out the partitions for which the leader has no offset.
 Task<Offsets> offsets_by_link(remote::Link& link, const std::vector<TopicPartition>& asked,
                               std::int64_t time_ms);
+
+// The same for the offsets that a partition has lost or skipped.
+Task<std::map<TopicPartition, OffsetGaps>> gaps_by_link(remote::Link& link,
+                                                        const std::vector<TopicPartition>& asked);
+
+// Whether the copy has a record in `offsets`. Its leader is the broker `node`.
+Task<bool> has_record_in(Home& home, std::int32_t node, Tail& tail, OffsetGap offsets);
 
 // The reason for the stop of a copy whose tail differs.
 std::string difference_of(const Tail& tail);
