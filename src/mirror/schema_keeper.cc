@@ -69,7 +69,9 @@ class SchemaKeeper final : public Companion {
           "schema", "",
           "The source has schemas, and the mirror has --schemas false. Their ids may name other schemas here.");
     if (!wanted.is_blank() && home.are_copied) {
-      co_await missing_of(wanted);
+      std::vector<std::string> moves;
+      co_await missing_of(wanted, moves);
+      for (const std::string& move : moves) into.warns("schema", "", move);
       into.brings("schema", "",
                   fmt::format("The schemas keep their ids. The source has {}.", wanted.schemas.size()));
       for (const auto& one : wanted.versions) home.lacking.erase(one.second.subject);
@@ -90,13 +92,20 @@ class SchemaKeeper final : public Companion {
         });
   }
 
-  Task<remote::SchemaSet> missing_of(const remote::SchemaSet& wanted) {
+  // `moves` gets a sentence for each version that the import gives to another schema.
+  Task<remote::SchemaSet> missing_of(const remote::SchemaSet& wanted, std::vector<std::string>& moves) {
     const auto reading = at_home(remote::read_registry(work_.home.client()));
     const remote::SchemaSet own = co_await reading;
     auto missing = remote::missing_schemas(wanted, own, remote::SchemaImport::kOfMirror);
     if (!missing)
       missing.error().message +=
           fmt::format(" Or leave the schemas out: `kontiki mirror alter {} --schemas false`.", work_.name);
+    for (const auto& [place, one] : own.versions)
+      if (const auto theirs = wanted.versions.find(place);
+          theirs != wanted.versions.end() && theirs->second.id != one.id)
+        moves.push_back(fmt::format(
+            "Version {} of subject '{}' gets the source's id {}. Schema {} stays readable, as a deleted version.",
+            one.version, one.subject, theirs->second.id, one.id));
     co_return co_await std::move(missing);
   }
 
@@ -110,7 +119,8 @@ class SchemaKeeper final : public Companion {
         (!is_last && now.revision == revision_ && work_.loop.now_us() - read_us_ < kReadAgainUs))
       co_return;
     const remote::SchemaSet wanted = co_await remote::read_registry(source, is_last);
-    remote::SchemaSet missing = co_await missing_of(wanted);
+    std::vector<std::string> moves;
+    remote::SchemaSet missing = co_await missing_of(wanted, moves);
     // A source without subjects may have skipped ids. It does not make the schemas of this cluster read-only.
     if (wanted.is_blank()) missing.subjects.clear();
     const Uuid copier = wanted.is_blank() && !are_followed ? Uuid() : work_.id;
@@ -121,6 +131,8 @@ class SchemaKeeper final : public Companion {
           !imported && copier.is_zero() && remote::has_fault(imported.error(), SchemaFault::kNotPermitted);
       if (!follows_another) co_await std::move(imported);
     }
+    for (const std::string& move : moves)
+      work_.journal.warn("has a schema that its source has lost. " + move);
     revision_ = wanted.revision;
     read_us_ = work_.loop.now_us();
   }

@@ -45,7 +45,7 @@ Error Cluster::check_command(const ChangeSchemas& command) const {
     if (copier == nullptr) return Error::kUnknownMirror;
     if (copier->phase == MirrorPhase::kPromoted) return Error::kPromoted;
   }
-  return registry().check(*command.change) ? Error::kNone : Error::kNotAsExpected;
+  return registry().check(*command.change, level_) ? Error::kNone : Error::kNotAsExpected;
 }
 
 void Cluster::execute(const ChangeSchemas& command, ApplyResult&) {

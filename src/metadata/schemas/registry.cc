@@ -106,6 +106,7 @@ void Registry::add(const SchemaPage& page) {
   for (const SchemaVersion& one : page.versions) {
     Subject& its = touch(one.subject);
     its.last_version = std::max(its.last_version, one.version);
+    vacate(one, its);
     const auto [at, is_new] = its.versions.emplace(one.version, Version{one.id});
     at->second.is_deleted |= one.is_deleted;
     if (is_new) index({one.subject, one.version}, one.id);
@@ -118,6 +119,17 @@ void Registry::add(const SchemaPage& page) {
     subjects_.erase(head.subject);
     bytes_ -= kSchemaItemBytes + head.subject.size();
   }
+}
+
+// Records still name the former schema by its id, and a schema exists only while it has a version.
+void Registry::vacate(const SchemaVersion& wanted, Subject& its) {
+  const auto former = its.versions.find(wanted.version);
+  if (former == its.versions.end() || former->second.id == wanted.id) return;
+  const std::int32_t id = former->second.id;
+  its.versions.erase(former);
+  its.versions.emplace(++its.last_version, Version{id, true});
+  index({wanted.subject, its.last_version}, id);
+  unindex({wanted.subject, wanted.version}, id);
 }
 
 // The subject stays, so that its numbers never name other schemas.
@@ -164,9 +176,9 @@ void Registry::unindex(const Place& place, std::int32_t id) {
   schemas_.erase(id);
 }
 
-void Registry::skip_ids() {
+void Registry::skip_ids(std::int32_t further) {
   ++revision_;
-  highest_id_ = after_skipped_schema_ids(highest_id_);
+  highest_id_ = after_skipped_schema_ids(std::min(highest_id_, INT32_MAX - further) + further);
 }
 
 void Registry::set_copying(const Uuid& mirror, bool copies) {

@@ -45,9 +45,10 @@ class Registry {
   using Subjects = std::map<std::string, Subject, std::less<>>;  // the empty name has the global settings
   using Place = std::pair<std::string, std::int32_t>;            // a subject and a version
 
-  SchemaVerdict check(const SchemaChange& change) const;
+  // From kLevelOfSkippedNumbers on, a mirror may give a version another id. The former schema moves to a new, deleted version.
+  SchemaVerdict check(const SchemaChange& change, std::uint32_t level = 0) const;
   void apply(const SchemaChange& change);  // requires that check() passes
-  void skip_ids();
+  void skip_ids(std::int32_t further = 0);
 
   // A mirror copies schemas unless it is told not to. After its first page, the registry takes changes only from mirrors.
   bool is_copied_by(const Uuid& mirror) const { return !opted_out_.contains(mirror); }
@@ -80,9 +81,10 @@ class Registry {
   SchemaVerdict check_registration(const SchemaChange& change, std::string_view mode) const;
   SchemaVerdict check_deletion(const SchemaChange& change) const;
   SchemaVerdict check_settings(const SchemaChange& change) const;
-  SchemaVerdict check_page(const SchemaPage& page) const;
+  SchemaVerdict check_page(const SchemaPage& page, bool may_move = false) const;
   SchemaPage page_of(const SchemaChange& registration) const;
   void add(const SchemaPage& page);
+  void vacate(const SchemaVersion& wanted, Subject& its);
   void remove(const SchemaChange& change);
   Subject& touch(const std::string& name);
   void index(const StoredSchema& added);

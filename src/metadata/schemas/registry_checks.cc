@@ -1,5 +1,6 @@
 // Registry: the reasons to refuse a change. Every broker must come to the same verdict, in every version of Kontiki.
 #include "base/utf8.h"
+#include "metadata/levels.h"
 #include "metadata/schemas/registry.h"
 
 #include <fmt/format.h>
@@ -116,7 +117,7 @@ SchemaVerdict check_form(const SchemaChange& change) {
   return registers ? check_schema_form(change.schema) : check_form(change.settings);
 }
 
-SchemaVerdict Registry::check(const SchemaChange& change) const {
+SchemaVerdict Registry::check(const SchemaChange& change, std::uint32_t level) const {
   if (auto form = check_form(change); !form) return form;
   if (opted_out_.contains(change.mirror))
     return schema_fault(SchemaFault::kNotPermitted, "The mirror copies no schemas.");
@@ -126,7 +127,8 @@ SchemaVerdict Registry::check(const SchemaChange& change) const {
         SchemaFault::kNotPermitted,
         "A mirror copies the schemas of another cluster, so they are read-only here. Change them at "
         "its source, or run `kontiki mirror promote`, or `kontiki mirror alter NAME --schemas false`.");
-  if (change.action == SchemaChange::kImport) return check_page(change.page);
+  if (change.action == SchemaChange::kImport)
+    return check_page(change.page, !change.mirror.is_zero() && level >= kLevelOfSkippedNumbers);
   if (change.revision != revision_of(change.subject))
     return schema_fault(SchemaFault::kOvertaken, "Another change of the subject came first. Try again.");
   const SchemaSettings& own = subject(change.subject).settings;
@@ -206,7 +208,11 @@ SchemaVerdict Registry::check_settings(const SchemaChange& change) const {
   return check_page({.subjects = {{change.subject, change.settings}}});
 }
 
-SchemaVerdict Registry::check_page(const SchemaPage& page) const {
+SchemaVerdict Registry::check_page(const SchemaPage& page, bool may_move) const {
+  const bool moves = may_move && std::ranges::all_of(page.versions, [&](const SchemaVersion& one) {
+                       return std::max(one.version, subject(one.subject).last_version) <=
+                              INT32_MAX - std::ssize(page.versions);
+                     });
   std::size_t more = 0;
   std::map<std::string_view, std::size_t> new_versions;
   for (const StoredSchema& one : page.schemas) {
@@ -220,7 +226,7 @@ SchemaVerdict Registry::check_page(const SchemaPage& page) const {
   for (const SubjectHead& one : page.subjects) new_versions.emplace(one.subject, 0);
   for (const SchemaVersion& one : page.versions) {
     const Version* known = version({one.subject, one.version});
-    if (known == nullptr)
+    if (known == nullptr || (moves && known->id != one.id))
       ++new_versions[one.subject];
     else if (known->id != one.id)
       return schema_fault(SchemaFault::kNotPermitted,

@@ -121,13 +121,28 @@ void SchemaSet::keep_only(const std::set<std::string>& topics) {
 
 namespace {
 
-Outcome<> check_no_schema_clash(const SchemaSet& wanted, const SchemaSet& own) {
+// A source that has skipped ids has gone back in time, and may have given a lost version's number to another schema. The
+// registry then moves the lost schema to a new version. That must not change the meaning of a reference.
+bool may_move_version(const SchemaVersion& lost, const SchemaSet& wanted, const SchemaSet& own) {
+  if (wanted.highest_id < kSkippedSchemaIds) return false;
+  const StoredSchema& successor = wanted.schemas.at(wanted.versions.at({lost.subject, lost.version}).id);
+  if (successor.is_same(own.schemas.at(lost.id))) return true;
+  const auto names_it = [&](const SchemaReference& one) {
+    return one.subject == lost.subject && one.version == lost.version;
+  };
+  return std::ranges::none_of(own.schemas, [&](const auto& one) {
+    return !wanted.schemas.contains(one.first) && std::ranges::any_of(one.second.references, names_it);
+  });
+}
+
+Outcome<> check_no_schema_clash(const SchemaSet& wanted, const SchemaSet& own, SchemaImport kind) {
   for (const auto& [place, one] : own.versions) {
     const auto same_id = wanted.schemas.find(one.id);
     const auto same_place = wanted.versions.find(place);
     const bool id_clashes =
         same_id != wanted.schemas.end() && !same_id->second.is_same(own.schemas.at(one.id));
     if (!id_clashes && (same_place == wanted.versions.end() || same_place->second.id == one.id)) continue;
+    if (!id_clashes && kind == SchemaImport::kOfMirror && may_move_version(one, wanted, own)) continue;
     return refuse(
         Code::kConflict,
         fmt::format(
@@ -143,14 +158,15 @@ Outcome<> check_no_schema_clash(const SchemaSet& wanted, const SchemaSet& own) {
 }  // namespace
 
 Outcome<SchemaSet> missing_schemas(const SchemaSet& wanted, const SchemaSet& own, SchemaImport kind) {
-  if (auto checked = check_no_schema_clash(wanted, own); !checked) return unexpected(checked.error());
+  if (auto checked = check_no_schema_clash(wanted, own, kind); !checked) return unexpected(checked.error());
   const bool restores = kind == SchemaImport::kOfBackup;
   SchemaSet missing;
   if (wanted.highest_id > own.highest_id)
     missing.highest_id = restores ? after_skipped_schema_ids(wanted.highest_id) : wanted.highest_id;
   for (const auto& [place, one] : wanted.versions) {
     const auto known = own.versions.find(place);
-    if (known == own.versions.end() || (!restores && one.is_deleted && !known->second.is_deleted))
+    if (known == own.versions.end() || known->second.id != one.id ||
+        (!restores && one.is_deleted && !known->second.is_deleted))
       missing.add({.versions = {one}, .schemas = {wanted.schemas.at(one.id)}});
   }
   for (auto [name, head] : wanted.subjects) {

@@ -52,6 +52,7 @@ enum class SchemaImport : std::uint8_t {
   kOfMirror,  // as kOfRegistry, and a version that the source has deleted permanently is deleted softly
 };
 // The part of `wanted` that `own` lacks. It fails if an id or a version names different schemas in the two.
+// A mirror may replace a version that its source has lost.
 Outcome<SchemaSet> missing_schemas(const SchemaSet& wanted, const SchemaSet& own, SchemaImport kind);
 
 }  // namespace kontiki::remote

@@ -28,11 +28,13 @@ bool has_true_guid(const StoredSchema& schema) {
                      as_text(std::as_bytes(std::span(schema.guid.bytes)));
 }
 
-kafka::ChangeSchemasResponse outcome_of_schema_change(const metadata::Registry& registry,
+kafka::ChangeSchemasResponse outcome_of_schema_change(const metadata::Cluster& cluster,
                                                       const SchemaChange& change,
                                                       const SubmitResult& result) {
+  const metadata::Registry& registry = cluster.registry();
   if (result && result->error == metadata::Error::kNotAsExpected) {
-    if (const auto verdict = registry.check(change); !verdict) return refused_schema_change(verdict.error());
+    if (const auto verdict = registry.check(change, cluster.level()); !verdict)
+      return refused_schema_change(verdict.error());
   } else if (const AdminError error = explain(result); error.code != kafka::ErrorCode::kNone) {
     return {error.code, error.message};
   } else if (change.action != SchemaChange::kRegister) {
@@ -61,7 +63,7 @@ void handle(const RequestContext& context, kafka::ChangeSchemasRequest request,
         refused_schema_change({SchemaFault::kBadSchema, "The GUID is not that of the schema's text."}));
   shard.submit(metadata::ChangeSchemas{change}, kSchemaChangeUs,
                [&shard, change, then = std::move(answer)](const SubmitResult& result) mutable {
-                 then(outcome_of_schema_change(shard.cluster().registry(), *change, result));
+                 then(outcome_of_schema_change(shard.cluster(), *change, result));
                });
 }
 
