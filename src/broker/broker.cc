@@ -183,8 +183,11 @@ Result<void, Problem> Broker::open(env::Network& network, std::vector<env::Execu
   auto node = multiraft::Node::open(clock_, disk_, network, std::move(executors), options_.node, *this);
   if (!node) return unexpected(storage_problem(node.error()));
   node_ = std::move(*node);
-  if (options_.accept_old_copy)
+  if (options_.accept_old_copy) {
+    log(LogLevel::kWarning,
+        "Each start with --accept-old-copy may skip offsets and ids, and abort open transactions. Remove the setting once the cluster is healthy.");
     for (std::size_t i = 0; i < node_->shard_count(); ++i) node_->shard(i).accept_old_copy();
+  }
   controller_ = std::make_unique<Controller>(*this);
   for (std::size_t i = 0; i < node_->shard_count(); ++i)
     shards_.push_back(owned_shards_.emplace_back(std::make_unique<ShardBroker>(*this, quota_, i)).get());

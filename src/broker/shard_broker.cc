@@ -11,6 +11,7 @@
 #include "broker/cluster/participants.h"
 #include "broker/replicas/coordinator_host.h"
 #include "broker/replicas/partition_host.h"
+#include "metadata/recovery.h"
 #include "metadata/schemas/registry.h"
 #include "multiraft/mending.h"
 
@@ -32,7 +33,11 @@ ShardBroker::ShardBroker(ClusterNode& broker, ConnectionQuota& quota, std::size_
       quota_(quota),
       producer_ids_([this](SubmitDone done) {
         submit(metadata::AllocateProducerIds{self(), limits::kProducerIdBlock}, kProducerIdsTimeoutUs,
-               std::move(done));
+               [this, then = std::move(done)](SubmitResult result) mutable {
+                 const std::int64_t shift = metadata::producer_id_shift(cluster().cluster_id());
+                 if (result) result->producer_ids.first = result->producer_ids.first + shift;
+                 then(result);
+               });
       }),
       produces_(executor(), deadlines_),
       fetches_(&FetchRun::leave_purgatories),

@@ -159,6 +159,7 @@ ApplyResult Cluster::apply(const PreparedEntry& entry) {
   applied_ = entry.index;
   ApplyResult result;
   const std::optional<Command>& command = entry.command;
+  if (!command) follow_era(entry.term);
   if (!command) return result;
   result.token = command->token;
   if (const auto known = outcome(command->token)) {
@@ -174,6 +175,7 @@ ApplyResult Cluster::apply(const PreparedEntry& entry) {
   };
   result.outcome.error = entry.error;
   if (result.outcome.error == Error::kNone) std::visit(carry_out, command->body);
+  follow_era(entry.term);  // the command may have raised the level
   remember(command->token, result.outcome);
   return result;
 }

@@ -175,7 +175,7 @@ class Cluster {
   // The outcome of a command that was applied with this token, while it is remembered.
   std::optional<Outcome> outcome(const Uuid& token) const;
 
-  // For stopped brokers only: see recovery.h.
+  // For stopped brokers, and for a new era: see recovery.h.
   void recover(const Recovery& recovery);
 
   // ---- snapshot ----
@@ -250,6 +250,7 @@ class Cluster {
   void execute(const MakeQueue& command, const PreparedEntry& entry, ApplyResult& result);
   void add_hold(const std::string& group, const TopicId& id, const TopicHold& hold, ApplyResult& result);
   void forget_oldest_deleted_group();
+  void follow_era(Term term);                                                   // recovery.cc
   void tell_registry(const ChangeMirror& command);                              // before the mirror changes
   std::int32_t take_vacant_slot(NodeId broker, std::string_view peer_address);  // or kNoSlot
   void retire(const Uuid& folder, bool is_removed);

@@ -30,7 +30,7 @@ Command command_of(const Entry& entry) {
 }  // namespace
 
 PreparedEntry Cluster::prepare(const Entry& entry) const {
-  PreparedEntry prepared{.index = entry.header.index};
+  PreparedEntry prepared{.index = entry.header.index, .term = entry.header.term};
   if (entry.header.kind != EntryKind::kCommand) return prepared;
   const CommandBody& body = prepared.command.emplace(command_of(entry)).body;
   prepared.error = check(body);

@@ -14,6 +14,7 @@ namespace kontiki::metadata {
 
 struct PreparedEntry {
   Index index;
+  Term term = {};
   std::optional<Command> command = {};  // none for the entries of raft itself
   Error error = Error::kNone;
   // All partitions of each topic that gets some.

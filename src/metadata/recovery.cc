@@ -1,4 +1,4 @@
-// Cluster: the changes of `kontiki recover`.
+// Cluster: the changes of `kontiki recover`, and the ids that a new era skips.
 #include "metadata/recovery.h"
 
 #include "metadata/cluster.h"
@@ -28,11 +28,35 @@ void defer_abandoned_replicas(const Cluster& cluster, PartitionInfo& info) {
   info.reassignment = Reassignment{present, info.replicas};
 }
 
+ProducerId first_producer_id_of_era(const Cluster& cluster) {
+  return ProducerId(cluster.next_producer_id().value / kSkippedProducerIds * kSkippedProducerIds);
+}
+
+// It lies above the ids of releases without a shift, and within an era. A recovery keeps the first bytes of the cluster's id.
+std::int64_t producer_id_shift(const Uuid& cluster_id) {
+  constexpr std::int64_t kShiftMin = kSkippedProducerIds / 8;
+  std::int64_t drawn = 0;
+  for (std::size_t i = 0; i < 5; ++i) drawn = drawn << 8 | cluster_id.bytes[i];
+  return kShiftMin + drawn % kShiftMin;
+}
+
+// Each era has its own producer ids, so the next one shows the era whose skip is done.
+void Cluster::follow_era(Term term) {
+  if (level_ < kLevelOfSkippedNumbers || era_of(term) > kErasOfStartsMax) return;
+  const std::int64_t used = next_producer_id_.value % kUsedProducerIdsMax;
+  const std::int64_t first = static_cast<std::int64_t>(era_of(term)) * kSkippedProducerIds;
+  if (used >= first) return;
+  constexpr std::int64_t kIdsPerPlace = kSkippedProducerIds / std::int64_t{kSkippedTerms};
+  recover({.skipped_producer_ids = first - used + place_in_era(term) * kIdsPerPlace,
+           .further_schema_ids = place_in_era(term)});
+}
+
 void Cluster::recover(const Recovery& recovery) {
   if (!recovery.cluster_id.is_zero()) cluster_id_ = recovery.cluster_id;
   next_log_id_ = std::max(next_log_id_, recovery.next_log_id);
   next_producer_id_ = next_producer_id_ + recovery.skipped_producer_ids;
-  if (level_ >= kLevelOfSchemas && recovery.skipped_producer_ids > 0) registry_.edit().skip_ids();
+  if (level_ >= kLevelOfSchemas && recovery.skipped_producer_ids > 0)
+    registry_.edit().skip_ids(recovery.further_schema_ids);
   constexpr std::int32_t kUsedSchemaIdsMax = 1 << 30;  // with those that recoveries have skipped
   if (recovery.lacks_all_schemas)
     registry_.edit().apply({.action = SchemaChange::kImport, .page = {.highest_id = kUsedSchemaIdsMax}});

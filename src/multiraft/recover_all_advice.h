@@ -9,7 +9,7 @@ namespace kontiki::multiraft {
 inline std::string recover_all_advice(const std::string& command) {
   return "To go on, stop all brokers. `" + command +
          "`, with the data folder of every broker, then shows what is lost, and --yes goes on without it. For "
-         "folders on several machines, see \"The last resort\" in docs/run/operating.md.";
+         "folders on several machines, see docs/run/disaster-recovery.md.";
 }
 
 }  // namespace kontiki::multiraft

@@ -1,6 +1,7 @@
 #include "multiraft/shard.h"
 
 #include "base/log.h"
+#include "model/era.h"
 #include "multiraft/lead_moves.h"
 #include "multiraft/loss/contradicted_copy.h"
 #include "multiraft/loss/contradictions.h"
@@ -24,6 +25,15 @@ constexpr std::int64_t kLeaveLeadsUs = 5'000'000;
 std::uint8_t successor_lot_of(LogId id) {
   constexpr std::uint64_t kLots = 240;
   return static_cast<std::uint8_t>(1 + Prng(id.value).below(kLots));
+}
+
+void campaign_in_new_era(raft::Restored& restored, const StateMachine& machine, std::int64_t wall_ms) {
+  if (const auto term = term_after_copy(restored.hard_state.term, wall_ms))
+    restored.campaign_term_min = *term;
+  else
+    log(LogLevel::kError,
+        "{} has gone back in time {} times, and skips no more numbers. Remove --accept-old-copy. If the data folder is an old copy, restart all clients.",
+        machine.log_name(), era_of(restored.hard_state.term));
 }
 
 }  // namespace
@@ -147,6 +157,7 @@ Result<Replica*, storage::Error> Shard::create_replica(LogId id, NodeId self,
       parts_->mending->note_set_aside(id);
     }
     parts_->recovered.erase(at);
+    if (parts_->accepts_old_copy) campaign_in_new_era(restored, machine, parts_->clock.wall_ms());
   } else {
     parts_->store->create(id);
     restored.configuration = configuration;

@@ -28,7 +28,9 @@ Core::Core(const Options& options, const Restored& restored, Prng prng)
       hard_(restored.hard_state),
       log_(restored.start, restored.start_term, restored.trail),
       durability_(log_.last()),
-      commit_(std::clamp(restored.commit, log_.start(), log_.last())) {
+      commit_(std::clamp(restored.commit, log_.start(), log_.last())),
+      campaign_term_min_(static_cast<std::uint32_t>(restored.campaign_term_min.value)) {
+  CHECK(Term(campaign_term_min_) == restored.campaign_term_min);
   CHECK(options_.election_ticks > 0 && options_.retry_ticks > 0 && options_.peer_down_ticks > 0);
   CHECK(options_.entries_per_message_max > 0 && options_.inflight_messages_max > 0);
   CHECK(log_.last_term() <= hard_.term, "the storage writes a term before the entries of that term");

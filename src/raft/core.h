@@ -184,6 +184,8 @@ struct Restored {
   Index commit;                                                 // known to be committed; 0 if unknown
   Configuration configuration;                                  // as of `start`
   std::vector<std::pair<Index, Configuration>> configurations;  // configuration entries after `start`
+  // For a log that may be an old copy: a campaign uses at least this term, until the member has had a leader.
+  Term campaign_term_min = {};  // below 2^32
 };
 
 class Core {
@@ -355,6 +357,7 @@ class Core {
   std::vector<std::pair<Index, Configuration>> configurations_;
   Role role_ = Role::kFollower;
   std::uint8_t succession_ticks_ = 0;  // that are left of a succession; 0: there is none
+  bool transfer_sent_ = false;         // of a leader; here it needs no padding
   NodeId leader_ = kNoNode;            // Invariant: as a follower, alive as far as we were told
   std::vector<NodeId> down_;           // Bound: the nodes that the driver has connections to
   std::uint32_t elapsed_ticks_ = 0;    // without a leader; as a leader: without a quorum of live peers
@@ -369,8 +372,8 @@ class Core {
   std::uint32_t round_ticks_ = 0;
   NodeId transfer_to_ = kNoNode;
   std::uint32_t transfer_ticks_ = 0;
-  bool transfer_sent_ = false;
-  std::vector<PendingRead> reads_;  // Bound: Options::pending_reads_max
+  std::uint32_t campaign_term_min_ = 0;  // of every member, see Restored; here it needs no padding
+  std::vector<PendingRead> reads_;       // Bound: Options::pending_reads_max
 };
 
 }  // namespace kontiki::raft

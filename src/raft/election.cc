@@ -27,6 +27,7 @@ void Core::become_follower(Term term, NodeId leader) {
   }
   role_ = Role::kFollower;
   leader_ = leader;
+  if (leader != kNoNode) campaign_term_min_ = 0;
   votes_.clear();
   peers_.clear();
   reads_.clear();
@@ -76,7 +77,7 @@ void Core::pre_campaign(Effects& effects) {
 }
 
 void Core::campaign(bool transfer, Effects& effects) {
-  become_follower(hard_.term + 1, kNoNode);
+  become_follower(std::max(hard_.term + 1, Term(campaign_term_min_)), kNoNode);
   hard_.voted_for = options_.self;
   role_ = Role::kCandidate;
   votes_.emplace_back(options_.self, true);

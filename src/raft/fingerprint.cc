@@ -83,6 +83,7 @@ void Core::fingerprint(const Rename& rename, std::string& out) const {
   w.node(leader_);
   w.set(down_);
   w.number(elapsed_ticks_);
+  w.number(campaign_term_min_);
 
   const auto by_name = [&](const auto& a, const auto& b) { return w.name(a) < w.name(b); };
   auto votes = votes_;

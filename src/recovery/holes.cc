@@ -2,6 +2,7 @@
 
 #include "model/record_batch.h"
 #include "partition/command.h"
+#include "partition/skips.h"
 
 #include <algorithm>
 #include <limits>
@@ -13,7 +14,7 @@
 namespace kontiki::recovery {
 namespace {
 
-constexpr std::int64_t kBatchOffsetsMax = std::numeric_limits<std::int32_t>::max();
+using partition::kBatchOffsetsMax;
 
 // A beginning takes an index. An end takes an offset, too. The other offsets need empty batches.
 bool has_room_for(const Hole& hole, const TransactionEvent& event) {
@@ -205,12 +206,8 @@ void add_event(LogStart& last, const TransactionEvent& event, const EntryVisitor
 }
 
 void skip_offsets(LogStart& last, Offset to, const EntryVisitor& visit) {
-  while (last.next_offset < to) {
-    const std::int64_t offsets = std::min(to - last.next_offset, kBatchOffsetsMax);
-    add_batch(last,
-              empty_batch(last.next_offset, static_cast<std::uint32_t>(offsets), leader_epoch_of(last.term)),
-              offsets, visit);
-  }
+  for (const partition::GapBatch& batch : partition::gap_batches({last.next_offset, to}, last.term))
+    add_batch(last, batch.bytes, batch.offsets, visit);
 }
 
 }  // namespace kontiki::recovery

@@ -14,8 +14,6 @@ namespace {
 
 // It has no broker if the folder does not tell who they are.
 metadata::Cluster stand_in_metadata(const Folder& folder) {
-  constexpr std::int64_t kUsedProducerIdsMax = std::int64_t{1}
-                                               << 50;  // with those that recoveries have skipped
   metadata::Cluster cluster;
   const auto apply = [&](metadata::CommandBody body) {
     const metadata::Command command{Uuid(), std::move(body)};
@@ -42,7 +40,7 @@ metadata::Cluster stand_in_metadata(const Folder& folder) {
     known.node.seed_slot = metadata::Seeds::slot(member.slot);
     apply(std::move(known));
   }
-  cluster.recover({.skipped_producer_ids = kUsedProducerIdsMax});
+  cluster.recover({.skipped_producer_ids = metadata::kUsedProducerIdsMax});
   const bool has_mark = storage::has_flush_mark(*folder.disk, folder.shards.front().dir + "/wal");
   // A mark proves the level of schemas, so records may have their ids. A snapshot with a registry needs some level.
   if (has_mark) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "metadata/cluster.h"
+#include "model/era.h"
 #include "recovery/folder.h"
 #include "recovery/problem.h"
 #include "recovery/report.h"
@@ -13,10 +14,6 @@
 #include <vector>
 
 namespace kontiki::recovery {
-
-inline constexpr std::int64_t kSkippedOffsets = std::int64_t{1} << 30;  // unless the operator says otherwise
-// A recovery raises the term by this much, so a term also counts the recoveries of its log.
-inline constexpr std::uint64_t kSkippedTerms = std::uint64_t{1} << 20;
 
 // A log that goes on from one copy. Its keeper is its only voter, until the other replicas are filled anew.
 struct Forced {

@@ -17,8 +17,6 @@
 namespace kontiki::recovery {
 namespace {
 
-constexpr std::int64_t kSkippedProducerIds = std::int64_t{1} << 40;
-
 Configuration voters_of(std::vector<NodeId> voters) {
   std::ranges::sort(voters);
   return {.voters = std::move(voters), .outgoing = {}, .learners = {}};
@@ -170,8 +168,8 @@ void Planner::plan_skip(const metadata::PartitionInfo& info, const Configuration
   }
   if (!is_alone) forced.skipped_from = copy.unsure_from;
   // The copy may lack the offsets that earlier recoveries have skipped, and those that were used behind them.
-  const std::uint64_t recoveries = info.term.value / kSkippedTerms;
-  const std::uint64_t missed = recoveries - std::min(recoveries, copy.last.term.value / kSkippedTerms);
+  const std::uint64_t recoveries = era_of(info.term);
+  const std::uint64_t missed = recoveries - std::min(recoveries, era_of(copy.last.term));
   forced.skipped = case_.skipped_offsets * static_cast<std::int64_t>(1 + 2 * missed);
 }
 

@@ -5,6 +5,7 @@
 #include "metadata/names.h"
 #include "model/record_batch.h"
 #include "partition/command.h"
+#include "partition/skips.h"
 #include "recovery/finished_gaps.h"
 #include "recovery/held_files.h"
 #include "recovery/loss_commands.h"
@@ -139,18 +140,6 @@ void skip(const PartitionCopy& copy, const Forced& forced, storage::FoundLog& lo
   for (Entry& entry : unsure) append(moved_behind(log.last(), std::move(entry)));
 }
 
-// A target drops a moved batch whose number it has seen, and this copy may have lost the plans with those numbers.
-void skip_move_numbers(const PartitionCopy& copy, LogStart& last, const EntryVisitor& append) {
-  const std::uint64_t number =
-      std::max(copy.state.moves().last_number() + 1, last.term.value / kSkippedTerms << 32);
-  partition::MovePlan plan;
-  plan.number = number;
-  plan.target = copy.source.log_id;
-  plan.due.push_back({.offset = last.next_offset});
-  add_entry(last, EntryKind::kCommand, partition::encode(plan), append);
-  add_entry(last, EntryKind::kCommand, partition::encode(partition::EndMove{number}), append);
-}
-
 }  // namespace
 
 void add_snapshot(LogId log_id, const LogSource::Snapshot& snapshot, const std::string& folder,
@@ -197,7 +186,9 @@ Outcome<storage::FoundLog> rewrite_partition(LogSource source, const Plan& plan,
   add_entry(last, EntryKind::kTermStart, {}, append);
   add_entry(last, EntryKind::kConfiguration, multiraft::encode_configuration(members), append);
   if (forced.may_lose() && plan.metadata.level() >= metadata::kLevelOfShareGroups)
-    skip_move_numbers(*copy, last, append);
+    for (const auto& command :
+         partition::skip_move_numbers(copy->state, from.log_id, last.term, last.next_offset))
+      add_entry(last, EntryKind::kCommand, partition::encode(command), append);
   const auto finished = finish_gaps(*copy, log->tail, plan.metadata);
   if (!finished) return unexpected(finished.error());
   for (const share::Change& change : *finished)

@@ -34,7 +34,7 @@ struct RecoverOptions {
   std::vector<std::string> reports;
   std::string report_to;
   bool abandons = false;
-  std::int64_t skipped_offsets = recovery::kSkippedOffsets;
+  std::int64_t skipped_offsets = kSkippedOffsets;
   bool is_confirmed = false;
   bool json = false;
 };

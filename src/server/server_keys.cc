@@ -57,7 +57,7 @@ std::vector<ServerKey> cluster_keys() {
       live_key({{"move-bytes-per-second"}, {"move.bytes.per.second"}}, kSize),
       bool_key(
           {{"accept-old-copy"}}, KONTIKI_FIELD(accept_old_copy),
-          "Starts with an old copy of the data folder. Messages acknowledged since the copy may be lost."),
+          "Starts with an old copy of the data folder. Messages acknowledged since the copy may be lost, and their offsets are skipped. Use it for one start."),
       bool_key({{"rejoin"}}, KONTIKI_FIELD(rejoin),
                "Lets a broker that was removed from the cluster join it again with its old data folder."),
   };

@@ -16,10 +16,11 @@ constexpr std::int64_t kUnusedMsMin = 900'000;   // for so long a producer may a
 
 // ---- the lead -------------------------------------------------------------------------------------------
 
-void Coordinator::become_leader(Term term, std::int64_t now_ms) {
+void Coordinator::become_leader(Term term, std::int64_t now_ms, ProducerId lost_below) {
   if (term <= newest_term_) return;  // given up before: commands of that time may still be on their way
   step_down();
   leader_term_ = newest_term_ = term;
+  lost_below_ = lost_below;
   if (transactions_.started_term() == term) start_serving(now_ms);
 }
 
@@ -29,8 +30,10 @@ void Coordinator::start_serving(std::int64_t now_ms) {
   next_expiry_ms_ =
       std::min(std::max(next_expiry_ms_, now_ms + kNextExpiriesMs), now_ms + config_.expiry_interval_ms);
   for (const auto& [id, known] : transactions_.all()) {
-    if (known.state != State::kOngoing && !is_decided(known.state)) continue;
+    const bool is_lost = known.producer < lost_below_;
+    if (!is_lost && known.state != State::kOngoing && !is_decided(known.state)) continue;
     Live& live = live_[id];
+    live.is_lost = is_lost;
     if (is_reservation(known))
       live.dormant = Dormant{without_reservation(known, true), now_ms};
     else if (known.state == State::kOngoing)
@@ -106,7 +109,7 @@ void Coordinator::go_on(const std::string& id, std::int64_t now_ms) {
   Live& live = at->second;
   if (const Transaction* known = find(id); known != nullptr && live.step == Live::Step::kIdle)
     carry_on(id, live, *known, now_ms);
-  while (live.step == Live::Step::kIdle && !live.waiting.empty()) {
+  while (live.step == Live::Step::kIdle && !live.is_lost && !live.waiting.empty()) {
     live.served = std::move(live.waiting.front());
     live.waiting.pop_front();
     std::visit([&](const auto& request) { serve(request, live, now_ms); }, live.served->request);
@@ -126,6 +129,7 @@ void Coordinator::carry_on(const std::string& id, Live& live, const Transaction&
     tellings_.push_back({.id = id, .event = ending->event, .participants = std::move(ending->participants)});
   }
   if (live.is_ending) return;
+  if (live.is_lost) return forget_lost(id, live, known, now_ms);
   if (live.dormant) return watch_dormant(id, live, known, now_ms);
   if (known.state == State::kOngoing) {
     live.abort_ms = std::min(live.abort_ms, now_ms + known.timeout_ms);
@@ -135,6 +139,14 @@ void Coordinator::carry_on(const std::string& id, Live& live, const Transaction&
     live.complete_ms = std::min(live.complete_ms, now_ms + config_.completion_ms);
     if (live.complete_ms <= now_ms) complete(id, live, now_ms);
   }
+}
+
+void Coordinator::forget_lost(const std::string& id, Live& live, const Transaction& known,
+                              std::int64_t now_ms) {
+  if (known.state == State::kOngoing) return abort(id, live, false, now_ms);
+  live.is_lost = false;
+  live.ended_number = 0;  // the next producer counts its transactions from the start
+  write(id, live, Remove{id});
 }
 
 void Coordinator::settle(AllLive::iterator at) {

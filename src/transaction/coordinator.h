@@ -73,7 +73,9 @@ class Coordinator {
 
   // ---- the lead ----
   // Serves as soon as the entry that opens the term is applied: only then is the applied state the whole log.
-  void become_leader(Term term, std::int64_t now_ms);
+  // The log may have lost epochs and transactions of the producers below `lost_below`. The leader aborts their open
+  // transactions, and forgets their transactional ids.
+  void become_leader(Term term, std::int64_t now_ms, ProducerId lost_below = kNoProducer);
   // Answers kNotCoordinator to all that wait.
   void step_down();
   bool is_serving() const { return serving_; }
@@ -128,6 +130,7 @@ class Coordinator {
     std::uint64_t ended_number = 0;     // of the newest transaction whose end was sent, in this lead
     bool is_ending = false;             // some participants have not logged that end yet
     bool is_prompt = false;             // the newest transaction began before the one before it was complete
+    bool is_lost = false;               // requests wait until the id is forgotten: see become_leader()
     std::optional<Transaction> actual;  // while the log has a reservation of this lead
     std::optional<Transaction> reserving;  // becomes `actual` when the command under way is applied
     std::optional<Dormant> dormant;
@@ -144,6 +147,7 @@ class Coordinator {
   void settle(AllLive::iterator at);
 
   void carry_on(const std::string& id, Live& live, const Transaction& known, std::int64_t now_ms);
+  void forget_lost(const std::string& id, Live& live, const Transaction& known, std::int64_t now_ms);
 
   // One of these for each request that is served: it answers, or begins a step. If it does neither, the
   // request waits until the participants have logged the last end.
@@ -177,6 +181,7 @@ class Coordinator {
   const Config config_;
   WallAhead wall_ahead_;
   Term newest_term_;  // that was led
+  ProducerId lost_below_ = kNoProducer;
   std::int64_t next_expiry_ms_ = kNever;
   // The rest is empty while not serving.
   std::optional<Term> leader_term_;

@@ -11,16 +11,14 @@ QUEUES = ("unfinished", "finished", "idle")
 
 class LostJobs(MirrorTest):
     def test_only_a_copy_with_unfinished_lost_jobs_stops(self) -> None:
-        first, second, survivor = self.start_source(3, SMALL)
+        *_, survivor = self.start_source(3, SMALL)
         spare, = self.start_target(1, SMALL)
         with self.source():
-            for name in QUEUES:
-                self.do(f"queue create {name} --partitions 1")
-                self.do(f"topic reassign {name} --partition 0 --replicas 1,2,3")
-            self.do("cluster drain 3")  # a later election would stop the copies for their leader epoch
+            self.do("cluster spread --without 3")
+            for name in QUEUES:  # a single replica has no election, which would stop its copy for a lost leader epoch
+                self.do(f"queue create {name} --partitions 1 --replication-factor 1")
             self.do("cluster health --wait")
         self.create_mirror()
-        survivor.stop()
         with self.source():
             for name in ("unfinished", "finished"):
                 self.do(f"produce {name}", stdin=lines("lost", 3))
@@ -29,8 +27,8 @@ class LostJobs(MirrorTest):
             self.await_copy(name)
         self.eventually("the copy has the verdicts",
                         lambda: Http(spare).get("/api/queues/finished/jobs/count")["count"] == 0)
-        first.kill()
-        second.kill()
+        for broker in self.sources:
+            broker.kill()
         self.kontiki("recover", "--data", str(survivor.data), "--abandon", "--yes")
         survivor.start()
         survivor.wait_ready(HANG_SECONDS)

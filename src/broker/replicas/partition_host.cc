@@ -105,6 +105,7 @@ void PartitionHost::apply(std::span<const Entry> entries) {
     settle_repeats();
     settle_commands(entry.header);
   }
+  if (!partition_.can_produce() && may_need_skip() && !entries.empty()) serve_or_skip(entries.back().header);
   if (was_copy) {
     has_released |= !is_copy();
     promote_in(0);
@@ -128,7 +129,7 @@ void PartitionHost::role_changed(const raft::RoleChange& change) {
   fail_all(kafka::ErrorCode::kNotLeaderOrFollower);
   if (leads_now) {
     led_term_ = change.term;
-    partition_.become_leader(change.term);
+    if (!may_need_skip()) partition_.become_leader(change.term);
   }
   wake();
 }

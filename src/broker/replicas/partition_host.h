@@ -216,6 +216,10 @@ class PartitionHost final : public ReplicaHost {
   void promote_in(std::int64_t delay_us);  // if that is due
   bool refuses_writes() const { return is_copy() && copy_role_ != CopyRole::kPromoted; }
 
+  // partition_skip.cc
+  bool may_need_skip() const;  // then only serve_or_skip() tells the partition that it leads
+  void serve_or_skip(const EntryHeader& applied);
+
   ProducerOrder::Now order_now() const;
   void note_refused(const BatchSequence& batch) { order_.note_refused(batch, order_now()); }
   bool must_wait(const Slice& batch, bool lacks_earlier);

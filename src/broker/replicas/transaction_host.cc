@@ -4,6 +4,7 @@
 #include "broker/replicas/replicas.h"
 #include "broker/replicas/usable_state.h"
 #include "broker/shard/shard_context.h"
+#include "metadata/recovery.h"
 
 #include <memory>
 #include <utility>
@@ -22,6 +23,12 @@ void TransactionHost::confirm(const std::vector<std::string>&, std::move_only_fu
     if (!leads) return done(Error::kNotCoordinator);
     done(coordinator_.is_serving() ? Error::kNone : Error::kCoordinatorLoadInProgress);
   });
+}
+
+void TransactionHost::become_leader(Term term) {
+  const bool may_be_old = shard_.options().accept_old_copy && era_of(term) > 0;
+  coordinator_.become_leader(term, tell_time(),
+                             may_be_old ? metadata::first_producer_id_of_era(shard_.cluster()) : kNoProducer);
 }
 
 void TransactionHost::answer() {

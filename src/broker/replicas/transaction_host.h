@@ -57,7 +57,7 @@ class TransactionHost final : public CommandHost {
   bool can_restore(const Slice& snapshot) const override;
 
  private:
-  void become_leader(Term term) override { coordinator_.become_leader(term, tell_time()); }
+  void become_leader(Term term) override;
   void step_down() override { coordinator_.step_down(); }
   std::vector<Slice> take_proposals() override { return coordinator_.take_proposals(); }
   void answer() override;

@@ -75,10 +75,12 @@ class LossSite {
     kafka::FetchResponse::Partition fetched;
     std::vector<std::string> all;
     multiraft::Replica* replica = cluster.member(i, log_id);
-    while (replica != nullptr) {
-      const auto read = replica->read_from_offset(Offset(std::ssize(all)), 1U << 20);
+    for (Offset next(0); replica != nullptr;) {
+      const auto read = replica->read_from_offset(next, 1U << 20);
       if (!read || read->empty()) break;
       for (const Entry& entry : *read) {
+        next = entry.header.next_offset();
+        if (entry.header.offset_count > 1) continue;  // skipped offsets
         fetched.records = kafka::Pieces(entry.payload);
         all.push_back(values_of(fetched).at(0));
       }

@@ -1,0 +1,39 @@
+// Eras: a log that goes back in time continues in a new era of terms, and skips the numbers that it may have given out
+// meanwhile. `kontiki recover` and a start with --accept-old-copy share these distances. See docs/design/eras.md.
+#pragma once
+
+#include "model/ids.h"
+
+#include <cstdint>
+#include <optional>
+
+namespace kontiki {
+
+inline constexpr std::uint64_t kSkippedTerms = std::uint64_t{1} << 20;  // the length of an era
+inline constexpr std::int64_t kSkippedOffsets = std::int64_t{1} << 30;
+inline constexpr std::int64_t kSkippedProducerIds = std::int64_t{1} << 40;
+// Leader epochs and schema ids have 31 bits. Starts use only so many eras, and leave the rest to `kontiki recover`.
+inline constexpr std::uint64_t kErasOfStartsMax = 512;
+
+constexpr std::uint64_t era_of(Term term) {
+  return term.value / kSkippedTerms;
+}
+
+// A copy does not know that it was used before. So the time chooses the first term of its era, and all skips grow with this.
+constexpr std::int32_t place_in_era(Term term) {
+  return static_cast<std::int32_t>(term.value % kSkippedTerms);
+}
+
+// The first term after an old copy that ends in `term`. None if no era is left.
+constexpr std::optional<Term> term_after_copy(Term term, std::int64_t wall_ms) {
+  if (era_of(term) >= kErasOfStartsMax) return std::nullopt;
+  const auto seconds = static_cast<std::uint64_t>(wall_ms / 1000);
+  return Term((era_of(term) + 1) * kSkippedTerms + seconds % (kSkippedTerms / 2));
+}
+
+constexpr std::int64_t offsets_skipped_in(Term term) {
+  constexpr std::int64_t kOffsetsPerPlace = 1 << 16;
+  return kSkippedOffsets + place_in_era(term) * kOffsetsPerPlace;
+}
+
+}  // namespace kontiki
