@@ -69,6 +69,11 @@ bool is_outage_of_events(const Call& call, const Route* route, const Outcome<Ans
          call.accepts("text/event-stream");
 }
 
+// With these, the console shows why a broker does not get ready.
+bool is_served_during_start(const Route& route) {
+  return route.effect == Effect::kPublic || route.path == "/api/cluster" || route.path == "/api/history";
+}
+
 }  // namespace
 
 class Gateway::Parts {
@@ -239,6 +244,8 @@ class Gateway::Parts {
           Code::kUnavailable,
           fmt::format("This broker serves {} HTTP requests at once. Try again, or use another broker.",
                       services_.options.requests_max));
+    if (!services_.broker.has_started() && !is_served_during_start(*route))
+      co_await services_.broker.await_start();
     if (route == &running.route_of_sqs) co_return co_await handle_sqs(running, number);
     co_await access_.admit(call, route->effect);
     co_await call.read_query(route->parameters);

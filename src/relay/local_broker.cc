@@ -2,7 +2,10 @@
 
 #include "broker/broker.h"
 #include "broker/cluster/cluster_view.h"
+#include "broker/cluster/metadata_check.h"
 #include "env/pipe.h"
+
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>
@@ -25,6 +28,41 @@ std::int32_t LocalBroker::id() const {
 
 void LocalBroker::post(std::move_only_function<void(broker::Broker&)> work) {
   broker_->shard(0).executor().post([&broker = *broker_, work = std::move(work)]() mutable { work(broker); });
+}
+
+Task<bool> LocalBroker::are_shards_open() {
+  return ask<bool>([](broker::Broker& broker, const Setter<bool>& set) { set(broker.shards_open()); });
+}
+
+Task<bool> LocalBroker::is_metadata_current() {
+  return ask<bool>(
+      [](broker::Broker& broker, const Setter<bool>& set) { broker::check_metadata(broker.shard(0), set); });
+}
+
+Task<> LocalBroker::refuse_for_now() {
+  const bool is_alone = co_await is_cut_off();
+  const char* why = is_alone ? "reaches no majority of the brokers" : "has not caught up with the cluster";
+  co_await refuse(
+      Code::kUnavailable,
+      fmt::format(
+          "Broker {} {}, so it may not know all users, ACLs and queues. Try again, or use another broker.",
+          id(), why));
+}
+
+Task<> LocalBroker::await_start() {
+  const std::int64_t latest_us = loop_.now_us() + 3 * kSecondUs;
+  while (!has_started_) {
+    const bool are_open = co_await are_shards_open();
+    if (are_open) break;
+    if (loop_.now_us() >= latest_us) co_await refuse_for_now();
+    co_await loop_.pause(50 * kMillisecondUs);
+  }
+  has_started_ = true;
+}
+
+Task<> LocalBroker::check_metadata() {
+  const bool is_current = co_await is_metadata_current();
+  if (!is_current) co_await refuse_for_now();
 }
 
 Task<bool> LocalBroker::is_cut_off() {

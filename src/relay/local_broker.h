@@ -54,6 +54,11 @@ class LocalBroker {
   }
   void post(std::move_only_function<void(broker::Broker&)> work);
 
+  // Until then the broker's metadata is incomplete. await_start() waits through an ordinary start, and then fails.
+  bool has_started() const { return has_started_; }
+  Task<> await_start();
+  // Comes before a final refusal by the metadata. It brings that up to date, or fails with kUnavailable.
+  Task<> check_metadata();
   Task<bool> is_cut_off();  // it reaches no majority of the brokers
   // Empty if no user has this name.
   Task<ScramCredentials> credentials_of(const std::string& user);
@@ -71,12 +76,16 @@ class LocalBroker {
   std::unique_ptr<env::Connection> connect_here(const Identity& client);
   Task<Route> route_to(std::int32_t node, const Identity& client);
   Task<std::unique_ptr<env::Connection>> dial(std::int32_t node, const env::Address& address);
+  Task<bool> are_shards_open();
+  Task<bool> is_metadata_current();
+  Task<> refuse_for_now();
   Task<remote::Destinations> find_gone();
 
   const Loop& loop_;
   env::Network& peers_;
   broker::Broker* broker_ = nullptr;
   std::size_t next_shard_ = 0;
+  bool has_started_ = false;
   remote::GoneWatch gone_watch_;
 };
 

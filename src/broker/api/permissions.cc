@@ -30,6 +30,7 @@ bool Caller::is_allowed(AclOperation operation, AclResource resource, std::strin
 
 bool Caller::may(AclOperation operation, AclResource resource, std::string_view name) const {
   if (is_allowed(operation, resource, name)) return true;
+  has_denied_ = true;
   if (!shard_.options().access.audit || missing_.size() >= kMissingRightsMax) return false;
   AuditEvent::Right right{metadata::acl_operation_name(std::to_underlying(operation)),
                           metadata::acl_resource_name(std::to_underlying(resource)),

@@ -43,6 +43,13 @@ class Caller {
   bool would_create(const std::string& name) const;
   // For the audit log: the first rights that may() has refused since the last call.
   std::vector<AuditEvent::Right> take_missing() const { return std::exchange(missing_, {}); }
+  // For a permit() that leaves this right to the handler. Only take_denial() learns of a lack.
+  void foresee(metadata::AclOperation operation, metadata::AclResource resource,
+               std::string_view name) const {
+    has_denied_ |= !is_allowed(operation, resource, name);
+  }
+  // Whether a right was missing since the last call.
+  bool take_denial() const { return std::exchange(has_denied_, false); }
 
  private:
   bool is_allowed(metadata::AclOperation operation, metadata::AclResource resource,
@@ -51,6 +58,7 @@ class Caller {
   const ShardContext& shard_;
   const metadata::AclClient client_;
   mutable std::vector<AuditEvent::Right> missing_;  // bounded by kMissingRightsMax
+  mutable bool has_denied_ = false;
 };
 using CallerRef = std::shared_ptr<const Caller>;  // null: who may do everything
 // `user` is empty if the client needs no login; `remote` is its "host:port".

@@ -27,8 +27,13 @@ auto permit_and_audit(const RequestContext& context, Request& request) {
   std::vector<AuditEvent::Right> missing;
   if (context.caller != nullptr) {
     context.caller->take_missing();  // of earlier requests
+    context.caller->take_denial();
     permitted = permit(context.caller, request);
     missing = context.caller->take_missing();
+    if (context.caller->take_denial() && context.is_put_off != nullptr) {
+      *context.is_put_off = true;
+      return permitted;
+    }
   }
   if (is_audited) AuditTrail::follow(context, std::move(change), std::move(missing), permitted);
   return permitted;
@@ -60,6 +65,7 @@ Result<void, std::string> serve_request(const RequestContext& context, const Sli
   Respond<typename kafka::MessageOf<Request>::Response> respond{std::move(reply), context.header};
   if (context.caller != nullptr || context.shard.options().access.audit) {
     auto permitted = permit_and_audit(context, *request);
+    if (context.is_put_off != nullptr && *context.is_put_off) return {};
     respond.end_unless_answered(permitted.end);
     if (permitted.refusal) {
       permitted.end.empty() ? respond(*permitted.refusal) : respond.none();

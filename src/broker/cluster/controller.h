@@ -43,6 +43,7 @@ class Controller final : public multiraft::StateMachine {
   // Before the executors run: the member of the group, made by Shard::create_replica.
   void set_replica(multiraft::Replica* replica) { replica_ = replica; }
   const multiraft::Replica& replica() const { return *replica_; }
+  void confirm_lead(multiraft::Replica::Confirmed done) { replica_->confirm_lead(std::move(done)); }
   // Registers `self`, and again whenever that did not work. On shard 0.
   void begin(const metadata::Node& self);
   // Fails everything under way.

@@ -107,7 +107,7 @@ Authenticator::Answer Authenticator::choose(const kafka::RequestHeader& header, 
     is_bare_ = header.api_version == 0;
     if (mechanism != sasl::Mechanism::kOauthBearer)
       login_.emplace(
-          *mechanism, [this](std::string_view user) { return shard_.credentials_of(user); },
+          *mechanism, [this](std::string_view user) { return look_up(user); },
           shard_.connections().passwords());
   }
   if (!refusal.empty()) refuse({.reason = refusal});
@@ -116,6 +116,17 @@ Authenticator::Answer Authenticator::choose(const kafka::RequestHeader& header, 
 }
 
 // ---- its messages ---------------------------------------------------------------------------------------
+
+const ScramCredentials* Authenticator::look_up(std::string_view user) {
+  const ScramCredentials* found = shard_.credentials_of(user);
+  looked_up_ = found == nullptr ? ScramCredentials() : *found;
+  return found;
+}
+
+bool Authenticator::has_user_changed() const {
+  const ScramCredentials* found = login_ ? shard_.credentials_of(login_->user()) : nullptr;
+  return found != nullptr && *found != looked_up_;
+}
 
 Authenticator::Step Authenticator::next_with_password(std::string_view message) {
   auto answer = login_->next(message);

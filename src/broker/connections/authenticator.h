@@ -41,6 +41,9 @@ class Authenticator {
   // Returns the reason of a refusal; empty: is_done().
   std::string take_certificate(const env::CertificateNames& names);
 
+  bool has_looked_up_user() const { return looked_up_.has_value(); }
+  bool has_user_changed() const;  // since that lookup
+
   // The client has shown who it is; what comes next is a request.
   bool is_done() const { return is_done_; }
   const ClientIdentity& client() const { return client_; }  // once that is so
@@ -57,6 +60,7 @@ class Authenticator {
   };
   using Step = Result<std::string, Refusal>;  // the mechanism's answer
 
+  const ScramCredentials* look_up(std::string_view user);
   Answer choose(const kafka::RequestHeader& header, const Slice& body);
   Answer authenticate(const kafka::RequestHeader& header, const Slice& body);
   Answer take_bare(const Slice& message);
@@ -71,9 +75,10 @@ class Authenticator {
   ShardContext& shard_;
   const std::string remote_;
   ClientIdentity client_;
-  std::optional<sasl::Mechanism> mechanism_;  // once it is chosen
-  std::optional<sasl::Login> login_;          // if that has a password
-  bool is_bare_ = false;                      // its messages come without the header of a request
+  std::optional<sasl::Mechanism> mechanism_;   // once it is chosen
+  std::optional<sasl::Login> login_;           // if that has a password
+  std::optional<ScramCredentials> looked_up_;  // for that login; empty for an unknown user
+  bool is_bare_ = false;                       // its messages come without the header of a request
   bool is_done_ = false;
   std::int64_t lifetime_ms_ = 0;  // for the client, which logs in again before; 0: endless
 };

@@ -9,6 +9,7 @@
 #include "broker/api/quotas/throttle.h"
 #include "broker/api/records/produce_run.h"
 #include "broker/api/request.h"
+#include "broker/cluster/metadata_check.h"
 #include "broker/connections/connection_quota.h"
 #include "broker/connections/connections.h"
 #include "broker/shard/shard_context.h"
@@ -320,8 +321,6 @@ void Connection::serve(const Request& request) {
   const kafka::RequestHeader& header = request.header;
   const kafka::ApiInfo* api = kafka::find_api(header.api_key);
   const std::uint64_t place = begin_service(header.api_key, request.charge);
-  const bool is_timed = throttle_ != nullptr || !skips_the_queue(header.api_key);
-  const std::int64_t since_us = is_timed ? shard_.clock().monotonic_us() : 0;
   if (throttle_ != nullptr) throttle_->begin_service();
   if (!api->serves(header.api_version))
     return answer(place, kafka::encode_unsupported_api_versions(header.correlation_id));
@@ -329,9 +328,19 @@ void Connection::serve(const Request& request) {
   const std::uint32_t level = shard_.cluster().level();
   if (header.api_key == kafka::ApiKey::kApiVersions) client_.told_level = level;
   if (needs_newer_versions(header, request.body, client_.told_level.value_or(level), level)) return close({});
+  if (!run_handler(request, place, caller_ != nullptr && may_lack_metadata(shard_)))
+    serve_after_check(request, place);
+}
+
+bool Connection::run_handler(const Request& request, std::uint64_t place, bool may_put_off) {
+  const kafka::RequestHeader& header = request.header;
+  const bool is_timed = throttle_ != nullptr || !skips_the_queue(header.api_key);
+  const std::int64_t since_us = is_timed ? shard_.clock().monotonic_us() : 0;
+  bool is_put_off = false;
   std::size_t work_shard = shard_.number();
-  const RequestContext context{shard_, header,  remote_,   request.buffer_bytes, work_shard,
-                               id_,    caller_, throttle_, client_.user};
+  const RequestContext context{
+      shard_, header,  remote_,   request.buffer_bytes, work_shard,
+      id_,    caller_, throttle_, client_.user,         may_put_off ? &is_put_off : nullptr};
   const auto done = find_handler(header.api_key)(context, request.body, Reply(shared_from_this(), place));
   count_work(header.api_key, work_shard);
   if (throttle_ != nullptr) throttle_->worked(shard_.clock().monotonic_us() - since_us);
@@ -340,6 +349,7 @@ void Connection::serve(const Request& request) {
   if (!done)
     close(
         fmt::format("{} version {}: {}", kafka::to_string(header.api_key), header.api_version, done.error()));
+  return !is_put_off;
 }
 
 // ---- moving to the shard that does the work -------------------------------------------------------------

@@ -109,6 +109,8 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
   void close_when_answered(std::int64_t latest_us);
   // `place`: none before the first login.
   void refuse_login(Authenticator::Answer refused, std::optional<std::uint64_t> place);
+  void send_refusal(Authenticator::Answer refused, std::optional<std::uint64_t> place);
+  void after_metadata_check(std::move_only_function<void(bool is_current)> task);  // as the next one
   void after_pause(std::int64_t pause_us, env::Task task);  // unless the connection closes before
 
   bool may_read() const;
@@ -134,6 +136,9 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
   void admit(Request request);
   void enqueue(Request request);
   void serve(const Request& request);
+  // False if it has put the request off, because a right is missing.
+  bool run_handler(const Request& request, std::uint64_t place, bool may_put_off);
+  void serve_after_check(const Request& request, std::uint64_t place);
   // Whether the client waits for nothing, and has taken every answer.
   bool is_quiet() const;
   void count_work(kafka::ApiKey key, std::size_t shard);

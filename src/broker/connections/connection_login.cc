@@ -1,6 +1,7 @@
 // Connection: reads and answers one small frame at a time until the client has logged in, and serves its later logins.
 
 #include "broker/api/quotas/throttle.h"
+#include "broker/cluster/metadata_check.h"
 #include "broker/connections/connection.h"
 #include "broker/connections/connections.h"
 #include "broker/shard/shard_context.h"
@@ -152,8 +153,21 @@ void Connection::users_changed() {
   know_user();
 }
 
-// Late, so that guessing takes its time.
+// Clients take each error code of a login for final. They come again after a closed connection.
 void Connection::refuse_login(Authenticator::Answer refused, std::optional<std::uint64_t> place) {
+  const Authenticator& by = place ? *renewal_ : *authenticator_;
+  if (!by.has_looked_up_user() || !may_lack_metadata(shard_)) return send_refusal(std::move(refused), place);
+  after_metadata_check([this, &by, refused = std::move(refused), place](bool is_current) mutable {
+    if (!is_current || by.has_user_changed()) {
+      refused.frame.clear();
+      refused.refusal += ", by metadata that may be old; the client may try again";
+    }
+    send_refusal(std::move(refused), place);
+  });
+}
+
+// Late, so that guessing takes its time.
+void Connection::send_refusal(Authenticator::Answer refused, std::optional<std::uint64_t> place) {
   after_pause(kRefusalUs,
               [this, frame = std::move(refused.frame), why = std::move(refused.refusal), place]() mutable {
                 if (frame.empty()) return close(why);
@@ -163,6 +177,24 @@ void Connection::refuse_login(Authenticator::Answer refused, std::optional<std::
                   if (const auto still = weak.lock()) still->close(why);
                 });
               });
+}
+
+void Connection::serve_after_check(const Request& request, std::uint64_t place) {
+  reading_ = true;  // so later requests keep their order
+  after_metadata_check([this, request, place](bool is_current) {
+    if (!is_current)
+      return close("its user lacks a right, by metadata that may be old; the client may try again");
+    reading_ = false;
+    run_handler(request, place, false);
+    read_next();
+  });
+}
+
+void Connection::after_metadata_check(std::move_only_function<void(bool is_current)> task) {
+  check_metadata(shard_, [weak = weak_from_this(), task = std::move(task)](bool is_current) mutable {
+    const auto self = weak.lock();
+    if (self != nullptr && self->connection_ != nullptr) task(is_current);
+  });
 }
 
 void Connection::after_pause(std::int64_t pause_us, env::Task task) {

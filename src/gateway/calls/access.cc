@@ -165,12 +165,20 @@ Task<Login> Access::check_password(const Call& call, std::string user, std::stri
   if (verdict == Guesses::Verdict::kNotChecked)
     co_await refuse(Code::kTooMany,
                     "Too many wrong passwords for this user have come from this address. Wait a second.");
+  const Task<> checking = services_.broker.check_metadata();
+  Outcome<> checked = co_await attempt(checking);
+  const ScramCredentials current = co_await services_.broker.credentials_of(user);
+  if (current != login.credentials) {
+    const Task<Login> again = check_password(call, user, password);
+    co_return co_await again;
+  }
   log(LogLevel::kWarning, "Refused the HTTP login of {}: a wrong user or password (user \"{}\").",
       call.request.remote, printable(short_text(user, 100)));
   audit_refused_login(call, "Basic", user, "a wrong user or password");
   // Late, so that guessing is slow and the time does not tell whether the user exists.
   co_await services_.loop.pause(
       std::max<std::int64_t>(0, now_us + 100 * kMillisecondUs - services_.loop.now_us()));
+  co_await std::move(checked);
   co_await refuse(Code::kNotLoggedIn, "The user or the password is wrong.");
   co_return login;
 }

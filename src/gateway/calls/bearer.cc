@@ -45,6 +45,7 @@ Task<Login> check_bearer(const Call& call, std::string token) {
   if (checked) {
     login.user = checked->user;
     login.bearer = *checked;
+    if (!checked->groups.empty()) co_await services.broker.await_start();  // for the feature level
     reason = co_await objection_to(services.broker, *checked);
   } else {
     reason = checked.error().reason;

@@ -71,6 +71,13 @@ Task<Logins::Users> Logins::read_users(Users wanted) {
 }
 
 Task<std::optional<metadata::AccessKey>> Logins::access_key(const std::string& id) {
+  auto known = co_await read_access_key(id);
+  if (known) co_return known;
+  co_await broker_.check_metadata();
+  co_return co_await read_access_key(id);
+}
+
+Task<std::optional<metadata::AccessKey>> Logins::read_access_key(const std::string& id) {
   using Found = std::optional<metadata::AccessKey>;
   return broker_.ask<Found>([id](broker::Broker& broker, const Setter<Found>& set) {
     const metadata::AccessKey* key = usable_key(broker, id);

@@ -64,6 +64,7 @@ class Logins {
   using Users = std::map<std::string, ScramCredentials>;
 
   Task<> watch();
+  Task<std::optional<metadata::AccessKey>> read_access_key(const std::string& id);
   Task<Users> read_users(Users wanted);
   Task<std::set<std::string>> deleted_keys(std::set<std::string> ids);
   Task<std::set<std::string>> given_users(std::set<std::string> names);  // those of them that are in --users

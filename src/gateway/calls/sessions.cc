@@ -107,6 +107,10 @@ Task<std::optional<Login>> Sessions::find(const http::Request& request) {
                 .session = name};
     if (!error.empty()) continue;
     login.credentials = co_await services_.broker.credentials_of(login.user);
+    if (login.credentials.empty()) {
+      co_await services_.broker.check_metadata();
+      login.credentials = co_await services_.broker.credentials_of(login.user);
+    }
     if (login.credentials.empty()) continue;
     if (!std::exchange(is_watching_, true)) watching_ = watch();
     co_return login;

@@ -35,6 +35,9 @@ Permit<Response> permit_to_work(const CallerRef& caller, const Request& request)
 
 // run_share() checks the topics of these two, with the others of their session.
 Permit<kafka::ShareFetchResponse> permit(const CallerRef& caller, kafka::ShareFetchRequest& request) {
+  for (const auto& named : request.topics)
+    if (const metadata::Topic* topic = caller->cluster().topic(named.topic_id))
+      caller->foresee(AclOperation::kRead, AclResource::kTopic, topic->name);
   return need_group<kafka::ShareFetchResponse>(caller, AclOperation::kRead, request.group_id.value_or(""));
 }
 Permit<kafka::ShareAcknowledgeResponse> permit(const CallerRef& caller,

@@ -22,6 +22,7 @@
 #include "broker/cluster/controller.h"
 #include "broker/cluster/elections.h"
 #include "broker/cluster/leader_wait.h"
+#include "broker/cluster/metadata_check.h"
 #include "broker/shard/shard_context.h"
 #include "metadata/names.h"
 
@@ -53,6 +54,7 @@ struct MetadataRun {
   std::vector<std::string> created;
   std::string sender;    // only if a topic is to be created
   std::size_t open = 1;  // creations under way, and one while they are being started
+  bool may_lack_topics = false;
 };
 using SharedMetadataRun = std::shared_ptr<MetadataRun>;
 
@@ -108,6 +110,7 @@ ErrorCode why_missing(const MetadataRun& run, const AskedMetadata& asked) {
   if (is_by_id(asked)) return ErrorCode::kUnknownTopicId;
   if (!asked.name) return ErrorCode::kInvalidRequest;
   if (!metadata::is_valid_topic_name(*asked.name)) return ErrorCode::kInvalidTopicException;
+  if (run.may_lack_topics) return ErrorCode::kLeaderNotAvailable;
   if (!may_create(run)) return ErrorCode::kUnknownTopicOrPartition;
   const auto refused = run.refused.find(*asked.name);
   return refused == run.refused.end() ? ErrorCode::kLeaderNotAvailable : refused->second;
@@ -176,6 +179,20 @@ void answer_when_settled(const SharedMetadataRun& run) {
   for (const auto& asked : *run->request.topics)
     if (const auto* topic = find_topic(view, asked)) topics.push_back(topic->id);
   when_settled(run->shard, std::move(topics), [run] { answer(run); });
+}
+
+// Commands and the gateway take a missing topic for final.
+void answer_without_creating(const SharedMetadataRun& run) {
+  const auto is_missing = [&](const AskedMetadata& asked) {
+    return !is_by_id(asked) && asked.name && run->shard.cluster().topic(*asked.name) == nullptr &&
+           metadata::is_valid_topic_name(*asked.name);
+  };
+  if (!may_lack_metadata(run->shard) || std::ranges::none_of(*run->request.topics, is_missing))
+    return answer_when_settled(run);
+  check_metadata(run->shard, [run](bool is_current) {
+    run->may_lack_topics = !is_current;
+    answer_when_settled(run);
+  });
 }
 
 void wait_for_leaders(const SharedMetadataRun& run) {
@@ -258,7 +275,8 @@ void handle(const RequestContext& context, kafka::MetadataRequest request,
   const auto run = std::make_shared<MetadataRun>(
       MetadataRun{context.shard, context.version(), std::move(request), std::move(respond), {}, {}, {}, 1});
   const bool is_waste = should_ask_others(*run, view_of(run->shard));  // to create anything
-  if (wants_all(*run) || !may_create(*run) || is_waste) return answer_when_settled(run);
+  if (wants_all(*run) || is_waste) return answer_when_settled(run);
+  if (!may_create(*run)) return answer_without_creating(run);
   run->sender = sender_of(context);
   create_missing(run);
 }
