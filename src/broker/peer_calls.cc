@@ -3,6 +3,7 @@
 #include "broker/api/transactions/join_call.h"
 #include "broker/cluster/backlog.h"
 #include "broker/cluster/clock_watch.h"
+#include "broker/cluster/compacted_call.h"
 #include "broker/cluster/confirmations.h"
 #include "broker/cluster/controller.h"
 #include "broker/cluster/disk_watch.h"
@@ -60,6 +61,7 @@ void answer_peer_call(ShardContext& at, const Slice& request, PeerReply reply) {
       &answer_if_it_is<LevelCall>,
       &answer_if_it_is<FollowerOfferCall>,
       &answer_if_it_is<SendCommitsCall>,
+      &answer_if_it_is<CompactedCall>,
       &answer_if_it_is<BacklogsCall>,
       &answer_if_it_is<ReportCall>,
       &answer_if_it_is<ShareOffsetsCall>,

@@ -4,6 +4,7 @@
 #include "broker/api/queues/share_run.h"
 #include "broker/api/records/fetch_run.h"
 #include "broker/cluster/cluster_node.h"
+#include "broker/cluster/compacted_call.h"
 #include "broker/cluster/controller.h"
 #include "broker/cluster/elections.h"
 #include "broker/cluster/entry_copies_call.h"
@@ -70,6 +71,11 @@ void ShardBroker::notify(std::shared_ptr<ParticipantNotice> notice) {
 
 void ShardBroker::ask_participants(const ParticipantQuestion& question, const std::function<void()>& found) {
   run(*this, question, found);
+}
+
+void ShardBroker::ask_compacted(const multiraft::Replica& replica,
+                                std::move_only_function<void(Offset)> done) {
+  ask_replicas_compacted(*this, replica, std::move(done));
 }
 
 void ShardBroker::wake_fetches(std::size_t number, std::vector<std::uint64_t> fetches) {

@@ -129,6 +129,8 @@ inline bool is_lower_limit(std::int64_t limit, std::int64_t before) {
 class Compaction {
  public:
   virtual ~Compaction() = default;
+  // Nothing else is called before. The shard's other compactions wait meanwhile.
+  virtual bool is_ready() const { return true; }
   // First the entries that were not compacted yet, in their order: what they replace shall go. False if there
   // is no room for this one now. Then the log is compacted by those before it, and the next round begins with
   // it.

@@ -56,6 +56,8 @@ enum class PeerCall : std::uint8_t {  // never renumber
   kClock = 48,
   kTellStall = 34,
   kHealth = 53,
+  // Since level 10.
+  kCompacted = 70,
 };
 
 enum class CallStatus : std::uint8_t {

@@ -100,7 +100,7 @@ std::optional<Slice> KeyCompaction::reduce(const Entry& entry, std::optional<std
   const bool readable = batch->for_each(records->bytes(), [&](const RecordBatchView::Record& record) {
     const Offset offset = entry.header.base_offset + record.offset_delta;
     const bool is_replaced = record.key && newest_.find(*record.key).value_or(offset) > offset;
-    const bool is_over = record.key && !record.value && deletions_go;
+    const bool is_over = record.key && !record.value && deletions_go && !is_needed(offset);
     if (!is_replaced && !is_over) left.push_back(record.whole);
     return true;
   });

@@ -12,6 +12,7 @@
 
 #include <array>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -61,16 +62,25 @@ class KeyCompaction final : public storage::Compaction {
     std::size_t decompressed_bytes_max = 0;
     std::uint64_t seed = 0;
     partition::Transactions transactions;  // none of those that wrote to what is compacted is open
+    // Deletions from this offset on stay, because a replica may still need them. The compaction waits until it is known.
+    // Null: only their age counts.
+    std::shared_ptr<const std::optional<Offset>> needed_from = {};
   };
   explicit KeyCompaction(Options options)
       : options_(std::move(options)), newest_(options_.keys_max, options_.seed) {}
 
+  bool is_ready() const override {
+    return options_.needed_from == nullptr || options_.needed_from->has_value();
+  }
   bool note(const Entry& entry) override;
   void next_round() override { newest_.clear(); }
   std::optional<Slice> reduce(const Entry& entry, std::optional<std::int64_t> compacted_ms) override;
   bool is_thorough() const override { return thorough_; }
 
  private:
+  bool is_needed(Offset deletion) const {
+    return options_.needed_from != nullptr && deletion >= options_.needed_from->value_or(Offset(0));
+  }
   bool is_aborted(const Entry& entry, const RecordBatchView& batch) const;
   std::optional<Slice> records_of(const Slice& payload, const RecordBatchView& batch);
 

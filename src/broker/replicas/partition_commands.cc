@@ -1,6 +1,6 @@
 // PartitionHost: what changes a partition beside producers. DeleteRecords and the coordinators of
 // transactions go through the log, so that the replicas agree, whoever leads next; the segments below a new
-// start go with each replica's retention. Compaction is each replica's own affair.
+// start go with each replica's retention. Each replica compacts for itself.
 
 #include "broker/replicas/key_compaction.h"
 #include "broker/replicas/partition_host.h"
@@ -134,13 +134,19 @@ std::unique_ptr<storage::Compaction> PartitionHost::compaction(std::int64_t wall
   // Held segments are not compacted, and may have the values that a deletion hides.
   const std::int64_t deletions_stay_ms =
       replica_->has_held() ? std::numeric_limits<std::int64_t>::max() : compacted_->delete_retention_ms;
+  std::shared_ptr<std::optional<Offset>> needed_from;
+  if (shard_.cluster().level() >= metadata::kLevelOfKeptTombstones) {
+    needed_from = std::make_shared<std::optional<Offset>>();
+    shard_.ask_compacted(*replica_, [needed_from](Offset below) { *needed_from = below; });
+  }
   return std::make_unique<KeyCompaction>(
       KeyCompaction::Options{.now_ms = wall_ms,
                              .delete_retention_ms = deletions_stay_ms,
                              .keys_max = limits.compaction_bytes_max / shard_.shard_count() / kBytesPerKey,
                              .decompressed_bytes_max = limits.decompressed_bytes_max,
                              .seed = shard_.prng().next(),
-                             .transactions = partition_.transactions()});
+                             .transactions = partition_.transactions(),
+                             .needed_from = needed_from});
 }
 
 }  // namespace kontiki::broker

@@ -170,6 +170,9 @@ class ShardContext {
   virtual void notify(std::shared_ptr<ParticipantNotice> notice) = 0;
   // Asks each participant once. `found` runs for each yes, in a task of its own.
   virtual void ask_participants(const ParticipantQuestion& question, const std::function<void()>& found) = 0;
+  // `done` gets the offset below which all replicas of the log are compacted; 0 unless all answer. It may run at once.
+  virtual void ask_compacted(const multiraft::Replica& replica,
+                             std::move_only_function<void(Offset)> done) = 0;
   // Proposes the topic, and does not wait for the result. An error is a sentence: the topic cannot be made now.
   virtual Result<void, std::string> create_dead_letter_topic(const std::string& name) = 0;
   // Adds one for each connection of this shard that has sent a request.

@@ -13,6 +13,7 @@ namespace {
 constexpr std::uint64_t kBurstBytes = 2u << 20;
 constexpr std::int64_t kPauseUs = 250'000;
 constexpr std::uint64_t kBytesPerWrittenByte = 6;
+constexpr std::int64_t kUnreadyUs = 10'000;
 
 }  // namespace
 
@@ -102,6 +103,7 @@ void Compactor::step() {
   Run& run = *run_;
   Log* log = log_of(run);
   if (log == nullptr) return stop();
+  if (!run.compaction->is_ready()) return run.scan.schedule({.us_min = kUnreadyUs}, [this] { step(); });
   Segment* segment = run.is_full ? nullptr : come_to_segment(run, *log);
   if (segment == nullptr) return turn_back(run) ? rest() : end({});
   if (std::exchange(run.wants_copy, false)) return begin_copy(run, *log, *segment);
