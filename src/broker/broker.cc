@@ -249,6 +249,11 @@ void Broker::begin() {
     status_board_.on_round([this] { silences_.look(); });
     status_board_.on_round([this] { controller_->take_in(); });
     status_board_.on_round([this] { healer_.look(); });
+    status_board_.on_round([this] {
+      const std::vector<NodeId> full = status_board_.others_with(FindingKind::kStateFull);
+      if (!full.empty() || shards_[0]->state_budget().knows_of_shortage())
+        on_all_shards([full](ShardBroker& at) { at.follow_state_shortage(full); });
+    });
     status_board_.on_round([this, stranded = StrandedLogs()]() mutable { stranded.look(*shards_[0]); });
     status_board_.begin();
   });

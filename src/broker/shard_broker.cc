@@ -114,6 +114,14 @@ void ShardBroker::follow_links(const LinkNews& news) {
   if (news.reset != LinkNews::Reset::kNone) connections_.abort(news.reset == LinkNews::Reset::kAll);
 }
 
+void ShardBroker::follow_state_shortage(std::vector<NodeId> full) {
+  if (stopped_) return;
+  state_budget_.set_full_brokers(std::move(full));
+  // A queue that stores no batch would forget only once a minute.
+  for (const LogId log_id : state_budget_.charged_replicas())
+    if (PartitionHost* queue = host(log_id)) queue->forget_expired_ids();
+}
+
 void ShardBroker::begin() {
   finding_reporter_.begin();
   upkeep();
@@ -130,9 +138,11 @@ Metrics ShardBroker::collect() {
   Metrics all = metrics_;
   connections().count(all);
   if (number() == 0) {
+    all.state_budget_bytes = options_.limits.state_bytes_max;
     all.schemas = cluster_.registry().size();
     all.schema_bytes = cluster_.registry().bytes();
   }
+  all.state_bytes = state_budget_.of_shard().all();
   all.fetch_waiters = fetches_.size();
   all.fetch_sessions = sessions().size();
   all.groups = raft_.replica_count();

@@ -26,6 +26,7 @@
 #include "broker/replica_work.h"
 #include "broker/replicas/early_expiry.h"
 #include "broker/replicas/replicas.h"
+#include "broker/replicas/state_budget.h"
 #include "broker/shard/fresh_metadata.h"
 #include "broker/shard/shard_context.h"
 #include "kafka/error.h"
@@ -55,12 +56,15 @@ class ShardBroker final : public ShardContext {
   void stop();
   // Ends what users may no longer do, after a change of the users or the access rules.
   void follow_access();
+  // While a broker is short of memory for the state of partitions. `full`: see StateBudget.
+  void follow_state_shortage(std::vector<NodeId> full);
   void leadership_changed(const multiraft::Leadership& leadership);
 
   // ShardContext
   Replicas& replicas() override { return replicas_; }
   PartitionHost* host(LogId log_id) override { return replicas_.host(log_id); }
   EarlyExpiry& early_expiry() override { return early_expiry_; }
+  StateBudget& state_budget() override { return state_budget_; }
   QueueEvents& queue_events() override { return queues_; }
   ClusterNode& broker() override { return broker_; }
   ProducerIds& producer_ids() override { return producer_ids_; }
@@ -125,6 +129,7 @@ class ShardBroker final : public ShardContext {
 
   // The parts. Each may use those before it until it is destroyed.
   ReadAheadBudget read_ahead_budget_;
+  StateBudget state_budget_{*this};
   Replicas replicas_{cluster_};
   EarlyExpiry early_expiry_{*this};
   HoldRequests hold_requests_{*this};

@@ -405,6 +405,9 @@ void show_storage(Page& page, const broker::Metrics& metrics) {
   page.gauge("kontiki_read_cache_bytes",
              "Bytes of older batches held in memory for consumers that are behind.",
              metrics.read_cache_bytes);
+  page.gauge("kontiki_state_bytes", "Estimated memory of the state of partitions, such as unique ids.",
+             metrics.state_bytes);
+  page.gauge("kontiki_state_budget_bytes", "The setting state.memory.bytes.", metrics.state_budget_bytes);
 }
 
 }  // namespace

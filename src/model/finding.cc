@@ -40,6 +40,8 @@ constexpr auto kFindingRows = std::to_array<FindingRow>({
     {"no_room", Severity::kUnavailable},
     {"zone_risk", Severity::kWarning},
     {"stopped_mirror", Severity::kWarning},
+    {"state_high", Severity::kWarning},
+    {"state_full", Severity::kDegraded},
 });
 static_assert(kFindingRows.size() == kFindingKinds);
 

@@ -45,8 +45,10 @@ enum class FindingKind : std::uint8_t {
   kNoRoom = 21,    // a partition takes no messages
   kZoneRisk = 22,  // the loss of one rack would stop a partition or the metadata
   kStoppedMirror = 23,
+  kStateHigh = 24,  // of state.memory.bytes
+  kStateFull = 25,
 };
-inline constexpr std::size_t kFindingKinds = 24;
+inline constexpr std::size_t kFindingKinds = 26;
 
 // From bad to harmless. Only the first two fail `kontiki cluster health`.
 enum class Severity : std::uint8_t { kUnavailable = 0, kDegraded = 1, kWarning = 2, kNote = 3 };

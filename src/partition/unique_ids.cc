@@ -96,6 +96,7 @@ void UniqueIds::keep_newest(std::size_t count) {
 void UniqueIds::forget_below(Offset offset) {
   for (; !jobs_.empty() && jobs_.front().offset < offset; jobs_.pop_front()) unlist(jobs_.front());
   undecided_.erase(undecided_.begin(), undecided_.lower_bound(offset));
+  release_spare_buckets(newest_);
 }
 
 void UniqueIds::forget(std::vector<Offset> offsets) {

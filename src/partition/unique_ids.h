@@ -31,6 +31,13 @@ struct IdHash {
   };
 };
 
+using IdOffsets = std::unordered_map<IdHash, Offset, IdHash::Bucket>;
+// A table keeps the buckets of its largest size, and the broker's budget counts only the ids.
+inline void release_spare_buckets(IdOffsets& ids) {
+  constexpr std::size_t kSpareBuckets = 16'384;
+  if (ids.bucket_count() > 16 * ids.size() + kSpareBuckets) ids.rehash(0);
+}
+
 // For how long an id stays taken.
 enum class IdRule : std::uint8_t {  // never renumber
   kForTime = 0,
@@ -136,7 +143,7 @@ class UniqueIds {
 
   std::deque<Job> jobs_;                    // Invariant: offsets rise.
   std::map<Offset, ProducerId> undecided_;  // Invariant: each offset is that of one of jobs_.
-  std::unordered_map<IdHash, Offset, IdHash::Bucket> newest_;  // Derived.
+  IdOffsets newest_;                        // Derived.
 };
 
 }  // namespace kontiki::partition

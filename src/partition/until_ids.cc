@@ -71,6 +71,7 @@ void UntilIds::forget_in(Offset from, Offset to) {
 }
 
 UntilIds::Jobs::iterator UntilIds::erase(Jobs::iterator job) {
+  release_spare_buckets(offsets_);
   offsets_.erase(job->second.id);
   if (offsets_.empty()) group_.clear();
   return jobs_.erase(job);

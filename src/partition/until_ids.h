@@ -10,7 +10,6 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <unordered_map>
 #include <vector>
 
 namespace kontiki::partition {
@@ -50,7 +49,7 @@ class UntilIds {
 
   std::string group_;  // Invariant: empty exactly if jobs_ is.
   Jobs jobs_;          // At most kUniqueIdsMax. Invariant: no two have the same id.
-  std::unordered_map<IdHash, Offset, IdHash::Bucket> offsets_;  // Derived.
+  IdOffsets offsets_;  // Derived.
 };
 
 }  // namespace kontiki::partition

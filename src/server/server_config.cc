@@ -94,6 +94,7 @@ Result<ServerConfig, std::string> make_server_config(const std::optional<std::st
   for (std::size_t* budget : {&config.limits.request_bytes_max, &config.limits.answer_bytes_max,
                               &config.limits.compaction_bytes_max})
     *budget = std::max(at_most_an_eighth_of_memory(*budget), kBudgetBytesMin);
+  config.limits.state_bytes_max = posix::share_of_this_process().memory_bytes / 4;
   if (file) {
     if (auto read = read_config_file(*file, config); !read) return unexpected(read.error());
   }

@@ -79,6 +79,15 @@ const StatusReport* StatusBoard::fresh_report(NodeId broker) const {
   return is_fresh ? &at->second : nullptr;
 }
 
+std::vector<NodeId> StatusBoard::others_with(FindingKind kind) const {
+  std::vector<NodeId> found;
+  for (const auto& [other, report] : reports_)
+    if (other != broker_.options().node_id && fresh_report(other) != nullptr &&
+        std::ranges::count(report.status.findings, name_of(kind), &ReportedFinding::kind) > 0)
+      found.push_back(other);
+  return found;
+}
+
 bool StatusBoard::is_heard(NodeId broker) const {
   if (const StatusReport* its = fresh_report(broker);
       its != nullptr && its->status.stalled_ms >= multiraft::StallWatch::kHangsUs / 1000)

@@ -39,6 +39,8 @@ class StatusBoard {
   bool is_heard(NodeId broker) const;
   // The last news of the broker was that a flush or a shard is stuck.
   bool was_stalled(NodeId broker) const { return stalls_.contains(broker); }
+  // The other brokers whose fresh report has such a finding.
+  std::vector<NodeId> others_with(FindingKind kind) const;
   // `listener` runs after each round. It must live as long as the broker.
   void on_round(std::function<void()> listener) { listeners_.push_back(std::move(listener)); }
   // Asks now. `done` runs after a second at most, and may run at once.

@@ -64,6 +64,7 @@ std::optional<Refusal> check_delays(const OpenBatch& batch, const Arrival& arriv
     return Refusal{kafka::ErrorCode::kMessageTooLarge,
                    fmt::format("the batch has {} delayed records; the limit is {}: send smaller batches",
                                waiting, partition::kWaitingRecordsMax)};
+  if (waiting > 0 && arrival.room.is_full()) return arrival.room.refusal("delayed records");
   if (waiting > 0 && !has_room_to_wait(arrival, waiting))
     return Refusal{kafka::ErrorCode::kNotEnoughReplicas,
                    fmt::format("at most {} records wait in a partition: try later, or add partitions",

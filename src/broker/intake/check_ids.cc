@@ -13,6 +13,7 @@ UniqueRule unique_rule(const Arrival& arrival) {
   UniqueRule rule{.now_ms = arrival.now_ms, .lost = arrival.lost, .log_start = arrival.log_start};
   if (!rules || level < metadata::kLevelOfQueues) return rule;
   rule.window_ms = rules->unique_ms;
+  rule.room = arrival.room;
   if (level < metadata::kLevelOfAddTokens) return rule;
   rule.takes_tokens = true;
   if (rules->unique_until == "finished") rule.of_ids = partition::IdRule::kUntilFinished;

@@ -25,6 +25,7 @@ struct Arrival {
   Offset log_start;
   std::int64_t now_ms;
   std::span<const storage::LostEntries> lost = {};  // no broker has a sound copy of them
+  StateRoom room = {};
 };
 
 UniqueRule unique_rule(const Arrival& arrival);

@@ -117,6 +117,8 @@ std::optional<Refusal> make_room(const partition::Uniqueness& known, const Uniqu
   if (std::max(jobs.ids.size(), jobs.more.tokens.size()) > partition::kUniqueIdsMax)
     return Refusal{ErrorCode::kMessageTooLarge,
                    "the batch has more ids than a queue remembers: send smaller ones"};
+  if (!jobs.ids.empty() && rule.room.is_full()) return rule.room.refusal("unique ids");
+  if (!jobs.more.tokens.empty() && !rule.room.takes_tokens) return rule.room.refusal("tokens");
   if (!rule.takes_ids()) return std::nullopt;
   const auto expired =
       known.applied.expired(rule.now_ms, rule.window_ms, std::max(kIdsForgottenAtOnce, jobs.ids.size()));
@@ -211,6 +213,14 @@ partition::UniqueJobs forgetting(const partition::Partition& partition, const Un
       partition.uniqueness().applied.expired(rule.now_ms, rule.window_ms, kIdsForgottenAtOnce).below;
   forget_tokens_and_gone_jobs(partition.uniqueness(), rule, jobs);
   return jobs;
+}
+
+bool needs_more_forgetting(const partition::Partition& partition, const UniqueRule& rule) {
+  const auto has_more = [&](const UniqueIds& ids, std::int64_t window_ms) {
+    return ids.expired(rule.now_ms, window_ms, kIdsForgottenAtOnce + 1).count > kIdsForgottenAtOnce;
+  };
+  const partition::Uniqueness& known = partition.uniqueness();
+  return has_more(known.applied, rule.window_ms) || has_more(known.tokens, partition::kAddTokenMs);
 }
 
 std::int64_t base_offset_of(const ProducedRecords& records) {

@@ -4,6 +4,7 @@
 #include "base/result.h"
 #include "broker/intake/open_batch.h"
 #include "broker/intake/refusal.h"
+#include "broker/intake/state_room.h"
 #include "kafka/messages/produce.h"
 #include "metadata/cluster.h"
 #include "metadata/topic_configs.h"
@@ -25,6 +26,7 @@ struct UniqueRule {
   Offset log_start{0};
   partition::IdRule of_ids = partition::IdRule::kForTime;
   bool takes_tokens = false;
+  StateRoom room = {};
 
   bool takes_ids() const { return window_ms > 0 || partition::is_until(of_ids); }
 };
@@ -45,6 +47,8 @@ ProducedRecords records_of_retry(const partition::Partition& partition, const Op
 
 // A command without a batch. It forgets some of the expired ids and tokens.
 partition::UniqueJobs forgetting(const partition::Partition& partition, const UniqueRule& rule);
+bool needs_more_forgetting(const partition::Partition& partition,
+                           const UniqueRule& rule);  // than one command
 
 // For Kafka's clients, which add a record's place to it: -1, "unknown", unless that gives each record's offset.
 std::int64_t base_offset_of(const ProducedRecords& records);

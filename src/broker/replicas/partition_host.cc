@@ -2,6 +2,7 @@
 
 #include "broker/replicas/queue_events.h"
 #include "broker/replicas/replicas.h"
+#include "broker/replicas/state_budget.h"
 #include "broker/replicas/usable_state.h"
 #include "broker/shard/shard_context.h"
 
@@ -66,6 +67,7 @@ void PartitionHost::gone(kafka::ErrorCode why) {
   fail_all(why);
   wake();
   shard_.queue_events().gone(*this);
+  shard_.state_budget().count(id_, {});
   replica_ = nullptr;
 }
 
@@ -74,6 +76,7 @@ void PartitionHost::upkeep(std::int64_t steady_ms) {
   if (ends_to_note() == nullptr && !rare_->ends.is_empty()) rare_.edit().ends = {};
   if (rare_->is_empty()) rare_.reset();
   reader_.upkeep();
+  shard_.state_budget().count(id_, StateBytes::of(partition_));  // retention and compaction change it, too
   shard_.replicas().recent_batches().clear();
   shard_.queue_events().upkeep(*this);
   forget_expired_ids();
@@ -96,6 +99,7 @@ void PartitionHost::apply(std::span<const Entry> entries) {
   const bool was_copy = is_copy();
   bool has_released = false;
   partition::RecentEnds* const ends = ends_to_note();
+  const StateBytes state_before = StateBytes::of(partition_);
   for (const Entry& entry : entries) {
     const std::size_t groups = partition_.share_groups().windows().size();
     partition_.apply(entry, ends);
@@ -106,6 +110,8 @@ void PartitionHost::apply(std::span<const Entry> entries) {
     settle_commands(entry.header);
   }
   if (!partition_.can_produce() && may_need_skip() && !entries.empty()) serve_or_skip(entries.back().header);
+  if (const StateBytes state = StateBytes::of(partition_); state != state_before)
+    shard_.state_budget().count(id_, state);
   if (was_copy) {
     has_released |= !is_copy();
     promote_in(0);
@@ -146,6 +152,8 @@ bool PartitionHost::restore(const Slice& snapshot) {
   partition::RecentEnds ends;
   if (!is_usable(partition_.restore(snapshot.bytes(), &ends), state_name())) return false;
   if (!ends.is_empty()) rare_.edit().ends = std::move(ends);
+  if (!is_usable(partition_.restore(snapshot.bytes()), state_name())) return false;
+  shard_.state_budget().count(id_, StateBytes::of(partition_));
   shard_.queue_events().groups_changed(*this);
   led_term_ = Term();  // restoring steps down
   shard_.queue_events().lead_ended(*this);

@@ -133,6 +133,9 @@ class PartitionHost final : public ReplicaHost {
   using CommandDone = std::move_only_function<void(kafka::ErrorCode)>;
   bool propose(const partition::Command& command, std::int64_t deadline_us, CommandDone done);
 
+  // partition_unique.cc
+  void forget_expired_ids();
+
   // partition_copy.cc
   // The topic is a mirror's copy, and the log has no promotion yet. Retention rests, and no job is given out or moved.
   bool is_copy() const { return copy_role_ != CopyRole::kNone && !partition_.copy().is_promoted(); }
@@ -257,7 +260,6 @@ class PartitionHost final : public ReplicaHost {
   // Answers when that command is committed.
   Progress answer_behind(const partition::UniqueJobs& jobs, const Slice& batch, std::int64_t deadline_us,
                          ProduceDone done);
-  void forget_expired_ids();
   void enqueue(Queued next);
   bool has_queue_room(const Slice& batch) const;
   void drain();

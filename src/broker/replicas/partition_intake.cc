@@ -5,6 +5,7 @@
 #include "broker/replicas/key_rule.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/replicas/replicas.h"
+#include "broker/replicas/state_budget.h"
 #include "broker/shard/fresh_metadata.h"
 #include "broker/shard/shard_context.h"
 
@@ -17,7 +18,15 @@ namespace kontiki::broker {
 intake::Arrival PartitionHost::arrival(intake::Origin origin) const {
   std::span<const storage::LostEntries> lost;
   if (replica() != nullptr) lost = replica()->lost_entries();
-  return {origin, id_, partition_, rare_->queue, shard_.cluster(), log_start(), shard_.dating_ms(), lost};
+  return {origin,
+          id_,
+          partition_,
+          rare_->queue,
+          shard_.cluster(),
+          log_start(),
+          shard_.dating_ms(),
+          lost,
+          shard_.state_budget().room_of(id_)};
 }
 
 intake::Budget PartitionHost::unpacking_budget() const {

@@ -11,6 +11,8 @@
 namespace kontiki::broker {
 namespace {
 
+constexpr std::int64_t kForgetAgainUs = 200'000;
+
 ProduceDone with_records_answered(intake::ProducedRecords records, ProduceDone done) {
   if (records.empty()) return done;
   return [records = std::move(records), done = std::move(done)](ProduceResult result) mutable {
@@ -69,6 +71,10 @@ void PartitionHost::forget_expired_ids() {
   const multiraft::Proposal proposal{.kind = EntryKind::kCommand, .payload = partition::encode(jobs)};
   (void)replica_->propose(
       {&proposal, 1});  // refused while the lead is handed over: the next leader proposes one
+  if (!intake::needs_more_forgetting(partition_, rule)) return;
+  shard_.deadlines().after(kForgetAgainUs, [&shard = shard_, id = id_] {
+    if (PartitionHost* host = shard.host(id)) host->forget_expired_ids();
+  });
 }
 
 }  // namespace kontiki::broker

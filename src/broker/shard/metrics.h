@@ -190,6 +190,8 @@ struct Metrics {
   std::uint64_t open_files = 0;
   std::uint64_t tail_bytes = 0;  // of entries held in memory
   std::uint64_t read_cache_bytes = 0;
+  std::uint64_t state_bytes = 0;
+  std::uint64_t state_budget_bytes = 0;
   std::uint64_t repairs_pending = 0;
   std::uint64_t repairs = 0;
   std::uint64_t repair_fetched_bytes = 0;

@@ -43,6 +43,7 @@ struct BrokerLimits {
   std::size_t request_bytes_max = 512u << 20;
   std::size_t answer_bytes_max = 512u << 20;      // likewise, of large answers that clients have yet to take
   std::size_t compaction_bytes_max = 128u << 20;  // (log.cleaner.dedupe.buffer.size) for the keys of logs
+  std::size_t state_bytes_max = 1u << 30;         // see replicas/state_budget.h
   std::int64_t producer_id_expiration_ms = 86'400'000;  // (producer.id.expiration.ms)
   // (transaction.max.timeout.ms) A producer that asks for more is refused.
   std::int32_t transaction_timeout_ms_max = limits::kTransactionTimeoutMsMax;

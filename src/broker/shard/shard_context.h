@@ -57,6 +57,7 @@ class Replicas;
 class ShareIndex;
 class ShareRun;
 class ShareSessions;
+class StateBudget;
 struct ConnectedClient;
 struct LinkNews;
 struct MetadataQuorum;
@@ -136,6 +137,7 @@ class ShardContext {
   virtual Replicas& replicas() = 0;
   virtual PartitionHost* host(LogId log_id) = 0;  // short for replicas().host()
   virtual EarlyExpiry& early_expiry() = 0;
+  virtual StateBudget& state_budget() = 0;
   virtual QueueEvents& queue_events() = 0;
   // cluster:
   virtual ClusterNode& broker() = 0;
