@@ -21,6 +21,7 @@
 #include "broker/cluster/report_call.h"
 #include "broker/cluster/roll_call.h"
 #include "broker/cluster/status_call.h"
+#include "broker/queue/known_tokens.h"
 #include "broker/queue/late_acknowledgements.h"
 #include "broker/queue/moved_batches.h"
 #include "broker/queue/remote_record.h"
@@ -67,6 +68,7 @@ void answer_peer_call(ShardContext& at, const Slice& request, PeerReply reply) {
       &answer_if_it_is<ShareOffsetsCall>,
       &answer_if_it_is<LateAcknowledgement>,
       &answer_if_it_is<MovedBatchCall>,
+      &answer_if_it_is<KnownTokensCall>,
       &answer_if_it_is<ReadRecordsCall>,
       &answer_if_it_is<HasBegunCall>,
       &answer_if_it_is<AppliedCall>,

@@ -251,7 +251,7 @@ void ShardBroker::ensure_later(LogId log_id, std::int64_t delay_us) {
 Replicas::Hosted ShardBroker::make_host(const metadata::Topic& topic, std::int32_t partition, LogId log_id,
                                         const metadata::TopicSettings& settings) {
   TopicPartition name{topic.name, partition};
-  Replicas::Hosted hosted;
+  Replicas::Hosted hosted{.since_us = clock().monotonic_us()};
   if (topic.name == metadata::kGroupsTopic) {
     auto made = std::make_unique<CoordinatorHost>(*this, log_id, std::move(name), options().groups,
                                                   Prng(prng_.next()));

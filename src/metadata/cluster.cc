@@ -467,6 +467,7 @@ Topic& Cluster::topic_for_change(const TopicId& id) {
 
 void Cluster::add_partitions(Topic& topic, const PreparedEntry& entry) {
   const std::size_t before = topic.partitions.size();
+  if (before > 0) note_growth(topic);
   topic.partitions = entry.partitions.at(topic.id);
   for (std::size_t from = before, to = before + 1; from < topic.partitions.size(); from = to++) {
     const LogId first = topic.partitions[from].log_id;

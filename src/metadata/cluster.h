@@ -161,6 +161,7 @@ class Cluster {
   const Configs& configs_of_group(std::string_view group) const;
   const TopicHolds& holds_of(const TopicId& id) const;  // the share groups that read the topic
   bool holds_any_topic(std::string_view group) const;
+  bool has_grown(const Topic& queue) const;  // it got more partitions at some time since kLevelOfIdBudget
   const LinkIndex& links() const { return links_; }
   struct ReplicaCount {
     std::int64_t all = 0;
@@ -248,6 +249,7 @@ class Cluster {
   void execute(const HoldTopic& command, ApplyResult& result);
   void execute(const ReleaseTopics& command, ApplyResult& result);
   void execute(const MakeQueue& command, const PreparedEntry& entry, ApplyResult& result);
+  void note_growth(const Topic& topic);
   void add_hold(const std::string& group, const TopicId& id, const TopicHold& hold, ApplyResult& result);
   void forget_oldest_deleted_group();
   void follow_era(Term term);                                                   // recovery.cc

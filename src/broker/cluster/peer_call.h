@@ -58,6 +58,7 @@ enum class PeerCall : std::uint8_t {  // never renumber
   kHealth = 53,
   // Since level 10.
   kCompacted = 70,
+  kKnownTokens = 71,
 };
 
 enum class CallStatus : std::uint8_t {

@@ -28,7 +28,7 @@ bool has_name_header(const RecordBatchView::Record& record) {
   bool has_one = false;
   for_each_header(record, [&has_one](const RecordHeader& header) {
     has_one |= header.name == kDeliveryIdHeader || header.name == kafka::kUniqueIdHeader ||
-               header.name == kafka::kLetterOffsetHeader || header.name == kafka::kAddTokenHeader;
+               header.name == kafka::kLetterOffsetHeader || kafka::is_token_header(header.name);
   });
   return has_one;
 }

@@ -16,6 +16,8 @@ UniqueRule unique_rule(const Arrival& arrival) {
   rule.room = arrival.room;
   if (level < metadata::kLevelOfAddTokens) return rule;
   rule.takes_tokens = true;
+  if (const auto here = arrival.cluster.partition(arrival.id))
+    rule.partitions = here->topic->partitions.size();
   if (rules->unique_until == "finished") rule.of_ids = partition::IdRule::kUntilFinished;
   if (rules->unique_until == "started") rule.of_ids = partition::IdRule::kUntilStarted;
   return rule;

@@ -33,7 +33,7 @@ std::optional<Slice> rewrite(const OpenBatch& batch, const Facts& facts, partiti
     NewRecord& copy =
         kept.emplace_back(is_dated ? admission.admitted_ms : record.timestamp, record.key, record.value);
     for_each_header(record, [&](const RecordHeader& one) {
-      if (one.name != kafka::kAddTokenHeader) copy.add(one);
+      if (!kafka::is_token_header(one.name)) copy.add(one);
     });
   });
   admission.offset_count = static_cast<std::uint32_t>(kept.size());

@@ -23,16 +23,18 @@ using OffsetsById = std::unordered_map<IdHash, Offset, IdHash::Bucket>;
 struct RecordIds {
   std::optional<IdHash> id = {};
   std::optional<IdHash> token = {};
+  bool has_old_route = false;  // a repeat of the job may go to another partition
 };
 
 constexpr std::size_t kIdsForgottenAtOnce = 32'768;
 
-IdHash hash_of_id(Bytes id) {
-  const std::string digest = sasl::hash(ScramMechanism::kSha256, as_text(id));
-  IdHash hash;
-  std::memcpy(&hash.first, digest.data(), sizeof(hash.first));
-  std::memcpy(&hash.second, digest.data() + sizeof(hash.first), sizeof(hash.second));
-  return hash;
+// False if the header is too short.
+bool read_routed_token(const RecordHeader& header, const UniqueRule& rule, RecordIds& ids) {
+  ByteReader in(header.value.value_or(Bytes()));
+  ids.has_old_route = in.fixed<std::uint32_t>() < rule.partitions;
+  if (!in.ok() || in.at_end()) return false;
+  ids.token = hash_of_id(in.raw(in.left()));
+  return true;
 }
 
 Result<std::vector<RecordIds>, Refusal> ids_in(const OpenBatch& batch, const UniqueRule& rule) {
@@ -49,7 +51,11 @@ Result<std::vector<RecordIds>, Refusal> ids_in(const OpenBatch& batch, const Uni
   batch.for_each([&](const OpenBatch::Record& record) {
     RecordIds& ids = all.emplace_back();
     if (rule.takes_ids()) ids.id = hash_in(record, kafka::kUniqueIdHeader);
-    ids.token = hash_in(record, kafka::kAddTokenHeader);
+    const auto routed = kafka::last_header(record, kafka::kRoutedTokenHeader);
+    if (!routed) ids.token = hash_in(record, kafka::kAddTokenHeader);
+    if (routed && !read_routed_token(*routed, rule, ids))
+      bad.add(record.offset_delta, ErrorCode::kInvalidRecord,
+              fmt::format("the header {} has no token: leave it out", routed->name));
   });
   if (auto refusal = std::move(bad).refusal()) return unexpected(std::move(*refusal));
   // Clients retry this error. The metadata of this broker may only be behind that of the gateway.
@@ -133,6 +139,18 @@ std::optional<Refusal> make_room(const partition::Uniqueness& known, const Uniqu
 
 }  // namespace
 
+IdHash hash_of_id(Bytes id) {
+  const std::string digest = sasl::hash(ScramMechanism::kSha256, as_text(id));
+  IdHash hash;
+  std::memcpy(&hash.first, digest.data(), sizeof(hash.first));
+  std::memcpy(&hash.second, digest.data() + sizeof(hash.first), sizeof(hash.second));
+  return hash;
+}
+
+bool knows_token(const partition::Partition& partition, const IdHash& token, const UniqueRule& rule) {
+  return owner_of_token(partition.uniqueness(), token, rule).has_value();
+}
+
 Result<UniqueBatch, Refusal> find_repeats(const partition::Partition& partition, const OpenBatch& batch,
                                           const UniqueRule& rule) {
   const RecordBatchView& view = batch.header();
@@ -143,7 +161,7 @@ Result<UniqueBatch, Refusal> find_repeats(const partition::Partition& partition,
   const Offset base = partition.log_end_offset();
   std::int32_t stored = 0;
   OffsetsById new_ids, new_tokens;
-  for (const auto& [id, token] : *ids) {
+  for (const auto& [id, token, has_old_route] : *ids) {
     // The token comes first, because the id of its job may be free again.
     auto known = token ? owner_of_token(partition.uniqueness(), *token, rule) : std::nullopt;
     if (!known && token) known = earlier_in_batch(new_tokens, *token);
@@ -159,6 +177,9 @@ Result<UniqueBatch, Refusal> find_repeats(const partition::Partition& partition,
     unique.records.push_back({offset.value, known && !has_known_token});
     if (has_known_token) ++unique.known_tokens;
     if (known) continue;
+    if (has_old_route)
+      return unexpected(Refusal{ErrorCode::kInvalidPartitions,
+                                "the queue has got more partitions: send the request again"});
     if (id) {
       new_ids.emplace(*id, offset);
       unique.jobs.ids.push_back({*id, stored});
@@ -189,7 +210,7 @@ ProducedRecords records_of_retry(const partition::Partition& partition, const Op
   if (!ids) return {{}};  // it is not the batch that was sent before
   ProducedRecords records;
   Offset next = stored.base_offset;
-  for (const auto& [id, token] : *ids) {
+  for (const auto& [id, token, has_old_route] : *ids) {
     if (const auto first = token ? known_token(partition.uniqueness(), *token) : std::nullopt) {
       records.push_back({first->offset.value, false});
       if (first->offset == next && next <= stored.last_offset) ++next;

@@ -27,9 +27,14 @@ struct UniqueRule {
   partition::IdRule of_ids = partition::IdRule::kForTime;
   bool takes_tokens = false;
   StateRoom room = {};
+  std::size_t partitions = 1;  // of the queue
 
   bool takes_ids() const { return window_ms > 0 || partition::is_until(of_ids); }
 };
+
+partition::IdHash hash_of_id(Bytes id);  // or of a token
+bool knows_token(const partition::Partition& partition, const partition::IdHash& token,
+                 const UniqueRule& rule);
 
 struct UniqueBatch {
   partition::UniqueJobs jobs = {};  // to be proposed, once it has the queue's group

@@ -135,6 +135,7 @@ class PartitionHost final : public ReplicaHost {
 
   // partition_unique.cc
   void forget_expired_ids();
+  bool knows_token(const partition::IdHash& token) const;  // of an applied or a pending batch
 
   // partition_copy.cc
   // The topic is a mirror's copy, and the log has no promotion yet. Retention rests, and no job is given out or moved.

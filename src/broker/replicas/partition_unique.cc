@@ -61,6 +61,10 @@ PartitionHost::Progress PartitionHost::answer_behind(const partition::UniqueJobs
   return Progress::kHandled;
 }
 
+bool PartitionHost::knows_token(const partition::IdHash& token) const {
+  return intake::knows_token(partition_, token, intake::unique_rule(arrival(intake::Origin::kProducer)));
+}
+
 void PartitionHost::forget_expired_ids() {
   if (partition_.uniqueness().is_empty() || !serves() || !has_room()) return;
   // This broker's metadata may be behind, and lack the setting.

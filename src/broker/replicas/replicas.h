@@ -30,6 +30,7 @@ class Replicas {
     CommandHost* commands = nullptr;  // either of the next two
     CoordinatorHost* coordinator = nullptr;
     TransactionHost* transactions = nullptr;
+    std::int64_t since_us = 0;  // monotonic
   };
 
   explicit Replicas(const metadata::Cluster& cluster) : cluster_(cluster) {}

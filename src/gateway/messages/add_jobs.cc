@@ -1,6 +1,8 @@
 // POST /queues/{queue}/add: stores jobs in a queue. A caller may repeat the request if its jobs have tokens.
+#include "base/bytes_io.h"
 #include "base/utf8.h"
 #include "gateway/messages/delay.h"
+#include "gateway/messages/grown_queues.h"
 #include "gateway/messages/handlers.h"
 #include "gateway/messages/screening.h"
 #include "gateway/messages/v2_records.h"
@@ -36,6 +38,12 @@ struct JobToAdd {
   std::string_view unique_id = {};
   std::string_view token = {};
   Delay delay = {};
+};
+
+struct QueueToWrite : TopicToWrite {
+  bool takes_routed_tokens = false;
+  bool has_grown = false;
+  PartitionsOfTokens stored = {};  // those of this request, while a growth has not settled
 };
 
 JsonFields only_fields(const json::value& value, std::span<const std::string_view> known,
@@ -82,18 +90,32 @@ std::optional<std::int64_t> partition_of_token(const JobToAdd& job, std::size_t 
   return kafka::partition_of_key(kafka::Partitioner::kMurmur2, as_bytes(job.token), partitions);
 }
 
-Outcome<> pack_job(const JobToAdd& job, std::size_t place, const TopicToWrite& queue, std::int64_t now_ms,
+// Both forms have the same size, so the same jobs fit into max.message.bytes.
+void add_token(std::string_view token, const QueueToWrite& queue, NewRecord& record) {
+  static_assert(kafka::kRoutedTokenHeader.size() + sizeof(std::uint32_t) == kafka::kAddTokenHeader.size());
+  if (!queue.takes_routed_tokens) return record.add({kafka::kAddTokenHeader, as_bytes(token)});
+  ByteWriter routed;
+  routed.fixed(static_cast<std::uint32_t>(queue.stored.contains(token) ? 0 : queue.topic->partitions.size()));
+  routed.raw(as_bytes(token));
+  record.add({kafka::kRoutedTokenHeader, routed.bytes()});
+}
+
+Outcome<> pack_job(const JobToAdd& job, std::size_t place, const QueueToWrite& queue, std::int64_t now_ms,
                    Outbox& outbox) {
   if (!job.unique_id.empty())
     if (auto unique = check_is_unique(queue.settings); !unique) return unique;
+  // A stored job only fetches its first answer. Its key may belong into another partition by now.
+  const auto stored = queue.stored.find(job.token);
   const auto added =
-      outbox.add(partition_of_token(job, queue.topic->partitions.size()), now_ms, job.key, job.value);
+      stored != queue.stored.end()
+          ? outbox.add(stored->second, now_ms, std::nullopt, job.value)
+          : outbox.add(partition_of_token(job, queue.topic->partitions.size()), now_ms, job.key, job.value);
   if (!added) return unexpected(added.error());
   NewRecord& record = **added;
   job.delay.add_to(record);
   if (!job.id.empty()) record.add({kDeliveryIdHeader, as_bytes(job.id)});
   if (!job.unique_id.empty()) record.add({kafka::kUniqueIdHeader, as_bytes(job.unique_id)});
-  if (!job.token.empty()) record.add({kafka::kAddTokenHeader, as_bytes(job.token)});
+  if (!job.token.empty()) add_token(job.token, queue, record);
   const auto too_large = queue.settings ? objection_to_size(*queue.settings, record) : std::nullopt;
   if (!too_large) return {};
   return refuse(Code::kTooLarge,
@@ -101,7 +123,7 @@ Outcome<> pack_job(const JobToAdd& job, std::size_t place, const TopicToWrite& q
 }
 
 // Call::json_body() would refuse long values.
-Outcome<> pack_jobs(std::string_view body, const TopicToWrite& queue, std::int64_t now_ms, Outbox& outbox) {
+Outcome<> visit_jobs_to_add(std::string_view body, const auto& visit) {
   json::monotonic_resource memory(2 * body.size());
   const auto parsed = records::parse_json(body, &memory);
   if (!parsed) return check_body(parsed.error());
@@ -114,13 +136,26 @@ Outcome<> pack_jobs(std::string_view body, const TopicToWrite& queue, std::int64
   for (std::size_t place = 0; place < jobs.size(); ++place) {
     const JobToAdd job = job_to_add(jobs[place], error);
     if (!error.empty()) return check_body(fmt::format("in job {}, {}", place, error));
-    if (auto packed = pack_job(job, place, queue, now_ms, outbox); !packed) return packed;
+    if (auto visited = visit(job, place); !visited) return visited;
   }
   return {};
 }
 
+Outcome<> pack_jobs(std::string_view body, const QueueToWrite& queue, std::int64_t now_ms, Outbox& outbox) {
+  return visit_jobs_to_add(body, [&](const JobToAdd& job, std::size_t place) {
+    return pack_job(job, place, queue, now_ms, outbox);
+  });
+}
+
+Outcome<> list_tokens(std::string_view body, std::vector<std::string>& tokens) {
+  return visit_jobs_to_add(body, [&](const JobToAdd& job, std::size_t) {
+    if (!job.token.empty()) tokens.emplace_back(job.token);
+    return Outcome<>();
+  });
+}
+
 // Unlike topic_to_write(), it creates nothing.
-Task<TopicToWrite> queue_to_write(Client& client, const std::string& name) {
+Task<QueueToWrite> queue_to_write(Client& client, const std::string& name) {
   AppliedTopic applied = co_await applied_topic(client, name);
   if (!applied.settings || !applied.settings->queue.rules) {
     co_await remote::find_queue(client, name);  // it tells a missing queue from a missing right
@@ -133,7 +168,9 @@ Task<TopicToWrite> queue_to_write(Client& client, const std::string& name) {
   if (applied.level < metadata::kLevelOfAddTokens)
     co_await refuse(Code::kConflict,
                     metadata::level_refusal("Adding jobs by this route needs", metadata::kLevelOfAddTokens));
-  TopicToWrite found{std::move(topic), std::move(applied.settings)};
+  QueueToWrite found{{std::move(topic), std::move(applied.settings)},
+                     applied.level >= metadata::kLevelOfIdBudget,
+                     applied.has_grown};
   co_return found;
 }
 
@@ -157,15 +194,22 @@ Outcome<std::string> report_of_adding(const std::vector<Outcome<Outbox::Written>
         Code::kUnavailable,
         fmt::format("{} The queue has {} of the {} jobs. Send the request again with the same tokens.",
                     refusal->message, stored, outcomes.size()));
+  if (refusal && refusal->error == kafka::ErrorCode::kInvalidPartitions) refusal->code = Code::kUnavailable;
   if (refusal) return unexpected(std::move(*refusal));
   text.back() = ']';
   return text + "}";
 }
 
-Task<Answer> add_jobs(Call& call, std::size_t turn) {
+Task<Answer> add_jobs(Call& call, std::size_t turn, GrownQueues& grown) {
   const Slice body = co_await call.uncounted_body();
   co_await call.hold_for_all_values(body);
-  const TopicToWrite queue = co_await queue_to_write(*call.client, call.arguments[0]);
+  QueueToWrite queue = co_await queue_to_write(*call.client, call.arguments[0]);
+  if (queue.has_grown && !grown.is_settled(queue.topic)) {
+    std::vector<std::string> tokens;
+    const Task<> listing = call.work_on_body(body.size(), [&] { return list_tokens(body.text(), tokens); });
+    co_await listing;
+    queue.stored = co_await grown.find(*call.client, queue.topic, tokens);
+  }
   const std::int64_t now_ms = call.services.loop.clock.wall_ms();
   Outbox outbox(*call.client, queue.topic, turn);
   Outbox::Options options;
@@ -184,7 +228,9 @@ Task<Answer> add_jobs(Call& call, std::size_t turn) {
 
 void add_adding_route(Routes& routes) {
   routes.add({"POST", "/queues/{}/add", Effect::kMessages, "",
-              [turn = std::size_t{0}](Call& call) mutable { return add_jobs(call, turn++); }});
+              [turn = std::size_t{0}, grown = GrownQueues()](Call& call) mutable {
+                return add_jobs(call, turn++, grown);
+              }});
 }
 
 }  // namespace kontiki::gateway
