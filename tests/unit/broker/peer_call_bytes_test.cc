@@ -2,6 +2,7 @@
 #include "broker/api/transactions/join_call.h"
 #include "broker/cluster/backlog.h"
 #include "broker/cluster/clock_watch.h"
+#include "broker/cluster/compacted_call.h"
 #include "broker/cluster/confirmations.h"
 #include "broker/cluster/controller.h"
 #include "broker/cluster/disk_watch.h"
@@ -17,6 +18,7 @@
 #include "broker/cluster/report_call.h"
 #include "broker/cluster/roll_call.h"
 #include "broker/cluster/status_call.h"
+#include "broker/queue/known_tokens.h"
 #include "broker/queue/late_acknowledgements.h"
 #include "broker/queue/moved_batches.h"
 #include "broker/queue/remote_record.h"
@@ -190,6 +192,14 @@ TEST(PeerCallBytes, ValuesThatNoBrokerSendsAreRefused) {
   EXPECT_FALSE(is_peer_call<ReadRecordsCall>("0111070000000000000009000000000000000800000000000000"))
       << "offsets fall";
   EXPECT_FALSE(decode_answer<ReadRecordsCall>(peer_bytes("0100000003000000616263"))) << "not a batch";
+}
+
+TEST(PeerCallBytes, OfTombstonesAndTokens) {
+  expect_peer_bytes(CompactedCall{LogId(7)}, "01460700000000000000", {Offset(9), {NodeId(3)}},
+                    "010009000000000000000100000003000000");
+  expect_peer_bytes(KnownTokensCall{LogId(7), 3, {{4, 5}}},
+                    "01470700000000000000030000000100000004000000000000000500000000000000", {9, {2}},
+                    "010009000000000000000100000002000000");
 }
 
 TEST(PeerCallBytes, SilenceDiffersFromAnyAnswer) {
