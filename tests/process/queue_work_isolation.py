@@ -44,6 +44,16 @@ class BadJobs(WorkTest):
         (reason,) = self.reasons("dlq.jobs")
         self.assertIn("SIGSEGV", reason)
 
+    def test_an_output_without_a_reader_costs_no_try(self) -> None:
+        self.start(1, queue="jobs --tries 1")
+        self.do("produce jobs", stdin="a\n")
+        for number, command in enumerate(("cat", "/usr/bin/python3 -c 'print(1)'")):
+            worker = self.spawn("queue work jobs -e --exec", f"until [ -e {number} ]; do sleep 0.05; done; {command}")
+            worker.stdout.close()
+            (self.home / str(number)).touch()
+            self.assertEqual(worker.wait(HANG_SECONDS), INPUT_OUTPUT)
+        self.assertEqual(self.do("queue work jobs -e --exec cat"), "a\n")
+
     def test_a_timeout_ends_the_whole_group_before_the_next_try(self) -> None:
         self.start(1, queue="jobs --tries 2 --backoff 0")
         self.do("produce jobs", stdin="a\n")

@@ -8,6 +8,8 @@
 #include <algorithm>
 #include <csignal>
 #include <cstring>
+#include <poll.h>
+#include <unistd.h>
 #include <utility>
 #include <vector>
 
@@ -131,6 +133,16 @@ bool names_first_word(std::string_view line, std::string_view command) {
   return line.contains(fmt::format(": {}: ", word));
 }
 
+// The command has failed because nobody reads the standard output that it shares with the worker.
+bool has_lost_output(const JobProcess::End& end) {
+  if (end.code == 0 || end.code == kExitReject) return false;
+  // Python and Node ignore SIGPIPE, and name the error.
+  if (end.code != 128 + SIGPIPE && !end.tail.contains("Broken pipe") && !end.tail.contains("EPIPE"))
+    return false;
+  pollfd output{STDOUT_FILENO, 0, 0};
+  return ::poll(&output, 1, 0) > 0;
+}
+
 JobResult result_of(const remote::Receipt& receipt, const JobProcess::End& end, std::string_view command) {
   if (end.code == 0) return {remote::Verdict{receipt, JobVerdict::kAccept}};
   std::string cause = fmt::format("the command exited with {}", end.code);
@@ -192,6 +204,9 @@ tasks::Task<JobResult> run_job(const tasks::Loop& loop, remote::JobSource& sourc
     result = {remote::Verdict{receipt, JobVerdict::kRelease, std::nullopt, cause, end.tail}, cause};
   } else if (aborting.is_done() && end.crash == SIGKILL) {
     result = given_back(held, "a second signal has killed the command", true);
+  } else if (has_lost_output(end)) {
+    result = given_back(held, "nobody reads the command's output", true);
+    result.lacks_reader = true;
   }
   co_return result;
 }

@@ -48,9 +48,10 @@ struct JobResult {
   std::optional<remote::Verdict> verdict = {};  // none: the lock is lost
   std::string cause = {};                       // such as "the command exited with 3"; empty after a success
   bool was_started = true;
-  bool cannot_run =
-      false;  // the shell cannot run a program, or this machine has no room for a further process
+  // The shell cannot run a program, or this machine has no room for a further process.
+  bool cannot_run = false;
   bool is_command_missing = false;  // the shell has named the command itself, not one that it calls
+  bool lacks_reader = false;        // of standard output, so further jobs would fail too
 };
 
 // The state that a worker shares with all its runs. It outlives them.

@@ -240,6 +240,9 @@ class JobWorker {
     else
       --taken_;
     log_.ended(held, result);
+    if (result.lacks_reader)
+      local_outcome_ = failed(ExitCode::kInputOutput,
+                              "nobody reads standard output; send it to a file, and start the worker again");
     if (result.verdict) {
       const std::vector<remote::Verdict> verdicts{*result.verdict};
       if (may_take_next())
