@@ -161,7 +161,7 @@ class Cluster {
   const Configs& configs_of_group(std::string_view group) const;
   const TopicHolds& holds_of(const TopicId& id) const;  // the share groups that read the topic
   bool holds_any_topic(std::string_view group) const;
-  bool has_grown(const Topic& queue) const;  // it got more partitions at some time since kLevelOfIdBudget
+  bool has_grown(const Topic& queue) const;  // it got more partitions at some time since kLevelOfGrownQueues
   const LinkIndex& links() const { return links_; }
   struct ReplicaCount {
     std::int64_t all = 0;

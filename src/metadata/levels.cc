@@ -29,7 +29,9 @@ constexpr auto kFeaturesOfLevels = std::to_array<std::string_view>({
     "replicas that notice the loss of flushed data, counts without the gap of a recovery, "
     "adds that can be repeated, queue.unique.until, rates of any period, changes of many jobs, names of workers, "
     "schedules that are run, skipped or replaced, checked promotions by topic, schemas, queues that use all shards",
-    "numbers that are never reused after a way back in time",
+    "ids that are skipped after a start from old copies, mirrors that keep lost schemas, "
+    "deleted keys that stay deleted, adds that can be repeated after added partitions, "
+    "ends of jobs that survive a restart",
 });
 static_assert(kFeaturesOfLevels.size() == kLevelMax + 1, "each level says what it brings");
 

@@ -70,12 +70,11 @@ inline constexpr std::uint32_t kLevelOfSchemas = 9;
 inline constexpr std::uint32_t kLevelOfLateReplicas = 9;
 inline constexpr std::uint32_t kLevelOfSpreadQueues = 9;
 inline constexpr std::uint32_t kLevelOfKnownLosses = 9;  // disks and peers can show that flushed data is gone
-// Numbers that clients remember are skipped after each way back in time.
+// Ids are skipped after a start from old copies, and a mirror keeps a schema that its source has lost.
 inline constexpr std::uint32_t kLevelOfSkippedNumbers = 10;
-inline constexpr std::uint32_t kLevelOfIdBudget = 10;
+inline constexpr std::uint32_t kLevelOfGrownQueues = 10;
 inline constexpr std::uint32_t kLevelOfKeptTombstones = 10;
 inline constexpr std::uint32_t kLevelOfJobEnds = 10;
-inline constexpr std::uint32_t kLevelOfWholeBackups = 10;
 inline constexpr std::uint32_t kLevelMax = 10;  // known to this program
 
 // What a level brings, for people. Requires level <= kLevelMax.

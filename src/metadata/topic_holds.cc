@@ -31,7 +31,7 @@ bool Cluster::holds_any_topic(std::string_view group) const {
 // The hold of a queue's own group has no partitions, so its time is free to mark the growth. An adopted topic may have an
 // ordinary hold, which shows the growth by its partitions.
 void Cluster::note_growth(const Topic& topic) {
-  if (level_ < kLevelOfIdBudget || !holds_of(topic.id).contains(topic.name)) return;
+  if (level_ < kLevelOfGrownQueues || !holds_of(topic.id).contains(topic.name)) return;
   TopicHold& own = holds_.at(topic.id).at(topic.name);
   if (own == TopicHold{}) own.since_ms = 1;
 }
@@ -39,7 +39,7 @@ void Cluster::note_growth(const Topic& topic) {
 bool Cluster::has_grown(const Topic& queue) const {
   const TopicHolds& holds = holds_of(queue.id);
   const auto own = holds.find(queue.name);
-  return level_ >= kLevelOfIdBudget && own != holds.end() && own->second != TopicHold{} &&
+  return level_ >= kLevelOfGrownQueues && own != holds.end() && own->second != TopicHold{} &&
          own->second.partitions < std::ssize(queue.partitions);
 }
 

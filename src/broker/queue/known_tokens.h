@@ -1,4 +1,4 @@
-// KnownTokensCall: asks the leader of a queue's partition which tokens it has, since metadata::kLevelOfIdBudget. A gateway
+// KnownTokensCall: asks the leader of a queue's partition which tokens it has, since metadata::kLevelOfGrownQueues. A gateway
 // sends it after the queue has got more partitions. See docs/design/unique-jobs.md.
 #pragma once
 

@@ -169,7 +169,7 @@ Task<QueueToWrite> queue_to_write(Client& client, const std::string& name) {
     co_await refuse(Code::kConflict,
                     metadata::level_refusal("Adding jobs by this route needs", metadata::kLevelOfAddTokens));
   QueueToWrite found{{std::move(topic), std::move(applied.settings)},
-                     applied.level >= metadata::kLevelOfIdBudget,
+                     applied.level >= metadata::kLevelOfGrownQueues,
                      applied.has_grown};
   co_return found;
 }
