@@ -152,7 +152,6 @@ bool PartitionHost::restore(const Slice& snapshot) {
   partition::RecentEnds ends;
   if (!is_usable(partition_.restore(snapshot.bytes(), &ends), state_name())) return false;
   if (!ends.is_empty()) rare_.edit().ends = std::move(ends);
-  if (!is_usable(partition_.restore(snapshot.bytes()), state_name())) return false;
   shard_.state_budget().count(id_, StateBytes::of(partition_));
   shard_.queue_events().groups_changed(*this);
   led_term_ = Term();  // restoring steps down
