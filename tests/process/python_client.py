@@ -213,7 +213,8 @@ class PythonClient(ProcessTest):
 
     def test_the_recipe_for_processes(self):
         broker = self.broker_with()
-        program = self.start_program(recipe("python.md", "processes=").replace("localhost:9094", broker.http))
+        source = recipe("python.md", "processes=").replace("processes=", 'start_method="spawn", processes=')
+        program = self.start_program(source.replace("localhost:9094", broker.http))
         path = "/api/queues/pictures/job?partition=0&offset=0"
         until("the job is accepted", lambda: Http(broker).ask("GET", path)[1].get("outcome") == "accepted")
         program.terminate()

@@ -7,12 +7,14 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from types import FrameType
 
+from ._engine.journal import logger
 from ._engine.stop import Stop
 from ._time import clock
 
 NUMBERS = signal.SIGTERM, signal.SIGINT
 DEFAULTS = signal.SIG_DFL, signal.default_int_handler
 EXIT_SECONDS = 5
+NOTICE_SECONDS = 1  # a process that ends sooner needs no explanation
 
 
 class Listener:
@@ -66,8 +68,13 @@ def _end_program(number: int, grace_ends_at: float, blocks_main: bool) -> None:
     """Without the worker, the signal would have ended the program's other threads and tasks."""
     if blocks_main:
         threading.main_thread().join()  # the code after run()
-    while clock() < grace_ends_at:
+    ends_at = max(grace_ends_at, clock()) + EXIT_SECONDS
+    time.sleep(NOTICE_SECONDS)
+    if _handler_of(number) in DEFAULTS:
+        hint = " Press Ctrl-C to end it now." if _handler_of(signal.SIGINT) in DEFAULTS else ""
+        logger.warning("The process still runs, because a server, a thread or other work is active. "
+                       "It ends in %.0f s.%s", max(ends_at - clock(), 0), hint)
+    while clock() < ends_at:
         time.sleep(0.1)
-    time.sleep(EXIT_SECONDS)
     if _handler_of(number) in DEFAULTS:
         os.kill(os.getpid(), number)

@@ -16,10 +16,10 @@ export async function oneJob() {
     await worker.end();
 }
 
-export async function webServer() {
+export async function webServer(graceMs = 1000) {
     await addOne();
     net.createServer().listen(0, "127.0.0.1");
-    await work(() => say("ready"), { graceMs: 1000 }).running;
+    await work(() => say("ready"), { graceMs: Number(graceMs) }).running;
     await sleep(100);
     say("cleaned up");
 }

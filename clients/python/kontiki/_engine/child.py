@@ -17,6 +17,8 @@ from .handlers import Handlers
 
 POLL_MS = 100
 EXIT_POLL_SECONDS = 0.002
+NO_FORK_SERVER = 255  # the exit code that multiprocessing gives all children of a fork server that has ended
+ORPHAN_EXIT_SECONDS = 0.5  # after SIGKILL; the end of such a child cannot always be seen
 
 # A forked process must not keep these open, or the children would not notice their parent's end.
 _parent_ends: set[Connection] = set()
@@ -37,6 +39,7 @@ class Child:
     def __init__(self, start_method: str, lock: threading.Lock, handlers: Handlers, max_memory: int | None) -> None:
         self.jobs = 0
         self._lock = lock
+        self._has_fork_server = start_method == "forkserver"
         context: Any = multiprocessing.get_context(start_method)
         with lock:
             self._pipe, its_pipe = context.Pipe()
@@ -57,7 +60,8 @@ class Child:
 
     def is_alive(self) -> bool:
         with self._lock:
-            return self._process.exitcode is None
+            code = self._process.exitcode
+        return self._is_orphan_alive() if self._may_be_orphan(code) else code is None
 
     def send(self, message: object) -> None:
         with suppress(ConnectionError):  # `receive` notices the child's end
@@ -90,10 +94,16 @@ class Child:
         while clock() < deadline and self.is_alive():
             time.sleep(EXIT_POLL_SECONDS)
         self.kill()
+        killed_at = clock()
         while self.is_alive():
+            with self._lock:
+                if self._may_be_orphan(self._process.exitcode) and clock() >= killed_at + ORPHAN_EXIT_SECONDS:
+                    break
             time.sleep(EXIT_POLL_SECONDS)
         self.forget()
         code = self._process.exitcode
+        if self._may_be_orphan(code):
+            return f"exited with {code}, or its exit code was lost with the fork server"
         names = {-number: number.name for number in signal.Signals}
         return f"exited with {code}" if code >= 0 else f"was killed by {names.get(code, f'signal {-code}')}"
 
@@ -101,6 +111,18 @@ class Child:
         """Sends no signal, because the id of a child that has ended long ago may name another process."""
         with self._lock:
             self._close_pipes()
+
+    def _may_be_orphan(self, exit_code: int | None) -> bool:
+        """SIGTERM to the worker's process group ends the fork server, and its children run on."""
+        return self._has_fork_server and exit_code == NO_FORK_SERVER
+
+    def _is_orphan_alive(self) -> bool:
+        """It needs both signs: a zombie keeps its id, and a process that it has forked keeps its pipe."""
+        try:
+            os.kill(self._process.pid, 0)
+        except (ProcessLookupError, PermissionError):
+            return False
+        return not any(events & select.POLLHUP for _, events in self._poll.poll(0))
 
     def _close_pipes(self) -> None:
         for end in (self._pipe, self._lifeline, self._its_lifeline):

@@ -64,13 +64,13 @@ class Children:
     def open(self) -> None:
         atexit.register(self.close)  # multiprocessing would wait for the children of a worker on a daemon thread
         for child in [self._start() for _ in range(self._options.count)]:
-            if self._becomes_ready(child):
+            if child is not None and self._becomes_ready(child):
                 self._idle.append(child)
 
     def run(self, handler: Handler, lease: Lease) -> Outcome:
         try:
             child = self._take_idle()
-            if child is None and (self._stop.has_begun or not self._becomes_ready(child := self._start())):
+            if child is None and ((child := self._start()) is None or not self._becomes_ready(child)):
                 return Outcome(GIVE_BACK)
         except KontikiError as error:
             return Outcome(GIVE_BACK, fatal=error)
@@ -125,12 +125,17 @@ class Children:
             self._all.discard(child)
             child.forget()
 
-    def _start(self) -> Child:
+    def _start(self) -> Child | None:
+        """Returns None after a stop."""
+        if self._stop.has_begun:
+            return None
         method = self._start_method()
         try:
             with self._reporter.paused():
                 child = Child(method, self._lock, self._handlers, self._options.max_memory)
         except Exception as error:
+            if self._stop.has_begun:  # its signal may have ended the fork server
+                return None
             raise self._start_failure(f"has not started: {error}") from error
         self._all.add(child)
         return child

@@ -33,7 +33,7 @@ export class Runner {
         readonly plan: Plan,
         private readonly settings: Settings,
         private readonly handlers: Handlers,
-        private readonly log: WorkerLog,
+        readonly log: WorkerLog,
     ) {
         this.#slots = new Slots(plan.concurrency);
         if (Shortcut.serves(plan)) this.#shortcut = new Shortcut();

@@ -3,12 +3,14 @@ import { constants } from "node:os";
 
 import { nowMs, setTimeout, timerMsUntil } from "../clock.js";
 import type { Runner } from "./runner.js";
+import type { WorkerLog } from "./worker-log.js";
 
 const SIGNALS = ["SIGTERM", "SIGINT"] as const;
 const OURS = Symbol.for("kontiki.listener"); // also marks the listener of another copy of the package
 const ECHO_MS = 500; // npm forwards a Ctrl-C that the process has got already
 const CLEANUP_MS = 5000; // for the application's code after run()
 const HURRIED_CLEANUP_MS = 1000;
+const NOTICE_MS = 1000; // a process that ends sooner needs no explanation
 
 interface Shutdown {
     signal: NodeJS.Signals;
@@ -33,7 +35,7 @@ export function watchSignals(runner: Runner): () => void {
         runners.delete(runner);
         if (runners.size > 0) return;
         for (const [signal, listener] of listeners) process.off(signal, listener);
-        if (shutdown?.endsProcess) endProcessLater(shutdown);
+        if (shutdown?.endsProcess) endProcessLater(shutdown, runner.log);
         shutdown = undefined;
     };
 }
@@ -53,12 +55,20 @@ function onSignal(signal: NodeJS.Signals): void {
     }
 }
 
-/** The timer does not keep the process alive. It fires only if something else does, such as a web server. */
-function endProcessLater({ signal, at, graceMs, isHurried }: Shutdown): void {
+/** The timers do not keep the process alive. They fire only if something else does, such as a web server. */
+function endProcessLater({ signal, at, graceMs, isHurried }: Shutdown, log: WorkerLog): void {
     const endsAt = isHurried ? nowMs() + HURRIED_CLEANUP_MS : Math.max(at + graceMs, nowMs()) + CLEANUP_MS;
+    setTimeout(() => raise(signal), timerMsUntil(endsAt)).unref();
+    if (isHurried) return;
     setTimeout(() => {
-        // The kernel drops a signal without a listener for the first process of a container.
-        if (process.pid === 1 && runners.size === 0) process.exit(128 + constants.signals[signal]);
-        process.kill(process.pid, signal);
-    }, timerMsUntil(endsAt)).unref();
+        const endsAtCtrlC = process.listenerCount("SIGINT") === 0;
+        if (endsAtCtrlC && process.pid === 1) process.once("SIGINT", () => raise("SIGINT"));
+        log.lingering(timerMsUntil(endsAt), endsAtCtrlC);
+    }, NOTICE_MS).unref();
+}
+
+function raise(signal: NodeJS.Signals): void {
+    // The kernel drops a signal without a listener for the first process of a container.
+    if (process.pid === 1 && runners.size === 0) process.exit(128 + constants.signals[signal]);
+    process.kill(process.pid, signal);
 }

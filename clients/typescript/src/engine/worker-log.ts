@@ -36,8 +36,14 @@ export class WorkerLog {
         else this.#write("info", `${line}.`);
     }
 
+    lingering(leftMs: number, endsAtCtrlC: boolean): void {
+        const why = "The process still runs, because a server, a timer or other work is active.";
+        const hint = endsAtCtrlC ? " Press Ctrl-C to end it now." : "";
+        this.#write("warn", `${why} It ends in ${Math.round(leftMs / 1000)} s.${hint}`);
+    }
+
     isolating(job: Job): void {
-        const news = "has its last try after a crash. The worker runs one job at a time for it.";
+        const news = "has its last try after a crash. It runs alone, once no other job runs.";
         this.#write("warn", `${subjectOf(job)} ${news}`);
     }
 
