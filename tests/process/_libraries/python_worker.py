@@ -18,6 +18,7 @@ import weakref
 from pathlib import Path
 
 import kontiki
+from kontiki._engine import suspects
 
 LEAKED = []
 PICTURES = weakref.WeakSet()
@@ -125,6 +126,8 @@ async def serve():
 way, plan = sys.argv[1], json.loads(sys.argv[2])
 options = plan["worker"]
 has_server = options.pop("has_server", False)
+if options.pop("has_endless_drain", False):
+    suspects.DRAIN_SECONDS_FIRST = suspects.DRAIN_SECONDS_MAX = 3600
 if way not in ("threads", "asyncio"):
     options.update(processes=options.pop("concurrency", 1), start_method=way)
 worker = kontiki.Worker(kontiki.Client(plan["urls"]), plan["queues"], **{"on_error": on_error, **options})

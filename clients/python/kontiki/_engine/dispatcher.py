@@ -18,9 +18,9 @@ from .routes import BATCH_MAX, Reply, Routes
 from .runner import Outcome, Runner, Threads
 from .settler import TIMEOUT_SECONDS_FIRST, TIMEOUT_SECONDS_MAX, Settler
 from .stop import Stop
-from .suspects import Suspects
+from .suspects import Step, Suspects
 from .unknown_names import UnknownNames
-from .verdict import GIVE_BACK
+from .verdict import GIVE_BACK, Verdict
 from .watchdog import Watchdog
 
 # Renewals and verdicts are repeated at this pace, because a new leader gives an overdue lock only one second.
@@ -102,6 +102,10 @@ class Dispatcher:
         return self._reserved + sum(not lease.is_stuck for lease in self._leases)
 
     @property
+    def _busy_since(self) -> float:
+        return min((one.started_at for one in self._leases if one.is_running and not one.is_stuck), default=math.inf)
+
+    @property
     def _may_refill(self) -> bool:
         return not self._stop.has_begun and self._free >= 0 and not self._suspects.limits_takes
 
@@ -126,6 +130,7 @@ class Dispatcher:
         if now >= tick_at:
             self._renewer.tick(self._leases, now)
             self._watch_handlers(now)
+            self._suspects.tick(self._busy_since, now)
             self._settler.tick(may_take=self._may_refill)
             if now >= self._check_at:
                 self._check_at = math.inf
@@ -187,21 +192,21 @@ class Dispatcher:
     def _admit(self, lease: Lease, now: float) -> bool:
         """Starts the job, or gives it a verdict. Returns False if it must wait."""
         assert not lease.is_running and not lease.is_decided
-        step = "start"
+        step: Step = "start"
         if self._stop.has_begun or lease.is_lost:
-            step = "give back"
+            step = GIVE_BACK
         elif lease.job.name not in self._handlers:
-            self._settler.add(lease, self._unknown_names.verdict_for(lease, now))
-            return True
+            step = self._unknown_names.verdict_for(lease, now)
         elif lease.lock_used(now) > LOCK_USED_MAX:
             step = "wait"
         elif self._shares_process and lease.is_last_try and lease.job.attempt > 1:
-            step = self._suspects.judge(lease, is_alone=self._active == 1)
-        if step == "give back":
-            self._settler.add(lease, GIVE_BACK)
+            step = self._suspects.judge(lease, self._busy_since, now, is_alone=self._active == 1)
+        if isinstance(step, Verdict):
+            self._settler.add(lease, step)
         elif step == "start":
             handler = self._handlers[lease.job.name]
             lease.is_running = True
+            lease.started_at = now
             lease.times_out_at = now + max(handler.timeout, BEGIN_SECONDS_MIN)
             self._slots.spawn(partial(self._runner.run, handler, lease), partial(self._on_ended, lease))
         return step != "wait"

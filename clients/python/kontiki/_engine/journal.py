@@ -35,7 +35,7 @@ class Journal:
             logger.error("The worker %s has stopped: %s", self.worker, failure)
 
     def suspect(self, lease: Lease) -> None:
-        logger.warning("%s has its last try after a crash. The worker runs one job at a time for it.", _subject(lease))
+        logger.warning("%s has its last try after a crash. It runs alone, once no other job runs.", _subject(lease))
 
     def error(self, error: BaseException, lease: Lease | None = None, verdict: Verdict | None = None) -> None:
         is_chosen = isinstance(error, (Reject, Retry))

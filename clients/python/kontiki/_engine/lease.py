@@ -24,6 +24,7 @@ class Lease:
     is_suspect: bool | None = None  # see Suspects
 
     is_running: bool = False  # a runner has it
+    started_at: float = math.inf  # when the runner got it
     has_begun: bool = False  # the runner has called the handler
     times_out_at: float = math.inf
     abort_verdict: Verdict | None = None  # replaces the handler's verdict

@@ -1,21 +1,27 @@
 """Keeps a crash from costing other jobs their last tries.
 
 A suspect is a job in its last try whose previous try has ended without a verdict. It has crashed its worker, or it ran
-beside the job that did. So it runs alone.
+beside the job that did. So it runs alone. For that the worker drains: it lets its other jobs end, for a limited time.
 """
-from collections import deque
 from dataclasses import dataclass, field
 from functools import partial
 from typing import Literal
 
+from .._time import between
 from .lease import Lease
 from .loop import Pool
 from .reporter import Reporter
 from .routes import Routes
+from .verdict import GIVE_BACK, Verdict, snooze
 
 ASKING_SECONDS = 2
 SINGLE_TAKES = 3  # a queue hands out old and fresh jobs in turns
 REMEMBERED_MAX = 1000  # then the oldest is forgotten
+DRAIN_SECONDS_FIRST = 5
+DRAIN_SECONDS_MAX = 60
+DRAIN_GROWTH = 0.25  # for each second that the suspect has waited
+
+Step = Literal["start", "wait"] | Verdict
 
 
 @dataclass
@@ -26,7 +32,9 @@ class Suspects:
     _asking: set[Lease] = field(default_factory=set)
     _single_takes: int = 0
     _chosen: Lease | None = None  # runs alone, or waits for that
-    _given_back: deque[tuple[str, int, int]] = field(default_factory=lambda: deque(maxlen=REMEMBERED_MAX))
+    _first_seen_at: dict[tuple[str, int, int], float] = field(default_factory=dict)  # of those that were given back
+    _drain_began_at: float = 0
+    _drain_seconds: float = 0
 
     @property
     def limits_takes(self) -> bool:
@@ -39,7 +47,14 @@ class Suspects:
     def on_empty_take(self) -> None:
         self._single_takes = 0
 
-    def judge(self, lease: Lease, *, is_alone: bool) -> Literal["start", "wait", "give back"]:
+    def tick(self, busy_since: float, now: float) -> None:
+        """Ends a drain that takes too long. `busy_since` is the start of the oldest running job."""
+        if self._chosen is not None and self._chosen.is_running and not self._chosen.is_stuck:
+            self._drain_began_at = now
+        elif now >= min(self._drain_began_at, busy_since) + self._drain_seconds:
+            self._single_takes = 0
+
+    def judge(self, lease: Lease, busy_since: float, now: float, *, is_alone: bool) -> Step:
         """For a last try that is not the first."""
         if lease.is_suspect is None:
             if lease not in self._asking:
@@ -48,19 +63,41 @@ class Suspects:
             return "wait"
         if not lease.is_suspect:
             return "start"
-        # A crash would also cost a waiting job its try. But a job that is given back goes behind the backlog, and
-        # might never find the worker idle. So it waits when it comes for the second time.
-        place = lease.job.queue, lease.job.partition, lease.job.offset
-        is_vacant = self._chosen is None or self._chosen is lease or self._chosen.is_decided or self._chosen.is_stuck
-        if is_alone or (is_vacant and place in self._given_back):
+        if is_alone:
             self._chosen = lease
-            return "start" if is_alone else "wait"
-        self._given_back.append(place)
-        return "give back"
+            self._drain(DRAIN_SECONDS_FIRST, now)
+            return "start"
+        if lease is self._chosen and self._single_takes:
+            return "wait"
+        waited = self._note(lease, now)
+        seconds = min(DRAIN_SECONDS_FIRST + DRAIN_GROWTH * (waited or 0), DRAIN_SECONDS_MAX)
+        if lease is self._chosen or now >= busy_since + seconds:
+            return snooze(seconds * between(1, 2))
+        if self._chosen is None or self._chosen.is_decided or self._chosen.is_stuck:
+            self._drain(seconds, now)
+            # A crash would also cost a waiting job its try. But a job that is given back goes behind the backlog, and
+            # might never find the worker idle. So it waits when it comes again.
+            if waited is not None:
+                self._chosen = lease
+                return "wait"
+        return GIVE_BACK
+
+    def _drain(self, seconds: float, now: float) -> None:
+        self._single_takes = SINGLE_TAKES
+        self._drain_began_at, self._drain_seconds = now, seconds
+
+    def _note(self, lease: Lease, now: float) -> float | None:
+        """Returns the time since the suspect first came, or None for a new one."""
+        place = lease.job.queue, lease.job.partition, lease.job.offset
+        if place in self._first_seen_at:
+            return now - self._first_seen_at[place]
+        self._first_seen_at[place] = now
+        if len(self._first_seen_at) > REMEMBERED_MAX:
+            del self._first_seen_at[next(iter(self._first_seen_at))]
+        return None
 
     def _on_told(self, lease: Lease, last_error: str | None) -> None:
         self._asking.remove(lease)
         lease.is_suspect = last_error is None or last_error.endswith("without a verdict")
         if lease.is_suspect:
-            self._single_takes = SINGLE_TAKES
             self.reporter.write(partial(self.reporter.journal.suspect, lease))

@@ -4,12 +4,11 @@ import type { Delivery } from "./delivery.js";
 import type { Isolation } from "./isolation.js";
 import { isFresh, type Lease } from "./lease.js";
 import type { Routes } from "./routes.js";
-import { GIVE_BACK, snooze, type Verdict } from "./verdict.js";
+import { GIVE_BACK, type Verdict } from "./verdict.js";
 
 const RULES_AGE_MS_MAX = 60_000;
 const LOOKUP_MS = 2000;
 const CRASH_REASON_END = "without a verdict";
-const SUSPECT_WAIT_MS = 1;
 
 /** Holds a taken job until its lock is certain, and until it is known whether the job is a suspect (see Isolation). */
 export class Admission {
@@ -71,7 +70,7 @@ export class Admission {
             } else if (kind === "suspect") {
                 const fate = this.judge(lease);
                 if (fate === "wait") continue;
-                if (fate === "giveBack") verdict = snooze(SUSPECT_WAIT_MS);
+                if (fate !== "start") verdict = fate;
             }
             this.#held.delete(lease);
             yield [lease, verdict];

@@ -57,7 +57,8 @@ export class Dispatcher {
         this.#shortcut = shortcut && new Shortcut(shortcut);
         this.#held = new Holdings(plan.concurrency, this.#slots);
         this.#reporter = new Reporter(post);
-        this.#admission = new Admission(routes, (lease) => isolation.judge(this, lease), this.#onExamined.bind(this));
+        const judge = (lease: Lease) => isolation.judge(this, lease, nowMs());
+        this.#admission = new Admission(routes, judge, this.#onExamined.bind(this));
         this.#renewer = new Renewer(routes, this.#reporter, this.#onRenewed.bind(this), this.#onLost.bind(this));
         this.#watchdog = new Watchdog(plan, this.#slots, loop, this.#reporter, post);
         this.#settler = new Settler(routes, this.#reporter, (settled, taken) => this.#onSettled(settled, taken));
@@ -66,6 +67,10 @@ export class Dispatcher {
 
     get jobsAtRisk(): number {
         return this.#reserved + this.#held.unsettled.filter((lease) => !lease.isStuck(nowMs())).length;
+    }
+
+    get busySince(): number {
+        return this.#held.busySince(nowMs());
     }
 
     get hasHandlerInTime(): boolean {
@@ -121,6 +126,7 @@ export class Dispatcher {
         this.#closeShortcut();
         this.#collectSuccesses(this.#held.bySlot.keys());
         this.#watchHandlers(now);
+        this.isolation.tick(now);
         this.#renewer.tick(this.#held.all, now);
         this.#settler.tick(this.#mayRefill);
         this.#stepSoon();

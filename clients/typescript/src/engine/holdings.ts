@@ -1,5 +1,6 @@
 import assert from "node:assert";
 
+import { nowMs } from "../clock.js";
 import { Lease, type Taken } from "./lease.js";
 import type { Slots } from "./slots.js";
 
@@ -27,6 +28,11 @@ export class Holdings {
         );
     }
 
+    busySince(now: number): number {
+        const running = [...this.bySlot.values()].filter((lease) => !lease.isStuck(now));
+        return running.reduce((oldest, lease) => Math.min(oldest, lease.startedAt), Infinity);
+    }
+
     add(taken: Taken): Lease {
         const lease = new Lease(taken);
         this.all.add(lease);
@@ -37,6 +43,7 @@ export class Holdings {
     place(lease: Lease): number {
         lease.slot = this.#emptySlots.pop();
         assert(lease.slot !== undefined, "A take has brought more jobs than there are slots.");
+        lease.startedAt = nowMs();
         this.bySlot.set(lease.slot, lease);
         this.slots.noteLock(lease.slot, lease);
         return lease.slot;

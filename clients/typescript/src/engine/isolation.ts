@@ -1,22 +1,32 @@
+import { jittered } from "../clock.js";
 import type { Lease } from "./lease.js";
+import { snooze, type Verdict } from "./verdict.js";
 
 const SINGLE_TAKES = 3; // a suspect that was given back may come behind other jobs
 const GIVEN_BACK_MAX = 1000; // then the oldest is forgotten
+const GIVE_BACK_WAIT_MS = 1;
+const DRAIN_MS_FIRST = 5000;
+const DRAIN_MS_MAX = 60_000;
+const DRAIN_GROWTH = 0.25; // for each millisecond that the suspect has waited
 
 export interface Member {
     /** The jobs that a crash would cost a try: those that the worker holds, and those that its take may bring. */
     readonly jobsAtRisk: number;
+    /** The start of the oldest running job that is not stuck, or Infinity. */
+    readonly busySince: number;
 }
 
 /**
  * A suspect is a last try whose previous try has ended without a verdict. It has crashed its process, or has run beside
- * a job that did. It runs alone in the process, so all workers share this class.
+ * a job that did. It runs alone in the process, so all workers share this class. For that they drain: they let their
+ * other jobs end, for a limited time.
  */
 export class Isolation {
     /** The workers that have seen a suspect, with the number of their further takes of one job. */
     readonly #singleTakes = new Map<Member, number>();
-    readonly #givenBack = new Set<string>();
-    #waiting?: Lease;
+    readonly #firstSeenAt = new Map<string, number>(); // of the suspects that were given back
+    #chosen?: Lease; // runs alone, or waits for that
+    #drain = { beganAt: 0, limitMs: 0 };
 
     constructor(private readonly members: Set<Member>) {}
 
@@ -26,19 +36,33 @@ export class Isolation {
 
     /**
      * A crash would cost a waiting suspect its try, so it is given back. But behind a backlog it would then never come
-     * alone. So at its second delivery it waits for the other jobs' ends, unless another suspect waits.
+     * alone. So when it comes again it waits for the other jobs' ends, unless another suspect waits.
      */
-    judge(member: Member, suspect: Lease): "start" | "wait" | "giveBack" {
+    judge(member: Member, suspect: Lease, now: number): "start" | "wait" | Verdict {
+        if (this.#jobsAtRisk() === 1) {
+            this.#singleTakes.set(member, SINGLE_TAKES);
+            this.#drain = { beganAt: now, limitMs: DRAIN_MS_FIRST };
+            this.#chosen = suspect;
+            return "start";
+        }
+        if (suspect === this.#chosen && this.isActive) return "wait";
+        const waitedMs = this.#note(suspect, now);
+        const limitMs = Math.min(DRAIN_MS_FIRST + DRAIN_GROWTH * (waitedMs ?? 0), DRAIN_MS_MAX);
+        if (suspect === this.#chosen || now >= this.#busySince() + limitMs) return snooze(jittered(limitMs, 1, 2));
         this.#singleTakes.set(member, SINGLE_TAKES);
-        if (this.#waiting?.isDecided || this.#waiting?.slot !== undefined) this.#waiting = undefined;
-        if (this.#jobsAtRisk() === 1) return "start";
-        const { queue, partition, offset } = suspect.delivery;
-        const place = `${queue} ${partition} ${offset}`;
-        if (this.#givenBack.has(place)) this.#waiting ??= suspect;
-        if (this.#waiting === suspect) return "wait";
-        const [oldest = ""] = this.#givenBack.add(place);
-        if (this.#givenBack.size > GIVEN_BACK_MAX) this.#givenBack.delete(oldest);
-        return "giveBack";
+        if (!this.#chosen || this.#chosen.isDecided || this.#chosen.isStuck(now)) {
+            this.#drain = { beganAt: now, limitMs };
+            if (waitedMs !== undefined) this.#chosen = suspect;
+        }
+        return suspect === this.#chosen ? "wait" : snooze(GIVE_BACK_WAIT_MS);
+    }
+
+    /** Ends a drain that takes too long. */
+    tick(now: number): void {
+        if (!this.isActive) return;
+        const { beganAt, limitMs } = this.#drain;
+        if (this.#chosen?.slot !== undefined && !this.#chosen.isStuck(now)) this.#drain.beganAt = now;
+        else if (now >= Math.min(beganAt, this.#busySince()) + limitMs) this.#singleTakes.clear();
     }
 
     /** The number of jobs that a worker with free slots may take now. It must then send that take. */
@@ -54,6 +78,20 @@ export class Isolation {
     /** For a worker that has ended, or whose single take has found no job. */
     end(member: Member): void {
         this.#singleTakes.delete(member);
+    }
+
+    /** Returns the time since the suspect first came, or nothing for a new one. */
+    #note({ delivery: { queue, partition, offset } }: Lease, now: number): number | undefined {
+        const place = `${queue} ${partition} ${offset}`;
+        const seenAt = this.#firstSeenAt.get(place);
+        if (seenAt !== undefined) return now - seenAt;
+        const [oldest = ""] = this.#firstSeenAt.set(place, now).keys();
+        if (this.#firstSeenAt.size > GIVEN_BACK_MAX) this.#firstSeenAt.delete(oldest);
+        return undefined;
+    }
+
+    #busySince(): number {
+        return Math.min(...[...this.members].map((member) => member.busySince));
     }
 
     #jobsAtRisk(): number {

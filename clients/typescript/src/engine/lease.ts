@@ -26,6 +26,8 @@ export class Lease implements Taken {
 
     /** Set while the Runner has the job. */
     slot?: number;
+    /** When the Runner got the job. */
+    startedAt = Infinity;
     /** Replaces the handler's verdict. */
     abortVerdict?: Verdict;
     /** From then on, an aborted handler that still runs is stuck. */
