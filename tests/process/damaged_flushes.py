@@ -13,7 +13,7 @@ class DamagedFlushes(CommandTest):
         for value in b"first", b"<lost>", b"<lost>", b"last":
             self.kcat(broker, "-P", "-t", "t", stdin=value)
         broker.stop()
-        wal, = (path for path in broker.files() if path.suffix == ".wal")
+        wal, = (path for path in broker.files() if path.suffix == ".wal" and b"<lost>" in path.read_bytes())
         # An idle broker may write a seal between the two messages, so all bytes between them are damaged.
         content = wal.read_bytes()
         begin, end = content.index(b"<lost>"), content.rindex(b"<lost>") + 1
