@@ -50,7 +50,8 @@ class KeptEndsTest : public QueuesTest {
   }
   multiraft::Replica& replica(std::size_t i) { return *world.host(i, "t", 0)->replica(); }
   void let_lead(std::size_t i) {
-    if (leader() != i) replica(leader()).transfer_leader(World::node_id(i));
+    run(2);  // a new leader hands over only to a follower that has answered it
+    ASSERT_TRUE(leader() == i || replica(leader()).transfer_leader(World::node_id(i)));
     ASSERT_TRUE(world.wait([&] { return world.leader("t", 0) == i; }));
   }
 };
