@@ -28,7 +28,7 @@ lint_libraries() {
         tests/console/_install.sh clients/typescript/lint &&
         npm run --silent --prefix clients/typescript/lint lint &&
         clients/typescript/lint/node_modules/.bin/eslint --no-config-lookup --rule '{no-unused-vars: 2, eqeqeq: 2}' \
-            tests/process/{_libraries,_node}/*.mjs tests/ecosystem/node/*.{mjs,cjs} clients/typescript/build.mjs
+            tests/process/{_libraries,_node_workers}/*.mjs tests/ecosystem/node/*.{mjs,cjs} clients/typescript/build.mjs
 }
 
 # Some scripts have no suffix, such as those of the Debian package.

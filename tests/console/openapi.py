@@ -82,7 +82,7 @@ class OpenApi(ConsoleTest):
     def test_the_file_names_every_route_of_the_gateway(self):
         sources = "".join(file.read_text() for file in (ROOT / "src" / "gateway").rglob("*.cc"))
         documented = {re.sub(r"{\w+}", "{}", line) for line in OPERATIONS}
-        routes = re.findall(r'(?:"([A-Z]+)",\s*)?"(/(?:api/|queues/|topics/{}/messages)[^" ]*)(?<!/)"', sources)
+        routes = re.findall(r'(?:"([A-Z]+)",\s*)?(?<!== )"(/(?:api/|queues/|topics/{}/messages)[^" ]*)(?<!/)"', sources)
         registry = "".join(file.read_text() for file in (ROOT / "src" / "gateway" / "schemas").glob("*.cc"))
         routes += re.findall(r'"([A-Z]+)",\s*"(/[^"]*)"', registry)
         routes += [(method, path) for method in re.findall(r'"([A-Z]+)", path,', registry)

@@ -12,7 +12,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "process"))
 from _libraries import ROOT  # noqa: E402
-from _node import NodeTest, Program  # noqa: E402
+from _node_workers import NodeTest, Program  # noqa: E402
 
 TOOLS = ROOT / "tests/ecosystem/node"
 MODULES = TOOLS / "node_modules"

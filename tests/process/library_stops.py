@@ -6,7 +6,7 @@ from pathlib import Path
 
 from _cluster import HANG_SECONDS
 from _libraries.scene import play, same
-from _node import NodeTest
+from _node_workers import NodeTest
 
 NOTICE = r"has stopped\.\n.*The process still runs, because .* It ends in 3\d\d\d s\. Press Ctrl-C to end it now\.\n"
 

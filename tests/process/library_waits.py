@@ -1,4 +1,4 @@
-"""A drain for a last try is bounded, and repeats have jitter. _node/waits.mjs has the twins of PythonRules."""
+"""A drain for a last try is bounded, and repeats have jitter. _node_workers/waits.mjs has the twins of PythonRules."""
 import importlib
 import math
 import sys
@@ -7,7 +7,7 @@ from unittest.mock import Mock
 
 from _libraries import WITH_PYTHON_LIBRARY
 from _libraries.scene import LANGUAGES, play, same
-from _node import NodeTest
+from _node_workers import NodeTest
 
 sys.path.insert(0, WITH_PYTHON_LIBRARY["PYTHONPATH"])
 Unavailable = importlib.import_module("kontiki").Unavailable

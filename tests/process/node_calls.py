@@ -5,7 +5,7 @@ from pathlib import Path
 
 from _certificates import Certificates, write_settings
 from _http import Http
-from _node import NodeTest
+from _node_workers import NodeTest
 
 
 class NodeCalls(NodeTest):

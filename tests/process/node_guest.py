@@ -3,7 +3,7 @@ import os
 import unittest
 from pathlib import Path
 
-from _node import NodeTest
+from _node_workers import NodeTest
 
 
 class NodeGuest(NodeTest):

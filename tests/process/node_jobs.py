@@ -5,7 +5,7 @@ import unittest
 
 from _cluster import HANG_SECONDS, wait_until
 from _libraries.proxy import Proxy
-from _node import NodeTest
+from _node_workers import NodeTest
 
 
 class NodeJobs(NodeTest):

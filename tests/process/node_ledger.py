@@ -3,7 +3,7 @@ import json
 import unittest
 
 from _cluster import HANG_SECONDS, wait_until
-from _node import NodeTest
+from _node_workers import NodeTest
 
 QUEUES = {"mixed": ["crash", "sound", "leak", "compute", "hang", *["sound"] * 6], "plain": ["compute", *["sound"] * 4]}
 NODE = ("prlimit", "--core=0", "node", "--max-old-space-size=64")

@@ -6,7 +6,7 @@ import unittest
 
 from _cluster import BROKER, HANG_SECONDS, wait_until
 from _libraries import ROOT, link_typescript
-from _node import NodeTest, Program
+from _node_workers import NodeTest, Program
 
 BEFORE_ATTEMPTS = """
 import { Client, Worker } from "kontiki";

@@ -5,7 +5,7 @@ import time
 import unittest
 from pathlib import Path
 
-from _node import NodeTest
+from _node_workers import NodeTest
 
 
 class NodeSignals(NodeTest):
