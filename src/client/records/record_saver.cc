@@ -16,6 +16,7 @@
 
 #include <algorithm>
 #include <thread>
+#include <tuple>
 
 namespace kontiki::client {
 namespace {
@@ -251,9 +252,10 @@ Outcome<void> RecordSaver::save_other_topics() {
   for (TopicSaver& saver : savers_)
     if (!has_jobs(saver.topic())) others.push_back(&saver);
   // The shortest retention goes first, and -1 last.
-  std::ranges::stable_sort(others, {}, [](const TopicSaver* saver) {
-    return std::pair(static_cast<std::uint64_t>(saver->topic().retention("retention.bytes")),
-                     static_cast<std::uint64_t>(saver->topic().retention("retention.ms")));
+  std::ranges::sort(others, {}, [](const TopicSaver* saver) {
+    return std::tuple(static_cast<std::uint64_t>(saver->topic().retention("retention.bytes")),
+                      static_cast<std::uint64_t>(saver->topic().retention("retention.ms")),
+                      std::string_view(saver->topic().name));
   });
   for (TopicSaver* saver : others) {
     auto saved = save_in_rounds([&]() -> Outcome<Savers> {
