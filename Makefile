@@ -71,7 +71,7 @@ help:
 	@echo 'make fuzz SECONDS=n      run each fuzzer (FUZZ=name: one) for that long'
 	@echo 'make chaos SECONDS=n     cut links, break disks and kill brokers of a real cluster, at random for that long'
 	@echo 'make clients             real Kafka clients against three brokers: every client, every scenario (ONLY="kafkajs ...")'
-	@echo 'make ecosystem           the TypeScript library with esbuild, jest, vitest, Bun and Deno'
+	@echo 'make ecosystem           frameworks and tools of other makers, with real brokers (ONLY=spring: one script of tests/ecosystem)'
 	@echo 'make beside-kafka        the same requests to Kafka itself and to Kontiki, and Kafka Streams (needs Java)'
 	@echo 'make kafka-support       write docs/reference/kafka-support.md anew'
 	@echo 'make bench               measure the machine and Kontiki on it (ARGS="--scenario latency --seconds 5", ARGS=--list)'
@@ -259,8 +259,12 @@ clients: setup-build setup-test setup-clients librdkafka
 	@$(if $(ONLY)$(ARGS),true,KONTIKI=build/release/kontiki /usr/bin/python3 -B tests/clients/_sqs_clients.py)
 	@$(if $(ONLY)$(ARGS),true,KONTIKI=build/release/kontiki python3 -B tests/clients/_single_sign_on.py)
 
-ecosystem: setup-test release
-	@KONTIKI=$(CURDIR)/build/release/kontiki /usr/bin/python3 -B tests/ecosystem/node_tools.py
+ECOSYSTEM = $(filter-out _%,$(sort $(basename $(notdir $(wildcard tests/ecosystem/*.py)))))
+ecosystem: setup-test setup-clients
+	$(if $(filter-out $(ECOSYSTEM),$(ONLY)),$(error ONLY is "$(ONLY)". The tests are: $(ECOSYSTEM)))
+	@$(MAKE) --no-print-directory release
+	@for test in $(or $(ONLY),$(ECOSYSTEM)); do \
+	  echo "=== $$test"; KONTIKI=$(CURDIR)/build/release/kontiki env -u ONLY /usr/bin/python3 -B tests/ecosystem/$$test.py || exit; done
 
 kafka-support: setup-build
 	@$(call build,release,kontiki)
