@@ -211,7 +211,7 @@ void print_mirror_status(Io& io, const MirrorStatus& status) {
   if (!status.reason.empty()) fmt::print(io.out, "{}\n", printable(status.reason));
   if (status.troubled_topics > 0 && !remote::is_mirror_trouble(status.state))
     fmt::print(io.out, "with trouble: {} of {}\n", status.troubled_topics,
-               count_of(status.topics.size(), "topic"));
+               stored.hides_topics ? "its topics" : count_of(status.topics.size(), "topic"));
   if (!stored.topics.empty()) fmt::print(io.out, "topics: {}\n", printable(stored.topics));
   if (!stored.exclude.empty()) fmt::print(io.out, "without: {}\n", printable(stored.exclude));
   if (stored.omits_schemas) fmt::print(io.out, "schemas: not copied\n");

@@ -28,6 +28,11 @@ inline constexpr const char* kNameTaken = "name_taken";
 inline constexpr const char* kDeleted = "deleted";
 inline constexpr const char* kMadeAnew = "made_anew";
 inline constexpr const char* kCutBack = "cut_back";
+
+// Only the metadata knows whether such a stop still holds. A puller may report one that is over.
+inline bool is_stored_stop(const std::string& state) {
+  return state == kDeleted || state == kMadeAnew;
+}
 }  // namespace mirror_state
 
 struct MirrorProgressRequest {
@@ -77,8 +82,9 @@ struct MirrorProgressResponse {
     std::int64_t contact_ms = -1;
     std::vector<std::string> notes = {};  // sentences about groups that are not copied
     std::int64_t copied_bytes = 0;
-    std::vector<Topic> topics = {};  // by name
-    bool hides_topics = false;       // the user may not describe some
+    std::vector<Topic> topics = {};   // by name
+    bool hides_topics = false;        // the user may not describe some
+    std::int32_t hidden_trouble = 0;  // so many hidden topics have trouble
 
     friend bool operator==(const Mirror&, const Mirror&) = default;
     template <class V>
@@ -91,6 +97,7 @@ struct MirrorProgressResponse {
       v("copied_bytes", copied_bytes);
       v("topics", topics);
       v.tagged("hides_topics", hides_topics, 0, since(0));
+      v.tagged("hidden_trouble", hidden_trouble, 1, since(0));
     }
   };
 

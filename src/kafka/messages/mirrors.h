@@ -113,6 +113,7 @@ struct MirrorsResponse {
     std::string only = {};      // of the running promotion
     bool hides_topics = false;  // the user may not describe some copies
     bool omits_schemas = false;
+    std::int32_t hidden_trouble = 0;  // so many hidden copies have stopped
 
     friend bool operator==(const Mirror&, const Mirror&) = default;
     template <class V>
@@ -132,6 +133,7 @@ struct MirrorsResponse {
       v.tagged("exclude", exclude, 0, since(0));
       v.tagged("only", only, 1, since(0));
       v.tagged("hides_topics", hides_topics, 2, since(0));
+      v.tagged("hidden_trouble", hidden_trouble, 5, since(0));
       v.tagged("omits_schemas", omits_schemas, 7, since(0));
     }
   };

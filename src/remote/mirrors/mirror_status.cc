@@ -21,9 +21,7 @@ struct JoinedTopic {
 
 void add_progress(const kafka::MirrorProgressResponse::Topic& told, JoinedTopic& into) {
   MirrorStatus::Topic& shown = into.shown;
-  // A stop that the metadata lacks is over, or its copy is deleted.
-  const bool is_old_stop = told.state == mirror_state::kDeleted || told.state == mirror_state::kMadeAnew;
-  if (shown.state.empty() && !is_old_stop) {
+  if (shown.state.empty() && !mirror_state::is_stored_stop(told.state)) {
     shown.state = told.state;
     shown.reason = told.reason;
   }
@@ -101,6 +99,8 @@ MirrorStatus joined_status(kafka::MirrorsResponse::Mirror stored,
     if (is_promoted || one.name != status.stored.name) continue;
     for (const auto& topic : one.topics) add_progress(topic, topics[topic.name]);
     status.stored.hides_topics = status.stored.hides_topics || one.hides_topics;
+    // Several brokers may count the same topic.
+    status.stored.hidden_trouble = std::max(status.stored.hidden_trouble, one.hidden_trouble);
     if (one.state.empty()) continue;
     status.state = one.state;
     status.reason = one.reason;
@@ -111,6 +111,11 @@ MirrorStatus joined_status(kafka::MirrorsResponse::Mirror stored,
   if (is_promoted) status.state = mirror_state::kPromoted;
   if (status.stored.hides_topics && !is_promoted)
     status.notes.emplace_back("You may not describe all topics of the mirror, so its lag is not shown.");
+  if (status.stored.hidden_trouble > 0 && !is_promoted) {
+    status.troubled_topics = static_cast<std::size_t>(status.stored.hidden_trouble);
+    status.notes.emplace_back(
+        "A topic that you may not describe has trouble. Ask an administrator to run `kontiki mirror status`.");
+  }
   add_topics(std::move(topics), status);
   return status;
 }

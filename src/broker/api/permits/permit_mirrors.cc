@@ -17,6 +17,9 @@ Permit<kafka::MirrorsResponse> permit(const CallerRef& caller, kafka::MirrorsReq
       [caller](kafka::MirrorsResponse& response) {
         for (kafka::MirrorsResponse::Mirror& mirror : response.mirrors) {
           const std::size_t all = mirror.copies.size();
+          for (const auto& copy : mirror.copies)
+            if (!copy.stop.empty() && !copy.is_promoted && hides_topic(*caller, copy.topic))
+              ++mirror.hidden_trouble;
           drop_hidden(*caller, mirror.copies, &kafka::MirrorsResponse::Copy::topic);
           mirror.hides_topics = mirror.copies.size() < all;
           hide_topics_in_text(*caller, {}, mirror.refusal);
@@ -29,6 +32,10 @@ Permit<kafka::MirrorProgressResponse> permit(const CallerRef& caller, kafka::Mir
   return amended(need_cluster<Response>(caller, AclOperation::kDescribe), [caller](Response& response) {
     for (Response::Mirror& mirror : response.mirrors) {
       const std::size_t all = mirror.topics.size();
+      for (const Response::Topic& topic : mirror.topics)
+        if (!topic.state.empty() && !kafka::mirror_state::is_stored_stop(topic.state) &&
+            hides_topic(*caller, topic.name))
+          ++mirror.hidden_trouble;
       drop_hidden(*caller, mirror.topics, &Response::Topic::name);
       mirror.hides_topics = mirror.topics.size() < all;
       for (Response::Topic& topic : mirror.topics) hide_topics_in_text(*caller, {}, topic.reason);
