@@ -126,6 +126,11 @@ std::string JobIndex::broken_in_keys() const {
 }
 
 std::string Leader::broken_invariant() const {
+  for (const auto& [group, times] : ready_times_) {
+    const Window* known = live_.find(group);
+    if (known == nullptr) return "a group without a window has ready times";
+    if (std::string fault = times.broken_invariant(*known); !fault.empty()) return fault;
+  }
   for (const auto& [group, window] : live_.windows()) {
     std::string what = window.broken_invariant();
     if (const JobIndex* jobs = index(group); jobs != nullptr && what.empty())

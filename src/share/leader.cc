@@ -6,7 +6,10 @@ namespace kontiki::share {
 
 Leader::Leader(const Groups& replicated, std::int64_t now_ms) : live_(replicated) {
   live_.restart_locks(now_ms);
-  for (const auto& [group, window] : live_.windows()) settle(group, kNoDeadline);
+  for (const auto& [group, window] : live_.windows()) {
+    settle(group, kNoDeadline);
+    ready_times_[group] = ReadyTimes(window, now_ms);
+  }
 }
 
 void Leader::shorten_locks(std::int64_t now_ms, std::int64_t wall_ms) {
@@ -15,8 +18,12 @@ void Leader::shorten_locks(std::int64_t now_ms, std::int64_t wall_ms) {
   for (const auto& [group, window] : live_.windows()) settle(group, kNoDeadline);
 }
 
-void Leader::proposed(const Change& change) {
+void Leader::proposed(const Change& change, std::int64_t now_ms) {
   const std::int64_t before_ms = deadline_of(change.group);
+  if (change.kind != Change::Kind::kParts)
+    ready_times_.erase(change.group);
+  else if (const Window* window = live_.find(change.group))
+    ready_times_[change.group].apply(*window, change, now_ms);
   live_.apply(change);
   settle(change.group, before_ms);
   if (change.kind != Change::Kind::kParts) drop_index(change.group);

@@ -13,6 +13,7 @@
 #include "share/change.h"
 #include "share/groups.h"
 #include "share/job_order.h"
+#include "share/ready_times.h"
 
 #include <cstdint>
 #include <map>
@@ -35,7 +36,7 @@ class Leader {
   void shorten_locks(std::int64_t now_ms, std::int64_t wall_ms);
 
   const Groups& live() const { return live_; }
-  void proposed(const Change& change);
+  void proposed(const Change& change, std::int64_t now_ms = 0);  // only ready_times() needs the time
   void applied(const Change& change, std::int64_t now_ms);
   // Only once it is sure that this leader was not replaced before the request came: the next one lets locks
   // run for as long as they last from its election.
@@ -47,6 +48,8 @@ class Leader {
   JobIndex& index_anew(const std::string& group, JobOrder order = {});  // the group has a window
   void drop_index(const std::string& group) { indexes_.erase(group); }
   bool has_indexes() const { return !indexes_.empty(); }
+
+  const ReadyTimes& ready_times(const std::string& group) { return ready_times_[group]; }  // it has a window
 
   // The first lock to end, and whose group it is; null: there is none.
   const std::pair<std::int64_t, std::string>* next_deadline() const {
@@ -61,6 +64,7 @@ class Leader {
   std::int64_t deadline_of(const std::string& group) const;
 
   Groups live_;
+  std::map<std::string, ReadyTimes> ready_times_;                          // by group
   std::map<std::string, std::shared_ptr<JobIndex>, std::less<>> indexes_;  // by group
   std::set<std::pair<std::int64_t, std::string>> timers_;  // Derived: of each group the first.
 };

@@ -130,7 +130,7 @@ Change Pager::park(const Turn& turn, Index entry) {
   }
   // A job whose rank lies beyond the index may turn out to be the first of its key.
   if (change.page->wait == Wait::kKey && index.end() < rebuilt_at_) scan_from_ = 0;
-  turn.leader.proposed(change);
+  turn.leader.proposed(change, turn.now.steady_ms);
   return change;
 }
 
@@ -150,7 +150,7 @@ Change Pager::rank(const Turn& turn) {
     rank = end > rank.place ? Rank{end, 0} : Rank{rank.place, rank.turn + 1};
     change.ranks.push_back({job.second, rank});
   }
-  if (!change.is_empty()) turn.leader.proposed(change);
+  if (!change.is_empty()) turn.leader.proposed(change, turn.now.steady_ms);
   return change;
 }
 

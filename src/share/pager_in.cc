@@ -349,7 +349,7 @@ Change Pager::visit(const Turn& turn, Index number, std::span<const Row> rows) {
   change.edit = std::move(edit);
   if (has_lines_)
     for (const auto& [key, first] : keys) turn.index().parked_key_changed(window, key);
-  turn.leader.proposed(change);
+  turn.leader.proposed(change, turn.now.steady_ms);
   for (const auto& [key, first] : keys) {
     if (!has_lines_) turn.index().parked_key_changed(window, key);
     if (has_dead) freed_.insert(key);

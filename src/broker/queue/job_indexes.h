@@ -134,6 +134,7 @@ class JobIndexes {
   void read_keys(const Place& at, std::size_t bytes_max, Read& result);  // job_indexes_keys.cc
   // job_indexes_counts.cc
   std::int64_t ready_since_ms(const Place& at);
+  std::int64_t untried_since_ms(const Place& at);
   void find_older_ready(const Place& at);
   // Does nothing unless the batch is in memory.
   void look_at(const Place& at, Offset offset,

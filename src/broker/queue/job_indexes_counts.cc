@@ -31,6 +31,17 @@ void count_set_aside(const PartitionHost& host, const share::Window& window, Off
         ++backlog.no_jobs;
 }
 
+// A ready job is *untried* if it has no ready time. Its record then tells since when it is ready.
+bool is_ready_untried(const share::JobIndex& index, const share::ReadyTimes& returned, Offset job) {
+  return index.first_ready(job) == job && !returned.run_of(job);
+}
+
+Offset first_ready_untried(const share::JobIndex& index, const share::ReadyTimes& returned, Offset from) {
+  Offset job = index.first_ready(from);
+  while (const auto run = returned.run_of(job)) job = index.first_ready(run->last + 1);
+  return job;
+}
+
 }  // namespace
 
 share::Backlog JobIndexes::backlog(const std::string& group) {
@@ -65,7 +76,20 @@ share::Backlog JobIndexes::backlog(const std::string& group) {
 }
 
 std::int64_t JobIndexes::ready_since_ms(const Place& at) {
-  const Offset first = at.index.first_ready(host_.log_start());
+  std::int64_t oldest_ms = untried_since_ms(at);
+  const std::int64_t wall_ahead_ms = shard_.clock().wall_ms() - steady_ms();
+  for (const auto& [first, run] : leader_.ready_times(at.group).runs()) {
+    const std::int64_t since_ms = run.since_ms + wall_ahead_ms;
+    if ((oldest_ms < 0 || since_ms < oldest_ms) &&
+        at.index.first_ready(std::max(first, host_.log_start())) <= run.last)
+      oldest_ms = since_ms;
+  }
+  return oldest_ms;
+}
+
+std::int64_t JobIndexes::untried_since_ms(const Place& at) {
+  const share::ReadyTimes& returned = leader_.ready_times(at.group);
+  const Offset first = first_ready_untried(at.index, returned, host_.log_start());
   Reading& reading = at.reading;
   if (first >= end_of(reading.rules)) return -1;
   const auto begin_search = [&](const RecordBatchView& batch, const RecordBatchView::Record& record) {
@@ -74,7 +98,7 @@ std::int64_t JobIndexes::ready_since_ms(const Place& at) {
     reading.ready_since_ms = std::max(times.timestamp_ms, reading.rules.delays ? times.due_ms : 0);
     reading.older_from = reading.ready_since_ms > times.timestamp_ms ? first + 1 : share::kOffsetMax;
   };
-  if (first != reading.first_ready || at.index.first_ready(reading.oldest_ready) != reading.oldest_ready)
+  if (first != reading.first_ready || !is_ready_untried(at.index, returned, reading.oldest_ready))
     look_at(at, first, begin_search);
   find_older_ready(at);
   return reading.ready_since_ms;
@@ -82,9 +106,11 @@ std::int64_t JobIndexes::ready_since_ms(const Place& at) {
 
 // A delayed job becomes ready after later ones. The search ends at a job that was written after the oldest became ready.
 void JobIndexes::find_older_ready(const Place& at) {
+  const share::ReadyTimes& returned = leader_.ready_times(at.group);
   Reading& reading = at.reading;
   for (std::size_t bytes = 0; bytes < kOlderReadyBytes; bytes += kLookedAtBytes / 8) {
-    reading.older_from = at.index.first_ready(std::max(reading.older_from, host_.log_start()));
+    reading.older_from =
+        first_ready_untried(at.index, returned, std::max(reading.older_from, host_.log_start()));
     if (reading.older_from >= end_of(reading.rules)) return;
     const Stretch stretch = read_log(reading.rules, reading.older_from, 1);
     if (!stretch.was_read()) return;
@@ -93,7 +119,7 @@ void JobIndexes::find_older_ready(const Place& at) {
     const RecordBatchView batch = *RecordBatchView::parse(stretch.batches.front().payload.bytes());
     const auto compare = [&](const RecordBatchView::Record& record) {
       const Offset job = batch.base_offset() + record.offset_delta;
-      if (at.index.first_ready(job) != job) return true;
+      if (!is_ready_untried(at.index, returned, job)) return true;
       const auto times =
           partition::JobTimes::of(host_.id(), batch, record, partition::RecordTimes::of(record));
       if (const std::int64_t since_ms = std::max(times.timestamp_ms, times.due_ms);

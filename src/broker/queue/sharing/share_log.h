@@ -75,7 +75,7 @@ class ShareLog {
   void reset(const std::string& group, std::optional<Offset> start, ShareCommitted done);
 
   // For a decision in several steps. The same task must give the sum of its steps to propose_staged() or settle().
-  void stage(const share::Change& change) { leader_.proposed(change); }
+  void stage(const share::Change& change) { leader_.proposed(change, now_ms()); }
   bool propose_staged(share::Change change);  // false: it is empty
   // `done` runs when all that the answer rests on is committed, even if the staged change is empty.
   void settle(share::Change change, Renewal renewal, ShareCommitted done);

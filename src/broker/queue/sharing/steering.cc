@@ -64,8 +64,11 @@ share::NoteJobs Steering::cancellation_of(const std::vector<Offset>& jobs) const
   using enum share::State;
   share::NoteJobs note = journal_.new_note();
   for (const Offset job : jobs) {
-    const share::State state = log_.window(note.group)->part_from(job).state;
-    if (state != kFinished && state != kArchiving && !revocations_.is_revoked(job))
+    const auto has_not_ended = [job](const auto& group) {
+      const share::State state = group.second.part_from(job).state;
+      return state != kFinished && state != kArchiving;
+    };
+    if (std::ranges::any_of(log_.live().windows(), has_not_ended) && !revocations_.is_revoked(job))
       note.cancelled.push_back(job);
   }
   note.count = static_cast<std::uint32_t>(note.cancelled.size());
