@@ -1,4 +1,4 @@
-// The alert rules. Each cluster is one job of Prometheus. tests/deploy/monitoring.py makes each rule fire.
+// The alert rules. Each cluster is one job of Prometheus. tests/deploy/monitoring.py or job_alerts.py makes each rule fire.
 #include "server/monitoring.h"
 
 #include <yaml-cpp/yaml.h>
@@ -45,7 +45,7 @@ constexpr AlertRule kAlertRules[] = {
     {"KontikiDiskFull", "critical", "1m", "kontiki_disk_full == 1",
      "{{ $labels.instance }} takes no messages. Delete topics, lower retention or enlarge the disk."},
     {"KontikiCertificateExpires", "warning", "1h", "kontiki_certificate_days < 14",
-     "A certificate or authority of {{ $labels.instance }} expires in {{ $value }} days. Replace its file."},
+     "A certificate or CA of {{ $labels.instance }} expires in {{ $value }} days. Replace its file."},
     {"KontikiProviderKeysFail", "warning", "10m", "kontiki_oauth_keys_failures > 0",
      "{{ $labels.instance }} cannot fetch the keys of {{ $labels.issuer }}. Its log says why."},
     {"KontikiConsumerBehind", "warning", "10m",
@@ -58,6 +58,27 @@ constexpr AlertRule kAlertRules[] = {
     {"KontikiQueuePaused", "warning", "1h",
      "sum by (job, queue) (kontiki_queue_ready_jobs and kontiki_queue_paused == 1) > 0",
      "The queue {{ $labels.queue }} is paused with {{ $value }} ready jobs. `kontiki queue resume` ends that."},
+    {"KontikiJobsFailing", "warning", "2m",
+     "(sum by (job, queue) (increase(kontiki_queue_tries_total{result=\"failed\"}[5m])) >= 3)"
+     " / sum by (job, queue) (increase(kontiki_queue_tries_total[5m])) >= 0.25",
+     "{{ $value | humanizePercentage }} of the tries in the queue {{ $labels.queue }} fail. "
+     "`kontiki queue job count {{ $labels.queue }} --state retrying` shows the errors."},
+    // During a long back-off no try fails. The last condition leaves out a queue whose jobs only snooze.
+    {"KontikiRetriesWaiting", "warning", "15m",
+     "sum by (job, queue) (kontiki_queue_retrying_jobs)"
+     " > sum by (job, queue) (increase(kontiki_queue_tries_total{result=\"succeeded\"}[5m]))"
+     " and sum by (job, queue) (increase(kontiki_queue_tries_total{result=\"failed\"}[1d])) > 0",
+     "{{ $value }} jobs of the queue {{ $labels.queue }} wait for a retry, and few succeed. "
+     "`kontiki queue job count {{ $labels.queue }} --state retrying` shows the errors."},
+    {"KontikiWorkersStuck", "warning", "1h",
+     "sum by (job, queue) (kontiki_queue_locked_jobs) > 0"
+     " and sum by (job, queue) (increase(kontiki_queue_tries_total[5m])) == 0",
+     "Workers hold jobs of the queue {{ $labels.queue }}, and have finished none for an hour. "
+     "`kontiki queue stats {{ $labels.queue }}` names the workers."},
+    {"KontikiSchedulesFailing", "warning", "10m", "increase(kontiki_schedule_failures_total[5m]) > 0",
+     "{{ $labels.instance }} cannot add the jobs of a schedule. Its log says why."},
+    {"KontikiMovesFailing", "warning", "10m", "increase(kontiki_move_failures_total[5m]) > 0",
+     "{{ $labels.instance }} cannot write dead letters or delayed messages to their topic. Its log says why."},
     {"KontikiDeadLetters", "warning", "5m", "sum by (job, queue) (kontiki_queue_dead_jobs) > 0",
      "The queue {{ $labels.queue }} has {{ $value }} dead letters. `kontiki dlq` lists, redrives or drops them."},
     // A series begins with its first loss, which increase() does not see.
