@@ -14,6 +14,8 @@ void ShareMetrics::add(const ShareMetrics& other) {
     acknowledged[type] += other.acknowledged[type];
   delivered += other.delivered;
   delivered_again += other.delivered_again;
+  tries_succeeded += other.tries_succeeded;
+  tries_failed += other.tries_failed;
   locks_expired += other.locks_expired;
   cancelled += other.cancelled;
   run_early += other.run_early;

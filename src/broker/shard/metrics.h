@@ -47,6 +47,8 @@ struct ShareMetrics {
   std::array<std::uint64_t, 5> acknowledged{};  // by share::AcknowledgeType
   std::uint64_t delivered = 0;                  // for the first time
   std::uint64_t delivered_again = 0;
+  std::uint64_t tries_succeeded = 0;  // of all queues, also of deleted ones
+  std::uint64_t tries_failed = 0;
   std::uint64_t locks_expired = 0;
   std::uint64_t without_room = 0;   // requests that got less than there was: limits::kShareRangesMax
   std::uint64_t expired = 0;        // by their ttl

@@ -2,12 +2,14 @@
 #include "cli/notice.h"
 #include "client/commands/client_commands.h"
 #include "client/commands/common_flags.h"
+#include "client/commands/selected_jobs.h"
 #include "client/connection/session.h"
 #include "client/records/message_writer.h"
 #include "client/records/record_format.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
 #include "client/terminal/times.h"
+#include "remote/jobs/error_counts.h"
 #include "remote/jobs/letters.h"
 
 #include <fmt/format.h>
@@ -37,6 +39,8 @@ struct DlqOptions {
   std::vector<remote::LetterRange> offsets;  // empty: all; their partition is not set
   std::int64_t count = INT64_MAX;
   std::string reason;
+  remote::TextFilter text;
+  bool is_grouped = false;
   remote::LetterMove move;
   std::int64_t rate = 100;  // letters a second
   bool json = false;
@@ -45,7 +49,7 @@ struct DlqOptions {
 Outcome<remote::LetterChoice> letters_chosen(Session& session, const DlqOptions& options) {
   const auto topic = session.topic(options.topic);
   if (!topic) return unexpected(topic.error());
-  remote::LetterChoice choice{.ranges = options.offsets, .words = options.reason};
+  remote::LetterChoice choice{.ranges = options.offsets, .words = options.reason, .text = options.text};
   if (options.offsets.empty()) {
     for (const std::int32_t partition : options.partitions) choice.ranges.push_back({.partition = partition});
     return choice;
@@ -61,6 +65,9 @@ Outcome<remote::LetterChoice> letters_chosen(Session& session, const DlqOptions&
 
 void warn_of_lost_letters(Io& io, const Letters& letters, const std::string& topic) {
   if (letters.lost().count() > 0) cli::print_notice(io.err, "kontiki: {}\n", letters.lost().warning(topic));
+  if (letters.without_value() > 0)
+    cli::print_notice(io.err, "kontiki: --name left out {} without a copy of the job\n",
+                      count_of(static_cast<std::size_t>(letters.without_value()), "dead letter"));
 }
 
 Outcome<void> visit_letters(Io& io, Session& session, const DlqOptions& options, const LetterVisitor& visit) {
@@ -81,21 +88,24 @@ Outcome<void> visit_letters(Io& io, Session& session, const DlqOptions& options,
 
 Outcome<void> list_letters(Io& io, Session& session, const DlqOptions& options) {
   constexpr std::size_t kReasonsMax = 1000;
-  using Kind = std::pair<std::string, std::string>;  // origin and reason
-  std::map<Kind, std::int64_t> counts;
+  using remote::ErrorCounts;
+  ErrorCounts counts(options.is_grouped || !options.json ? ErrorCounts::By::kPattern
+                                                         : ErrorCounts::By::kError);
+  std::int64_t others = 0;
   auto read = visit_letters(io, session, options, [&](const RecordView&, const DeadLetter& letter) {
-    const Kind kind{letter.topic, letter.reason};
-    ++counts[counts.size() < kReasonsMax || counts.contains(kind) ? kind : Kind{"", "(other reasons)"}];
+    counts.add(letter.reason, 1, letter.topic);
+    ++others;
     return Outcome<void>{};
   });
   if (!read) return read;
-  std::multimap<std::int64_t, Kind, std::greater<>> most_first;
-  for (const auto& [kind, count] : counts) most_first.emplace(count, kind);
+  std::vector<ErrorCounts::Row> rows = counts.most_frequent(kReasonsMax);
+  for (const ErrorCounts::Row& row : rows) others -= row.count;
+  if (others > 0) rows.push_back({.text = "(other reasons)", .count = others});
   Table table({"messages", "from topic", "reason"});
   json::array all;
-  for (const auto& [count, kind] : most_first) {
-    table.add({std::to_string(count), or_dash(kind.first), or_dash(kind.second)});
-    all.push_back({{"messages", count}, {"topic", kind.first}, {"reason", kind.second}});
+  for (const ErrorCounts::Row& row : rows) {
+    table.add({std::to_string(row.count), or_dash(row.origin), or_dash(row.text)});
+    all.push_back({{"messages", row.count}, {"topic", row.origin}, {"reason", row.text}});
   }
   print_rows(io.out, options.json, all, table, "no dead letters");
   return {};
@@ -218,6 +228,10 @@ DlqOptions& add_dlq_flags(Syntax command, Outcome<void> (*run)(Io&, Session&, co
   command.on_value("--reason TEXT",
                    run == move_letters ? Syntax::Take(take_some_reason) : Syntax::Take(take_reason),
                    "only letters whose reason contains this text");
+  add_text_filter_flags(command, options.text);
+  if (run == list_letters)
+    command.boolean("--grouped", options.is_grouped,
+                    "group similar reasons in the JSON too, as the table does");
   command.number("-n,--count N", options.count, 1, Syntax::kLongMax, "stop after this many letters");
   if (run == move_letters)
     command.boolean("--dry-run", options.move.is_dry_run, "count the letters and change nothing");

@@ -119,7 +119,9 @@ Outcome<void> run_job_list(Io& io, Session& session, const JobOptions& options) 
                                     {"cursor", cursor.empty() ? json::value() : json::value(cursor)}});
   else if (left == options.count)
     fmt::print(io.out, "no {} jobs\n",
-               selection.why || selection.key || selection.error ? "such" : selection.state.value_or("such"));
+               selection.why || selection.key || selection.error || !selection.text.is_empty()
+                   ? "such"
+                   : selection.state.value_or("such"));
   else
     table.print(io.out);
   if (!options.json && !cursor.empty()) fmt::print(io.out, "--cursor {} shows the next ones\n", cursor);

@@ -75,9 +75,18 @@ Syntax::Take take_hex_key(std::optional<std::string>& into) {
   };
 }
 
+void warn_of_unknown_errors(Io& io, std::int64_t jobs) {
+  if (jobs > 0)
+    cli::print_notice(
+        io.err,
+        "kontiki: left out {} whose error is not known; choose by --name or --state to include them\n",
+        count_of(static_cast<std::size_t>(jobs), "job"));
+}
+
 Outcome<void> run_job_count(Io& io, Session& session, const SelectionOptions& options) {
   const auto counted = count_selection(io, session, options);
   if (!counted) return unexpected(counted.error());
+  warn_of_unknown_errors(io, counted->tally.without_error);
   if (options.json) {
     print_json(io.out, remote::tally_json(counted->tally));
     return {};
@@ -85,9 +94,9 @@ Outcome<void> run_job_count(Io& io, Session& session, const SelectionOptions& op
   fmt::print(io.out, "{}\n", counted->text());
   Table table({"jobs", "last error"});
   std::int64_t others = counted->tally.jobs;
-  for (const auto& [error, jobs] : remote::frequent_errors(counted->tally)) {
-    table.add({number_text(jobs), error.empty() ? "(none known)" : printable(error)});
-    others -= jobs;
+  for (const auto& row : counted->tally.by_pattern.most_frequent(remote::kShownErrorsMax)) {
+    table.add({number_text(row.count), row.text.empty() ? "(none known)" : printable(row.text)});
+    others -= row.count;
   }
   if (others > 0) table.add({number_text(others), "(others)"});
   if (counted->tally.jobs > 0) table.print(io.out);
@@ -103,7 +112,7 @@ Outcome<void> confirm_sweep(Io& io, const std::string& action) {
 
 Outcome<void> run_job_sweep(Io& io, Session& session, const SelectionOptions& options) {
   if (options.selection.is_empty())
-    return failed(ExitCode::kUsage, "choose the jobs by --state, --why, --key or --error");
+    return failed(ExitCode::kUsage, "choose the jobs by --state, --why, --key, --name or --error-contains");
   const bool cancels = options.how == remote::Steer::kCancel;
   if (const auto& why = options.selection.why; !cancels && why && why != "delay" && why != "backoff")
     return failed(ExitCode::kUsage, "only a job that waits for a delay or a back-off can be run now");
@@ -113,6 +122,7 @@ Outcome<void> run_job_sweep(Io& io, Session& session, const SelectionOptions& op
       fmt::format("{} {} of queue {}", cancels ? "cancel" : "run", counted->text(), options.queue);
   remote::JobSweep sweep;
   bool has_more = counted->tally.jobs > 0;
+  if (!has_more) sweep.without_error = counted->tally.without_error;
   if (auto confirmed = has_more ? confirm_sweep(io, action) : Outcome<void>{}; !confirmed) return confirmed;
   while (has_more) {
     auto step = session.run(remote::steer_selected_jobs(session.client(), counted->queue, options.how,
@@ -123,6 +133,10 @@ Outcome<void> run_job_sweep(Io& io, Session& session, const SelectionOptions& op
       cli::print_notice(io.err, "kontiki: {} of {} done\n", sweep.steered.found, counted->text());
     if (!step) return step;
   }
+  warn_of_unknown_errors(io, sweep.without_error);
+  if (const std::int64_t left = sweep.steered.found - sweep.steered.changed; left > 0)
+    cli::print_notice(io.err, "kontiki: left {} that {}\n", count_of(static_cast<std::size_t>(left), "job"),
+                      cancels ? "had ended meanwhile" : "did not wait for a delay or a back-off");
   const std::string jobs = count_of(static_cast<std::size_t>(sweep.steered.changed), "job");
   if (options.json)
     print_json(io.out, remote::sweep_json(sweep));
@@ -150,6 +164,17 @@ Syntax::Take take_optional(std::optional<std::string>& into) {
   };
 }
 
+void add_text_filter_flags(Syntax command, remote::TextFilter& into) {
+  for (const remote::TextFilterField& field : remote::kTextFilterFields) {
+    const auto take = [given = &(into.*field.text)](const std::string& text) -> Syntax::Taken {
+      if (text.empty()) return unexpected("must not be empty");
+      *given = text;
+      return {};
+    };
+    command.on_value(field.flag, take, field.help);
+  }
+}
+
 void add_selection_flags(Syntax command, remote::JobSelection& into, const std::vector<std::string>& states,
                          std::string_view state_help) {
   command.on_value("--state STATE", take_optional(into.state), state_help).one_of(states);
@@ -165,6 +190,7 @@ void add_selection_flags(Syntax command, remote::JobSelection& into, const std::
       .excludes(key);
   command.on_value("--error TEXT", take_optional(into.error),
                    "only waiting jobs with exactly this last error");
+  add_text_filter_flags(command, into.text);
 }
 
 Outcome<remote::JobSelection> with_stored_error(Io& io, Session& session, const remote::Queue& queue,
@@ -178,9 +204,14 @@ Outcome<remote::JobSelection> with_stored_error(Io& io, Session& session, const 
   const auto all =
       count_exactly(session, queue, {selection.state.value_or("waiting"), selection.why, selection.key});
   if (!all) return unexpected(all.error());
-  if (all->tally.by_error.contains(*selection.error)) return selection;
+  for (const auto& row : all->tally.by_pattern.most_frequent())
+    if (row.text != row.first_error && visible_error(row.text) == given)
+      cli::print_notice(io.err,
+                        "kontiki: this text stands for several errors; choose them with --error-like\n");
   std::vector<std::string> alike, longer;
-  for (const auto& [error, jobs] : all->tally.by_error) {
+  for (const auto& row : all->tally.by_error.most_frequent()) {
+    const std::string& error = row.text;
+    if (error == *selection.error) return selection;
     const std::string visible = visible_error(error);
     if (visible == *selection.error) alike.push_back(error);
     if (visible.contains(given) && longer.size() < kHintedErrorsMax) longer.push_back(visible);
@@ -193,7 +224,9 @@ Outcome<remote::JobSelection> with_stored_error(Io& io, Session& session, const 
     selection.error = alike.front();
   else
     for (const std::string& error : longer)
-      cli::print_notice(io.err, "kontiki: --error takes a whole error, such as: {}\n", error);
+      cli::print_notice(io.err,
+                        "kontiki: --error-contains takes a part; --error takes a whole error, such as: {}\n",
+                        error);
   return selection;
 }
 

@@ -12,7 +12,9 @@
 
 namespace kontiki::client {
 
-// --state, --why, --key, --key-hex and --error. `into` lives as long as the command line.
+// --name, --error-contains and --error-like. `into` lives as long as the command line.
+void add_text_filter_flags(Syntax command, remote::TextFilter& into);
+// The same, and --state, --why, --key, --key-hex and --error.
 void add_selection_flags(Syntax command, remote::JobSelection& into, const std::vector<std::string>& states,
                          std::string_view state_help);
 Syntax::Take take_optional(std::optional<std::string>& into);

@@ -17,6 +17,8 @@ void add_counters(broker::ShardContext& at, History::Counters sum, Setter<Histor
   sum.messages_in += metrics.produce_messages;
   sum.bytes_in += metrics.produce_bytes;
   sum.bytes_out += metrics.fetch_bytes;
+  sum.succeeded += metrics.share.tries_succeeded;
+  sum.failed += metrics.share.tries_failed;
   if (const auto api = metrics.apis.find(static_cast<std::int16_t>(kafka::ApiKey::kProduce));
       api != metrics.apis.end())
     sum.produce_times.add(api->second.latency);
@@ -92,7 +94,8 @@ Task<> History::sample_load() {
     samples_.push_back({nearest_ms(kSampleUs), per_second(&Counters::messages_in),
                         per_second(&Counters::bytes_in), per_second(&Counters::bytes_out),
                         percentile_us(counters_.produce_times, now.produce_times, 0.5),
-                        percentile_us(counters_.produce_times, now.produce_times, 0.99)});
+                        percentile_us(counters_.produce_times, now.produce_times, 0.99),
+                        now.succeeded - counters_.succeeded, now.failed - counters_.failed});
     if (std::ssize(samples_) > kHistoryUs / kSampleUs) samples_.pop_front();
     counters_ = now;
   }
@@ -157,6 +160,8 @@ json::object History::answer(const json::value& question) const {
                                  {"messages_in", sample.messages_in},
                                  {"bytes_in", sample.bytes_in},
                                  {"bytes_out", sample.bytes_out},
+                                 {"succeeded", sample.succeeded},
+                                 {"failed", sample.failed},
                                  {"produce_p50_ms", milliseconds_json(sample.produce_p50_us)},
                                  {"produce_p99_ms", milliseconds_json(sample.produce_p99_us)}});
   json::object report{{"version", services_.options.version},

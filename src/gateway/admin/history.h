@@ -30,6 +30,8 @@ class History {
     std::uint64_t messages_in = 0;
     std::uint64_t bytes_in = 0;
     std::uint64_t bytes_out = 0;
+    std::uint64_t succeeded = 0;  // tries of jobs
+    std::uint64_t failed = 0;
     Histogram produce_times;
     std::optional<std::uint64_t> disk_total_bytes;
     std::uint64_t disk_free_bytes = 0;
@@ -50,6 +52,8 @@ class History {
     std::uint64_t bytes_out = 0;
     std::int64_t produce_p50_us = -1;
     std::int64_t produce_p99_us = -1;
+    std::uint64_t succeeded = 0;  // tries of jobs since the sample before
+    std::uint64_t failed = 0;
   };
   struct Lag {
     std::int64_t messages = -1;

@@ -1,5 +1,6 @@
 // The single jobs of a queue, and its figures.
 #include "gateway/admin/handlers.h"
+#include "gateway/admin/text_filters.h"
 #include "remote/jobs/job_json.h"
 #include "sasl/crypto.h"
 
@@ -33,7 +34,7 @@ Outcome<remote::JobSelection> selection_in_query(const Call& call) {
     return found == call.parameters().end() ? std::nullopt : std::optional(found->second);
   };
   return with_encoded_key({call.parameter("state"), call.parameter("why"), exactly("key"), exactly("error"),
-                           call.parameter("sort")},
+                           call.parameter("sort"), text_filter_in_query(call)},
                           exactly("key_base64"));
 }
 
@@ -41,19 +42,25 @@ Outcome<remote::JobSelection> selection_in_body(const json::value& where) {
   remote::JobSelection selection;
   std::optional<std::string> base64;
   std::size_t known = 0;
-  for (const auto& [name, into] : {std::pair("state", &selection.state), std::pair("why", &selection.why),
-                                   std::pair("key", &selection.key), std::pair("error", &selection.error),
-                                   std::pair("key_base64", &base64)}) {
+  const auto read = [&](const char* name, std::optional<std::string>& into) {
     const json::value* field = where.is_object() ? where.get_object().if_contains(name) : nullptr;
-    if (field == nullptr || !field->is_string()) continue;
-    into->emplace(field->get_string());
+    if (field == nullptr || !field->is_string()) return;
+    into.emplace(field->get_string());
     ++known;
-  }
+  };
+  read("state", selection.state);
+  read("why", selection.why);
+  read("key", selection.key);
+  read("key_base64", base64);
+  read("error", selection.error);
+  for (const remote::TextFilterField& one : remote::kTextFilterFields)
+    read(one.json, selection.text.*one.text);
   // A field that is misspelled or null must not widen the selection.
   if (known > 0 && known == where.get_object().size()) return with_encoded_key(std::move(selection), base64);
   return refuse(
       Code::kBadRequest,
-      "\"where\" must be an object with one or more of the texts state, why, key, key_base64 and error.");
+      "\"where\" must be an object with one or more of the texts state, why, key, key_base64, name, "
+      "error, error_contains and error_like.");
 }
 
 Task<Answer> count_queue_jobs(Call& call) {
@@ -164,9 +171,10 @@ Task<Answer> show_queue_keys(Call& call) {
 
 void add_job_routes(Routes& routes) {
   routes.add({"GET", "/api/queues/{}/jobs", Effect::kReads,
-              "state why key key_base64 error sort limit cursor", list_queue_jobs});
-  routes.add({"GET", "/api/queues/{}/jobs/count", Effect::kReads, "state why key key_base64 error cursor",
-              count_queue_jobs});
+              "state why key key_base64 name error error_contains error_like sort limit cursor",
+              list_queue_jobs});
+  routes.add({"GET", "/api/queues/{}/jobs/count", Effect::kReads,
+              "state why key key_base64 name error error_contains error_like cursor", count_queue_jobs});
   routes.add({"POST", "/api/queues/{}/jobs/cancel-all", Effect::kChanges, "",
               [](Call& call) { return steer_all_queue_jobs(call, remote::Steer::kCancel); }});
   routes.add({"POST", "/api/queues/{}/jobs/run-all", Effect::kChanges, "",

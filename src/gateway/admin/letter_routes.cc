@@ -1,87 +1,122 @@
 // Dead letters: their counts by reason, and sending them back or dropping them.
 #include "gateway/admin/handlers.h"
+#include "gateway/admin/text_filters.h"
 #include "gateway/messages/search.h"
 #include "model/topic_name.h"
+#include "remote/jobs/error_counts.h"
+#include "remote/jobs/error_pattern.h"
 #include "remote/jobs/letters.h"
 
 #include <fmt/format.h>
 
 #include <map>
-#include <optional>
+#include <string>
 #include <utility>
+#include <vector>
 
 namespace kontiki::gateway {
 namespace {
 
 constexpr std::int64_t kLettersUs = 2 * kSecondUs;  // for which one request reads or moves dead letters
 constexpr std::size_t kReasonsMax = 50;
-constexpr std::size_t kExamplesMax = 3;
 constexpr std::size_t kExamplesBytesMax = 4u << 20;  // of all; further letters are only counted
 
-class Reasons {
- public:
-  void add(const records::RecordView& record, const kafka::DeadLetter& letter) {
-    // The further reasons keep their origin, which tells whether the user may send them back.
-    Key key{letter.reason, letter.topic};
-    if (all_.size() >= kReasonsMax && !all_.contains(key)) key.first.reset();
-    if (all_.size() >= 2 * kReasonsMax && !all_.contains(key)) key.second.clear();
-    Reason& reason = all_[key];
-    if (++reason.count <= kExamplesMax && examples_bytes_ < kExamplesBytesMax) {
-      examples_bytes_ += shown_bytes(record, false);
-      reason.examples.push_back(shown_message(record, false));
-    }
-    ++messages_;
-    bytes_ += size_of(record);
-  }
+using ReasonRows = std::vector<remote::ErrorCounts::Row>;
+using LetterExamples = std::map<remote::JobPlace, json::value>;
 
-  // The most frequent reason comes first.
-  json::object take(bool is_complete) {
-    std::multimap<std::size_t, json::object, std::greater<>> by_count;
-    for (auto& [key, reason] : all_)
-      by_count.emplace(reason.count,
-                       json::object{{"reason", key.first.value_or("(further reasons)")},
-                                    {"is_rest", !key.first},
-                                    {"topic", key.second.empty() ? json::value() : json::value(key.second)},
-                                    {"count", reason.count},
-                                    {"examples", std::move(reason.examples)}});
-    json::array reasons;
-    for (auto& one : by_count) reasons.push_back(std::move(one.second));
-    return {{"reasons", std::move(reasons)},
-            {"read", json::object{{"messages", messages_}, {"bytes", bytes_}}},
-            {"is_complete", is_complete}};
+// The frequent reasons are known only after the count, so their examples need a second read.
+Task<LetterExamples> read_letter_examples(Call& call, const ReasonRows& rows) {
+  LetterExamples examples;
+  if (rows.empty()) co_return examples;
+  remote::LetterChoice choice;
+  for (const remote::ErrorCounts::Row& row : rows)
+    for (const remote::JobPlace& place : row.examples)
+      choice.ranges.push_back({place.partition, place.offset, place.offset});
+  remote::Letters letters(*call.client, call.arguments[0], std::move(choice));
+  co_await letters.open();
+  const std::int64_t deadline_us = call.services.loop.now_us() + kLettersUs;
+  for (std::size_t bytes = 0;
+       !letters.is_over() && bytes < kExamplesBytesMax && call.services.loop.now_us() <= deadline_us;) {
+    const auto some = co_await letters.read(1);
+    for (const remote::Letters::Letter& letter : some) {
+      bytes += shown_bytes(*letter.record, false);
+      examples[{letter.record->partition, letter.record->offset}] = shown_message(*letter.record, false);
+    }
+  }
+  co_return examples;
+}
+
+json::object letter_reason_json(const remote::ErrorCounts::Row& row, LetterExamples& examples) {
+  json::array shown;
+  for (const remote::JobPlace& place : row.examples)
+    if (const auto found = examples.find(place); found != examples.end())
+      shown.push_back(std::move(found->second));
+  return {{"reason", row.text},
+          {"pattern", remote::error_pattern(row.first_error)},
+          {"is_rest", row.examples.empty()},
+          {"topic", row.origin.empty() ? json::value() : json::value(row.origin)},
+          {"count", row.count},
+          {"examples", std::move(shown)}};
+}
+
+// The letters of the further reasons keep their origin, which tells whether the user may send them back.
+class LetterOrigins {
+ public:
+  void add(const std::string& origin, std::int64_t count) {
+    counts_[counts_.size() < kReasonsMax || counts_.contains(origin) ? origin : ""] += count;
+  }
+  void append_rest(ReasonRows& rows) {
+    for (const remote::ErrorCounts::Row& row : rows) add(row.origin, -row.count);
+    for (const auto& [origin, count] : counts_)
+      if (count > 0) rows.push_back({.origin = origin, .text = "(further reasons)", .count = count});
   }
 
  private:
-  using Key = std::pair<std::optional<std::string>, std::string>;  // reason (none: the rest), topic of origin
-  struct Reason {
-    std::size_t count = 0;
-    json::array examples;
-  };
-  std::map<Key, Reason> all_;
-  std::size_t examples_bytes_ = 0;
-  std::size_t messages_ = 0;
-  std::size_t bytes_ = 0;
+  std::map<std::string, std::int64_t> counts_;
 };
 
 Task<Answer> show_dead_letters(Call& call) {
-  remote::Letters letters(*call.client, call.arguments[0]);
+  const bool is_grouped = co_await call.flag("grouped");
+  const remote::LetterChoice choice{.origin = call.parameter("topic"), .text = text_filter_in_query(call)};
+  remote::Letters letters(*call.client, call.arguments[0], choice);
   co_await letters.open();
   co_await call.hold_for_answer(kExamplesBytesMax);
   const std::int64_t deadline_us = call.services.loop.now_us() + kLettersUs;
-  Reasons reasons;
+  remote::ErrorCounts counts(is_grouped ? remote::ErrorCounts::By::kPattern
+                                        : remote::ErrorCounts::By::kError);
+  LetterOrigins origins;
+  std::size_t messages = 0, bytes = 0;
   while (!letters.is_over() && call.services.loop.now_us() <= deadline_us) {
     const auto some = co_await letters.read();
-    for (const remote::Letters::Letter& letter : some) reasons.add(*letter.record, letter.facts);
+    messages += some.size();
+    for (const remote::Letters::Letter& letter : some) {
+      counts.add(letter.facts.reason, 1, letter.facts.topic,
+                 remote::JobPlace{letter.record->partition, letter.record->offset});
+      origins.add(letter.facts.topic, 1);
+      bytes += size_of(*letter.record);
+    }
   }
-  json::value shown = reasons.take(letters.is_over());
-  if (letters.lost().count() > 0) shown.as_object()["lost_offsets"] = letters.lost().count();
-  co_return Answer(shown);
+  ReasonRows rows = counts.most_frequent(kReasonsMax);
+  LetterExamples examples = co_await read_letter_examples(call, rows);
+  origins.append_rest(rows);
+  json::array reasons;
+  for (const remote::ErrorCounts::Row& row : rows) reasons.push_back(letter_reason_json(row, examples));
+  json::object shown{{"reasons", std::move(reasons)},
+                     {"read", json::object{{"messages", messages}, {"bytes", bytes}}},
+                     {"is_complete", letters.is_over()}};
+  if (letters.lost().count() > 0) shown["lost_offsets"] = letters.lost().count();
+  if (letters.without_value() > 0) shown["without_value"] = letters.without_value();
+  co_return Answer(std::move(shown));
 }
 
-remote::LetterChoice letter_choice_in(const JsonFields& fields, std::string& error) {
+remote::LetterChoice letter_choice_in(const json::value& body, const JsonFields& fields, std::string& error) {
   remote::LetterChoice choice;
   if (fields.has("reason")) choice.reason = fields.text("reason");
   if (fields.has("topic")) choice.origin = fields.text("topic");
+  // A null must not widen the choice.
+  for (const remote::TextFilterField& field : remote::kTextFilterFields)
+    if (body.is_object() && body.get_object().contains(field.json))
+      choice.text.*field.text = fields.text(field.json);
   if (!fields.has("ranges")) return choice;
   for (const json::value& one : fields.array("ranges")) {
     const JsonFields range(one, error);
@@ -94,14 +129,15 @@ remote::LetterChoice letter_choice_in(const JsonFields& fields, std::string& err
 }
 
 Task<Answer> finish_dead_letters(Call& call, bool drops) {
-  const std::string_view names = drops ? "reason topic ranges" : "reason topic ranges to";
+  const std::string names =
+      std::string("reason name error_contains error_like topic ranges") + (drops ? "" : " to");
   const json::value body = co_await call.json_body(names);
   std::string error;
   const JsonFields fields(body, error);
   const remote::LetterMove how{.drops = drops,
                                .target = fields.has("to") ? std::string(fields.text("to")) : ""};
   if (fields.has("to") && !is_valid_topic_name(how.target)) fields.reject("to", "the name of a topic");
-  remote::Letters letters(*call.client, call.arguments[0], letter_choice_in(fields, error));
+  remote::Letters letters(*call.client, call.arguments[0], letter_choice_in(body, fields, error));
   co_await check_body(error);
   co_await letters.open();
   const std::int64_t deadline_us = call.services.loop.now_us() + kLettersUs;
@@ -110,6 +146,7 @@ Task<Answer> finish_dead_letters(Call& call, bool drops) {
     if (letters.moved() > 0) call.change = fmt::format("{} letters", letters.moved());
   } while (!letters.is_over() && call.services.loop.now_us() <= deadline_us);
   json::object answer{{"count", letters.moved()}, {"is_complete", letters.is_over()}};
+  if (letters.without_value() > 0) answer["without_value"] = letters.without_value();
   json::array rest;
   for (const remote::LetterRange& range : letters.rest())
     rest.push_back(
@@ -121,7 +158,8 @@ Task<Answer> finish_dead_letters(Call& call, bool drops) {
 }  // namespace
 
 void add_letter_routes(Routes& routes) {
-  routes.add({"GET", "/api/topics/{}/dead-letters", Effect::kReads, "", show_dead_letters});
+  routes.add({"GET", "/api/topics/{}/dead-letters", Effect::kReads,
+              "grouped topic name error_contains error_like", show_dead_letters});
   routes.add({"POST", "/api/topics/{}/dead-letters/redrive", Effect::kChanges, "",
               [](Call& call) { return finish_dead_letters(call, false); }});
   routes.add({"POST", "/api/topics/{}/dead-letters/drop", Effect::kChanges, "",

@@ -28,7 +28,7 @@ remote::QueueChange queue_change_in(const json::value& body, const JsonFields& f
 Task<Answer> list_queues(Call& call) {
   const Page wanted = co_await Page::of(call);
   const Sorting sorting =
-      co_await Sorting::of(call, "name ready locked waiting retrying dead oldest_ready_ms");
+      co_await Sorting::of(call, "name ready locked waiting retrying dead failed oldest_ready_ms");
   Page page = sorting.needed_for(wanted);
   std::vector<remote::Queue> queues = co_await remote::find_queues(*call.client);
   std::vector<remote::Queue> on_page;

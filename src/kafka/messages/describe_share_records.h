@@ -116,6 +116,8 @@ struct DescribeShareRecordsResponse {
     std::int64_t open_end = -1;
     // 1: a worker holds a job of the queue here, or has asked for one in the last minute. -1: an older broker.
     std::int8_t has_workers = -1;
+    std::int64_t succeeded = -1;  // tries of a queue in the last minute; -1: an older broker
+    std::int64_t failed = -1;
     bool is_copy = false;          // of a mirror
     std::int64_t gap_offsets = 0;  // a recovery has left so many before `end_offset` without messages
 
@@ -146,6 +148,8 @@ struct DescribeShareRecordsResponse {
       v.tagged("open", open, 20, since(0));
       v.tagged("open_end", open_end, 21, since(0), std::int64_t{-1});
       v.tagged("has_workers", has_workers, 22, since(0), std::int8_t{-1});
+      v.tagged("succeeded", succeeded, 26, since(0), std::int64_t{-1});
+      v.tagged("failed", failed, 27, since(0), std::int64_t{-1});
       v.tagged("is_copy", is_copy, 29, since(0));
       v.tagged("gap_offsets", gap_offsets, 30, since(0), std::int64_t{0});
     }

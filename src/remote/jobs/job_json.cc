@@ -2,9 +2,9 @@
 
 #include "base/utf8.h"
 #include "records/json_record.h"
+#include "remote/jobs/error_pattern.h"
 #include "sasl/crypto.h"
 
-#include <boost/json/parse.hpp>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -67,41 +67,27 @@ std::string_view outcome_text(const QueueJob& job) {
       job.facts.outcome);
 }
 
-// A list has only the start of a value, so that cannot be parsed as a whole.
-std::string handler_name(const QueueJob& job) {
-  constexpr std::size_t kLookedAtBytes = 1024;
-  std::string_view rest = text_of_field(job.facts.value).value_or("").substr(0, kLookedAtBytes);
-  for (const std::string_view token : {"{", "\"name\"", ":", ""}) {
-    rest.remove_prefix(std::min(rest.find_first_not_of(" \t\r\n"), rest.size()));
-    if (!rest.starts_with(token)) return "";
-    rest.remove_prefix(token.size());
-  }
-  std::size_t end = 1;
-  while (end < rest.size() && rest[end] != '"') end += rest[end] == '\\' ? 2u : 1u;
-  boost::system::error_code error;
-  const json::value name = json::parse(rest.substr(0, end + 1), error);
-  return !error && name.is_string() ? std::string(name.get_string()) : "";
-}
-
-std::vector<std::pair<std::string, std::int64_t>> frequent_errors(const JobTally& tally) {
-  constexpr std::size_t kShownMax = 100;
-  std::vector<std::pair<std::string, std::int64_t>> errors(tally.by_error.begin(), tally.by_error.end());
-  std::ranges::sort(errors, {},
-                    [](const auto& one) { return std::pair(-one.second, std::string_view(one.first)); });
-  errors.resize(std::min(errors.size(), kShownMax));
-  return errors;
-}
-
 json::object tally_json(const JobTally& tally) {
-  json::array errors;
-  for (const auto& [error, jobs] : frequent_errors(tally))
-    errors.push_back(json::object{{"error", text_or_null(error)}, {"jobs", jobs}});
-  return {{"count", tally.jobs}, {"errors", std::move(errors)}, {"cursor", text_or_null(tally.cursor)}};
+  json::array errors, groups;
+  for (const ErrorCounts::Row& row : tally.by_error.most_frequent(kShownErrorsMax))
+    errors.push_back(json::object{{"error", text_or_null(row.text)}, {"jobs", row.count}});
+  for (const ErrorCounts::Row& row : tally.by_pattern.most_frequent(kShownErrorsMax))
+    groups.push_back(json::object{{"error", text_or_null(row.text)},
+                                  {"pattern", text_or_null(error_pattern(row.first_error))},
+                                  {"example", text_or_null(row.first_error)},
+                                  {"jobs", row.count}});
+  json::object shown{{"count", tally.jobs},
+                     {"errors", std::move(errors)},
+                     {"groups", std::move(groups)},
+                     {"cursor", text_or_null(tally.cursor)}};
+  if (tally.without_error > 0) shown["without_error"] = tally.without_error;
+  return shown;
 }
 
 json::object sweep_json(const JobSweep& sweep) {
   json::object shown = steered_json(sweep.steered);
   shown["cursor"] = text_or_null(sweep.cursor);
+  if (sweep.without_error > 0) shown["without_error"] = sweep.without_error;
   return shown;
 }
 
@@ -127,7 +113,7 @@ json::object job_json(const Queue& queue, const QueueJob& job, std::int64_t now_
   shown["why"] = text_or_null(why_text(job));
   shown["last_error"] = text_or_null(facts.last_error);
   shown["trace"] = text_or_null(facts.trace);
-  shown["name"] = text_or_null(handler_name(job));
+  shown["name"] = text_or_null(job_name_in(record.value.value_or("")));
   shown["worker"] = text_or_null(facts.worker);
   shown["lock_ends_ms"] = number_json(facts.lock_ends_ms);
   shown["outcome"] = text_or_null(outcome_text(job));

@@ -4,11 +4,10 @@
 #include "records/json_fields.h"
 #include "remote/jobs/job_selection.h"
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
-#include <utility>
-#include <vector>
 
 namespace kontiki::remote {
 
@@ -19,10 +18,7 @@ std::string_view why_text(const QueueJob& job);
 // "accepted", "cancelled", "dropped", "redriven-or-dropped" (of a dead letter), or empty.
 std::string_view outcome_text(const QueueJob& job);
 
-// The field "name" if the value is a JSON object that begins with it, as the libraries write it. Otherwise empty.
-std::string handler_name(const QueueJob& job);
-// The hundred errors with most jobs, the most frequent first.
-std::vector<std::pair<std::string, std::int64_t>> frequent_errors(const JobTally& tally);
+inline constexpr std::size_t kShownErrorsMax = 100;
 
 records::json::object tally_json(const JobTally& tally);
 records::json::object sweep_json(const JobSweep& sweep);

@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <charconv>
 #include <iterator>
+#include <map>
 #include <utility>
 
 namespace kontiki::remote {
@@ -48,6 +49,7 @@ struct SelectionCursor {
 Outcome<ListJobsRequest> request_of_selection(const Queue& queue, const JobSelection& selection) {
   ListJobsRequest request{
       .topic = queue.name, .error = selection.error, .sorts_by_due = selection.sort == "due"};
+  if (auto valid = selection.text.validate(); !valid) return unexpected(valid.error());
   if (selection.key) request.key = Slice::copy_of(*selection.key);
   if (selection.sort && selection.sort != "due" && selection.sort != "offset")
     return refuse(Code::kBadRequest, "Jobs can be sorted by offset or by due.");
@@ -87,14 +89,36 @@ Task<> require_job_filter(Client& client, const ListJobsRequest& request, std::s
   co_await require_level_for(client, metadata::kLevelOfJobFilters, action);
 }
 
+// Leaves the first `jobs_max` jobs that pass the filter in the answer. Returns JobTally::without_error for them.
+std::int64_t keep_matching_jobs(ListJobsResponse& answer, const TextFilter& filter, std::int32_t jobs_max) {
+  std::int64_t without_error = 0;
+  for (ListJobsResponse::Job& job : std::exchange(answer.jobs, {})) {
+    if (!filter.takes_value(job.value.value_or(Slice()).text())) continue;
+    if (!filter.takes_error(job.last_error)) {
+      const bool has_failed = job.delivery_count > (job.state == ListJobsRequest::kLocked ? 1 : 0);
+      if (has_failed && job.last_error.empty()) ++without_error;
+    } else if (std::ssize(answer.jobs) < jobs_max) {
+      answer.jobs.push_back(std::move(job));
+    } else {
+      answer.cursor = job.offset;
+      answer.cursor_ms = job.place_ms();
+      break;
+    }
+  }
+  return without_error;
+}
+
 // Partition after partition, by offset. It moves the cursor behind the answer.
-Task<ListJobsResponse> ask_at_cursor(Client& client, ListJobsRequest& request, SelectionCursor& next,
-                                     std::string_view action) {
+Task<ListJobsResponse> ask_at_cursor(Client& client, ListJobsRequest& request, const TextFilter& filter,
+                                     SelectionCursor& next, std::string_view action,
+                                     std::int64_t* without_error = nullptr) {
   request.partition = static_cast<std::int32_t>(next.partition);
   request.cursor = next.offset;
-  ListJobsResponse answer = co_await ask_partition(client, request, action);
+  ListJobsResponse answer = co_await ask_for_candidates(client, request, filter, action);
   if (next.end == 0) next.end = answer.end_offset;
   while (!answer.jobs.empty() && answer.jobs.back().offset >= next.end) answer.jobs.pop_back();
+  const std::int64_t undecided = keep_matching_jobs(answer, filter, request.jobs_max);
+  if (without_error != nullptr) *without_error += undecided;
   next.offset = answer.cursor;
   if (answer.cursor < 0 || answer.cursor >= next.end) next = {.partition = next.partition + 1};
   co_return answer;
@@ -146,14 +170,16 @@ class EarliestJobs {
 };
 
 Task<JobPage> list_by_due_time(Client& client, const Queue& queue, const ListJobsRequest& request,
-                               const SelectionCursor& from, std::string_view action) {
+                               const TextFilter& filter, const SelectionCursor& from,
+                               std::string_view action) {
   EarliestJobs earliest(request.jobs_max);
   auto ask = [&](std::int32_t partition) -> Task<std::int32_t> {
     ListJobsRequest one = request;
     one.partition = partition;
     one.cursor_ms = from.due_ms;
     one.cursor = partition < from.partition ? INT64_MAX : partition == from.partition ? from.offset : 0;
-    ListJobsResponse answer = co_await ask_partition(client, one, action);
+    ListJobsResponse answer = co_await ask_for_candidates(client, one, filter, action);
+    keep_matching_jobs(answer, filter, one.jobs_max);
     earliest.add(partition, std::move(answer));
     co_return partition;
   };
@@ -161,22 +187,35 @@ Task<JobPage> list_by_due_time(Client& client, const Queue& queue, const ListJob
   co_return earliest.take_page();
 }
 
+// The brokers apply a filter by the whole error, so the retries without an error need a count of their own.
+Task<std::int64_t> count_retries_without_error(Client& client, const Queue& queue,
+                                               const JobSelection& selection) {
+  if (selection.error.value_or("").empty() || selection.why.value_or("backoff") != "backoff") co_return 0;
+  const JobSelection unknown{
+      .state = "retrying", .key = selection.key, .error = "", .text = {.name = selection.text.name}};
+  JobTally tally;
+  co_await count_selected_jobs(client, queue, unknown, tally);
+  co_return tally.jobs;
+}
+
 }  // namespace
 
 Task<JobPage> list_selected_jobs(Client& client, const Queue& queue, const JobSelection& selection,
                                  std::int32_t limit, const std::string& cursor) {
   ListJobsRequest request = co_await request_of_selection(queue, selection);
-  if (!request.has_filter()) co_return co_await list_jobs(client, queue, *selection.state, limit, cursor);
+  if (!request.has_filter())
+    co_return co_await list_jobs(client, queue, *selection.state, limit, cursor, selection.text);
   SelectionCursor next = co_await SelectionCursor::of(cursor);
   const std::string action = fmt::format("filter the jobs of the queue '{}'", queue.name);
   co_await require_job_filter(client, request, action);
   request.jobs_max = std::min(limit, ListJobsRequest::kJobsMax);
-  if (request.sorts_by_due) co_return co_await list_by_due_time(client, queue, request, next, action);
+  if (request.sorts_by_due)
+    co_return co_await list_by_due_time(client, queue, request, selection.text, next, action);
   const std::int64_t until_us = client.loop().now_us() + kSelectedPageUs;
   JobPage page;
   for (std::size_t bytes = 0; next.partition < queue.partitions && request.jobs_max > 0 &&
                               bytes < kSelectedPageBytesMax && client.loop().now_us() < until_us;) {
-    ListJobsResponse answer = co_await ask_at_cursor(client, request, next, action);
+    ListJobsResponse answer = co_await ask_at_cursor(client, request, selection.text, next, action);
     for (ListJobsResponse::Job& job : answer.jobs) {
       bytes += bytes_of_selected(job);
       --request.jobs_max;
@@ -194,23 +233,30 @@ Task<> count_selected_jobs(Client& client, const Queue& queue, const JobSelectio
   SelectionCursor next = co_await SelectionCursor::of(tally.cursor);
   const std::string action = fmt::format("count the jobs of the queue '{}'", queue.name);
   co_await require_job_filter(client, request, action);
-  request.only_counts = true;
+  request.only_counts = selection.text.is_empty();
+  request.jobs_max = ListJobsRequest::kJobsMax;
+  request.value_bytes_max = 0;
+  const auto add = [&tally](const std::string& error, std::int64_t jobs) {
+    tally.jobs += jobs;
+    tally.by_error.add(error, jobs);
+    tally.by_pattern.add(error, jobs);
+  };
   const std::int64_t until_us = client.loop().now_us() + kSelectionTurnUs;
   while (next.partition < queue.partitions && client.loop().now_us() < until_us) {
-    const ListJobsResponse answer = co_await ask_at_cursor(client, request, next, action);
-    for (const ListJobsResponse::Count& one : answer.counts) {
-      tally.jobs += one.jobs;
-      if (tally.by_error.size() < JobTally::kErrorsMax || tally.by_error.contains(one.error))
-        tally.by_error[one.error] += one.jobs;
-    }
+    const ListJobsResponse answer =
+        co_await ask_at_cursor(client, request, selection.text, next, action, &tally.without_error);
+    for (const ListJobsResponse::Count& one : answer.counts) add(one.error, one.jobs);
+    for (const ListJobsResponse::Job& job : answer.jobs) add(job.last_error, 1);
   }
   tally.cursor = next.text_in(queue);
+  if (tally.cursor.empty())
+    tally.without_error += co_await count_retries_without_error(client, queue, selection);
 }
 
 Task<> steer_selected_jobs(Client& client, const Queue& queue, Steer how, const JobSelection& selection,
                            std::int64_t limit, JobSweep& sweep) {
   if (selection.is_empty())
-    co_await refuse(Code::kBadRequest, "Choose the jobs by state, why, key or error.");
+    co_await refuse(Code::kBadRequest, "Choose the jobs by state, why, key, name or error.");
   ListJobsRequest request = co_await request_of_selection(queue, selection);
   if (how == Steer::kRun && request.why > ListJobsResponse::Job::kBackOff)
     co_await refuse(Code::kBadRequest, "Only a job that waits for a delay or a back-off can be run now.");
@@ -221,7 +267,8 @@ Task<> steer_selected_jobs(Client& client, const Queue& queue, Steer how, const 
   const std::int64_t until_us = client.loop().now_us() + kSelectionTurnUs;
   while (next.partition < queue.partitions && limit > 0 && client.loop().now_us() < until_us) {
     request.jobs_max = static_cast<std::int32_t>(std::min<std::int64_t>(limit, ListJobsRequest::kJobsMax));
-    const ListJobsResponse answer = co_await ask_at_cursor(client, request, next, action);
+    const ListJobsResponse answer =
+        co_await ask_at_cursor(client, request, selection.text, next, action, &sweep.without_error);
     if (answer.jobs.empty()) continue;
     std::vector<std::int64_t> offsets;
     offsets.reserve(answer.jobs.size());
@@ -232,6 +279,8 @@ Task<> steer_selected_jobs(Client& client, const Queue& queue, Steer how, const 
     limit -= std::ssize(offsets);
   }
   sweep.cursor = next.text_in(queue);
+  if (sweep.cursor.empty())
+    sweep.without_error += co_await count_retries_without_error(client, queue, selection);
 }
 
 }  // namespace kontiki::remote

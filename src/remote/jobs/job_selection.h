@@ -2,11 +2,11 @@
 // needs level 9, and the right to read the queue. Arguments outlive the Tasks.
 #pragma once
 
+#include "remote/jobs/error_counts.h"
 #include "remote/jobs/queue_jobs.h"
 
 #include <array>
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -25,8 +25,9 @@ struct JobSelection {
   std::optional<std::string> key = {};
   std::optional<std::string> error = {};  // the whole last error; empty: none is known
   std::optional<std::string> sort = {};   // "offset" or "due"; only for a list
+  TextFilter text = {};
 
-  bool is_empty() const { return !state && !why && !key && !error && !sort; }
+  bool is_empty() const { return !state && !why && !key && !error && !sort && text.is_empty(); }
 };
 
 // As list_jobs(). By due time, the jobs of all partitions are merged.
@@ -35,9 +36,11 @@ Task<JobPage> list_selected_jobs(Client& client, const Queue& queue, const JobSe
 
 // The next two return with a cursor after about ten seconds. They are done when it is empty.
 struct JobTally {
-  static constexpr std::size_t kErrorsMax = 10'000;  // jobs with further ones count only in `jobs`
   std::int64_t jobs = 0;
-  std::map<std::string, std::int64_t> by_error = {};
+  std::int64_t without_error =
+      0;  // failed jobs that a filter by error has left out, because their error is not known
+  ErrorCounts by_error = ErrorCounts(ErrorCounts::By::kError);
+  ErrorCounts by_pattern = ErrorCounts(ErrorCounts::By::kPattern);
   std::string cursor = {};
 };
 Task<> count_selected_jobs(Client& client, const Queue& queue, const JobSelection& selection,
@@ -47,6 +50,7 @@ Task<> count_selected_jobs(Client& client, const Queue& queue, const JobSelectio
 // `sweep` has the work until then.
 struct JobSweep {
   SteeredJobs steered = {};
+  std::int64_t without_error = 0;  // as in a JobTally
   std::string cursor = {};
 };
 Task<> steer_selected_jobs(Client& client, const Queue& queue, Steer how, const JobSelection& selection,

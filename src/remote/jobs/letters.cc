@@ -52,13 +52,15 @@ std::vector<LetterRange> within_logs(std::vector<LetterRange> ranges, const std:
 
 bool LetterChoice::takes(const kafka::DeadLetter& letter) const {
   return (letter.reason.contains(words) || letter.cause.contains(words)) &&
-         (!reason || letter.reason == *reason) && (!origin || letter.topic == *origin);
+         (!reason || letter.reason == *reason) && (!origin || letter.topic == *origin) &&
+         text.takes_error(letter.reason);
 }
 
 Letters::Letters(Client& client, std::string topic, LetterChoice choice)
     : client_(client), choice_(std::move(choice)), in_{std::move(topic), -1} {}
 
 Task<> Letters::open() {
+  co_await choice_.text.validate();
   const TopicRef topic = co_await client_.current_topic(in_.topic);
   if (choice_.ranges.empty())
     for (const TopicPartition& one : partitions_of(*topic))
@@ -186,7 +188,9 @@ Task<std::vector<Letters::Letter>> Letters::read(std::int64_t count_max) {
     pass(record.offset + 1);
     kafka::DeadLetter facts = kafka::read_dead_letter(record.headers, record.key || record.value);
     if (skips_jobs_ && facts.topic.empty()) continue;
-    if (choice_.takes(facts)) letters.push_back({&record, std::move(facts)});
+    if (!choice_.takes(facts)) continue;
+    if (choice_.text.name && facts.is_pointer) ++without_value_;
+    if (choice_.text.takes_value(record.value.value_or(""))) letters.push_back({&record, std::move(facts)});
   }
   if (place_ == fetched_.records.size()) pass(fetched_.next_offset);
   co_return letters;

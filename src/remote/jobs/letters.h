@@ -9,6 +9,7 @@
 #include "kafka/messages/redrive_dead_letters.h"
 #include "records/fetched_records.h"
 #include "remote/client.h"
+#include "remote/jobs/text_filter.h"
 #include "remote/lost_offsets.h"
 
 #include <cstdint>
@@ -33,8 +34,9 @@ struct LetterChoice {
   std::optional<std::string> reason = {};  // the whole reason
   std::optional<std::string> origin = {};  // the topic
   bool takes_jobs = false;  // also the records of a queue that are no letters, as a move task of SQS does
+  TextFilter text = {};
 
-  bool looks_at_headers() const { return !words.empty() || reason || origin; }
+  bool looks_at_headers() const { return !words.empty() || reason || origin || !text.is_empty(); }
   bool takes(const kafka::DeadLetter& letter) const;
 };
 
@@ -79,6 +81,8 @@ class Letters {
   std::int64_t moved() const { return moved_; }  // by all steps, also by one that failed
   const std::optional<Refusal>& refusal() const { return refusal_; }
   const LostOffsets& lost() const { return lost_; }  // that reads have passed
+  // The letters that a filter by name has left out, because they have no copy of their job.
+  std::int64_t without_value() const { return without_value_; }
 
  private:
   Task<> add_open(const TopicPartition& partition, const std::vector<LetterRange>& wanted,
@@ -101,6 +105,7 @@ class Letters {
   bool skips_jobs_ = false;          // the topic is a queue, and may have jobs between the letters
   bool is_prepared_ = false;
   std::int64_t moved_ = 0;
+  std::int64_t without_value_ = 0;
   std::optional<Refusal> refusal_;
   LostOffsets lost_;
 };

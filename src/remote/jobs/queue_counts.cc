@@ -59,7 +59,7 @@ Task<JobCounts> count_once(Client& client, const Queue& queue) {
   const auto counting = count_letters(client, queue.rules.dead_letter_topic);
   const Outcome<std::int64_t> letters = co_await attempt(counting);
   const std::vector<PartitionCounts> partitions = co_await counts_in(client, queue.name, queue.name);
-  JobCounts counts;
+  JobCounts counts{.succeeded = 0, .failed = 0};
   std::int64_t moving = 0;
   for (const PartitionCounts& one : partitions) {
     counts.ready += one.ready - one.behind_key;
@@ -67,6 +67,8 @@ Task<JobCounts> count_once(Client& client, const Queue& queue) {
     counts.waiting += one.backing_off + one.delayed + one.behind_key;
     counts.behind_key += one.behind_key;
     counts.delayed += one.delayed;
+    counts.succeeded += one.succeeded;
+    counts.failed += one.failed;
     counts.is_copy = counts.is_copy || one.is_copy;
     counts.dead += one.dead_letters_pending;
     counts.oldest_ready_ms = std::max(counts.oldest_ready_ms, one.oldest_ready_ms);
@@ -77,6 +79,7 @@ Task<JobCounts> count_once(Client& client, const Queue& queue) {
     if (one.blocked > (counts.blocking_key ? counts.blocking_key->jobs : 0))
       counts.blocking_key = {std::string(one.blocking_key.text()), one.partition_index, one.blocked};
   }
+  if (std::ranges::count(partitions, -1, &PartitionCounts::failed) > 0) counts.succeeded = counts.failed = -1;
   counts.leaving = counts.dead + moving;
   // A letter on its way may be in its topic already, or not yet.
   counts.dead = letters ? counts.dead + std::max(*letters, moving) : -1;

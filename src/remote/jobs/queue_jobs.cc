@@ -128,7 +128,7 @@ Task<std::optional<QueueJob>> newest_letter(Client& client, const Queue& queue, 
 }  // namespace
 
 Task<JobPage> list_jobs(Client& client, const Queue& queue, std::string_view state, std::int32_t limit,
-                        const std::string& cursor) {
+                        const std::string& cursor, const TextFilter& filter) {
   const auto* named = std::ranges::find(kJobStates, state);
   if (named == kJobStates.end())
     co_await refuse(Code::kBadRequest,
@@ -150,12 +150,21 @@ Task<JobPage> list_jobs(Client& client, const Queue& queue, std::string_view sta
     request.cursor = next.at;
     request.jobs_max =
         std::min(limit - static_cast<std::int32_t>(page.jobs.size()), ListJobsRequest::kJobsMax);
-    auto answer = co_await ask_partition(client, request, action);
-    for (ListedFacts& facts : answer.jobs) {
+    auto answer = co_await ask_for_candidates(client, request, filter, action);
+    for (ListedFacts& listed : answer.jobs) {
+      auto job = job_of_answer(queue, request, std::move(listed));
+      if (!job) continue;
+      const ListedFacts& facts = job->facts;
+      if (!filter.takes_error(facts.last_error) || !filter.takes_value(facts.value.value_or(Slice()).text()))
+        continue;
+      if (std::ssize(page.jobs) == limit) {
+        answer.cursor = facts.offset + (request.state == ListJobsRequest::kFinished ? 1 : 0);
+        break;
+      }
       for (const auto& header : facts.headers)
         bytes += header.name.size() + header.value.value_or(Slice()).size();
       bytes += facts.key.value_or(Slice()).size() + facts.value.value_or(Slice()).size();
-      if (auto job = job_of_answer(queue, request, std::move(facts))) page.jobs.push_back(std::move(*job));
+      page.jobs.push_back(std::move(*job));
     }
     next = {answer.cursor < 0 ? next.lane + 1 : next.lane, answer.cursor};
     if (client.loop().now_us() >= until_us) break;

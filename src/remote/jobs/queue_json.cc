@@ -78,6 +78,8 @@ records::json::object queue_json(const Queue& queue, const JobCounts& counts) {
   shown["dead"] = number_json(counts.dead);
   shown["delayed"] = number_json(counts.delayed);
   shown["retrying"] = number_json(counts.retrying());
+  shown["succeeded"] = number_json(counts.succeeded);
+  shown["failed"] = number_json(counts.failed);
   shown["oldest_ready_ms"] = number_json(counts.oldest_ready_ms);
   shown["written"] = number_json(counts.written);
   if (counts.is_copy) shown["copy"] = true;

@@ -64,7 +64,9 @@ struct JobCounts {
   std::optional<bool> has_workers = {};  // one holds a job, or has asked for one in the last minute
   std::optional<BlockingKey> blocking_key = {};  // the one that holds up most jobs
   BindingLimit limited_by = BindingLimit::kNone;
-  bool is_copy = false;  // of a mirror, so it hands out no job
+  bool is_copy = false;         // of a mirror, so it hands out no job
+  std::int64_t succeeded = -1;  // tries of the last minute; also -1 while an older broker leads
+  std::int64_t failed = -1;
 
   std::int64_t retrying() const {
     return waiting < 0 ? -1 : waiting - delayed - behind_key;

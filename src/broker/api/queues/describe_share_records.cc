@@ -77,8 +77,12 @@ void describe_jobs(PartitionHost& host, const std::string& group, std::int64_t w
   shown.gap_offsets = shown.end_offset - host.partition().messages_from(Offset(0));
   shown.blocked = counts.blocked;
   shown.is_copy = host.is_copy();
-  if (host.queue_settings().rules && group == host.name().topic && !host.is_copy())
+  if (host.queue_settings().rules && group == host.name().topic && !host.is_copy()) {
     shown.has_workers = host.share()->journal().has_workers() ? 1 : 0;
+    const JobTotals tries = host.share()->journal().recent_tries();
+    shown.succeeded = tries.succeeded;
+    shown.failed = tries.failed;
+  }
   if (shows_keys) shown.blocking_key = Slice::copy_of(counts.blocking_key);
 }
 

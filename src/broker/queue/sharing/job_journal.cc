@@ -94,6 +94,8 @@ void JobJournal::count_tries(const std::string& group, const JobTotals& tries) {
   JobTotals& totals = shard_.queues().job_totals()[group];
   totals.succeeded += tries.succeeded;
   totals.failed += tries.failed;
+  shard_.metrics().share.tries_succeeded += static_cast<std::uint64_t>(tries.succeeded);
+  shard_.metrics().share.tries_failed += static_cast<std::uint64_t>(tries.failed);
 }
 
 void JobJournal::note_verdicts(const std::string& group, const share::Verdicts& verdicts,

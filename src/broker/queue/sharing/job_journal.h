@@ -20,6 +20,7 @@ class JobJournal : SharePart {
 
   const JobStats& stats() const { return stats_; }
   bool has_workers() const;
+  JobTotals recent_tries() const { return stats_.recent(now_ms()).tries; }
   share::NoteJobs new_note() const;
 
   // Each comes before its change is staged.

@@ -1,0 +1,18 @@
+// The filters by name and error in the query of a request, for jobs and dead letters alike.
+#pragma once
+
+#include "gateway/calls/call.h"
+#include "remote/jobs/text_filter.h"
+
+namespace kontiki::gateway {
+
+// An empty parameter is kept, so that it is refused and does not widen the filter.
+inline remote::TextFilter text_filter_in_query(const Call& call) {
+  remote::TextFilter filter;
+  for (const remote::TextFilterField& field : remote::kTextFilterFields)
+    if (const auto given = call.parameters().find(field.json); given != call.parameters().end())
+      filter.*field.text = given->second;
+  return filter;
+}
+
+}  // namespace kontiki::gateway

@@ -1,0 +1,59 @@
+// Errors of one cause are counted and chosen together, and errors of different causes are not.
+
+#include "remote/jobs/error_counts.h"
+#include "remote/jobs/error_pattern.h"
+#include "remote/jobs/text_filter.h"
+
+#include <gtest/gtest.h>
+
+namespace kontiki::remote {
+namespace {
+
+TEST(ErrorGroups, ChangingPartsBecomeStars) {
+  const std::vector<std::pair<std::string, std::string>> cases{
+      {"status 503 from /invoices/5001/pay", "status 503 from /invoices/*/pay"},
+      {"connect ECONNREFUSED 10.0.3.17:5432", "connect ECONNREFUSED *"},
+      {"dial tcp [2001:db8::beef]:443: i/o timeout", "dial tcp [*]:*: i/o timeout"},
+      {"no order 550e8400-e29b-41d4-a716-446655440000", "no order *"},
+      {"expired at 2030-01-31T09:30:00.123+01:00", "expired at *"},
+      {"retry after Thu, 31 Jan 2030 09:30:00 GMT", "retry after * GMT"},
+      {"mailbox <ann.lee7+x@example.org> is full", "mailbox <*> is full"},
+      {"No such customer: 'cus_NffrFeUfNV'", "No such customer: '*'"},
+      {"HTTPError: 429 Client Error for url: /find?q=shoes", "HTTPError: 429 Client Error for url: /find?*"},
+      {"S3Error: [Errno 111] after 503 ms", "S3Error: [Errno 111] after * ms"},
+      {"找不到客户42的地址", "找不到客户*的地址"},
+      {"KeyError: 'email' ", "KeyError: 'email'"}};
+  for (const auto& [error, pattern] : cases) {
+    EXPECT_EQ(error_pattern(error), pattern);
+    EXPECT_TRUE(TextFilter{.error_like = pattern}.takes_error(error)) << error;
+  }
+  const TextFilter by_example{.error_like = "status 503 for 17"};
+  EXPECT_TRUE(by_example.takes_error("status 503 for 4711"));
+  EXPECT_FALSE(by_example.takes_error("status 404 for 17"));
+}
+
+TEST(ErrorGroups, TheCutOfALongErrorMakesNoGroup) {
+  const std::string rest(200, 'x');
+  EXPECT_EQ(error_pattern(("job 7 " + rest).substr(0, 200)),
+            error_pattern(("job 70001 " + rest).substr(0, 200)));
+}
+
+TEST(ErrorGroups, AFrequentErrorShowsBehindManyRareOnes) {
+  ErrorCounts counts(ErrorCounts::By::kError);
+  for (std::size_t n = 0; n < 2 * ErrorCounts::kRowsMax; ++n) {
+    counts.add(std::to_string(n), 1);
+    if (n >= ErrorCounts::kRowsMax && n % 100 == 0) counts.add("outage", 1);
+  }
+  EXPECT_EQ(counts.most_frequent(1).at(0).text, "outage");
+  EXPECT_EQ(counts.most_frequent(1).at(0).count, 100);
+}
+
+TEST(ErrorGroups, ANameComesFirstOrBesideTheData) {
+  EXPECT_EQ(job_name_in(R"({ "name": "a\"b", "data": "cut)"), "a\"b");
+  EXPECT_EQ(job_name_in(R"({"data":{"name":"x"},"name":"a"})"), "a");
+  for (const char* value : {"", R"({"name":1})", R"({"name":"cut)", R"({"data":{"name":"x"}})"})
+    EXPECT_EQ(job_name_in(value), "");
+}
+
+}  // namespace
+}  // namespace kontiki::remote
