@@ -3,6 +3,7 @@ import { get, rightsOn, send, topicPath } from "./api.js";
 import { h, replace, update } from "./dom.js";
 import { bytes, plural } from "./format.js";
 import { ask } from "./forms.js";
+import { filterFacts } from "./job-filter.js";
 import { messageTable } from "./message-view.js";
 import { routes, showFailure } from "./page.js";
 import { actions, button, changeButton, heading, link, muted, named } from "./widgets.js";
@@ -22,19 +23,27 @@ export function handleLetters(topic, way, title, choice, done) {
   const { verb, past, effect } = WAYS[way];
   ask({
     title,
-    fields: [choice.reason !== undefined && h("pre", {}, choice.reason || "no reason"), h("p", {}, effect)],
+    fields: [
+      choice.reason !== undefined && h("pre", {}, choice.reason || "no reason"),
+      filterFacts(choice),
+      h("p", {}, effect),
+    ],
     action: verb,
     destroys: way === "drop",
     change: async (_, progress) => {
-      for (let total = 0, { ranges } = choice; ;) {
+      for (let total = 0, left = 0, { ranges } = choice; ;) {
         /** @type {Handled} */
-        const { count, is_complete, rest } = await send("POST", topicPath(topic, `/dead-letters/${way}`), {
-          ...choice,
-          ranges,
-        });
+        const {
+          count,
+          is_complete,
+          rest,
+          without_value = 0,
+        } = await send("POST", topicPath(topic, `/dead-letters/${way}`), { ...choice, ranges });
         total += count;
         ranges = rest;
-        const sentence = `${past} ${plural(total, "dead letter")}.`;
+        left += without_value;
+        const remark = left > 0 ? ` Left out ${plural(left, "letter")} without a copy of the job.` : "";
+        const sentence = `${past} ${plural(total, "dead letter")}.${remark}`;
         if (is_complete || !progress(`${sentence} Close this dialog to stop.`)) return sentence;
       }
     },
@@ -42,10 +51,13 @@ export function handleLetters(topic, way, title, choice, done) {
   });
 }
 
+/** @param {Reason} one */
+const reasonFilter = ({ reason, pattern }) => (pattern && pattern === reason ? { error_like: pattern } : { reason });
+
 /** @param {string} topic @param {keyof WAYS} way @param {Reason | null} only null: all @param {() => void} done */
 function handle(topic, way, only, done) {
   const title = `${WAYS[way].verb} ${only ? "the dead letters of one reason" : `all dead letters of ${topic}`}`;
-  handleLetters(topic, way, title, only ? { reason: only.reason, topic: only.topic ?? "" } : {}, done);
+  handleLetters(topic, way, title, only ? { ...reasonFilter(only), topic: only.topic ?? "" } : {}, done);
 }
 
 /**
@@ -78,7 +90,7 @@ function reasonSection({ reason, topic, count, examples }, buttons) {
   const amount = muted(
     plural(count, "dead letter"),
     topic && [" from ", link(routes.topic(topic), topic)],
-    count > examples.length && `, such as these ${examples.length}`,
+    examples.length > 0 && count > examples.length && `, such as these ${examples.length}`,
   );
   return h(
     "section",
@@ -102,7 +114,7 @@ export function show(page) {
       read,
       is_complete,
       lost_offsets = 0,
-    } = await get(topicPath(topic, "/dead-letters"), {}, page.signal);
+    } = await get(topicPath(topic, "/dead-letters"), { grouped: true }, page.signal);
     const allowed = await allowedReasons(topic, reasons, page.signal);
     showFailure(null);
     update(

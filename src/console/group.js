@@ -4,9 +4,10 @@ import { Chart } from "./chart.js";
 import { h, replace, update } from "./dom.js";
 import { TIME_UNITS, UNKNOWN, count, duration, rounded } from "./format.js";
 import { ask, openDialog } from "./forms.js";
-import { GROUP_TYPES, REDRIVE_PREFIX, stateBadge } from "./groups.js";
+import { GROUP_TYPES, REDRIVE_PREFIX, queueStatsOf, stateBadge, workerCount } from "./groups.js";
 import { pagedList } from "./list.js";
 import { routes } from "./page.js";
+import { workerSection } from "./queue-figures.js";
 import { rewind } from "./rewind.js";
 import {
   actions,
@@ -182,11 +183,17 @@ function deleteGroup(name) {
 /** @param {import("./page.js").Page} page */
 export function show(page) {
   const name = page.query.get("name") ?? "";
-  const [buttons, summary, members, lag] = [h("div"), h("div", { class: "stack" }), h("div"), new Lag()];
+  const [buttons, summary, members, lag] = [
+    h("div"),
+    h("div", { class: "stack" }),
+    h("div", { class: "page" }),
+    new Lag(),
+  ];
   const list = pagedList(page, null, async (slice, signal, order) => {
     /** @type {Group} */
     const group = await get("api/group", { name, ...slice }, signal);
     const isOfQueue = group.queue === name;
+    const stats = await queueStatsOf(group, signal);
     update(
       buttons,
       actions(
@@ -206,11 +213,15 @@ export function show(page) {
       figures([
         ["Messages behind", count(group.lag_messages)],
         ["Time behind", duration(group.lag_ms)],
-        ["Members", count(group.members.length)],
-        ["State", [stateBadge(group.state), " ", badge("plain", GROUP_TYPES[group.type])]],
+        stats ? ["Workers", count(workerCount(stats))] : ["Members", count(group.members.length)],
+        ["State", [stateBadge(group.state, workerCount(stats)), " ", badge("plain", GROUP_TYPES[group.type])]],
       ]),
     );
-    update(members, memberSection(group.members));
+    update(
+      members,
+      stats && workerSection(name, stats),
+      (!stats || group.members.length > 0) && memberSection(group.members),
+    );
     lag.add(group);
     return { total: group.total, content: positionTable(group, order) };
   });

@@ -1,19 +1,32 @@
 // The list of consumer groups and share groups, with the worst lag first.
-import { get } from "./api.js";
+import { ApiError, get, queuePath, refusable } from "./api.js";
 import { replace } from "./dom.js";
-import { count, duration } from "./format.js";
+import { count, duration, plural } from "./format.js";
 import { pagedList } from "./list.js";
 import { routes } from "./page.js";
 import { badge, heading, link, queueMark, table } from "./widgets.js";
 
-/** @import {Groups} from "#api" */
+/** @import {Groups, QueueStats} from "#api" */
 
 /** The names of the groups that record which dead letters are handled begin with this. */
 export const REDRIVE_PREFIX = "kontiki-dlq.";
 export const GROUP_TYPES = { classic: "consumer (classic)", consumer: "consumer", share: "share" };
 
-/** Kafka's state of a group, such as "PreparingRebalance", in plain words. @param {string} state */
-export function stateBadge(state) {
+/**
+ * The figures of the queue whose own group this is. They list the workers of the libraries, which are not members.
+ * @param {{name: string, queue: string | null}} group @param {AbortSignal} signal
+ * @returns {Promise<QueueStats | ApiError | undefined>}
+ */
+export async function queueStatsOf({ name, queue }, signal) {
+  return queue === name ? refusable(get(queuePath(name, "/stats"), {}, signal)) : undefined;
+}
+
+/** @param {QueueStats | ApiError | undefined} stats */
+export const workerCount = (stats) => (!stats || stats instanceof ApiError ? null : stats.workers.length);
+
+/** Kafka's state of a group, such as "PreparingRebalance", in plain words. @param {string} state @param {number | null} workers */
+export function stateBadge(state, workers) {
+  if (workers !== null) return workers > 0 ? badge("good", plural(workers, "worker")) : badge("plain", "no workers");
   const words = state.replace(/(?<=[a-z])(?=[A-Z])/g, " ").toLowerCase();
   if (words === "empty") return badge("plain", "no members");
   return badge(words === "stable" ? "good" : "warn", words);
@@ -27,11 +40,12 @@ export function groupList(page, topic) {
   return pagedList(page, "Filter groups", async (slice, signal, order) => {
     /** @type {Groups} */
     const { total, groups } = await get("api/groups", { topic, ...slice }, signal);
+    const stats = await Promise.all(groups.map((one) => queueStatsOf(one, signal)));
     const none = topic ? "No group reads this topic." : "There are no groups yet.";
     return {
       total,
       content: table(
-        groups,
+        groups.map((one, index) => ({ ...one, workers: workerCount(stats[index]) })),
         [
           {
             title: "Group",
@@ -40,9 +54,9 @@ export function groupList(page, topic) {
             cell: (one) => [link(routes.group(one.name), one.name), queueMark(one)],
           },
           { title: "Type", sort: "type", kind: "wide", cell: ({ type }) => GROUP_TYPES[type] },
-          { title: "State", sort: "state", kind: "wide", cell: ({ state }) => stateBadge(state) },
+          { title: "State", sort: "state", kind: "wide", cell: ({ state, workers }) => stateBadge(state, workers) },
           {
-            title: "Members",
+            title: "Kafka members",
             sort: "member_count",
             kind: "number wide",
             cell: ({ member_count }) => count(member_count),

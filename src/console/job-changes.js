@@ -15,6 +15,7 @@ import { button, named } from "./widgets.js";
  * @property {boolean} [destroys]
  * @property {(job: Job) => boolean} fits whether it has an effect on the job
  * @property {(jobs: Job[], done: () => void) => unknown} make
+ * @property {(topic: string, choice: import("#api").ChosenLetters, done: () => void) => void} [forAllLetters]
  */
 
 /** @param {Job[]} jobs */
@@ -83,15 +84,16 @@ const CANCEL = {
     }),
 };
 
-/** @param {"Redrive" | "Drop"} text @returns {JobChange} */
-const letterChange = (text) => ({
+/** @param {"Redrive" | "Drop"} text @param {"redrive" | "drop"} way @returns {JobChange} */
+const letterChange = (text, way) => ({
   text,
   destroys: text === "Drop",
   fits: ({ letter }) => letter !== null,
+  forAllLetters: (topic, choice, done) =>
+    handleLetters(topic, way, `${text} the dead jobs that pass this filter`, choice, done),
   make: (jobs, done) => {
     const letters = jobs.flatMap(({ letter }) => letter ?? []);
     const ranges = letters.map(({ partition, offset }) => ({ partition, first: offset, last: offset }));
-    const way = text === "Drop" ? "drop" : "redrive";
     handleLetters(letters[0].topic, way, [`${text} `, ...wordsFor(jobs)], { topic: jobs[0].topic, ranges }, done);
   },
 });
@@ -104,8 +106,8 @@ export function allowedChanges(onLetters) {
     may("send") && RUN,
     may("send") && RELEASE,
     may("cancel-waiting") && CANCEL,
-    may("send") && may("finish-letters", onLetters) && letterChange("Redrive"),
-    may("finish-letters", onLetters) && letterChange("Drop"),
+    may("send") && may("finish-letters", onLetters) && letterChange("Redrive", "redrive"),
+    may("finish-letters", onLetters) && letterChange("Drop", "drop"),
   ].filter((one) => one !== false);
 }
 

@@ -10,9 +10,18 @@ import { actions, bar, button, changeButton, facts, muted, named, notice, sectio
 /** @typedef {import("#api").Job["state"] | "retrying" | "unfinished"} State */
 /**
  * An empty key is a key, and an empty error an unknown one.
- * @typedef {{state: State, why?: string, key?: string, key_base64?: string, error?: string, sort?: string}} Filter
+ * @typedef {{state: State, sort?: string} & {[field in (typeof FILTER_FIELDS)[number]]?: string}} Filter
  */
 
+export const FILTER_FIELDS = /** @type {const} */ ([
+  "why",
+  "key",
+  "key_base64",
+  "name",
+  "error",
+  "error_contains",
+  "error_like",
+]);
 const JOBS_AT_ONCE = 1000;
 const ERRORS_SHOWN_MAX = 5;
 /** @type {[string, string][]} */
@@ -41,15 +50,15 @@ export function filterQuery(query) {
 }
 
 /** @param {Filter} filter */
-export const isNarrowed = ({ why, key, key_base64, error }) => (why ?? key ?? key_base64 ?? error) !== undefined;
+export const isNarrowed = (filter) => FILTER_FIELDS.some((name) => filter[name] !== undefined);
 
 /** @param {string} error */
 const errorWords = (error) => (error ? named(error) : muted("not known"));
 
-/** The controls for the states that have a filter. @param {Filter} filter @param {(filter: Filter) => void} choose */
+/** The controls that fit the state. @param {Filter} filter @param {(filter: Filter) => void} choose */
 export function filterForm(filter, choose) {
-  const { state, why, key, key_base64, error, sort } = filter;
-  if (state !== "waiting" && state !== "retrying" && state !== "unfinished") return null;
+  const { state, why, key, key_base64, name, error, error_contains, error_like, sort } = filter;
+  const isWaiting = state === "waiting" || state === "retrying";
   const onchange = (/** @type {{target: HTMLInputElement}} */ { target }) => {
     filter = { ...filter, [target.name]: target.value || undefined };
     choose(filter);
@@ -58,10 +67,14 @@ export function filterForm(filter, choose) {
     "form",
     { class: "job-filter", "aria-label": "Filter", onchange, onsubmit: (event) => event.preventDefault() },
     state === "waiting" && field("Waits for", select("why", WAITS, why)),
-    key_base64 !== undefined
-      ? field("Only the key, in base64", input("key_base64", { value: key_base64, placeholder: "any" }))
-      : field("Only the key", input("key", { value: key, placeholder: key === "" ? "the empty key" : "any" })),
-    state !== "unfinished" &&
+    field("Only the name", input("name", { value: name, placeholder: "any" })),
+    state !== "finished" &&
+      field("Error contains", input("error_contains", { value: error_contains, placeholder: "anything" })),
+    (isWaiting || state === "unfinished") &&
+      (key_base64 !== undefined
+        ? field("Only the key, in base64", input("key_base64", { value: key_base64, placeholder: "any" }))
+        : field("Only the key", input("key", { value: key, placeholder: key === "" ? "the empty key" : "any" }))),
+    isWaiting &&
       field(
         "Order",
         select(
@@ -74,31 +87,39 @@ export function filterForm(filter, choose) {
         ),
       ),
     error !== undefined && field("Only the error", input("error", { value: error, placeholder: "not known" })),
+    error_like !== undefined && field("Only errors like", input("error_like", { value: error_like })),
   );
 }
 
 /** @param {string} queue @param {Filter} where */
 async function countAll(queue, where) {
-  let jobs = 0;
+  let [jobs, unknown] = [0, 0];
   /** @type {string | null} */
   let cursor = null;
   do {
     /** @type {JobTally} */
     const tally = await get(queuePath(queue, `/jobs/count?${filterQuery({ ...where, cursor })}`));
     jobs += tally.count;
+    unknown += tally.without_error ?? 0;
     cursor = tally.cursor;
   } while (cursor !== null);
-  return jobs;
+  return [jobs, unknown];
 }
 
-/** @param {Filter} filter */
-function filterFacts({ state, why, key, key_base64, error }) {
+/** @param {number} jobs */
+const leftOut = (jobs) => (jobs > 0 ? ` The filter leaves out ${plural(jobs, "job")} whose error is not known.` : "");
+
+/** @param {Partial<Filter>} filter */
+export function filterFacts({ state, why, key, key_base64, name, error, error_contains, error_like }) {
   /** @type {[string, import("./dom.js").Child][]} */
   const entries = [
     ["State", state],
     ["Waits for", WAITS.find(([value]) => value === why)?.[1]],
     ["Key", key !== undefined && h("code", {}, named(key))],
     ["Key in base64", key_base64 !== undefined && h("code", {}, key_base64)],
+    ["Name", name && named(name)],
+    ["Error contains", error_contains && named(error_contains)],
+    ["Errors like", error_like && named(error_like)],
     ["Last error", error !== undefined && errorWords(error)],
   ];
   return facts(entries.filter(([, value]) => value));
@@ -112,16 +133,16 @@ async function sweep(queue, way, filter, done) {
   const { verb, past, effect } = SWEEPS[way];
   const [where, page] = [{ ...filter, sort: undefined }, location.hash];
   const slow = setTimeout(() => toast("Counting the jobs…"), 1000);
-  const total = await countAll(queue, where).finally(() => clearTimeout(slow));
+  const [total, unknown] = await countAll(queue, where).finally(() => clearTimeout(slow));
   if (location.hash !== page || document.querySelector("dialog[open]")) return;
-  if (total === 0) return toast("The queue has no such jobs.");
+  if (total === 0) return toast(`The queue has no such jobs.${leftOut(unknown)}`);
   const meter = h("div", { class: "meter" });
   let [found, changed] = [0, 0];
   /** It outlasts a failure, so the button goes on from there. @type {string | null} */
   let cursor = null;
   ask({
     title: [`${verb} ${plural(total, "job")} of `, named(queue)],
-    fields: [filterFacts(where), h("p", {}, effect), meter],
+    fields: [filterFacts(where), h("p", {}, effect), unknown > 0 && notice("warn", leftOut(unknown)), meter],
     action: `${verb} ${plural(total, "job")}`,
     destroys: way === "cancel",
     change: async (_, progress) => {
@@ -134,7 +155,8 @@ async function sweep(queue, way, filter, done) {
         const step = await send("POST", queuePath(queue, `/jobs/${way}-all`), { where, limit: JOBS_AT_ONCE, cursor });
         [found, changed, cursor] = [found + step.found, changed + step.count, step.cursor];
       } while (cursor !== null);
-      return `${plural(changed, "job")} ${changed === 1 ? "is" : "are"} ${past}.`;
+      const rest = found > changed ? ` The state of the other ${count(found - changed)} had changed.` : "";
+      return `${plural(changed, "job")} ${changed === 1 ? "is" : "are"} ${past}.${rest}${leftOut(unknown)}`;
     },
     done,
   });
@@ -160,16 +182,22 @@ export function sweepButtons(queue, filter, done) {
 }
 
 /**
- * The retries by their last error.
+ * The retries by the pattern of their last error.
  * @param {string} queue @param {AbortSignal} signal @param {(filter: Filter) => void} choose @param {() => void} done
  */
 export async function errorSection(queue, signal, choose, done) {
   /** @type {JobTally | ApiError} */
   const tally = await refusable(get(queuePath(queue, "/jobs/count"), { state: "retrying" }, signal));
   if (tally instanceof ApiError) return section("Errors", null, notice("plain", tally.message));
-  const rows = tally.errors
-    .slice(0, ERRORS_SHOWN_MAX)
-    .map(({ error, jobs }) => ({ jobs, filter: /** @type {const} */ ({ state: "retrying", error: error ?? "" }) }));
+  const rows = tally.groups.slice(0, ERRORS_SHOWN_MAX).map((group) => {
+    const { error, pattern } = group;
+    /** @type {Filter} */
+    const filter = {
+      state: "retrying",
+      ...(pattern && pattern === error ? { error_like: pattern } : { error: error ?? "" }),
+    };
+    return { ...group, filter };
+  });
   const others = rows.reduce((rest, { jobs }) => rest - jobs, tally.count);
   return (
     tally.count > 0 &&
@@ -185,7 +213,11 @@ export async function errorSection(queue, signal, choose, done) {
       table(
         rows,
         [
-          { title: "Last error", kind: "grow prose", cell: ({ filter }) => errorWords(filter.error) },
+          {
+            title: "Last error",
+            kind: "grow prose",
+            cell: ({ error, example }) => h("span", { title: example }, errorWords(error ?? "")),
+          },
           { title: "Jobs", kind: "number", cell: ({ jobs }) => count(jobs) },
           {
             title: "",

@@ -1,6 +1,7 @@
 // The jobs of a queue in one state, page by page, with a filter, a selection and a search by id.
 import { ApiError, get, queuePath, refusable } from "./api.js";
 import { h, replace, update } from "./dom.js";
+import { dataOf } from "./envelope.js";
 import { count, duration, localTime } from "./format.js";
 import { input, valuesOf } from "./forms.js";
 import { jobButtons } from "./job-changes.js";
@@ -8,7 +9,7 @@ import { filterForm, filterQuery, isNarrowed, sweepButtons } from "./job-filter.
 import { fetchJob, findJob, lockOf, nameOf, outcomeOf, showJob, triesOf, waitOf } from "./job-view.js";
 import { lineOf } from "./message-view.js";
 import { explain, toast } from "./page.js";
-import { actions, muted, named, notice, table } from "./widgets.js";
+import { actions, button, muted, named, notice, table } from "./widgets.js";
 
 /** @import {Job, Jobs, Queue} from "#api" */
 /** @import {JobChange} from "./job-changes.js" */
@@ -16,6 +17,7 @@ import { actions, muted, named, notice, table } from "./widgets.js";
 /** @import {Filter, State} from "./job-filter.js" */
 
 const ROWS = 20;
+const DATA_CHARACTERS = 300;
 const REQUESTS_MAX = 10; // for one page; the broker may answer with fewer jobs than it has
 
 /** The meaning of each state, and the column that only it has. @type {Record<State, [string, Column?]>} */
@@ -43,6 +45,26 @@ function tickBox(label, checked, onchange) {
 /** @param {string} text @param {boolean} disabled @param {() => void} onclick */
 const turnButton = (text, disabled, onclick) =>
   h("button", { type: "button", class: "small", disabled, onclick }, text);
+
+/** The name, the id and the key share a column, which leaves the room to the data. @param {Job} job @param {() => void} onclick */
+function jobCell(job, onclick) {
+  const title = job.id ?? "Partition and offset";
+  return [
+    job.name && h("div", { title: job.name }, h("strong", {}, named(job.name))),
+    h("button", { type: "button", class: "row-link", title, onclick }, named(nameOf(job))),
+    job.key !== null && h("div", { class: "muted" }, h("small", {}, "key "), lineOf(job, 0)),
+  ];
+}
+
+/** @param {Job} job */
+function dataLine(job) {
+  const data = dataOf(job);
+  return h(
+    "div",
+    { class: "wrapped" },
+    data === undefined ? lineOf(job, 1) : h("code", {}, data.slice(0, DATA_CHARACTERS)),
+  );
+}
 
 export class JobList {
   /** @type {Filter} */
@@ -196,23 +218,7 @@ export class JobList {
     /** @type {(Column | false | undefined)[]} */
     const columns = [
       choosable.length > 0 && this.#tickColumn(choosable),
-      {
-        title: "Id",
-        kind: "key",
-        cell: (job) =>
-          h(
-            "button",
-            {
-              type: "button",
-              class: "row-link",
-              title: job.id === null && "Partition and offset",
-              onclick: () => this.#open(fetchJob(job)),
-            },
-            named(nameOf(job)),
-          ),
-      },
-      jobs.some(({ name }) => name) && { title: "Name", kind: "key wide", cell: ({ name }) => name && named(name) },
-      { title: "Key", kind: "key wide", cell: (job) => (job.key === null ? muted("none") : lineOf(job, 0)) },
+      { title: "Job", kind: "key lines", cell: (job) => jobCell(job, () => this.#open(fetchJob(job))) },
       {
         title: "Age",
         kind: "number wide",
@@ -221,11 +227,11 @@ export class JobList {
       { title: "Tries", kind: "number wide", cell: (job) => triesOf(job, queue) },
       own,
       {
-        title: jobs.some(({ last_error }) => last_error) ? "Value and last error" : "Value",
+        title: jobs.some(({ last_error }) => last_error) ? "Data and last error" : "Data",
         kind: "grow lines",
         cell: (job) => [
-          h("div", {}, lineOf(job, 1)),
-          job.last_error && h("div", { class: "error", title: job.last_error }, named(job.last_error)),
+          dataLine(job),
+          job.last_error && h("div", { class: "error wrapped", title: job.last_error }, named(job.last_error)),
           h("div", { class: "narrow" }, own?.cell(job)),
         ],
       },
@@ -255,6 +261,27 @@ export class JobList {
     );
   }
 
+  /** @param {Queue} queue */
+  #buttonsForAll({ dead_letters: letters }) {
+    const { state, ...rest } = this.filter;
+    if (!isNarrowed(this.filter) || state === "finished") return null;
+    if (state === "ready" || state === "locked") {
+      return button("Show all unfinished ones", () => this.#choose({ ...rest, state: "unfinished" }), "small");
+    }
+    if (state !== "dead") return sweepButtons(this.#name, this.filter, this.#changed);
+    const choice = { ...rest, topic: this.#name };
+    return this.changes.map(
+      ({ text, destroys, forAllLetters }) =>
+        letters &&
+        forAllLetters &&
+        button(
+          `${text} all of these`,
+          () => forAllLetters(letters, choice, this.#changed),
+          destroys ? "small danger" : "small",
+        ),
+    );
+  }
+
   #draw() {
     const [found, queue, selected] = [this.#found, this.#queue, [...this.#selected]];
     update(
@@ -265,7 +292,7 @@ export class JobList {
             jobButtons(this.changes, selected, this.#changed),
             muted("The list stands still."),
           )
-        : actions(muted(STATES[this.state][0]), sweepButtons(this.#name, this.filter, this.#changed)),
+        : actions(muted(STATES[this.state][0]), queue && this.#buttonsForAll(queue)),
     );
     if (found instanceof ApiError) return update(this.#body, notice("plain", found.message));
     if (!found || !queue) return update(this.#body, h("p", { class: "card empty loading" }, "Loading…"));

@@ -1,9 +1,10 @@
-// The first page: problems, traffic, brokers and reassignments.
+// The first page: problems, jobs, traffic, brokers and reassignments.
 import { ApiError, get } from "./api.js";
 import { Chart } from "./chart.js";
 import { h, replace, update } from "./dom.js";
 import { SIZE_UNITS, UNKNOWN, bytes, count, duration, plural, rounded } from "./format.js";
 import { REDRIVE_PREFIX } from "./groups.js";
+import { JobChart } from "./job-chart.js";
 import { routes } from "./page.js";
 import { queueProblems } from "./queue-problems.js";
 import { badge, bar, figures, heading, link, muted, named, notice, section, table } from "./widgets.js";
@@ -23,6 +24,7 @@ class Traffic {
   #samples = new Map();
   /** @type {number | undefined} */
   #sinceMs;
+  jobs = new JobChart(GAP_MS);
   #messages = new Chart("Messages in, per second", rounded, GAP_MS);
   #latency = new Chart("Produce latency, p99", duration, GAP_MS);
   #bytesIn = new Chart("Bytes in, per second", bytes, GAP_MS, SIZE_UNITS);
@@ -36,7 +38,7 @@ class Traffic {
   /** @param {AbortSignal} signal */
   async load(signal) {
     /** @type {History} */
-    const { brokers } = await get("api/history", { since_ms: this.#sinceMs }, signal);
+    const { brokers, interval_ms } = await get("api/history", { since_ms: this.#sinceMs }, signal);
     const newest = Math.max(0, ...brokers.map(({ samples }) => samples?.at(-1)?.time_ms ?? 0));
     this.#samples = new Map(
       brokers.map(({ id, samples }) => {
@@ -47,11 +49,16 @@ class Traffic {
     const latest = brokers.flatMap(({ id, samples }) => (samples && this.#samples.get(id)?.at(-1)) ?? []);
     if (latest.length > 0) this.#sinceMs = Math.min(...latest.map(({ time_ms }) => time_ms));
 
+    this.jobs.showSamples(
+      [...this.#samples.values()],
+      interval_ms,
+      brokers.every(({ samples }) => samples),
+    );
     const series = (/** @type {keyof Sample} */ name) =>
       brokers.map(({ id, samples }) => ({
         name: samples ? `Broker ${id}` : `Broker ${id} (no data)`,
         points: (this.#samples.get(id) ?? []).map(
-          /** @returns {import("./chart.js").Point} */ (sample) => [sample.time_ms, sample[name]],
+          /** @returns {import("./chart.js").Point} */ (sample) => [sample.time_ms, sample[name] ?? null],
         ),
       }));
     for (const [chart, name] of /** @type {const} */ ([
@@ -235,10 +242,20 @@ export function show(page) {
   const [summary, moves, brokers, refusal] = [h("div"), h("div"), h("div"), h("div")];
   const traffic = new Traffic();
   const firstSeen = new Map();
-  replace(page.root, heading("Overview", null), health, summary, moves, brokers, refusal, traffic.element);
+  replace(
+    page.root,
+    heading("Overview", null),
+    health,
+    traffic.jobs.element,
+    summary,
+    moves,
+    brokers,
+    refusal,
+    traffic.element,
+  );
 
   /** @type {{cluster: Cluster | null, groups: HTMLElement[], queues: HTMLElement[], areQueuesServed: boolean}} */
-  const known = { cluster: null, groups: [], queues: [], areQueuesServed: true };
+  const known = { cluster: null, groups: [], queues: [], areQueuesServed: false };
   const drawHealth = () =>
     update(
       health,
@@ -270,7 +287,7 @@ export function show(page) {
       update(refusal);
     } catch (error) {
       if (!(error instanceof ApiError && error.status === 403)) throw error;
-      update(refusal, notice("plain", "Traffic, disks and reassignments need the right to describe the cluster."));
+      update(refusal, notice("plain", "Traffic, disks and reassignments need the permission to describe the cluster."));
     }
   };
   // Coordinators may be slow or away in an outage. The cluster's own problems say why, and do not wait for them.
@@ -298,10 +315,11 @@ export function show(page) {
     try {
       const { total, areServed, notices } = await queueProblems(page.signal);
       Object.assign(known, { queues: notices, areQueuesServed: areServed });
+      traffic.jobs.element.hidden = total === 0;
       pauseMs = total * PAUSE_MS_PER_QUEUE;
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
-      known.queues = failureOf("queues", error);
+      Object.assign(known, { queues: failureOf("queues", error), areQueuesServed: false });
     } finally {
       queuesDueMs = performance.now() + pauseMs;
     }

@@ -1,6 +1,7 @@
 // The buttons of a whole queue, and their dialogs: add a job, pause, purge and delete.
 import { queuePath, send, topicPath, withQuery } from "./api.js";
 import { h } from "./dom.js";
+import { jobValue } from "./envelope.js";
 import { count, plural } from "./format.js";
 import { ask, checkbox, field, fieldRow, input } from "./forms.js";
 import { toast } from "./page.js";
@@ -16,6 +17,7 @@ function addJob({ name, unique_ms, unique_until }, done) {
   ask({
     title: `Add a job to ${name}`,
     fields: [
+      field("Name", input("job_name", { placeholder: "none; with a name, the value is the job's data in JSON" })),
       field("Value", h("textarea", { name: "value", rows: 6, spellcheck: "false" })),
       fieldRow(field("Id", input("id", { placeholder: "none" })), field("Key", input("key", { placeholder: "none" }))),
       fieldRow(durationField("Delay", "delay", null, "none")),
@@ -23,7 +25,8 @@ function addJob({ name, unique_ms, unique_until }, done) {
     ],
     action: "Add",
     change: async (values) => {
-      const { value, id, key } = values;
+      const { id, key } = values;
+      const value = jobValue(values.job_name, values.value);
       const delay = durationIn(values, "delay");
       const headers = headersOf(values.headers);
       if (id !== "" && !isUnique) headers.push({ name: "x-opt-delivery-id", value: id });

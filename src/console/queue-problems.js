@@ -1,4 +1,4 @@
-// The overview's notices about queues: ready jobs that nobody takes, and dead letters.
+// The overview's notices about queues: failing tries, ready jobs that nobody takes, and dead letters.
 import { get } from "./api.js";
 import { h } from "./dom.js";
 import { count, duration, plural } from "./format.js";
@@ -10,11 +10,27 @@ import { link, notice, workCommand } from "./widgets.js";
 const OLD_MS = 15 * 60_000;
 const NAMED_MAX = 3; // of each kind
 const PAGE_MAX = 500;
+const FAILURES_MIN = 3; // this and the next are those of the alert KontikiJobsFailing
+const FAILED_SHARE_MIN = 0.25;
+
+/** @param {Queue} queue */
+export function isFailing({ failed, succeeded }) {
+  return !!failed && failed >= Math.max(FAILURES_MIN, FAILED_SHARE_MIN * (failed + (succeeded ?? 0)));
+}
+
+/** @param {Queue} queue */
+export function failureWords({ failed, succeeded }) {
+  return `${count(failed)} of ${count((failed ?? 0) + (succeeded ?? 0))} tries failed in the last minute.`;
+}
+
+/** During a long back-off no try fails. @param {Queue} queue */
+const awaitsRetries = (queue) => !isFailing(queue) && (queue.retrying ?? 0) > (queue.succeeded ?? 0);
 
 /** @param {Queue} queue @param {string} state @param {string} what @param {import("./dom.js").Child[]} advice */
-function problem({ name }, state, what, ...advice) {
+function problem(queue, state, what, ...advice) {
+  const { name } = queue;
   return notice(
-    "warn",
+    isFailing(queue) ? "bad" : "warn",
     h("strong", {}, "The queue ", link(routes.jobs(name, state), name), ` ${what}.`),
     " ",
     ...advice,
@@ -42,8 +58,20 @@ function unservedProblem(queue) {
 }
 
 /** @param {Queue} queue */
+function failingProblem(queue) {
+  const state = queue.retrying ? "retrying" : queue.dead ? "dead" : "ready";
+  return problem(queue, state, "is failing", failureWords(queue), " Its page shows the errors.");
+}
+
+/** @param {Queue} queue */
+function retryProblem(queue) {
+  const what = `has ${plural(queue.retrying ?? 0, "job")} waiting for a retry`;
+  return problem(queue, "retrying", what, "Its page shows the errors, and can run the retries now.");
+}
+
+/** @param {Queue} queue */
 function deadProblem(queue) {
-  const advice = "Its page shows the errors. Mend their cause and redrive the jobs, or drop them.";
+  const advice = "Its page shows the errors. Fix their cause and redrive the jobs, or drop them.";
   return problem(queue, "dead", `has ${plural(queue.dead ?? 0, "dead letter")}`, advice);
 }
 
@@ -75,14 +103,21 @@ export async function queueProblems(signal) {
   const unserved = queues.filter(
     (one) => one.ready && ((one.oldest_ready_ms ?? 0) >= OLD_MS || (one.has_workers === false && !one.paused)),
   );
-  const dead = (total > PAGE_MAX ? (await sorted("-dead")).queues : queues)
-    .filter((one) => one.dead)
-    .sort((a, b) => (b.dead ?? 0) - (a.dead ?? 0));
+  /** @param {"failed" | "retrying" | "dead"} by @param {(queue: Queue) => unknown} hasTrouble */
+  const worst = async (by, hasTrouble) =>
+    (total > PAGE_MAX ? (await sorted(`-${by}`)).queues : queues)
+      .filter(hasTrouble)
+      .sort((a, b) => (b[by] ?? 0) - (a[by] ?? 0));
+  const failing = await worst("failed", isFailing);
+  const retrying = await worst("retrying", awaitsRetries);
+  const dead = await worst("dead", (one) => one.dead);
   const idle = queues.filter((one) => one.has_workers === false && one.ready === 0 && !one.paused);
   return {
     total,
-    areServed: unserved.length === 0,
+    areServed: unserved.length + failing.length + retrying.length === 0,
     notices: [
+      ...firstOf(failing, failingProblem, "-failed", "failing tries"),
+      ...firstOf(retrying, retryProblem, "-retrying", "jobs that wait for a retry"),
       ...firstOf(unserved, unservedProblem, "-oldest_ready_ms", "ready jobs that are old, or no workers"),
       ...firstOf(dead, deadProblem, "-dead", "dead letters"),
       ...(idle.length > 0 ? [idleNotice(idle)] : []),

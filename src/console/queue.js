@@ -4,11 +4,12 @@ import { allowedReasons, handleLetters, reasonButtons } from "./dead-letters.js"
 import { h, replace, update } from "./dom.js";
 import { count, duration, plural } from "./format.js";
 import { allowedChanges } from "./job-changes.js";
-import { errorSection, filterQuery } from "./job-filter.js";
+import { FILTER_FIELDS, errorSection, filterQuery } from "./job-filter.js";
 import { JobList } from "./job-list.js";
 import { routes } from "./page.js";
 import { queueButtons } from "./queue-changes.js";
 import { COUNTS, Course, headline, keySection, workerSection } from "./queue-figures.js";
+import { failureWords, isFailing } from "./queue-problems.js";
 import { limitWords, rulesSection } from "./queue-rules.js";
 import { actions, button, heading, link, muted, named, notice, section, table, workCommand } from "./widgets.js";
 
@@ -29,6 +30,7 @@ const TABS = /** @type {const} */ ([
 function hindrances(queue) {
   const { name, paused, ready, limited_by: limit, blocking_key: blocking } = queue;
   return [
+    isFailing(queue) && notice("bad", h("strong", {}, "The queue is failing."), " ", failureWords(queue)),
     paused && notice("warn", h("strong", {}, "The queue is paused."), " It takes new jobs, and gives none to workers."),
     !paused &&
       !!ready &&
@@ -94,9 +96,9 @@ function countTabs(queue, finished, current, choose) {
 /** @param {string} queue @param {string} topic of the letters @param {AbortSignal} signal @param {() => void} done */
 async function reasonSection(queue, topic, signal, done) {
   /** @type {DeadLetters | ApiError} */
-  const found = await refusable(get(topicPath(topic, "/dead-letters"), {}, signal));
+  const found = await refusable(get(topicPath(topic, "/dead-letters"), { grouped: true, topic: queue }, signal));
   if (found instanceof ApiError) return section("Reasons", null, notice("plain", found.message));
-  const own = found.reasons.filter((one) => one.topic === queue);
+  const own = found.reasons;
   const allowed = await allowedReasons(topic, own, signal);
   const redriveAll = () => handleLetters(topic, "redrive", `Redrive all dead jobs of ${queue}`, { topic: queue }, done);
   const hasMore = !found.is_complete || own.length > REASONS_SHOWN_MAX;
@@ -123,11 +125,10 @@ async function reasonSection(queue, topic, signal, done) {
 
 /** The filter in the page's address. @param {URLSearchParams} query @returns {Filter | undefined} */
 function askedFilter(query) {
-  const [name, why, key, key_base64, error, sort] = ["state", "why", "key", "key_base64", "error", "sort"].map(
-    (one) => query.get(one) ?? undefined,
-  );
+  const name = query.get("state");
+  const fields = [...FILTER_FIELDS, "sort"].map((one) => [one, query.get(one) ?? undefined]);
   const state = name === "unfinished" ? name : TABS.find(([, one]) => one === name)?.[1];
-  return state && { state, why, key, key_base64, error, sort };
+  return state && { state, ...Object.fromEntries(fields) };
 }
 
 /**
@@ -204,7 +205,8 @@ export function show(page) {
       list.changes = allowedChanges(letters ? await rightsOn({ topic: letters }, signal) : []);
     }
     if (!known && !asked) {
-      list.turnTo({ state: COUNTS.find(([, state]) => queue[state])?.[1] ?? "ready" });
+      const first = COUNTS.find(([, state]) => queue[state])?.[1] ?? "ready";
+      list.turnTo({ state: isFailing(queue) && queue.retrying ? "retrying" : first });
       await list.load(signal);
     }
     signal.throwIfAborted();

@@ -5,6 +5,7 @@ import { count, duration, rounded } from "./format.js";
 import { ask, checkbox, field, fieldRow, input } from "./forms.js";
 import { pagedList } from "./list.js";
 import { routes } from "./page.js";
+import { isFailing } from "./queue-problems.js";
 import { Rates } from "./rates.js";
 import { badge, changeButton, heading, link, muted, table } from "./widgets.js";
 
@@ -48,9 +49,11 @@ function createQueue(done) {
 }
 
 /** @param {Queue} queue */
-function nameCell({ name, copy, paused, has_workers, limited_by, blocking_key }) {
+function nameCell(queue) {
+  const { name, copy, paused, has_workers, limited_by, blocking_key } = queue;
   return [
     link(routes.queue("queues", name), name),
+    isFailing(queue) && [" ", badge("bad", "failing")],
     copy && [" ", badge("plain", "copy")],
     paused && [" ", badge("warn", "paused")],
     has_workers === false && [" ", badge("plain", "no workers")],

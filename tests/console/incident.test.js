@@ -51,7 +51,7 @@ try {
     await tab.count("Waiting", "3,050").waitFor();
     await tab.sees("42", region("Errors").locator("tr", { hasText: REFUSED }));
     await tab.sees("web-1.eu:4711", region("Workers"));
-    await rows.first().getByRole("cell", { name: "send-invoice", exact: true }).waitFor();
+    await rows.first().getByText("send-invoice", { exact: true }).waitFor();
     await picture("retries");
     await tab.press("0:3000");
     assert.equal(await region("Trace").locator("pre").innerText(), TRACE);

@@ -75,7 +75,7 @@ describe("the console with a login", () => {
         await other.sees("orders");
         assert.equal(await other.rows.count(), 1);
         await other.go("");
-        await other.sees("need the right to describe the cluster");
+        await other.sees("need the permission to describe the cluster");
         await other.go("topics/orders");
         await other.sees("open", other.rows);
         assert.equal(await other.page.getByRole("button", { name: "Send message" }).count(), 0);

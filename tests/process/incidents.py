@@ -53,7 +53,8 @@ class Incidents(CommandTest):
         self.assertEqual(self.listed(state="retrying", key="", error=ERROR), ["2"])
         self.assertEqual(self.listed(state="retrying", error=""), ["3"])
         self.assertEqual(self.attempt("queue job run-all q --error full")[1:],
-                         ("made 1 job due now\n", "kontiki: run 1 job of queue q\n"))
+                         ("made 1 job due now\n", "kontiki: run 1 job of queue q\nkontiki: left out 1 job whose error "
+                          "is not known; choose by --name or --state to include them\n"))
 
         # A job that fails again during the action does not run twice.
         body = {"where": {"state": "retrying"}}

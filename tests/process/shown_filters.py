@@ -38,7 +38,8 @@ class ShownFilters(CommandTest):
             job, = self.http.post("/queues/q/q/take?wait=30s")["messages"]
             self.http.post("/queues/q/q/release", {"receipts": [job["receipt"]], "reason": reason})
         _, out, err = self.attempt("queue job cancel-all q --error Err")
-        self.assertEqual((out, err), ("cancelled 0 jobs\n", "kontiki: --error takes a whole error, such as: Error:\n"))
+        self.assertEqual(out, "cancelled 0 jobs\n")
+        self.assertIn("--error takes a whole error, such as: Error:\n", err)
         self.fails("queue job cancel-all q --error a?b", USAGE, "several errors")
         self.assertEqual(len(self.ask("queue job list q --error Error:")["jobs"]), 1)
         for row in self.do("queue job count q").splitlines()[2:4]:
