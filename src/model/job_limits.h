@@ -1,4 +1,4 @@
-// JobLimits: how many jobs of a queue its workers may get, and whether keys take turns. Values. See docs/design/limits.md.
+// JobLimits: how many jobs of a queue its workers may get, and which go first. Values. See docs/design/limits.md.
 #pragma once
 
 #include <cstdint>
@@ -34,6 +34,7 @@ struct JobLimits {
   JobRate key_rate = {};
   std::int32_t key_concurrency = kNoJobLimit;
   bool is_fair = false;
+  bool has_priorities = false;
 
   bool limits_queue() const { return rate.is_set() || concurrency != kNoJobLimit; }
   bool limits_keys() const { return key_rate.is_set() || key_concurrency != kNoJobLimit; }

@@ -48,6 +48,7 @@ Acquisition::Acquisition(const Groups& groups, const std::string& group, Lock lo
     has_followers_ = choice.several_of_a_key || (order.has_lines() && !order.is_fair && !order.is_ordered);
   }
   // Without room only a few jobs can go at all, so none is passed over.
+  if (room_ <= 0) choice_.level.reset();
   if (choice.index == nullptr || room_ <= 0 || left_ <= 0) return;
   if (choice.index->order().is_fair) {
     choose_fairly();
@@ -57,15 +58,25 @@ Acquisition::Acquisition(const Groups& groups, const std::string& group, Lock lo
   if (choice.several_of_a_key) choose_keys();
 }
 
+const OffsetSet& Acquisition::fresh() const {
+  return choice_.level ? choice_.index->levels().fresh(*choice_.level) : choice_.index->fresh();
+}
+
+const OffsetSet& Acquisition::again() const {
+  return choice_.level ? choice_.index->levels().again(*choice_.level) : choice_.index->again();
+}
+
 // Fresh jobs follow a turn of old ones, and each old job comes again only after the other old ones.
 void Acquisition::take_turns() {
   const JobIndex& index = *choice_.index;
-  const auto fresh = index.fresh().next(from_);
-  if (index.is_turn_of_fresh() && fresh && fresh->first < choice_.end)
+  const auto next_fresh = fresh().next(from_);
+  if (index.is_turn_of_fresh() && next_fresh && next_fresh->first < choice_.end)
     again_from_ = kOffsetMax;
-  else if (const auto overdue = index.overdue(); overdue && *overdue < choice_.end)
+  else if (const auto overdue = index.overdue();
+           overdue && *overdue < choice_.end && again().run_of(*overdue))
     from_ = std::max(from_, *overdue);
-  else if (index.again().next(std::max(index.again_from(), from_)))
+  else if (const auto old = again().next(std::max(index.again_from(), from_));
+           old && (!choice_.level || old->first < choice_.end))
     again_from_ = index.again_from();
 }
 
@@ -86,7 +97,8 @@ void Acquisition::choose_keys() {
 // The follower of an ordered key needs the job before it, which the answer may have no room for.
 void Acquisition::choose_fairly() {
   const JobIndex& index = *choice_.index;
-  Turns turns = index.choose_turns(left_, from_, choice_.end, choice_.several_of_a_key);
+  Turns turns = index.choose_turns(left_, from_, choice_.end, choice_.several_of_a_key,
+                                   choice_.level.value_or(Priority::kNormal));
   std::ranges::sort(turns.jobs);
   std::ranges::sort(turns.firsts);
   firsts_ = std::move(turns.firsts);
@@ -112,8 +124,7 @@ std::vector<Offset> Acquisition::passed_over() const {
 }
 
 std::optional<OffsetSet::Run> Acquisition::next_ready(Offset from) const {
-  return earlier_run(choice_.index->fresh().next(from),
-                     choice_.index->again().next(std::max(from, again_from_)));
+  return earlier_run(fresh().next(from), again().next(std::max(from, again_from_)));
 }
 
 std::optional<OffsetSet::Run> Acquisition::next_run() const {
@@ -125,7 +136,9 @@ std::optional<OffsetSet::Run> Acquisition::next_run() const {
   std::optional<OffsetSet::Run> first = unblocked_.next(from_);
   if (chosen_.empty()) first = earlier_run(first, next_ready(from_));
   if (first) first->last = std::min(first->last, window_.part_from(first->first).last);
-  return first;
+  if (!first || !choice_.level) return first;
+  first->last = std::min(first->last, choice_.end - 1);
+  return first->first <= first->last ? first : std::nullopt;
 }
 
 std::optional<Offset> Acquisition::next(Offset end) const {

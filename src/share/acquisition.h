@@ -14,6 +14,7 @@
 #pragma once
 
 #include "model/ids.h"
+#include "model/priority.h"
 #include "share/groups.h"
 #include "share/offset_set.h"
 #include "share/settings.h"
@@ -29,10 +30,11 @@ namespace kontiki::share {
 class JobIndex;
 
 struct Choice {
-  const JobIndex* index = nullptr;  // none: every available record may go
-  Offset end = kOffsetMax;          // of the records that can be handed out
-  bool several_of_a_key = false;    // a key gives all the jobs that it can before the next key gives one
-  bool isolates_suspects = true;    // records that were delivered often
+  const JobIndex* index = nullptr;     // none: every available record may go
+  Offset end = kOffsetMax;             // of the records that can be handed out
+  bool several_of_a_key = false;       // a key gives all the jobs that it can before the next key gives one
+  bool isolates_suspects = true;       // records that were delivered often
+  std::optional<Priority> level = {};  // only the jobs of this level go, and none from `end` on
 };
 
 class Acquisition {
@@ -60,6 +62,8 @@ class Acquisition {
 
  private:
   std::optional<OffsetSet::Run> next_run() const;  // of records that may go
+  const OffsetSet& fresh() const;                  // of the index, or of the chosen level
+  const OffsetSet& again() const;
   void take_turns();
   void choose_keys();
   void choose_fairly();
@@ -73,7 +77,7 @@ class Acquisition {
   const Window& window_;
   const Settings settings_;
   const std::int64_t records_max_;
-  const Choice choice_;
+  Choice choice_;
   Change change_;
   std::vector<Part> acquired_;
   Offset from_;            // everything below has been decided

@@ -134,6 +134,13 @@ void Groups::write(ByteWriter& out, Form form) const {
   }
 }
 
+bool Groups::has_page_with_priority() const {
+  for (const auto& [group, window] : windows_)
+    for (const auto& [index, page] : window.parked().pages())
+      if (page.level != Priority::kNormal) return true;
+  return false;
+}
+
 bool Groups::has_spent() const {
   return std::ranges::any_of(windows_, [](const auto& one) { return !one.second.spent().is_empty(); });
 }

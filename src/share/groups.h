@@ -40,6 +40,7 @@ class Groups {
   std::int64_t live_pages_in(Index first, Index last) const;
   // False: the parked jobs have reached limits::kParkedStateBytesMax, and producers have to wait.
   bool has_room_to_park() const;
+  bool has_page_with_priority() const;  // other than normal
 
   // The leader's; see Window.
   void lock_until(std::string_view group, Offset first, Offset last, std::string_view member,

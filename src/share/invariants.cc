@@ -67,7 +67,24 @@ std::string Window::broken_invariant() const {
 std::string JobIndex::broken_invariant(const Window& window) const {
   if (std::string what = broken_in_sets(window); !what.empty()) return what;
   if (std::string what = broken_in_entries(window); !what.empty()) return what;
+  if (std::string what = broken_in_levels(); !what.empty()) return what;
   return broken_in_keys();
+}
+
+std::string JobIndex::broken_in_levels() const {
+  if (levels_ == nullptr) return {};
+  std::int64_t unknown = 0;
+  for (const Priority level : kPriorities) unknown += levels_->count(level);
+  for (const auto& [job, entry] : entries_) {
+    const bool is_fresh = fresh_.run_of(job).has_value(), is_again = again_.run_of(job).has_value();
+    if (is_fresh != levels_->fresh(entry.level).run_of(job).has_value() ||
+        is_again != levels_->again(entry.level).run_of(job).has_value())
+      return broken_at(job, "is ready in only one of the index and its level");
+    if (entry.chain != nullptr && entry.chain->hash != entry.line())
+      return broken_at(job, "stands in the line of another level");
+    unknown -= is_fresh || is_again ? 1 : 0;
+  }
+  return unknown == 0 ? "" : "a level has a job without an entry";
 }
 
 std::string JobIndex::broken_in_sets(const Window& window) const {
@@ -121,7 +138,8 @@ std::string JobIndex::broken_in_keys() const {
     if (has_turn != key.place.has_value()) return "the turns are not the keys whose first job is ready";
     ready_keys += has_turn ? 1 : 0;
   }
-  if (ready_keys != turns_.size()) return "the turns have an unknown key";
+  for (const std::list<Key*>& ring : turns_) ready_keys -= ring.size();
+  if (ready_keys != 0) return "the turns have an unknown key";
   return {};
 }
 

@@ -23,7 +23,7 @@ bool is_out_of_memory(State state) {
 
 void JobIndex::add(const Window& window, Offset offset, const Job& job) {
   add_none(window, offset - 1);
-  const bool has_order = job.key ? order_.needs_keys() : order_.is_fair;
+  const bool has_order = order_.needs_all_jobs() || (job.key && order_.needs_keys());
   const bool has_wait = job.has_long_delay || job.due_ms >= due_now_ms_;
   if (!has_order && !has_wait && job.expires_ms == kNoDeadline) return add_plain(window, offset);
   const Part part = window.part_from(offset);
@@ -40,6 +40,7 @@ void JobIndex::add(const Window& window, Offset offset, const Job& job) {
                        .due_at_ms = job.due_at_ms,
                        .expires_ms = job.expires_ms,
                        .id = job.id,
+                       .level = order_.obeyed(job.level),
                        .has_long_delay = waits && job.has_long_delay});
   sort_in(window, node);
   Key* key = node.second.chain;
@@ -69,7 +70,7 @@ void JobIndex::add_plain(const Window& window, Offset last) {
 }
 
 void JobIndex::add_unreadable(const Window& window, Offset last) {
-  while (order_.is_fair && end_ <= last) add(window, end_, {});
+  while (order_.needs_all_jobs() && end_ <= last) add(window, end_, {});
   end_plain_run(std::max(end_, last + 1));
   add_plain(window, last);
 }
@@ -232,9 +233,11 @@ void JobIndex::mark(const Window& window, Node& node) {
   // A job that was given back has stepped back in its line, or its key has in the turns.
   const bool has_stepped_back = entry.chain != nullptr && (order_.is_fair || !keeps_order(entry.key));
   OffsetSet& ready = part.deliveries == 0 && !returned_.run_of(offset) ? fresh_ : again_;
-  entry.wait == Wait::kReady && (has_stepped_back || !held_back_.run_of(offset))
-      ? ready.insert(offset, offset)
-      : ready.erase(offset, offset);
+  const bool is_ready = entry.wait == Wait::kReady && (has_stepped_back || !held_back_.run_of(offset));
+  is_ready ? ready.insert(offset, offset) : ready.erase(offset, offset);
+  if (levels_ == nullptr) return;
+  is_ready ? levels_->insert({entry.level, offset}, &ready == &fresh_)
+           : levels_->erase({entry.level, offset});
 }
 
 void JobIndex::set_wait(Entry& entry, std::optional<Wait> wait) {
@@ -251,6 +254,7 @@ void JobIndex::remove(const Window& window, Node& node, bool is_finished) {
   Key* key = entry.chain;
   if (key != nullptr) unlink(node);
   entries_.erase(offset);
+  if (levels_ != nullptr) levels_->erase({entry.level, offset});
   due_.erase({entry.due_ms, offset});
   long_delays_.erase({entry.due_at_ms, offset});
   expiries_.erase({entry.expires_ms, offset});
@@ -276,7 +280,7 @@ void JobIndex::end_wait(const Window& window, Node& node) {
   }
   sort_in(window, node);
   const bool needs_key = (entry.key != 0 && order_.needs_keys()) || entry.is_unread;
-  if (!needs_key && entry.expires_ms == kNoDeadline) remove(window, node, false);
+  if (!needs_key && !order_.has_priorities && entry.expires_ms == kNoDeadline) remove(window, node, false);
   has_news_ = true;
 }
 
@@ -305,20 +309,25 @@ void JobIndex::put_behind(const std::vector<Part>& parts) {
     if (part.last >= end_) continue;
     returned_.insert(part.first, part.last);
     held_back_.insert(part.first, part.last);
-    given_back_.push_back({{part.first, part.last}, end_});
+    if (!order_.has_priorities) given_back_[Priority::kNormal].push_back({{part.first, part.last}, end_});
+    for (Offset at = part.first; order_.has_priorities && at <= part.last; ++at)
+      given_back_[level_at(at)].push_back({{at, at}, end_});
   }
 }
 
 // Then they take turns with the other old jobs, and with newer fresh ones.
 void JobIndex::release_given_back(const Window& window) {
-  while (!given_back_.empty()) {
-    const GivenBack oldest = given_back_.front();
-    const bool has_others = !fresh_.empty() && fresh_.runs().begin()->first < oldest.behind;
-    if (has_others && given_back_.size() <= kGivenBackMax) return;
-    given_back_.pop_front();
-    held_back_.erase(oldest.jobs.first, oldest.jobs.last);
-    refresh(window, oldest.jobs.first, oldest.jobs.last);
-    has_news_ = true;
+  for (auto& [level, waiting] : given_back_) {
+    const OffsetSet& others = levels_ == nullptr ? fresh_ : levels_->fresh(level);
+    while (!waiting.empty()) {
+      const GivenBack oldest = waiting.front();
+      const bool has_others = !others.empty() && others.runs().begin()->first < oldest.behind;
+      if (has_others && waiting.size() <= kGivenBackMax) break;
+      waiting.pop_front();
+      held_back_.erase(oldest.jobs.first, oldest.jobs.last);
+      refresh(window, oldest.jobs.first, oldest.jobs.last);
+      has_news_ = true;
+    }
   }
 }
 

@@ -9,6 +9,7 @@
 #include "share/change.h"
 #include "share/job_order.h"
 #include "share/offset_set.h"
+#include "share/ready_levels.h"
 #include "share/window.h"
 
 #include <algorithm>
@@ -19,6 +20,7 @@
 #include <functional>
 #include <list>
 #include <map>
+#include <memory>
 #include <optional>
 #include <queue>
 #include <set>
@@ -38,6 +40,7 @@ struct Job {
   std::int64_t due_at_ms = 0;                // since 1970
   bool has_long_delay = false;               // see Wait::kLongDelay; `due_ms` does not count then
   std::uint32_t id = 0;                      // as in a Row
+  Priority level = Priority::kNormal;
 };
 
 // One moment by three clocks.
@@ -65,7 +68,10 @@ class JobIndex {
   using Timers = std::set<std::pair<std::int64_t, Offset>>;
 
   explicit JobIndex(Offset start, JobOrder order = {})
-      : order_(std::move(order)), end_(start), plain_from_(start) {}
+      : order_(std::move(order)),
+        end_(start),
+        plain_from_(start),
+        levels_(order_.has_priorities ? std::make_unique<ReadyLevels>() : nullptr) {}
   JobIndex(const JobIndex&) = delete;  // entries point to each other
   JobIndex& operator=(const JobIndex&) = delete;
 
@@ -110,7 +116,12 @@ class JobIndex {
   // `several_of_a_key`.
   std::optional<Offset> follower(Offset offset, bool several_of_a_key = true) const;
 
+  // ---- priorities (job_index_levels.cc) ----
+  const ReadyLevels& levels() const { return *levels_; }  // only with JobOrder::has_priorities
+  Priority level_at(Offset offset) const;
+
   // ---- limits of keys (job_index_lines.cc) ----
+  // With priorities a key has a line for each level, and they share its limits. A `hash` may name a line.
   const JobOrder& order() const { return order_; }
   bool keeps_order(KeyHash key) const { return order_.is_ordered && key > kKeyless; }
   std::optional<KeyHash> key_at(Offset offset) const;  // 0: it has none. None: the index does not know yet
@@ -129,11 +140,12 @@ class JobIndex {
   // Jobs that came back from a page without their key. They are not ready until identify() has it from the log.
   const std::set<Offset>& unread() const { return unread_; }
   void identify(const Window& window, Offset offset, std::optional<std::string_view> key);
-  KeyWait key_wait(Offset offset, KeyHash row_key = 0) const;  // `row_key` is for a parked job
+  KeyWait key_wait(Offset offset, KeyHash row_line = 0) const;  // `row_line` is for a parked job
 
   // ---- fairness (job_index_turns.cc) ----
   // Up to `count` jobs from `from` to before `end`. The keys give one each, round after round.
-  Turns choose_turns(std::int64_t count, Offset from, Offset end, bool several_of_a_key) const;
+  Turns choose_turns(std::int64_t count, Offset from, Offset end, bool several_of_a_key,
+                     Priority level) const;
   // An answer had no room for these of Turns::firsts. The next one has only those.
   void pass_over(const std::vector<Offset>& firsts);
   // The keys in memory have had so many turns that a page of ready jobs comes next.
@@ -152,14 +164,16 @@ class JobIndex {
   // The largest number of entries or runs of one sort.
   std::size_t largest_load() const;
   // Up to `count` of the jobs with this reason that are best parked, in no order. None is due within `soon_ms`.
+  // All have the same level.
   std::vector<Row> choose(const Window& window, Wait wait, std::size_t count, const Now& now,
                           std::int64_t soon_ms) const;
   // Before the change that brings the job back. `until_ms` is the steady end of its wait; 0: it is due.
-  void unpark(const Window& window, const Row& row, Wait wait, std::int64_t until_ms);
+  void unpark(const Window& window, const Row& row, const Page& page, std::int64_t until_ms);
   // With lines it comes before the change, which settles the key.
   void parked_key_changed(const Window& window, KeyHash key);
   // Keys whose next job may be a parked one.
   bool has_freed_keys() const { return !freed_keys_.empty(); }
+  const std::vector<KeyHash>& freed_keys() const { return freed_keys_; }
   std::vector<KeyHash> take_freed_keys() { return std::exchange(freed_keys_, {}); }
   bool has_job_before(KeyHash key, Rank rank) const;
   std::size_t keys() const { return keys_.size(); }
@@ -212,7 +226,7 @@ class JobIndex {
     std::string text = {};  // its first bytes, once it has had two jobs
 
     // With lines.
-    KeyHash hash = 0;
+    KeyHash hash = 0;          // the name of the line
     std::int64_t in_turn = 0;  // of its jobs, those before `parked_from`
     std::int64_t locked = 0;
     std::int64_t opens_ms = 0;                            // its time in openings_; 0: none
@@ -234,6 +248,7 @@ class JobIndex {
     std::int64_t due_at_ms = 0;
     std::int64_t expires_ms = kNoDeadline;
     std::uint32_t id = 0;
+    Priority level = Priority::kNormal;
     bool has_long_delay = false;  // and no rank yet
     bool has_expired = false;
     bool is_locked = false;         // as its key counts it
@@ -241,6 +256,8 @@ class JobIndex {
     bool has_waited = false;        // on a page of ready jobs
     bool is_shortcut = false;       // it is in shortcuts_
     std::optional<Wait> wait = {};  // none: it is locked, expired or given up
+
+    KeyHash line() const { return line_of(key, level); }
   };
   struct GivenBack {
     OffsetSet::Run jobs;
@@ -250,6 +267,7 @@ class JobIndex {
   std::string broken_in_sets(const Window& window) const;
   std::string broken_in_entries(const Window& window) const;
   std::string broken_in_keys() const;
+  std::string broken_in_levels() const;
   // Sorts these offsets into the sets anew.
   void refresh(const Window& window, Offset first, Offset last);
   void sort_in(const Window& window, Node& node);
@@ -285,7 +303,10 @@ class JobIndex {
   std::int64_t share_of_key() const;
   std::vector<Offset> choose_from_lines(std::size_t count) const;
   void place_in_turns(Key& key, bool is_ready);
-  std::vector<Offset> choose_last_turns(std::size_t count) const;
+  std::vector<Offset> choose_last_turns(std::size_t count, Priority level) const;
+  std::vector<Row> choose_of_any_level(const Window& window, Wait wait, std::size_t count, const Now& now,
+                                       std::int64_t soon_ms) const;
+  void touch_other_lines(const Entry& entry);
 
   const JobOrder order_;
   Offset end_;
@@ -304,9 +325,10 @@ class JobIndex {
   OffsetSet passable_;
   OffsetSet none_;  // without a job, and not passable yet
 
-  OffsetSet returned_;                          // jobs that were given back, and that nobody has got since
-  OffsetSet held_back_;                         // those of them that are not ready yet
-  std::deque<GivenBack> given_back_;            // the same, oldest first; bounded by kGivenBackMax
+  OffsetSet returned_;   // jobs that were given back, and that nobody has got since
+  OffsetSet held_back_;  // those of them that are not ready yet
+  // The same, oldest first; each is bounded by kGivenBackMax.
+  std::map<Priority, std::deque<GivenBack>> given_back_;
   Offset plain_from_;                           // all jobs from here to end_ are plain
   std::vector<OffsetSet::Run> plain_runs_;      // earlier long ones
   std::vector<KeyHash> freed_keys_;             // the Pager takes them soon
@@ -325,11 +347,15 @@ class JobIndex {
   std::priority_queue<Opening, std::vector<Opening>, std::greater<>> openings_;  // keys that lack a token
   std::vector<Key*> touched_;
   std::set<Offset> unread_;  // the Pager brings no more while there are many
-  std::list<Key*> turns_;    // Invariant: in a fair group, the keys whose first job is ready.
+  // Invariant: in a fair group, the lines of each level whose first job is ready.
+  std::array<std::list<Key*>, kPriorities.size()> turns_;
   std::int64_t last_turn_ = 0;
   std::int64_t served_since_page_ = 0;
   std::size_t jobs_in_memory_ = 16'384;
   Offset locks_end_ = kNoOffset;
+
+  // Null without priorities. Invariant: it has the jobs of fresh_ and again_ that have an entry.
+  const std::unique_ptr<ReadyLevels> levels_;
 };
 
 }  // namespace kontiki::share

@@ -18,14 +18,14 @@ KeyHash JobIndex::hash_of(std::optional<std::string_view> key) const {
 // The job goes behind those with the same rank.
 void JobIndex::link(const Window& window, Node& node) {
   Entry& entry = node.second;
-  Key& key = key_of(entry.key);
+  Key& key = key_of(entry.line());
   const auto is_before = [&](const Node* other) {
     return other != nullptr && other->second.rank <= entry.rank;
   };
   entry.chain = &key;
   entry.before = is_before(key.last) ? key.last : is_before(key.newest) ? key.newest : nullptr;
   if (entry.before != key.last && !shortcuts_.empty()) {
-    const auto behind = shortcuts_.lower_bound({entry.key, entry.rank.place});
+    const auto behind = shortcuts_.lower_bound({entry.line(), entry.rank.place});
     Node* near = behind == shortcuts_.begin() ? nullptr : std::prev(behind)->second;
     if (near != nullptr && near->second.chain == &key &&
         (entry.before == nullptr || entry.before->second.rank < near->second.rank))
@@ -36,7 +36,7 @@ void JobIndex::link(const Window& window, Node& node) {
   for (; is_before(entry.after); ++walked)
     entry.before = std::exchange(entry.after, entry.after->second.after);
   entry.is_shortcut = walked > kLongWalkJobs && entry.rank.place == node.first;
-  if (entry.is_shortcut) shortcuts_[{entry.key, node.first}] = &node;
+  if (entry.is_shortcut) shortcuts_[{entry.line(), node.first}] = &node;
   (entry.before == nullptr ? key.first : entry.before->second.after) = &node;
   (entry.after == nullptr ? key.last : entry.after->second.before) = &node;
   key.newest = &node;
@@ -51,7 +51,7 @@ void JobIndex::unlink(Node& node) {
   Entry& entry = node.second;
   Key& key = *std::exchange(entry.chain, nullptr);
   if (key.newest == &node) key.newest = entry.before;
-  if (std::exchange(entry.is_shortcut, false)) shortcuts_.erase({entry.key, node.first});
+  if (std::exchange(entry.is_shortcut, false)) shortcuts_.erase({entry.line(), node.first});
   beyond_end_.erase({entry.rank.place.value, node.first});
   (entry.before == nullptr ? key.first : entry.before->second.after) = entry.after;
   (entry.after == nullptr ? key.last : entry.after->second.before) = entry.before;

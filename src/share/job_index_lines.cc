@@ -33,12 +33,13 @@ void JobIndex::touch(Key& key) {
 
 void JobIndex::count_lock(Entry& entry, bool is_locked) {
   if (std::exchange(entry.is_locked, is_locked) == is_locked) return;
-  Key& key = entry.chain != nullptr ? *entry.chain : key_of(entry.key);
+  Key& key = entry.chain != nullptr ? *entry.chain : key_of(entry.line());
   key.locked += is_locked ? 1 : -1;
   key.served += is_locked ? 1 : 0;
   if (is_locked && entry.before == nullptr) key.is_passed_over = false;
   key.has_moved = true;
   touch(key);
+  if (order_.has_priorities && order_.limits_keys()) touch_other_lines(entry);
 }
 
 // An ordered key keeps all its unfinished jobs in its line. Any other has only those that are due and with nobody.
@@ -65,7 +66,7 @@ void JobIndex::step_back(const Window& window, Node& node) {
   const Rank last{end_, 0};
   if (held_back_.run_of(node.first)) return void(rank = last);
   int passed = 0;
-  for (const Node* other = key_of(node.second.key).first; other != nullptr && is_in_turn(other->second);
+  for (const Node* other = key_of(node.second.line()).first; other != nullptr && is_in_turn(other->second);
        other = other->second.after) {
     rank = std::max(rank, other->second.rank);
     if (window.part_from(other->first).deliveries == 0) return;
@@ -76,19 +77,25 @@ void JobIndex::step_back(const Window& window, Node& node) {
 // ---- a key changes ----------------------------------------------------------------------------------------
 
 std::int64_t JobIndex::locks_left(KeyHash hash) const {
-  if (order_.key_concurrency == kNoJobLimit || hash <= kKeyless) return kAnyNumber;
-  const auto key = keys_.find(hash);
-  return std::max<std::int64_t>(order_.key_concurrency - (key == keys_.end() ? 0 : key->second.locked), 0);
+  if (order_.key_concurrency == kNoJobLimit || key_of_line(hash) <= kKeyless) return kAnyNumber;
+  std::int64_t left = order_.key_concurrency;
+  for (const Priority level : kPriorities) {
+    if (order_.obeyed(level) != level) continue;
+    if (const auto line = keys_.find(line_of(key_of_line(hash), level)); line != keys_.end())
+      left -= line->second.locked;
+  }
+  return std::max<std::int64_t>(left, 0);
 }
 
 std::int64_t JobIndex::tokens_left(KeyHash hash) const {
-  return order_.key_rate == nullptr || hash <= kKeyless ? kAnyNumber
-                                                        : order_.key_rate->tokens(hash, due_now_ms_);
+  const KeyHash key = key_of_line(hash);
+  return order_.key_rate == nullptr || key <= kKeyless ? kAnyNumber
+                                                       : order_.key_rate->tokens(key, due_now_ms_);
 }
 
 void JobIndex::await_token(KeyHash hash, Key* key) {
   if (tokens_left(hash) > 0 || (key != nullptr && key->opens_ms != 0)) return;
-  const std::int64_t opens_ms = order_.key_rate->time_of_tokens_ms(hash, 1, due_now_ms_);
+  const std::int64_t opens_ms = order_.key_rate->time_of_tokens_ms(key_of_line(hash), 1, due_now_ms_);
   openings_.emplace(opens_ms, hash);
   if (key != nullptr) key->opens_ms = opens_ms;
 }
@@ -198,7 +205,8 @@ void JobIndex::identify(const Window& window, Offset offset, std::optional<std::
   if (keeps_order(entry.key)) link(window, node);
   sort_in(window, node);
   has_news_ = true;
-  if (entry.key == 0 && entry.expires_ms == kNoDeadline) remove(window, node, false);
+  if (entry.key == 0 && !order_.has_priorities && entry.expires_ms == kNoDeadline)
+    remove(window, node, false);
   settle_keys(window);
 }
 
@@ -227,10 +235,10 @@ void JobIndex::count_lines(const std::map<KeyHash, KeyRows>& parked, std::int64_
   backlog.blocked = std::max<std::int64_t>(backlog.blocked, 0);
 }
 
-KeyWait JobIndex::key_wait(Offset offset, KeyHash row_key) const {
+KeyWait JobIndex::key_wait(Offset offset, KeyHash row_line) const {
   const auto at = entries_.find(offset);
   const Entry* entry = at == entries_.end() ? nullptr : &at->second;
-  const KeyHash hash = entry != nullptr ? entry->key : row_key;
+  const KeyHash hash = entry != nullptr ? entry->line() : row_line;
   const auto key = keys_.find(hash);
   const std::int64_t room = room_of(hash);
   std::int64_t ahead = 0;  // jobs of its key; a lower bound
@@ -247,7 +255,8 @@ KeyWait JobIndex::key_wait(Offset offset, KeyHash row_key) const {
   }
   if (ahead < room) return {};
   if (ahead < tokens_left(hash)) return {KeyWait::kConcurrency};
-  return {KeyWait::kRate, order_.key_rate->time_of_tokens_ms(hash, ahead + 1, due_now_ms_) - due_now_ms_};
+  return {KeyWait::kRate,
+          order_.key_rate->time_of_tokens_ms(key_of_line(hash), ahead + 1, due_now_ms_) - due_now_ms_};
 }
 
 }  // namespace kontiki::share

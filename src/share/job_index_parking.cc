@@ -48,14 +48,14 @@ Row JobIndex::row_of(const Window& window, Offset offset) const {
 
 // Jobs that wait for a time go by their offsets, the lowest first. So a page covers few offsets, and the jobs that stay
 // lie at the log's end, where the next leader reads them quickly.
-std::vector<Row> JobIndex::choose(const Window& window, Wait wait, std::size_t count, const Now& now,
-                                  std::int64_t soon_ms) const {
+std::vector<Row> JobIndex::choose_of_any_level(const Window& window, Wait wait, std::size_t count,
+                                               const Now& now, std::int64_t soon_ms) const {
   std::vector<Row> rows;
   if (!is_timed(wait)) {
     const bool is_ready = wait == Wait::kReady;
-    for (const Offset offset : is_ready
-                                   ? (order_.is_fair ? choose_last_turns(count) : choose_ready(count))
-                                   : (order_.has_lines() ? choose_from_lines(count) : choose_behind(count)))
+    for (const Offset offset :
+         is_ready ? (order_.is_fair ? choose_last_turns(count, Priority::kNormal) : choose_ready(count))
+                  : (order_.has_lines() ? choose_from_lines(count) : choose_behind(count)))
       rows.push_back(row_of(window, offset));
   } else if (wait == Wait::kBackOff) {
     for (const auto& [first, range] : window.ranges()) {
@@ -129,10 +129,11 @@ std::vector<Offset> JobIndex::choose_behind(std::size_t count) const {
 // ---- in -------------------------------------------------------------------------------------------------
 
 // A job beyond the end is read from the log later.
-void JobIndex::unpark(const Window& window, const Row& row, Wait wait, std::int64_t until_ms) {
+void JobIndex::unpark(const Window& window, const Row& row, const Page& page, std::int64_t until_ms) {
+  const Wait wait = page.wait;
   const bool is_unread = order_.needs_keys() && lacks_key(row, wait);
   const KeyHash key = is_unread ? 0 : row.key > kKeyless ? row.key : hash_of(std::nullopt);
-  const bool has_order = is_unread || (key != 0 && order_.needs_keys());
+  const bool has_order = is_unread || order_.has_priorities || (key != 0 && order_.needs_keys());
   const bool has_long_delay = wait == Wait::kLongDelay && (keeps_order(key) || until_ms != 0);
   // The keys of this page must have their turns before the next page's come ahead of them, also under a tiny budget.
   if (wait == Wait::kReady)
@@ -149,6 +150,7 @@ void JobIndex::unpark(const Window& window, const Row& row, Wait wait, std::int6
           .due_at_ms = row.due_ms,
           .expires_ms = row.expires_ms,
           .id = may_lack_keys(wait) ? 0 : row.id,
+          .level = order_.obeyed(page.level),
           .has_long_delay = has_long_delay,
           .is_unread = is_unread,
           .has_waited = wait == Wait::kReady});

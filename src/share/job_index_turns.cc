@@ -7,19 +7,21 @@
 namespace kontiki::share {
 
 void JobIndex::place_in_turns(Key& key, bool is_ready) {
+  std::list<Key*>& ring = turns_.at(priority_number(level_of_line(key.hash)));
   served_since_page_ += key.served;
   if (key.place && ((key.served > 0 && !key.is_passed_over) || !is_ready)) {
-    turns_.erase(*std::exchange(key.place, std::nullopt));
+    ring.erase(*std::exchange(key.place, std::nullopt));
     key.is_passed_over = false;
   }
   if (key.place || !is_ready) return;
   // A job that was parked while it was ready has waited for its turn already.
-  const bool is_next = std::exchange(key.first->second.has_waited, false) && !turns_.empty();
-  key.turn = is_next ? turns_.front()->turn - 1 : ++last_turn_;
-  key.place = turns_.insert(is_next ? turns_.begin() : turns_.end(), &key);
+  const bool is_next = std::exchange(key.first->second.has_waited, false) && !ring.empty();
+  key.turn = is_next ? ring.front()->turn - 1 : ++last_turn_;
+  key.place = ring.insert(is_next ? ring.begin() : ring.end(), &key);
 }
 
-Turns JobIndex::choose_turns(std::int64_t count, Offset from, Offset end, bool several_of_a_key) const {
+Turns JobIndex::choose_turns(std::int64_t count, Offset from, Offset end, bool several_of_a_key,
+                             Priority level) const {
   struct Line {
     const Node* node;  // the last one that is chosen
     std::int64_t room;
@@ -35,7 +37,7 @@ Turns JobIndex::choose_turns(std::int64_t count, Offset from, Offset end, bool s
   };
   std::vector<Line> lines;
   bool makes_up = false;
-  for (const Key* key : turns_) {
+  for (const Key* key : turns_.at(priority_number(level))) {
     if (std::ssize(turns.jobs) == count) break;
     const Offset first = key->first->first;
     if (first < from || first >= end) continue;
@@ -54,11 +56,12 @@ void JobIndex::pass_over(const std::vector<Offset>& firsts) {
   for (const Offset offset : firsts) entries_.at(offset).chain->is_passed_over = true;
 }
 
-// The keys whose turn comes last, if twice as many stay.
-std::vector<Offset> JobIndex::choose_last_turns(std::size_t count) const {
+// The keys whose turn comes last, if twice as many stay. With priorities the caller has seen to that.
+std::vector<Offset> JobIndex::choose_last_turns(std::size_t count, Priority level) const {
+  const std::list<Key*>& ring = turns_.at(priority_number(level));
   std::vector<Offset> chosen;
-  if (turns_.size() < 3 * count) return chosen;
-  for (auto key = turns_.rbegin(); chosen.size() < count; ++key) chosen.push_back((*key)->first->first);
+  if (ring.size() < (order_.has_priorities ? count : 3 * count)) return chosen;
+  for (auto key = ring.rbegin(); chosen.size() < count; ++key) chosen.push_back((*key)->first->first);
   return chosen;
 }
 

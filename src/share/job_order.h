@@ -1,7 +1,8 @@
-// JobOrder: what the index of a share group does with the keys of jobs. A value.
+// JobOrder: what the index of a share group does with the keys and the levels of jobs. A value.
 #pragma once
 
 #include "model/job_limits.h"
+#include "model/priority.h"
 
 #include <cstdint>
 #include <memory>
@@ -18,11 +19,14 @@ struct JobOrder {
   bool is_fair = false;
   std::int32_t key_concurrency = kNoJobLimit;
   std::shared_ptr<const RateLimit> key_rate = {};  // null: none
+  bool has_priorities = false;                     // never with is_ordered
 
   bool limits_keys() const { return key_concurrency != kNoJobLimit || key_rate != nullptr; }
   // The jobs of each key stand in a line. See docs/design/limits.md.
   bool has_lines() const { return is_fair || limits_keys(); }
   bool needs_keys() const { return is_ordered || has_lines(); }
+  bool needs_all_jobs() const { return is_fair || has_priorities; }  // each has an entry
+  Priority obeyed(Priority level) const { return has_priorities ? level : Priority::kNormal; }
 };
 
 }  // namespace kontiki::share

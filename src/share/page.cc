@@ -8,7 +8,8 @@
 namespace kontiki::share {
 namespace {
 
-constexpr KeyHash kKeyHashMask = (KeyHash{1} << 48) - 1;
+constexpr KeyHash kKeyHashMask = (KeyHash{1} << kKeyHashBits) - 1;
+constexpr std::size_t kReasonsOfLevel = 16;
 
 // A row has only the fields that differ from those of the row before it.
 constexpr unsigned kRowHasDeliveries = 1;
@@ -207,8 +208,22 @@ bool read(ByteReader& in, PageSummary& summary) {
   return in.ok() && has_others <= 1;
 }
 
+void write_reason(ByteWriter& out, Wait wait, Priority level) {
+  const std::size_t code = level == Priority::kNormal ? 0 : priority_number(level) + 1;
+  out.fixed(static_cast<std::uint8_t>(code * kReasonsOfLevel + static_cast<std::size_t>(wait)));
+}
+
+bool read_reason(ByteReader& in, Wait& wait, Priority& level) {
+  const std::size_t byte = in.fixed<std::uint8_t>();
+  const std::size_t code = byte / kReasonsOfLevel;
+  if (byte % kReasonsOfLevel >= kWaits || code > kPriorities.size()) return false;
+  wait = static_cast<Wait>(byte % kReasonsOfLevel);
+  level = code == 0 ? Priority::kNormal : kPriorities.at(code - 1);
+  return code == 0 || level != Priority::kNormal;
+}
+
 void write(ByteWriter& out, const NewPage& page) {
-  out.fixed(static_cast<std::uint8_t>(page.wait));
+  write_reason(out, page.wait, page.level);
   out.fixed(static_cast<std::uint32_t>(page.rows.size()));
   const Row none{Offset(0)};
   const Row* before = &none;
@@ -219,10 +234,9 @@ void write(ByteWriter& out, const NewPage& page) {
 }
 
 bool read(ByteReader& in, NewPage& page) {
-  const auto wait = in.fixed<std::uint8_t>();
-  page.wait = static_cast<Wait>(wait);
+  if (!read_reason(in, page.wait, page.level)) return false;
   const std::size_t count = in.count(2);
-  if (wait >= kWaits || count == 0 || count > kPageRowsMax) return false;
+  if (count == 0 || count > kPageRowsMax) return false;
   page.rows.reserve(count);
   for (Row row{Offset(0)}; page.rows.size() < count; page.rows.push_back(row))
     if (!read_row(in, row)) return false;

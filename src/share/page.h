@@ -4,6 +4,7 @@
 
 #include "base/bytes_io.h"
 #include "model/ids.h"
+#include "model/priority.h"
 #include "share/extremes.h"
 #include "share/offset_set.h"
 
@@ -49,6 +50,18 @@ using KeyHash = std::uint64_t;
 inline constexpr KeyHash kKeyless = 1;  // in a fair group, the jobs without a key share this one
 KeyHash hash_of_key(std::string_view key, std::uint64_t seed);
 std::uint32_t hash_of_id(std::string_view id);  // never 0
+
+// The name of a line: a key's hash, and above it a level. The line of the normal level has the hash as its name.
+inline constexpr int kKeyHashBits = 48;
+constexpr KeyHash line_of(KeyHash key, Priority level) {
+  return key | KeyHash{priority_number(level) ^ priority_number(Priority::kNormal)} << kKeyHashBits;
+}
+constexpr KeyHash key_of_line(KeyHash line) {
+  return line & ((KeyHash{1} << kKeyHashBits) - 1);
+}
+constexpr Priority level_of_line(KeyHash line) {
+  return static_cast<Priority>((line >> kKeyHashBits) ^ priority_number(Priority::kNormal));
+}
 
 // In place of an id: an ordered group has read the job, and found no key.
 inline constexpr std::uint32_t kKnownWithoutKey = 1;
@@ -98,7 +111,8 @@ PageSummary summary_of(std::span<const Row> rows);  // in the order of a page
 struct NewPage {
   Index index;  // of its entry in the log; not encoded
   Wait wait = Wait::kReady;
-  std::vector<Row> rows = {};  // by key, then by rank
+  std::vector<Row> rows = {};          // by key, then by rank
+  Priority level = Priority::kNormal;  // of all rows; any other needs feature level 10
   friend bool operator==(const NewPage&, const NewPage&) = default;
 };
 std::vector<OffsetSet::Run> offsets_of(std::span<const Row> rows);  // rising
@@ -115,7 +129,9 @@ struct PageEdit {
 void write(ByteWriter& out, const Rank& rank);
 bool read(ByteReader& in, Rank& rank);
 bool read(ByteReader& in, Offset& offset);
-std::int64_t read_time(ByteReader& in);  // the nearest one from 0 to kTimeMaxMs
+std::int64_t read_time(ByteReader& in);                         // the nearest one from 0 to kTimeMaxMs
+void write_reason(ByteWriter& out, Wait wait, Priority level);  // of a page
+bool read_reason(ByteReader& in, Wait& wait, Priority& level);
 void write(ByteWriter& out, const PageSummary& summary);
 bool read(ByteReader& in, PageSummary& summary);
 void write(ByteWriter& out, const NewPage& page);

@@ -17,7 +17,13 @@ std::int64_t left_ms_of(const Row& row, const Page& page, const Now& now) {
   return std::min(row.due_ms - now.due_ms, row.left_ms - passed_ms);
 }
 
-ParkedCounts count_parked(const Window& window, const Window& leaders, const Now& now) {
+std::int64_t first_left_ms(const Page& page, const Now& now) {
+  const PageSummary& all = page.summary;
+  return left_ms_of({.offset = all.lowest, .due_ms = all.first_due_ms, .left_ms = all.least_left_ms}, page,
+                    now);
+}
+
+ParkedCounts count_parked(const Window& window, const Window& leaders, const Now& now, bool has_priorities) {
   ParkedCounts counts;
   const auto& seen = leaders.parked().pages();
   for (const auto& [index, page] : window.parked().pages()) {
@@ -28,7 +34,8 @@ ParkedCounts count_parked(const Window& window, const Window& leaders, const Now
     }
     if (page.wait == Wait::kKey) {
       counts.blocked += all.rows;
-      counts.blocked_keys[all.main_key].count += all.main_rows;
+      counts.blocked_keys[has_priorities ? line_of(all.main_key, page.level) : all.main_key].count +=
+          all.main_rows;
     }
     const auto own = seen.find(index);
     const Page& seen_page = own == seen.end() ? page : own->second;
@@ -44,8 +51,11 @@ ParkedCounts count_parked(const Window& window, const Window& leaders, const Now
   return counts;
 }
 
-Pager::Pager(const Window& window, bool is_ordered, bool has_lines)
-    : is_ordered_(is_ordered), has_lines_(has_lines), drops_(window.parked().drops()) {
+Pager::Pager(const Window& window, bool is_ordered, bool has_lines, bool has_priorities)
+    : is_ordered_(is_ordered),
+      has_lines_(has_lines),
+      has_priorities_(has_priorities),
+      drops_(window.parked().drops()) {
   for (const auto& [index, page] : window.parked().pages()) {
     const bool is_doubtful =
         is_ordered && may_lack_keys(page.wait) && page.summary.main_rows < page.summary.rows;
@@ -54,7 +64,7 @@ Pager::Pager(const Window& window, bool is_ordered, bool has_lines)
     if (page.summary.has_other_keys || is_doubtful)
       unloaded_.push_back(index);
     else
-      keys_->add(page.summary.main_key, index, page.summary.main_rank);
+      keys_->add(line_of(page.summary.main_key, level_of(page)), index, page.summary.main_rank);
   }
   std::ranges::reverse(unloaded_);
 }
@@ -80,7 +90,7 @@ void Pager::add_keys(Index index, const Page& page, std::span<const Row> rows) {
   KeyHash key = 0;
   for (std::size_t i = 0; i < rows.size(); ++i)
     if (page.is_live(i) && std::exchange(key, rows[i].key) != rows[i].key)
-      keys_->add(key, index, rows[i].rank);
+      keys_->add(line_of(key, level_of(page)), index, rows[i].rank);
   if (!is_ordered_) return;
   std::vector<Row> keyless;
   for (std::size_t i = 0; i < rows.size(); ++i)
@@ -117,6 +127,8 @@ Change Pager::park(const Turn& turn, Index entry) {
   }
   if (!change.page) return change;
   std::vector<Row>& rows = change.page->rows;
+  const Priority level = change.page->level = index.level_at(rows.front().offset);
+  first_parked_.reset();
   std::ranges::sort(rows, {}, [](const Row& row) { return std::tie(row.key, row.rank); });
   // The keys come first, or the index would call the next job of each ready.
   if (holds_up_keys(change.page->wait) && rows.back().key != 0) {
@@ -124,8 +136,8 @@ Change Pager::park(const Turn& turn, Index entry) {
     KeyHash key = 0;
     for (const Row& row : rows) {
       if (std::exchange(key, row.key) == row.key) continue;
-      keys_->add(key, entry, row.rank);
-      index.parked_key_changed(window, key);
+      keys_->add(line_of(key, level), entry, row.rank);
+      index.parked_key_changed(window, line_of(key, level));
     }
   }
   // A job whose rank lies beyond the index may turn out to be the first of its key.
@@ -141,12 +153,12 @@ Change Pager::rank(const Turn& turn) {
   // An unread job may be due earlier.
   const bool knows_all = index.end() >= caught_up_at_ || turn.budget.is_exceeded_by(index);
   if (!is_ordered_ || !knows_all || jobs.empty() || jobs.begin()->first >= turn.now.due_ms) return change;
-  const DueAt first_parked = first_long_delay(turn.window()).first;
+  const DueAt first_of_pages = first_long_delay(turn.window()).first;
   Rank rank = turn.window().last_rank();
   // A job that the index has not read yet may be with a worker.
   const Offset end = std::max(index.end(), turn.window().end());
   for (const DueAt& job : jobs) {
-    if (job.first >= turn.now.due_ms || job > first_parked || change.ranks.size() == kPageRowsMax) break;
+    if (job.first >= turn.now.due_ms || job > first_of_pages || change.ranks.size() == kPageRowsMax) break;
     rank = end > rank.place ? Rank{end, 0} : Rank{rank.place, rank.turn + 1};
     change.ranks.push_back({job.second, rank});
   }

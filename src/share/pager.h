@@ -42,12 +42,21 @@ struct ParkedCounts {
   std::int64_t blocked = 0;
   Offset first_near = kOffsetMax;                          // as in a Backlog
   std::map<KeyHash, JobIndex::KeyRows> keys = {};          // the main ones of the pages
-  std::map<KeyHash, JobIndex::KeyRows> blocked_keys = {};  // likewise, of those that `blocked` counts
+  std::map<KeyHash, JobIndex::KeyRows> blocked_keys = {};  // their lines, of the pages that `blocked` counts
 };
 // `leaders` is the leader's window, which knows when it first saw each page. It may be the same one.
-ParkedCounts count_parked(const Window& window, const Window& leaders, const Now& now);
+ParkedCounts count_parked(const Window& window, const Window& leaders, const Now& now,
+                          bool has_priorities = false);
 // The rest of a row's wait. It is negative if the job is due.
 std::int64_t left_ms_of(const Row& row, const Page& page, const Now& now);
+std::int64_t first_left_ms(const Page& page, const Now& now);  // the least of its rows
+
+// The jobs that go next in a group with priorities.
+struct NextJobs {
+  std::optional<Priority> level = {};  // the highest one with a ready job in memory
+  Offset end = kOffsetMax;             // an older job than those from here on is parked
+  bool must_wait = false;              // a job that is not in memory may come before all that are
+};
 
 class Pager {
  public:
@@ -64,7 +73,8 @@ class Pager {
     JobIndex& index() const { return *leader.index(group); }
   };
 
-  Pager(const Window& window, bool is_ordered, bool has_lines = false);  // as in the JobOrder
+  Pager(const Window& window, bool is_ordered, bool has_lines = false,
+        bool has_priorities = false);  // as in the JobOrder
   // Pages have gone behind its back. The owner then makes a new pager and a new index.
   bool is_outdated(const Window& window) const { return needs_keys() && window.parked().drops() != drops_; }
   std::shared_ptr<const ParkedKeys> keys() const { return keys_; }  // for the index
@@ -82,6 +92,11 @@ class Pager {
   // When next_page() may have another answer although nothing changes; kNoDeadline: never.
   std::int64_t next_in_ms(const Turn& turn) const;
 
+  // ---- pager_levels.cc, with priorities ----
+  // The log's committed records end at `log_end`.
+  NextJobs next_jobs(const Turn& turn, OffsetSet::Run among, Offset log_end);
+  Offset first_ready(const Window& window, const Now& now) const;  // of the parked jobs; kOffsetMax: none
+
   // ---- pager.cc ----
   Change park(const Turn& turn, Index entry);  // which the change will have in the log
   // In an ordered group, the jobs whose long delay is over take their places, by due time and offset.
@@ -89,9 +104,8 @@ class Pager {
 
  private:
   using DueAt = std::pair<std::int64_t, Offset>;
-  // Which rows of a page come back, beside those that are asked for by key or offset.
+  // Which rows of a page come back for their times.
   struct Takes {
-    bool all = false;
     bool expired = false;
     std::optional<std::int64_t> within_ms = {};  // those that are due so soon
   };
@@ -101,6 +115,19 @@ class Pager {
     Offset first_ready;
     std::array<bool, kWaits> looks_ahead = {};
   };
+
+  struct HigherLinesFirst {
+    bool operator()(KeyHash a, KeyHash b) const {
+      constexpr KeyHash kHighest = line_of(0, Priority::kHighest);
+      return (a ^ kHighest) < (b ^ kHighest);
+    }
+  };
+
+  Priority level_of(const Page& page) const { return has_priorities_ ? page.level : Priority::kNormal; }
+  LevelPlace place_of(const Page& page) const { return {level_of(page), page.summary.lowest}; }
+  LevelPlace first_parked(const Turn& turn);  // the first place at which a ready job is parked
+  bool has_freed_line_above(const JobIndex& index, Priority level) const;
+  static bool is_needed_soon(const Turn& turn, LevelPlace parked);
 
   bool needs_keys() const { return is_ordered_ || has_lines_; }
   bool holds_up_keys(Wait wait) const;    // a row holds up the later jobs of its key
@@ -113,6 +140,7 @@ class Pager {
   static std::pair<DueAt, Index> first_long_delay(const Window& window, Index without = Index(0));
 
   static Needs needs_of(const Turn& turn);
+  bool wants_ready(const Turn& turn, const Needs& needs, LevelPlace parked) const;  // jobs that begin there
   Takes takes_of(const Turn& turn, const Needs& needs, const Page& page) const;
   std::optional<Index> page_for_key(const Turn& turn, const Needs& needs);
   std::optional<Index> page_without_keys(const Turn& turn);
@@ -126,15 +154,16 @@ class Pager {
 
   const bool is_ordered_;
   const bool has_lines_;
+  const bool has_priorities_;
   const std::uint64_t drops_;
   const std::shared_ptr<ParkedKeys> keys_ = std::make_shared<ParkedKeys>();
   std::vector<Index> unloaded_;  // pages with several keys, or with rows that may lack theirs
 
-  Offset rebuilt_at_;                         // the index then has all jobs that any leader has touched
-  Offset caught_up_at_;                       // the index then has all jobs that were there at its beginning
-  std::optional<std::uint32_t> scan_from_;    // a new leader looks once for keys that are free; none: it has
-  std::set<KeyHash> freed_;                   // keys whose next job may be parked; each step takes some
-  std::map<Index, std::int64_t> unreadable_;  // pages, and the steady time of the next try
+  Offset rebuilt_at_;                          // the index then has all jobs that any leader has touched
+  Offset caught_up_at_;                        // the index then has all jobs that were there at its beginning
+  std::optional<std::uint32_t> scan_from_;     // a new leader looks once for keys that are free; none: it has
+  std::set<KeyHash, HigherLinesFirst> freed_;  // lines whose next job may be parked; each step takes some
+  std::map<Index, std::int64_t> unreadable_;   // pages, and the steady time of the next try
   std::array<std::int64_t, kWaits> park_again_ms_ = {};  // steady; too few jobs could be parked
   // A sweep circles the pages that may have dead or wanted rows.
   Index swept_{0};
@@ -144,6 +173,7 @@ class Pager {
   std::size_t next_wait_ = 0;    // the reasons to park take turns
   std::size_t next_reason_ = 0;  // the reasons to read a page take turns
   bool has_more_ = false;
+  std::optional<LevelPlace> first_parked_;  // Derived; each step with pages forgets it.
 };
 
 }  // namespace kontiki::share

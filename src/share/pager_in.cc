@@ -4,6 +4,7 @@
 #include "share/pager.h"
 
 #include <limits>
+#include <tuple>
 #include <utility>
 
 namespace kontiki::share {
@@ -13,12 +14,6 @@ constexpr std::int64_t kReadPageAgainMs = 1'000;
 constexpr std::int64_t kPagerLookAgainMs = 20;  // at something that has to wait for other work
 constexpr std::int64_t kSweepAgainMs = 100;
 constexpr std::size_t kReasonsToRead = 4;
-
-std::int64_t first_left_ms(const Page& page, const Now& now) {
-  const PageSummary& all = page.summary;
-  return left_ms_of({.offset = all.lowest, .due_ms = all.first_due_ms, .left_ms = all.least_left_ms}, page,
-                    now);
-}
 
 std::int64_t last_left_ms(const Page& page, const Now& now) {
   const PageSummary& all = page.summary;
@@ -54,6 +49,7 @@ bool Pager::is_readable(Index index, const Page& page, const Now& now) const {
 
 void Pager::cannot_read(Index page, const Now& now) {
   unreadable_[page] = now.steady_ms + kReadPageAgainMs;
+  first_parked_.reset();
 }
 
 Pager::Needs Pager::needs_of(const Turn& turn) {
@@ -71,15 +67,18 @@ Pager::Needs Pager::needs_of(const Turn& turn) {
   return needs;
 }
 
+// With priorities the first page may lie anywhere in the log. Its jobs get no entries before the index is there.
+bool Pager::wants_ready(const Turn& turn, const Needs& needs, LevelPlace parked) const {
+  if (!has_priorities_) return needs.lacks_ready || (!needs.is_full && parked.offset < needs.first_ready);
+  return parked.offset < turn.index().end() &&
+         (needs.lacks_ready || (!needs.is_full && is_needed_soon(turn, parked)));
+}
+
 // A page of which only some jobs are due is read even if workers need none, so that the counts are right.
 Pager::Takes Pager::takes_of(const Turn& turn, const Needs& needs, const Page& page) const {
   Takes takes;
   takes.expired = !needs.is_full && page.summary.first_expiry_ms < turn.now.due_ms - turn.budget.ahead_ms;
-  if (is_ready(page, turn.now)) {
-    takes.all = needs.lacks_ready || (!needs.is_full && page.summary.lowest < needs.first_ready);
-    return takes;
-  }
-  if (!is_timed(page.wait)) return takes;
+  if (!is_timed(page.wait) || is_ready(page, turn.now)) return takes;
   const bool looks_ahead = needs.looks_ahead.at(static_cast<std::size_t>(page.wait));
   const std::int64_t ahead_ms = looks_ahead ? turn.budget.ahead_ms : 0;
   bool may_come = !needs.is_full || needs.lacks_ready;
@@ -97,6 +96,7 @@ std::optional<Index> Pager::next_page(const Turn& turn) {
   const auto& pages = turn.window().parked().pages();
   std::erase_if(unreadable_, [&](const auto& one) { return !pages.contains(one.first); });
   has_more_ = is_loading();
+  first_parked_.reset();
   if (is_loading()) {
     const Index next = unloaded_.back();
     return is_readable(next, pages.at(next), turn.now) ? std::optional(next) : std::nullopt;
@@ -137,9 +137,11 @@ std::optional<Index> Pager::page_without_keys(const Turn& turn) {
 
 std::optional<Index> Pager::page_for_key(const Turn& turn, const Needs& needs) {
   // A group that is not fair any more has no line for the jobs without a key.
-  if (const auto keyless = turn.index().order().is_fair ? std::nullopt : keys_->front(kKeyless))
-    if (needs.lacks_ready || (!needs.is_full && keyless->rank.place < needs.first_ready))
-      freed_.insert(kKeyless);
+  for (const Priority level : kPriorities) {
+    const KeyHash line = line_of(kKeyless, level);
+    const auto keyless = turn.index().order().is_fair ? std::nullopt : keys_->front(line);
+    if (keyless && wants_ready(turn, needs, {level, keyless->rank.place})) freed_.insert(line);
+  }
   if (scan_from_ && freed_.empty() && turn.index().end() >= rebuilt_at_) {
     const auto keys = keys_->next_behind(*scan_from_);
     keys ? freed_.insert(keys->begin(), keys->end()) : scan_from_.reset();
@@ -159,31 +161,35 @@ std::optional<Index> Pager::page_for_key(const Turn& turn, const Needs& needs) {
   return std::nullopt;
 }
 
-// The oldest jobs first. In a fair group, the page that has waited longest comes first.
+// The oldest jobs of the highest level first. In a fair group, its page that has waited longest comes first.
 std::optional<Index> Pager::page_of_ready(const Turn& turn, const Needs& needs) {
   const std::pair<const Index, Page>* first = nullptr;
+  const bool is_fair = turn.index().order().is_fair;
+  const auto place = [&](const Page& page) {
+    return LevelPlace{level_of(page), is_fair ? Offset(0) : page.summary.lowest};
+  };
   for (const auto& one : turn.window().parked().pages())
-    if ((first == nullptr ||
-         (!turn.index().order().is_fair && one.second.summary.lowest < first->second.summary.lowest)) &&
-        is_ready(one.second, turn.now) && is_readable(one.first, one.second, turn.now))
+    if ((first == nullptr || place(one.second) < place(first->second)) && is_ready(one.second, turn.now) &&
+        is_readable(one.first, one.second, turn.now))
       first = &one;
   has_more_ |= first != nullptr;
-  return first != nullptr && takes_of(turn, needs, first->second).all ? std::optional(first->first)
-                                                                      : std::nullopt;
+  return first != nullptr && wants_ready(turn, needs, place_of(first->second)) ? std::optional(first->first)
+                                                                               : std::nullopt;
 }
 
-// The jobs that are due first.
+// The jobs that are due first. Of those that are due already, the highest level comes first.
 std::optional<Index> Pager::page_by_time(const Turn& turn, const Needs& needs) const {
   const Index to_rank = is_ordered_ ? first_long_delay(turn.window()).second : Index(0);
-  std::optional<std::pair<std::int64_t, Index>> first;
+  std::optional<std::tuple<Priority, std::int64_t, Index>> first;
   for (const auto& [index, page] : turn.window().parked().pages()) {
     const Takes takes = takes_of(turn, needs, page);
     const bool is_due = takes.within_ms && (!is_ranked_later(page) || index == to_rank);
     if ((!is_due && !takes.expired) || !is_readable(index, page, turn.now)) continue;
-    const std::pair found(is_due ? first_left_ms(page, turn.now) : 0, index);
+    const std::int64_t left_ms = is_due ? first_left_ms(page, turn.now) : 0;
+    const std::tuple found(left_ms < 0 ? level_of(page) : Priority::kLowest, left_ms, index);
     first = std::min(first.value_or(found), found);
   }
-  return first ? std::optional(first->second) : std::nullopt;
+  return first ? std::optional(std::get<Index>(*first)) : std::nullopt;
 }
 
 std::optional<Index> Pager::page_to_sweep(const Turn& turn) {
@@ -265,10 +271,11 @@ void Pager::choose_for_keys(const Turn& turn, Index index, std::span<const Row> 
   for (std::size_t i = 0; i < rows.size(); ++i) {
     if (!page.is_live(i)) continue;
     if (std::exchange(key, rows[i].key) != rows[i].key) {
-      const auto front = freed_.contains(key) ? keys_->front(key) : std::nullopt;
+      const KeyHash line = line_of(key, level_of(page));
+      const auto front = freed_.contains(line) ? keys_->front(line) : std::nullopt;
       left = front && front->page == index ? each : 0;
-      if (left > 0 && !refills) freed_.erase(key);
-      if (has_lines_) left = turn.index().rows_wanted(key, rows[i].rank, left > 0);
+      if (left > 0 && !refills) freed_.erase(line);
+      if (has_lines_) left = turn.index().rows_wanted(line, rows[i].rank, left > 0);
     }
     if (left == 0) continue;
     chosen[i] = true;
@@ -282,6 +289,7 @@ std::vector<bool> Pager::choose_rows(const Turn& turn, Index index, std::span<co
   const Page& page = parked.pages().at(index);
   const Needs needs = needs_of(turn);
   const Takes takes = takes_of(turn, needs, page);
+  const bool takes_all = is_ready(page, turn.now) && wants_ready(turn, needs, place_of(page));
   const bool may_be_dead = parked.may_have_dead_rows(page);
   std::vector<bool> chosen(rows.size());
   if (takes.within_ms && is_ranked_later(page))
@@ -297,7 +305,7 @@ std::vector<bool> Pager::choose_rows(const Turn& turn, Index index, std::span<co
         turn.wanted.contains(row.offset) || (may_be_dead && !parked.offsets().contains(row.offset));
     has_swept_rows_ |= is_swept;
     const bool needs_key = is_ordered_ && lacks_key(row, page.wait) && row.offset < turn.index().end();
-    if (takes.all || needs_key || is_due || is_swept || (takes.expired && row.expires_ms < turn.now.due_ms))
+    if (takes_all || needs_key || is_due || is_swept || (takes.expired && row.expires_ms < turn.now.due_ms))
       chosen[i] = true;
     if (!chosen[i]) ++stay;
   }
@@ -312,6 +320,7 @@ Change Pager::visit(const Turn& turn, Index number, std::span<const Row> rows) {
   const Page& page = window.parked().pages().at(number);
   Change change{.group = turn.group, .start = {}, .lock = {}, .parts = {}};
   unreadable_.erase(number);
+  first_parked_.reset();
   if (is_loading()) {
     add_keys(number, page, rows);
     unloaded_.pop_back();
@@ -328,13 +337,14 @@ Change Pager::visit(const Turn& turn, Index number, std::span<const Row> rows) {
     if (!chosen[i] && page.is_live(i)) stay.push_back(row);
     if (!chosen[i]) continue;
     edit.rows.push_back(static_cast<std::uint16_t>(i));
-    if (row.key != 0 && has_keys(page)) keys.emplace_hint(keys.end(), row.key, std::nullopt);
+    if (row.key != 0 && has_keys(page))
+      keys.emplace_hint(keys.end(), line_of(row.key, level_of(page)), std::nullopt);
     if (!window.parked().offsets().contains(row.offset)) continue;
     const std::int64_t left_ms = is_timed(page.wait) ? left_ms_of(row, page, turn.now) : -1;
     parts.push_back(part_of_row(row, page.wait, left_ms));
     if (parts.back().state == State::kBackingOff) change.decided_ms = turn.now.wall_ms;
     if (row.rank.is_given()) change.ranks.push_back({row.offset, row.rank});
-    turn.index().unpark(window, row, page.wait, left_ms < 0 ? 0 : turn.now.steady_ms + left_ms);
+    turn.index().unpark(window, row, page, left_ms < 0 ? 0 : turn.now.steady_ms + left_ms);
   }
   if (edit.rows.empty()) return change;
   std::ranges::sort(parts, {}, &Part::first);
@@ -342,7 +352,8 @@ Change Pager::visit(const Turn& turn, Index number, std::span<const Row> rows) {
   edit.summary = summary_of(stay);
   if (is_ordered_) keys_->note_unknown(number, page.wait, stay);
   for (const Row& row : stay)
-    if (const auto key = keys.find(row.key); key != keys.end() && !key->second) key->second = row.rank;
+    if (const auto key = keys.find(line_of(row.key, level_of(page))); key != keys.end() && !key->second)
+      key->second = row.rank;
   for (const auto& [key, first] : keys) keys_->change(key, number, first);
   if (edit.summary.main_key == 0) keys_->close(number);
   const bool has_dead = parts.size() < edit.rows.size();

@@ -1,5 +1,6 @@
 // ParkedKeys: for each key of an ordered group, the pages that have rows of it, and its first rank in each. That takes 16
 // bytes for a pair of a key and a page. Only the leader has it, and makes it from the pages. Pure; part of Pager.
+// With priorities, each "key" here is the name of a line: see line_of().
 #pragma once
 
 #include "share/page.h"
@@ -53,7 +54,7 @@ class ParkedKeys {
     Wait wait = Wait::kReady;
   };
 
-  std::map<std::uint32_t, std::vector<Pair>> buckets_;  // By 16 bits of the hash. Invariant: none is empty.
+  std::map<std::uint32_t, std::vector<Pair>> buckets_;  // By the bits from 32 on. Invariant: none is empty.
   std::map<Index, std::uint16_t> slot_of_;
   std::vector<Slot> slots_;
   std::vector<std::uint16_t> free_slots_;

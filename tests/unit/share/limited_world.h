@@ -19,7 +19,10 @@ struct LimitedWorld : ParkingWorld {
   }
   void alter(const JobLimits& limits) {
     key_rate = limits.key_rate.is_set() ? std::make_shared<RateLimit>(limits.key_rate) : nullptr;
-    lines = {.is_fair = limits.is_fair, .key_concurrency = limits.key_concurrency, .key_rate = key_rate};
+    lines = {.is_fair = limits.is_fair,
+             .key_concurrency = limits.key_concurrency,
+             .key_rate = key_rate,
+             .has_priorities = limits.has_priorities};
     leader.drop_index(name);
   }
   // One job for each letter. A dash is a job without a key.
@@ -35,9 +38,15 @@ struct LimitedWorld : ParkingWorld {
   std::vector<Offset> take_jobs(std::int64_t count, bool several_of_a_key = false,
                                 Offset full_at = kOffsetMax) {
     JobIndex& jobs = index();
-    Acquisition acquisition(
-        leader.live(), name, {"m", 30'000}, settings, count, Offset(0),
-        {.index = &jobs, .end = log_end(), .several_of_a_key = several_of_a_key, .isolates_suspects = false});
+    const NextJobs next =
+        lines.has_priorities ? pager->next_jobs(turn(), {Offset(0), log_end() - 1}, log_end()) : NextJobs();
+    if (next.must_wait) return {};
+    Acquisition acquisition(leader.live(), name, {"m", 30'000}, settings, count, Offset(0),
+                            {.index = &jobs,
+                             .end = std::min(log_end(), next.end),
+                             .several_of_a_key = several_of_a_key,
+                             .isolates_suspects = false,
+                             .level = next.level});
     acquisition.take(std::min(log_end(), full_at) - 1);
     jobs.pass_over(acquisition.passed_over());
     std::vector<Offset> got;
@@ -77,7 +86,7 @@ struct LimitedWorld : ParkingWorld {
 
   std::int64_t behind_key() {
     settle_down();
-    const ParkedCounts parked = count_parked(window(), window(), now());
+    const ParkedCounts parked = count_parked(window(), window(), now(), lines.has_priorities);
     Backlog known = index().backlog();
     known.blocked += parked.blocked;
     index().count_lines(parked.blocked_keys, parked.blocked, known);

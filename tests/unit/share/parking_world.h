@@ -16,10 +16,11 @@ struct ParkingWorld : World {
     std::int64_t due_ms = 0;
     std::int64_t expires_ms = kNoDeadline;
     bool has_long_delay = false;
+    Priority level = Priority::kNormal;
   };
 
   bool is_ordered = true;
-  JobOrder lines;  // only its limits and its fairness count
+  JobOrder lines;  // only its limits, its fairness and its priorities count
   PagerBudget budget{.jobs = 4, .ahead_ms = 50};
   std::vector<Written> records;
   std::set<Offset> wanted;
@@ -41,10 +42,10 @@ struct ParkingWorld : World {
 
   JobIndex& index() {
     if (leader.index(name) == nullptr || pager->is_outdated(window())) {
-      pager = std::make_unique<Pager>(window(), is_ordered, lines.has_lines());
+      pager = std::make_unique<Pager>(window(), is_ordered, lines.has_lines(), lines.has_priorities);
       leader
-          .index_anew(name,
-                      {is_ordered, 7, pager->keys(), lines.is_fair, lines.key_concurrency, lines.key_rate})
+          .index_anew(name, {is_ordered, 7, pager->keys(), lines.is_fair, lines.key_concurrency,
+                             lines.key_rate, lines.has_priorities})
           .set_budget(budget.jobs);
       pager->begin(window(), log_end());
     }
@@ -86,9 +87,9 @@ struct ParkingWorld : World {
          --count) {
       const Written& next = records[static_cast<std::size_t>(jobs.end().value)];
       const bool is_long = next.has_long_delay && (is_ordered || next.due_ms >= now_ms);
-      next.is_job
-          ? jobs.add(window(), jobs.end(), {next.key, next.due_ms, next.expires_ms, next.due_ms, is_long})
-          : jobs.add_none(window(), jobs.end());
+      next.is_job ? jobs.add(window(), jobs.end(),
+                             {next.key, next.due_ms, next.expires_ms, next.due_ms, is_long, 0, next.level})
+                  : jobs.add_none(window(), jobs.end());
     }
     return index().end() > from || had_unread;
   }

@@ -1,0 +1,51 @@
+// ReadyLevels: the ready jobs in the memory of a group with priorities, by level. Pure; part of JobIndex.
+// See docs/design/priorities.md.
+#pragma once
+
+#include "model/priority.h"
+#include "share/offset_set.h"
+
+#include <array>
+#include <compare>
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+namespace kontiki::share {
+
+// A place in the order in which ready jobs go.
+struct LevelPlace {
+  Priority level = Priority::kNormal;
+  Offset offset{0};
+  friend auto operator<=>(const LevelPlace&, const LevelPlace&) = default;
+};
+
+class ReadyLevels {
+ public:
+  void insert(LevelPlace job, bool is_fresh);
+  void erase(LevelPlace job);
+
+  // As in JobIndex.
+  const OffsetSet& fresh(Priority level) const { return fresh_.at(priority_number(level)); }
+  const OffsetSet& again(Priority level) const { return again_.at(priority_number(level)); }
+  std::int64_t count(Priority level) const { return fresh(level).count() + again(level).count(); }
+
+  std::optional<LevelPlace> first(Offset from,
+                                  Offset end) const;  // among the offsets from `from` to before `end`
+  bool has_before(LevelPlace place, std::int64_t jobs) const;  // so many at least
+
+  // Up to `wanted` of the last jobs of one level, which are best parked. They are not among the first `kept` of all.
+  struct Surplus {
+    Priority level = Priority::kNormal;
+    std::int64_t jobs = 0;
+  };
+  Surplus surplus(std::int64_t wanted, std::int64_t kept) const;
+  std::vector<Offset> offsets_in(Surplus last) const;
+
+ private:
+  // Invariant: no offset is in two sets.
+  std::array<OffsetSet, kPriorities.size()> fresh_;
+  std::array<OffsetSet, kPriorities.size()> again_;
+};
+
+}  // namespace kontiki::share
