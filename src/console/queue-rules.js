@@ -106,7 +106,7 @@ const RULE_FORM = [
   },
   {
     title: "Limits, over all workers",
-    note: (queue) => queue.partitions > 1 && "A rate or a limit of jobs at once needs a queue with one partition.",
+    note: (queue) => queue.partitions > 1 && "Rates, limits of jobs at once and priorities need one partition.",
     lines: [
       [
         { name: "rate", form: "rate", label: "Rate of the queue" },
@@ -117,6 +117,7 @@ const RULE_FORM = [
         { name: "key_concurrency", form: "count", label: "Jobs of each key at once", none: "unlimited" },
       ],
       [{ name: "fair", form: "switch", label: "Keys take turns" }],
+      [{ name: "priorities", form: "switch", label: "Jobs of a higher priority go first" }],
       [{ name: "ordered", form: "switch", label: "Run the jobs of one key in their order" }],
     ],
   },
@@ -287,6 +288,7 @@ export function rulesSection(queue) {
         ["Limit of the queue", limitWords(queue.rate, queue.concurrency)],
         ["Limit of each key", limitWords(queue.key_rate, queue.key_concurrency)],
         ["Fairness", queue.fair ? "keys take turns" : "none: the oldest job goes first"],
+        ["Priorities", queue.priorities ? "higher levels go first" : "none"],
         ["Order", queue.ordered ? "by key" : "none"],
         ["Partitions", count(queue.partitions)],
       ]),

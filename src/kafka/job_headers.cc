@@ -25,6 +25,20 @@ std::int64_t count_in_header(const RecordBatchView::Record& record, std::string_
              : 0;
 }
 
+Priority priority_of(const RecordBatchView::Record& record) {
+  const auto header = last_header(record, kPriorityHeader);
+  return priority_in_header(header ? header->value.transform(as_text) : std::nullopt);
+}
+
+std::optional<std::string> mistake_in_priority(const RecordBatchView::Record& record) {
+  bool is_wrong = false;
+  for_each_header(record, [&is_wrong](const RecordHeader& header) {
+    is_wrong |= header.name == kPriorityHeader && !(header.value && parse_priority(as_text(*header.value)));
+  });
+  if (!is_wrong) return std::nullopt;
+  return std::string("the header ").append(kPriorityHeader).append(" must be ").append(kPriorityForms);
+}
+
 bool is_for_group(const RecordBatchView::Record& record, std::string_view group) {
   const auto header = last_header(record, kRedriveGroupHeader);
   return !header || !header->value || as_text(*header->value) == group;

@@ -1,11 +1,13 @@
-// The headers of a job that make it unique, and those that a redrive gives it. Pure.
+// The headers of a job that make it unique or urgent, and those that a redrive gives it. Pure.
 #pragma once
 
+#include "model/priority.h"
 #include "model/record_batch.h"
 #include "model/record_headers.h"
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 
 namespace kontiki::kafka {
@@ -29,6 +31,10 @@ inline constexpr std::string_view kRedriveGroupHeader = "__dlq.redrive.group";
 std::optional<RecordHeader> last_header(const RecordBatchView::Record& record, std::string_view name);
 // The digits of such a header, up to a billion; 0 for anything else.
 std::int64_t count_in_header(const RecordBatchView::Record& record, std::string_view name);
+
+// For a queue with priorities: the job's level, and a sentence for its producer if a header names none.
+Priority priority_of(const RecordBatchView::Record& record);
+std::optional<std::string> mistake_in_priority(const RecordBatchView::Record& record);
 
 // False if a redrive sent the job back to another share group. Ask this only of a moved batch
 // (partition::move_number): clients pass headers on, and their batches are for all groups.

@@ -73,6 +73,7 @@ inline constexpr std::uint32_t kLevelOfKnownLosses = 9;  // disks and peers can 
 // Ids are skipped after a start from old copies, and a mirror keeps a schema that its source has lost.
 inline constexpr std::uint32_t kLevelOfSkippedNumbers = 10;
 inline constexpr std::uint32_t kLevelOfGrownQueues = 10;
+inline constexpr std::uint32_t kLevelOfPriorities = 10;
 inline constexpr std::uint32_t kLevelOfKeptTombstones = 10;
 inline constexpr std::uint32_t kLevelOfJobEnds = 10;
 inline constexpr std::uint32_t kLevelMax = 10;  // known to this program

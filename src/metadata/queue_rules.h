@@ -25,6 +25,7 @@ inline constexpr std::string_view kQueueConcurrency = "queue.concurrency";
 inline constexpr std::string_view kQueueKeyRate = "queue.key.rate";
 inline constexpr std::string_view kQueueKeyConcurrency = "queue.key.concurrency";
 inline constexpr std::string_view kQueueFair = "queue.fair";
+inline constexpr std::string_view kQueuePriorities = "queue.priorities";
 
 inline constexpr std::int32_t kUnlimitedTries = -1;
 
@@ -47,11 +48,12 @@ struct QueueRules {
   JobRate key_rate = {};
   std::int32_t key_concurrency = kNoJobLimit;
   bool is_fair = false;
+  bool has_priorities = false;
   std::string unique_until = "off";  // or "finished", or "started"
 
   bool drops_repeats() const { return unique_ms > 0 || unique_until != "off"; }
   std::string_view unique_setting() const { return unique_ms > 0 ? kQueueUnique : kQueueUniqueUntil; }
-  JobLimits limits() const { return {rate, concurrency, key_rate, key_concurrency, is_fair}; }
+  JobLimits limits() const { return {rate, concurrency, key_rate, key_concurrency, is_fair, has_priorities}; }
   // The first of its limits that is set; empty: none. One leader keeps them, so they need one partition.
   std::string_view first_limit() const {
     if (rate.is_set()) return kQueueRate;

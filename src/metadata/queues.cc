@@ -101,6 +101,14 @@ std::optional<std::string> check_queue(const Configs& configs, const Configs& se
     return fmt::format(
         "{} needs a queue of one partition, because each of the {} would count by itself: create a queue with --partitions 1",
         rules->first_limit(), partitions);
+  if (rules->has_priorities && rules->is_ordered)
+    return fmt::format(
+        "{} and {} exclude each other, because an urgent job would overtake the earlier jobs of its key: turn one off",
+        kQueuePriorities, kQueueOrdered);
+  if (rules->has_priorities && partitions > 1)
+    return fmt::format(
+        "{} needs a queue of one partition, because each of the {} would sort only its own jobs: create a queue with --partitions 1",
+        kQueuePriorities, partitions);
   if (auto mismatch = check_own_partitioner(configs, set, partitions)) return mismatch;
   return check_times(*rules, set, bounds);
 }

@@ -95,7 +95,8 @@ class Pager {
   // ---- pager_levels.cc, with priorities ----
   // The log's committed records end at `log_end`.
   NextJobs next_jobs(const Turn& turn, OffsetSet::Run among, Offset log_end);
-  Offset first_ready(const Window& window, const Now& now) const;  // of the parked jobs; kOffsetMax: none
+  // The first parked job that is ready, unless its page is one of back-offs. kOffsetMax: none.
+  Offset first_ready(const Window& window, const Now& now) const;
 
   // ---- pager.cc ----
   Change park(const Turn& turn, Index entry);  // which the change will have in the log

@@ -55,7 +55,7 @@ NextJobs Pager::next_jobs(const Turn& turn, OffsetSet::Run among, Offset log_end
 Offset Pager::first_ready(const Window& window, const Now& now) const {
   Offset first = kOffsetMax;
   for (const auto& [index, page] : window.parked().pages())
-    if (is_ready(page, now)) first = std::min(first, page.summary.lowest);
+    if (page.wait != Wait::kBackOff && is_ready(page, now)) first = std::min(first, page.summary.lowest);
   return first;
 }
 

@@ -324,6 +324,12 @@ AdminResult<metadata::CreatePartitions> TopicPlanner::grow(
         fmt::format(
             "A queue with {} cannot get more partitions, because each would count by itself. Make its limits unlimited first.",
             rules->first_limit()));
+  if (rules && rules->has_priorities)
+    return refused(
+        ErrorCode::kInvalidPartitions,
+        fmt::format(
+            "A queue with {} cannot get more partitions, because each would sort only its own jobs. Turn it off first.",
+            metadata::kQueuePriorities));
   if (rules && (rules->is_ordered || rules->drops_repeats()))
     return refused(
         ErrorCode::kInvalidPartitions,

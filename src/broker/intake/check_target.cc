@@ -2,6 +2,7 @@
 // all records behind it.
 
 #include "broker/intake/checks.h"
+#include "kafka/job_headers.h"
 #include "partition/record_times.h"
 
 #include <fmt/format.h>
@@ -19,10 +20,12 @@ std::optional<Refusal> check_target(const OpenBatch& batch, const Arrival& arriv
   const bool needs_keys = setting("cleanup.policy").contains("compact");
   const bool obeys_ttl = setting("record.ttl.enable") == "true" || setting(metadata::kQueueEnable) == "true";
   if (!needs_keys && !obeys_ttl) return std::nullopt;
+  const bool has_priorities = setting(metadata::kQueuePriorities) == "true";
   BadRecords bad;
   batch.for_each([&](const OpenBatch::Record& record) {
-    const auto mistake = needs_keys && !record.key ? "it is compacted, so every record needs a key"
-                                                   : partition::mistake_in_times(record, {.ttl = obeys_ttl});
+    auto mistake = needs_keys && !record.key ? "it is compacted, so every record needs a key"
+                                             : partition::mistake_in_times(record, {.ttl = obeys_ttl});
+    if (!mistake && has_priorities) mistake = kafka::mistake_in_priority(record);
     if (mistake)
       bad.add(record.offset_delta, kafka::ErrorCode::kInvalidRecord,
               fmt::format("the delivery.topic \"{}\" does not take the record: {}", target->name, *mistake));

@@ -18,6 +18,7 @@ bool delivers_elsewhere(const Topic& topic) {
 // - structure: a broker has built the batch.
 // - timestamps: the records have waited, so they may be old.
 // - keys and delays: check_target() and the redrive look at the records before they leave their source.
+// - priorities: check_target() looks at delayed records. Any other job with a wrong level is normal.
 // - schemas: a delayed record is checked at its source, and a dead letter has the schema of its job.
 // - ids: a job that comes back is no repeat.
 // check_partitions() refuses no moved batch. The source has chosen the partitions by the keys.
@@ -27,6 +28,9 @@ constexpr auto kChecks = std::to_array<Check>({
     {check_keys, [](const Topic& topic) { return topic.is_compacted; }, kProduced, kSkip},
     {check_delays, [](const Topic& topic) { return delivers_elsewhere(topic) || topic.queue.obeys_ttl(); },
      kProduced, kWait},
+    {check_priorities,
+     [](const Topic& topic) { return topic.queue.rules && topic.queue.rules->has_priorities; }, kProduced,
+     kWait},
     {check_target, delivers_elsewhere, kProduced, kWait},
     {check_schemas, [](const Topic& topic) { return topic.checks_schemas || delivers_elsewhere(topic); },
      kProduced, kWait},

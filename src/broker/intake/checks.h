@@ -47,6 +47,7 @@ CheckFunction check_structure;
 CheckFunction check_timestamps;
 CheckFunction check_keys;
 CheckFunction check_delays;
+CheckFunction check_priorities;
 CheckFunction check_target;
 CheckFunction check_schemas;
 CheckFunction check_partitions;

@@ -58,7 +58,8 @@ share::JobIndex* JobIndexes::current(const std::string& group, const metadata::G
                     .parks = topic.delays_jobs() && host_.partition().moves().keeps_jobs_in_place(),
                     .of_keys = {.key_rate = settings.limits.key_rate,
                                 .key_concurrency = settings.limits.key_concurrency,
-                                .is_fair = settings.limits.is_fair}};
+                                .is_fair = settings.limits.is_fair,
+                                .has_priorities = settings.limits.has_priorities && !settings.is_ordered}};
   const share::Window* window = leader_.live().find(group);
   if (window == nullptr ||
       !(rules.needs_keys() || rules.delays || rules.has_ttl || !window->parked().pages().empty())) {
@@ -77,10 +78,12 @@ share::JobIndex* JobIndexes::current(const std::string& group, const metadata::G
                       index->order().key_rate != (buckets == nullptr ? nullptr : buckets->keys) ||
                       reading.pager->is_outdated(*window);
   if (is_new || (has_waits && has_stepped)) {
-    auto paging = is_new ? std::make_unique<share::Pager>(*window, rules.is_ordered, rules.has_lines())
+    auto paging = is_new ? std::make_unique<share::Pager>(*window, rules.is_ordered, rules.has_lines(),
+                                                          rules.of_keys.has_priorities)
                          : std::move(reading.pager);
     leader_.index_anew(group, {rules.is_ordered, host_.id().value, paging->keys(), rules.of_keys.is_fair,
-                               rules.of_keys.key_concurrency, buckets == nullptr ? nullptr : buckets->keys});
+                               rules.of_keys.key_concurrency, buckets == nullptr ? nullptr : buckets->keys,
+                               rules.of_keys.has_priorities});
     paging->begin(*window, end_of(rules));
     reading = {.rules = rules, .clocks = ahead, .pager = std::move(paging)};
   } else if (has_waits) {
@@ -159,9 +162,10 @@ JobIndexes::Read JobIndexes::read(const std::string& group, std::int64_t wanted,
   if (!at.index.unread().empty()) read_keys(at, bytes_max, result);
   if (!at.index.unread().empty() && (result.pending || result.is_cut_short || !host_.serves())) return result;
   // The job whose turn it is may be the newest one.
-  if (at.reading.rules.has_lines()) wanted = share::kAnyNumber;
+  const bool has_priorities = at.reading.rules.of_keys.has_priorities;
+  if (at.reading.rules.has_lines() || has_priorities) wanted = share::kAnyNumber;
   for (std::size_t bytes = 0;;) {
-    if (!at.reading.rules.needs_keys() && at.index.end() >= host_.plain_from())
+    if (!at.reading.rules.needs_keys() && !has_priorities && at.index.end() >= host_.plain_from())
       add_plain(at, host_.partition().log_end_offset() - 1);
     if (!wants_more(at, wanted)) break;
     result.is_cut_short = bytes >= bytes_max;
@@ -184,7 +188,7 @@ bool JobIndexes::wants_more(const Place& at, std::int64_t wanted) {
 bool JobIndexes::read_step(const Place& at, Read& result, std::size_t& bytes) {
   at.index.add_none(at.window, at.window.next_in_memory(at.index.end()) - 1);
   const auto last = at.window.plain_until(at.index.end(), at.reading.rules.needs_keys());
-  if (last && !at.reading.rules.of_keys.is_fair) {
+  if (last && !at.reading.rules.needs_all_jobs()) {
     add_plain(at, *last);
     return true;
   }
@@ -264,6 +268,7 @@ void JobIndexes::add(const Place& at, const RecordBatchView& batch, const Record
     return;
   if (partition::move_number(batch) && !kafka::is_for_group(record, at.group)) return;
   share::Job job{.key = record.key.transform(as_text), .due_at_ms = times.due_ms};
+  if (rules.of_keys.has_priorities) job.level = kafka::priority_of(record);
   if (times.due_ms > 0) {
     const std::int64_t left_ms = wait_left_ms(times, !headers.delivery_time_ms);
     if (left_ms > 0) job.due_ms = steady_ms() + left_ms;

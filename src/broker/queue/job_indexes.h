@@ -64,6 +64,10 @@ class JobIndexes {
   // When the next job is due or expires; share::kNoDeadline: never.
   std::int64_t next_change_in_ms(const std::string& group);
   share::Backlog backlog(const std::string& group);
+  // For a take of jobs below `end`, in a group with priorities. Takes wait only for a bounded time.
+  share::NextJobs next_jobs(const std::string& group, Offset end);
+  bool ends_wait_of_takes(
+      const std::string& group);  // true once, when they have waited and need not any more
 
   bool parks(const std::string& group) const { return readings_.at(group).rules.parks; }
   share::Pager& pager(const std::string& group) { return *readings_.at(group).pager; }
@@ -83,6 +87,7 @@ class JobIndexes {
 
     bool has_lines() const { return of_keys.is_fair || of_keys.limits_keys(); }
     bool needs_keys() const { return is_ordered || has_lines(); }
+    bool needs_all_jobs() const { return of_keys.is_fair || of_keys.has_priorities; }
     friend bool operator==(const Rules&, const Rules&) = default;
   };
   struct Step {
@@ -107,6 +112,7 @@ class JobIndexes {
     std::int64_t ready_since_ms = -1;       // of oldest_ready
     Offset older_from = share::kOffsetMax;  // a job from here on may have been ready for longer
     std::string blocking_key = {};          // when it was last read
+    std::optional<std::int64_t> takes_wait_since_ms = {};  // steady; see NextJobs::must_wait
   };
   struct Place {  // of one group, for the length of a call
     const std::string& group;

@@ -48,7 +48,8 @@ share::Backlog JobIndexes::backlog(const std::string& group) {
   const Place at = place_of(group);
   const bool is_ordered = at.reading.rules.is_ordered;
   const share::Now times = now();
-  share::ParkedCounts parked = share::count_parked(at.window, at.window, times);
+  share::ParkedCounts parked =
+      share::count_parked(at.window, at.window, times, at.reading.rules.of_keys.has_priorities);
   if (!is_ordered) parked.keys.clear();
   share::Backlog backlog = at.index.backlog(parked.keys);
   backlog.delayed += parked.delayed;
@@ -89,8 +90,11 @@ std::int64_t JobIndexes::ready_since_ms(const Place& at) {
 
 std::int64_t JobIndexes::untried_since_ms(const Place& at) {
   const share::ReadyTimes& returned = leader_.ready_times(at.group);
-  const Offset first = first_ready_untried(at.index, returned, host_.log_start());
+  Offset first = first_ready_untried(at.index, returned, host_.log_start());
   Reading& reading = at.reading;
+  // The oldest job may have a low level, and be parked.
+  if (reading.rules.of_keys.has_priorities)
+    first = std::min(first, std::max(reading.pager->first_ready(at.window, now()), host_.log_start()));
   if (first >= end_of(reading.rules)) return -1;
   const auto begin_search = [&](const RecordBatchView& batch, const RecordBatchView::Record& record) {
     const auto times = partition::JobTimes::of(host_.id(), batch, record, partition::RecordTimes::of(record));

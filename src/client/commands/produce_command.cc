@@ -131,8 +131,8 @@ Outcome<void> send_lines(Sender& sender, LineReader& lines, LineParser& parser, 
   return {};
 }
 
-// Whether the topic drops repeats. Fails if it is no queue.
-Outcome<bool> check_topic_takes_ids(Io& io, const ProduceOptions& options) {
+// Fails if the topic is no queue.
+Outcome<metadata::QueueRules> rules_for_flag(Io& io, const ProduceOptions& options, std::string_view flag) {
   const auto connected = Session::connect(options.brokers, io.err);
   if (!connected) return unexpected(connected.error());
   Session& session = **connected;
@@ -141,9 +141,26 @@ Outcome<bool> check_topic_takes_ids(Io& io, const ProduceOptions& options) {
     return unexpected(session.failure(queue.error()));
   if (!queue)
     return failed(ExitCode::kUsage,
-                  fmt::format("--id needs a queue, and '{0}' is none; see `kontiki queue create {0} --adopt`",
-                              options.topic));
-  if (queue->rules.drops_repeats()) return true;
+                  fmt::format("{1} needs a queue, and '{0}' is none; see `kontiki queue create {0} --adopt`",
+                              options.topic, flag));
+  return queue->rules;
+}
+
+Outcome<void> check_topic_has_priorities(Io& io, const ProduceOptions& options) {
+  const auto rules = rules_for_flag(io, options, "--priority");
+  if (!rules) return unexpected(rules.error());
+  if (rules->has_priorities) return {};
+  return failed(
+      ExitCode::kUsage,
+      fmt::format("--priority needs a queue with priorities; see `kontiki queue alter {} --priorities`",
+                  options.topic));
+}
+
+// Whether the topic drops repeats.
+Outcome<bool> check_topic_takes_ids(Io& io, const ProduceOptions& options) {
+  const auto rules = rules_for_flag(io, options, "--id");
+  if (!rules) return unexpected(rules.error());
+  if (rules->drops_repeats()) return true;
   cli::print_notice(io.err,
                     "kontiki: warning: --id names the job, but '{0}' drops no repeats; "
                     "see --unique-until and --unique-for of `kontiki queue alter {0}`\n",
@@ -174,6 +191,8 @@ Outcome<void> produce_input(Io& io, const ProduceOptions& options) {
     return unexpected(exists.error());
   if (options.has_delay)
     if (auto delays = check_topic_delays(io, options); !delays) return delays;
+  if (options.has_priority)
+    if (auto obeyed = check_topic_has_priorities(io, options); !obeyed) return obeyed;
   const Outcome<bool> drops_repeats =
       options.has_id ? check_topic_takes_ids(io, options) : Outcome<bool>(false);
   if (!drops_repeats) return unexpected(drops_repeats.error());
@@ -245,6 +264,14 @@ void add_produce_command(Syntax kontiki) {
   };
   command.on_value("--id ID", take_id,
                    "the job's id; --unique-until or --unique-for of a queue drops repeats");
+  const auto take_priority = [&options](const std::string& level) -> Syntax::Taken {
+    if (!parse_priority(level)) return unexpected(fmt::format("must be {}", kPriorityForms));
+    options.headers.emplace_back(kPriorityHeader, level);
+    options.has_priority = true;
+    return {};
+  };
+  command.on_value("--priority LEVEL", take_priority,
+                   "highest, high, normal, low or lowest, in a queue with --priorities");
   command.text("-z,--compression CODEC", options.compression, "none, gzip, snappy, lz4 or zstd")
       .one_of({"none", "gzip", "snappy", "lz4", "zstd"});
   command.text("-a,--acks ACKS", options.acks, "all (a majority has the message on disk), 1 or 0")

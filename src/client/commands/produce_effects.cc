@@ -49,6 +49,11 @@ constexpr OwnHeader kOwnHeaders[] = {
        return (topic.rules && topic.rules->drops_repeats()) || passes_on(topic);
      },
      "a queue with --unique-for or --unique-until"},
+    {kPriorityHeader,
+     [](const QueueSettings& topic) {
+       return (topic.rules && topic.rules->has_priorities) || passes_on(topic);
+     },
+     "a queue with --priorities"},
     {kafka::kRedriveGroupHeader, [](const QueueSettings&) { return false; },
      "`kontiki dlq redrive` as its writer"}};
 
@@ -58,7 +63,7 @@ bool resembles_own_header(std::string_view name) {
   std::string plain = cli::lower_case(std::string(name));
   std::ranges::replace(plain, '_', '-');
   return plain == kTtlHeader || plain == "x-delay" || plain.starts_with("x-opt-del") ||
-         plain.starts_with("x-opt-uniq");
+         plain.starts_with("x-opt-uniq") || plain.starts_with("x-opt-prio");
 }
 
 }  // namespace
@@ -108,10 +113,10 @@ void IdleInputs::check_header(std::string_view name) {
   checked_.emplace(name);
   const auto* own = std::ranges::find(kOwnHeaders, name, &OwnHeader::name);
   if (own == std::end(kOwnHeaders)) {
-    cli::print_notice(io_.err,
-                      "kontiki: warning: the header {} has no effect; brokers obey {}, {}, {}, {} and {}\n",
-                      printable(std::string(name)), kDeliveryDelayHeader, kDeliveryTimeHeader,
-                      kDeliveryIdHeader, kafka::kUniqueIdHeader, kTtlHeader);
+    cli::print_notice(
+        io_.err, "kontiki: warning: the header {} has no effect; brokers obey {}, {}, {}, {}, {} and {}\n",
+        printable(std::string(name)), kDeliveryDelayHeader, kDeliveryTimeHeader, kDeliveryIdHeader,
+        kafka::kUniqueIdHeader, kPriorityHeader, kTtlHeader);
   } else if (!topic().is_known) {
     cli::print_notice(io_.err,
                       "kontiki: warning: the header {} needs {}, and the settings of '{}' cannot be read\n",
@@ -124,8 +129,9 @@ void IdleInputs::check_header(std::string_view name) {
 
 void IdleInputs::check_headers(const RecordView& record) {
   for (const auto& [name, value] : record.headers) {
-    // --delay and --id have their own checks.
+    // --delay, --priority and --id have their own checks.
     if ((name == kDeliveryDelayHeader && options_.has_delay) ||
+        (name == kPriorityHeader && options_.has_priority) ||
         (name == kafka::kUniqueIdHeader && options_.has_id))
       continue;
     // A copy of a delivered message has a time that has passed, which asks for nothing.

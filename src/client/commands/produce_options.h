@@ -26,6 +26,7 @@ struct ProduceOptions {
   std::string file;                  // empty: standard input
   bool has_id = false;               // among the headers
   bool json = false;
+  bool has_priority = false;  // among the headers
 };
 
 }  // namespace kontiki::client

@@ -87,7 +87,12 @@ std::string job_age(const remote::QueueJob& job, std::int64_t now_ms) {
 Outcome<void> run_job_list(Io& io, Session& session, const JobOptions& options) {
   const auto queue = queue_of_jobs(session, options);
   if (!queue) return unexpected(queue.error());
-  Table table({"partition", "offset", "id", "key", "age", "tries", "detail", "last error", "value"});
+  const auto with_level = [&queue](std::string_view level, std::vector<std::string> cells) {
+    if (queue->rules.has_priorities) cells.emplace(cells.begin() + 2, level);
+    return cells;
+  };
+  Table table(with_level(
+      "priority", {"partition", "offset", "id", "key", "age", "tries", "detail", "last error", "value"}));
   json::array jobs;
   auto stored = with_stored_error(io, session, *queue, options.selection);
   if (!stored) return unexpected(stored.error());
@@ -106,10 +111,12 @@ Outcome<void> run_job_list(Io& io, Session& session, const JobOptions& options) 
       if (options.json)
         jobs.push_back(remote::job_json(*queue, job, now_ms));
       else
-        table.add({number_text(job.place.partition), number_text(job.place.offset),
-                   facts.id ? printable(remote::text_or_hex(facts.id->text())) : "-", job_cell(facts.key),
-                   job_age(job, now_ms), number_text(facts.delivery_count), or_dash(job_detail(job, now_ms)),
-                   or_dash(job_cell(facts.last_error)), job_cell(facts.value)});
+        table.add(with_level(
+            remote::priority_text(*queue, job),
+            {number_text(job.place.partition), number_text(job.place.offset),
+             facts.id ? printable(remote::text_or_hex(facts.id->text())) : "-", job_cell(facts.key),
+             job_age(job, now_ms), number_text(facts.delivery_count), or_dash(job_detail(job, now_ms)),
+             or_dash(job_cell(facts.last_error)), job_cell(facts.value)}));
     }
     left -= std::ssize(page->jobs);
     cursor = std::move(page->cursor);
@@ -139,6 +146,7 @@ void print_job(Io& io, const remote::Queue& queue, const remote::QueueJob& job) 
   line("state", fmt::format("{}{}", remote::kJobStates.at(static_cast<std::size_t>(facts.state)),
                             detail.empty() ? "" : " (" + detail + ")"));
   if (facts.due_ms >= 0) line("due", time_text(facts.due_ms));
+  line("priority", std::string(remote::priority_text(queue, job)));
   line("tries", number_text(facts.delivery_count));
   line("last error", facts.last_error);
   line("age", job_age(job, now_ms));

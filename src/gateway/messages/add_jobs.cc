@@ -9,6 +9,7 @@
 #include "kafka/job_headers.h"
 #include "kafka/partitioner.h"
 #include "metadata/levels.h"
+#include "model/priority.h"
 #include "model/time_headers.h"
 #include "remote/jobs/queues.h"
 
@@ -27,9 +28,12 @@ namespace {
 
 constexpr std::size_t kAddedJobsMax = 1000;
 constexpr std::size_t kJobIdBytesMax = 1024;  // an id has to fit into the URL that finds its job
+constexpr std::size_t kJobHeadersMax = 64;
+constexpr std::size_t kJobHeaderNameBytesMax = 255;
+constexpr std::size_t kJobHeadersBytesMax = 16u << 10;  // all names and values
 constexpr std::array<std::string_view, 1> kAddFields = {"jobs"};
-constexpr std::array<std::string_view, 6> kAddedJobFields = {"value",     "key",   "id",
-                                                             "unique_id", "delay", "token"};
+constexpr std::array<std::string_view, 8> kAddedJobFields = {"value", "key",   "id",       "unique_id",
+                                                             "delay", "token", "priority", "headers"};
 
 struct JobToAdd {
   std::string_view value = {};
@@ -38,6 +42,8 @@ struct JobToAdd {
   std::string_view unique_id = {};
   std::string_view token = {};
   Delay delay = {};
+  std::optional<Priority> priority = {};
+  std::vector<RecordHeader> headers = {};
 };
 
 struct QueueToWrite : TopicToWrite {
@@ -58,6 +64,33 @@ JsonFields only_fields(const json::value& value, std::span<const std::string_vie
   return {value, error};
 }
 
+std::vector<RecordHeader> headers_to_add(const JsonFields& fields, std::string& error) {
+  const json::object* given = fields.field("headers").if_object();
+  const auto is_text = [](const auto& header) { return header.value().is_string(); };
+  if (given == nullptr || given->size() > kJobHeadersMax || !std::ranges::all_of(*given, is_text)) {
+    fields.reject("headers", fmt::format("an object of up to {} strings", kJobHeadersMax));
+    return {};
+  }
+  std::vector<RecordHeader> headers;
+  std::size_t bytes = 0;
+  for (const auto& header : *given) {
+    const std::string_view name = header.key(), value = header.value().get_string();
+    if (name.empty() || name.size() > kJobHeaderNameBytesMax)
+      fields.reject("headers",
+                    fmt::format("an object whose names have 1 to {} bytes", kJobHeaderNameBytesMax));
+    if (error.empty() && (name == kTtlHeader || name.starts_with("x-opt-") || name.starts_with("__") ||
+                          name.starts_with("kafka_")))
+      error = fmt::format(
+          "the header \"{}\" needs another name: the broker reserves ttl, x-opt-*, __* and kafka_*",
+          short_text(name, 100));
+    bytes += name.size() + value.size();
+    headers.push_back({name, as_bytes(value)});
+  }
+  if (bytes > kJobHeadersBytesMax)
+    fields.reject("headers", fmt::format("at most {} bytes of names and values", kJobHeadersBytesMax));
+  return headers;
+}
+
 JobToAdd job_to_add(const json::value& value, std::string& error) {
   const JsonFields fields = only_fields(value, kAddedJobFields, error);
   const auto id_in = [&fields](std::string_view name) {
@@ -72,6 +105,12 @@ JobToAdd job_to_add(const json::value& value, std::string& error) {
                .unique_id = id_in("unique_id"),
                .token = id_in("token")};
   if (fields.has("key")) job.key = fields.text("key");
+  if (fields.has("headers")) job.headers = headers_to_add(fields, error);
+  if (fields.has("priority")) {
+    if (const json::string* level = fields.field("priority").if_string())
+      job.priority = parse_priority(*level);
+    if (!job.priority) fields.reject("priority", kPriorityForms);
+  }
   if (!fields.has("delay")) return job;
   const json::string* text = fields.field("delay").if_string();
   const auto delay = delay_in(text == nullptr ? std::string() : std::string(text->data(), text->size()));
@@ -104,6 +143,10 @@ Outcome<> pack_job(const JobToAdd& job, std::size_t place, const QueueToWrite& q
                    Outbox& outbox) {
   if (!job.unique_id.empty())
     if (auto unique = check_is_unique(queue.settings); !unique) return unique;
+  if (job.priority && !queue.settings->queue.rules->has_priorities)
+    return refuse(Code::kBadRequest, fmt::format("Job {} has a priority, but the queue lacks the rule {}. "
+                                                 "`kontiki queue alter --priorities` sets it.",
+                                                 place, metadata::kQueuePriorities));
   // A stored job only fetches its first answer. Its key may belong into another partition by now.
   const auto stored = queue.stored.find(job.token);
   const auto added =
@@ -112,6 +155,8 @@ Outcome<> pack_job(const JobToAdd& job, std::size_t place, const QueueToWrite& q
           : outbox.add(partition_of_token(job, queue.topic->partitions.size()), now_ms, job.key, job.value);
   if (!added) return unexpected(added.error());
   NewRecord& record = **added;
+  for (const RecordHeader& header : job.headers) record.add(header);
+  if (job.priority) record.add({kPriorityHeader, as_bytes(priority_name(*job.priority))});
   job.delay.add_to(record);
   if (!job.id.empty()) record.add({kDeliveryIdHeader, as_bytes(job.id)});
   if (!job.unique_id.empty()) record.add({kafka::kUniqueIdHeader, as_bytes(job.unique_id)});

@@ -1,4 +1,4 @@
-// A job as a take shows it: the fields of records::to_json(), its delivery count and its receipt. Pure.
+// A job as a take shows it: the fields of records::to_json(), its try, its level and its receipt. Pure.
 #pragma once
 
 #include "remote/jobs/job.h"

@@ -90,6 +90,9 @@ struct TakeJobsResponse {
   bool has_jobs = false;
   std::vector<Partition> partitions = {};                // those with records or an error
   std::vector<SettleJobsResponse::Result> results = {};  // one for each verdict
+  // The rules under which the records were acquired.
+  std::int32_t tries = 0;  // -1: unlimited; 0: the broker does not tell
+  bool has_priorities = false;
 
   friend bool operator==(const TakeJobsResponse&, const TakeJobsResponse&) = default;
   template <class V>
@@ -99,6 +102,8 @@ struct TakeJobsResponse {
     v("has_jobs", has_jobs);
     v("partitions", partitions);
     v.tagged("results", results, 0, since(0));
+    v.tagged("tries", tries, 2, since(0));
+    v.tagged("has_priorities", has_priorities, 3, since(0));
   }
 };
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "kafka/messages/take_jobs.h"
+#include "model/priority.h"
 #include "records/record_view.h"
 #include "remote/jobs/receipt.h"
 
@@ -20,6 +21,8 @@ struct Job {
   records::RecordView record = {};          // topic, partition, offset, timestamp_ms, key, value, headers
   Receipt receipt = {};                     // receipt.deliveries counts this delivery too
   std::shared_ptr<const void> memory = {};  // that `record` points into
+  std::optional<bool> is_last_try = {};     // none: the leader does not tell
+  std::optional<Priority> priority = {};    // none: the queue has no priorities
 };
 
 struct Verdict {

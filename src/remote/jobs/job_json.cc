@@ -1,6 +1,7 @@
 #include "remote/jobs/job_json.h"
 
 #include "base/utf8.h"
+#include "model/priority.h"
 #include "records/json_record.h"
 #include "remote/jobs/error_pattern.h"
 #include "sasl/crypto.h"
@@ -67,6 +68,14 @@ std::string_view outcome_text(const QueueJob& job) {
       job.facts.outcome);
 }
 
+std::string_view priority_text(const Queue& queue, const QueueJob& job) {
+  if (!queue.rules.has_priorities) return {};
+  std::optional<std::string_view> last;
+  for (const auto& header : job.facts.headers)
+    if (header.name.text() == kPriorityHeader) last = text_of_field(header.value);
+  return priority_name(priority_in_header(last));
+}
+
 json::object tally_json(const JobTally& tally) {
   json::array errors, groups;
   for (const ErrorCounts::Row& row : tally.by_error.most_frequent(kShownErrorsMax))
@@ -107,6 +116,7 @@ json::object job_json(const Queue& queue, const QueueJob& job, std::int64_t now_
   shown["is_cut"] = facts.is_cut;
   shown["id"] = facts.id ? json::value(text_or_hex(facts.id->text())) : json::value();
   shown["state"] = word_at(kJobStates, facts.state);
+  shown["priority"] = text_or_null(priority_text(queue, job));
   shown["age_ms"] = facts.timestamp_ms < 0 ? 0 : std::max<std::int64_t>(now_ms - facts.timestamp_ms, 0);
   shown["delivery_count"] = number_json(facts.delivery_count);
   shown["due_ms"] = number_json(facts.due_ms);

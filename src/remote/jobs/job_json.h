@@ -15,6 +15,8 @@ namespace kontiki::remote {
 std::string text_or_hex(std::string_view bytes);
 // "delay", "backoff", "key", "key-limit" or "transaction"; empty unless the job waits.
 std::string_view why_text(const QueueJob& job);
+// Such as "high"; empty unless the queue has priorities.
+std::string_view priority_text(const Queue& queue, const QueueJob& job);
 // "accepted", "cancelled", "dropped", "redriven-or-dropped" (of a dead letter), or empty.
 std::string_view outcome_text(const QueueJob& job);
 

@@ -28,8 +28,8 @@
 namespace kontiki::remote {
 namespace {
 
-constexpr std::int64_t kBacklogUs =
-    2 * kSecondUs;  // for which a take asks a leader that has jobs and gives none
+// A take asks a leader that has jobs and gives none for so long. A queue with priorities may hold it for 2 s.
+constexpr std::int64_t kBacklogUs = 2'200 * kMillisecondUs;
 constexpr std::int64_t kGapsUs = 10 * kSecondUs;  // for which a take passes over compacted offsets
 constexpr std::int64_t kSessionTurnMs = 50;       // without a watch, a take waits at one leader at a time
 constexpr std::int64_t kJoiningWaitMsMin = 1000;  // a shorter wait could end before a watch has told of a job

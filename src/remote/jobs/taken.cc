@@ -20,6 +20,13 @@ struct JobMemory {
   std::vector<Slice> batches;
 };
 
+Priority level_of_taken(const records::RecordView& record) {
+  std::optional<std::string_view> last;
+  for (const auto& [name, value] : record.headers)
+    if (name == kPriorityHeader) last = value;
+  return priority_in_header(last);
+}
+
 }  // namespace
 
 Taken::Taken(std::size_t queue, QueueName name, JobProtocol& protocol, const JobProtocol::Answer& answer)
@@ -27,7 +34,9 @@ Taken::Taken(std::size_t queue, QueueName name, JobProtocol& protocol, const Job
       name_(std::make_shared<const QueueName>(std::move(name))),
       protocol_(&protocol),
       take_(answer.take),
-      lock_ms_(answer.response.lock_ms) {
+      lock_ms_(answer.response.lock_ms),
+      tries_(answer.response.tries),
+      has_priorities_(answer.response.has_priorities) {
   for (const auto& one : answer.response.partitions) {
     Part part{one.partition_index, one.records ? one.records->whole() : Slice()};
     for (const auto& range : one.acquired_records)
@@ -87,6 +96,8 @@ Taken Taken::split_off(bool is_last) {
   one.protocol_ = protocol_;
   one.take_ = take_;
   one.is_compressed_ = is_compressed_;
+  one.tries_ = tries_;
+  one.has_priorities_ = has_priorities_;
   if (has_more()) {
     Part& part = parts_.front();
     // The batches of earlier jobs are not unpacked again.
@@ -123,6 +134,8 @@ std::vector<Job> Taken::unpack_next(std::size_t memory_bytes) {
       const auto held = part.open.extract(record.offset);
       if (held.empty()) continue;  // a producer has written the offset twice
       jobs.push_back({std::move(record), receipt_of(part, held.key(), held.mapped()), memory});
+      if (tries_ != 0) jobs.back().is_last_try = tries_ > 0 && held.mapped() >= tries_;
+      if (has_priorities_) jobs.back().priority = level_of_taken(jobs.back().record);
     }
     close_through(part, fetched->next_offset - 1, Verdict::Kind::kAccept);
   } else {

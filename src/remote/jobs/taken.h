@@ -65,6 +65,8 @@ class Taken {
   Receipt take_;
   std::int32_t lock_ms_ = 0;
   bool is_compressed_ = false;
+  std::int32_t tries_ = 0;  // as in a TakeJobsResponse
+  bool has_priorities_ = false;
   std::list<Part> parts_;  // Invariant: each has an open offset
   bool has_given_jobs_ = false;
   std::vector<Verdict> leftovers_;

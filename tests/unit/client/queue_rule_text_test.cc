@@ -95,6 +95,7 @@ TEST(QueueRuleText, JsonHasNullForNoLimitAndNoTopic) {
       boost::json::parse(R"({"name": "q", "partitions": 2, "paused": false, "tries": null, "backoff_ms": 1000,
               "backoff_max_ms": 300000, "lock_ms": 30000, "ordered": false, "unique_ms": 0, "dead_letters": null,
               "rate": null, "concurrency": null, "key_rate": null, "key_concurrency": null, "fair": false,
+              "priorities": false,
               "unique_until": null})"));
   EXPECT_EQ(
       by_json(R"({"tries": null, "keep_ms": null, "dead_letters": null, "lock_ms": 0, "paused": true})"),

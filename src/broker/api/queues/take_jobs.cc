@@ -62,6 +62,8 @@ TakeJobsResponse answer_to_take(ShardContext& shard, std::int32_t lock_ms, std::
     shard.count_error(place.error);
     if (place.error != ErrorCode::kNone) continue;  // what was acquired is not committed
     ready_batches(shard, place);
+    response.tries = place.answer.tries;
+    response.has_priorities = place.answer.has_priorities;
     shown.records.emplace(std::move(place.answer.batches));
     for (const share::Part& part : place.answer.acquired)
       shown.acquired_records.push_back({part.first.value, part.last.value, part.deliveries});

@@ -24,6 +24,8 @@ constexpr std::size_t kPassedBytesMax = 4u << 20;  // that one request reads wit
 constexpr std::size_t kCutBytesMax = 64u << 20;    // that one request cuts down to make room in its answer
 constexpr std::size_t kUsualCompression = 4;
 constexpr std::int64_t kAwaitRepairMs = 1'000;
+constexpr std::int64_t kAwaitLevelMs =
+    100;  // Tending wakes the takes sooner, unless their time to wait runs out
 constexpr int kStepsForKeysMax =
     4;  // of an index that is behind, for a request that wants several jobs of a key
 
@@ -79,20 +81,33 @@ Acquirer::Acquirer(const SharePart& base, JobJournal& journal, Locks& locks, Gro
         host_.wake();
       }) {}
 
+share::NextJobs Acquirer::next_jobs(const std::string& group, Offset end) {
+  const share::JobIndex* index = log_.index(group);
+  if (index == nullptr || !index->order().has_priorities) return {};
+  const share::NextJobs next = tending_.indexes().next_jobs(group, end);
+  if (next.must_wait) {
+    tending_.tend_in(0);
+    look_again_.within(kAwaitLevelMs);
+  }
+  return next;
+}
+
 share::Acquisition Acquirer::acquisition_for(const ShareRequest& request,
                                              const metadata::GroupSettings& settings, Offset end) {
+  const share::NextJobs next = next_jobs(request.group, end);
   return {log_.live(),
           request.group,
           {request.member, request.lock_ms.value_or(settings.record_lock_duration_ms)},
           rules_of(settings),
-          settings.is_paused || host_.replica()->awaits_cleaning()
+          next.must_wait || settings.is_paused || host_.replica()->awaits_cleaning()
               ? 0
               : std::min(request.records_max, limits_.allowance(request.group, settings)),
           host_.log_start(),
           {.index = log_.index(request.group),
-           .end = end,
+           .end = std::min(end, next.end),
            .several_of_a_key = request.several_of_a_key,
-           .isolates_suspects = request.isolates_suspects}};
+           .isolates_suspects = request.isolates_suspects,
+           .level = next.level}};
 }
 
 bool Acquirer::read_index(const ShareRequest& request, const metadata::GroupSettings& settings,
@@ -121,7 +136,7 @@ bool Acquirer::has_jobs(const std::string& group) {
   if (limits_.allowance(group, settings) == 0) return false;
   const ShareRequest request{.group = group, .records_max = 1};
   ShareDecision ignored;  // a pending read wakes tend()
-  if (read_index(request, settings, ignored)) return true;
+  if (read_index(request, settings, ignored) || next_jobs(group, end_for(settings)).must_wait) return true;
   const share::Acquisition acquisition = acquisition_for(request, settings, end_for(settings));
   return acquisition.next(end_for(settings)).has_value() ||
          acquisition.is_out_of_room();  // a take gets the error
@@ -150,7 +165,7 @@ void Acquirer::acquire(const ShareRequest& request, const metadata::GroupSetting
   answer.is_over_limit = acquisition.is_out_of_room() && answer.acquired.empty();
   answer.is_damaged = decided.is_damaged && answer.acquired.empty();
   if (answer.is_damaged) await_repair(request.group);
-  count_delivered(answer.acquired);
+  note_delivered(settings, answer);
   journal_.sample_wait(request.group, answer);
   add(limits_.spend(acquisition, request.group, settings));
 }
@@ -236,9 +251,11 @@ std::size_t Acquirer::cut_batches(const share::Acquisition& acquisition, ShareAn
   return looked_at;
 }
 
-void Acquirer::count_delivered(const std::vector<share::Part>& acquired) {
+void Acquirer::note_delivered(const metadata::GroupSettings& settings, ShareAnswer& answer) {
+  answer.tries = settings.delivery_count_limit;
+  answer.has_priorities = settings.limits.has_priorities;
   ShareMetrics& metrics = shard_.metrics().share;
-  for (const share::Part& part : acquired)
+  for (const share::Part& part : answer.acquired)
     (part.deliveries == 1 ? metrics.delivered : metrics.delivered_again) +=
         static_cast<std::uint64_t>(part.last - part.first + 1);
 }
@@ -272,7 +289,7 @@ std::optional<share::Change> Acquirer::acquire_uncommitted(const ShareRequest& r
   }
   if (answer.batches.empty()) return std::nullopt;
   answer.acquired = acquisition.acquired();
-  count_delivered(answer.acquired);
+  note_delivered(settings, answer);
   journal_.sample_wait(request.group, answer);
   share::Change change = limits_.spend(acquisition, request.group, settings);
   locks_.take_on(change);

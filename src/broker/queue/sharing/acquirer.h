@@ -32,13 +32,14 @@ class Acquirer : SharePart {
   // Does nothing if the group needs no index. True: the index is behind the log, and may find more jobs in a moment.
   bool read_index(const ShareRequest& request, const metadata::GroupSettings& settings,
                   ShareDecision& decided);
+  share::NextJobs next_jobs(const std::string& group, Offset end);  // any, unless the group has priorities
   share::Acquisition acquisition_for(const ShareRequest& request, const metadata::GroupSettings& settings,
                                      Offset end);
   void read_batches(share::Acquisition& acquisition, const ShareRequest& request,
                     const metadata::GroupSettings& settings, ShareAnswer& answer, ShareDecision& decided);
   // Takes the records of others out of the answer's batches. The value is about how many bytes that has looked at.
   std::size_t cut_batches(const share::Acquisition& acquisition, ShareAnswer& answer, ShareDecision& decided);
-  void count_delivered(const std::vector<share::Part>& acquired);
+  void note_delivered(const metadata::GroupSettings& settings, ShareAnswer& answer);
   void await_repair(const std::string& group);
 
   JobJournal& journal_;

@@ -42,6 +42,8 @@ struct ShareAnswer {
   std::vector<Slice> batches = {};  // with other records among them
   std::size_t cut_batches = 0;      // the first ones are cut down to the acquired records already
   std::vector<share::Part> acquired = {};
+  std::int32_t tries = 0;  // this and the next are the rules under which they were acquired
+  bool has_priorities = false;
   bool has_jobs = false;  // for a request without a session that got none: it should ask again
   bool is_over_limit =
       false;                // there are records, and the group may lock no more: see share::Groups::room_of()

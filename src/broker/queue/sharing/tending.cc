@@ -80,7 +80,8 @@ bool Tending::tend(const std::string& group) {
   const bool awaits_ranks =
       settings.is_ordered && awaits_state(settings) && index->long_delays().size() <= turn.budget.jobs;
   if (!awaits_ranks && log_.may_decide() && log_.propose_staged(indexes_.pager(group).rank(turn))) tend_in(0);
-  const bool has_news = index->take_news() || index->ready() > ready;
+  bool has_news = index->take_news() || index->ready() > ready;
+  has_news |= indexes_.ends_wait_of_takes(group);
   parking_.park(turn);
   if (!log_.may_decide()) tend_in(kTendRetryMs);
   const std::int64_t wait_ms =
