@@ -1,5 +1,6 @@
 #include "sim/check/job_limits.h"
 
+#include "model/priority.h"
 #include "model/record_headers.h"
 #include "partition/command.h"
 
@@ -17,6 +18,7 @@ namespace {
 constexpr double kFastestClock = 1.051;           // clocks drift by up to 5 %
 constexpr int kTurnsOfOthersMax = 8;              // answers for one other key, while a key is ready
 constexpr std::int64_t kReadsPageUs = 1'000'000;  // and for so long
+constexpr std::int64_t kTakesHeldMs = 1'800;      // a leader that has held its takes for 2 s serves any level
 
 // Any T periods have at most N x T + N / 10 + 1 deliveries. So a period without its last moment has 1.1 x N at most.
 class DeliveryBound {
@@ -38,12 +40,14 @@ class LimitsReplay {
  public:
   explicit LimitsReplay(const LimitedRun& run) : run_(run), limits_(run.limits) {}
 
-  void read(const Entry& entry) {
+  void read(const Entry& entry, std::int64_t at_us) {
     RecordBatchView::parse(entry.payload.bytes())->for_each([&](const RecordBatchView::Record& record) {
       Job& job = jobs_[entry.header.base_offset + record.offset_delta];
+      job.since_us = at_us;
       if (record.key) job.key = as_text(*record.key);
       for_each_header(record, [&](const RecordHeader& header) {
         job.is_delayed |= header.name.starts_with("x-opt-delivery-");
+        if (header.name == kPriorityHeader) job.level = priority_in_header(header.value.transform(as_text));
       });
       if (!job.is_delayed) ++keys_[job.key].due;
       return true;
@@ -62,7 +66,9 @@ class LimitsReplay {
         const bool is_delivery =
             part.state == share::State::kAcquired && part.deliveries > job->second.deliveries;
         if (is_delivery) served.insert(job->second.key);
-        std::string what = put(job->second, part);
+        std::string what = is_delivery ? check_level(job->second, change.decided_ms, at_us) : "";
+        if (job->second.state != part.state) job->second.since_us = at_us;
+        if (what.empty()) what = put(job->second, part);
         if (what.empty() && is_delivery) what = deliver(job->second.key, change.decided_ms, at_us);
         if (!what.empty()) return fmt::format("offset {} {}", job->first.value, what);
       }
@@ -76,6 +82,8 @@ class LimitsReplay {
     bool is_delayed = false;
     share::State state = share::State::kAvailable;
     int deliveries = 0;
+    Priority level = Priority::kNormal;
+    std::int64_t since_us = 0;  // in this state
   };
   struct Waiting {
     std::int64_t since_us = 0;
@@ -130,7 +138,28 @@ class LimitsReplay {
            at_us - std::max(key.served_us, led_since_us_) >= token_us;
   }
 
+  std::string check_level(const Job& taken, std::int64_t decided_ms, std::int64_t at_us) {
+    if (!limits_.has_priorities) return {};
+    const std::int64_t pause_ms = decided_ms - std::exchange(delivered_ms_, decided_ms);
+    if (std::min(pause_ms, (at_us - led_since_us_) / 1000) >= kTakesHeldMs)
+      levels_from_us_ = at_us + kReadsPageUs;
+    if (at_us < std::max(levels_from_us_, run_.turns_from_us)) return {};
+    if (!run_.are_clocks_right && at_us < run_.rates_end_us) return {};
+    for (const auto& [offset, job] : jobs_) {
+      if (job.level >= taken.level || job.state != share::State::kAvailable || job.is_delayed) continue;
+      const bool has_token = !limits_.key_rate.is_set() || job.key == taken.key;
+      const bool has_lock =
+          limits_.key_concurrency == kNoJobLimit || keys_[job.key].locked < limits_.key_concurrency;
+      // A younger job may not have been committed when the leader decided.
+      if ((!job.key || (has_token && has_lock)) && at_us - job.since_us > kReadsPageUs)
+        return fmt::format("is {}, and overtakes offset {}, which is {}", priority_name(taken.level),
+                           offset.value, priority_name(job.level));
+    }
+    return {};
+  }
+
   std::string check_turns(const std::set<Name>& served, std::int64_t at_us) {
+    if (limits_.has_priorities) return {};  // a key of a lower level gets no turn
     if (!limits_.is_fair || run_.is_ordered || at_us < run_.turns_from_us || at_us >= run_.altered_us)
       return {};
     for (auto& [name, key] : keys_) {
@@ -154,6 +183,8 @@ class LimitsReplay {
   int locked_ = 0;
   DeliveryBound bound_;
   std::int64_t led_since_us_ = 0;
+  std::int64_t delivered_ms_ = 0;  // the last decision to deliver, by its leader's clock
+  std::int64_t levels_from_us_ = 0;
 };
 
 }  // namespace
@@ -165,7 +196,7 @@ std::string judge_job_limits(const PartitionKey& key, const FoundLog& log,
   for (const Entry& entry : log.entries) {
     const std::int64_t at_us = applied_us[entry.header.index.value - 1];
     if (std::exchange(term, entry.header.term) != entry.header.term) replay.new_leader(at_us);
-    if (entry.header.kind == EntryKind::kData) replay.read(entry);
+    if (entry.header.kind == EntryKind::kData) replay.read(entry, at_us);
     const auto command =
         entry.header.kind == EntryKind::kCommand ? partition::decode(entry.payload.bytes()) : std::nullopt;
     const auto* change = command ? std::get_if<share::Change>(&*command) : nullptr;

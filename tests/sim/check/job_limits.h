@@ -1,5 +1,5 @@
 // Job limits: the log of a queue keeps its rates and its concurrency, also those of each key, and keys take turns if it
-// is fair. Pure.
+// is fair. With priorities, no job goes while one of a higher level is ready. Pure.
 #pragma once
 
 #include "model/job_limits.h"

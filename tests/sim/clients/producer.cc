@@ -2,6 +2,7 @@
 
 #include "kafka/messages/init_producer_id.h"
 #include "kafka/partitioner.h"
+#include "model/priority.h"
 #include "model/record_batch.h"
 #include "sim/check/job_order.h"
 
@@ -132,6 +133,8 @@ std::vector<NewRecord> Producer::as_jobs(const std::vector<RecordToBuild>& recor
     const bool is_delayed = prng.chance(1, 4), is_old = is_delayed && !is_relative && prng.chance(1, 2);
     const auto key = record.key ? std::optional(as_bytes(*record.key)) : std::nullopt;
     all.emplace_back(record.timestamp_ms - (is_old ? kSetAsideAgeMs : 0), key, as_bytes(*record.value));
+    if (options_.has_priorities && prng.chance(3, 4))
+      all.back().add({kPriorityHeader, as_bytes(kPriorityNames.at(prng.below(kPriorityNames.size())))});
     if (!is_delayed) continue;
     const auto delay_ms = static_cast<std::int64_t>(prng.below(4'000));
     all.back().add({is_relative ? "x-opt-delivery-delay" : "x-opt-delivery-time",

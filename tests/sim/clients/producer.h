@@ -35,6 +35,7 @@ class Producer {
     bool has_ttl = false;          // some records have one
     bool is_queue = false;         // some jobs have a delay, and some of those are set aside
     bool has_hot_key = false;      // half of the jobs have one key, and most others one of twelve
+    bool has_priorities = false;   // most jobs have a level
   };
   static constexpr std::size_t kQueueMax = 20;  // batches per lane; more are not made meanwhile
 

@@ -1,6 +1,6 @@
 // Run: a queue with limits and fairness, and one key that has half of its jobs. Its rates are below those of its producer,
 // so a backlog grows. They are raised some seconds after the faults, and the queue must then be drained.
-// Some of these queues become ordered when the faults end.
+// Some of these queues become ordered when the faults end. Half of those that never are ordered have priorities.
 
 #include "broker/replicas/partition_host.h"
 #include "sim/run/run.h"
@@ -25,6 +25,10 @@ JobLimits draw_job_limits(Prng& prng) {
   return limits;
 }
 
+bool becomes_ordered(std::uint64_t seed) {
+  return Prng(seed + kLimitsStream).chance(1, 3);
+}
+
 }  // namespace
 
 bool Run::set_up_limited_queue(const std::string& letters_topic) {
@@ -38,6 +42,8 @@ bool Run::set_up_limited_queue(const std::string& letters_topic) {
               .is_ordered = prng.chance(1, 5),
               .are_clocks_right = plan_.are_clocks_right() && !plan_.has(kClockAtStart),
               .turns_from_us = has_sick_disks ? LimitedRun::kNever : 0};
+  limited_->limits.has_priorities =
+      !limited_->is_ordered && !becomes_ordered(plan_.seed) && Prng(plan_.seed - kLimitsStream).chance(1, 2);
   return set_up_share_group(kLimitedTopic, false) &&
          create_queue(kLimitedTopic, 1,
                       {{"queue.enable", "true"},
@@ -47,6 +53,7 @@ bool Run::set_up_limited_queue(const std::string& letters_topic) {
                        {"queue.key.concurrency", std::to_string(limits.key_concurrency)},
                        {"queue.fair", limits.is_fair ? "true" : "false"},
                        {"queue.ordered", limited_->is_ordered ? "true" : "false"},
+                       {"queue.priorities", limited_->limits.has_priorities ? "true" : "false"},
                        {"queue.tries", std::to_string(kShareDeliveriesMax)},
                        {"queue.lock.ms", "3000"},
                        {"queue.backoff.ms", prng.chance(1, 3) ? "0" : "300"},
@@ -66,7 +73,8 @@ void Run::begin_limited_queue() {
                                    .pause_us = 500'000,
                                    .delays_relative = plan_.are_clocks_right(),
                                    .is_queue = true,
-                                   .has_hot_key = true};
+                                   .has_hot_key = true,
+                                   .has_priorities = limited_->limits.has_priorities};
   producers_.push_back(std::make_unique<Producer>(host, bootstrap(), prng.next(), watch_, producer));
   producers_.back()->begin();
   const ShareMember::Options member{.number = static_cast<int>(share_members_.size()),
@@ -84,7 +92,7 @@ void Run::heal_limited_queue() {
     limited_->turns_from_us = std::min(limited_->turns_from_us, sim_.now_us() + kSecond);
   limited_->rates_end_us = sim_.now_us() + kRaiseRatesAfterUs;
   raise_rates(kRaiseRatesAfterUs, 0);
-  if (limited_->is_ordered || !Prng(plan_.seed + kLimitsStream).chance(1, 3)) return;
+  if (limited_->is_ordered || !becomes_ordered(plan_.seed)) return;
   limited_->altered_us = sim_.now_us();
   order_limited_queue(0);
 }
