@@ -42,6 +42,7 @@ struct DriverOptions {
   std::int64_t due_at_ms = 0;      // since 1970: the header x-opt-delivery-time; 0: none. Only of Kafka
   std::int64_t due_within_ms = 1;  // each message is due at a random millisecond of so many from then on
   bool has_ids = false;            // a producer's messages have the ids job-0, job-1 and so on. Only of Kafka
+  std::vector<std::string> priorities = {};  // a producer's messages have these levels in turn. Only of Kafka
   std::size_t window = 1;  // messages outstanding at most, of one producer; the load generator keeps to it
   // --set key=value of the command line: settings of this driver's own (librdkafka's, "fsync" of a peer,
   // ...).

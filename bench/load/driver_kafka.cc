@@ -70,6 +70,7 @@ class KafkaProducer : public Producer {
         due_at_ms_(options.due_at_ms),
         due_within_ms_(options.due_within_ms),
         has_ids_(options.has_ids),
+        priorities_(options.priorities),
         client_(connect(RD_KAFKA_PRODUCER, options, producer_settings(options), &delivered)),
         events_(rd_kafka_queue_get_main(client_->handle())) {
     readable_.watch(events_.get());
@@ -116,7 +117,7 @@ class KafkaProducer : public Producer {
     const std::size_t key_bytes = keys_ == 0 ? 0 : sizeof key_value;
     void* value = const_cast<char*>(payload.data());
     void* opaque = reinterpret_cast<void*>(static_cast<std::uintptr_t>(number));
-    if (due_at_ms_ == 0 && !has_ids_) {
+    if (due_at_ms_ == 0 && !has_ids_ && priorities_.empty()) {
       const int result = rd_kafka_produce(topic_.get(), partition, RD_KAFKA_MSG_F_COPY, value, payload.size(),
                                           key, key_bytes, opaque);
       return result == 0 ? RD_KAFKA_RESP_ERR_NO_ERROR : rd_kafka_last_error();
@@ -126,6 +127,7 @@ class KafkaProducer : public Producer {
       rd_kafka_header_add(headers, name, -1, text.data(), std::ssize(text));
     };
     if (has_ids_) add_header("x-opt-delivery-id", "job-" + std::to_string(next_id_));
+    if (!priorities_.empty()) add_header("x-opt-priority", priorities_[next_id_ % priorities_.size()]);
     if (due_at_ms_ != 0) {
       const auto later_ms =
           static_cast<std::int64_t>(random_.below(static_cast<std::uint64_t>(due_within_ms_)));
@@ -167,6 +169,7 @@ class KafkaProducer : public Producer {
   const std::int64_t due_at_ms_;
   const std::int64_t due_within_ms_;
   const bool has_ids_;
+  const std::vector<std::string> priorities_;
   std::uint64_t next_id_ = 0;
   Prng random_{1};
   std::uint64_t in_transaction_ = 0;  // messages that were sent in the open one

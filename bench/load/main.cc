@@ -88,6 +88,7 @@ struct LoadCommand {
     app.add_flag("--schema-keys", options.queue.has_schema_keys, "those keys begin with the schema id 1");
     app.add_option("--transaction", options.queue.transaction,
                    "messages of each transaction (kafka only), one after the other; 0: none");
+    app.add_option("--priority", options.queue.priorities, "messages have these levels in turn (kafka only)");
     app.add_option("--due-at-ms", options.queue.due_at_ms,
                    "messages have a header with this due time, since 1970 (kafka only)");
     app.add_option("--due-within-ms", options.queue.due_within_ms, "or a random one of so many from then on");
