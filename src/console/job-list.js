@@ -6,7 +6,7 @@ import { count, duration, localTime } from "./format.js";
 import { input, valuesOf } from "./forms.js";
 import { jobButtons } from "./job-changes.js";
 import { filterForm, filterQuery, isNarrowed, sweepButtons } from "./job-filter.js";
-import { fetchJob, findJob, lockOf, nameOf, outcomeOf, showJob, triesOf, waitOf } from "./job-view.js";
+import { fetchJob, findJob, lockOf, nameOf, outcomeOf, priorityOf, showJob, triesOf, waitOf } from "./job-view.js";
 import { lineOf } from "./message-view.js";
 import { explain, toast } from "./page.js";
 import { actions, button, muted, named, notice, table } from "./widgets.js";
@@ -219,6 +219,7 @@ export class JobList {
     const columns = [
       choosable.length > 0 && this.#tickColumn(choosable),
       { title: "Job", kind: "key lines", cell: (job) => jobCell(job, () => this.#open(fetchJob(job))) },
+      queue.priorities && { title: "Priority", kind: "wide", cell: priorityOf },
       {
         title: "Age",
         kind: "number wide",

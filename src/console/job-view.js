@@ -57,6 +57,11 @@ export function outcomeOf({ outcome }) {
   return outcome && badge(outcome === "accepted" ? "good" : "warn", outcome === "accepted" ? "succeeded" : outcome);
 }
 
+/** @param {Job} job */
+export function priorityOf({ priority }) {
+  return priority && badge(priority.startsWith("high") ? "warn" : "plain", priority);
+}
+
 /** Such as "2 of 5". @param {Job} job @param {Queue} queue */
 export function triesOf({ delivery_count: tries }, { tries: most }) {
   return [count(tries), tries !== null && most !== null && muted(` of ${count(most)}`)];
@@ -72,6 +77,7 @@ export function showJob(job, queue, buttons, content = job) {
   const entries = [
     ["State", state === "finished" && job.outcome ? outcomeOf(job) : badge(TONES[state], state)],
     ["Name", job.name && named(job.name)],
+    ["Priority", priorityOf(job)],
     ["Waits for", waitOf(job)],
     ["Locked by", job.worker !== null && lockOf({ ...job, outcome: null })],
     ["Tries", triesOf(job, queue)],

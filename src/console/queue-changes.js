@@ -3,7 +3,7 @@ import { queuePath, send, topicPath, withQuery } from "./api.js";
 import { h } from "./dom.js";
 import { jobValue } from "./envelope.js";
 import { count, plural } from "./format.js";
-import { ask, checkbox, field, fieldRow, input } from "./forms.js";
+import { ask, checkbox, field, fieldRow, input, select } from "./forms.js";
 import { toast } from "./page.js";
 import { durationField, durationIn, rulesButton } from "./queue-rules.js";
 import { headersField, headersOf } from "./send-message.js";
@@ -11,8 +11,10 @@ import { actions, changeButton } from "./widgets.js";
 
 /** @import {Place, Queue} from "#api" */
 
+const PRIORITIES = ["highest", "high", "normal", "low", "lowest"];
+
 /** @param {Queue} queue @param {() => void} done */
-function addJob({ name, unique_ms, unique_until }, done) {
+function addJob({ name, unique_ms, unique_until, priorities }, done) {
   const isUnique = unique_ms > 0 || Boolean(unique_until);
   ask({
     title: `Add a job to ${name}`,
@@ -20,16 +22,20 @@ function addJob({ name, unique_ms, unique_until }, done) {
       field("Name", input("job_name", { placeholder: "none; with a name, the value is the job's data in JSON" })),
       field("Value", h("textarea", { name: "value", rows: 6, spellcheck: "false" })),
       fieldRow(field("Id", input("id", { placeholder: "none" })), field("Key", input("key", { placeholder: "none" }))),
-      fieldRow(durationField("Delay", "delay", null, "none")),
+      fieldRow(
+        durationField("Delay", "delay", null, "none"),
+        priorities && field("Priority", select("priority", PRIORITIES, "normal")),
+      ),
       headersField(),
     ],
     action: "Add",
     change: async (values) => {
-      const { id, key } = values;
+      const { id, key, priority = "normal" } = values;
       const value = jobValue(values.job_name, values.value);
       const delay = durationIn(values, "delay");
       const headers = headersOf(values.headers);
       if (id !== "" && !isUnique) headers.push({ name: "x-opt-delivery-id", value: id });
+      if (priority !== "normal") headers.push({ name: "x-opt-priority", value: priority });
       /** @type {Place} */
       const { is_repeat } = await send(
         "POST",
