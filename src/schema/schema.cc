@@ -4,6 +4,7 @@
 #include "schema/common/findings.h"
 #include "schema/json/json_schema.h"
 #include "schema/protobuf/proto_schema.h"
+#include "schema/protobuf/spelling.h"
 
 #include <exception>
 #include <set>
@@ -26,22 +27,41 @@ Source within_bounds(const Source& source) {
   return checked;
 }
 
-Parsed parse_format(Source source, Age age) {
-  if (source.format == Format::kAvro) return std::make_shared<AvroSchema>(source, age);
-  if (source.format == Format::kJson) return std::make_shared<JsonSchema>(source, age);
-  Parsed first = std::make_shared<ProtoSchema>(source);
+Parsed parse_format(Source source, Flaws& flaws) {
+  if (source.format == Format::kAvro) return std::make_shared<AvroSchema>(source, flaws);
+  if (source.format == Format::kJson) return std::make_shared<JsonSchema>(source, flaws);
+  auto first = std::make_shared<ProtoSchema>(source, flaws, false);
   if (first->canonical() == source.text) return first;
   // A descriptor can state things that no text can. Only the text is stored, so it must be valid by itself.
   source.text = first->canonical();
+  const bool is_descriptor = first->is_descriptor();
   first = nullptr;
+  flaws.set_mode(Flaws::Mode::kIgnore);
   try {
-    return std::make_shared<ProtoSchema>(source);
+    return std::make_shared<ProtoSchema>(source, flaws, is_descriptor);
   } catch (const Fault& fault) {
     throw Fault{fmt::format("in its canonical text, {}", fault.message), {}, fault.too_large};
   }
 }
 
+// A predecessor that does not parse passes nothing on. The comparison with it reports its fault.
+Flaws inherited_flaws(const Source& source) {
+  Flaws flaws;
+  flaws.set_mode(Flaws::Mode::kCollect);
+  try {
+    if (source.predecessor != nullptr) parse_format(within_bounds(*source.predecessor), flaws);
+  } catch (const Fault&) {
+    flaws = Flaws();
+  }
+  flaws.set_mode(Flaws::Mode::kRefuseNew);
+  return flaws;
+}
+
 }  // namespace
+
+std::string portable_proto_text(std::string_view text) {
+  return with_plain_numbers(text);
+}
 
 std::string_view name_of(Format format) {
   return format == Format::kAvro ? "AVRO" : format == Format::kProtobuf ? "PROTOBUF" : "JSON";
@@ -55,13 +75,14 @@ std::optional<Format> format_named(std::string_view name) {
 
 Result<Parsed, Invalid> parse(const Source& source, Age age) {
   try {
-    Parsed parsed = parse_format(within_bounds(source), age);
+    Flaws flaws = age == Age::kNew ? inherited_flaws(source) : Flaws();
+    Parsed parsed = parse_format(within_bounds(source), flaws);
     Allowance(kTextBytesMax, "bytes of canonical text").spend(parsed->canonical().size());
     if (age == Age::kNew)
       Allowance(kTextBytesMax, "bytes of normalized text").spend(parsed->normalized().size());
     return parsed;
   } catch (const Fault& fault) {
-    return unexpected(Invalid{fault.text(), fault.too_large});
+    return unexpected(Invalid{unescaped(fault.text()), fault.too_large});
   } catch (const std::exception& error) {
     return unexpected(Invalid{fmt::format("the parser has failed with {}", cited(error.what()))});
   }
@@ -72,7 +93,7 @@ Result<std::string, std::string> Schema::decode(std::string_view data) const {
     Allowance(kDecodedBytesMax, "bytes of data").spend(data.size());
     return to_json(data);
   } catch (const Fault& fault) {
-    return unexpected(fault.text());
+    return unexpected(unescaped(fault.text()));
   } catch (const std::exception& error) {
     return unexpected(fmt::format("the decoder has failed with {}", cited(error.what())));
   }
@@ -95,7 +116,9 @@ std::vector<std::string> incompatibilities(const Schema& new_schema, const Schem
         "(top level): the schemas are too complex to compare: {}; simplify them, or use the level NONE",
         fault.text())};
   }
-  return findings.take();
+  std::vector<std::string> lines = findings.take();
+  for (std::string& line : lines) line = unescaped(line);
+  return lines;
 }
 
 }  // namespace kontiki::schema

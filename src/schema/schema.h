@@ -39,6 +39,7 @@ struct Source {
   std::string text;  // for Protobuf also a FileDescriptorProto in base64
   // Direct and indirect references, each behind those that it needs. Of two with one name, the first counts.
   std::vector<Referenced> references;
+  std::shared_ptr<const Source> predecessor = {};  // a new schema may keep the flaws of this one
 };
 
 struct Invalid {
@@ -46,12 +47,19 @@ struct Invalid {
   bool too_large = false;
 };
 
-// Avro's names and defaults are checked only in a new schema. A stored or imported one is kKnown.
+// Only a new schema is checked for flaws (common/flaws.h). A stored or imported one is kKnown.
 enum class Age : std::uint8_t { kNew, kKnown };
 // kLenient lets an open object of JSON Schema gain properties, and a closed one lose them.
 enum class Policy : std::uint8_t { kStrict, kLenient };
 // kBackward: the new schema reads the data of the old one. kForward: the old one reads the data of the new one.
 enum class Direction : std::uint8_t { kBackward, kForward };
+
+// Compares the positions by which records name Protobuf's nested messages, in two spellings of one schema.
+enum class Positions : std::uint8_t {
+  kSame,
+  kShifted,  // some differ, but a client of the sender's kind takes no message for another
+  kSwapped,
+};
 
 class Findings;
 
@@ -63,11 +71,17 @@ class Schema {
   // The text to store and serve. Parsing it gives the same text again. The same holds for normalized().
   virtual std::string canonical() const = 0;
   virtual std::string normalized() const = 0;
+  // For a sender that itself asks to normalize. Java's serializer then counts no entries of maps, so this text declares none.
+  virtual std::string folded() const { return normalized(); }
   // The answer to `format=serialized`: Protobuf's descriptor in base64, and else canonical().
   virtual std::string serialized() const { return canonical(); }
   // Equal for two spellings of one schema, such as Avro with references and with their types written out, or a .proto
   // file and the descriptor of its generated code. A lookup compares it if no text matches. It is never stored.
   virtual std::string lookup_key() const { return normalized(); }
+  // Requires: `stored` has the same lookup_key(). `is_folded`: the sender counts as in folded().
+  virtual Positions positions_in(const Schema& /*stored*/, bool /*is_folded*/) const {
+    return Positions::kSame;
+  }
 
   // The JSON of a record's `data`, which begins behind the schema's id. The error is the reason, for people.
   Result<std::string, std::string> decode(std::string_view data) const;
@@ -83,6 +97,9 @@ using Parsed = std::shared_ptr<const Schema>;
 
 // A byte order mark and CRLF make no difference.
 Result<Parsed, Invalid> parse(const Source& source, Age age);
+
+// A stored .proto text, with its numbers spelled so that every client's parser takes them.
+std::string portable_proto_text(std::string_view text);
 
 // Empty if compatible. Else at most 20 lines of "field: reason", which speak of "the new schema" and "the old schema".
 // Different formats are incompatible, and so is a pair whose comparison exceeds kStepsMax or kComparedDepthMax.

@@ -16,8 +16,8 @@ Outcome<> check_registry_parameters(Call& call, std::string_view obeyed) {
       .obeyed = obeyed,
       .harmless = "subject deleted normalize format referenceFormat findTags verbose force offset limit"};
   if (auto checked = check_parameters(call, names); !checked) return checked;
-  for (const std::string_view name : {"deleted", "deletedOnly", "latestOnly", "normalize", "permanent",
-                                      "force", "defaultToGlobal", "fetchMaxId"})
+  for (const std::string_view name : {"deleted", "deletedOnly", "deleted_only", "latestOnly", "normalize",
+                                      "permanent", "force", "defaultToGlobal", "fetchMaxId"})
     if (const std::string text = cli::lower_case(call.parameter(name).value_or("false"));
         text != "true" && text != "false")
       return unexpected(call.flag(name).error());
@@ -83,8 +83,9 @@ Task<std::string> served_text(Call& call, const StoredSchema& stored) {
   if (format == "resolved" && stored.type == "AVRO" && !stored.references.empty())
     co_await refuse(Code::kBadRequest,
                     "Kontiki does not write references out. Ask without format=resolved, and follow them.");
-  if (format != "serialized" || stored.type != "PROTOBUF") co_return co_await remote::schema_text(stored);
-  std::string text;
+  std::string text = co_await remote::schema_text(stored);
+  if (stored.type != "PROTOBUF") co_return text;
+  if (format != "serialized") co_return schema::portable_proto_text(text);
   const remote::SchemaResolver::Use print = [&text](const schema::Parsed& parsed) -> Outcome<> {
     text = parsed->serialized();
     return {};

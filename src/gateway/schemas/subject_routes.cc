@@ -108,10 +108,15 @@ Task<Answer> list_referrers(Call& call) {
   co_return registry_list(call, json::array(ids.begin(), ids.end()));
 }
 
+// Python's client has a spelling of its own.
+bool wants_deleted_only(const Call& call) {
+  return registry_flag(call, "deletedOnly") || registry_flag(call, "deleted_only");
+}
+
 Task<Answer> list_all_subjects(Call& call) {
   const remote::SchemaQuery query{.subject = subject_prefix(call), .with_schemas = false};
   const remote::SchemaSet all = co_await remote::read_schemas(*call.client, query);
-  const bool is_deleted_only = registry_flag(call, "deletedOnly");
+  const bool is_deleted_only = wants_deleted_only(call);
   std::set<std::string> left_out;
   if (is_deleted_only)
     for (const SchemaVersion& one : all.listed(false)) left_out.insert(one.subject);
@@ -124,7 +129,7 @@ Task<Answer> list_all_subjects(Call& call) {
 }
 
 Task<Answer> list_subject_versions(Call& call) {
-  const bool is_deleted_only = registry_flag(call, "deletedOnly");
+  const bool is_deleted_only = wants_deleted_only(call);
   const bool with_deleted = is_deleted_only || registry_flag(call, "deleted");
   const remote::SchemaSet subject =
       co_await remote::find_subject(*call.client, call.arguments[0], with_deleted);
@@ -146,13 +151,13 @@ Task<Answer> delete_subject_versions(Call& call) {
 
 void add_subject_routes(Routes& routes) {
   add_registry_route(routes, "GET", "/subjects", Effect::kReads,
-                     "subjectPrefix deleted deletedOnly offset limit", list_all_subjects);
+                     "subjectPrefix deleted deletedOnly deleted_only offset limit", list_all_subjects);
   add_registry_route(routes, "POST", "/subjects/{}", Effect::kReads, "normalize deleted format",
                      look_up_version);
   add_registry_route(routes, "DELETE", "/subjects/{}", Effect::kChanges, "permanent",
                      delete_subject_versions);
   add_registry_route(routes, "GET", "/subjects/{}/versions", Effect::kReads,
-                     "deleted deletedOnly offset limit", list_subject_versions);
+                     "deleted deletedOnly deleted_only offset limit", list_subject_versions);
   add_registry_route(routes, "POST", "/subjects/{}/versions", Effect::kChanges, "normalize format",
                      register_version);
   add_registry_route(routes, "GET", "/subjects/{}/versions/{}", Effect::kReads, "deleted format",

@@ -27,7 +27,10 @@ class SchemaTrial {
     if (known && settings_.mode != "IMPORT" && known->stored.id != offer_.id)
       co_await refuse_schema(SchemaFault::kOtherId,
                              fmt::format("The schema has the id {}, not {}.", known->stored.id, offer_.id));
-    co_await parse(imports ? schema::Age::kKnown : schema::Age::kNew);
+    if (imports)
+      co_await parse(schema::Age::kKnown);
+    else
+      co_await parse_as_new();
     if (!imports && settings_.mode == "READWRITE") {
       const auto reasons = co_await compare_by_level();
       const std::string message =
@@ -51,9 +54,13 @@ class SchemaTrial {
     if (subject_.listed(with_deleted).empty()) co_await unknown_subject(offer_.subject);
     auto known = co_await find(with_deleted, true);
     if (!known) co_await check_sees_subject();
-    if (!known)
-      co_await refuse_schema(SchemaFault::kNoSchema,
-                             fmt::format("Schema not found in subject '{}'.", offer_.subject));
+    std::string message = fmt::format("Schema not found in subject '{}'.", offer_.subject);
+    if (swapped_version_ > 0)
+      message += fmt::format(
+          " Version {} has the same messages, but its maps give the nested ones other positions, so consumers would read wrong types. "
+          "Register this client's schema once, with auto.register.schemas=true.",
+          swapped_version_);
+    if (!known) co_await refuse_schema(SchemaFault::kNoSchema, message);
     co_return std::move(*known);
   }
 
@@ -65,7 +72,7 @@ class SchemaTrial {
       const auto known = co_await find(false, false);
       if (known) co_return none;
     }
-    co_await parse(schema::Age::kNew);
+    co_await parse_as_new();
     if (version == SchemaVersion::kAll) co_return co_await compare_by_level();
     if (version == SchemaVersion::kLatest && subject_.listed(false).empty()) co_return none;
     const FoundSchema old = co_await find_version(resolver_.client(), offer_.subject, version, false);
@@ -110,11 +117,25 @@ class SchemaTrial {
 
   bool normalizes() const { return offer_.normalizes || settings_.normalize == "true"; }
   std::string printed(const schema::Schema& one) const {
+    if (offer_.normalizes) return one.folded();
     return normalizes() ? one.normalized() : one.canonical();
   }
 
+  // An imported version may have flaws. Its successor need not fix them.
+  Task<> parse_as_new() {
+    const Task<> parsing = parse(schema::Age::kNew);
+    Outcome<> parsed = co_await attempt(parsing);
+    if (parsed) co_return;
+    const std::vector<FoundSchema> all = newest_first(false);
+    if (all.empty() || !has_fault(parsed.error(), SchemaFault::kBadSchema)) co_await std::move(parsed);
+    schema::Source latest = co_await resolver_.source_of(all.front().stored);
+    predecessor_ = std::make_shared<const schema::Source>(std::move(latest));
+    co_await parse(schema::Age::kNew);
+  }
+
   Task<> parse(schema::Age age) {
-    const schema::Source source = co_await resolver_.source_of(offer_.type, offer_.text, references_);
+    schema::Source source = co_await resolver_.source_of(offer_.type, offer_.text, references_);
+    source.predecessor = predecessor_;
     const SchemaResolver::Use keep = [this](const schema::Parsed& parsed) -> Outcome<> {
       parsed_ = parsed;
       text_ = printed(*parsed);
@@ -142,32 +163,42 @@ class SchemaTrial {
     const std::vector<FoundSchema> all = newest_first(with_deleted);
     if (all.empty()) co_return std::nullopt;
     const StoredSchema sent = co_await packed_schema(offer_.type, offer_.text, references_);
+    const bool may_fold = offer_.normalizes && offer_.type == "PROTOBUF";
     for (const FoundSchema& one : all)
-      if (one.stored.is_same(sent)) co_return one;
+      if (!may_fold && one.stored.is_same(sent)) co_return one;
     co_await parse(schema::Age::kKnown);
     for (const FoundSchema& one : all)
       if (one.stored.is_same(stored_)) co_return one;
+    co_return co_await find_spelling(all, takes_any_spelling);
+  }
+
+  // A spelling with shifted positions gets its own version, if the request can add one.
+  Task<std::optional<FoundSchema>> find_spelling(const std::vector<FoundSchema>& all, bool takes_any) {
+    const bool takes_shifted = takes_any || denial_ || settings_.mode == "READONLY";
     std::optional<std::string> key;
+    std::optional<FoundSchema> shifted;
     for (const FoundSchema& one : all) {
       const bool has_same_references = std::ranges::is_permutation(one.stored.references, references_);
       if (one.stored.type != offer_.type || (!has_same_references && !references_.empty())) continue;
-      bool is_it = false;
+      std::optional<schema::Positions> positions;  // none: another schema
       const SchemaResolver::Use match = [&](const schema::Parsed& old) -> Outcome<> {
-        is_it = has_same_references && printed(*old) == text_;
-        if (is_it ||
-            (has_same_references && !takes_any_spelling && old->format() != schema::Format::kProtobuf))
-          return {};
-        if (!key) key = parsed_->lookup_key();
-        is_it = old->lookup_key() == *key;
+        if (!has_same_references || printed(*old) != text_) {
+          if (has_same_references && !takes_any && old->format() != schema::Format::kProtobuf) return {};
+          if (!key) key = parsed_->lookup_key();
+          if (old->lookup_key() != *key) return {};
+        }
+        positions = parsed_->positions_in(*old, offer_.normalizes);
         return {};
       };
       co_await fault_in_version(one, match);  // a version that does not parse is not this schema
-      if (is_it) co_return one;
+      if (positions == schema::Positions::kSame) co_return one;
+      if (positions == schema::Positions::kShifted && takes_shifted && !shifted) shifted = one;
+      if (positions == schema::Positions::kSwapped) swapped_version_ = one.version.version;
     }
-    co_return std::nullopt;
+    co_return shifted;
   }
 
-  // An import takes texts unchecked. The result is the reason why this one does not parse, or else empty.
+  // An import may take texts unchecked. The result is the reason why this one does not parse, or else empty.
   Task<std::string> fault_in_version(const FoundSchema& old, const SchemaResolver::Use& use) {
     const Task<> parsing = resolver_.parse(old.stored, use);
     Outcome<> parsed = co_await attempt(parsing);
@@ -214,6 +245,9 @@ class SchemaTrial {
   std::optional<Problem> denial_;  // with it, subject_ has only some versions
   SchemaSettings settings_;
   std::vector<SchemaReference> references_;  // each with a number
+
+  std::int32_t swapped_version_ = 0;                   // set by find()
+  std::shared_ptr<const schema::Source> predecessor_;  // set by parse_as_new()
 
   // Set by parse().
   schema::Parsed parsed_;

@@ -1,6 +1,7 @@
 // AvroSchema: the graph of an Avro schema's types. It follows the Avro specification 1.12.
 #pragma once
 
+#include "schema/common/flaws.h"
 #include "schema/common/json_tree.h"
 
 #include <array>
@@ -60,7 +61,7 @@ struct AvroType {
 
 class AvroSchema final : public Schema {
  public:
-  AvroSchema(const Source& source, Age age);  // throws a Fault
+  AvroSchema(const Source& source, Flaws& flaws);  // throws a Fault
   AvroSchema(const AvroSchema&) = delete;
   AvroSchema& operator=(const AvroSchema&) = delete;
 

@@ -11,7 +11,8 @@ class AvroComparison {
 
   void compare(const AvroType& reader, const AvroType& writer) {
     if (writer.kind == AvroKind::kUnion) {
-      for (const AvroType* branch : writer.inner) compare(reader, *branch);
+      for (std::size_t i = 0; i < writer.inner.size(); ++i)
+        if (!reads_in_place(reader, *writer.inner[i], i)) compare(reader, *writer.inner[i]);
     } else if (reader.kind == AvroKind::kUnion) {
       find_branch(reader, writer);
     } else if (!matches(reader, writer)) {
@@ -33,6 +34,13 @@ class AvroComparison {
     if (reader.kind == kBytes || reader.kind == kString)
       return writer.kind == kBytes || writer.kind == kString;
     return kInt <= writer.kind && writer.kind < reader.kind && reader.kind <= kDouble;
+  }
+
+  // Most branches keep their position. A search for each one would exceed the steps in a wide union.
+  bool reads_in_place(const AvroType& reader, const AvroType& branch, std::size_t position) {
+    return reader.kind == AvroKind::kUnion && position < reader.inner.size() &&
+           matches(*reader.inner[position], branch) &&
+           findings_.holds([&] { compare(*reader.inner[position], branch); });
   }
 
   void find_branch(const AvroType& reader, const AvroType& writer) {

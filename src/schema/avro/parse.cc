@@ -79,19 +79,21 @@ class AvroParser {
  public:
   explicit AvroParser(std::deque<AvroType>& types) : types_(types) {}
 
-  const AvroType* read_document(const Json& document, Age age) {
-    age_ = age;
+  const AvroType* read_document(const Json& document, Flaws& flaws) {
+    flaws_ = &flaws;
     const std::size_t first = types_.size();
     for (std::size_t i = first; i > 0 && !types_[i - 1].is_referenced; --i)
       types_[i - 1].is_referenced = true;
     const AvroType* root = read(document, "");
     Allowance steps(kStepsMax, "steps to check defaults");
-    for (std::size_t i = first; age == Age::kNew && i < types_.size(); ++i)
+    for (std::size_t i = first; !flaws.are_ignored() && i < types_.size(); ++i)
       for (const AvroType::Field& field : types_[i].fields)
         if (const Json* value = field.json->find("default");
             value != nullptr && !is_avro_value(*field.type, *value, steps))
-          value->reject(fmt::format("the default of the field {} does not fit its type, {}",
-                                    cited(field.name), field.type->shown()));
+          flaws.note(value->place,
+                     fmt::format("the default of the field {} does not fit its type, {}", cited(field.name),
+                                 field.type->shown()),
+                     compact(*value, true));
     return root;
   }
 
@@ -146,10 +148,11 @@ class AvroParser {
       return c == '_' || (c & 0x80) != 0 || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z');
     };
     const auto is_part = [&](char c) { return is_letter(c) || (c >= '0' && c <= '9'); };
-    if (name.empty() ||
-        (age_ == Age::kNew && (!is_letter(name.front()) || !std::ranges::all_of(name, is_part))))
-      where.reject(fmt::format(
-          "the name {} must consist of letters, digits and '_', and not begin with a digit", cited(name)));
+    if (!name.empty() && is_letter(name.front()) && std::ranges::all_of(name, is_part)) return;
+    const std::string message = fmt::format(
+        "the name {} must consist of letters, digits and '_', and not begin with a digit", cited(name));
+    if (name.empty()) where.reject(message);
+    flaws_->note(where.place, message);
   }
 
   // Several references may each spell out a type that they share. So only a second definition in one text is wrong.
@@ -179,10 +182,9 @@ class AvroParser {
       const Json& name = needed_member(field, "name");
       add_member(type, name);
       aliases_in(field);
-      if (const Json* order = field.find("order"); order != nullptr && age_ == Age::kNew &&
-                                                   order->text != "ascending" &&
+      if (const Json* order = field.find("order"); order != nullptr && order->text != "ascending" &&
                                                    order->text != "descending" && order->text != "ignore")
-        order->reject("'order' must be ascending, descending or ignore");
+        flaws_->note(order->place, "'order' must be ascending, descending or ignore", order->text);
       type.fields.push_back({name.text, read(needed_member(field, "type"), type.space()), &field});
     }
   }
@@ -190,9 +192,11 @@ class AvroParser {
   void read_symbols(AvroType& type) const {
     for (const Json& symbol : array_in(needed_member(*type.json, "symbols"))) add_member(type, symbol);
     const Json* fallback = type.json->find("default");
-    if (age_ == Age::kNew && fallback != nullptr && !fallback->is_null() &&
-        !type.members.contains(string_in(*fallback)))
-      fallback->reject(fmt::format("the default of the {} must be one of its symbols", type.shown()));
+    if (fallback != nullptr && !fallback->is_null() &&
+        !(fallback->is_string() && type.members.contains(fallback->text)))
+      flaws_->note(fallback->place,
+                   fmt::format("the default of the {} must be one of its symbols", type.shown()),
+                   fallback->text);
   }
 
   const AvroType* read_union(const Json& json, std::string_view space) {
@@ -210,19 +214,20 @@ class AvroParser {
   std::deque<AvroType>& types_;
   std::map<std::string_view, const AvroType*> named_;
   Allowance name_bytes_{kSourceBytesMax, "bytes of full names"};
-  Age age_ = Age::kKnown;
+  Flaws* flaws_ = nullptr;  // of the document that is being read
 };
 
 }  // namespace
 
-AvroSchema::AvroSchema(const Source& source, Age age) {
+AvroSchema::AvroSchema(const Source& source, Flaws& flaws) {
   Allowance values(kTokensMax, "JSON values");
+  Flaws of_references;
   AvroParser parser(types_);
   for (const Referenced& one : source.references)
     in_reference(one.name, [&] {
-      parser.read_document(documents_.emplace_back(read_json(one.text, values)), Age::kKnown);
+      parser.read_document(documents_.emplace_back(read_json(one.text, values)), of_references);
     });
-  root_ = parser.read_document(documents_.emplace_back(read_json(source.text, values)), age);
+  root_ = parser.read_document(documents_.emplace_back(read_json(source.text, values)), flaws);
 }
 
 }  // namespace kontiki::schema

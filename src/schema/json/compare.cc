@@ -3,6 +3,7 @@
 // A schema is a list of parts that must all hold: its own keywords, its `anyOf` and `oneOf`, and the parts of its `$ref`
 // and `allOf`. Each part of the reader must follow from one part of the writer. A doubtful case is incompatible.
 #include "schema/json/json_schema.h"
+#include "schema/json/sameness.h"
 #include "schema/json/scalars.h"
 
 #include <algorithm>
@@ -16,22 +17,17 @@ namespace {
 class JsonComparison {
  public:
   JsonComparison(const RefTargets& of_reader, const RefTargets& of_writer, Findings& findings)
-      : of_reader_(of_reader), of_writer_(of_writer), findings_(findings) {}
+      : sameness_(of_reader, of_writer, findings), findings_(findings) {}
 
   // Looks only at the writer's values of `types`.
   void compare(const Json& reader, const Json& writer, JsonTypes types = kAllTypes) {
+    if (sameness_.same_schemas(reader, writer)) return;
     std::size_t position = 0;
     for (const Json* part : parts_of(reader)) require(*part, writer, types, position++);
   }
 
  private:
   using Parts = std::vector<const Json*>;  // an array stands for a choice among its schemas
-
-  const Json* target_of(const Json& ref) const {
-    for (const RefTargets* targets : {&of_reader_, &of_writer_})
-      if (const auto found = targets->find(&ref); found != targets->end()) return found->second;
-    return nullptr;
-  }
 
   const Json& or_any(const Json* schema) const { return schema != nullptr ? *schema : any_; }
 
@@ -47,7 +43,7 @@ class JsonComparison {
       for (const Json& member : one->items) {
         const Keyword* keyword = keyword_named(member.key);
         findings_.step(keyword != nullptr ? member.text.size() : 0);
-        if (const Json* target = member.key == "$ref" ? target_of(member) : nullptr)
+        if (const Json* target = member.key == "$ref" ? sameness_.target_of(member) : nullptr)
           waiting.push_back(target);
         else if (keyword != nullptr && (keyword->rule != Keyword::Rule::kStructure || member.key == "$ref"))
           constrains = true;
@@ -72,10 +68,13 @@ class JsonComparison {
     if (given.empty()) given.push_back(&any_);
     for (const Json* one : given) types &= types_of(*one);
     if (types == 0) return;
+    if (part.is_array() && position < part.items.size() &&
+        sameness_.same_schemas(part.items[position], writer))
+      return;
     const Json& whole = given.size() == 1 && !given[0]->is_array() ? *given[0] : writer;
     const auto derive = [&](std::size_t i) {
       const Json& from = *given[(position + i) % given.size()];
-      if (from.is_array()) return require_of_branches(part, from, types);
+      if (from.is_array()) return require_of_branches(part, from, writer, types);
       if (part.is_array()) return find_branches(part, whole, types, position);
       compare_keywords(part, from, types);
     };
@@ -86,9 +85,14 @@ class JsonComparison {
     });
   }
 
-  void require_of_branches(const Json& part, const Json& choice, JsonTypes types) {
-    if (part.is_array() && part.key == "oneOf" && choice.key == "anyOf" && part.items.size() > 1)
+  // `choice` is a part of `writer`.
+  void require_of_branches(const Json& part, const Json& choice, const Json& writer, JsonTypes types) {
+    if (part.is_array() && sameness_.same_keywords(&part, &choice)) return;
+    if (part.is_array() && part.key == "oneOf" && choice.key == "anyOf" && part.items.size() > 1) {
+      for (const Json& branch : part.items)
+        if (findings_.holds([&] { compare(branch, writer, types); })) return;
       return findings_.fail("{reader} has oneOf, which is stricter than the anyOf of {writer}");
+    }
     for (std::size_t i = 0; i < choice.items.size(); ++i) require(part, choice.items[i], types, i);
   }
 
@@ -132,33 +136,16 @@ class JsonComparison {
     findings_.step(keyword != nullptr ? member.text.size() : 0);
     if (keyword == nullptr || (keyword->types & types) == 0) return;
     const Json* written = writer.find(member.key);
-    const bool must_stay =
-        keyword->rule == Keyword::Rule::kSame || (member.key == "$ref" && target_of(member) == nullptr);
-    if (must_stay && !are_same(&member, written)) fail_keyword(member, writer, findings_);
+    const bool must_stay = keyword->rule == Keyword::Rule::kSame ||
+                           (member.key == "$ref" && sameness_.target_of(member) == nullptr);
+    if (must_stay && !sameness_.same_keywords(&member, written)) fail_keyword(member, writer, findings_);
     if (keyword->rule == Keyword::Rule::kWider)
       findings_.at(member.key, [&] { compare(member, or_any(written)); });
     if (member.key == "not" && (written == nullptr || !findings_.holds([&] { compare(*written, member); })))
       fail_keyword(member, writer, findings_);
     for (const std::string_view tied : keyword->tied)
-      if (!are_same(reader.find(tied), writer.find(tied)))
+      if (!sameness_.same_keywords(reader.find(tied), writer.find(tied)))
         findings_.fail("'{0}' has changed, and the '{1}' of {reader} depends on it", tied, member.key);
-  }
-
-  bool are_same(const Json* a, const Json* b) {
-    return findings_.holds([&] { require_same(a, b); });
-  }
-
-  void require_same(const Json* a, const Json* b) {
-    if (a == b) return;
-    if (a == nullptr || b == nullptr || a->kind != b->kind || a->items.size() != b->items.size())
-      return findings_.fail("differs");
-    findings_.once({a, b, 0}, [&] {
-      findings_.step(a->text.size() + a->key.size());
-      if (a->text != b->text) return findings_.fail("differs");
-      require_same(target_of(*a), target_of(*b));
-      for (std::size_t i = 0; i < a->items.size(); ++i)
-        require_same(&a->items[i], a->is_array() ? &b->items[i] : b->find(a->items[i].key));
-    });
   }
 
   // The schemas of an array's first items, and that of the others.
@@ -219,16 +206,16 @@ class JsonComparison {
               "only {reader} has this property, and the open object of {writer} allows any value for it; "
               "use \"additionalProperties\": false from the first version, or the compatibilityPolicy LENIENT");
       });
-    const bool has_same_patterns =
-        are_same(reader.find("patternProperties"), writer.find("patternProperties"));
+    const Json& written_patterns = or_any(writer.find("patternProperties"));
+    const auto is_new = [&](const Json& pattern) { return written_patterns.find(pattern.key) == nullptr; };
+    const bool has_new_patterns = std::ranges::any_of(reader.items_of("patternProperties"), is_new);
     for (const Json& property : written.items)
       findings_.at(property.key, [&] {
         const bool is_kept = read.find(property.key) != nullptr;
-        if (is_kept && has_same_patterns) return;
+        if (is_kept && !has_new_patterns) return;
         const Parts patterns = matching(reader, property.key);
         for (const Json* pattern : patterns)
-          if (or_any(writer.find("patternProperties")).find(pattern->key) == nullptr)
-            compare(*pattern, property);
+          if (is_new(*pattern)) compare(*pattern, property);
         if (is_kept || !patterns.empty() || property.is_false()) return;
         if (!other_properties(reader).is_false()) return compare(other_properties(reader), property);
         if (!findings_.is_lenient())
@@ -281,8 +268,7 @@ class JsonComparison {
         });
   }
 
-  const RefTargets& of_reader_;
-  const RefTargets& of_writer_;
+  JsonSameness sameness_;
   Findings& findings_;
   const Json any_{};
   std::map<const Json*, JsonTypes> types_;

@@ -77,8 +77,8 @@ std::string_view missed_shape(Keyword::Shape shape, const Json& value) {
 // Checks the shapes of keywords, and finds the targets of `$ref`.
 class JsonLinker {
  public:
-  void add(const Json& document, const std::string& name, Age age) {
-    const Scope& scope = scopes_.emplace_back(name, &document, age);
+  void add(const Json& document, const std::string& name, Flaws& flaws) {
+    const Scope& scope = scopes_.emplace_back(name, &document, &flaws);
     addresses_[name] = &document;
     visit(document, &scope);
   }
@@ -89,10 +89,12 @@ class JsonLinker {
       const auto [ref, scope] = refs_.front();
       if (const Json* target = target_of(ref->text, *scope))
         targets[ref] = target;
-      else if (scope->age == Age::kNew && !ref->text.contains("://json-schema.org/"))
-        ref->reject(fmt::format(
-            "{} is not in the schema or its references; nothing is fetched, so define it or add a reference of that name",
-            cited(ref->text)));
+      else if (!ref->text.contains("://json-schema.org/"))
+        scope->flaws->note(
+            ref->place,
+            fmt::format(
+                "{} is not in the schema or its references; nothing is fetched, so define it or add a reference of that name",
+                cited(ref->text)));
     }
     return targets;
   }
@@ -101,7 +103,7 @@ class JsonLinker {
   struct Scope {
     std::string address;
     const Json* root;
-    Age age;
+    Flaws* flaws;
   };
 
   std::string address_in(const Scope& scope, std::string_view address) {
@@ -118,7 +120,7 @@ class JsonLinker {
       } else {
         const Scope* outer = scope;
         scope = &scopes_.emplace_back(address_in(*scope, name->text.substr(0, name->text.find('#'))), &schema,
-                                      scope->age);
+                                      scope->flaws);
         outer_[scope] = outer;
         addresses_.emplace(scope->address, &schema);
       }
@@ -128,17 +130,17 @@ class JsonLinker {
 
   void visit(const Json& schema, const Scope* scope) {
     using enum Keyword::Shape;
-    const bool is_checked = scope->age == Age::kNew;
-    if (is_checked && !schema.is_object() && !schema.is_bool())
-      schema.reject("a schema must be an object, true or false");
+    if (!schema.is_object() && !schema.is_bool())
+      scope->flaws->note(schema.place, "a schema must be an object, true or false", schema.text);
     if (scope_of_.contains(&schema)) return;
     scope = note_names(schema, scope);
     scope_of_[&schema] = scope;
     for (const Json& member : schema.items) {
       const Keyword* keyword = keyword_named(member.key);
       if (keyword == nullptr) continue;
-      if (const auto missed = missed_shape(keyword->shape, member); is_checked && !missed.empty())
-        member.reject(fmt::format("{} must be {}", cited(member.key), missed));
+      if (const auto missed = missed_shape(keyword->shape, member); !missed.empty())
+        scope->flaws->note(member.place, fmt::format("{} must be {}", cited(member.key), missed),
+                           member.text);
       if (member.key == "$ref" || member.key.ends_with("Ref")) refs_.emplace_back(&member, scope);
       if (keyword->shape == kSchema || (keyword->shape == kSchemaOrSchemas && !member.is_array())) {
         visit(member, scope);
@@ -185,16 +187,17 @@ class JsonLinker {
 
 }  // namespace
 
-JsonSchema::JsonSchema(const Source& source, Age age) {
+JsonSchema::JsonSchema(const Source& source, Flaws& flaws) {
   Allowance values(kTokensMax, "JSON values");
+  Flaws of_references;
   JsonLinker linker;
   for (const Referenced& one : source.references)
     in_reference(one.name, [&] {
-      linker.add(documents_.emplace_back(read_json(one.text, values)), one.name, Age::kKnown);
+      linker.add(documents_.emplace_back(read_json(one.text, values)), one.name, of_references);
     });
   const Json& root = documents_.emplace_back(read_json(source.text, values));
   if (!root.is_object() && !root.is_bool()) root.reject("a schema must be an object, true or false");
-  linker.add(root, "", age);
+  linker.add(root, "", flaws);
   targets_ = linker.link();
 }
 

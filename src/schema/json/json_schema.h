@@ -1,6 +1,7 @@
 // JsonSchema: the documents of a JSON Schema and its references, with the target of each `$ref`.
 #pragma once
 
+#include "schema/common/flaws.h"
 #include "schema/common/json_tree.h"
 
 #include <deque>
@@ -13,7 +14,7 @@ using RefTargets = std::map<const Json*, const Json*>;
 
 class JsonSchema final : public Schema {
  public:
-  JsonSchema(const Source& source, Age age);  // throws a Fault
+  JsonSchema(const Source& source, Flaws& flaws);  // throws a Fault
   JsonSchema(const JsonSchema&) = delete;
   JsonSchema& operator=(const JsonSchema&) = delete;
 

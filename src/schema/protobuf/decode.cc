@@ -2,6 +2,7 @@
 // fields, and fails on an Any whose type is not in the schema.
 #include "schema/common/decoding.h"
 #include "schema/protobuf/proto_schema.h"
+#include "schema/protobuf/spelling.h"
 
 #include <algorithm>
 #include <google/protobuf/unknown_field_set.h>
@@ -9,34 +10,6 @@
 
 namespace kontiki::schema {
 namespace {
-
-// Serializers differ in the path to a message. Python's counts the entries of maps as nested messages, and
-// JavaScript's does not. That of KafkaJS writes no path.
-enum class PathStyle : std::uint8_t { kWithEntries, kWithoutEntries, kNone };
-
-const pb::Descriptor* nested_message(const pb::Descriptor& outer, std::int64_t index, PathStyle style) {
-  for (int i = 0; i < outer.nested_type_count() && index >= 0; ++i) {
-    const bool is_entry = outer.nested_type(i)->options().map_entry();
-    if (is_entry && style == PathStyle::kWithoutEntries) continue;
-    if (index-- == 0 && !is_entry) return outer.nested_type(i);
-  }
-  return nullptr;
-}
-
-// The data begins with the path to its message, by positions. An empty path means the first message.
-const pb::Descriptor& indexed_message(const pb::FileDescriptor& file, DataReader& in, PathStyle style) {
-  const std::int64_t count = style == PathStyle::kNone ? 0 : in.zigzag();
-  const pb::Descriptor* type = nullptr;
-  for (std::int64_t i = 0; i < count || type == nullptr; ++i) {
-    const std::int64_t index = count > 0 ? in.zigzag() : count;
-    if (type != nullptr)
-      type = nested_message(*type, index, style);
-    else if (index >= 0 && index < file.message_type_count())
-      type = file.message_type(static_cast<int>(index));
-    if (type == nullptr) throw Fault{fmt::format("the schema has no message at position {}", index)};
-  }
-  return *type;
-}
 
 // Counts the memory that parsing will take: two bytes can make a message with room for all its fields.
 void weigh_message(const pb::Descriptor* type, DataReader& in, Allowance& memory, std::size_t depth) {
@@ -110,7 +83,7 @@ class ProtoJson {
 
   void write_field(const pb::Message& message, const pb::FieldDescriptor* field) {
     const pb::Reflection& access = *message.GetReflection();
-    out_.key(field->is_extension() ? fmt::format("[{}]", field->full_name()) : field->name());
+    out_.key(unescaped(field->is_extension() ? fmt::format("[{}]", field->full_name()) : field->name()));
     if (!field->is_repeated()) return write_value(message, field, -1);
     out_.open(field->is_map() ? '{' : '[');
     for (int i = 0; i < access.FieldSize(message, field); ++i) {
@@ -191,25 +164,62 @@ std::unique_ptr<pb::Message> parsed_message(const pb::Descriptor& type, std::str
 
 }  // namespace
 
-// The first style of path counts, unless only a later one explains all fields.
+// Takes the path from the start of `data`. An empty path means the first message.
+const pb::Descriptor& ProtoSchema::message_at(std::string_view& data, Counting counting) const {
+  DataReader in(data);
+  const std::int64_t count = in.zigzag();
+  const pb::Descriptor* type = nullptr;
+  for (std::int64_t i = 0; i < count || type == nullptr; ++i) {
+    const std::int64_t index = count > 0 ? in.zigzag() : count;
+    if (type != nullptr) {
+      const auto nested = counted(*type, counting);
+      type = index >= 0 && index < std::ssize(nested) ? nested[static_cast<std::size_t>(index)] : nullptr;
+    } else if (index >= 0 && index < file_->message_type_count()) {
+      type = file_->message_type(static_cast<int>(index));
+    }
+    if (type == nullptr || type->options().map_entry())
+      throw Fault{fmt::format("the schema has no message at position {}", index)};
+  }
+  data = in.rest();
+  return *type;
+}
+
+// A record does not say how its writer has counted. It is shown only if its fields rule out all messages but one.
 std::string ProtoSchema::to_json(std::string_view data) const {
-  std::unique_ptr<pb::Message> best;
+  std::vector<std::unique_ptr<pb::Message>> readings;
+  ProtoMessages tried;
   std::string first_fault;
-  for (const PathStyle style : {PathStyle::kWithEntries, PathStyle::kWithoutEntries, PathStyle::kNone}) {
+  const auto has_unknown_fields = [](const auto& one) {
+    return !one->GetReflection()->GetUnknownFields(*one).empty();
+  };
+  for (const Counting counting : {Counting::kText, Counting::kDescriptor, Counting::kNoEntries}) {
+    // JavaScript registers descriptors, so a text that declares its entries is not from there.
+    if (counting == Counting::kNoEntries && declares_entries_ && !has_descriptor_note_ && !tried.empty())
+      continue;
     try {
-      DataReader in(data);
-      const pb::Descriptor& type = indexed_message(*file_, in, style);
-      auto message = parsed_message(type, in.rest(), factory_);
-      const bool is_explained = message->GetReflection()->GetUnknownFields(*message).empty();
-      if (is_explained || style == PathStyle::kWithEntries) best = std::move(message);
-      if (is_explained) break;
+      std::string_view rest = data;
+      const pb::Descriptor& type = message_at(rest, counting);
+      if (tried.insert(&type).second) readings.push_back(parsed_message(type, rest, factory_));
     } catch (const Fault& fault) {
       if (first_fault.empty()) first_fault = fault.message;
     }
   }
-  if (!best) throw Fault{first_fault};
+  if (tried.empty() && file_->message_type_count() > 0) {
+    try {  // KafkaJS writes the first message without a path
+      readings.push_back(parsed_message(*file_->message_type(0), data, factory_));
+    } catch (const Fault&) {
+      throw Fault{first_fault};
+    }
+  }
+  if (tried.empty() || !std::ranges::all_of(readings, has_unknown_fields))
+    std::erase_if(readings, has_unknown_fields);
+  if (readings.empty()) throw Fault{first_fault};
+  if (readings.size() > 1)
+    throw Fault{fmt::format(
+        "the message may be {} or {}, since clients differ in whether a map has a position; declare nested messages before maps",
+        cited(readings[0]->GetTypeName()), cited(readings[1]->GetTypeName()))};
   JsonOutput out(data.size());
-  ProtoJson(out).write(*best);
+  ProtoJson(out).write(*readings.front());
   return out.take();
 }
 

@@ -4,6 +4,7 @@
 #include "schema/protobuf/built_in.h"
 #include "schema/protobuf/newer_options.h"
 #include "schema/protobuf/proto_schema.h"
+#include "schema/protobuf/spelling.h"
 
 #include <algorithm>
 #include <google/protobuf/compiler/parser.h>
@@ -24,6 +25,7 @@ class ProtoErrors final : public pb::io::ErrorCollector, public pb::DescriptorPo
   }
   void AddError(const std::string&, const std::string& element, const pb::Message* part,
                 ErrorLocation location, const std::string& message) override {
+    if (!first_) has_unknown_option = location == OPTION_NAME && message.contains("\" unknown");
     int line = -1;
     int column = 0;
     if (!places.Find(part, location, &line, &column) && !places.Find(part, NAME, &line, &column))
@@ -34,7 +36,10 @@ class ProtoErrors final : public pb::io::ErrorCollector, public pb::DescriptorPo
     if (first_ || !has_succeeded) throw first_.value_or(Fault{"this is not a valid .proto file"});
   }
 
+  void clear() { first_.reset(); }
+
   pb::compiler::SourceLocationTable places;
+  bool has_unknown_option = false;  // as the first error
 
  private:
   std::optional<Fault> first_;
@@ -45,19 +50,39 @@ const pb::FileDescriptor* library_file(const std::string& path) {
                                               : nullptr;
 }
 
+struct LinkedProto {
+  const pb::FileDescriptor* file = nullptr;
+  bool is_text = false;
+  std::set<std::string> declared_entries =
+      {};  // the full names of the entries of maps that a text spells out
+  std::map<std::string, Place> option_places = {};  // of the first use of each option's name
+};
+
+// The parser leaves each written option uninterpreted, and sets map_entry itself for `map<>`.
+void find_declared_entries(const pb::DescriptorProto& message, const std::string& scope, LinkedProto& into) {
+  const std::string name = scope + message.name();
+  if (!message.options().map_entry() && is_map_entry(message)) into.declared_entries.insert(name);
+  for (const pb::DescriptorProto& nested : message.nested_type())
+    find_declared_entries(nested, name + '.', into);
+}
+
 class ProtoLinker {
  public:
   explicit ProtoLinker(pb::DescriptorPool& pool) : pool_(pool) {}
 
-  const pb::FileDescriptor* add(const std::string& path, std::string_view text) {
+  LinkedProto add(const std::string& path, std::string_view text) {
     text = bare_text(text);
     ProtoErrors errors;
     pb::FileDescriptorProto file;
     const bool is_text = !read_descriptor(text, file);
-    if (is_text) read_text(text, file, errors);
+    if (is_text) {
+      check_no_escapes(text);
+      read_text(with_escaped_packages(text), file, errors);
+    }
     file.set_name(path);
     file.clear_source_code_info();
     bounds_.check_file(file, is_text);
+    escape_names(file);
     for (const std::string& imported : file.dependency()) {
       if (provide(imported)) continue;
       Place place;
@@ -71,8 +96,21 @@ class ProtoLinker {
         pool_.FindMessageTypeByName("google.protobuf.FileOptions") == nullptr &&
         may_have_newer_options(text, file))
       provide("google/protobuf/descriptor.proto");
-    const pb::FileDescriptor* linked = pool_.BuildFileCollectingErrors(file, &errors);
-    errors.check(linked != nullptr);
+    LinkedProto linked{pool_.BuildFileCollectingErrors(file, &errors), is_text};
+    if (errors.has_unknown_option) {
+      // The library then keeps unknown options as they are written. It also invents unknown types, which the printer refuses.
+      pool_.AllowUnknownDependencies();
+      errors.clear();
+      linked.file = pool_.BuildFileCollectingErrors(file, &errors);
+      for_each_written_option(file, [&](const pb::UninterpretedOption& option) {
+        Place place;
+        errors.places.Find(&option, ProtoErrors::OPTION_NAME, &place.line, &place.column);
+        linked.option_places.emplace(written_name_of(option), Place{place.line + 1, place.column + 1});
+      });
+    }
+    errors.check(linked.file != nullptr);
+    for (const pb::DescriptorProto& message : file.message_type())
+      find_declared_entries(message, file.package().empty() ? "" : file.package() + '.', linked);
     return linked;
   }
 
@@ -82,6 +120,7 @@ class ProtoLinker {
     const auto bytes = sasl::from_base64(text.substr(0, text.find_last_not_of(" \r\n") + 1));
     if (!bytes) return false;
     bounds_.check_descriptor(*bytes);
+    check_no_escapes(*bytes);
     if (!file.ParseFromString(*bytes) ||
         (!file.has_name() && file.message_type().empty() && file.enum_type().empty()))
       throw Fault{"this is neither a .proto file nor a FileDescriptorProto in base64", {1, 1}};
@@ -138,9 +177,20 @@ class ProtoLinker {
   ProtoBounds bounds_;
 };
 
+void note_unknown_options(LinkedProto& linked, Flaws& flaws) {
+  if (flaws.are_ignored()) return;
+  pb::FileDescriptorProto file;
+  linked.file->CopyTo(&file);
+  for_each_written_option(file, [&](const pb::UninterpretedOption& option) {
+    const std::string name = written_name_of(option);
+    flaws.note(linked.option_places[name],
+               fmt::format("the option {} is unknown; import the file that declares it", cited(name)));
+  });
+}
+
 }  // namespace
 
-ProtoSchema::ProtoSchema(const Source& source) {
+ProtoSchema::ProtoSchema(const Source& source, Flaws& flaws, bool was_descriptor) {
   // The library would write its remarks on users' input to standard error.
   [[maybe_unused]] static pb::LogHandler* const kReplaced = pb::SetLogHandler(nullptr);
   ProtoLinker linker(pool_);
@@ -149,21 +199,31 @@ ProtoSchema::ProtoSchema(const Source& source) {
   for (const Referenced& one : source.references) {
     if (library_file(one.name) != nullptr || pool_.FindFileByName(one.name) != nullptr) continue;
     in_reference(one.name, [&] {
-      const pb::FileDescriptor* file = linker.add(one.name, one.text);
+      const pb::FileDescriptor* file = linker.add(one.name, one.text).file;
       if (!built_in_proto(one.name))
-        bytes.spend(texts.emplace(one.name, print(*file, true)).first->second.size());
+        bytes.spend(texts.emplace(one.name, print(*file, ProtoStyle::kKey)).first->second.size());
     });
   }
-  for (const auto& [name, text] : texts) referenced_.append(name).append(text);
-  file_ = linker.add("default", source.text);
-  canonical_ = print(*file_, false);
-  normalized_ = print(*file_, true);
+  LinkedProto linked = linker.add("default", source.text);
+  note_unknown_options(linked, flaws);
+  file_ = linked.file;
+  is_descriptor_ = was_descriptor || !linked.is_text;
+  for (int i = 0; i < file_->message_type_count(); ++i)
+    find_implied(*file_->message_type(i), linked.declared_entries);
+  has_descriptor_note_ = declares_entries_ && (is_descriptor_ || source.text.ends_with(kDescriptorNote));
+  const std::string_view note = has_descriptor_note_ ? kDescriptorNote : "";
+  canonical_ = print(*file_, ProtoStyle::kCanonical).append(note);
+  normalized_ = print(*file_, ProtoStyle::kNormalized).append(note);
+  folded_ = declares_entries_ && !is_descriptor_ ? print(*file_, ProtoStyle::kFolded) : normalized_;
+  key_ = print(*file_, ProtoStyle::kKey);
+  for (const auto& [name, text] : texts) key_.append(name).append(text);
 }
 
 std::string ProtoSchema::serialized() const {
   pb::FileDescriptorProto file;
   file_->CopyTo(&file);
   file_->CopyJsonNameTo(&file);
+  unescape_names(file);
   return sasl::to_base64(file.SerializeAsString());
 }
 

@@ -1,9 +1,10 @@
 // Writes a linked file as .proto text, with full names of types and without comments.
 //
-// The library's own printer moves the entries of maps behind the nested messages. A record names its message by a
-// position that counts those entries, so this printer keeps each message in its position.
+// A record names its message by a position. The library's own printer moves nested messages, and folds the entries of maps
+// into `map<>`. This printer keeps the positions in the text and in its descriptor (positions.cc).
 #include "base/utf8.h"
 #include "schema/protobuf/proto_schema.h"
+#include "schema/protobuf/spelling.h"
 
 #include <algorithm>
 #include <deque>
@@ -47,10 +48,28 @@ bool is_group(const pb::FieldDescriptor* field) {
   return field->type() == pb::FieldDescriptor::TYPE_GROUP;
 }
 
+std::string proto_name_of(const auto& type) {
+  if (type.is_placeholder()) throw Fault{fmt::format("{} is not defined", cited(type.full_name()))};
+  return fmt::format(".{}", type.full_name());
+}
+
+std::string written_value_of(const pb::UninterpretedOption& option) {
+  if (option.has_string_value()) return proto_string(option.string_value());
+  if (option.has_aggregate_value()) return fmt::format("{{ {} }}", option.aggregate_value());
+  if (option.has_positive_int_value()) return std::to_string(option.positive_int_value());
+  if (option.has_negative_int_value()) return std::to_string(option.negative_int_value());
+  return option.has_double_value() ? fmt::format("{:#}", option.double_value()) : option.identifier_value();
+}
+
 class ProtoPrinter {
  public:
-  ProtoPrinter(const pb::FileDescriptor& file, pb::MessageFactory& factory, bool sorts)
-      : file_(file), factory_(factory), sorts_(sorts) {
+  ProtoPrinter(const pb::FileDescriptor& file, pb::MessageFactory& factory, ProtoStyle style,
+               const ProtoMessages& implied)
+      : file_(file),
+        factory_(factory),
+        style_(style),
+        sorts_(style != ProtoStyle::kCanonical),
+        implied_(implied) {
     values_.SetSingleLineMode(true);
     values_.SetHideUnknownFields(true);
   }
@@ -71,7 +90,7 @@ class ProtoPrinter {
     line("");
     members(file_, listed(file_, file_.message_type_count(), &pb::FileDescriptor::message_type), {});
     for (int i = 0; i < file_.service_count(); ++i) service(*file_.service(i));
-    return std::move(out_);
+    return with_plain_numbers(unescaped(out_));
   }
 
  private:
@@ -93,8 +112,19 @@ class ProtoPrinter {
     line("}");
   }
 
+  template <class Options>
+  Texts options_of(Options given) {
+    Texts unknown;
+    for (const pb::UninterpretedOption& one : given.uninterpreted_option())
+      unknown.push_back(fmt::format("{} = {}", written_name_of(one), written_value_of(one)));
+    given.clear_uninterpreted_option();
+    Texts texts = known_options_of(given);
+    texts.insert(texts.end(), unknown.begin(), unknown.end());
+    return texts;
+  }
+
   // Custom options are extensions that only the file's own pool knows.
-  Texts options_of(const pb::Message& given) {
+  Texts known_options_of(const pb::Message& given) {
     const std::string bytes = given.SerializeAsString();
     if (bytes.empty()) return {};
     const pb::Descriptor* own = file_.pool()->FindMessageTypeByName(given.GetDescriptor()->full_name());
@@ -129,7 +159,7 @@ class ProtoPrinter {
     return fmt::format("({}{})", is_hidden ? "." : "", name);
   }
 
-  void option_lines(const pb::Message& options) {
+  void option_lines(const auto& options) {
     for (const std::string& text : options_of(options)) line(fmt::format("option {};", text));
   }
   static std::string bracketed(const Texts& texts) {
@@ -159,24 +189,32 @@ class ProtoPrinter {
     close();
   }
 
+  // Whether the field's own line declares its message.
+  bool implies_type(const pb::FieldDescriptor* one) const {
+    return is_group(one) ||
+           (one->is_map() && (style_ >= ProtoStyle::kFolded || implied_.contains(one->message_type())));
+  }
+
   Fields in_order(Fields fields) const {
-    if (sorts_ && std::ranges::none_of(fields, is_group))
+    if (style_ == ProtoStyle::kKey || (sorts_ && std::ranges::none_of(fields, is_group)))
       std::ranges::sort(fields, {}, &pb::FieldDescriptor::number);
     return fields;
   }
 
   template <class Scope>
   void members(const Scope& scope, const std::vector<const pb::Descriptor*>& messages, const Fields& fields) {
-    const Fields extensions = listed(scope, scope.extension_count(), &Scope::extension);
+    Fields extensions = listed(scope, scope.extension_count(), &Scope::extension);
+    if (style_ == ProtoStyle::kKey) std::ranges::sort(extensions, {}, &pb::FieldDescriptor::name);
     Unwritten unwritten(messages.begin(), messages.end());
-    for (const Fields* list : {&fields, &extensions})
+    for (const Fields* list : {&fields, &std::as_const(extensions)})
       for (const pb::FieldDescriptor* one : *list) {
-        if (!one->is_map() && !is_group(one)) continue;
+        if (!implies_type(one)) continue;
         const auto position = static_cast<std::size_t>(one->message_type()->index());
         if (position >= unwritten.size() ||
             std::exchange(unwritten[position], nullptr) != one->message_type())
           throw Fault{fmt::format("the field {} needs a nested type of its own", cited(one->full_name()))};
       }
+    if (style_ == ProtoStyle::kKey) std::erase(unwritten, nullptr);
     std::set<const pb::OneofDescriptor*> written;
     for (const pb::FieldDescriptor* one : in_order(fields)) {
       const pb::OneofDescriptor* oneof = one->real_containing_oneof();
@@ -195,7 +233,7 @@ class ProtoPrinter {
     for (const pb::FieldDescriptor* one : extensions) {
       next_messages(unwritten);
       messages_before(one, unwritten);
-      open("extend", fmt::format(".{}", one->containing_type()->full_name()));
+      open("extend", proto_name_of(*one->containing_type()));
       field(*one);
       close();
     }
@@ -210,7 +248,7 @@ class ProtoPrinter {
     }
   }
   void messages_before(const pb::FieldDescriptor* one, Unwritten& unwritten) {
-    if (!one->is_map() && !is_group(one)) return;
+    if (!implies_type(one) || style_ == ProtoStyle::kKey) return;
     next_messages(unwritten);
     unwritten.pop_front();
   }
@@ -224,13 +262,15 @@ class ProtoPrinter {
       options.push_back(fmt::format(
           "default = {}", is_text ? proto_string(one.default_value_string()) : plain.default_value()));
     }
-    if (!one.json_name().empty() && one.json_name() != usual_json_name(one.name()))
+    if (!one.json_name().empty() && unescaped(one.json_name()) != usual_json_name(unescaped(one.name())))
       options.push_back(fmt::format("json_name = {}", proto_string(one.json_name())));
-    std::string label(proto_label_of(one));
+    const bool names_entry = one.is_map() && !implies_type(&one);
+    std::string label(names_entry ? "repeated" : proto_label_of(one));
     if (!label.empty()) label += ' ';
     if (!is_group(&one))
-      return line(fmt::format("{}{} {} = {}{};", label, proto_type_of(one), one.name(), one.number(),
-                              bracketed(options)));
+      return line(fmt::format("{}{} {} = {}{};", label,
+                              names_entry ? proto_name_of(*one.message_type()) : proto_type_of(one),
+                              one.name(), one.number(), bracketed(options)));
     open(label + "group",
          fmt::format("{} = {}{}", one.message_type()->name(), one.number(), bracketed(options)));
     message_body(*one.message_type());
@@ -254,9 +294,9 @@ class ProtoPrinter {
     open("service", type.name());
     option_lines(type.options());
     for (const auto* one : listed(type, type.method_count(), &pb::ServiceDescriptor::method)) {
-      open("rpc", fmt::format("{} ({}.{}) returns ({}.{})", one->name(),
-                              one->client_streaming() ? "stream " : "", one->input_type()->full_name(),
-                              one->server_streaming() ? "stream " : "", one->output_type()->full_name()));
+      open("rpc", fmt::format("{} ({}{}) returns ({}{})", one->name(),
+                              one->client_streaming() ? "stream " : "", proto_name_of(*one->input_type()),
+                              one->server_streaming() ? "stream " : "", proto_name_of(*one->output_type())));
       option_lines(one->options());
       close();
     }
@@ -265,7 +305,9 @@ class ProtoPrinter {
 
   const pb::FileDescriptor& file_;
   pb::MessageFactory& factory_;
+  const ProtoStyle style_;
   const bool sorts_;
+  const ProtoMessages& implied_;
   pb::TextFormat::Printer values_;
   Allowance bytes_{kTextBytesMax, "bytes of canonical text"};
   Allowance option_bytes_{kTextBytesMax, "bytes of options"};
@@ -280,7 +322,7 @@ std::string proto_type_of(const pb::FieldDescriptor& field) {
   if (field.is_map())
     return fmt::format("map<{}, {}>", proto_type_of(*message->field(0)), proto_type_of(*message->field(1)));
   if (message == nullptr && field.enum_type() == nullptr) return field.type_name();
-  return fmt::format(".{}", message != nullptr ? message->full_name() : field.enum_type()->full_name());
+  return message != nullptr ? proto_name_of(*message) : proto_name_of(*field.enum_type());
 }
 
 std::string_view proto_label_of(const pb::FieldDescriptor& field) {
@@ -288,8 +330,8 @@ std::string_view proto_label_of(const pb::FieldDescriptor& field) {
   return field.is_required() ? "required" : field.has_optional_keyword() ? "optional" : "";
 }
 
-std::string ProtoSchema::print(const pb::FileDescriptor& file, bool sorts) const {
-  return ProtoPrinter(file, factory_, sorts).print();
+std::string ProtoSchema::print(const pb::FileDescriptor& file, ProtoStyle style) const {
+  return ProtoPrinter(file, factory_, style, implied_).print();
 }
 
 }  // namespace kontiki::schema

@@ -40,7 +40,7 @@ struct Cases {
       return *parsed;
     };
     Parsed first = read(requoted(text));
-    EXPECT_EQ(read(first->serialized())->canonical(), first->canonical());
+    EXPECT_EQ(read(first->serialized())->lookup_key(), first->lookup_key());
     EXPECT_EQ(read(first->normalized())->lookup_key(), first->lookup_key());
     return first;
   }

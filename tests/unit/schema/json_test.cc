@@ -83,8 +83,9 @@ TEST(JsonSchema, TheWorkOfAComparisonIsBounded) {
   constexpr std::string_view kFork =
       ",'{1}':{{'anyOf':[{{'items':{{'$ref':'#/{0}'}}}},{{'items':{{'$ref':'#/{0}'}}}}]}}";
   EXPECT_THAT(kJson.verdict(chain(40, kFork, 2), chain(40, kFork, 1)), HasSubstr("maximum is"));
-  const Parsed deep = chain(700, ",'{1}':{{'items':{{'$ref':'#/{0}'}}}}", 1);
-  EXPECT_THAT(kJson.verdict(deep, deep), HasSubstr("too complex"));
+  constexpr std::string_view kLink = ",'{1}':{{'items':{{'$ref':'#/{0}'}}}}";
+  EXPECT_THAT(kJson.verdict(chain(700, kLink, 1), chain(700, kLink, 2)), HasSubstr("too complex"));
+  EXPECT_EQ(kJson.verdict(chain(700, kLink, 1), chain(700, kLink, 1)), "compatible");
 }
 
 }  // namespace
