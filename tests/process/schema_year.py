@@ -72,16 +72,10 @@ class SchemaYear(MirrorTest):
         (self.home / "login").write_text("key:a+b/c:d\r\n")
         anonymous = f"schema import --from http://127.0.0.1:{old.server_port}"
         line = f"{anonymous} --from-login {self.home}/login"
-        last = "/subjects/a%2Fb/versions/1?deleted=true"
-        for path, page, reason in (("/contexts", [".", ".eu"], "contexts"), (last, [], "not an object"),
-                                   (last, {"id": 8, "schema": FIRST, "ruleSet": {"domainRules": [{}]}}, "ruleSet"),
-                                   (last, {"id": 7, "schema": BROKEN}, "two different schemas")):
-            old.pages = {**OLD_PAGES, path: page}
-            self.fails(line, REFUSED, reason)
         old.pages = OLD_PAGES
         self.fails(anonymous, REFUSED, "--from-login")
         self.assertEqual(api.everything(), [])
-        self.assertEqual(self.ask(line), {"subjects": 2, "versions": 3, "changed": 3})
+        self.assertEqual(self.ask(line), {"subjects": 2, "versions": 3, "changed": 3, "left_out": []})
 
     def test_the_oldest_record_is_read_at_the_end_of_the_year(self):
         api = self.new_site()

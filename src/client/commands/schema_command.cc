@@ -28,6 +28,7 @@ struct SchemaOptions {
   posix::WebRequest from;
   bool with_deleted = false;
   bool is_permanent = false;
+  bool is_unchecked = false;
   bool json = false;
 };
 
@@ -274,28 +275,43 @@ Outcome<void> run_schema_import(Io& io, Session& session, const SchemaOptions& o
   const remote::SchemaQuery everything;
   const auto own = session.run(remote::read_schemas(session.client(), everything), "read the schemas");
   if (!own) return unexpected(own.error());
-  const auto wanted = read_foreign_registry(*access, io.err);
-  if (!wanted) return unexpected(wanted.error());
-  const auto missing = remote::missing_schemas(*wanted, *own, remote::SchemaImport::kOfRegistry);
+  auto choice = read_foreign_registry(*access, io.err);
+  if (!choice) return unexpected(choice.error());
+  if (auto narrowed = session.run(
+          remote::narrow_import(session.client(), *own, !options.is_unchecked, *choice), "check the schemas");
+      !narrowed)
+    return narrowed;
+  json::array left_out;
+  for (const auto& [subject, reason] : choice->left_out) {
+    cli::print_notice(io.err, "kontiki: subject '{}' is left out: {}\n", printable(subject),
+                      printable(reason));
+    left_out.push_back(json::object{{"subject", subject}, {"reason", reason}});
+  }
+  const remote::SchemaSet& wanted = choice->taken;
+  const auto missing = remote::missing_schemas(wanted, *own, remote::SchemaImport::kOfRegistry);
   if (!missing)
     return failed(ExitCode::kRefused, "nothing was imported: " + session.failure(missing.error()).message);
   if (auto imported = session.run(remote::import_schemas(session.client(), *missing, Uuid()),
                                   "import the schemas", "run the import again");
       !imported)
     return imported;
-  if (const std::string mode = wanted->settings_for("").mode; mode != kSchemaModes.front())
+  if (const std::string mode = wanted.settings_for("").mode; mode != kSchemaModes.front())
     cli::print_notice(
         io.err, "kontiki: the mode is now {}, as at the source; PUT /mode on the HTTP port changes it\n",
         mode);
-  const std::size_t subjects = wanted->subjects.size() - 1;
+  const std::size_t subjects = wanted.subjects.size() - 1;
   if (options.json)
     print_json(io.out, {{"subjects", subjects},
-                        {"versions", wanted->versions.size()},
-                        {"changed", missing->versions.size()}});
+                        {"versions", wanted.versions.size()},
+                        {"changed", missing->versions.size()},
+                        {"left_out", left_out}});
   else
     fmt::print(io.out, "imported {} with {}; new or changed: {}\n", count_of(subjects, "subject"),
-               count_of(wanted->versions.size(), "version"), missing->versions.size());
-  return {};
+               count_of(wanted.versions.size(), "version"), missing->versions.size());
+  if (left_out.empty()) return {};
+  return failed(ExitCode::kRefused,
+                fmt::format("the import lacks {}; fix the reasons above, and run it again",
+                            count_of(left_out.size(), "subject")));
 }
 
 Syntax::Taken take_schema_reference(const std::string& text, std::vector<SchemaReference>& into) {
@@ -383,6 +399,8 @@ void add_schema_commands(Syntax kontiki) {
   copy.name("--from URL", copied.from.url, "a registry with Confluent's API").required();
   copy.path("--from-login FILE", copied.file, "a file with the line USER:PASSWORD");
   copy.path("--from-ca FILE", copied.from.authorities, "the authority of the registry's certificate, as PEM");
+  copy.boolean("--unchecked", copied.is_unchecked,
+               "also copy schemas that Kontiki cannot parse; they are served only as text");
   copy.json(copied.json);
 }
 

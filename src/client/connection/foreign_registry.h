@@ -3,13 +3,14 @@
 
 #include "client/terminal/shared.h"
 #include "posix/web_request.h"
-#include "remote/schemas/schema_set.h"
+#include "remote/schemas/import_choice.h"
 
 #include <cstdio>
 
 namespace kontiki::client {
 
-// `access` has the registry's URL and login. It fails at contexts and rules, and warns on `err` of parts that are left out.
-Outcome<remote::SchemaSet> read_foreign_registry(posix::WebRequest access, std::FILE* err);
+// `access` has the registry's URL and login. A context, and a subject with rules or a wrong answer, is left out.
+// `err` gets a warning of fields that are not copied.
+Outcome<remote::ImportChoice> read_foreign_registry(posix::WebRequest access, std::FILE* err);
 
 }  // namespace kontiki::client

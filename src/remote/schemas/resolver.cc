@@ -30,6 +30,14 @@ Task<schema::Source> schema_source(Client& client, const Uuid& guid) {
   co_return co_await source_of_query(client, query);
 }
 
+void SchemaResolver::prefer(const SchemaSet& set) {
+  for (const auto& [place, one] : set.versions) {
+    const FoundSchema found{one, set.schemas.at(one.id)};
+    targets_[place] = found;
+    if (!one.is_deleted) targets_[{one.subject, SchemaVersion::kLatest}] = found;
+  }
+}
+
 Task<FoundSchema> SchemaResolver::target_of(const SchemaReference& reference) {
   const SchemaSet::Place place(reference.subject, reference.version);
   if (const auto known = targets_.find(place); known != targets_.end()) co_return known->second;

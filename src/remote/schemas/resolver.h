@@ -21,6 +21,8 @@ class SchemaResolver {
       : client_(client), run_aside_(std::move(run_aside)) {}
 
   Client& client() const { return client_; }
+  // References find these versions before the ones of the cluster.
+  void prefer(const SchemaSet& set);
   Task<FoundSchema> target_of(const SchemaReference& reference);
   Task<schema::Source> source_of(const std::string& type, const std::string& text,
                                  const std::vector<SchemaReference>& references);
