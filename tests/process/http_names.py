@@ -116,7 +116,7 @@ class NamesTest(ProcessTest):
         self.refuses("offset", "POST", path + "/assignments", {"partitions": [{**PLACE, "offset": 1}]})
         self.refuses("commits", "POST", path + "/offsets", {"commits": [{**PLACE, "offset": 0}]})
         self.refuses("partition", "POST", path + "/subscription", {"topics": ["t"], "partition": 1})
-        self.refuses("maxBytes", "GET", path + "/records?maxBytes=1")
+        self.refuses("maxRecords", "GET", path + "/records?maxRecords=1")
         self.assertEqual(self.http.must("GET", path + "/offsets", {"partitions": [PLACE]}), {"offsets": []})
 
 

@@ -105,7 +105,7 @@ class Schemas(CommandTest):
         for line, body, code in (("POST /subjects/s/versions", "{", 40001), ("POST /subjects/s/versions", "[]", 42201),
                                  ("GET /subjects/s/versions/0", None, 42202), ("GET /subjects?limit=x", None, 40001),
                                  ("GET /schemas/ids/99999999999", None, 40403), ("GET /schemas/guids/z", None, 40403),
-                                 ("DELETE /subjects/s?permanant=true", None, 40001), ("PUT /config", {}, 42203),
+                                 ("DELETE /subjects/s?permanent=yes", None, 40001), ("PUT /config", {}, 42203),
                                  ("PUT /config", {"compatibility": "SOME"}, 42203), ("PUT /mode", {"mode": 1}, 42204)):
             self.assertEqual(api.code(*line.split(), body), code, line)
         self.assertEqual(api.everything(), [])

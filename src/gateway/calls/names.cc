@@ -12,6 +12,7 @@ namespace kontiki::gateway {
 namespace {
 
 constexpr std::string_view kDryRunNames = "dry_run validate_only";
+constexpr std::string_view kOwnNames = "delay unique_id";
 constexpr std::size_t kNameBytesMax = 100;  // of a longer one, only so much is compared and shown
 
 // The first name of the list for which `is_it` holds; empty if there is none.
@@ -43,6 +44,7 @@ struct GivenName {
   std::string_view name;
   bool is_false = false;  // its value
   bool may_be_unknown = true;
+  const json::object* body = nullptr;  // of a field
 };
 
 // The reason why the name is refused; empty if it is taken.
@@ -56,7 +58,10 @@ std::string objection_to(Call& call, const GivenName& given, const Names& names)
   const bool has_effect = is_dry_run || !find_name(names.refused, is_spelling).empty();
   const std::string_view meant = find_name(
       names.obeyed, [&](std::string_view known) { return is_misspelling(typed, letters_in(known)); });
-  if (!has_effect && meant.empty() && given.may_be_unknown) {
+  const std::string_view respelled = !names.content.empty() ? meant : find_name(names.obeyed, is_spelling);
+  const bool replaces = given.body != nullptr && !respelled.empty() && !given.body->contains(respelled);
+  const bool is_own_typo = !find_name(kOwnNames, [&](std::string_view own) { return own == meant; }).empty();
+  if (!has_effect && !replaces && !is_own_typo && given.may_be_unknown) {
     call.note_unknown_name(given.kind, name);
     return "";
   }
@@ -68,6 +73,10 @@ std::string objection_to(Call& call, const GivenName& given, const Names& names)
 
 }  // namespace
 
+bool have_same_letters(std::string_view a, std::string_view b) {
+  return letters_in(a.substr(0, kNameBytesMax)) == letters_in(b);
+}
+
 JsonFields fields_named(Call& call, const json::value& object, const Names& names, std::string& error) {
   const JsonFields fields(object, error);
   // The parser has made room for every field of the text, and has kept the last one of each name.
@@ -77,9 +86,10 @@ JsonFields fields_named(Call& call, const json::value& object, const Names& name
   const bool has_content = names.content.empty() || object.get_object().contains(names.content);
   for (const auto& field : object.get_object())
     if (error.empty() && !field.value().is_null())
-      error = objection_to(
-          call, {"field", field.key(), field.value().is_bool() && !field.value().get_bool(), has_content},
-          names);
+      error = objection_to(call,
+                           {"field", field.key(), field.value().is_bool() && !field.value().get_bool(),
+                            has_content, &object.get_object()},
+                           names);
   return fields;
 }
 

@@ -9,8 +9,9 @@
 
 namespace kontiki::gateway {
 
-// Each list has blanks between its names. A misspelled name of `obeyed` is refused. So is any spelling of a name of
-// `refused`, and a request for a dry run.
+// Each list has blanks between its names. Any spelling of a name of `refused` is refused, and so is a request for a dry run.
+// A field is also refused if it replaces one of `obeyed` in another spelling, as "enableAutoCommit" does. A typo is refused
+// only in a name that Kontiki has added, and beside `content`, where it would drop a part of a record.
 struct Names {
   std::string_view obeyed = {};
   std::string_view refused = {};   // they have an effect elsewhere
@@ -18,6 +19,8 @@ struct Names {
   std::string_view content = {};  // if this field is missing, an unknown one may hold its data and is refused
 };
 
+// Whether two names differ at most in case and separators.
+bool have_same_letters(std::string_view a, std::string_view b);
 // Sets `error` as JsonFields does. A field whose value is null says nothing.
 JsonFields fields_named(Call& call, const json::value& object, const Names& names, std::string& error);
 Outcome<> check_parameters(Call& call, const Names& names);

@@ -20,14 +20,16 @@ inline constexpr Names kV2BodyNames{
     .refused =
         "partition partition_id key value headers timestamp timestamp_ms delay ttl unique_id transactional_id",
     .harmless = "key_schema key_schema_id value_schema value_schema_id"};
-inline constexpr Names kV2RecordNames{.obeyed = "key value partition timestamp headers unique_id",
-                                      .refused = "partition_key key_base64 value_base64 delay delay_ms ttl",
-                                      .harmless = "topic offset",
-                                      .content = "value"};
+inline constexpr Names kV2RecordNames{
+    .obeyed = "key value partition timestamp headers unique_id",
+    .refused = "partition_id timestamp_ms partition_key key_base64 value_base64 delay delay_ms ttl",
+    .harmless = "topic offset",
+    .content = "value"};
 inline constexpr Names kV2HeaderNames{.obeyed = "key value", .content = "value"};
 inline constexpr Names kV3RecordNames{
     .obeyed = "key value partition_id timestamp headers",
-    .refused = "partition_key key_base64 value_base64 records delay delay_ms ttl unique_id",
+    .refused =
+        "partition timestamp_ms partition_key key_base64 value_base64 records delay delay_ms ttl unique_id",
     .harmless = "cluster_id topic_name offset",
     .content = "value"};
 inline constexpr Names kV3DataNames{

@@ -167,7 +167,7 @@ Outcome<const Action*> find_action(std::string_view name) {
     return fault(Fault::kInvalidAction, fmt::format("SQS has no call {}.", quoted_text(name)));
   if (found->handler != nullptr) return &*found;
   return fault(Fault::kUnsupportedOperation,
-               fmt::format("Kontiki does not offer {}, nor policies. Use `kontiki acl add`.", name));
+               fmt::format("Kontiki does not offer {}, nor policies. Use `kontiki acl allow`.", name));
 }
 
 }  // namespace kontiki::gateway::sqs

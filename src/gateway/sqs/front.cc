@@ -4,6 +4,7 @@
 #include "base/printable.h"
 #include "gateway/calls/bearer.h"
 #include "gateway/sqs/message.h"
+#include "gateway/sqs/unknown_names.h"
 #include "gateway/sqs/xml.h"
 #include "sasl/crypto.h"
 
@@ -48,6 +49,7 @@ Outcome<> read_json_call(std::string_view body, Request& request) {
   if (!parsed || !parsed->is_object())
     return check_body(parsed ? "it must be a JSON object" : parsed.error());
   request.arguments = std::move(parsed->get_object());
+  drop_unknown_names(request.call, request.arguments, request.action->arguments);
   return {};
 }
 
@@ -60,6 +62,7 @@ Outcome<> read_form_call(std::string_view body, Form form, Request& request) {
     return parameter.first == "Action" || parameter.first == "Version" ||
            parameter.first.starts_with("X-Amz-");
   });
+  drop_unknown_names(request.call, form, request.action->arguments);
   Outcome<json::object> arguments = object_of_form(std::move(form), request.action->arguments);
   if (!arguments) return unexpected(arguments.error());
   request.arguments = std::move(*arguments);
