@@ -55,7 +55,8 @@ int list_settings(cli::Io& io) {
 // Opens no address and no data folder, so it can run beside the broker.
 int check_settings(cli::Io& io, const ServerConfig& config) {
   set_up_log(LogFormat::kText, LogLevel::kWarning);
-  const ServerNetworks reads_certificates(config);
+  if (const auto usable = ServerNetworks(config).check_peer_certificate(); !usable)
+    return cli::fail(io, {cli::ExitCode::kUsage, usable.error()});
   if (!config.users_file.empty())
     if (const auto users = read_users(config.users_file); !users)
       return cli::fail(io, {cli::ExitCode::kUsage, users.error()});

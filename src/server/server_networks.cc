@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "cli/text_file.h"
+#include "posix/peer_certificate.h"
 #include "sasl/scram.h"
 
 #include <fmt/format.h>
@@ -39,6 +40,11 @@ void ServerNetworks::encrypt(Encrypted& which, const posix::TlsFiles& files) {
   if (!context) fatal(Reason::kUsage, fmt::format("No TLS for {}: {}.", which.whose, context.error()));
   which.context = std::move(*context);
   which.network.emplace(plain_, *which.context);
+}
+
+Result<void, std::string> ServerNetworks::check_peer_certificate() const {
+  if (peers_.context == nullptr) return {};
+  return posix::check_peer_certificate(*peers_.context);
 }
 
 std::optional<std::int64_t> ServerNetworks::certificate_days() const {
@@ -79,6 +85,9 @@ void ServerNetworks::look_after_certificates(NodeId self, Findings& findings) {
     const posix::CertificateExpiry expiry = which->context->expiry();
     if (refreshed && *refreshed)
       log(LogLevel::kInfo, "new certificate for {}, valid for {} days", which->whose, expiry.days);
+    if (which == &peers_ && (!std::exchange(has_checked_peers_, true) || (refreshed && *refreshed)))
+      if (const auto usable = check_peer_certificate(); !usable)
+        log(LogLevel::kWarning, "{}", usable.error());
     if (expiry.days >= kDaysToRenew) continue;
     const posix::TlsFiles& files = which->context->files();
     const std::string what =

@@ -33,6 +33,8 @@ class ServerNetworks {
   // See broker::ClusterNode::new_peer_network().
   std::shared_ptr<env::Network> new_for_peers();
 
+  // An error says why other brokers would refuse the certificate of this one.
+  Result<void, std::string> check_peer_certificate() const;
   // Until the first of them expires; none: there are none.
   std::optional<std::int64_t> certificate_days() const;
   // Takes up certificates that were replaced, and raises findings for those that expire or are not usable. To be called every few seconds.
@@ -50,6 +52,7 @@ class ServerNetworks {
   }
 
   const bool is_open_inside_;
+  bool has_checked_peers_ = false;
   posix::AsioNetwork plain_;
   Encrypted clients_{.whose = "clients", .context = {}, .network = {}};
   std::optional<posix::OptionalTlsNetwork> optional_clients_;  // set if clients have TLS
