@@ -92,7 +92,9 @@ void Client::close_idle_links() {
 
 Task<kafka::ApiVersionsResponse> Client::ask_features() {
   const kafka::ApiVersionsRequest request{"kontiki", "1"};
-  auto step = [&] { return checked(ask_any(request), "list the features of the cluster"); };
+  auto step = [&] {
+    return checked(ask_any(request), "list the features of the cluster", Need(AclOperation::kDescribe));
+  };
   co_return co_await insist(step);
 }
 
@@ -167,6 +169,16 @@ Task<> Client::load_topics(std::set<std::string> names, bool may_create) {
   for (const TopicRef& topic : known) topics_[topic->name.value_or("")] = topic;
 }
 
+std::string Client::known_name_of(const Uuid& topic_id) const {
+  for (const auto& [name, one] : topics_)
+    if (one->topic_id == topic_id) return name;
+  return "";
+}
+
+Outcome<> Client::check_needing(kafka::ErrorCode error, std::string_view action, const Need& need) const {
+  return check(error, action, need.reason_for(error, dialer_->user()));
+}
+
 Task<TopicRef> Client::find_topic(const std::string& name, bool may_create) {
   if (const auto known = topics_.find(name); known != topics_.end() &&
                                              known->second->error_code == kafka::ErrorCode::kNone &&
@@ -178,7 +190,16 @@ Task<TopicRef> Client::find_topic(const std::string& name, bool may_create) {
   const auto found = topics_.find(name);
   if (found == topics_.end() || found->second->error_code == kafka::ErrorCode::kUnknownTopicOrPartition)
     co_await refuse(Code::kNoTopic, fmt::format("The topic '{}' does not exist.", name));
-  co_await check(found->second->error_code, fmt::format("use the topic '{}'", name));
+  const kafka::ErrorCode error = found->second->error_code;
+  if (may_create && error == kafka::ErrorCode::kTopicAuthorizationFailed) {
+    // Only writers create topics. A user who learns that the topic is missing lacks the permission to create it.
+    const Task<TopicRef> looking = find_topic(name, false);
+    const Outcome<TopicRef> seen = co_await attempt(looking);
+    const Need need(
+        !seen && seen.error().code == Code::kNoTopic ? AclOperation::kCreate : AclOperation::kWrite, name);
+    co_await check_needing(error, fmt::format("use the topic '{}'", name), need);
+  }
+  co_await check_needing(error, fmt::format("use the topic '{}'", name), Need(AclOperation::kDescribe, name));
   co_return found->second;
 }
 
@@ -304,7 +325,8 @@ Task<std::int32_t> Client::coordinator_of(const std::string& key, CoordinatorOf 
   const kafka::FindCoordinatorRequest request{key, static_cast<std::int8_t>(kind), {}};
   const auto response = co_await ask_any(request);
   const char* noun = kind == CoordinatorOf::kGroup ? "group" : "transactional id";
-  co_await check(response.error_code, fmt::format("use the {} '{}'", noun, key));
+  co_await check_needing(response.error_code, fmt::format("use the {} '{}'", noun, key),
+                         Need(AclOperation::kDescribe, "", key));
   dialer_->learn(response.node_id, address_at(response.host, response.port));
   co_return response.node_id;
 }

@@ -5,6 +5,7 @@
 #include "kafka/messages/metadata.h"
 #include "kafka/partitioner.h"
 #include "remote/dialer.h"
+#include "remote/needs.h"
 
 #include <cstdint>
 #include <map>
@@ -48,6 +49,9 @@ class Client {
   Budget& answers() const { return answers_; }
   std::int64_t patience_us() const { return patience_us_; }
 
+  // As check(), and a refusal by the ACLs names the permission.
+  Outcome<> check_needing(kafka::ErrorCode error, std::string_view action, const Need& need) const;
+
   // One request on a connection that serves nothing else meanwhile. Link::call explains `memory`.
   template <class Request>
   Task<ResponseTo<Request>> call(std::int32_t node, const Request& request, Wait wait = Wait(),
@@ -83,7 +87,8 @@ class Client {
   template <class Request>
   Task<ResponseTo<Request>> ask_leader(const TopicPartition& partition, const Request& request,
                                        std::string_view action, Wait wait = Wait()) {
-    auto step = [&] { return checked(call_leader(partition, request, wait), action); };
+    const Need need = need_of(kafka::MessageOf<Request>::kKey, request, partition.topic);
+    auto step = [&] { return checked(call_leader(partition, request, wait), action, need); };
     co_return co_await insist(step);
   }
   template <class Request>
@@ -92,7 +97,8 @@ class Client {
                                             CoordinatorOf kind = CoordinatorOf::kGroup) {
     auto step = [&]() -> Task<ResponseTo<Request>> {
       const std::int32_t coordinator = co_await coordinator_of(key, kind);
-      const auto asking = checked(call(coordinator, request), action);
+      const auto asking =
+          checked(call(coordinator, request), action, need_of(kafka::MessageOf<Request>::kKey, request, key));
       co_return co_await asking;
     };
     co_return co_await insist(step);
@@ -141,6 +147,7 @@ class Client {
   std::optional<kafka::Partitioner> known_partitioner_of(const kafka::MetadataResponse::Topic& topic) const;
   // None if the topic leaves the choice to each writer. It asks each time.
   Task<std::optional<kafka::Partitioner>> key_rule_of(const std::string& topic);
+  std::string known_name_of(const Uuid& topic_id) const;  // empty unless topic() has given it lately
   void forget_topics();
 
   std::vector<ProducerState>& idle_producers() { return idle_producers_; }
@@ -150,9 +157,9 @@ class Client {
 
  private:
   template <class Response>
-  static Task<Response> checked(Task<Response> asking, std::string_view action) {
+  Task<Response> checked(Task<Response> asking, std::string_view action, Need need) const {
     Response response = co_await asking;
-    std::optional<std::string> reason;
+    std::optional<std::string> reason = need.reason_for(response.error_code, dialer_->user());
     if constexpr (requires { response.error_message; }) reason = response.error_message;
     co_await check(response.error_code, action, reason);
     co_return response;

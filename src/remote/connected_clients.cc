@@ -33,7 +33,7 @@ Task<ConnectedClients> list_connected_clients(Client& client) {
       all.silent_brokers.push_back(brokers[i]);
       continue;
     }
-    co_await check(response->error_code, "list the clients");
+    co_await client.check_needing(response->error_code, "list the clients", Need(AclOperation::kDescribe));
     all.left_out += response->left_out;
     for (auto& one : response->clients) all.clients.push_back({std::move(one), brokers[i]});
   }

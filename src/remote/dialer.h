@@ -17,6 +17,8 @@ class Dialer {
 
   // The broker for requests that any broker takes.
   virtual std::int32_t home() const { return kAnyBroker; }
+  // For messages. Empty if only the brokers know it, from a token or a certificate.
+  virtual std::string_view user() const { return {}; }
   // The home broker has failed. True if the next connection to kAnyBroker prefers another one.
   virtual bool change_home() { return false; }
   // Whether the loop rests at times, as that of a command does. A connection that was closed meanwhile looks open.

@@ -36,7 +36,8 @@ Task<> find_first_unread(Client& client, GroupPosition& position) {
     const auto response = co_await client.call_leader(from, request, Wait(request.max_wait_ms));
     const auto* of_topic = co_await only_entry(response.responses);
     const auto& answer = *co_await only_entry(of_topic->partitions);
-    co_await check(answer.error_code, "read the first unread message");
+    co_await client.check_needing(answer.error_code, "read the first unread message",
+                                  Need(AclOperation::kRead, from.topic));
     records::Selection first{[&](std::int64_t offset) { return offset >= next && offset < position.end; }, 1};
     if (answer.aborted_transactions)
       for (const auto& one : *answer.aborted_transactions)

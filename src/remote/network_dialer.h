@@ -42,6 +42,9 @@ class NetworkDialer : public Dialer {
   };
   NetworkDialer(const Loop& loop, env::Network& network, Options options);
 
+  std::string_view user() const override {
+    return options_.login ? options_.login->user : std::string_view();
+  }
   bool change_home() override;
   bool has_resting_loop() const override { return options_.has_resting_loop; }
   // Every failure is unanswered(). trouble() has the reason.

@@ -35,14 +35,18 @@ Task<> list_offsets(Client& client, std::int32_t leader, const std::vector<Topic
       if (one.error_code == ErrorCode::kNone)
         into[{topic.name, one.partition_index}] = one.offset;
       else if (outcome)
-        outcome = check(one.error_code, fmt::format("find the offsets of the topic '{}'", topic.name));
+        outcome = client.check_needing(one.error_code,
+                                       fmt::format("find the offsets of the topic '{}'", topic.name),
+                                       Need(AclOperation::kDescribe, topic.name));
     }
   co_await std::move(outcome);
 }
 
 // The answer has no room for a reason.
-Outcome<> check_deletion(kafka::ErrorCode error, std::string_view action) {
-  if (error != kafka::ErrorCode::kPolicyViolation) return check(error, action);
+Outcome<> check_deletion(const Client& client, const std::string& topic, kafka::ErrorCode error,
+                         std::string_view action) {
+  if (error != kafka::ErrorCode::kPolicyViolation)
+    return client.check_needing(error, action, Need(AclOperation::kDelete, topic));
   return check(error, action, "it is a mirror's copy, or its cleanup.policy does not include \"delete\"");
 }
 
@@ -58,25 +62,32 @@ Task<> delete_records_once(Client& client, const Offsets& ends, std::string_view
     one.second.timeout_ms = kDeleting.ms;
     const auto response = co_await client.call(one.first, one.second, kDeleting);
     const auto* first = co_await only_entry(response.topics);
-    for (const auto& partition : first->partitions) co_await check_deletion(partition.error_code, action);
+    for (const auto& partition : first->partitions)
+      co_await check_deletion(client, first->name, partition.error_code, action);
   }
 }
 
 using OffsetsByGroup = std::map<std::string, Outcome<GroupOffsets>>;
 
 // An error of one partition fails its group. `read` adds a partition's answer to the offsets.
-OffsetsByGroup offsets_by_group(const auto& groups, const auto& read) {
+OffsetsByGroup offsets_by_group(const Client& client, const auto& groups, const auto& read) {
   OffsetsByGroup all;
   for (const auto& group : groups) {
     GroupOffsets offsets;
     ErrorCode error = group.error_code;
+    std::string_view refused_topic;
     for (const auto& topic : group.topics)
       for (const auto& one : topic.partitions) {
         if (one.error_code != ErrorCode::kNone) error = one.error_code;
+        if constexpr (requires { topic.name; })
+          if (one.error_code != ErrorCode::kNone) refused_topic = topic.name;
         read(topic, one, offsets);
       }
     all[group.group_id] = std::move(offsets);
-    if (const auto checked = check(error, "read the offsets of the group"); !checked)
+    if (const auto checked =
+            client.check_needing(error, "read the offsets of the group",
+                                 Need(AclOperation::kDescribe, refused_topic, group.group_id));
+        !checked)
       all[group.group_id] = unexpected(checked.error());
   }
   return all;
@@ -96,7 +107,7 @@ Task<OffsetsByGroup> fetch_committed(Client& client, std::int32_t coordinator,
     if (one.committed_offset >= 0)
       into[{topic.name, one.partition_index}] = {one.committed_offset, one.metadata.value_or("")};
   };
-  co_return offsets_by_group(response.groups, read);
+  co_return offsets_by_group(client, response.groups, read);
 }
 
 Task<OffsetsByGroup> fetch_share_starts(Client& client, std::int32_t coordinator,
@@ -108,7 +119,7 @@ Task<OffsetsByGroup> fetch_share_starts(Client& client, std::int32_t coordinator
     if (one.start_offset >= 0)
       into[{topic.topic_name, one.partition_index}] = {one.start_offset, "", one.lag};
   };
-  co_return offsets_by_group(response.groups, read);
+  co_return offsets_by_group(client, response.groups, read);
 }
 
 Task<OffsetsByGroup> fetch_offsets(Client& client, std::int32_t coordinator,
@@ -273,7 +284,8 @@ Task<> commit(Client& client, const std::string& group, const Member& member, co
         // A heartbeat has raised the epoch meanwhile, and the next try sends the new one.
         const bool is_stale = one.error_code == ErrorCode::kStaleMemberEpoch;
         const ErrorCode error = is_stale ? ErrorCode::kCoordinatorLoadInProgress : one.error_code;
-        co_await check(error, fmt::format("commit an offset of the topic '{}'", topic.name));
+        co_await client.check_needing(error, fmt::format("commit an offset of the topic '{}'", topic.name),
+                                      Need(AclOperation::kRead, topic.name, group));
       }
   };
   co_await client.insist(step);

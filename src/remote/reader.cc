@@ -38,9 +38,10 @@ std::string reading(const TopicPartition& from) {
 }
 
 // CORRUPT_MESSAGE does not pass with time, so its problem has no error that a caller would retry.
-Outcome<> check_fetched(const kafka::FetchResponse::Partition& answer, const TopicPartition& from,
-                        std::int64_t offset) {
-  if (answer.error_code != kafka::ErrorCode::kCorruptMessage) return check(answer.error_code, reading(from));
+Outcome<> check_fetched(const Client& client, const kafka::FetchResponse::Partition& answer,
+                        const TopicPartition& from, std::int64_t offset) {
+  if (answer.error_code != kafka::ErrorCode::kCorruptMessage)
+    return client.check_needing(answer.error_code, reading(from), Need(AclOperation::kRead, from.topic));
   const std::int64_t next = answer.snapshot_id.end_offset;
   if (next <= offset)
     return refuse(Code::kKafka,
@@ -123,7 +124,7 @@ Task<records::FetchedRecords> fetch_once(Client& client, const TopicPartition& f
     }
     if (passes_loss(answer, offset, lost))
       co_return records::FetchedRecords{{}, {}, answer.snapshot_id.end_offset};
-    co_await check_fetched(answer, from, offset);
+    co_await check_fetched(client, answer, from, offset);
     co_await wait_for_memory(client, response);
     auto fetched = co_await records_in(client, answer, from.topic, offset);
     // A broker that has no memory for the answer sends no records.
@@ -223,7 +224,7 @@ Task<bool> Reader::take(const Fetch& fetch, records::FetchedRecords& into) {
         continue;
       }
       if (answer.error_code != kafka::ErrorCode::kNone) {
-        trouble_ = check_fetched(answer, from, positions_[from]).error();
+        trouble_ = check_fetched(*client_, answer, from, positions_[from]).error();
         if (!trouble_->passes()) co_await unexpected(*trouble_);
         continue;
       }

@@ -159,7 +159,8 @@ Task<std::set<std::string>> groups_with_settings(Client& client) {
   kafka::ListConfigResourcesRequest request;
   request.resource_types.push_back(static_cast<std::int8_t>(SettingsOf::kGroup));
   const auto response = co_await client.ask_any(request);
-  co_await check(response.error_code, "list the groups that have settings");
+  co_await client.check_needing(response.error_code, "list the groups that have settings",
+                                Need(AclOperation::kDescribeConfigs));
   for (const auto& one : response.config_resources) groups.insert(one.resource_name);
   co_return groups;
 }

@@ -48,7 +48,8 @@ Task<Transaction> describe_transaction(Client& client, const std::string& id) {
     const std::int32_t coordinator = co_await client.coordinator_of(id, CoordinatorOf::kTransaction);
     const auto response = co_await client.call(coordinator, request);
     const Transaction& found = *co_await only_entry(response.transaction_states);
-    co_await check(found.error_code, "describe the transaction");
+    co_await client.check_needing(found.error_code, "describe the transaction",
+                                  Need(AclOperation::kDescribe, "", id));
     co_return found;
   };
   co_return co_await client.insist(step);

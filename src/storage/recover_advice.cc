@@ -1,21 +1,13 @@
 #include "storage/recover_advice.h"
 
-#include <fmt/format.h>
+#include "base/shell_word.h"
 
-#include <algorithm>
-#include <string_view>
+#include <fmt/format.h>
 
 namespace kontiki::storage {
 
 std::string recover_command(const std::string& data_dir) {
-  const bool is_plain = std::ranges::all_of(data_dir, [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-           std::string_view("/._-").contains(c);
-  });
-  if (is_plain) return "kontiki recover --data " + data_dir;
-  std::string quoted;
-  for (const char c : data_dir) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return fmt::format("kontiki recover --data '{}'", quoted);
+  return "kontiki recover --data " + shell_word(data_dir);
 }
 
 std::string recover_advice(const std::string& data_dir) {

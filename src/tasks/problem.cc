@@ -23,7 +23,7 @@ Meaning meaning_of(kafka::ErrorCode error) {
     case kTopicAuthorizationFailed:
     case kGroupAuthorizationFailed:
     case kClusterAuthorizationFailed:
-      return {Code::kForbidden, "no access rule allows it for this user"};
+      return {Code::kForbidden, "no ACL allows it for this user; see `kontiki acl list`"};
     case kTopicAlreadyExists:
       return {Code::kTopicExists, "the topic exists"};
     case kMessageTooLarge:

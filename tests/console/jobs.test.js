@@ -143,13 +143,13 @@ try {
         await tab.sees(text, tab.page.getByRole("region", { name: "Jobs", exact: true }));
         return [...new Set(await tab.page.locator("main button:not(.row-link)").allInnerTexts())].sort();
       };
-      assert.deepEqual(await buttonsIn("waiting", "no access rule allows it"), []);
+      assert.deepEqual(await buttonsIn("waiting", "kontiki acl allow"), []);
       assert.doesNotMatch(await tab.page.locator("main").innerText(), /value of|timeout|ada/);
       await tab.sees("One key holds up 1 job.");
       await kontiki("acl allow bob read --topic mail");
       assert.deepEqual(await buttonsIn("waiting", "value of later"), []);
       assert.equal(await tab.page.getByRole("checkbox").count(), 0);
-      assert.deepEqual(await buttonsIn("dead", "no access rule allows it"), []);
+      assert.deepEqual(await buttonsIn("dead", "kontiki acl allow"), []);
       await kontiki("acl allow bob write --topic mail");
       assert.deepEqual(await buttonsIn("waiting", "value of later"), ["Add job", "Run now"]);
       await kontiki("acl allow bob read --topic dlq.mail");

@@ -165,10 +165,11 @@ AdminResult<void> QueuePlanner::create_dead_letters(const std::string& queue, st
 
 AdminResult<void> QueuePlanner::need(AclOperation operation, std::string_view verb,
                                      const std::string& topic) const {
-  if (may_(operation, metadata::AclResource::kTopic, topic)) return {};
-  return refused(
-      ErrorCode::kTopicAuthorizationFailed,
-      fmt::format("The dead letters of the queue take the right to {} the topic {}.", verb, topic));
+  const auto allowed = may_(operation, metadata::AclResource::kTopic, topic);
+  if (allowed) return {};
+  return refused(ErrorCode::kTopicAuthorizationFailed,
+                 fmt::format("The dead letters of the queue take the right to {} the topic {}: {}.", verb,
+                             topic, allowed.error()));
 }
 
 AdminResult<metadata::CommandBody> QueuePlanner::checked(metadata::CommandBody command) const {
@@ -177,7 +178,8 @@ AdminResult<metadata::CommandBody> QueuePlanner::checked(metadata::CommandBody c
         may_(AclOperation::kDescribe,
              broken->link.kind == metadata::TopicLink::Kind::kLettersOfGroup ? metadata::AclResource::kGroup
                                                                              : metadata::AclResource::kTopic,
-             broken->link.source);
+             broken->link.source)
+            .has_value();
     return refused(ErrorCode::kInvalidConfig, metadata::explain_link(*broken, names_source));
   }
   if (const auto error = cluster_.check(command); error != metadata::Error::kNone)

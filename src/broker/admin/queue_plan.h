@@ -15,7 +15,9 @@ namespace kontiki::broker {
 class QueuePlanner {
  public:
   // Whether the user may do this to the topic or group.
-  using May = std::function<bool(metadata::AclOperation, metadata::AclResource, const std::string& name)>;
+  // The error is the message for the user.
+  using May = std::function<Result<void, std::string>(metadata::AclOperation, metadata::AclResource,
+                                                      const std::string& name)>;
 
   // The first three outlive the planner.
   QueuePlanner(const metadata::Cluster& cluster, const BrokerOptions& options, TopicPlanner& topics, May may)

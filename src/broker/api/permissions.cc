@@ -3,6 +3,7 @@
 #include "base/utf8.h"
 #include "broker/shard/remote_host.h"
 #include "broker/shard/shard_context.h"
+#include "metadata/acl_advice.h"
 #include "metadata/acl_words.h"
 
 #include <algorithm>
@@ -31,12 +32,21 @@ bool Caller::is_allowed(AclOperation operation, AclResource resource, std::strin
 bool Caller::may(AclOperation operation, AclResource resource, std::string_view name) const {
   if (is_allowed(operation, resource, name)) return true;
   has_denied_ = true;
+  denied_operation_ = operation;
+  denied_resource_ = resource;
+  denied_name_ = name.substr(0, kMissingNameBytesMax);
   if (!shard_.options().access.audit || missing_.size() >= kMissingRightsMax) return false;
   AuditEvent::Right right{metadata::acl_operation_name(std::to_underlying(operation)),
                           metadata::acl_resource_name(std::to_underlying(resource)),
                           short_text(name, kMissingNameBytesMax)};
   if (std::ranges::count(missing_, right) == 0) missing_.push_back(std::move(right));
   return false;
+}
+
+std::string Caller::denial(bool is_named) const {
+  const bool shows_name = is_named || is_allowed(AclOperation::kDescribe, denied_resource_, denied_name_);
+  return metadata::missing_permission(user(), denied_operation_, denied_resource_,
+                                      shows_name ? denied_name_ : "");
 }
 
 bool Caller::may_cluster(AclOperation operation) const {

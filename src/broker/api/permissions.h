@@ -33,6 +33,7 @@ class Caller {
  public:
   Caller(const ShardContext& shard, metadata::AclClient client) : shard_(shard), client_(std::move(client)) {}
 
+  std::string user() const { return client_.principals.front().substr(metadata::kUserPrefix.size()); }
   bool may(metadata::AclOperation operation, metadata::AclResource resource, std::string_view name) const;
   bool may_cluster(metadata::AclOperation operation) const;
   bool may_any(metadata::AclOperation operation, metadata::AclResource resource) const;
@@ -41,6 +42,9 @@ class Caller {
   const metadata::Cluster& cluster() const;
   // Whether asking for a topic of this name would make it.
   bool would_create(const std::string& name) const;
+  // The error message for the permission that may() has refused last. Without `is_named` the request has only the id of the
+  // resource, and the name shows only to a user who may describe it.
+  std::string denial(bool is_named = true) const;
   // For the audit log: the first rights that may() has refused since the last call.
   std::vector<AuditEvent::Right> take_missing() const { return std::exchange(missing_, {}); }
   // For a permit() that leaves this right to the handler. Only take_denial() learns of a lack.
@@ -59,6 +63,9 @@ class Caller {
   const metadata::AclClient client_;
   mutable std::vector<AuditEvent::Right> missing_;  // bounded by kMissingRightsMax
   mutable bool has_denied_ = false;
+  mutable metadata::AclOperation denied_operation_ = metadata::AclOperation::kAll;
+  mutable metadata::AclResource denied_resource_ = metadata::AclResource::kCluster;
+  mutable std::string denied_name_;
 };
 using CallerRef = std::shared_ptr<const Caller>;  // null: who may do everything
 // `user` is empty if the client needs no login; `remote` is its "host:port".

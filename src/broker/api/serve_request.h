@@ -19,6 +19,16 @@
 
 namespace kontiki::broker {
 
+// For a request that is refused as a whole. The permits explain the refused parts of a request themselves.
+template <class Request, class Response>
+void explain_refusal(const Caller& caller, Response& refusal) {
+  if constexpr (requires { refusal.error_message; }) {
+    constexpr bool kHasId = requires { &Request::topic_id; };
+    if (refusal.error_code != kafka::ErrorCode::kNone && refusal.error_message == Response().error_message)
+      refusal.error_message = caller.denial(!kHasId);
+  }
+}
+
 template <class Request>
 auto permit_and_audit(const RequestContext& context, Request& request) {
   Permit<typename kafka::MessageOf<Request>::Response> permitted;
@@ -29,6 +39,7 @@ auto permit_and_audit(const RequestContext& context, Request& request) {
     context.caller->take_missing();  // of earlier requests
     context.caller->take_denial();
     permitted = permit(context.caller, request);
+    if (permitted.refusal) explain_refusal<Request>(*context.caller, *permitted.refusal);
     missing = context.caller->take_missing();
     if (context.caller->take_denial() && context.is_put_off != nullptr) {
       *context.is_put_off = true;

@@ -1,5 +1,6 @@
 #include "client/commands/backup_groups.h"
 
+#include "metadata/acl_advice.h"
 #include "metadata/levels.h"
 #include "metadata/queues.h"
 #include "remote/jobs/share_records.h"
@@ -62,7 +63,9 @@ class GroupSaver {
   static std::string reading_offsets(const std::string& group) {
     return fmt::format("read the offsets of group '{}'", group);
   }
-  static bool is_denied(const Failure& failure) { return failure.message.contains(kLacksPermission); }
+  static bool is_denied(const Failure& failure) {
+    return failure.message.contains(metadata::kLacksPermission);
+  }
 
   // A backup has what its user may see.
   template <class T>

@@ -80,7 +80,9 @@ Outcome<BrokerDisk> read_disk(Session& session, std::int32_t broker) {
   const kafka::DescribeLogDirsRequest request{.topics = std::nullopt, .include_floor = true};
   const auto answer = session.run(session.client().call(broker, request, kSpreadWait), what);
   if (!answer) return unexpected(answer.error());
-  if (answer->error_code != kafka::ErrorCode::kNone) return unexpected(refused(what, answer->error_code));
+  if (answer->error_code != kafka::ErrorCode::kNone)
+    return unexpected(refused(what, answer->error_code,
+                              denial_of(answer->error_code, remote::Need(remote::AclOperation::kDescribe))));
   BrokerDisk disk;
   for (const auto& folder : answer->results) {
     if (folder.usable_bytes >= 0)

@@ -179,7 +179,9 @@ Outcome<PartitionInfo> ask_metadata_log(Session& session, std::int32_t broker) {
   const kafka::DescribeQuorumRequest request{{{std::string(metadata::kMetadataTopic), {{0}}}}};
   const auto answer = session.run(session.client().call(broker, request), what);
   if (!answer) return unexpected(answer.error());
-  if (answer->error_code != ErrorCode::kNone) return unexpected(refused(what, answer->error_code));
+  if (answer->error_code != ErrorCode::kNone)
+    return unexpected(refused(what, answer->error_code,
+                              denial_of(answer->error_code, remote::Need(remote::AclOperation::kDescribe))));
   PartitionInfo quorum{0, -1, {}, {}};
   for (const auto& topic : answer->topics)
     for (const auto& log : topic.partitions) {

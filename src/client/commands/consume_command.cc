@@ -77,8 +77,9 @@ class Reading {
   Outcome<void> start(const std::vector<std::int32_t>& partitions, const std::vector<std::int64_t>& offsets) {
     for (std::size_t i = 0; i < partitions.size(); ++i) {
       if (rd_kafka_consume_start_queue(topic_.get(), partitions[i], offsets[i], queue_.get()) != 0) {
-        return unexpected(client_.failure(
-            rd_kafka_last_error(), fmt::format("read partition {} of '{}'", partitions[i], options_.topic)));
+        return unexpected(
+            client_.failure(rd_kafka_last_error(),
+                            fmt::format("read partition {} of '{}'", partitions[i], options_.topic), need()));
       }
       started_.insert(partitions[i]);
     }
@@ -95,6 +96,8 @@ class Reading {
   }
 
  private:
+  remote::Need need() const { return remote::Need(remote::AclOperation::kRead, options_.topic); }
+
   Outcome<void> read(TopicWatch& watch) {
     Progress progress(io_.err, "consumed");
     Silence silence(client_, io_.err);
@@ -190,7 +193,7 @@ class Reading {
       default:
         return unexpected(Failure{exit_code_of(event.err),
                                   fmt::format("cannot read partition {} of topic '{}': {}", event.partition,
-                                              options_.topic, describe(event.err))});
+                                              options_.topic, describe(event.err, need()))});
     }
   }
 
@@ -199,7 +202,8 @@ class Reading {
     const auto latest = query_offsets(client_, options_.topic, {partition}, OffsetKind::kLatest);
     if (earliest.front() < 0 || latest.front() < 0)
       return client_.failure(RD_KAFKA_RESP_ERR__TIMED_OUT,
-                             fmt::format("read partition {} of topic '{}'", partition, options_.topic));
+                             fmt::format("read partition {} of topic '{}'", partition, options_.topic),
+                             need());
     return {ExitCode::kNotFound,
             fmt::format("partition {} of topic '{}' does not have the offset to read from; it has {} to {}",
                         partition, options_.topic, earliest.front(), latest.front())};

@@ -67,7 +67,7 @@ class Member {
     rd_kafka_topic_partition_list_add(topics.get(), options_.topic.c_str(), RD_KAFKA_PARTITION_UA);
     const auto error = rd_kafka_subscribe(client_.handle(), topics.get());
     if (error == RD_KAFKA_RESP_ERR_NO_ERROR) return {};
-    return unexpected(client_.failure(error, fmt::format("join group '{}'", options_.group)));
+    return unexpected(client_.failure(error, fmt::format("join group '{}'", options_.group), need()));
   }
 
   // Until the count, the end, Ctrl-C or an error. A signal also ends a write that waits for whoever reads the
@@ -80,6 +80,10 @@ class Member {
   }
 
  private:
+  remote::Need need() const {
+    return remote::Need(remote::AclOperation::kRead, options_.topic, options_.group);
+  }
+
   Outcome<void> read() {
     Progress progress(io_.err, "consumed");
     Silence silence(client_, io_.err);
@@ -195,7 +199,8 @@ class Member {
     if (error == RD_KAFKA_RESP_ERR_NO_ERROR || error == RD_KAFKA_RESP_ERR__NO_OFFSET || is_deleted) return {};
     return unexpected(client_.failure(
         error,
-        fmt::format("commit the offsets of group '{}', so the messages will be read again", options_.group)));
+        fmt::format("commit the offsets of group '{}', so the messages will be read again", options_.group),
+        need()));
   }
 
   // An event that is not a message. Trouble with brokers passes: librdkafka goes on trying.
@@ -238,7 +243,7 @@ class Member {
               "group.protocol=consumer, the brokers' group.consumer.migration.policy must not be disabled"
             : "";
     return {exit_code_of(error), fmt::format("cannot read topic '{}' in group '{}': {}{}", options_.topic,
-                                             options_.group, describe(error), hint)};
+                                             options_.group, describe(error, need()), hint)};
   }
 
   Io& io_;

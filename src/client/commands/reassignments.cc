@@ -65,7 +65,8 @@ Outcome<std::vector<Reassigned>> list_reassignments(Session& session) {
   const auto answer =
       session.run(session.client().ask_any(kafka::ListPartitionReassignmentsRequest{}), kWhat);
   if (!answer) return unexpected(answer.error());
-  if (answer->error_code != kafka::ErrorCode::kNone) return unexpected(refused(kWhat, answer->error_code));
+  if (answer->error_code != kafka::ErrorCode::kNone)
+    return unexpected(refused(kWhat, answer->error_code, answer->error_message));
   std::vector<Reassigned> all;
   for (const auto& topic : answer->topics)
     for (const auto& p : topic.partitions)

@@ -233,17 +233,19 @@ Outcome<TopicInfo> Client::topic(const std::string& name) {
     const bool may_change = answer.err == RD_KAFKA_RESP_ERR_LEADER_NOT_AVAILABLE || (is_unknown && creates);
     if (!may_change || SteadyClock::now() >= deadline) {
       if (is_unknown) return unexpected(session_->unknown_topic(name));
-      return unexpected(failure(answer.err, fmt::format("use topic '{}'", name)));
+      return unexpected(failure(answer.err, fmt::format("use topic '{}'", name),
+                                remote::Need(remote::AclOperation::kDescribe, name)));
     }
     std::this_thread::sleep_for(kRetryPause);
   }
 }
 
-Failure Client::failure(rd_kafka_resp_err_t error, std::string_view what) const {
+Failure Client::failure(rd_kafka_resp_err_t error, std::string_view what, const remote::Need& need) const {
   const ExitCode code = exit_code_of(error);
-  if (code != ExitCode::kUnreachable) return {code, fmt::format("cannot {}: {}", what, describe(error))};
+  if (code != ExitCode::kUnreachable)
+    return {code, fmt::format("cannot {}: {}", what, describe(error, need))};
   const std::string last_error = log_->latest();
-  return session_->unreachable(what, last_error.empty() ? describe(error) : last_error, known_);
+  return session_->unreachable(what, last_error.empty() ? describe(error, need) : last_error, known_);
 }
 
 std::string Client::refused_login() const {
@@ -272,14 +274,15 @@ ExitCode exit_code_of(rd_kafka_resp_err_t error) {
   }
 }
 
-std::string describe(rd_kafka_resp_err_t error) {
+std::string describe(rd_kafka_resp_err_t error, const remote::Need& need) {
   std::string_view text = rd_kafka_err2str(error);
   for (const std::string_view prefix : {"Local: ", "Broker: "}) {
     if (text.starts_with(prefix)) text.remove_prefix(prefix.size());
   }
   const std::string_view name = rd_kafka_err2name(error);
-  if (!name.ends_with("_AUTHORIZATION_FAILED")) return fmt::format("{} ({})", text, name);
-  return fmt::format("{}: {} ({})", text, kLacksPermission, name);
+  const auto denial = denial_of(static_cast<kafka::ErrorCode>(error), need);
+  if (!denial) return fmt::format("{} ({})", text, name);
+  return fmt::format("{}: {} ({})", text, *denial, name);
 }
 
 }  // namespace kontiki::client

@@ -1,5 +1,7 @@
 #include "client/connection/refusal.h"
 
+#include "client/connection/client_config.h"
+#include "metadata/acl_advice.h"
 #include "remote/link.h"
 
 #include <fmt/format.h>
@@ -31,7 +33,7 @@ std::string reason_of(kafka::ErrorCode error) {
     case kafka::ErrorCode::kGroupAuthorizationFailed:
     case kafka::ErrorCode::kClusterAuthorizationFailed:
     case kafka::ErrorCode::kTransactionalIdAuthorizationFailed:
-      return kLacksPermission;
+      return fmt::format("{}; see `kontiki acl list`", metadata::kLacksPermission);
     default:
       return "the cluster answered with an error";
   }
@@ -53,6 +55,10 @@ ExitCode exit_code_for(tasks::Code code) {
 
 }  // namespace
 
+std::optional<std::string> denial_of(kafka::ErrorCode error, const remote::Need& need) {
+  return need.reason_for(error, client_config().login.user);
+}
+
 Failure refused(std::string_view what, kafka::ErrorCode error, const std::optional<std::string>& reason) {
   return {means_missing(error) ? ExitCode::kNotFound : ExitCode::kRefused,
           fmt::format("cannot {}: {} ({})", what, reason && !reason->empty() ? *reason : reason_of(error),
@@ -67,7 +73,8 @@ Failure failure_of(const tasks::Problem& problem, std::string_view what) {
   if (!problem.action.empty()) {
     // The words of the commands say what to do next.
     const bool has_advice =
-        (problem.code == tasks::Code::kForbidden && !problem.reason.contains("the right to")) ||
+        (problem.code == tasks::Code::kForbidden && !problem.reason.contains("the right to") &&
+         !problem.reason.contains(metadata::kLacksPermission)) ||
         problem.code == tasks::Code::kNoGroup;
     return refused(what, problem.error, has_advice ? "" : problem.reason);
   }

@@ -1,7 +1,8 @@
-// The words and exit codes with which commands report a request that has failed. Pure.
+// The words and exit codes with which commands report a request that has failed.
 #pragma once
 
 #include "client/terminal/shared.h"
+#include "remote/needs.h"
 #include "tasks/problem.h"
 
 #include <optional>
@@ -10,7 +11,8 @@
 
 namespace kontiki::client {
 
-inline constexpr const char* kLacksPermission = "this user lacks the permission; see `kontiki acl list`";
+// Names the permission and the user of the client file. None for an error that is not about ACLs.
+std::optional<std::string> denial_of(kafka::ErrorCode error, const remote::Need& need);
 
 // "cannot <what>: <reason> (<error>)", with the exit code that fits the error.
 Failure refused(std::string_view what, kafka::ErrorCode error, const std::optional<std::string>& reason = {});

@@ -33,12 +33,6 @@ std::string reason_in(const kafka::ProduceResponse::Partition& answer) {
       .value_or("");
 }
 
-// A broker gives no reason when it refuses a producer id.
-std::string fatal_reason(const tasks::Problem& problem) {
-  return problem.code == tasks::Code::kForbidden ? "sending takes the right to write to the topic"
-                                                 : failure_of(problem).message;
-}
-
 std::string silent_broker_text(std::int32_t node) {
   return fmt::format("broker {} has not answered", node);
 }
@@ -204,7 +198,7 @@ bool BatchStream::give_up_late_batches() {
   for (auto& [partition, route] : routes_) {
     while (!route.window.is_empty() && (fatal_ || deadline_us(route) <= now_us_)) {
       if (route.window.has_in_flight()) pipes_.extract(route.sent_to).mapped().abandon();
-      outcomes_.push_back(fatal_ ? route.window.give_up(fatal_->error, fatal_reason(*fatal_))
+      outcomes_.push_back(fatal_ ? route.window.give_up(fatal_->error, failure_of(*fatal_).message)
                                  : route.window.give_up(kafka::ErrorCode::kRequestTimedOut,
                                                         reason_for_timeout(partition, route)));
       outcomes_.back().has_timed_out = !fatal_;

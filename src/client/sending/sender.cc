@@ -76,8 +76,14 @@ std::uint64_t Sender::failures() const {
 Failure Sender::not_delivered() const {
   std::vector<std::string> parts;
   for (const auto& [error, of_error] : failures_) {
-    parts.push_back(fmt::format("{} for {}", describe(error), count_of(of_error.count, "message")));
-    if (!of_error.reasons.empty()) parts.back() += fmt::format(" ({})", fmt::join(of_error.reasons, "; "));
+    // A user who may write to no topic gets no producer id.
+    const bool is_denied = error == RD_KAFKA_RESP_ERR_CLUSTER_AUTHORIZATION_FAILED ||
+                           error == RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED;
+    const std::string cause = describe(is_denied ? RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED : error,
+                                       remote::Need(remote::AclOperation::kWrite, topic_.name));
+    parts.push_back(fmt::format("{} for {}", cause, count_of(of_error.count, "message")));
+    if (!is_denied && !of_error.reasons.empty())
+      parts.back() += fmt::format(" ({})", fmt::join(of_error.reasons, "; "));
   }
   if (failures_.contains(RD_KAFKA_RESP_ERR__MSG_TIMED_OUT)) {
     std::string closed = refused_login();

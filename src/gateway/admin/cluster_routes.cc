@@ -111,7 +111,9 @@ Task<Answer> show_history(Call& call, History& history) {
   const std::int64_t since_ms = co_await call.number("since_ms", 0, 0, INT64_MAX);
   const ClusterSurvey survey = co_await survey_cluster(call);
   if (!survey.may_describe)
-    co_await check(kafka::ErrorCode::kClusterAuthorizationFailed, "show the load of the brokers");
+    co_await call.client->check_needing(kafka::ErrorCode::kClusterAuthorizationFailed,
+                                        "show the load of the brokers",
+                                        remote::Need(remote::AclOperation::kDescribe));
   auto reports = co_await reports_of(history, survey, since_ms);
   json::array brokers;
   for (std::size_t i = 0; i < reports.size(); ++i)

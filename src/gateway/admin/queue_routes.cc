@@ -20,7 +20,9 @@ Task<ShareRecords::Partition> share_records(Client& client, const std::string& g
   const std::vector<TopicPartition> partitions{partition};
   auto step = [&]() -> Task<ShareRecords::Partition> {
     auto found = co_await remote::describe_share_records(client, group, partitions, ranges_max);
-    co_await check(found[partition].error_code, fmt::format("describe the records of the group '{}'", group));
+    co_await client.check_needing(found[partition].error_code,
+                                  fmt::format("describe the records of the group '{}'", group),
+                                  remote::Need(remote::AclOperation::kDescribe, partition.topic, group));
     co_return std::move(found[partition]);
   };
   co_return co_await client.insist(step);
@@ -112,7 +114,8 @@ Task<std::int64_t> count_open(Client& client, bool is_delayed, const std::string
       const kafka::ListDelayedRequest request{
           .topic = topic, .partition = end->first.partition, .records_max = 0};
       const auto response = co_await client.call_leader(end->first, request, Wait(request.timeout_ms));
-      co_await check(response.error_code, "count the waiting messages");
+      co_await client.check_needing(response.error_code, "count the waiting messages",
+                                    remote::Need(remote::AclOperation::kRead, topic));
       open += response.waiting;
     } else {
       open += co_await remote::count_letters(client, end->first, start, end->second);

@@ -16,6 +16,7 @@ class Clients::LocalDialer : public Dialer {
   LocalDialer(Clients& clients, Identity identity) : clients_(clients), identity_(std::move(identity)) {}
 
   std::int32_t home() const override { return clients_.broker_.id(); }
+  std::string_view user() const override { return identity_.user; }
 
   Task<std::unique_ptr<Link>> dial(std::int32_t node) override {
     if (clients_.links_ >= clients_.links_max_)

@@ -2,7 +2,9 @@
 #pragma once
 
 #include "kafka/messages/take_jobs.h"
+#include "remote/client.h"
 #include "remote/imports.h"
+#include "remote/jobs/receipt.h"
 
 #include <string_view>
 
@@ -11,14 +13,17 @@ namespace kontiki::remote {
 inline constexpr std::string_view kSettleAction = "settle the job";
 
 // The cluster is known to be at level 4, so a broker that refuses the version has yet to apply that.
-inline Outcome<> check_jobs(kafka::ErrorCode error, std::string_view action) {
-  return check(error == kafka::ErrorCode::kUnsupportedVersion ? kafka::ErrorCode::kLeaderNotAvailable : error,
-               action);
+inline Outcome<> check_jobs(const Client& client, const QueueName& queue, kafka::ErrorCode error,
+                            std::string_view action) {
+  return client.check_needing(
+      error == kafka::ErrorCode::kUnsupportedVersion ? kafka::ErrorCode::kLeaderNotAvailable : error, action,
+      Need(AclOperation::kRead, queue.topic, queue.group));
 }
 
 // POLICY_VIOLATION: the group may lock no more jobs in a partition.
-inline Outcome<> check_take(kafka::ErrorCode error, std::string_view action) {
-  if (error != kafka::ErrorCode::kPolicyViolation) return check_jobs(error, action);
+inline Outcome<> check_take(const Client& client, const QueueName& queue, kafka::ErrorCode error,
+                            std::string_view action) {
+  if (error != kafka::ErrorCode::kPolicyViolation) return check_jobs(client, queue, error, action);
   Outcome<> refused =
       check(error, action, "too many jobs are locked or unfinished; settle some, or add partitions");
   refused.error().code = Code::kTooMany;

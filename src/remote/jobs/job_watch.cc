@@ -130,7 +130,7 @@ Task<> JobWatch::watch_at(Client& client, std::int32_t leader, const kafka::Take
       pause_us = served > 0 || count == 0 ? 0 : std::min(2 * pause_us + 10, kWatchTroubleUs);
       if (pause_us > kMillisecondUs) co_await client.loop().pause(pause_us);
     }
-    co_await check_jobs(first_error(response), action);
+    co_await check_jobs(client, name_, first_error(response), action);
   }
 }
 

@@ -366,7 +366,8 @@ class Takers::State {
       if (taken.has_more()) co_return taken;
       const bool had_gaps = taken.has_leftovers();
       co_await taken.settle_leftovers(*client);
-      co_await check_take(first_error(response), fmt::format("take jobs of the topic '{}'", name.topic));
+      co_await check_take(*client, name, first_error(response),
+                          fmt::format("take jobs of the topic '{}'", name.topic));
       const std::int64_t spent_us = loop_.now_us() - since_us;
       if (spent_us >= (had_gaps ? kGapsUs : response.has_jobs ? kBacklogUs : 0)) co_return taken;
       if (!had_gaps) co_await loop_.pause(std::min(spent_us / 4, 50 * kMillisecondUs));

@@ -41,7 +41,7 @@ class OwnRequests final : public JobProtocol {
     request.verdicts.reserve(verdicts.open.size());
     for (const OpenVerdict& open : verdicts.open) request.verdicts.push_back(as_sent(*open.verdict));
     const auto response = co_await client.call(leader, request);
-    co_await check_jobs(response.error_code, kSettleAction);
+    co_await check_jobs(client, verdicts.queue, response.error_code, kSettleAction);
     if (response.results.size() != verdicts.open.size()) co_await unanswered(leader);
     for (std::size_t i = 0; i < verdicts.open.size(); ++i)
       *verdicts.open[i].outcome = ruling_in(response.results[i]);

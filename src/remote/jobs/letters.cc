@@ -26,10 +26,12 @@ Task<LetterWindow> letter_window(Client& client, const TopicPartition& partition
   request.open_from = open_from;
   const std::string action = fmt::format("read the offsets of group '{}'", request.group_id);
   const auto response = co_await client.call_leader(partition, request);
-  co_await check(response.error_code, action);
+  co_await client.check_needing(response.error_code, action,
+                                Need(AclOperation::kDescribe, partition.topic, request.group_id));
   const auto* of_topic = co_await only_entry(response.topics);
   const LetterWindow& answer = *co_await only_entry(of_topic->partitions);
-  co_await check(answer.error_code, action);
+  co_await client.check_needing(answer.error_code, action,
+                                Need(AclOperation::kDescribe, partition.topic, request.group_id));
   co_return answer;
 }
 

@@ -29,7 +29,7 @@ Task<std::vector<PartitionCounts>> counts_in(Client& client, const std::string& 
   const ShareRecords found = co_await describe_share_records(client, group, partitions, 0);
   std::vector<PartitionCounts> all;
   for (const auto& one : found) {
-    co_await check(one.second.error_code, action);
+    co_await client.check_needing(one.second.error_code, action, Need(AclOperation::kDescribe, name, group));
     all.push_back(one.second);
   }
   co_return all;

@@ -75,7 +75,8 @@ Task<std::vector<Schedule>> list_schedule_pages(Client& client, kafka::ListSched
   std::vector<Schedule> all;
   while (true) {
     kafka::ListSchedulesResponse page = co_await client.ask_any(request);
-    co_await check(page.error_code, kListSchedules);
+    co_await client.check_needing(page.error_code, kListSchedules,
+                                  Need(AclOperation::kDescribe, request.queue));
     for (kafka::Schedule& schedule : page.schedules) all.push_back({std::move(schedule)});
     if (!page.has_more || page.schedules.empty()) co_return all;
     request.after = all.back().name;

@@ -62,7 +62,9 @@ Task<Offsets> share_starts(Client& client, const std::string& group,
         starts[at] = first_unfinished(one);
       }
     }
-    co_await check(error, fmt::format("read the offsets of the group '{}'", group));
+    if (!open.empty())
+      co_await client.check_needing(error, fmt::format("read the offsets of the group '{}'", group),
+                                    Need(AclOperation::kDescribe, open.back().topic, group));
   };
   co_await client.insist(step);
   co_return starts;

@@ -47,11 +47,14 @@ Task<> Tether::tie(std::int32_t leader, const kafka::TakeJobsRequest& take) {
 // It goes on when the take is cancelled.
 Task<> Tether::send(Line& line, std::int32_t leader, kafka::TakeJobsRequest request, Setter<Outcome<>> tell) {
   line.is_busy = true;
+  QueueName queue;
+  queue.topic = client_->known_name_of(request.topic_id);
+  queue.group = request.group_id;
   const Task<kafka::TakeJobsResponse> calling = call(line, leader, request);
   const auto response = co_await attempt(calling);
   if (!response) line.link.reset();
-  const Outcome<> outcome =
-      response ? check_jobs(response->error_code, "take jobs") : unexpected(response.error());
+  const Outcome<> outcome = response ? check_jobs(*client_, queue, response->error_code, "take jobs")
+                                     : unexpected(response.error());
   if (outcome)
     for (const std::int32_t partition : request.partitions)
       line.partitions.emplace(request.group_id, request.topic_id, partition);

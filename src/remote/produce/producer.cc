@@ -38,8 +38,9 @@ Task<ProducerState> take_producer(Client& client, const kafka::MetadataResponse:
     const auto response = co_await client.call(client.home(), request);
     // This refusal means that the user may write to no topic.
     const bool lacks_right = response.error_code == kafka::ErrorCode::kClusterAuthorizationFailed;
-    co_await check(lacks_right ? kafka::ErrorCode::kTopicAuthorizationFailed : response.error_code,
-                   fmt::format("write to the topic '{}'", *topic.name));
+    co_await client.check_needing(
+        lacks_right ? kafka::ErrorCode::kTopicAuthorizationFailed : response.error_code,
+        fmt::format("write to the topic '{}'", *topic.name), Need(AclOperation::kWrite, *topic.name));
     co_return ProducerState{response.producer_id, response.producer_epoch, {}};
   };
   co_return co_await client.insist(step);

@@ -37,15 +37,13 @@
 namespace kontiki::broker {
 namespace {
 
-constexpr const char* kRefused = "The user may not do that.";
-
 // One result for each topic.
 template <class Topic>
-Topic refuse_topic(const std::string& name) {
+Topic refuse_topic(const CallerRef& caller, const std::string& name) {
   Topic refused;
   refused.name = name;
   refused.error_code = ErrorCode::kTopicAuthorizationFailed;
-  refused.error_message = kRefused;
+  refused.error_message = caller->denial(!name.empty());
   return refused;
 }
 
@@ -114,7 +112,7 @@ Permit<Response> need_for_settings(const CallerRef& caller, Request& request, Ac
           return caller->may(operation, AclResource::kGroup, resource.resource_name);
         return caller->may_cluster(operation);
       },
-      [](const auto& resource) {
+      [&](const auto& resource) {
         Result refused;
         refused.resource_type = resource.resource_type;
         refused.resource_name = resource.resource_name;
@@ -122,7 +120,7 @@ Permit<Response> need_for_settings(const CallerRef& caller, Request& request, Ac
                              : resource.resource_type == kGroupResource
                                  ? ErrorCode::kGroupAuthorizationFailed
                                  : ErrorCode::kClusterAuthorizationFailed;
-        refused.error_message = kRefused;
+        refused.error_message = caller->denial();
         return refused;
       });
   return with_discreet_errors(caller, std::move(permit), request.resources, results);
@@ -141,9 +139,9 @@ Permit<kafka::CreateTopicsResponse> permit(const CallerRef& caller, kafka::Creat
         return (may_all || caller->may(AclOperation::kCreate, AclResource::kTopic, topic.name)) &&
                may_deliver(caller, topic);
       },
-      [only_checks = request.validate_only](const auto& topic) {
-        if (!only_checks) log_refused_creation(topic.name, "a client", kRefused);
-        return refuse_topic<Response::Topic>(topic.name);
+      [&caller, only_checks = request.validate_only](const auto& topic) {
+        if (!only_checks) log_refused_creation(topic.name, "a client", caller->denial());
+        return refuse_topic<Response::Topic>(caller, topic.name);
       });
   if (permit.refusal) return permit;
   permit.amend = [caller, more = std::move(permit.amend)](Response& response) {
@@ -168,8 +166,9 @@ Permit<kafka::DeleteTopicsResponse> permit(const CallerRef& caller, kafka::Delet
     return with_discreet_errors(caller, std::move(permitted), request.topics, &Response::responses);
   };
   if (!request.topic_names.empty())  // before version 6
-    return discreet(take_out(request.topic_names, &Response::responses, may_delete,
-                             [](const std::string& name) { return refuse_topic<Response::Topic>(name); }));
+    return discreet(
+        take_out(request.topic_names, &Response::responses, may_delete,
+                 [&](const std::string& name) { return refuse_topic<Response::Topic>(caller, name); }));
   return discreet(take_out(
       request.topics, &Response::responses,
       [&](const auto& topic) {
@@ -177,8 +176,8 @@ Permit<kafka::DeleteTopicsResponse> permit(const CallerRef& caller, kafka::Delet
         const metadata::Topic* known = caller->cluster().topic(topic.topic_id);
         return known == nullptr || may_delete(known->name);
       },
-      [](const auto& topic) {
-        auto refused = refuse_topic<Response::Topic>("");
+      [&](const auto& topic) {
+        auto refused = refuse_topic<Response::Topic>(caller, topic.name.value_or(""));
         refused.name = topic.name;
         refused.topic_id = topic.topic_id;
         return refused;
@@ -188,8 +187,9 @@ Permit<kafka::DeleteTopicsResponse> permit(const CallerRef& caller, kafka::Delet
 Permit<kafka::CreatePartitionsResponse> permit(const CallerRef& caller,
                                                kafka::CreatePartitionsRequest& request) {
   using Response = kafka::CreatePartitionsResponse;
-  auto permit = take_out(request.topics, &Response::results, may_topic(caller, AclOperation::kAlter),
-                         [](const auto& topic) { return refuse_topic<Response::Topic>(topic.name); });
+  auto permit =
+      take_out(request.topics, &Response::results, may_topic(caller, AclOperation::kAlter),
+               [&](const auto& topic) { return refuse_topic<Response::Topic>(caller, topic.name); });
   return with_discreet_errors(caller, std::move(permit), request.topics, &Response::results);
 }
 
@@ -296,7 +296,8 @@ Permit<kafka::ElectLeadersResponse> permit(const CallerRef& caller, kafka::Elect
     auto& refused = permit.refusal->replica_election_results.emplace_back();
     refused.topic = topic.topic;
     for (const std::int32_t partition : topic.partitions)
-      refused.partition_result.push_back({partition, ErrorCode::kClusterAuthorizationFailed, kRefused});
+      refused.partition_result.push_back(
+          {partition, ErrorCode::kClusterAuthorizationFailed, caller->denial()});
   }
   return permit;
 }
@@ -328,7 +329,7 @@ Permit<kafka::AlterClientQuotasResponse> permit(const CallerRef& caller,
   for (const auto& entry : request.entries) {
     auto& refused = entries.emplace_back();
     refused.error_code = ErrorCode::kClusterAuthorizationFailed;
-    refused.error_message = kRefused;
+    refused.error_message = caller->denial();
     for (const auto& entity : entry.entity)
       refused.entity.push_back({entity.entity_type, entity.entity_name});
   }
@@ -344,7 +345,7 @@ Permit<kafka::AlterUserScramCredentialsResponse> permit(const CallerRef& caller,
   for (const auto& upsertion : request.upsertions) users.insert(upsertion.name);
   auto& results = permit.refusal.emplace().results;
   for (const std::string& user : users)
-    results.push_back({user, ErrorCode::kClusterAuthorizationFailed, kRefused});
+    results.push_back({user, ErrorCode::kClusterAuthorizationFailed, caller->denial()});
   return permit;
 }
 
@@ -353,7 +354,7 @@ Permit<kafka::AccessKeysResponse> permit(const CallerRef& caller, kafka::AccessK
   const bool lists = request.action == kafka::AccessKeysRequest::kList;
   Permit<kafka::AccessKeysResponse> permit;
   if (!caller->may_cluster(lists ? AclOperation::kDescribe : AclOperation::kAlter))
-    permit.refusal = {ErrorCode::kClusterAuthorizationFailed, kRefused};
+    permit.refusal = {ErrorCode::kClusterAuthorizationFailed, caller->denial()};
   else if (request.action == kafka::AccessKeysRequest::kAdd &&
            !caller->cluster().users().contains(request.user))
     permit.refusal = {
@@ -366,15 +367,15 @@ Permit<kafka::CreateAclsResponse> permit(const CallerRef& caller, kafka::CreateA
   Permit<kafka::CreateAclsResponse> permit;
   if (!caller->may_cluster(AclOperation::kAlter))
     permit.refusal.emplace().results.assign(request.creations.size(),
-                                            {ErrorCode::kClusterAuthorizationFailed, kRefused});
+                                            {ErrorCode::kClusterAuthorizationFailed, caller->denial()});
   return permit;
 }
 
 Permit<kafka::DeleteAclsResponse> permit(const CallerRef& caller, kafka::DeleteAclsRequest& request) {
   Permit<kafka::DeleteAclsResponse> permit;
   if (!caller->may_cluster(AclOperation::kAlter))
-    permit.refusal.emplace().filter_results.assign(request.filters.size(),
-                                                   {ErrorCode::kClusterAuthorizationFailed, kRefused, {}});
+    permit.refusal.emplace().filter_results.assign(
+        request.filters.size(), {ErrorCode::kClusterAuthorizationFailed, caller->denial(), {}});
   return permit;
 }
 

@@ -80,7 +80,12 @@ Permit<kafka::ProduceResponse> permit(const CallerRef& caller, kafka::ProduceReq
       [&](const auto& topic) {
         return may_transact && may_or_is_unknown(*caller, AclOperation::kWrite, topic.name, topic.topic_id);
       },
-      [error](const auto& topic) { return refusal_of(topic, error); });
+      [&](const auto& topic) {
+        return refusal_of(topic, error,
+                          may_transact || request.transactional_id
+                              ? caller->denial(!may_transact || topic.topic_id.is_zero())
+                              : "a batch of a transaction needs its transactional id");
+      });
   // There is no answer that could say so.
   if (request.acks == 0 && (permit.refusal || permit.amend))
     permit.end = "its user may not write all that it sent, and waits for no answer (acks=0)";
@@ -312,13 +317,14 @@ Permit<kafka::DescribeProducersResponse> permit(const CallerRef& caller,
                                                 kafka::DescribeProducersRequest& request) {
   using Response = kafka::DescribeProducersResponse;
   return take_out(
-      request.topics, &Response::topics, may_topic(caller, AclOperation::kRead), [](const auto& topic) {
+      request.topics, &Response::topics, may_topic(caller, AclOperation::kRead), [&](const auto& topic) {
         Response::Topic refused;
         refused.name = topic.name;
         const std::set<std::int32_t> numbers(topic.partition_indexes.begin(), topic.partition_indexes.end());
         for (const std::int32_t partition : numbers) {
           auto& answered = refused.partitions.emplace_back();
           answered.partition_index = partition;
+          answered.error_message = caller->denial();
           answered.error_code = ErrorCode::kTopicAuthorizationFailed;
         }
         return refused;

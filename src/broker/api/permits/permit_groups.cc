@@ -62,11 +62,12 @@ Permit<kafka::FindCoordinatorResponse> permit(const CallerRef& caller,
     permit.refusal->port = -1;
     return permit;
   }
-  return take_out(request.coordinator_keys, &Response::coordinators, may, [error](const std::string& key) {
+  return take_out(request.coordinator_keys, &Response::coordinators, may, [&](const std::string& key) {
     Response::Coordinator refused;
     refused.key = key;
     refused.node_id = -1;
     refused.port = -1;
+    refused.error_message = caller->denial();
     refused.error_code = error;
     return refused;
   });

@@ -107,10 +107,11 @@ Permit<Response> permit_to_describe(const CallerRef& caller, std::vector<std::st
       [&](const std::string& group) {
         return caller->may(AclOperation::kDescribe, AclResource::kGroup, group);
       },
-      [](const std::string& group) {
+      [&](const std::string& group) {
         typename Response::Group refused;
         refused.group_id = group;
         refused.error_code = ErrorCode::kGroupAuthorizationFailed;
+        refused.error_message = caller->denial();
         return refused;
       });
   if (permit.refusal || !wants_operations) return permit;

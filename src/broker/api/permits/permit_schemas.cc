@@ -35,7 +35,8 @@ Permit<kafka::ChangeSchemasResponse> permit(const CallerRef& caller, kafka::Chan
   // A reference would show its target to the user.
   const auto sees_references = [&](const StoredSchema& schema) {
     return std::ranges::all_of(schema.references, [&](const SchemaReference& one) {
-      return rights.sees_version({one.subject, one.version});
+      // The second test makes the refusal name this subject, and not a hidden one that refers to it.
+      return rights.sees_version({one.subject, one.version}) || rights.sees_subject(one.subject);
     });
   };
   const auto may_write = [&](const auto& one) { return may(AclOperation::kWrite, one.subject); };

@@ -86,10 +86,11 @@ Permit<kafka::DescribeShareGroupOffsetsResponse> permit(const CallerRef& caller,
       [&](const auto& group) {
         return caller->may(AclOperation::kDescribe, AclResource::kGroup, group.group_id);
       },
-      [](const auto& group) {
+      [&](const auto& group) {
         Response::Group refused;
         refused.group_id = group.group_id;
         refused.error_code = ErrorCode::kGroupAuthorizationFailed;
+        refused.error_message = caller->denial();
         return refused;
       });
   if (permit.refusal) return permit;
@@ -124,11 +125,12 @@ Permit<Response> permit_offsets(const CallerRef& caller, Request& request, AclOp
 Permit<kafka::AlterShareGroupOffsetsResponse> permit(const CallerRef& caller,
                                                      kafka::AlterShareGroupOffsetsRequest& request) {
   using Response = kafka::AlterShareGroupOffsetsResponse;
-  return permit_offsets<Response>(caller, request, AclOperation::kRead, [](const auto& topic) {
+  return permit_offsets<Response>(caller, request, AclOperation::kRead, [&](const auto& topic) {
     Response::Topic refused;
     refused.topic_name = topic.topic_name;
     for (const auto& partition : topic.partitions)
-      refused.partitions.push_back({partition.partition_index, ErrorCode::kTopicAuthorizationFailed, {}});
+      refused.partitions.push_back(
+          {partition.partition_index, ErrorCode::kTopicAuthorizationFailed, caller->denial()});
     return refused;
   });
 }
@@ -136,10 +138,11 @@ Permit<kafka::AlterShareGroupOffsetsResponse> permit(const CallerRef& caller,
 Permit<kafka::DeleteShareGroupOffsetsResponse> permit(const CallerRef& caller,
                                                       kafka::DeleteShareGroupOffsetsRequest& request) {
   using Response = kafka::DeleteShareGroupOffsetsResponse;
-  return permit_offsets<Response>(caller, request, AclOperation::kDelete, [](const auto& topic) {
+  return permit_offsets<Response>(caller, request, AclOperation::kDelete, [&](const auto& topic) {
     Response::Topic refused;
     refused.topic_name = topic.topic_name;
     refused.error_code = ErrorCode::kTopicAuthorizationFailed;
+    refused.error_message = caller->denial();
     return refused;
   });
 }

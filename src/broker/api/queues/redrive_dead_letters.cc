@@ -220,10 +220,7 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
     if (name.empty())
       return unexpected(Refusal{ErrorCode::kInvalidTopicException, "its headers name no topic"});
     if (caller_ != nullptr && !caller_->may(operation, metadata::AclResource::kTopic, name))
-      return unexpected(
-          Refusal{ErrorCode::kTopicAuthorizationFailed,
-                  fmt::format("this user may not {} topic '{}'",
-                              operation == metadata::AclOperation::kRead ? "read" : "write to", name)});
+      return unexpected(Refusal{ErrorCode::kTopicAuthorizationFailed, caller_->denial()});
     if (metadata::is_internal_topic(name))
       return unexpected(
           Refusal{ErrorCode::kInvalidTopicException, fmt::format("topic '{}' is internal", name)});

@@ -38,8 +38,10 @@ void refuse_forbidden(const Caller& caller, std::vector<SharePlace>& places) {
   for (SharePlace& place : places) {
     const metadata::Topic* topic = caller.cluster().topic(place.partition.topic);
     if (topic != nullptr &&
-        !caller.may(metadata::AclOperation::kRead, metadata::AclResource::kTopic, topic->name))
+        !caller.may(metadata::AclOperation::kRead, metadata::AclResource::kTopic, topic->name)) {
       place.error = kafka::ErrorCode::kTopicAuthorizationFailed;
+      place.answer.acknowledge_message = caller.denial(false);
+    }
   }
 }
 

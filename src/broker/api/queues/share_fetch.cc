@@ -27,6 +27,8 @@ ShareFetchResponse::Partition show(SharePlace& place) {
   ShareFetchResponse::Partition shown;
   shown.partition_index = place.partition.partition;
   shown.error_code = place.error;
+  if (place.error == ErrorCode::kTopicAuthorizationFailed)
+    shown.error_message = place.answer.acknowledge_message;
   const bool is_lost = place.acknowledges && place.error != ErrorCode::kNone && !place.answer.is_passed_on;
   shown.acknowledge_error_code = is_lost ? place.error : place.answer.acknowledge_error;
   if (!place.answer.acknowledge_message.empty())

@@ -59,12 +59,17 @@ class SchemaPager {
     }
   }
 
+  void deny(std::string_view subject) {
+    response_.error_code = kafka::ErrorCode::kTopicAuthorizationFailed;
+    response_.error_message = rights_.denial(subject);
+  }
+
   void read_version() {
     const Place place{asked_.subject, asked_.version == SchemaVersion::kLatest
                                           ? registry_.subject(asked_.subject).latest()
                                           : asked_.version};
     if (!rights_.sees_version(place))
-      response_.error_code = kafka::ErrorCode::kTopicAuthorizationFailed;
+      deny(asked_.subject);
     else if (registry_.version(place) != nullptr)
       add(place);
   }
@@ -74,10 +79,7 @@ class SchemaPager {
     if (asked_.guid.is_zero() && registry_.schema(asked_.id) != nullptr) ids.push_back(asked_.id);
     if (ids.empty()) return;
     const auto seen = std::ranges::find_if(ids, [this](std::int32_t id) { return rights_.sees_schema(id); });
-    if (seen == ids.end()) {
-      response_.error_code = kafka::ErrorCode::kTopicAuthorizationFailed;
-      return;
-    }
+    if (seen == ids.end()) return deny("");
     ids_.insert(*seen);
     response_.page.schemas.push_back(*registry_.schema(*seen));
     if (asked_.of == Asked::kUses) add_uses({*seen});

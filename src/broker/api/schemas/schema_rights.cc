@@ -1,5 +1,7 @@
 #include "broker/api/schemas/schema_rights.h"
 
+#include "metadata/acl_advice.h"
+
 #include <algorithm>
 #include <vector>
 
@@ -14,6 +16,11 @@ bool SchemaRights::sees_subject(std::string_view subject) const {
   };
   return may(metadata::AclOperation::kDescribe) ||
          (subject.empty() && may(metadata::AclOperation::kDescribeConfigs));
+}
+
+std::string SchemaRights::denial(std::string_view subject) const {
+  return metadata::missing_permission(caller_->user(), metadata::AclOperation::kDescribe,
+                                      metadata::AclResource::kTopic, topic_of_subject(subject));
 }
 
 bool SchemaRights::sees_version(const metadata::Registry::Place& place) {

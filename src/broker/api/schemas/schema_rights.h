@@ -20,6 +20,9 @@ class SchemaRights {
   bool sees_version(const metadata::Registry::Place& place);
   bool sees_schema(std::int32_t id);
 
+  // The error message for a subject that the user does not see. An empty name: the subjects of an id, which stay hidden.
+  std::string denial(std::string_view subject) const;
+
  private:
   const Caller* const caller_;
   const metadata::Registry& registry_;

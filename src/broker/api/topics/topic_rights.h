@@ -9,9 +9,13 @@
 namespace kontiki::broker {
 
 inline QueuePlanner::May topic_rights_of(const CallerRef& caller) {
-  return [caller](metadata::AclOperation operation, metadata::AclResource resource, const std::string& name) {
-    return caller == nullptr || caller->may(operation, resource, name) ||
-           (operation == metadata::AclOperation::kCreate && caller->may_cluster(operation));
+  return [caller](metadata::AclOperation operation, metadata::AclResource resource,
+                  const std::string& name) -> Result<void, std::string> {
+    if (caller == nullptr ||
+        (operation == metadata::AclOperation::kCreate && caller->may_cluster(operation)) ||
+        caller->may(operation, resource, name))
+      return {};
+    return unexpected(caller->denial());
   };
 }
 
