@@ -59,8 +59,10 @@ bool frees_room(const RecordBatchView& batch) {
 
 Offset Moves::needed_from() const {
   Offset first = blocks_.empty() ? share::kOffsetMax : blocks_.begin()->first;
-  for (const MovePlan& plan : plans_)
+  for (const MovePlan& plan : plans_) {
     if (!plan.is_redrive()) first = std::min(first, plan.first_offset());
+    if (!plan.sent_back.empty()) first = std::min(first, plan.sent_back.front().first);
+  }
   return first;
 }
 

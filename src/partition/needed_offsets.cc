@@ -13,6 +13,8 @@ void NeededOffsets::other_runs(Offset from, Offset to, const Run& run) const {
   for (const MovePlan& plan : partition_.moves().plans()) {
     for (const WaitingRecord& record : plan.due) run(record.offset, record.offset + 1);
     for (const share::Part& part : plan.letters) run(part.first, part.last + 1);
+    // A backup finds a redriven job only in its letter, until the target has it.
+    for (const share::Part& sent : plan.sent_back) run(sent.first, sent.last + 1);
   }
   if (rules_.keeps_unfinished) return;
   for (const auto& [group, window] : partition_.share_groups().windows()) {

@@ -37,7 +37,7 @@ void describe_window(PartitionHost& host, const std::string& group, std::size_t 
   shown.lag = progress->lag;
   for (const partition::MovePlan& plan : host.partition().moves().plans()) {
     // A backup and a mirror keep a letter open until its job has arrived.
-    if (plan.group == group && plan.is_redrive() && !host.queue_settings().rules) {
+    if (plan.group == group && !plan.sent_back.empty() && !host.queue_settings().rules) {
       const std::int64_t leaving = plan.sent_back.front().first.value;
       if (shown.moving_offset < 0 || leaving < shown.moving_offset) shown.moving_offset = leaving;
       shown.moving_letters += share::records_in(plan.sent_back);
