@@ -37,7 +37,8 @@ struct RequestContext {
   const CallerRef& caller;    // null if the client may do everything; most handlers need not look at it
   const std::shared_ptr<Throttle>& throttle;  // null while the cluster has no quotas
   const std::string& user;                    // empty if the client needs no login
-  // Unless it is null, a request that lacks a right only sets it. The connection then checks the metadata, and tries again.
+  // Unless it is null, a request that lacks a permission or its subject only sets it.
+  // The connection then checks the metadata, and tries again.
   bool* is_put_off = nullptr;
   std::int16_t version() const { return header.api_version; }
 };

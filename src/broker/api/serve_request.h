@@ -6,6 +6,7 @@
 #include "broker/api/quotas/within_quota.h"
 #include "broker/api/request_rules.h"
 #include "broker/api/topic_ids.h"
+#include "broker/api/unknown_subjects.h"
 #include "broker/shard/shard_context.h"
 #include "kafka/all_messages.h"
 
@@ -72,6 +73,10 @@ template <class Request>
 Result<void, std::string> serve_request(const RequestContext& context, const Slice& body, Reply reply) {
   auto request = kafka::decode<Request>(body, context.version());
   if (!request) return unexpected(std::string(kafka::to_string(request.error())));
+  if (context.is_put_off != nullptr && lacks_subject(context.shard.cluster(), *request)) {
+    *context.is_put_off = true;
+    return {};
+  }
   name_topics(context.shard.cluster(), *request);
   Respond<typename kafka::MessageOf<Request>::Response> respond{std::move(reply), context.header};
   if (context.caller != nullptr || context.shard.options().access.audit) {

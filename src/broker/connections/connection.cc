@@ -328,8 +328,7 @@ void Connection::serve(const Request& request) {
   const std::uint32_t level = shard_.cluster().level();
   if (header.api_key == kafka::ApiKey::kApiVersions) client_.told_level = level;
   if (needs_newer_versions(header, request.body, client_.told_level.value_or(level), level)) return close({});
-  if (!run_handler(request, place, caller_ != nullptr && may_lack_metadata(shard_)))
-    serve_after_check(request, place);
+  if (!run_handler(request, place, may_lack_metadata(shard_))) serve_after_check(request, place);
 }
 
 bool Connection::run_handler(const Request& request, std::uint64_t place, bool may_put_off) {

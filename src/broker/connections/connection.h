@@ -136,7 +136,7 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
   void admit(Request request);
   void enqueue(Request request);
   void serve(const Request& request);
-  // False if it has put the request off, because a right is missing.
+  // False if it has put the request off, because the metadata would refuse it.
   bool run_handler(const Request& request, std::uint64_t place, bool may_put_off);
   void serve_after_check(const Request& request, std::uint64_t place);
   // Whether the client waits for nothing, and has taken every answer.

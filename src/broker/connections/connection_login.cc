@@ -183,7 +183,7 @@ void Connection::serve_after_check(const Request& request, std::uint64_t place) 
   reading_ = true;  // so later requests keep their order
   after_metadata_check([this, request, place](bool is_current) {
     if (!is_current)
-      return close("its user lacks a right, by metadata that may be old; the client may try again");
+      return close("its request would be refused, by metadata that may be old; the client may try again");
     reading_ = false;
     run_handler(request, place, false);
     read_next();

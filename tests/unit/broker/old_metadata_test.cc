@@ -1,6 +1,8 @@
 // A broker whose metadata is old gives no final refusal of a login, a right or a topic.
 
 #include "kafka/messages/metadata.h"
+#include "kafka/messages/redrive_dead_letters.h"
+#include "kafka/messages/schedules.h"
 #include "login.h"
 
 namespace kontiki::broker {
@@ -106,6 +108,25 @@ TEST_P(OldMetadata, ANewRightAndANewTopicCountAfterAPause) {
   come_back();
   EXPECT_EQ(alice.receive<kafka::MetadataRequest>(of_right, 9).topics.at(0).error_code, Error::kNone);
   EXPECT_EQ(admin.receive<kafka::MetadataRequest>(of_topic, 9).topics.at(0).error_code, Error::kNone);
+}
+
+TEST_P(OldMetadata, SchedulesAndRedrivesFindANewQueueAfterAPause) {
+  TestClient planner = world.client(old), sender = world.client(old);
+  enter(planner, "admin");
+  enter(sender, "admin");
+  fall_behind();
+  change(metadata::CreateTopic{"q",
+                               Uuid{{7}},
+                               {{"queue.enable", "true"}, {"errors.deadletterqueue.group.enable", "true"}},
+                               {{World::node_id(other_than(old))}}});
+  const auto planned = planner.send(
+      kafka::ChangeScheduleRequest{"create", {"tick", "q", 0, "", 4000, "", Slice::copy_of(as_bytes("v"))}},
+      0);
+  const auto sent = sender.send(kafka::RedriveDeadLettersRequest{.topic = "q", .target_topic = ""}, 0);
+  come_back();
+  EXPECT_EQ(planner.receive<kafka::ChangeScheduleRequest>(planned, 0).error_code, Error::kNone);
+  EXPECT_EQ(sender.receive<kafka::RedriveDeadLettersRequest>(sent, 0).error_code,
+            Error::kNotLeaderOrFollower);
 }
 
 TEST_P(OldMetadata, ABrokerThatIsCutOffDeniesNoRight) {

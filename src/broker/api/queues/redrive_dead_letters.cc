@@ -10,6 +10,7 @@
 #include "broker/api/queues/open_letters.h"
 #include "broker/api/queues/queue_request.h"
 #include "broker/api/queues/redriven_job.h"
+#include "broker/cluster/metadata_check.h"
 #include "broker/intake/key_places.h"
 #include "broker/queue/queues.h"
 #include "broker/queue/remote_record.h"
@@ -149,7 +150,7 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
         const auto added = letters_.front().content.empty() ? fetch_original() : add(letters_.front());
         if (!fetching_.empty()) return;
         if (added != true && gathered_ > 0) break;
-        if (!added) return refuse(added.error());
+        if (!added) return refuse_unless_behind(added.error());
       }
       ++gathered_;
       gathered_end_ = letters_.front().offset + 1;
@@ -391,6 +392,17 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
 
   void later(void (RedriveRun::*step)()) { shard_.deadlines().after(kLookAgainUs, then(step)); }
 
+  // Newer metadata may have the target, the permission or a higher limit.
+  void refuse_unless_behind(const Refusal& refusal) {
+    if (!may_lack_metadata(shard_) || std::exchange(has_checked_metadata_, true)) return refuse(refusal);
+    check_metadata(shard_, then(&RedriveRun::checked));
+  }
+
+  void checked(bool is_current) {
+    if (is_current) return gather();
+    finish(ErrorCode::kLeaderNotAvailable, "this broker has not caught up with the cluster; try again");
+  }
+
   void refuse(const Refusal& refusal) {
     response_.refused_offset = letters_.front().offset.value;
     finish(refusal.error, refusal.message);
@@ -431,6 +443,7 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
 
   std::vector<Offset> fetching_;  // of the first letter's origin; empty unless a fetch is under way
   bool fetches_singly_ = false;   // after an error, which may belong to any of the offsets
+  bool has_checked_metadata_ = false;
   bool is_over_ = false;
   Deadlines::Id timer_ = Deadlines::Id::kNone;
 };
