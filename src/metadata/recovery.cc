@@ -57,6 +57,8 @@ void Cluster::recover(const Recovery& recovery) {
   next_producer_id_ = next_producer_id_ + recovery.skipped_producer_ids;
   if (level_ >= kLevelOfSchemas && recovery.skipped_producer_ids > 0)
     registry_.edit().skip_ids(recovery.further_schema_ids);
+  if (level_ >= kLevelOfSkippedNumbers && recovery.skipped_producer_ids > 0)
+    registry_.edit().skip_versions(recovery.further_schema_ids);
   constexpr std::int32_t kUsedSchemaIdsMax = 1 << 30;  // with those that recoveries have skipped
   if (recovery.lacks_all_schemas)
     registry_.edit().apply({.action = SchemaChange::kImport, .page = {.highest_id = kUsedSchemaIdsMax}});

@@ -29,6 +29,11 @@ constexpr std::int32_t after_skipped_schema_ids(std::int32_t id) {
   return std::min(id, INT32_MAX - kSkippedSchemaIds) + kSkippedSchemaIds;
 }
 
+// A subject skips as many versions, unless it has had none, or would have too few left.
+constexpr std::int32_t after_skipped_versions(std::int32_t last, std::int32_t further = 0) {
+  return last == 0 || last > INT32_MAX / 2 ? last : after_skipped_schema_ids(last + further);
+}
+
 // The first of each list is the default.
 inline constexpr auto kSchemaTypes = std::to_array<std::string_view>({"AVRO", "JSON", "PROTOBUF"});
 inline constexpr auto kSchemaLevels = std::to_array<std::string_view>(

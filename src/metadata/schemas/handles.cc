@@ -63,6 +63,8 @@ void Cluster::tell_registry(const ChangeMirror& command) {
   // After a promotion of some topics, the source still gives the ids.
   if (!registry().is_copied_by(command.id) || !command.only.empty()) return;
   if (command.step == kForcePromotion) registry_.edit().skip_ids();
+  if (command.step == kForcePromotion && level_ >= kLevelOfSkippedNumbers && registry().follows(command.id))
+    registry_.edit().skip_versions();
   if (command.step == kForcePromotion || command.step == kFinishPromotion)
     registry_.edit().forget_mirror(command.id);
 }

@@ -181,6 +181,14 @@ void Registry::skip_ids(std::int32_t further) {
   highest_id_ = after_skipped_schema_ids(std::min(highest_id_, INT32_MAX - further) + further);
 }
 
+void Registry::skip_versions(std::int32_t further) {
+  ++revision_;
+  for (auto& [name, its] : subjects_) {
+    its.revision = revision_;
+    its.last_version = after_skipped_versions(its.last_version, further);
+  }
+}
+
 void Registry::set_copying(const Uuid& mirror, bool copies) {
   if (copies) return void(opted_out_.erase(mirror));
   opted_out_.insert(mirror);

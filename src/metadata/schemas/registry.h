@@ -49,6 +49,7 @@ class Registry {
   SchemaVerdict check(const SchemaChange& change, std::uint32_t level = 0) const;
   void apply(const SchemaChange& change);  // requires that check() passes
   void skip_ids(std::int32_t further = 0);
+  void skip_versions(std::int32_t further = 0);  // of each subject that has had one
 
   // A mirror copies schemas unless it is told not to. After its first page, the registry takes changes only from mirrors.
   bool is_copied_by(const Uuid& mirror) const { return !opted_out_.contains(mirror); }

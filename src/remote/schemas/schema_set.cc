@@ -173,6 +173,8 @@ Outcome<SchemaSet> missing_schemas(const SchemaSet& wanted, const SchemaSet& own
     const SubjectHead known = own.subjects.contains(name) ? own.subjects.at(name) : SubjectHead();
     const bool is_in_use = name.empty() ? !own.is_blank() : known.settings != SchemaSettings();
     if (restores && is_in_use) head.settings = known.settings;
+    if (restores && head.last_version > known.last_version)
+      head.last_version = after_skipped_versions(head.last_version);
     if (head.settings != known.settings || head.last_version > known.last_version)
       missing.subjects[name] = head;
   }

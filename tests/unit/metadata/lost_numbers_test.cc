@@ -40,6 +40,18 @@ TEST_F(LostNumbers, AnEraSkipsIdsOnceAndOnlyAtItsLevel) {
   EXPECT_EQ(cluster.registry().highest_id(), 2 * kSkippedSchemaIds);
 }
 
+TEST_F(LostNumbers, VersionsAreSkippedFromTheirLevelOn) {
+  apply(ChangeMirror{.name = "m", .id = uuid(1), .from = "a:1"});
+  ASSERT_TRUE(imports({1, 2}, uuid(1)));
+  cluster.recover({.skipped_producer_ids = 1});
+  EXPECT_EQ(cluster.registry().subject("s").last_version, 2);
+  apply(RaiseLevel{kLevelOfSkippedNumbers});
+  apply(ChangeMirror{.step = ChangeMirror::Step::kForcePromotion, .name = "m", .id = uuid(1)});
+  EXPECT_EQ(cluster.registry().subject("s").last_version, 2 + kSkippedSchemaIds);
+  apply_in_era(1, RegisterNode{node_of(1)});
+  EXPECT_EQ(cluster.registry().subject("s").last_version, 2 + 2 * kSkippedSchemaIds);
+}
+
 TEST_F(LostNumbers, AMirrorKeepsTheSchemaOfAVersionThatItReplaces) {
   apply(ChangeMirror{.name = "m", .id = uuid(1), .from = "a:1"});
   ASSERT_TRUE(imports({1, 2}, Uuid()));
