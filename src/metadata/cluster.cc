@@ -457,6 +457,7 @@ void Cluster::execute(const SetTopicConfigs& command, ApplyResult& result) {
   Configs configs = changed(topic.configs, command);
   if (configs == topic.configs) return;
   links_.change_topic(topic.name, topic.configs, configs);
+  note_partitioner(topic, configs);
   topic.configs = std::move(configs);
   result.changes.push_back(ConfigChanged{command.id});
 }

@@ -270,6 +270,11 @@ class Cluster {
   void set_replicas(PartitionInfo& info, Replicas replicas);
   std::map<TopicId, std::vector<TopicId>> lineages() const;
   bool read_lineages(ByteReader& in);
+  // topic_history.cc
+  void note_partitioner(Topic& topic, const Configs& next) const;
+  bool has_topic_history() const;
+  void write_topic_history(ByteWriter& out) const;
+  bool read_topic_history(ByteReader& in);
   std::uint16_t needed_version() const;
   void write_state(ByteWriter& out) const;
   // False, and an unspecified value, on bytes that write_state() does not make.

@@ -145,6 +145,7 @@ void Cluster::execute(const ChangeMirror& command, ApplyResult& result) {
     if (!one.is_copy() || one.copy->mirror != command.id) continue;
     if (!is_whole && !chosen.contains(one.id)) continue;
     one.copy->is_promoted = true;
+    one.copy->is_forced = command.step == MirrorStep::kForcePromotion && level_ >= kLevelOfSkippedNumbers;
     result.changes.emplace_back(ConfigChanged{one.id});
   }
 }

@@ -26,7 +26,8 @@ constexpr std::uint16_t kVersionOfQuotas = 9;
 constexpr std::uint16_t kVersionOfHealing = 10;  // and of kept seeds
 constexpr std::uint16_t kVersionOfMirrors = 11;  // and of schedules
 constexpr std::uint16_t kVersionOfLevel9 = 12;
-constexpr std::uint16_t kVersionMax = kVersionOfLevel9;
+constexpr std::uint16_t kVersionOfTopicHistory = 13;
+constexpr std::uint16_t kVersionMax = kVersionOfTopicHistory;
 
 // What a reassignment ends in must be a partition too.
 bool is_sound(const PartitionInfo& partition) {
@@ -41,6 +42,7 @@ bool is_sound(const PartitionInfo& partition) {
 }  // namespace
 
 std::uint16_t Cluster::needed_version() const {
+  if (has_topic_history()) return kVersionOfTopicHistory;
   if (!registry().is_blank()) return kVersionOfLevel9;
   if (!schedules_.skipping().empty()) return kVersionOfLevel9;
   if (has_mirror_selections()) return kVersionOfLevel9;
@@ -92,6 +94,7 @@ void Cluster::write_state(ByteWriter& out) const {
   if (version >= kVersionOfLevel9) write_mirror_selections(out);
   if (version >= kVersionOfLevel9) writer(lineages());
   if (version >= kVersionOfLevel9) registry().write(out);
+  if (version >= kVersionOfTopicHistory) write_topic_history(out);
 }
 
 Result<void, RestoreError> Cluster::restore(Bytes snapshot) {
@@ -122,6 +125,7 @@ bool Cluster::read_state(ByteReader& in, std::uint16_t version) {
          (version < kVersionOfLevel9 || read_mirror_selections(in)) &&
          (version < kVersionOfLevel9 || read_lineages(in)) &&
          (version < kVersionOfLevel9 || registry_.edit().read(in)) &&
+         (version < kVersionOfTopicHistory || read_topic_history(in)) &&
          (version < kVersionOfBrokerConfigs || version == needed_version()) && in.at_end() &&
          next_producer_id_ >= ProducerId(0);
 }

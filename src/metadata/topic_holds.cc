@@ -28,18 +28,17 @@ bool Cluster::holds_any_topic(std::string_view group) const {
   return at != holds_by_group_.end() && at->first == group;
 }
 
-// The hold of a queue's own group has no partitions, so its time is free to mark the growth. An adopted topic may have an
-// ordinary hold, which shows the growth by its partitions.
+// An adopted topic may have an ordinary hold, which shows the growth by its partitions.
 void Cluster::note_growth(const Topic& topic) {
   if (level_ < kLevelOfGrownQueues || !holds_of(topic.id).contains(topic.name)) return;
   TopicHold& own = holds_.at(topic.id).at(topic.name);
-  if (own == TopicHold{}) own.since_ms = 1;
+  if (own == kHoldOfNewQueue) own = kHoldOfGrownQueue;
 }
 
 bool Cluster::has_grown(const Topic& queue) const {
   const TopicHolds& holds = holds_of(queue.id);
   const auto own = holds.find(queue.name);
-  return level_ >= kLevelOfGrownQueues && own != holds.end() && own->second != TopicHold{} &&
+  return level_ >= kLevelOfGrownQueues && own != holds.end() && own->second != kHoldOfNewQueue &&
          own->second.partitions < std::ssize(queue.partitions);
 }
 

@@ -135,6 +135,8 @@ struct Copy {
   std::string stop_reason = {};
   std::set<std::int32_t> stopped_partitions = {};  // empty: a stop is for the whole topic
   std::vector<TopicId> earlier_ids = {};           // the lineage() of the source, if that was a copy too
+  bool is_forced =
+      false;  // its promotion was forced, so its partitions skip the offsets that the source may have used
 
   // The other ids that dead letters may have for this topic, the newest first.
   std::vector<TopicId> lineage() const;
@@ -151,7 +153,10 @@ struct Topic {
   Configs configs;
   SharedList<PartitionInfo> partitions;  // by partition number
   std::optional<Copy> copy = {};
+  std::uint32_t partitioner_changes = 0;  // of a queue with several partitions, since kLevelOfGrownQueues
 
+  // It rises whenever a key or a token may lead to another partition.
+  std::size_t routing() const { return partitions.size() + partitioner_changes; }
   bool is_copy() const { return copy && !copy->is_promoted; }  // then it refuses all writes
   friend bool operator==(const Topic&, const Topic&) = default;
 };
@@ -162,6 +167,9 @@ struct TopicHold {
   std::int64_t since_ms = 0;    // by the wall clock of the proposer
   friend bool operator==(const TopicHold&, const TopicHold&) = default;
 };
+// A queue's own group reads all partitions from their start, so its hold needs no time. It has one of these two values.
+inline constexpr TopicHold kHoldOfNewQueue{};
+inline constexpr TopicHold kHoldOfGrownQueue{.since_ms = 1};
 using TopicHolds = std::map<std::string, TopicHold, std::less<>>;  // by group
 
 // A user signs requests of SQS with it. The secret is stored as it is, because a signature is checked by making it again.

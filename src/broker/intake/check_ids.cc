@@ -16,8 +16,7 @@ UniqueRule unique_rule(const Arrival& arrival) {
   rule.room = arrival.room;
   if (level < metadata::kLevelOfAddTokens) return rule;
   rule.takes_tokens = true;
-  if (const auto here = arrival.cluster.partition(arrival.id))
-    rule.partitions = here->topic->partitions.size();
+  if (const auto here = arrival.cluster.partition(arrival.id)) rule.routing = here->topic->routing();
   if (rules->unique_until == "finished") rule.of_ids = partition::IdRule::kUntilFinished;
   if (rules->unique_until == "started") rule.of_ids = partition::IdRule::kUntilStarted;
   return rule;

@@ -31,7 +31,7 @@ constexpr std::size_t kIdsForgottenAtOnce = 32'768;
 // False if the header is too short.
 bool read_routed_token(const RecordHeader& header, const UniqueRule& rule, RecordIds& ids) {
   ByteReader in(header.value.value_or(Bytes()));
-  ids.has_old_route = in.fixed<std::uint32_t>() < rule.partitions;
+  ids.has_old_route = in.fixed<std::uint32_t>() < rule.routing;
   if (!in.ok() || in.at_end()) return false;
   ids.token = hash_of_id(in.raw(in.left()));
   return true;
@@ -178,8 +178,9 @@ Result<UniqueBatch, Refusal> find_repeats(const partition::Partition& partition,
     if (has_known_token) ++unique.known_tokens;
     if (known) continue;
     if (has_old_route)
-      return unexpected(Refusal{ErrorCode::kInvalidPartitions,
-                                "the queue has got more partitions: send the request again"});
+      return unexpected(
+          Refusal{ErrorCode::kInvalidPartitions,
+                  "the queue has got more partitions or another partitioner: send the request again"});
     if (id) {
       new_ids.emplace(*id, offset);
       unique.jobs.ids.push_back({*id, stored});

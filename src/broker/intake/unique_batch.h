@@ -27,7 +27,7 @@ struct UniqueRule {
   partition::IdRule of_ids = partition::IdRule::kForTime;
   bool takes_tokens = false;
   StateRoom room = {};
-  std::size_t partitions = 1;  // of the queue
+  std::size_t routing = 1;  // see metadata::Topic
 
   bool takes_ids() const { return window_ms > 0 || partition::is_until(of_ids); }
 };

@@ -11,7 +11,7 @@ void serve(ShardContext& at, KnownTokensCall call, CallDone<KnownTokensCall> don
   const PartitionHost* host = at.is_stopped() ? nullptr : at.host(call.partition);
   if (host == nullptr || !host->serves()) return done(unexpected(CallStatus::kNotLeader));
   const auto ref = at.cluster().partition(call.partition);
-  if (!ref || ref->topic->partitions.size() < call.partitions) return done(unexpected(CallStatus::kBusy));
+  if (!ref || ref->topic->routing() < call.routing) return done(unexpected(CallStatus::kBusy));
   const std::int64_t since_us = at.replicas().all().at(call.partition).since_us;
   KnownTokensCall::Answer answer{.age_ms = (at.clock().monotonic_us() - since_us) / 1000};
   for (std::uint32_t place = 0; place < call.tokens.size(); ++place)

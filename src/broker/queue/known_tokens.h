@@ -1,5 +1,5 @@
 // KnownTokensCall: asks the leader of a queue's partition which tokens it has, since metadata::kLevelOfGrownQueues. A gateway
-// sends it after the queue has got more partitions. See docs/design/unique-jobs.md.
+// sends it after the queue has got more partitions or another partitioner. See docs/design/unique-jobs.md.
 #pragma once
 
 #include "broker/cluster/peer_call.h"
@@ -23,10 +23,10 @@ struct KnownTokensCall {
     static void fields(auto& io, auto& self) { io(self.age_ms, self.known); }
   };
   LogId partition = {};
-  // The leader answers only if it knows of so many. From then on it stores no job that was routed among fewer.
-  std::uint32_t partitions = 0;
+  // The leader answers only if its Topic::routing() has reached this. From then on it stores no job with an older one.
+  std::uint32_t routing = 0;
   std::vector<partition::IdHash> tokens = {};
-  static void fields(auto& io, auto& self) { io(self.partition, self.partitions, self.tokens); }
+  static void fields(auto& io, auto& self) { io(self.partition, self.routing, self.tokens); }
 };
 void serve(ShardContext& at, KnownTokensCall call, CallDone<KnownTokensCall> done);
 

@@ -8,6 +8,7 @@
 #include "gateway/messages/v2_records.h"
 #include "kafka/job_headers.h"
 #include "kafka/partitioner.h"
+#include "metadata/key_partitioner.h"
 #include "metadata/levels.h"
 #include "model/priority.h"
 #include "model/time_headers.h"
@@ -49,6 +50,7 @@ struct JobToAdd {
 struct QueueToWrite : TopicToWrite {
   bool takes_routed_tokens = false;
   bool has_grown = false;
+  std::uint32_t partitioner_changes = 0;
   PartitionsOfTokens stored = {};  // those of this request, while a growth has not settled
 };
 
@@ -134,7 +136,8 @@ void add_token(std::string_view token, const QueueToWrite& queue, NewRecord& rec
   static_assert(kafka::kRoutedTokenHeader.size() + sizeof(std::uint32_t) == kafka::kAddTokenHeader.size());
   if (!queue.takes_routed_tokens) return record.add({kafka::kAddTokenHeader, as_bytes(token)});
   ByteWriter routed;
-  routed.fixed(static_cast<std::uint32_t>(queue.stored.contains(token) ? 0 : queue.topic->partitions.size()));
+  routed.fixed(static_cast<std::uint32_t>(
+      queue.stored.contains(token) ? 0 : queue.topic->partitions.size() + queue.partitioner_changes));
   routed.raw(as_bytes(token));
   record.add({kafka::kRoutedTokenHeader, routed.bytes()});
 }
@@ -213,9 +216,14 @@ Task<QueueToWrite> queue_to_write(Client& client, const std::string& name) {
   if (applied.level < metadata::kLevelOfAddTokens)
     co_await refuse(Code::kConflict,
                     metadata::level_refusal("Adding jobs by this route needs", metadata::kLevelOfAddTokens));
+  // The jobs must take the route that their tokens name.
+  const auto named = kafka::partitioner_named(metadata::key_partitioner_of(applied.configs));
+  const auto cached = client.known_partitioner_of(*topic);
+  if (cached && *cached != named.value_or(kafka::Partitioner::kMurmur2)) client.forget_topics();
   QueueToWrite found{{std::move(topic), std::move(applied.settings)},
                      applied.level >= metadata::kLevelOfGrownQueues,
-                     applied.has_grown};
+                     applied.has_grown,
+                     applied.partitioner_changes};
   co_return found;
 }
 
@@ -249,11 +257,12 @@ Task<Answer> add_jobs(Call& call, std::size_t turn, GrownQueues& grown) {
   const Slice body = co_await call.uncounted_body();
   co_await call.hold_for_all_values(body);
   QueueToWrite queue = co_await queue_to_write(*call.client, call.arguments[0]);
-  if (queue.has_grown && !grown.is_settled(queue.topic)) {
+  if ((queue.has_grown || queue.partitioner_changes > 0) &&
+      !grown.is_settled(queue.topic, queue.partitioner_changes)) {
     std::vector<std::string> tokens;
     const Task<> listing = call.work_on_body(body.size(), [&] { return list_tokens(body.text(), tokens); });
     co_await listing;
-    queue.stored = co_await grown.find(*call.client, queue.topic, tokens);
+    queue.stored = co_await grown.find(*call.client, queue.topic, queue.partitioner_changes, tokens);
   }
   const std::int64_t now_ms = call.services.loop.clock.wall_ms();
   Outbox outbox(*call.client, queue.topic, turn);

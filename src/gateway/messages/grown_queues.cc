@@ -43,23 +43,37 @@ Task<KnownTokensCall::Answer> tokens_in_partition(Client& client, const TopicRef
 
 }  // namespace
 
+std::int64_t GrownQueues::known_for_ms(const Routing& routing, std::int64_t now_ms) {
+  if (first_used_ms_.size() >= kSettledMax) first_used_ms_.clear();
+  return now_ms - first_used_ms_.try_emplace(routing, now_ms).first->second;
+}
+
 Task<PartitionsOfTokens> GrownQueues::find(Client& client, const TopicRef& queue,
+                                           std::uint32_t partitioner_changes,
                                            const std::vector<std::string>& tokens) {
   PartitionsOfTokens found;
   if (tokens.empty()) co_return found;
-  // The last partition is as old as the growth, so no earlier request has used it.
-  const std::size_t last = queue->partitions.size() - 1;
-  KnownTokensCall call{.partitions = static_cast<std::uint32_t>(last + 1)};
-  const KnownTokensCall::Answer newest = co_await tokens_in_partition(client, queue, last, call);
-  if (newest.age_ms > kGrowthSettlesMs) {
+  std::size_t searched = queue->partitions.size();
+  const Routing routing(queue->topic_id, searched + partitioner_changes);
+  KnownTokensCall call{.routing = static_cast<std::uint32_t>(routing.second)};
+  std::int64_t age_ms = 0;
+  if (partitioner_changes > 0) {
+    age_ms = known_for_ms(routing, client.loop().now_us() / kMillisecondUs);
+  } else {
+    // The last partition is as old as the growth, so no earlier request has used it.
+    --searched;
+    const KnownTokensCall::Answer newest = co_await tokens_in_partition(client, queue, searched, call);
+    age_ms = newest.age_ms;
+  }
+  if (age_ms > kGrowthSettlesMs) {
     if (settled_.size() >= kSettledMax) settled_.clear();
-    settled_.emplace(queue->topic_id, last + 1);
+    settled_.insert(routing);
     co_return found;
   }
   for (const std::string& token : tokens) call.tokens.push_back(broker::intake::hash_of_id(as_bytes(token)));
   std::deque<Task<KnownTokensCall::Answer>> asking;
-  for (std::size_t number = 0; number < last; ++number, asking.pop_front()) {
-    while (asking.size() < kTokenCallsAtOnce && number + asking.size() < last)
+  for (std::size_t number = 0; number < searched; ++number, asking.pop_front()) {
+    while (asking.size() < kTokenCallsAtOnce && number + asking.size() < searched)
       asking.push_back(tokens_in_partition(client, queue, number + asking.size(), call));
     const KnownTokensCall::Answer answer = co_await asking.front();
     for (const std::uint32_t place : answer.known)

@@ -1,5 +1,5 @@
-// GrownQueues: finds the partitions that know the tokens of an add, after its queue has got more partitions. Owned by the
-// route of adds, on one gateway's thread. See docs/design/unique-jobs.md.
+// GrownQueues: finds the partitions that know the tokens of an add, after its queue has got more partitions or
+// another partitioner. Owned by the route of adds, on one gateway's thread. See docs/design/unique-jobs.md.
 #pragma once
 
 #include "gateway/cluster/clients.h"
@@ -19,18 +19,23 @@ using PartitionsOfTokens = std::map<std::string, std::int32_t, std::less<>>;
 
 class GrownQueues {
  public:
-  // All tokens from before the queue's last growth have expired.
-  bool is_settled(const TopicRef& queue) const {
-    return settled_.contains({queue->topic_id, queue->partitions.size()});
+  // All tokens from before the queue's last such change have expired.
+  bool is_settled(const TopicRef& queue, std::uint32_t partitioner_changes) const {
+    return settled_.contains({queue->topic_id, queue->partitions.size() + partitioner_changes});
   }
   // It leaves out the unknown tokens. It fails unless the leaders of all partitions answer.
-  Task<PartitionsOfTokens> find(Client& client, const TopicRef& queue,
+  Task<PartitionsOfTokens> find(Client& client, const TopicRef& queue, std::uint32_t partitioner_changes,
                                 const std::vector<std::string>& tokens);
 
  private:
   static constexpr std::size_t kSettledMax = 10'000;  // then all are forgotten
 
-  std::set<std::pair<TopicId, std::size_t>> settled_;  // with the number of partitions
+  using Routing = std::pair<TopicId, std::size_t>;  // see metadata::Topic::routing()
+  std::int64_t known_for_ms(const Routing& routing, std::int64_t now_ms);
+
+  std::set<Routing> settled_;
+  std::map<Routing, std::int64_t>
+      first_used_ms_;  // after a change of the partitioner; bounded as settled_ is
 };
 
 }  // namespace kontiki::gateway

@@ -74,6 +74,22 @@ TEST_F(GrownQueueTest, ARepeatGetsItsFirstAnswer) {
   EXPECT_EQ(stored(), 120);
 }
 
+TEST_F(GrownQueueTest, ARepeatGetsItsFirstAnswerAfterAChangeOfThePartitioner) {
+  grow(1, 5);
+  int first = 0;
+  for (const char* partitioner : {"fnv1a", "murmur2"}) {
+    world_.run_for(160 * sim::kSecond);
+    const std::string answer = add(first, 50);
+    change(metadata::SetTopicConfigs{id_, {{"key.partitioner", partitioner}}, {}});
+    EXPECT_EQ(add(first, 50), answer);
+    first += 50;
+  }
+  EXPECT_EQ(stored(), 100);
+  const metadata::Cluster& cluster = brokers_[0]->shard(0).cluster();
+  metadata::Cluster restored;
+  EXPECT_TRUE(restored.restore(cluster.snapshot().bytes()) && restored == cluster);
+}
+
 TEST_F(GrownQueueTest, AnAttemptFromBeforeTheGrowthStoresNothingAfterIt) {
   kill(2);
   const auto early = begin_add(0, 50);
