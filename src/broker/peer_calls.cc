@@ -15,6 +15,7 @@
 #include "broker/cluster/level_keeper.h"
 #include "broker/cluster/link_probe.h"
 #include "broker/cluster/link_watch.h"
+#include "broker/cluster/orphaned_transactions.h"
 #include "broker/cluster/participants.h"
 #include "broker/cluster/quorum_call.h"
 #include "broker/cluster/refused_topics.h"
@@ -71,6 +72,7 @@ void answer_peer_call(ShardContext& at, const Slice& request, PeerReply reply) {
       &answer_if_it_is<KnownTokensCall>,
       &answer_if_it_is<ReadRecordsCall>,
       &answer_if_it_is<HasBegunCall>,
+      &answer_if_it_is<UnknownProducersCall>,
       &answer_if_it_is<AppliedCall>,
       &answer_if_it_is<BarTopicsCall>,
       &answer_if_it_is<ClockCall>,

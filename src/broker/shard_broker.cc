@@ -9,6 +9,7 @@
 #include "broker/cluster/elections.h"
 #include "broker/cluster/entry_copies_call.h"
 #include "broker/cluster/link_watch.h"
+#include "broker/cluster/orphaned_transactions.h"
 #include "broker/cluster/participants.h"
 #include "broker/replicas/coordinator_host.h"
 #include "broker/replicas/partition_host.h"
@@ -131,6 +132,8 @@ void ShardBroker::begin() {
 void ShardBroker::upkeep() {
   const std::int64_t steady_ms = clock().monotonic_us() / 1000;
   for (const auto& [id, host] : replicas_.all()) host.replica->upkeep(steady_ms);
+  state_budget_.count_indexes(queues().index_bytes());
+  abort_orphaned_transactions(*this);
   deadlines_.after(60'000'000, [this] { upkeep(); });
 }
 

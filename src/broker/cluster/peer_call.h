@@ -59,6 +59,7 @@ enum class PeerCall : std::uint8_t {  // never renumber
   // Since level 10.
   kCompacted = 70,
   kKnownTokens = 71,
+  kUnknownProducers = 75,
 };
 
 enum class CallStatus : std::uint8_t {

@@ -112,6 +112,13 @@ void Queues::upkeep(PartitionHost& host) {
   if (const auto at = ids_.find(host.id()); at != ids_.end()) at->second->upkeep();
 }
 
+std::size_t Queues::index_bytes() const {
+  constexpr std::size_t kIndexedJobBytes = 300;  // with a key of its own, or a timer
+  std::size_t bytes = indexed_jobs_ * kIndexedJobBytes;
+  for (const auto& [id, kept] : ids_) bytes += kept->index().bytes();
+  return bytes;
+}
+
 void Queues::log_start_moved(PartitionHost& host) {
   if (ShareHost* sharing = share_if_any(host)) sharing->note_deleted();
 }

@@ -49,6 +49,7 @@ class Queues final : public QueueEvents {
 
   // The entries of all indexes of the shard, as each has last reported.
   std::size_t& indexed_jobs() { return indexed_jobs_; }
+  std::size_t index_bytes() const;  // an estimate for these entries, and for the indexes of ids
   // Of each queue, since the start. add_queue_usage() drops the queues that are gone.
   std::map<std::string, JobTotals>& job_totals() { return job_totals_; }
 

@@ -23,7 +23,7 @@ class ShardContext;
 // An estimate.
 struct StateBytes {
   std::size_t charged = 0;  // ids, tokens and delayed records: a refusal of new ones stops their growth
-  std::size_t other = 0;  // producers, share groups and aborted transactions: they count only for the warning
+  std::size_t other = 0;    // producers, share groups, indexes and aborted transactions: only for the warning
 
   static StateBytes of(const partition::Partition& partition);
   std::size_t all() const { return charged + other; }
@@ -36,6 +36,8 @@ class StateBudget {
   explicit StateBudget(ShardContext& shard);
 
   void count(LogId log_id, StateBytes bytes);  // replaces the replica's earlier count
+  // The indexes of all queues of the shard take the place of the metadata's log, which has no count of its own.
+  void count_indexes(std::size_t bytes) { count(kMetadataLog, {.other = bytes}); }
   StateBytes of_shard() const { return own_; }
   intake::StateRoom room_of(LogId log_id) const;
 

@@ -12,6 +12,7 @@
 #include "broker/cluster/hand_over_call.h"
 #include "broker/cluster/health.h"
 #include "broker/cluster/level_keeper.h"
+#include "broker/cluster/orphaned_transactions.h"
 #include "broker/cluster/participants.h"
 #include "broker/cluster/quorum_call.h"
 #include "broker/cluster/refused_topics.h"
@@ -200,6 +201,12 @@ TEST(PeerCallBytes, OfTombstonesAndTokens) {
   expect_peer_bytes(KnownTokensCall{LogId(7), 3, {{4, 5}}},
                     "01470700000000000000030000000100000004000000000000000500000000000000", {9, {2}},
                     "010009000000000000000100000002000000");
+}
+
+TEST(PeerCallBytes, OfOrphanedTransactions) {
+  expect_peer_bytes(UnknownProducersCall{LogId(7), {ProducerId(4)}},
+                    "014b0700000000000000010000000400000000000000", {{ProducerId(4)}},
+                    "0100010000000400000000000000");
 }
 
 TEST(PeerCallBytes, SilenceDiffersFromAnyAnswer) {

@@ -83,6 +83,18 @@ TEST_F(StateBudgetTest, AnIdleQueueForgetsManyIdsAtOnce) {
   EXPECT_TRUE(host("a").partition().uniqueness().is_empty());
 }
 
+TEST_F(StateBudgetTest, TheIndexOfALeaderCountsForTheWarning) {
+  const Uuid id{{7}};
+  metadata::MakeQueue queue;
+  queue.created.push_back(
+      {"q", id, {{"queue.enable", "true"}, {"queue.dead.letters", ""}}, {{World::node_id(0)}}});
+  queue.holds.push_back({"q", id});
+  ASSERT_TRUE(world.submit(0, queue));
+  ASSERT_EQ(add("q", kDelay, 200'000, 400), Error::kNone);
+  run(65);
+  EXPECT_EQ(findings(0), "state_high");
+}
+
 TEST_F(StateBudgetTest, ProducersCountOnlyForTheWarning) {
   for (int i = 0; i < 400; ++i)
     host().produce(batch_from(std::vector{record("v")}, {ProducerId(i), 0, 0}), INT64_MAX / 2,
