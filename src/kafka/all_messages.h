@@ -80,6 +80,7 @@
 #include "kafka/messages/share_fetch.h"
 #include "kafka/messages/share_group_describe.h"
 #include "kafka/messages/share_group_heartbeat.h"
+#include "kafka/messages/skip_offsets.h"
 #include "kafka/messages/steer_jobs.h"
 #include "kafka/messages/sync_group.h"
 #include "kafka/messages/take_jobs.h"

@@ -1,5 +1,5 @@
 // Eras: a log that goes back in time continues in a new era of terms, and skips the numbers that it may have given out
-// meanwhile. `kontiki recover` and a start with --accept-old-copy share these distances. See docs/design/eras.md.
+// meanwhile. All ways back share these distances. See docs/design/eras.md.
 #pragma once
 
 #include "model/ids.h"
@@ -12,6 +12,8 @@ namespace kontiki {
 inline constexpr std::uint64_t kSkippedTerms = std::uint64_t{1} << 20;  // the length of an era
 inline constexpr std::int64_t kSkippedOffsets = std::int64_t{1} << 30;
 inline constexpr std::int64_t kSkippedProducerIds = std::int64_t{1} << 40;
+inline constexpr std::int64_t kSkippedOffsetMax = std::int64_t{1}
+                                                  << 52;  // JavaScript counts exactly to twice this
 // Leader epochs and schema ids have 31 bits. Starts use only so many eras, and leave the rest to `kontiki recover`.
 inline constexpr std::uint64_t kErasOfStartsMax = 512;
 
@@ -34,6 +36,11 @@ constexpr std::optional<Term> term_after_copy(Term term, std::int64_t wall_ms) {
 constexpr std::int64_t offsets_skipped_in(Term term) {
   constexpr std::int64_t kOffsetsPerPlace = 1 << 16;
   return kSkippedOffsets + place_in_era(term) * kOffsetsPerPlace;
+}
+
+// The same backup may be restored twice, too.
+constexpr std::int64_t offsets_skipped_at(std::int64_t wall_ms) {
+  return offsets_skipped_in(term_after_copy(Term(), wall_ms).value_or(Term()));
 }
 
 }  // namespace kontiki

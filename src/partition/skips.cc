@@ -32,4 +32,24 @@ bool has_offsets_of_era(const Partition& state, Term term) {
   return epoch >= leader_epoch_of(era_start);
 }
 
+Offset end_of_gaps(const Partition& state) {
+  return state.gaps().is_empty() ? Offset(0) : state.gaps().all().back().to;
+}
+
+Offset first_offset_not_copied(const Partition& state) {
+  const Offset cut = state.copy().cut();
+  for (const OffsetGap& gap : state.gaps().all())
+    if (gap.from < cut && cut <= gap.to) return gap.from;
+  return cut;
+}
+
+EpochEnd epoch_end_for_consumer(const Partition& state, Term term, std::int32_t asked) {
+  const EpochEnd own = state.end_offset_for_epoch(asked);
+  const Offset inherited = std::min(std::max(end_of_gaps(state), state.copy().cut()), state.high_watermark());
+  // In a later era the gaps are this log's own, and the true end of an epoch tells a consumer of its loss.
+  if (asked < 0 || era_of(term) > 0 || inherited == Offset(0)) return own;
+  return {own.end_offset == kNoOffset ? leader_epoch_of(term) : own.leader_epoch,
+          std::max(own.end_offset, inherited)};
+}
+
 }  // namespace kontiki::partition

@@ -82,7 +82,7 @@ def a_cancelled_job_is_not_stuck(scene):
     worker.awaits("start")
     scene.http.post(f"/api/queues/{scene.queue}/jobs/cancel", {"ids": ["cancelled"]})
     worker.awaits("error", kind="LockLost")
-    time.sleep(3)
+    time.sleep(3)  # beyond the time for an aborted handler, in which no event may come
     scene.open("cancelled")
     scene.counts()
     same(worker.events("error", kind="HandlerStuck"), [])

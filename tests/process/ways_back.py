@@ -83,14 +83,13 @@ class WaysBack(MirrorTest):
         self.job = self.take(2)["lost"]
         self.acknowledged.clear()
 
-    def check_numbers(self, is_same_cluster: bool) -> None:
+    def check_numbers(self) -> None:
         for kind, producer in (("new", self.producer()), ("running", self.running)):
             for number in range(3):
                 self.write(producer, f"{kind}-{number}")
         self.assertEqual(set(self.values("orders")), {"kept"} | self.acknowledged)
-        if is_same_cluster:
-            self.reader.resume(self.reader.assignment())
-            self.assertGreaterEqual(self.read_until(self.reader, "running-2"), self.acknowledged)
+        self.reader.resume(self.reader.assignment())
+        self.assertGreaterEqual(self.read_until(self.reader, "running-2"), self.acknowledged)
 
         successor = self.producer("payer")
         successor.begin_transaction()
@@ -101,13 +100,15 @@ class WaysBack(MirrorTest):
         self.assertEqual(self.values("paid"), [])
 
         self.assertGreater(Registry(self.main).add("refunds-value", record(account="int")), self.schema)
+        Registry(self.main).add("orders-value", record(cents="int", fee=("int", 0)))
+        self.assertEqual(Http(self.main).ask("GET", "/subjects/orders-value/versions/2")[0], 404)
+        self.assertEqual(Registry(self.main).get("/subjects/orders-value/versions/1")["version"], 1)
 
         http = Http(self.main)
         self.do("produce jobs", stdin="new\n")
         http.ask("POST", "/queues/jobs/jobs/accept", {"receipts": [self.job["receipt"]]})
-        if is_same_cluster:
-            place = {"partition": 0, "offset": self.job["offset"]}
-            self.assertIn(http.ask("POST", "/api/queues/jobs/jobs/cancel", {"jobs": [place]})[0], (404, 409))
+        place = {"partition": 0, "offset": self.job["offset"]}
+        self.assertIn(http.ask("POST", "/api/queues/jobs/jobs/cancel", {"jobs": [place]})[0], (404, 409))
         self.assertEqual(http.get("/api/queues/jobs/jobs/count")["count"], 2)
         self.assertEqual(set(self.take(2)), {"kept", "new"})
 
@@ -161,7 +162,7 @@ class WaysBack(MirrorTest):
             broker.data = broker.data.with_suffix(".copy")
             broker.options += ["--accept-old-copy", "true"]
         self.start(*brokers)
-        self.check_numbers(is_same_cluster=True)
+        self.check_numbers()
 
     def test_recover(self) -> None:
         survivor, *others = self.begin(1, 2, 3)
@@ -176,7 +177,7 @@ class WaysBack(MirrorTest):
         survivor.data = self.home / "behind"
         self.kontiki("recover", "--data", str(survivor.data), "--abandon", "--yes")
         self.start(survivor)
-        self.check_numbers(is_same_cluster=True)
+        self.check_numbers()
 
     def test_restore(self) -> None:
         self.begin(1)
@@ -186,7 +187,7 @@ class WaysBack(MirrorTest):
         shutil.rmtree(self.main.data)
         with self.without_clients():
             self.do(f"restore {self.home}/backup")
-        self.check_numbers(is_same_cluster=False)
+        self.check_numbers()
 
     def test_forced_promotion(self) -> None:
         self.begin(1)
@@ -196,7 +197,7 @@ class WaysBack(MirrorTest):
         spare.kafka, self.main = self.main.kafka, spare
         self.start(spare)
         self.do("mirror promote old --force")
-        self.check_numbers(is_same_cluster=False)
+        self.check_numbers()
 
     def test_return_of_a_site(self) -> None:
         self.begin(1)
@@ -214,7 +215,7 @@ class WaysBack(MirrorTest):
             self.do("mirror promote old")
         self.assertEqual(Registry(self.main).get("/subjects/orders-value/versions/latest")["id"], newer)
         self.assertEqual(Registry(self.main).get(f"/schemas/ids/{self.schema}")["schema"], lost)
-        self.check_numbers(is_same_cluster=False)
+        self.check_numbers()
 
 
 if __name__ == "__main__":

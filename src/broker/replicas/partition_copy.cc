@@ -4,7 +4,9 @@
 #include "broker/replicas/partition_host.h"
 #include "broker/replicas/queue_events.h"
 #include "broker/shard/shard_context.h"
+#include "model/era.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace kontiki::broker {
@@ -36,13 +38,25 @@ void PartitionHost::promote_in(std::int64_t delay_us) {
     PartitionHost* host = shard.host(id);
     if (host == nullptr) return;
     host->is_promoting_ = is_due(*host);
-    if (!host->is_promoting_) return;
-    host->propose(partition::PromoteCopy{shard.cluster().level() >= metadata::kLevelOfTeamMoves},
-                  shard.clock().monotonic_us() + kPromotionPatienceUs, [host](kafka::ErrorCode) {
-                    host->is_promoting_ = false;
-                    host->promote_in(kPromotionAgainUs);
-                  });
+    if (host->is_promoting_) host->promote();
   });
+}
+
+// The gap stands before the promotion, so no leader takes a write below it, however old its metadata is.
+void PartitionHost::promote() {
+  CommandDone go_on = [this](kafka::ErrorCode error) {
+    is_promoting_ = false;
+    promote_in(error == kafka::ErrorCode::kNone ? 0 : kPromotionAgainUs);
+  };
+  const auto ref = shard_.cluster().partition(id_);
+  // A gap at the log's end may be the source's, with lost messages behind it. So each leader makes its own.
+  if (ref && ref->topic->copy->is_forced && rare_->skipped_in != led_term_) {
+    rare_.edit().skipped_in = led_term_;
+    const Offset end = std::max(partition_.log_end_offset(), partition_.copy().source_start());
+    return skip_to(end + kSkippedOffsets, std::move(go_on));
+  }
+  propose(partition::PromoteCopy{shard_.cluster().level() >= metadata::kLevelOfTeamMoves},
+          shard_.clock().monotonic_us() + kPromotionPatienceUs, std::move(go_on));
 }
 
 bool PartitionHost::is_ready_for_copied(bool is_first) const {

@@ -109,7 +109,7 @@ void PartitionHost::apply(std::span<const Entry> entries) {
     settle_repeats();
     settle_commands(entry.header);
   }
-  if (!partition_.can_produce() && may_need_skip() && !entries.empty()) serve_or_skip(entries.back().header);
+  if (!partition_.can_produce() && may_need_skip()) serve_or_skip();
   if (const StateBytes state = StateBytes::of(partition_); state != state_before)
     shard_.state_budget().count(id_, state);
   if (was_copy) {

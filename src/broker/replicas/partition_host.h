@@ -133,6 +133,11 @@ class PartitionHost final : public ReplicaHost {
   using CommandDone = std::move_only_function<void(kafka::ErrorCode)>;
   bool propose(const partition::Command& command, std::int64_t deadline_us, CommandDone done);
 
+  // partition_skip.cc
+  // Raises the log's end to `end` by a gap. Requires serves(); not while the log applies. The partition serves nobody
+  // meanwhile, as during an election. `done` runs once, and later.
+  void skip_to(Offset end, CommandDone done);
+
   // partition_unique.cc
   void forget_expired_ids();
   bool knows_token(const partition::IdHash& token) const;  // of an applied or a pending batch
@@ -217,12 +222,18 @@ class PartitionHost final : public ReplicaHost {
   // By this shard's metadata.
   enum class CopyRole : std::uint8_t { kNone, kFollows, kStopped, kPromoted };
   void follow_copy_role();
+  void promote();
   void promote_in(std::int64_t delay_us);  // if that is due
   bool refuses_writes() const { return is_copy() && copy_role_ != CopyRole::kPromoted; }
 
   // partition_skip.cc
+  bool is_in_era_of_old_copy() const;
   bool may_need_skip() const;  // then only serve_or_skip() tells the partition that it leads
-  void serve_or_skip(const EntryHeader& applied);
+  bool has_applied_all() const;
+  Offset end_after_skip() const;  // the high watermark if no skip is due
+  void serve_or_skip();
+  void propose_skip_in(std::int64_t delay_us);
+  void end_skip(kafka::ErrorCode error);
 
   ProducerOrder::Now order_now() const;
   void note_refused(const BatchSequence& batch) { order_.note_refused(batch, order_now()); }
@@ -318,11 +329,14 @@ class PartitionHost final : public ReplicaHost {
     partition::RecentEnds ends;
     Offset plain_from = share::kOffsetMax;  // known only while this leads, with the same settings
     Offset batch_without_ids = kNoOffset;
+    Offset skips_to{0};  // these two are set from skip_to() until its answer
+    CommandDone skipped;
+    Term skipped_in;  // for a forced promotion. If it is forgotten too early, the gap only gets longer
     bool awaits_settings = false;  // a check needs newer metadata, and batches wait for it
 
     bool is_empty() const {
       return commands.empty() && events.empty() && held.empty() && joining.empty() && of_version2.empty() &&
-             queue == metadata::QueueSettings() && ends.is_empty();
+             queue == metadata::QueueSettings() && ends.is_empty() && !skipped;
     }
   };
   Lazy<Rare> rare_;

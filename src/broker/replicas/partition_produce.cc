@@ -318,6 +318,7 @@ void PartitionHost::fail_all(kafka::ErrorCode error) {
     for (auto& [producer, joining] : std::exchange(rare->joining, {}))
       for (Queued& waiting : joining.batches) queue.push_back(std::move(waiting));
     rare->of_version2.clear();
+    end_skip(error);
   }
   for (Pending& p : pending) {
     note_refused(p.sequence);

@@ -4,6 +4,7 @@
 #include "broker/replicas/rack_notes.h"
 #include "broker/shard/shard_context.h"
 #include "multiraft/mending.h"
+#include "partition/skips.h"
 
 #include <algorithm>
 
@@ -305,7 +306,7 @@ void PartitionReader::end_of_epoch(const kafka::OffsetForLeaderEpochRequest::Par
   replica()->confirm_lead(
       [this, answer, epoch = want.leader_epoch, done = std::move(done)](bool leads) mutable {
         if (leads) {
-          const auto end = partition_.end_offset_for_epoch(epoch);
+          const auto end = partition::epoch_end_for_consumer(partition_, replica()->term(), epoch);
           answer.leader_epoch = end.leader_epoch;
           answer.end_offset = end.end_offset.value;
         } else {

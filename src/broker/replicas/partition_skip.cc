@@ -1,12 +1,15 @@
-// PartitionHost: a leader that runs with --accept-old-copy skips offsets before it serves in a new era. See docs/design/eras.md.
+// PartitionHost: a leader skips offsets after a start from an old copy, for a restore, and before a forced promotion.
+// See docs/design/eras.md.
 
 #include "base/log.h"
 #include "broker/replicas/partition_host.h"
+#include "broker/replicas/queue_events.h"
 #include "broker/shard/shard_context.h"
 #include "metadata/levels.h"
 #include "model/era.h"
 #include "partition/skips.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -14,11 +17,7 @@ namespace kontiki::broker {
 namespace {
 
 constexpr std::int64_t kOffsetSkipAgainUs = 100'000;
-
-bool leads_log_ending_in(const PartitionHost& host, const EntryHeader& last) {
-  return host.leads() && host.replica()->term() == last.term &&
-         host.replica()->core().last_index() == last.index;
-}
+constexpr std::int64_t kOffsetsSkippedAtOnce = 64 * partition::kBatchOffsetsMax;
 
 std::vector<multiraft::Proposal> offset_skip_entries(const PartitionHost& host, Term term, OffsetGap gap) {
   const std::uint32_t level = host.shard().cluster().level();
@@ -26,14 +25,15 @@ std::vector<multiraft::Proposal> offset_skip_entries(const PartitionHost& host, 
   const auto add = [&](const partition::Command& command) {
     entries.push_back({.kind = EntryKind::kCommand, .payload = partition::encode(command)});
   };
-  if (level >= metadata::kLevelOfShareGroups)
+  if (level >= metadata::kLevelOfShareGroups && era_of(term) > 0)
     for (const auto& command : partition::skip_move_numbers(host.partition(), host.id(), term, gap.from))
       add(command);
-  for (partition::GapBatch& batch : partition::gap_batches(gap, term))
-    entries.push_back({.payload = std::move(batch.bytes), .offset_count = batch.offsets});
+  // The note comes first, so that the repeat of an interrupted skip finds its end.
   partition::NoteGaps noted;
   noted.gaps.add(gap);
   if (level >= metadata::kLevelOfNotedGaps) add(noted);
+  for (partition::GapBatch& batch : partition::gap_batches(gap, term))
+    entries.push_back({.payload = std::move(batch.bytes), .offset_count = batch.offsets});
   if (level < metadata::kLevelOfQueues) return entries;
   // A group without room finishes the gap when its workers come to it.
   share::Groups groups = host.partition().share_groups();
@@ -47,32 +47,68 @@ std::vector<multiraft::Proposal> offset_skip_entries(const PartitionHost& host, 
   return entries;
 }
 
-// A task of its own, because the log may be applying. If the log has grown meanwhile, its new end starts another task.
-void propose_offset_skip(ShardContext& shard, LogId id, const EntryHeader& last, std::int64_t delay_us) {
-  shard.deadlines().after(delay_us, [&shard, id, last] {
-    const PartitionHost* host = shard.is_stopped() ? nullptr : shard.host(id);
-    if (host == nullptr || !leads_log_ending_in(*host, last)) return;
-    const OffsetGap gap{last.next_offset(), last.next_offset() + offsets_skipped_in(last.term)};
-    if (!host->replica()->propose(offset_skip_entries(*host, last.term, gap)))
-      return propose_offset_skip(shard, id, last, kOffsetSkipAgainUs);
-    log(LogLevel::kInfo, "{} may be an old copy, so it skips from offset {} to {}.", host->log_name(),
-        gap.from.value, gap.to.value);
-  });
-}
-
 }  // namespace
 
-bool PartitionHost::may_need_skip() const {
+void PartitionHost::skip_to(Offset end, CommandDone done) {
+  CHECK(serves() && end > partition_.log_end_offset(), "only a leader skips, and only forward");
+  shard_.queue_events().lead_ended(*this);
+  partition_.step_down();
+  fail_all(kafka::ErrorCode::kNotLeaderOrFollower);
+  Rare& rare = rare_.edit();
+  rare.plain_from = share::kOffsetMax;
+  rare.skips_to = end;
+  rare.skipped = std::move(done);
+  propose_skip_in(0);
+}
+
+bool PartitionHost::is_in_era_of_old_copy() const {
   return shard_.options().accept_old_copy && era_of(led_term_) > 0;
 }
 
-void PartitionHost::serve_or_skip(const EntryHeader& applied) {
-  if (applied.term != led_term_ || !leads_log_ending_in(*this, applied)) return;
+bool PartitionHost::may_need_skip() const {
+  return is_in_era_of_old_copy() || rare_->skipped;
+}
+
+// A leader's log ends in its own term.
+bool PartitionHost::has_applied_all() const {
+  return leads() && replica_->term() == led_term_ && replica_->core().last_index() == partition_.applied();
+}
+
+Offset PartitionHost::end_after_skip() const {
+  const Offset end = partition_.high_watermark();
   // A mirror's copy fetches the lost messages again, at their old offsets.
-  if (is_copy() || partition::has_offsets_of_era(partition_, led_term_))
-    partition_.become_leader(led_term_);
-  else
-    propose_offset_skip(shard_, id_, applied, 0);
+  const bool begins_era =
+      is_in_era_of_old_copy() && !is_copy() && !partition::has_offsets_of_era(partition_, led_term_);
+  return std::max({begins_era ? end + offsets_skipped_in(led_term_) : end, rare_->skips_to,
+                   partition::end_of_gaps(partition_)});
+}
+
+void PartitionHost::serve_or_skip() {
+  if (!has_applied_all()) return;
+  if (end_after_skip() > partition_.high_watermark()) return propose_skip_in(0);
+  partition_.become_leader(led_term_);
+  end_skip(kafka::ErrorCode::kNone);
+}
+
+// A task of its own, because the log may be applying. If the log has grown meanwhile, its new end starts another task.
+void PartitionHost::propose_skip_in(std::int64_t delay_us) {
+  shard_.deadlines().after(delay_us, [&shard = shard_, id = id_] {
+    PartitionHost* host = shard.is_stopped() ? nullptr : shard.host(id);
+    if (host == nullptr || host->serves() || !host->has_applied_all()) return;
+    const Offset from = host->partition_.high_watermark();
+    const OffsetGap gap{from, std::min(host->end_after_skip(), from + kOffsetsSkippedAtOnce)};
+    if (!gap.is_valid()) return;
+    if (!host->replica_->propose(offset_skip_entries(*host, host->led_term_, gap)))
+      return host->propose_skip_in(kOffsetSkipAgainUs);
+    log(LogLevel::kInfo, "{} skips from offset {} to {}, because clients may remember these offsets.",
+        host->log_name(), gap.from.value, gap.to.value);
+  });
+}
+
+void PartitionHost::end_skip(kafka::ErrorCode error) {
+  if (!rare_->skipped) return;
+  rare_.edit().skips_to = Offset(0);
+  std::exchange(rare_.edit().skipped, nullptr)(error);
 }
 
 }  // namespace kontiki::broker

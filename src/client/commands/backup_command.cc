@@ -92,6 +92,20 @@ Outcome<void> save_schedules(Session& session, Manifest& manifest) {
   return {};
 }
 
+// A restore skips the offsets up to these ends, and more. A backup without records does not wait for missing leaders.
+void note_partition_ends(Session& session, Manifest& manifest, bool with_records) {
+  std::vector<TopicPartition> unread;
+  for (const SavedTopic& topic : manifest.topics)
+    if (!with_records) std::ranges::move(topic.all_partitions(), std::back_inserter(unread));
+  remote::Offsets ends;
+  if (!unread.empty())
+    ends = session.wait(remote::known_offsets_at(session.client(), unread, remote::kEnd))
+               .value_or(remote::Offsets());
+  for (SavedTopic& topic : manifest.topics)
+    for (const TopicPartition& at : topic.all_partitions())
+      topic.ends.push_back(std::max(topic.read[at.partition].end, remote::offset_in(ends, at)));
+}
+
 // Writes all files, and returns the number of schemas.
 Outcome<std::size_t> save_cluster(Io& io, BackupJob& job, bool with_records) {
   Session& session = job.session;
@@ -119,6 +133,7 @@ Outcome<std::size_t> save_cluster(Io& io, BackupJob& job, bool with_records) {
   if (!schemas) return schemas;
   const auto cluster = session.cluster();
   if (!cluster) return unexpected(cluster.error());
+  note_partition_ends(session, manifest, with_records);
   std::ranges::sort(manifest.topics, {}, &SavedTopic::name);
   saved = check_same_topics(*cluster, manifest);
   if (saved) saved = write_manifest(job.folder, manifest);

@@ -3,6 +3,7 @@
 #include "cli/notice.h"
 #include "client/commands/client_commands.h"
 #include "client/commands/restore_plan.h"
+#include "client/commands/restore_skips.h"
 #include "client/commands/topic_command.h"
 #include "client/records/facts_file.h"
 #include "client/records/record_loader.h"
@@ -10,12 +11,10 @@
 #include "client/records/unfinished_file.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
-#include "kafka/dead_letter.h"
 #include "metadata/levels.h"
 #include "metadata/queue_restoring.h"
 #include "metadata/queue_rules.h"
 #include "metadata/topic_configs.h"
-#include "model/time_headers.h"
 #include "remote/groups.h"
 #include "remote/jobs/schedules.h"
 #include "remote/quotas.h"
@@ -33,21 +32,6 @@
 
 namespace kontiki::client {
 namespace {
-
-// A broker ignores the times that a letter has from its job, but only in a letter that a broker has written.
-void drop_times_of_letter(RecordView& record, const SavedTopic& topic) {
-  const auto is_on = [&](std::string_view setting) {
-    return std::ranges::any_of(topic.settings,
-                               [&](const auto& one) { return one.first == setting && one.second == "true"; });
-  };
-  const auto marks_letter = [](const auto& header) { return header.first == kafka::kLetterOffsetHeader; };
-  if (std::ranges::none_of(record.headers, marks_letter)) return;
-  const bool is_queue = is_on(metadata::kQueueEnable);
-  if (!is_queue && !is_on("record.ttl.enable")) return;
-  std::erase_if(record.headers, [&](const auto& header) {
-    return header.first == kTtlHeader || (is_queue && header.first == kDeliveryDelayHeader);
-  });
-}
 
 using remote::SettingChanges;
 
@@ -79,6 +63,8 @@ class Restore {
         return incomplete(set.error());
     }
     if (const auto set = goes_on() ? set_mark() : Outcome<void>{}; !set) return incomplete(set.error());
+    if (const auto set = goes_on() ? skip_lost_offsets(session_, plan_) : Outcome<void>{}; !set)
+      return incomplete(set.error());
     // Retention starts here, when everything that depends on the records is done. A group can name only a topic that takes dead
     // letters.
     finish_topics(true);
@@ -86,18 +72,18 @@ class Restore {
       if (goes_on()) restore_settings(group);
     finish_topics(false);
     restore_schedules();
-    if (goes_on() && !manifest_.rules.empty() &&
-        succeeded(session_.run(remote::create_rules(session_.client(), manifest_.rules), "add the rule",
-                               "`kontiki acl list` shows which rules were added")))
-      rules_ = manifest_.rules.size();
-    // Quotas come last, since they would slow the restore down.
+    // Quotas would slow the restore down, and the ACLs may lock its user out. So these two come last.
     if (goes_on() && !manifest_.quotas.empty() &&
         succeeded(session_.run(remote::change_quotas(session_.client(), manifest_.quotas), "set the quotas",
                                "`kontiki quota list` shows which quotas were set")))
       quotas_ = manifest_.quotas.size();
     if (!goes_on()) return incomplete(*stop_);
     const std::vector<std::string> users = users_without_password();
-    apply(remote::SettingsOf::kTopic, marked_, unmarking_);
+    if (!manifest_.rules.empty() &&
+        succeeded(session_.run(remote::create_rules(session_.client(), manifest_.rules), "add the rule",
+                               "`kontiki acl list` shows which rules were added")))
+      rules_ = manifest_.rules.size();
+    if (!stop_) remove_mark();
     if (stop_) return incomplete(*stop_);
     print_result(users);
     if (problems_.empty()) return {};
@@ -140,19 +126,23 @@ class Restore {
   }
 
   Outcome<void> load_records(const SavedTopic& topic, const TopicIds& ids) {
-    remote::Offsets reserved;
-    for (std::int32_t number = 0; number < topic.partitions; ++number)
-      if (const std::int64_t count = plan_.offsets.reserved({topic.name, number}); count > 0)
-        reserved[{topic.name, number}] = count;
-    if (topic.records.count == 0 && reserved.empty()) return {};
-    RecordLoader loader(session_, topic.name, io_.err);
+    remote::Offsets bases, starts;
     OffsetRanges present = plan_.begun[topic.name];
+    for (const TopicPartition& at : topic.all_partitions()) {
+      bases[at] = plan_.offsets.base(at);
+      present[at.partition].end -= bases[at];
+      // Other topics keep their gap, so that no consumer's offset is out of range.
+      if (topic.frees_finished() && plan_.offsets.first(at) > 0) starts[at] = plan_.offsets.first(at);
+    }
+    if (topic.records.count == 0 && starts.empty()) return {};
+    if (auto skipped = skip_offsets(session_, bases); !skipped) return skipped;
+    RecordLoader loader(session_, topic.name, io_.err);
     // Empty records take the reserved offsets, and are deleted below.
-    for (const auto& [at, count] : reserved) {
+    for (const auto& [at, start] : starts) {
       RecordView empty;
       empty.topic = topic.name;
       empty.partition = at.partition;
-      for (std::int64_t i = 0; i < count; ++i)
+      for (std::int64_t i = bases[at]; i < start; ++i)
         if (present[at.partition].end-- <= 0)
           if (const auto added = loader.add(empty); !added) return unexpected(added.error());
     }
@@ -174,13 +164,13 @@ class Restore {
     const auto ranges = log_ranges(session_, topic.name);
     if (!ranges) return unexpected(ranges.error());
     for (const auto& [partition, range] : *ranges)
-      if (range.end != plan_.offsets.count({topic.name, partition}))
+      if (range.end != plan_.offsets.end({topic.name, partition}))
         return failed(ExitCode::kRefused,
                       fmt::format("another producer has written to topic '{}'; stop it, and delete the topic",
                                   topic.name));
-    if (reserved.empty()) return {};
+    if (starts.empty()) return {};
     const std::string what = fmt::format("trim topic '{}'", topic.name);
-    return session_.run(remote::delete_records(session_.client(), reserved, what), what);
+    return session_.run(remote::delete_records(session_.client(), starts, what), what);
   }
 
   remote::GroupOffsets translated_offsets(const SavedGroup& group) const {
@@ -190,7 +180,7 @@ class Restore {
       if (group.is_share && !offsets.contains({at.topic, 0}))
         if (const auto topic = topics_.find(at.topic); topic != topics_.end())
           for (std::int32_t number = 0; number < topic->second->partitions; ++number)
-            offsets[{at.topic, number}].offset = 0;
+            offsets[{at.topic, number}].offset = plan_.offsets.first({at.topic, number});
       offsets[at] = {plan_.offsets.translate(at, one.offset), one.metadata};
     }
     return offsets;
@@ -253,6 +243,7 @@ class Restore {
     return read_facts(options_.folder, manifest_, [&](const kafka::SetFactsRequest& saved) -> Outcome<void> {
       const TopicPartition at{saved.topic, saved.partition};
       const std::string what = fmt::format("set the state of queue '{}' ({})", saved.topic, saved.page.kind);
+      next_reserved.try_emplace(at, plan_.offsets.base(at));
       for (const kafka::SetFactsRequest& request :
            {translated(saved, plan_.offsets), ids_without_jobs(saved, plan_.offsets, next_reserved[at])}) {
         if (request.page.from_offset == request.page.end_offset) continue;
@@ -309,6 +300,17 @@ class Restore {
     return change_some(remote::SettingsOf::kTopic, marked_, {{kRestoreMarkSetting, restore_mark(manifest_)}});
   }
 
+  void remove_mark() {
+    if (unmarking_.empty()) return;
+    const auto removed = change_some(remote::SettingsOf::kTopic, marked_, unmarking_);
+    if (removed || rules_ == 0 || removed.error().code != ExitCode::kRefused) return void(succeeded(removed));
+    cli::print_notice(
+        io_.err,
+        "kontiki: the restored ACLs do not let this user remove the restore's mark, which has no effect on the "
+        "topic; an administrator removes it with `kontiki topic alter {} --unset {}`\n",
+        marked_, kRestoreMarkSetting);
+  }
+
   void finish_topics(bool of_dead_letters) {
     for (const SavedTopic& topic : manifest_.topics)
       if (topic.settings.contains(std::string(metadata::kTakesDeadLetters)) == of_dead_letters)
@@ -325,7 +327,10 @@ class Restore {
     const auto target = topics_.find(letters);
     if (target != topics_.end()) finish_topic(*target->second);
     SettingChanges changes = final_settings(topic);
-    if (topic.name == marked_) unmarking_.insert(changes.extract(kRestoreMarkSetting));
+    if (topic.name == marked_) {
+      unmarking_[kRestoreMarkSetting] = changes[kRestoreMarkSetting];
+      changes.erase(kRestoreMarkSetting);
+    }
     if (goes_on()) apply(remote::SettingsOf::kTopic, topic.name, changes);
   }
 

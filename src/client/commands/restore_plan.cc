@@ -78,6 +78,7 @@ class RestorePlanner {
     if (auto checked = check_schedules(); !checked) return checked;
     for (SavedTopic& topic : topics_)
       if (auto checked = check_records(topic); !checked) return checked;
+    if (auto placed = place_records(); !placed) return placed;
     plan_.ranks.settle(plan_.offsets);
     plan_.manifest.has_job_details |= !plan_.ranks.is_empty();
     for (const SavedTopic& topic : topics_) {
@@ -119,6 +120,15 @@ class RestorePlanner {
     const auto absent = std::ranges::find_if(
         topics_, [&](const SavedTopic& topic) { return !plan_.begun.contains(topic.name); });
     if (absent != topics_.end()) return learn_defaults(absent->name);
+    return {};
+  }
+
+  Outcome<void> place_records() {
+    const auto can_skip = session_.run(session_.client().has_level(metadata::kLevelOfSkippedNumbers),
+                                       "list the features of the cluster");
+    if (!can_skip) return unexpected(can_skip.error());
+    plan_.skips_offsets = *can_skip;
+    if (*can_skip) plan_.offsets.avoid_old_offsets(plan_.manifest);
     return {};
   }
 
@@ -241,7 +251,9 @@ class RestorePlanner {
       if (!std::ranges::all_of(loading_settings(),
                                [&](const auto& one) { return values[one.first] == one.second; }))
         plan_.finished.insert(name);
-      if (values[kRestoreMarkSetting] == mark) plan_.marked = name;
+      if (values[kRestoreMarkSetting] != mark) continue;
+      plan_.marked = name;
+      plan_.finished.insert(name);
     }
     // A restore creates all its topics before it finishes one.
     const bool is_last_step = plan_.begun.size() == topics_.size() &&
@@ -257,15 +269,13 @@ class RestorePlanner {
       auto found = log_ranges(session_, name);
       if (!found) return unexpected(found.error());
       ranges = std::move(*found);
-      if (!plan_.finished.contains(name))
-        if (auto read = read_last_records(name, ranges); !read) return read;
     }
     return {};
   }
 
   Outcome<void> read_last_records(const std::string& topic, OffsetRanges ranges) {
     for (auto& [partition, range] : ranges) {
-      if (range.begin != 0 && range.begin != plan_.offsets.reserved({topic, partition}))
+      if (range.begin != 0 && range.begin != plan_.offsets.first({topic, partition}))
         return holds_other_messages(topic);
       range.begin = std::max<std::int64_t>(range.end - 1, range.begin);
     }
@@ -280,12 +290,10 @@ class RestorePlanner {
 
   Outcome<void> check_records(SavedTopic& topic) {
     const std::int64_t retention_ms = topic.retention("retention.ms"), now_ms = wall_clock_ms();
-    const bool is_begun = plan_.begun.contains(topic.name) && !plan_.finished.contains(topic.name);
     std::size_t expired = 0;
     auto read = read_saved_records(options_.folder, topic, [&](const RecordView& record) {
       plan_.offsets.add(record);
       if (!options_.topics.empty()) plan_.schema_marks.add(record);
-      if (is_begun) compare(topic.name, record);
       if (retention_ms >= 0 && record.timestamp_ms >= 0 && now_ms - record.timestamp_ms > retention_ms)
         ++expired;
       return true;
@@ -304,23 +312,34 @@ class RestorePlanner {
   void compare(const std::string& topic, const RecordView& record) {
     const TopicPartition partition{topic, record.partition};
     const auto last = last_.find(partition);
-    if (last != last_.end() && plan_.offsets.count(partition) == plan_.begun[topic][record.partition].end &&
+    if (last != last_.end() &&
+        plan_.offsets.translate(partition, record.offset) + 1 == plan_.begun[topic][record.partition].end &&
         last->second.is_copy_of(RecordPrint::of(record)))
       matching_.insert(partition);
   }
 
-  Outcome<void> check_begun(const SavedTopic& topic) const {
+  Outcome<void> check_begun(const SavedTopic& topic) {
     const auto begun = plan_.begun.find(topic.name);
     if (begun == plan_.begun.end()) return {};
-    const bool is_finished = plan_.finished.contains(topic.name);
+    // The mark names the backup, and says that all records are loaded.
+    const bool is_finished = plan_.finished.contains(topic.name) || !plan_.marked.empty();
     if (std::ssize(begun->second) != topic.partitions)
       return is_finished ? exists_already(topic.name) : holds_other_messages(topic.name);
+    if (!is_finished) {
+      if (auto read = read_last_records(topic.name, begun->second); !read) return read;
+      auto compared = read_saved_records(options_.folder, topic, [&](const RecordView& record) {
+        compare(topic.name, record);
+        return true;
+      });
+      if (!compared) return compared;
+    }
     for (const auto& [number, range] : begun->second) {
-      if (!plan_.finished.empty() && range.end < plan_.offsets.count({topic.name, number}))
+      if (!plan_.finished.empty() && range.end < plan_.offsets.end({topic.name, number}))
         return exists_already(*plan_.finished.begin());
-      if (!is_finished && range.end > plan_.offsets.reserved({topic.name, number}) &&
-          !matching_.contains({topic.name, number}))
-        return holds_other_messages(topic.name);
+      const TopicPartition at{topic.name, number};
+      const bool has_records =
+          range.end > plan_.offsets.first(at) || (range.end <= plan_.offsets.base(at) && last_.contains(at));
+      if (!is_finished && has_records && !matching_.contains(at)) return holds_other_messages(topic.name);
     }
     return {};
   }
@@ -343,7 +362,7 @@ NamedValues loading_settings() {
           {"retention.bytes", "-1"},
           {"max.message.bytes", std::to_string(limits::kRequestBytesMax)},
           {"message.timestamp.type", "CreateTime"},
-          {kRestoreMarkSetting, std::to_string(Syntax::kLongMax)}};
+          {"message.timestamp.after.max.ms", std::to_string(Syntax::kLongMax)}};
 }
 
 std::string restore_mark(const Manifest& manifest) {

@@ -30,8 +30,8 @@ struct RestoreOptions {
 
 // While the records are loaded, a topic accepts every one of them unchanged and deletes none.
 NamedValues loading_settings();
-// The mark is a value of this setting that limits nothing, and that differs from backup to backup.
-inline constexpr const char* kRestoreMarkSetting = "message.timestamp.after.max.ms";
+// The mark is a huge value of this setting, which has no effect. It differs from backup to backup.
+inline constexpr const char* kRestoreMarkSetting = "flush.ms";
 std::string restore_mark(const Manifest& manifest);
 
 struct RestorePlan {
@@ -41,6 +41,7 @@ struct RestorePlan {
   std::set<std::string> deep_queues = {};  // the state of their jobs is too large for the memory
   RestoredRanks ranks = {};
   SchemaMarks schema_marks = {};                   // of the records, if topics are chosen
+  bool skips_offsets = false;                      // the cluster can
   bool takes_facts = false;                        // the cluster
                                                    // The work of an interrupted restore.
   std::map<std::string, OffsetRanges> begun = {};  // topics that exist, and their records

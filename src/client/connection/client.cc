@@ -133,7 +133,7 @@ Outcome<std::unique_ptr<Client>> Client::connect(rd_kafka_type_t type, const std
   // Else a member of a group finds added partitions after five minutes.
   if (std::ranges::any_of(settings, [](const auto& one) { return one.first == "group.id"; }))
     all.emplace_back("topic.metadata.refresh.interval.ms", std::to_string(kNewPartitionsPeriod.count()));
-  // Likewise for a producer.
+  // Else a producer finds added partitions after five minutes.
   if (type == RD_KAFKA_PRODUCER) all.emplace_back("topic.metadata.refresh.interval.ms", "30000");
   // Else librdkafka spins on a core while an idempotent producer has five batches of a partition under way.
   const auto turns_off = [](const auto& one) {

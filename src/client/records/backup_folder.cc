@@ -65,6 +65,10 @@ SavedTopic saved_topic(const JsonFields& fields) {
       const auto earlier = one.is_string() ? Uuid::parse(one.get_string()) : std::nullopt;
       earlier ? earlier_ids.push_back(*earlier) : fields.reject("earlier_ids", "a list of ids of topics");
     }
+  std::vector<std::int64_t> ends;
+  if (fields.has("ends"))
+    for (const json::value& one : fields.array("ends"))
+      one.is_int64() ? ends.push_back(one.get_int64()) : fields.reject("ends", "a list of offsets");
   return {std::string(fields.text("topic")),
           count_field(fields, "partitions", 1),
           count_field(fields, "replication_factor", 1),
@@ -73,7 +77,8 @@ SavedTopic saved_topic(const JsonFields& fields) {
           saved_tally(fields),
           id,
           fields.flag("only_waiting"),
-          std::move(earlier_ids)};
+          std::move(earlier_ids),
+          std::move(ends)};
 }
 
 SavedGroup saved_group(const JsonFields& fields, std::string& error) {
@@ -182,6 +187,7 @@ Outcome<void> write_manifest(const std::string& folder, const Manifest& manifest
                       {"crc32c", topic.records.crc},
                       {"topic_id", topic.id ? json::value(topic.id->text()) : json::value()},
                       {"earlier_ids", topic_ids_json(topic.earlier_ids)},
+                      {"ends", json::array(topic.ends.begin(), topic.ends.end())},
                       {"only_waiting", topic.has_only_waiting}});
   for (const SavedGroup& group : manifest.groups) {
     json::array offsets;

@@ -40,8 +40,9 @@ struct SavedTopic {
   RecordTally records;
   std::optional<Uuid> id = {};    // none in format 1, and for an old Kafka
   bool has_only_waiting = false;  // it has a delivery.topic, and no delivered or cancelled message was saved
-  std::vector<Uuid> earlier_ids = {};  // of the topics from which mirrors had copied it
-  OffsetRanges read = {};              // while a backup runs: the offsets whose records it has saved
+  std::vector<Uuid> earlier_ids = {};   // of the topics from which mirrors had copied it
+  std::vector<std::int64_t> ends = {};  // of its partitions; 0 or missing where one is not known
+  OffsetRanges read = {};               // while a backup runs: the offsets whose records it has saved
 
   std::vector<TopicPartition> all_partitions() const;
   std::string value_of(std::string_view setting) const;  // its own or the inherited one; else empty

@@ -1,4 +1,4 @@
-// What the headers of fetched batches tell a backup beyond their records. Pure.
+// A backup counts removed and committed records by the headers of fetched batches. Pure.
 #pragma once
 
 #include "base/slice.h"

@@ -1,6 +1,12 @@
 #include "client/records/record_loader.h"
 
+#include "kafka/dead_letter.h"
+#include "metadata/queue_rules.h"
+#include "model/time_headers.h"
+
 #include <fmt/format.h>
+
+#include <algorithm>
 
 namespace kontiki::client {
 namespace {
@@ -51,6 +57,20 @@ Outcome<void> RecordLoader::open_outbox() {
 unexpected<Failure> RecordLoader::not_loaded(const tasks::Problem& problem) {
   return failed(ExitCode::kNotDelivered, fmt::format("topic '{}' has not acknowledged all messages: {}",
                                                      topic_, session_.failure(problem).message));
+}
+
+void drop_times_of_letter(RecordView& record, const SavedTopic& topic) {
+  const auto is_on = [&](std::string_view setting) {
+    return std::ranges::any_of(topic.settings,
+                               [&](const auto& one) { return one.first == setting && one.second == "true"; });
+  };
+  const auto marks_letter = [](const auto& header) { return header.first == kafka::kLetterOffsetHeader; };
+  if (std::ranges::none_of(record.headers, marks_letter)) return;
+  const bool is_queue = is_on(metadata::kQueueEnable);
+  if (!is_queue && !is_on("record.ttl.enable")) return;
+  std::erase_if(record.headers, [&](const auto& header) {
+    return header.first == kTtlHeader || (is_queue && header.first == kDeliveryDelayHeader);
+  });
 }
 
 }  // namespace kontiki::client

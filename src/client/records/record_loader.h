@@ -3,6 +3,7 @@
 #pragma once
 
 #include "client/connection/session.h"
+#include "client/records/backup_folder.h"
 #include "client/records/record_format.h"
 #include "client/terminal/progress.h"
 #include "remote/produce/producer.h"
@@ -39,5 +40,8 @@ class RecordLoader {
   std::uint64_t loaded_ = 0;
   std::int32_t throttle_ms_ = 0;
 };
+
+// A broker ignores the times that a letter has from its job, but only in a letter that a broker has written.
+void drop_times_of_letter(RecordView& record, const SavedTopic& topic);
 
 }  // namespace kontiki::client

@@ -1,5 +1,7 @@
 #include "client/records/restored_offsets.h"
 
+#include "model/era.h"
+
 #include <algorithm>
 #include <iterator>
 
@@ -43,11 +45,34 @@ void RestoredOffsets::add(const RecordView& record) {
       record.offset - partition.count != partition.runs.back().saved - partition.runs.back().restored)
     partition.runs.push_back({record.offset, partition.count});
   ++partition.count;
+  partition.saved_end = std::min(record.offset, kSkippedOffsetMax) + 1;
   const auto letter = share_letter_in(record);
   const auto origin = letter ? topics_.find(letter->topic) : topics_.end();
   if (origin == topics_.end() || (letter->topic_id && origin->second.id)) return;
   origin->second.needs_dates = true;
   origin->second.partitions[letter->partition].timestamps.emplace(letter->offset, 0);
+}
+
+void RestoredOffsets::avoid_old_offsets(const Manifest& manifest) {
+  remote::Offsets of_groups;  // an older backup has no ends
+  for (const SavedGroup& group : manifest.groups)
+    for (const auto& [at, one] : group.offsets)
+      if (one.offset < kSkippedOffsetMax / 2) of_groups[at] = std::max(of_groups[at], one.offset);
+  for (const SavedTopic& topic : manifest.topics)
+    for (const TopicPartition& at : topic.all_partitions()) {
+      Partition& its = topics_.at(topic.name).partitions[at.partition];
+      const std::int64_t aligned = its.saved_end - its.count;
+      const std::int64_t known =
+          at.partition < std::ssize(topic.ends) ? topic.ends[at.partition] : of_groups[at];
+      its.saved_end = std::max(its.saved_end, std::min(known, kSkippedOffsetMax));
+      // Requests name a job by its offset, so that offset must not go to another job.
+      const bool moves_away = topic.frees_finished() && (its.runs.size() > 1 || aligned < 0);
+      its.base = moves_away ? its.saved_end + kSkippedOffsets : std::max<std::int64_t>(aligned, 0);
+    }
+}
+
+std::int64_t RestoredOffsets::used_end(const TopicPartition& partition) const {
+  return std::max(end(partition), partition_at(partition).saved_end);
 }
 
 bool RestoredOffsets::needs_dates(const std::string& topic) const {
@@ -75,10 +100,10 @@ std::int64_t RestoredOffsets::count(const TopicPartition& partition) const {
 std::int64_t RestoredOffsets::translate(const TopicPartition& partition, std::int64_t offset) const {
   const Partition& found = partition_at(partition);
   const auto next = std::ranges::upper_bound(found.runs, offset, {}, &Run::saved);
-  if (next == found.runs.begin()) return found.reserved;
+  if (next == found.runs.begin()) return found.base + found.reserved;
   const Run& run = *std::prev(next);
   const std::int64_t size = (next == found.runs.end() ? found.count : next->restored) - run.restored;
-  return run.restored + std::min(offset - std::max<std::int64_t>(run.saved, 0), size);
+  return found.base + run.restored + std::min(offset - std::max<std::int64_t>(run.saved, 0), size);
 }
 
 bool RestoredOffsets::has_original(const kafka::DeadLetter& letter, std::int64_t letter_ms) const {

@@ -1,5 +1,6 @@
 // RestoredOffsets: where the records of a backup lie after a restore, and what becomes of the dead letters that name them.
-// A restored partition begins behind its reserved offsets, and has no gaps. Pure; owned by one `kontiki restore`.
+// A restored partition has a gap up to its base, then its reserved offsets, and then its records in a row.
+// Pure; owned by one `kontiki restore`.
 //
 // It takes 16 bytes for each gap in the saved offsets, and a map entry for each letter that has no topic id.
 #pragma once
@@ -20,7 +21,7 @@ class RestoredOffsets {
  public:
   explicit RestoredOffsets(const std::vector<SavedTopic>& topics);
 
-  // Before add(): so many offsets lie before the first record. count() and translate() include them.
+  // Before add(): so many offsets lie between the base and the first record.
   void reserve(const TopicPartition& partition, std::int64_t offsets);
   std::int64_t reserved(const TopicPartition& partition) const { return partition_at(partition).reserved; }
   // Takes every saved record once, each partition in order.
@@ -29,8 +30,17 @@ class RestoredOffsets {
   bool needs_dates(const std::string& topic) const;
   void date(const RecordView& record);
 
-  std::int64_t count(const TopicPartition& partition) const;
-  // The number of saved records before the offset.
+  // After add(), for a cluster that can skip offsets. It chooses the bases, which are 0 otherwise. Records with consecutive
+  // offsets keep them. Other jobs move above all old offsets, and other messages move up to the last one.
+  void avoid_old_offsets(const Manifest& manifest);
+
+  std::int64_t base(const TopicPartition& partition) const { return partition_at(partition).base; }
+  std::int64_t first(const TopicPartition& partition) const { return base(partition) + reserved(partition); }
+  std::int64_t count(const TopicPartition& partition) const;  // of the reserved offsets and the records
+  std::int64_t end(const TopicPartition& partition) const { return base(partition) + count(partition); }
+  // Behind all restored offsets, and all offsets that the backup has seen in the old cluster.
+  std::int64_t used_end(const TopicPartition& partition) const;
+  // The place of the first saved record from the offset on, or end().
   std::int64_t translate(const TopicPartition& partition, std::int64_t offset) const;
 
   // Makes a letter of a share group name the restored record, and leaves other records alone. A letter that only points to a
@@ -41,12 +51,14 @@ class RestoredOffsets {
  private:
   struct Run {  // of records in a row
     std::int64_t saved;
-    std::int64_t restored;
+    std::int64_t restored;  // counted from the base
   };
   struct Partition {
     std::vector<Run> runs;
     std::int64_t count = 0;
     std::int64_t reserved = 0;
+    std::int64_t base = 0;
+    std::int64_t saved_end = 0;
     std::map<std::int64_t, std::int64_t> timestamps;  // by offset
   };
   struct Topic {

@@ -15,7 +15,7 @@
 
 namespace kontiki::client {
 
-// What all savers of one backup share.
+// The state that all savers of one backup share.
 struct BackupJob {
   Session& session;
   std::FILE* err;

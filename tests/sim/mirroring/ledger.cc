@@ -1,5 +1,7 @@
 #include "sim/mirroring/ledger.h"
 
+#include "model/era.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -44,6 +46,7 @@ void Ledger::judge_shown(const Shown& shown) {
 }
 
 std::int64_t Ledger::copied_end(const Place& place, std::int64_t end) const {
+  if (forced_cuts.contains(place)) end = std::min(end, forced_cuts.at(place));
   for (const auto& [value, shown] : shown_)
     if (const auto known = sent.find(value);
         shown.place == place && known != sent.end() && known->second.is_native)
@@ -71,6 +74,9 @@ void Ledger::judge(const Place& place, const Reading& copy) {
   for (const auto& [value, shown] : shown_) {
     if (shown.place != place) continue;
     judge_shown(shown);
+    if (forced_cuts.contains(place) && shown.record.offset >= end && shown.record.offset < kSkippedOffsets)
+      unsafe(place, fmt::format("gives {} the offset {}, which its source may have used", value,
+                                shown.record.offset));
     if (const auto known = sent.find(value);
         known != sent.end() && !known->second.is_native && shown.record.offset >= end)
       unsafe(place, fmt::format("has the source's {} at offset {}, behind its own records", value,

@@ -57,6 +57,7 @@ class Ledger {
   std::map<Place, std::int64_t> trimmed_below;      // as far as it was asked for
   std::map<Place, std::int64_t> highest_commits;    // likewise
   bool may_be_promoted = false;
+  std::map<Place, std::int64_t> forced_cuts;  // the starts of the gaps of a forced promotion
 
  private:
   struct Shown {

@@ -3,6 +3,7 @@
 #include "base/log.h"
 #include "broker/replicas/partition_host.h"
 #include "kafka/messages/mirrors.h"
+#include "partition/skips.h"
 #include "sim/cluster/process_exit.h"
 #include "sim/mirroring/loads.h"
 #include "sim/mirroring/site.h"
@@ -327,10 +328,25 @@ class MirrorRun {
     return places;
   }
 
+  // False while a replica lacks the promotion.
+  bool note_forced_cuts() {
+    BrokerCluster& cluster = target_.cluster();
+    for (const Place& place : places_of(target_))
+      for (std::size_t i = 0; i < cluster.size(); ++i) {
+        const broker::PartitionHost* host = cluster.host(i, *cluster.group(place.topic, place.partition));
+        if (host == nullptr) continue;
+        if (host->is_copy()) return false;
+        if (host->partition().copy().is_promoted())
+          ledger_.forced_cuts[place] = partition::first_offset_not_copied(host->partition()).value;
+      }
+    return true;
+  }
+
   Task<> audit() {
     // No record of the source belongs into the target's own topic.
     for (auto& [value, record] : ledger_.sent)
       if (record.place.topic == kOwnTopic && !record.is_native) record.fate = SentRecord::Fate::kNeverShown;
+    while (is_forced_ && !note_forced_cuts()) co_await pause(200'000);
     std::map<Place, Reading> copies;
     std::map<Place, std::int64_t> ends_of_jobs;
     for (const Place& place : places_of(target_)) {

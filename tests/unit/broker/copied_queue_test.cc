@@ -130,7 +130,7 @@ TEST_F(CopiedQueueTest, AScheduleRestsAndRepeatsNoCopiedTime) {
   copy(1, 1, partition::schedule_stamp(Index(777), created_ms + 4000));
   promote();
   run(1);
-  EXPECT_EQ(end(), 2) << "the second time, which had not arrived";
+  EXPECT_EQ(host().partition().messages_from(Offset(0)), 2) << "the second time, which had not arrived";
   EXPECT_EQ(ask(kafka::ChangeScheduleRequest{"delete", {"tick"}, -1, id}).error_code,
             ErrorCode::kPolicyViolation);
 }

@@ -12,6 +12,7 @@
 #include "kafka/messages/mirrors.h"
 #include "kafka/messages/redrive_dead_letters.h"
 #include "kafka/messages/take_jobs.h"
+#include "model/era.h"
 #include "model/record_headers.h"
 #include "source_batches.h"
 #include "world.h"
@@ -69,9 +70,10 @@ class CopiesTest : public testing::Test {
                                              const std::string& topic = "t") {
     return ask(copying(source::fetched(0, batches), topic), 0, topic).partitions.at(0);
   }
-  void promote(std::size_t at = 0) {
+  void promote(std::size_t at = 0, bool waits = true) {
     const kafka::MirrorsRequest request{.action = kafka::MirrorsRequest::kForcePromotion, .name = "old"};
     EXPECT_EQ(world.client(at).call(request, 0).error_code, ErrorCode::kNone);
+    if (waits) run(1);  // for the skip of offsets
   }
   kafka::ProduceResponse::Partition write(const std::string& value, ProducerStamp producer = {}) {
     return only(ask(produce_of("t", 0, batch_of({value}, producer, now_ms())), kProduceVersion));
@@ -149,7 +151,8 @@ TEST_F(CopiesTest, ACopyRefusesEveryWrite) {
   EXPECT_EQ(values(), (Values{"0", "1"}));
   promote();
   run(1);
-  EXPECT_EQ(write("new", {ProducerId(0), 0, 0}).base_offset, 3) << "the source's producer 0 is another one";
+  EXPECT_EQ(write("new", {ProducerId(0), 0, 0}).base_offset, kSkippedOffsets + 3)
+      << "the source's producer 0 is another one";
   EXPECT_EQ(values(), (Values{"0", "1", "moved", "new"}));
 }
 
@@ -209,7 +212,7 @@ TEST_F(CopiesTest, ALeaderThatWasDownPromotesItsPartition) {
   copy({source::batch(0, 1)});
   const std::size_t first = leader();
   world.crash(first);
-  promote(other_than(first));
+  promote(other_than(first), false);
   for (std::size_t i = 0; i < 3; ++i)
     if (world.runs(i)) world.crash(i);
   for (std::size_t i = 0; i < 3; ++i) world.start(i);
@@ -221,7 +224,7 @@ TEST_F(CopiesTest, ALeaderThatWasDownPromotesItsPartition) {
         return false;
     return true;
   }));
-  EXPECT_EQ(write("new").base_offset, 1);
+  EXPECT_GT(write("new").base_offset, kSkippedOffsets);
 }
 
 TEST_F(CopiesTest, AStoppedCopyStaysAsItIs) {
@@ -256,7 +259,7 @@ TEST_F(CopiesTest, RetentionRestsUntilThePromotion) {
   run(150);
   EXPECT_EQ(copy({}).start_offset, 0);
   promote();
-  EXPECT_TRUE(world.wait([&] { return world.host(0, "t", 0)->log_start() == Offset(3); }, 300 * kSecond));
+  EXPECT_TRUE(world.wait([&] { return world.host(0, "t", 0)->log_start() >= Offset(3); }, 300 * kSecond));
 }
 
 TEST_F(CopiesTest, AQueueGivesOutOnlyItsUnfinishedJobsAfterThePromotion) {

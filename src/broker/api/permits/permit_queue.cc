@@ -10,6 +10,7 @@
 #include "kafka/messages/list_jobs.h"
 #include "kafka/messages/redrive_dead_letters.h"
 #include "kafka/messages/set_unfinished.h"
+#include "kafka/messages/skip_offsets.h"
 #include "kafka/messages/steer_jobs.h"
 
 #include <string>
@@ -57,6 +58,10 @@ Permit<kafka::ListUnfinishedResponse> permit(const CallerRef& caller, kafka::Lis
 
 Permit<kafka::ListFactsResponse> permit(const CallerRef& caller, kafka::ListFactsRequest& request) {
   return need_topic<kafka::ListFactsResponse>(caller, AclOperation::kRead, request.topic);
+}
+
+Permit<kafka::SkipOffsetsResponse> permit(const CallerRef& caller, kafka::SkipOffsetsRequest& request) {
+  return need_topic<kafka::SkipOffsetsResponse>(caller, AclOperation::kAlterConfigs, request.topic);
 }
 
 Permit<kafka::SetFactsResponse> permit(const CallerRef& caller, kafka::SetFactsRequest& request) {

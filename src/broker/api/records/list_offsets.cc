@@ -10,6 +10,7 @@
 #include "broker/replicas/replicas.h"
 #include "broker/shard/gather.h"
 #include "broker/shard/shard_context.h"
+#include "partition/skips.h"
 
 #include <deque>
 #include <memory>
@@ -40,7 +41,7 @@ void look_up(ShardContext& shard, ListOffsetsLookup& lookup) {
     if (wants_cut) want.timestamp = -1;
     lookup.answer = host->reader().list_offsets(want, lookup.version, lookup.isolation_level, lookup.search);
     if (wants_cut && lookup.answer.error_code == kafka::ErrorCode::kNone) {
-      lookup.answer.offset = host->partition().copy().cut().value;
+      lookup.answer.offset = partition::first_offset_not_copied(host->partition()).value;
       if (host->is_copy())
         lookup.answer.error_code = kafka::ErrorCode::kLeaderNotAvailable;  // its log lacks the promotion
     }
