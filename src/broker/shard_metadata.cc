@@ -18,6 +18,7 @@
 #include "broker/shard/shard_partitions.h"
 #include "broker/shard_broker.h"
 #include "metadata/names.h"
+#include "metadata/result_topics.h"
 #include "metadata/topic_configs.h"
 
 #include <algorithm>
@@ -301,14 +302,16 @@ void ShardBroker::leadership_changed(const multiraft::Leadership& leadership) {
 }
 
 // The mover asks again for as long as the topic is missing.
-Result<void, std::string> ShardBroker::create_dead_letter_topic(const std::string& name) {
+Result<void, std::string> ShardBroker::create_target_topic(const std::string& name, bool is_for_results) {
   constexpr std::int64_t kTimeoutUs = 1'000'000;
   const ClusterView view = view_of(*this);
   auto command = TopicPlanner(view, options_, prng()).create_default(name);
   if (!command) return unexpected(command.error().message);
-  submit(std::move(*command), kTimeoutUs, [name](SubmitResult result) {
+  // The planner has done this, unless the queue's rule has ended while results wait.
+  if (is_for_results) metadata::complete_results_topic(0, command->configs);
+  submit(std::move(*command), kTimeoutUs, [name, is_for_results](SubmitResult result) {
     if (explain(result).code == kafka::ErrorCode::kNone)
-      log(LogLevel::kInfo, "Created the topic {} for dead letters.", name);
+      log(LogLevel::kInfo, "Created the topic {} for {}.", name, is_for_results ? "results" : "dead letters");
   });
   return {};
 }

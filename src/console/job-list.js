@@ -6,6 +6,7 @@ import { count, duration, localTime } from "./format.js";
 import { input, valuesOf } from "./forms.js";
 import { jobButtons } from "./job-changes.js";
 import { filterForm, filterQuery, isNarrowed, sweepButtons } from "./job-filter.js";
+import { progressOf } from "./job-reports.js";
 import { fetchJob, findJob, lockOf, nameOf, outcomeOf, priorityOf, showJob, triesOf, waitOf } from "./job-view.js";
 import { lineOf } from "./message-view.js";
 import { explain, toast } from "./page.js";
@@ -23,7 +24,10 @@ const REQUESTS_MAX = 10; // for one page; the broker may answer with fewer jobs 
 /** The meaning of each state, and the column that only it has. @type {Record<State, [string, Column?]>} */
 const STATES = {
   ready: ["A worker can take these jobs."],
-  locked: ["Workers have these jobs now.", { title: "Locked by", kind: "wide", cell: lockOf }],
+  locked: [
+    "Workers have these jobs now.",
+    { title: "Locked by", kind: "wide", cell: (job) => [lockOf(job), progressOf(job, false)] },
+  ],
   waiting: ["These jobs wait for a time, or for their key.", { title: "Waits for", kind: "wide", cell: waitOf }],
   retrying: [
     "These jobs have failed or were snoozed, and wait for their next try.",

@@ -4,6 +4,7 @@ import { h } from "./dom.js";
 import { fetchMessage } from "./downloads.js";
 import { count, duration, localTime, zone } from "./format.js";
 import { openDialog } from "./forms.js";
+import { progressOf, resultSection } from "./job-reports.js";
 import { contentSections } from "./message-view.js";
 import { actions, badge, copyButton, facts, muted, named, section } from "./widgets.js";
 
@@ -80,11 +81,14 @@ export function showJob(job, queue, buttons, content = job) {
     ["Priority", priorityOf(job)],
     ["Waits for", waitOf(job)],
     ["Locked by", job.worker !== null && lockOf({ ...job, outcome: null })],
+    ["Progress", progressOf(job, true)],
     ["Tries", triesOf(job, queue)],
     ["Added", `${localTime(time)} ${zone(time)}, ${duration(job.age_ms)} ago`],
+    ["Ended", job.ended_ms && `${localTime(job.ended_ms)} ${zone(job.ended_ms)}`],
     ["Place", `partition ${partition}, offset ${offset}`],
     ["Dead letter", letter && [named(letter.topic), `, partition ${letter.partition}, offset ${letter.offset}`]],
   ];
+  const headers = content.headers.filter(({ name }) => !job.trace || name !== TRACE_HEADER);
   /** @type {HTMLDialogElement} */
   const dialog = openDialog(
     ["Job ", named(nameOf(job))],
@@ -98,12 +102,12 @@ export function showJob(job, queue, buttons, content = job) {
         facts(entries.filter(([, value]) => value)),
         actions(buttons(() => dialog.close())),
       ),
+      resultSection(job),
       error && section("Last error", null, h("pre", { class: "error" }, error)),
       job.trace && section("Trace", copyButton(job.trace), h("pre", {}, job.trace.replaceAll("\r\n", "\n"))),
-      contentSections({
-        ...content,
-        headers: content.headers.filter(({ name }) => !job.trace || name !== TRACE_HEADER),
-      }),
+      job.ended_ms && job.size_bytes === 0
+        ? muted("The queue no longer keeps the content of this job.")
+        : contentSections({ ...content, headers }),
     ),
   );
 }

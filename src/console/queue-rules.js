@@ -124,7 +124,10 @@ const RULE_FORM = [
   {
     title: "Storage",
     lines: [
-      [{ name: "keep_ms", form: "duration", label: "Keep finished jobs for", none: "ever" }],
+      [
+        { name: "keep_ms", form: "duration", label: "Keep finished jobs for", none: "ever" },
+        { name: "results_ms", form: "duration", label: "Keep results for", zero: "off" },
+      ],
       [
         { name: "unique_ms", form: "duration", label: "Drop a repeated id within", zero: "off" },
         { name: "unique_until", form: "choice", label: "Or drop it until", choices: UNTIL },
@@ -282,6 +285,7 @@ export function rulesSection(queue) {
           "Finished jobs",
           keep === undefined ? muted("not shown to you") : `stay for ${keep === null ? "ever" : duration(keep)}`,
         ],
+        ["Results", queue.results_ms ? `stay for ${duration(queue.results_ms)}` : "are dropped"],
         ["Repeated ids", repeatWords(queue)],
       ]),
       facts([

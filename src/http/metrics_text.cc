@@ -273,6 +273,10 @@ void show_shares(Page& page, const broker::ShareMetrics& share) {
   page.counter("kontiki_dead_letters_total", "Dead letters that were written.", share.dead_letters);
   page.gauge("kontiki_dead_letters_pending", "Dead letters that are not written yet.",
              share.dead_letters_pending);
+  page.counter("kontiki_results_total", "Results of jobs that were written.", share.results);
+  page.gauge("kontiki_results_pending", "Results that are not in their topic yet.", share.results_pending);
+  page.gauge("kontiki_result_index_bytes", "Memory of the indexes of kept results.",
+             share.result_index_bytes);
   page.counter("kontiki_delayed_records_total", "Records copied to their delivery.topic.", share.delayed);
   page.gauge("kontiki_delayed_records_waiting", "Records not yet copied to their delivery.topic.",
              share.waiting);

@@ -74,6 +74,7 @@ inline constexpr std::uint32_t kLevelOfKnownLosses = 9;  // disks and peers can 
 inline constexpr std::uint32_t kLevelOfSkippedNumbers = 10;
 inline constexpr std::uint32_t kLevelOfGrownQueues = 10;
 inline constexpr std::uint32_t kLevelOfPriorities = 10;
+inline constexpr std::uint32_t kLevelOfResults = 10;  // also of progress
 inline constexpr std::uint32_t kLevelOfKeptTombstones = 10;
 inline constexpr std::uint32_t kLevelOfJobEnds = 10;
 inline constexpr std::uint32_t kLevelMax = 10;  // known to this program

@@ -4,6 +4,7 @@
 #include "metadata/names.h"
 #include "metadata/queue_configs.h"
 #include "metadata/queue_restoring.h"
+#include "metadata/result_topics.h"
 #include "metadata/schemas/id_checks.h"
 #include "metadata/sqs_rules.h"
 #include "metadata/topic_configs.h"
@@ -16,6 +17,7 @@ namespace {
 std::uint32_t level_of_queue_config(std::string_view name) {
   for (const QueueRule& rule : queue_rule_table())
     if (rule.config.name == name) return rule.level;
+  if (name == kTakesResults) return kLevelOfResults;
   return name == kQueueRestoring ? kLevelOfQueueLimits : kLevelOfShareGroups;
 }
 
@@ -43,6 +45,17 @@ Result<const Topic*, std::string> dead_letter_target(const Cluster& cluster, con
 
 bool is_made_on_demand(const Cluster& cluster, const std::string& name, const GroupDefaults& defaults) {
   return defaults.creates_dead_letter_topics && !name.empty() && cluster.topic(name) == nullptr;
+}
+
+std::vector<MoveTarget> move_targets_of(const std::string& topic, const Configs& configs) {
+  std::vector<MoveTarget> targets;
+  const auto add = [&](std::string_view name, std::string_view records) {
+    if (!name.empty()) targets.push_back({std::string(name), records});
+  };
+  add(topic_config_value(configs, kQueueDeadLetters), "dead letters");
+  add(topic_config_value(configs, kDeliveryTopic), "due messages");
+  if (results_ms_of(configs) > 0) add(results_topic(topic), "results");
+  return targets;
 }
 
 std::optional<std::string> check_queue_configs(const Cluster& cluster, const std::string& topic,

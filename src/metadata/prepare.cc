@@ -62,6 +62,8 @@ PreparedEntry Cluster::prepare(const Entry& entry) const {
   if (queue == nullptr) return prepared;
   if (queue->shards > 0 && queue->created.size() == 2 && queue->created.back().partitions.size() == 1)
     of_letters = dead_letter_log(next, queue->created.front().partitions.size(), queue->shards);
+  if (queue->shards > 0 && queue->created.size() == 3)
+    next = first_log_with_results(next, queue->created.front().partitions.size(), queue->shards);
   for (const CreateTopic& created : queue->created) {
     add(created.id, created.partitions, created.is_by_hand);
     next = std::exchange(of_letters, std::nullopt).value_or(next);

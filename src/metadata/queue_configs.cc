@@ -9,6 +9,7 @@ namespace kontiki::metadata {
 namespace {
 
 using NumberField = std::int32_t QueueRules::*;
+using LongField = std::int64_t QueueRules::*;
 using SwitchField = bool QueueRules::*;
 using TextField = std::string QueueRules::*;
 using RateField = JobRate QueueRules::*;
@@ -17,6 +18,7 @@ using RateField = JobRate QueueRules::*;
 
 std::string QueueRule::value_in(const QueueRules& rules) const {
   if (const auto* number = std::get_if<NumberField>(&field)) return std::to_string(rules.**number);
+  if (const auto* number = std::get_if<LongField>(&field)) return std::to_string(rules.**number);
   if (const auto* is_on = std::get_if<SwitchField>(&field)) return rules.**is_on ? "true" : "false";
   if (const auto* rate = std::get_if<RateField>(&field)) return job_rate_text(rules.**rate);
   return rules.*std::get<TextField>(field);
@@ -79,6 +81,7 @@ std::optional<QueueRules> queue_rules(const Configs& configs) {
   for (const QueueRule& rule : queue_rule_table()) {
     const std::string value(readable_topic_config(configs, rule.config.name));
     if (const auto* number = std::get_if<NumberField>(&rule.field)) rules.** number = std::stoi(value);
+    if (const auto* number = std::get_if<LongField>(&rule.field)) rules.** number = std::stoll(value);
     if (const auto* is_on = std::get_if<SwitchField>(&rule.field)) rules.** is_on = value == "true";
     if (const auto* text = std::get_if<TextField>(&rule.field)) rules.** text = value;
     if (const auto* rate = std::get_if<RateField>(&rule.field))

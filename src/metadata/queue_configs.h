@@ -29,7 +29,7 @@ struct QueueRule {
     kChoice,  // one of the words that `config` allows. `no_limit` is the one that is null in JSON
   };
   using Field = std::variant<std::monostate, std::int32_t QueueRules::*, bool QueueRules::*,
-                             std::string QueueRules::*, JobRate QueueRules::*>;
+                             std::string QueueRules::*, JobRate QueueRules::*, std::int64_t QueueRules::*>;
 
   TopicConfig config;
   Form form = Form::kCount;

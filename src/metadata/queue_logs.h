@@ -16,4 +16,10 @@ inline LogId dead_letter_log(LogId first, std::uint64_t partitions, std::uint64_
   return LogId(first.value + partitions - first.value / std::lcm(ids, shards) % std::gcd(ids, shards));
 }
 
+// With a topic of results it takes one more id. It then skips an id whenever the pattern would repeat.
+inline LogId first_log_with_results(LogId next, std::uint64_t partitions, std::uint64_t shards) {
+  const std::uint64_t ids = partitions + 2;
+  return std::gcd(ids, shards) > 1 && next.value % std::lcm(ids, shards) < ids ? next + 1 : next;
+}
+
 }  // namespace kontiki::metadata

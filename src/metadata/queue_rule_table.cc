@@ -67,6 +67,16 @@ std::vector<QueueRule> rules_of_a_job() {
        .no_limit = "forever",
        .initial = "1m",
        .level = kLevelOfShareGroups},
+      {.config = number_config(
+           kQueueResults, "0", 0, 3'650 * 86'400'000LL,
+           "How long the topic results.NAME keeps the result of an accepted job. 0: results are dropped."),
+       .form = RuleForm::kDuration,
+       .field = &QueueRules::results_ms,
+       .json = "results_ms",
+       .flag = "--results DURATION",
+       .help = "how long the result of a job stays after its end",
+       .initial = "0, which drops results",
+       .level = kLevelOfResults},
       {.config =
            {kQueueDeadLetters, ConfigType::kString, "",
             "The topic or queue for copies of the jobs that were rejected, expired or tried too often. A queue "
@@ -80,6 +90,11 @@ std::vector<QueueRule> rules_of_a_job() {
        .off_help = "drop a job after its last try",
        .initial = "dlq.NAME",
        .state = "none: failed jobs are dropped"},
+  };
+}
+
+std::vector<QueueRule> rules_of_keys_and_ids() {
+  return {
       {.config = switch_config(
            kQueueOrdered, "Whether a job is handed out only when every earlier job of its key is finished."),
        .form = RuleForm::kSwitch,
@@ -189,6 +204,7 @@ std::vector<QueueRule> rules_of_pace() {
 std::span<const QueueRule> queue_rule_table() {
   static const std::vector<QueueRule> kRules = [] {
     std::vector<QueueRule> rules = rules_of_a_job();
+    std::ranges::move(rules_of_keys_and_ids(), std::back_inserter(rules));
     std::ranges::move(rules_of_pace(), std::back_inserter(rules));
     return rules;
   }();

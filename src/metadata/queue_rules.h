@@ -20,12 +20,16 @@ inline constexpr std::string_view kQueueUnique = "queue.unique.ms";
 inline constexpr std::string_view kQueueUniqueUntil = "queue.unique.until";
 inline constexpr std::string_view kQueuePaused = "queue.paused";
 inline constexpr std::string_view kQueueDeadLetters = "queue.dead.letters";
+inline constexpr std::string_view kQueueResults = "queue.results.ms";
 inline constexpr std::string_view kQueueRate = "queue.rate";
 inline constexpr std::string_view kQueueConcurrency = "queue.concurrency";
 inline constexpr std::string_view kQueueKeyRate = "queue.key.rate";
 inline constexpr std::string_view kQueueKeyConcurrency = "queue.key.concurrency";
 inline constexpr std::string_view kQueueFair = "queue.fair";
 inline constexpr std::string_view kQueuePriorities = "queue.priorities";
+
+// It tells the topic results.QUEUE from a user's own topic of that name.
+inline constexpr std::string_view kTakesResults = "queue.takes.results";
 
 inline constexpr std::int32_t kUnlimitedTries = -1;
 
@@ -50,6 +54,7 @@ struct QueueRules {
   bool is_fair = false;
   bool has_priorities = false;
   std::string unique_until = "off";  // or "finished", or "started"
+  std::int64_t results_ms = 0;       // 0: results are dropped
 
   bool drops_repeats() const { return unique_ms > 0 || unique_until != "off"; }
   std::string_view unique_setting() const { return unique_ms > 0 ? kQueueUnique : kQueueUniqueUntil; }

@@ -155,6 +155,9 @@ const std::vector<TopicConfig>& table() {
     all.push_back(queue_partitioners_setting());
     all.push_back({kQueueRestoring, ConfigType::kBoolean, "false",
                    "Whether no job of a paused queue expires. `kontiki restore` sets it for a while."});
+    all.push_back(
+        {kTakesResults, ConfigType::kBoolean, "false",
+         "Whether the topic results.NAME takes the results of the queue NAME. The brokers set it."});
     for (const TopicConfig& config : settings_of_queues()) all.push_back(config);
     for (const TopicConfig& config : queue_rule_configs()) all.push_back(config);
     for (const TopicConfig& config : sqs_configs()) all.push_back(config);
@@ -370,7 +373,8 @@ TopicSettings topic_settings(const Configs& configs) {
                         readable(configs.contains("retention.unfinished") ? "retention.unfinished"
                                                                           : kTakesDeadLetters) == "true",
                     .retention_finished_ms = kept_ms("retention.finished.ms"),
-                    .rules = rules},
+                    .rules = rules,
+                    .takes_results = !rules && readable(kTakesResults) == "true"},
           .checks_schemas = checks_key_schemas(configs) || checks_value_schemas(configs)};
 }
 

@@ -8,6 +8,7 @@
 #include "metadata/levels.h"
 #include "metadata/queue_rules.h"
 #include "metadata/queues.h"
+#include "metadata/result_topics.h"
 #include "metadata/topic_configs.h"
 #include "mirror/job_pages.h"
 #include "mirror/source_ends.h"
@@ -202,9 +203,10 @@ Task<> JobKeeper::find_spots(const FollowedTopics& topics, const Reader& reader,
         described =
             check(one.error_code, fmt::format("read the jobs of the group '{}' at the source", reader.group));
       if (one.error_code != ErrorCode::kNone || one.start_offset < 0) continue;
-      begun[at] = {.start = remote::first_unfinished(one),
-                   .counts = {remote::first_unfinished(one), one.lag, one.locked, one.backing_off,
-                              one.released, one.moving_letters, one.delayed, one.end_offset}};
+      begun[at] = {
+          .start = remote::first_unfinished(one),
+          .counts = {remote::first_unfinished(one), one.lag, one.locked, one.backing_off, one.released,
+                     one.moving_letters, one.delayed, one.end_offset, one.result_offset}};
     }
   } else {
     const remote::GroupOffsets starts = co_await remote::offsets_of_group(source, reader.group, true);
@@ -220,6 +222,8 @@ Task<> JobKeeper::find_spots(const FollowedTopics& topics, const Reader& reader,
     if (!read.contains(at.topic)) continue;
     const Spot& known = begun[at];
     into.push_back({reader.group, at, &topics.at(at.topic), known.start, known.counts, -1, target});
+    if (reader.group == at.topic && metadata::results_ms_of(into.back().topic->settings) > 0)
+      into.back().results = metadata::results_topic(at.topic);
   }
   if (reader.only == nullptr && !read.empty()) co_await hold_topics(reader.group, read);
   // A mirror has the groups that its user may see, but a queue is nothing without its group.
@@ -259,7 +263,9 @@ Task<> JobKeeper::hold_topics(const std::string& group, const std::map<std::stri
 Task<> JobKeeper::copy_unless_late(Spot& spot, bool is_last) {
   const Task<> copying = copy_spot(spot);
   Outcome<> copied = co_await attempt(copying);
-  if (copied || is_last || !(late_targets_.contains(spot.target) || spot.awaits_redriven)) {
+  if (copied || is_last ||
+      !(late_targets_.contains(spot.target) || late_targets_.contains(spot.results) ||
+        spot.awaits_redriven)) {
     co_await std::move(copied);
     co_return;
   }
@@ -383,20 +389,25 @@ Task<bool> JobKeeper::has_arrived(const std::string& target) {
   co_return co_await reaching;
 }
 
-// The page is read already. A job that it finishes may have moved to the target, and must be there first.
-Task<bool> JobKeeper::apply(const Spot& spot, kafka::CopyJobsRequest page) {
-  const std::vector<TopicPartition> own{spot.at};
-  co_await guard_.confirm(*topics_, own);
-  bool is_late = late_targets_.contains(spot.target);
-  if (!is_late && !spot.target.empty()) {
-    const bool is_there = co_await has_arrived(spot.target);
+Task<> JobKeeper::await_target(const std::string& target) {
+  bool is_late = late_targets_.contains(target);
+  if (!is_late && !target.empty()) {
+    const bool is_there = co_await has_arrived(target);
     is_late = !is_there;
   }
   if (is_late) {
-    late_targets_.insert(spot.target);
-    const Problem late(Code::kUnavailable, late_target_text(spot.target), ErrorCode::kRequestTimedOut);
+    late_targets_.insert(target);
+    const Problem late(Code::kUnavailable, late_target_text(target), ErrorCode::kRequestTimedOut);
     co_await unexpected(late);
   }
+}
+
+// The page is read already. A job that it finishes may have moved to a target, and must be there first.
+Task<bool> JobKeeper::apply(const Spot& spot, kafka::CopyJobsRequest page) {
+  const std::vector<TopicPartition> own{spot.at};
+  co_await guard_.confirm(*topics_, own);
+  co_await await_target(spot.target);
+  co_await await_target(spot.results);
   const Task<bool> sending = send(spot, std::move(page));
   co_return co_await sending;
 }

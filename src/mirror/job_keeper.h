@@ -30,7 +30,7 @@ class JobKeeper {
   void report(std::vector<std::string>& notes) const;
 
  private:
-  using Counts = std::array<std::int64_t, 8>;
+  using Counts = std::array<std::int64_t, 9>;
   // A group in a partition. The empty group stands for the waiting records.
   struct Spot {
     std::string group = {};
@@ -40,6 +40,7 @@ class JobKeeper {
     Counts counts = {};
     std::int64_t copy_end = -1;
     std::string target = {};       // of its dead letters or due records; empty: none
+    std::string results = {};      // the topic of its results; empty: none
     bool awaits_redriven = false;  // the jobs of its finished letters have not arrived
   };
   struct Copied {
@@ -73,6 +74,7 @@ class JobKeeper {
 
   Task<> copy_waiting(const Spot& spot);
   Task<bool> has_arrived(const std::string& target);
+  Task<> await_target(const std::string& target);
   Task<bool> apply(const Spot& spot, kafka::CopyJobsRequest page);
   Task<bool> send(const Spot& spot, kafka::CopyJobsRequest page);
 

@@ -4,6 +4,7 @@
 #include "kafka/messages/describe_groups.h"
 #include "kafka/messages/list_offsets.h"
 #include "metadata/levels.h"
+#include "metadata/move_targets.h"
 #include "metadata/queue_rules.h"
 #include "metadata/queues.h"
 #include "metadata/topic_configs.h"
@@ -116,14 +117,11 @@ class PromotionCheck {
   // Messages would move into a topic that is no longer copied, or into one that is still read-only.
   void check_targets() {
     for (const auto& [name, copy] : mirror_.copies)
-      for (const std::string_view setting : {metadata::kQueueDeadLetters, metadata::kDeliveryTopic}) {
-        const auto target = copy.configs.find(std::string(setting));
-        if (target == copy.configs.end() || !mirror_.copies.contains(target->second) ||
-            scope_.has(name) == scope_.has(target->second))
-          continue;
+      for (const metadata::MoveTarget& target : metadata::move_targets_of(name, copy.configs)) {
+        if (!mirror_.copies.contains(target.topic) || scope_.has(name) == scope_.has(target.topic)) continue;
         list_.blocks("topic", name,
                      fmt::format("The topic '{}' moves messages to '{}'. Give a --topics that matches both.",
-                                 name, target->second));
+                                 name, target.topic));
       }
   }
 

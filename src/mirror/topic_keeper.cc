@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "metadata/key_partitioner.h"
 #include "metadata/levels.h"
+#include "metadata/move_targets.h"
 #include "metadata/queue_rules.h"
 #include "metadata/topic_configs.h"
 #include "remote/mirrors/copied_state.h"
@@ -279,14 +280,13 @@ Task<> TopicKeeper::change_copies(Round& now) {
 void TopicKeeper::note_missing_targets(const Round& now, const FollowedTopics& followed) {
   missing_targets_.clear();
   for (const auto& [name, topic] : followed)
-    for (const std::string_view setting : {metadata::kQueueDeadLetters, metadata::kDeliveryTopic}) {
-      const std::string target = setting_of(topic, setting);
-      if (target.empty() || now.view->topics.contains(target) || now.wanted.contains(target) ||
+    for (const auto& [target, records] : metadata::move_targets_of(name, topic.settings)) {
+      if (now.view->topics.contains(target) || now.wanted.contains(target) ||
           is_chosen_by(now.mirror.mirror, target))
         continue;
       missing_targets_.push_back(fmt::format(
           "The topic '{}' sends its {} to '{}', which is not copied. Add that with `kontiki mirror alter --topics`.",
-          name, setting == metadata::kDeliveryTopic ? "due messages" : "dead letters", target));
+          name, records, target));
     }
 }
 

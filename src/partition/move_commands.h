@@ -35,7 +35,7 @@ struct MovePlan {
   std::uint64_t replaces = 0;  // an open plan with the same records; 0: none
   LogId target;
   std::vector<WaitingRecord> due = {};  // delayed records, in the order of the batch
-  // Dead letters.
+  // Dead letters, or else results.
   std::string group = {};
   bool copies_records = false;
   std::vector<share::Part> letters = {};  // rising; all are kArchiving
@@ -48,6 +48,7 @@ struct MovePlan {
 
   bool is_delay() const { return !due.empty(); }
   bool is_redrive() const { return !batch.empty(); }
+  bool has_results() const { return !letters.empty() && letters.front().has_result(); }
   // Of the records that are read from the log; not for a redrive.
   Offset first_offset() const;
   Offset last_offset() const;

@@ -17,12 +17,12 @@ void NeededOffsets::other_runs(Offset from, Offset to, const Run& run) const {
     for (const share::Part& sent : plan.sent_back) run(sent.first, sent.last + 1);
   }
   if (rules_.keeps_unfinished) return;
-  for (const auto& [group, window] : partition_.share_groups().windows()) {
-    auto first = window.archiving().upper_bound(from);
-    if (first != window.archiving().begin()) --first;
-    for (; first != window.archiving().end() && *first < to; ++first)
-      run(*first, window.part_from(*first).last + 1);
-  }
+  for (const auto& [group, window] : partition_.share_groups().windows())
+    for (const std::set<Offset>* ranges : {&window.archiving(), &window.results()}) {
+      auto first = ranges->upper_bound(from);
+      if (first != ranges->begin()) --first;
+      for (; first != ranges->end() && *first < to; ++first) run(*first, window.part_from(*first).last + 1);
+    }
 }
 
 NeededOffsets::Count NeededOffsets::count(Offset from, Offset to) const {

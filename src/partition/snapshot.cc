@@ -3,6 +3,8 @@
 #include "partition/partition.h"
 #include "partition/recent_ends.h"
 
+#include <algorithm>
+
 namespace kontiki::partition {
 namespace {
 
@@ -20,6 +22,7 @@ constexpr std::uint16_t kLevel8Version = 8;
 constexpr std::uint16_t kGapsVersion = 9;
 constexpr std::uint16_t kLevel9Version = 10;
 constexpr std::uint16_t kJobEndsVersion = 11;
+constexpr std::uint16_t kResultsVersion = 12;
 
 share::Form form_of_groups(std::uint16_t version) {
   return version >= kParkedJobsVersion ? share::Form::kLong : share::Form::kShort;
@@ -28,7 +31,11 @@ share::Form form_of_groups(std::uint16_t version) {
 }  // namespace
 
 Slice Partition::snapshot(const RecentEnds* ends) const {
-  const bool has_ends = ends != nullptr && !ends->is_empty();
+  const RecentEnds no_ends;
+  if (ends == nullptr) ends = &no_ends;
+  const bool has_results =
+      share_groups_->has_results() || std::ranges::any_of(moves_->plans(), &MovePlan::has_results);
+  const bool has_ends = has_results || !ends->is_empty();
   const bool has_level9_state = has_ends || copy().cut() != kNoOffset || !spent_keys().is_empty() ||
                                 uniqueness_->has_more() || job_notes_->has_traces();
   const bool has_gaps = has_level9_state || !gaps().is_empty();
@@ -39,7 +46,8 @@ Slice Partition::snapshot(const RecentEnds* ends) const {
   const bool has_queue_state =
       has_jobs_state || !uniqueness_->is_empty() || share_groups_->has_reasons() || moves_->has_queue_plans();
   const PlanForm form = has_queue_state ? PlanForm::kLong : moves_->shortest_form();
-  const std::uint16_t version = has_ends                     ? kJobEndsVersion
+  const std::uint16_t version = has_results                  ? kResultsVersion
+                                : has_ends                   ? kJobEndsVersion
                                 : has_level9_state           ? kLevel9Version
                                 : has_gaps                   ? kGapsVersion
                                 : has_level8_state           ? kLevel8Version
@@ -68,7 +76,7 @@ Slice Partition::snapshot(const RecentEnds* ends) const {
 }
 
 Result<void, RestoreError> Partition::restore(Bytes snapshot, RecentEnds* ends) {
-  auto saved = open_saved_state(snapshot, kMagic, kJobEndsVersion);
+  auto saved = open_saved_state(snapshot, kMagic, kResultsVersion);
   if (!saved) return unexpected(saved.error());
   Partition restored(config_);
   RecentEnds restored_ends;

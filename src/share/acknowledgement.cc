@@ -69,8 +69,10 @@ class Acknowledging {
       case AcknowledgeType::kReject:
         append(result.parts, archived(first, last, deliveries, Cause::kRejected, settings_));
         break;
-      case AcknowledgeType::kGap:
       case AcknowledgeType::kAccept:
+        append(result.parts, accepted(first, last, deliveries, settings_));
+        break;
+      case AcknowledgeType::kGap:
         append(result.parts, {.first = first, .last = last, .state = State::kFinished});
         break;
     }
@@ -152,6 +154,16 @@ Part archived(Offset first, Offset last, std::int16_t deliveries, Cause cause, c
           .deliveries = deliveries,
           .cause = cause,
           .reason = short_text(reason, kReasonBytesMax)};
+}
+
+Part accepted(Offset first, Offset last, std::int16_t deliveries, const Settings& settings, ResultKind kind,
+              std::string_view text) {
+  constexpr std::size_t kShortResultBytes = 256;  // a record with an error would save little
+  if (settings.accepted_ms == 0) return {.first = first, .last = last, .state = State::kFinished};
+  WorkerResult result{settings.accepted_ms, kind, text};
+  if (settings.lacks_room && text.size() > kShortResultBytes)
+    result = {settings.accepted_ms, ResultKind::kNoRoom};
+  return {first, last, State::kArchiving, deliveries, Cause::kAccepted, 0, as_reason(result)};
 }
 
 bool is_last_try(std::int16_t deliveries, const Settings& settings) {

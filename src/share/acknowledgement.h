@@ -6,6 +6,7 @@
 #include "model/ids.h"
 #include "share/settings.h"
 #include "share/window.h"
+#include "share/worker_result.h"
 
 #include <cstdint>
 #include <span>
@@ -65,6 +66,9 @@ std::vector<Part> undated_back_offs(const Window& window, std::int64_t now_ms);
 // the worker's `reason` as UTF-8, cut to kReasonBytesMax. A reason needs level 4.
 Part archived(Offset first, Offset last, std::int16_t deliveries, Cause cause, const Settings& settings,
               std::string_view reason = {});
+// These records are finished, or wait for the move of their result if the group keeps results.
+Part accepted(Offset first, Offset last, std::int16_t deliveries, const Settings& settings,
+              ResultKind kind = ResultKind::kNull, std::string_view text = {});
 // Never, if the limit is negative.
 bool is_last_try(std::int16_t deliveries, const Settings& settings);
 // These records back off or are available again, or they are archived after their last try.

@@ -69,7 +69,9 @@ void Groups::edit(Windows::iterator at, Edit change) {
   Window& window = at->second;
   ranges_ -= ranges_in(window);
   archiving_ -= window.archiving_records();
+  results_ -= window.result_records();
   change(window);
+  results_ += window.result_records();
   archiving_ += window.archiving_records();
   ranges_ += ranges_in(window);
 }
@@ -79,6 +81,7 @@ void Groups::apply(const Change& change) {
   if (change.kind != Change::Kind::kParts && at != windows_.end()) {
     ranges_ -= ranges_for(change.group) + ranges_in(at->second);
     archiving_ -= at->second.archiving_records();
+    results_ -= at->second.result_records();
     windows_.erase(at);
     at = windows_.end();
   }
@@ -165,6 +168,7 @@ bool Groups::read(ByteReader& in, Form form) {
     if (!windows_.empty() && group <= windows_.rbegin()->first) return false;
     ranges_ += ranges_for(group) + ranges_in(window);
     archiving_ += window.archiving_records();
+    results_ += window.result_records();
     windows_.emplace_hint(windows_.end(), std::move(group), std::move(window));
   }
   return in.ok();

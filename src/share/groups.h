@@ -28,7 +28,8 @@ class Groups {
   // How much of limits::kShareRangesMax is taken. A group counts as well, and long names and reasons as several.
   std::size_t ranges() const { return ranges_; }
   std::int64_t archiving_records() const { return archiving_; }
-  bool has_reasons() const;  // of workers
+  bool has_results() const { return results_ > 0; }  // that are not planned yet
+  bool has_reasons() const;                          // of workers
   // How many more ranges the group may make by acquiring records; 0 or less: none. A group may have as many
   // as are left for all groups, so the back-offs of one group leave room for the others. It has none at
   // limits::kShareLocksMax.
@@ -69,6 +70,7 @@ class Groups {
   Windows windows_;
   std::size_t ranges_ = 0;          // Derived.
   std::int64_t archiving_ = 0;      // Derived.
+  std::int64_t results_ = 0;        // Derived.
   RecentVerdicts recent_verdicts_;  // Not part of the state.
 };
 

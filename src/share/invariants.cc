@@ -53,7 +53,8 @@ std::string Window::broken_invariant() const {
 
   const auto sums = [](const Window& of) {
     return std::tie(of.available_, of.archiving_, of.deadlines_, of.finished_, of.acquired_, of.backing_off_,
-                    of.archiving_records_, of.reason_bytes_, of.ranges_in_, of.known_ends_);
+                    of.archiving_records_, of.reason_bytes_, of.ranges_in_, of.known_ends_, of.letter_bytes_,
+                    of.results_, of.result_records_, of.result_bytes_);
   };
   if (sums(*this) != sums(derived)) return "the counts of the window differ from its ranges";
   const auto holding = [](const auto& one) {

@@ -124,7 +124,7 @@ void JobNotes::note_finished(const Window& window, const Part& part, End usual) 
     const auto announced = ending_of(at);
     if (is_revoked || usual == End::kCancelled)
       ending.end = End::kCancelled;
-    else if (before.state == State::kArchiving)
+    else if (before.is_dead())
       ending.end = End::kDead;
     else if (before.deliveries == 0)
       ending.end = End::kDropped;

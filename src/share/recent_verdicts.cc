@@ -18,9 +18,11 @@ void RecentVerdicts::note(const Change& change) {
   const auto acquires = [](const Part& part) { return part.state == State::kAcquired; };
   if (change.lock.member.empty() || std::ranges::any_of(change.parts, acquires)) return;
   const std::uint64_t taker = hash_of_taker(change.group, change.lock.member);
-  for (const Part& part : change.parts) {
-    const Key key{taker, part.first};
-    if (!ranges_.emplace(key, Range{part.last, static_cast<VerdictKind>(change.lock.ms)}).second) continue;
+  for (auto part = change.parts.begin(); part != change.parts.end(); ++part) {
+    const Key key{taker, part->first};
+    // Neighbours with different results need only one range.
+    while (part + 1 != change.parts.end() && (part + 1)->first == part->last + 1) ++part;
+    if (!ranges_.emplace(key, Range{part->last, static_cast<VerdictKind>(change.lock.ms)}).second) continue;
     if (ring_.size() < kRangesMax) {
       ring_.push_back(key);
     } else {

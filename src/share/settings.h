@@ -16,6 +16,8 @@ struct Settings {
   std::int32_t backoff_max_ms = 0;
   bool backoff_doubles = false;      // with each further one
   bool backoff_reaches_max = false;  // before the last delivery, as in a queue
+  std::int64_t accepted_ms = 0;      // since 1970: the date of results. 0: the group keeps none
+  bool lacks_room = false;           // for long results
   friend bool operator==(const Settings&, const Settings&) = default;
 };
 

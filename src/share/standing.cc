@@ -74,7 +74,8 @@ class LowestOffsets {
     if (window.ranges_in(state) == 0) return;
     for (auto at = window.find(std::max(from, window.start()));
          at != window.ranges().end() && wants(at->first); ++at)
-      if (at->second.state == state) add(std::max(at->first, from), at->second.last);
+      if (at->second.state == state && !at->second.has_result())
+        add(std::max(at->first, from), at->second.last);
   }
   void add_available(const Window& window, Offset from) {
     from = std::max(from, from_);
@@ -158,7 +159,9 @@ Standing standing_of(const JobView& view, Offset job) {
     standing.worker = worker_name_in(*range.member);
     if (standing.worker.empty()) standing.worker = worker_of(*range.member);
     standing.lock_ends_ms = wall_end_of(range, view.now);
-  } else if (part.state == State::kArchiving) {
+  } else if (part.has_result()) {
+    standing = {.state = JobState::kFinished, .deliveries = part.deliveries, .end = JobNotes::End::kAccepted};
+  } else if (part.is_dead()) {
     standing.state = JobState::kDead;
     const std::string_view reason = split_reason(view.window.find(job)->second.reason()).reason;
     if (!reason.empty()) standing.error = reason;
@@ -220,10 +223,10 @@ std::vector<Offset> last_finished(const JobView& view, Offset below, std::size_t
     last = std::min(last, below - 1);
     if (first <= last) add_finished(view, first, last, count, found);
   };
-  if (window.finished_records() > 0)
+  if (window.finished_records() + window.result_records() > 0)
     for (auto at = std::make_reverse_iterator(window.ranges().lower_bound(below));
          at != window.ranges().rend() && found.size() < count; ++at)
-      if (at->second.state == State::kFinished) add(at->first, at->second.last);
+      if (at->second.state == State::kFinished || at->second.has_result()) add(at->first, at->second.last);
   add(view.start, window.start() - 1);
   return found;
 }

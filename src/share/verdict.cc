@@ -54,13 +54,13 @@ Part part_after(const Verdicts& verdicts, const Verdicts::Record& record, const 
       if (verdicts.ms) return waiting_for(offset, record.deliveries, *verdicts.ms);
       return released(offset, offset, record.deliveries, settings);
   }
-  return {.first = offset, .last = offset, .state = State::kFinished};
+  return accepted(offset, offset, record.deliveries, settings, record.result_kind, record.result);
 }
 
 // Adds the part of a record. `waiting` counts the bytes of the group's reasons. Equal neighbours share theirs.
 void append_with_output(std::vector<Part>& parts, Part part, const std::string& output,
                         std::size_t& waiting) {
-  if (part.state == State::kArchiving && !output.empty()) {
+  if (part.is_dead() && !output.empty()) {
     std::string both = with_output(part.reason, output);
     const bool is_shared = !parts.empty() && parts.back().last + 1 == part.first &&
                            parts.back().deliveries == part.deliveries && parts.back().reason == both;
@@ -78,7 +78,7 @@ Ruled rule(const Groups& groups, const std::string& group, const Verdicts& verdi
   ruled.change.group = group;
   // A group that is short of ranges needs them for its jobs.
   const Window* window = groups.find(group);
-  std::size_t waiting = window != nullptr && groups.room_of(group) > kRoomForOutputs ? window->reason_bytes()
+  std::size_t waiting = window != nullptr && groups.room_of(group) > kRoomForOutputs ? window->letter_bytes()
                                                                                      : kWaitingOutputBytesMax;
   for (const Verdicts::Record& record : verdicts.records) {
     Ruling ruling = ruling_on(groups, group, verdicts, record, log_start);

@@ -6,6 +6,7 @@
 #include "share/change.h"
 #include "share/groups.h"
 #include "share/settings.h"
+#include "share/worker_result.h"
 
 #include <cstdint>
 #include <functional>
@@ -20,9 +21,12 @@ namespace kontiki::share {
 struct Verdicts {
   struct Record {
     Offset offset;
-    std::int16_t deliveries = 0;  // as the take has told them
-    std::string reason = {};      // for a dead letter
-    std::string output = {};      // likewise; it needs level 7
+    std::int16_t deliveries = 0;                 // as the take has told them
+    std::string reason = {};                     // for a dead letter
+    std::string output = {};                     // likewise; it needs level 7
+    ResultKind result_kind = ResultKind::kNull;  // of an acceptance
+    std::string result = {};
+    std::optional<std::string> progress = {};  // of an extension
   };
   std::string member = {};  // each take has its own
   VerdictKind kind = VerdictKind::kAccept;

@@ -1,5 +1,7 @@
 #include "share/window.h"
 
+#include "share/worker_result.h"
+
 #include <algorithm>
 #include <utility>
 
@@ -12,6 +14,12 @@ constexpr std::int32_t kLockGraceMs = 1'000;  // for a holder whose renewal has 
 
 std::shared_ptr<const std::string> shared_reason(const std::string& reason) {
   return reason.empty() ? nullptr : std::make_shared<const std::string>(reason);
+}
+
+std::size_t bytes_of_results(const Window::Range& range, std::int64_t records) {
+  constexpr std::size_t kBesideTextBytes = 128;  // the id and the header
+  return range.has_result() ? static_cast<std::size_t>(records) * (range.reason().size() + kBesideTextBytes)
+                            : 0;
 }
 
 }  // namespace
@@ -27,6 +35,7 @@ bool read_cause(ByteReader& in, Cause& cause, std::string& reason) {
   const bool has_reason = (number & kCauseHasReason) != 0;
   cause = static_cast<Cause>(number & ~kCauseHasReason);
   reason = has_reason ? in.text() : std::string();
+  if (cause == Cause::kAccepted) return is_result_reason(reason);
   return cause <= Cause::kExpired && has_reason != reason.empty();
 }
 
@@ -63,6 +72,7 @@ Part Window::part_from(Offset offset) const {
   if (at == ranges_.end()) return {.first = offset, .last = kOffsetMax};
   const Range& range = at->second;
   Part part{.first = offset, .last = range.last, .state = range.state, .deliveries = range.deliveries};
+  if (range.has_result()) part.cause = range.cause;
   const OffsetBitmap& parked = parked_.offsets();
   const auto next = range.state == State::kFinished ? parked.next(offset) : std::nullopt;
   if (!next) return part;
@@ -301,9 +311,11 @@ void Window::note(At at) {
       break;
     }
     case State::kArchiving:
-      archiving_.insert(first);
-      archiving_records_ += records;
+      (range.has_result() ? results_ : archiving_).insert(first);
+      (range.has_result() ? result_records_ : archiving_records_) += records;
+      result_bytes_ += bytes_of_results(range, records);
       reason_bytes_ += range.reason().size();
+      if (!range.has_result()) letter_bytes_ += range.reason().size();
       break;
     case State::kBackingOff:
       backing_off_ += records;
@@ -335,9 +347,11 @@ void Window::unnote(At at) {
       break;
     }
     case State::kArchiving:
-      archiving_.erase(first);
-      archiving_records_ -= records;
+      (range.has_result() ? results_ : archiving_).erase(first);
+      (range.has_result() ? result_records_ : archiving_records_) -= records;
+      result_bytes_ -= bytes_of_results(range, records);
       reason_bytes_ -= range.reason().size();
+      if (!range.has_result()) letter_bytes_ -= range.reason().size();
       break;
     case State::kBackingOff:
       backing_off_ -= records;

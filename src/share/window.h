@@ -31,17 +31,18 @@ enum class State : std::uint8_t {  // never renumber
   kAvailable = 0,
   kAcquired = 1,
   kFinished = 2,    // accepted, rejected, delivered too often, or no record at all
-  kArchiving = 3,   // to be written to the group's dead-letter topic
+  kArchiving = 3,   // its dead letter or its result has yet to be written
   kBackingOff = 4,  // released; available again after a wait
   kParked = 5,      // it stands in a page. No change and no range has this state
 };
 
-// Why a record becomes a dead letter.
+// Why a record is archiving.
 enum class Cause : std::uint8_t {  // never renumber
   kNone = 0,
   kRejected = 1,
   kDeliveryLimit = 2,
   kExpired = 3,
+  kAccepted = 4,  // it gets a result, and no dead letter. Needs level 10; see worker_result.h
 };
 inline constexpr std::size_t kReasonBytesMax = 200;  // of a worker's own words
 // A cause with a reason needs level 4.
@@ -59,6 +60,9 @@ struct Part {
       Cause::kNone;          // kArchiving; the leader also notes it for a dropped record, which is kFinished
   std::int32_t wait_ms = 0;  // kBackingOff only
   std::string reason = {};   // kArchiving only: the worker's, if it gave one
+
+  bool has_result() const { return cause == Cause::kAccepted; }
+  bool is_dead() const { return state == State::kArchiving && !has_result(); }
   friend bool operator==(const Part&, const Part&) = default;
 };
 // Adds a part behind the others, or makes the last one longer.
@@ -98,6 +102,7 @@ class Window {
     std::shared_ptr<const std::string> own_reason =
         {};  // null unless it is archiving, and the worker gave one
 
+    bool has_result() const { return cause == Cause::kAccepted; }
     std::string_view reason() const {
       return own_reason ? std::string_view(*own_reason) : std::string_view();
     }
@@ -130,8 +135,14 @@ class Window {
   std::int64_t finished_records() const { return finished_ - parked_.offsets().count(); }
   std::int64_t acquired_records() const { return acquired_; }
   std::int64_t backing_off_records() const { return backing_off_; }
+  // These three count only the records that wait for their dead letters.
   std::int64_t archiving_records() const { return archiving_records_; }
   const std::set<Offset>& archiving() const { return archiving_; }  // the first offsets of those ranges
+  std::size_t letter_bytes() const { return letter_bytes_; }        // of their reasons
+  // Likewise for the accepted jobs whose results are not planned yet.
+  std::int64_t result_records() const { return result_records_; }
+  const std::set<Offset>& results() const { return results_; }
+  std::size_t result_bytes() const { return result_bytes_; }  // about, in their topic
 
   std::size_t ranges_in(State state) const { return ranges_in_.at(static_cast<std::size_t>(state)); }
   std::size_t reason_bytes() const { return reason_bytes_; }  // of all ranges
@@ -203,12 +214,16 @@ class Window {
   // Derived.
   std::set<Offset> available_;
   std::set<Offset> archiving_;
+  std::set<Offset> results_;
   std::map<std::string, Held, std::less<>> held_;
   std::set<std::pair<std::int64_t, Offset>> deadlines_;
   std::int64_t finished_ = 0;
   std::int64_t acquired_ = 0;
   std::int64_t backing_off_ = 0;
   std::int64_t archiving_records_ = 0;
+  std::size_t letter_bytes_ = 0;
+  std::int64_t result_records_ = 0;
+  std::size_t result_bytes_ = 0;
   std::size_t reason_bytes_ = 0;
   std::array<std::size_t, 5> ranges_in_ = {};  // by state
   std::size_t known_ends_ = 0;                 // ranges

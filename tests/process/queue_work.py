@@ -38,7 +38,7 @@ class Commands(WorkTest):
         worker = self.spawn("queue work jobs --lock 1s --exec", "sleep 300 & echo $! >pids; wait")
         pids = self.lines("pids", 1)
         self.do("queue purge jobs")
-        self.await_line(worker, "killed the command of offset 0")
+        self.await_line(worker, "ended the command of offset 0")
         wait_until("the command has ended", lambda: not is_running(pids[0]))
 
     def test_a_lock_of_zero_still_keeps_a_running_job(self):

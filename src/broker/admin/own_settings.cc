@@ -5,6 +5,7 @@
 #include "metadata/key_partitioner.h"
 #include "metadata/queue_configs.h"
 #include "metadata/queues.h"
+#include "metadata/result_topics.h"
 #include "metadata/topic_configs.h"
 
 #include <algorithm>
@@ -37,7 +38,7 @@ bool is_kontikis(std::int8_t resource_type, std::string_view name) {
 // Kontiki chooses these settings of Kafka when it makes a queue and the topic of its dead letters.
 bool is_part_of_queue(const metadata::Configs& stored, std::string_view name) {
   return (name == "retention.ms" || name == "segment.bytes" || name == "max.message.bytes") &&
-         (metadata::is_queue(stored) ||
+         (metadata::is_queue(stored) || metadata::takes_results(stored) ||
           metadata::topic_config_value(stored, metadata::kTakesDeadLetters) == "true");
 }
 

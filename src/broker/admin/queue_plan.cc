@@ -7,6 +7,7 @@
 #include "metadata/names.h"
 #include "metadata/queue_partitioners.h"
 #include "metadata/queues.h"
+#include "metadata/result_topics.h"
 #include "metadata/topic_links.h"
 
 #include <fmt/format.h>
@@ -26,6 +27,14 @@ std::string letters_in(const metadata::Configs& configs) {
 
 auto bad_dead_letters(std::string_view why) {
   return refused(ErrorCode::kInvalidConfig, fmt::format("{}: {}", metadata::kQueueDeadLetters, why));
+}
+
+kafka::CreateTopicsRequest::Topic one_partition_named(const std::string& name, std::size_t replicas) {
+  kafka::CreateTopicsRequest::Topic wanted;
+  wanted.name = name;
+  wanted.num_partitions = 1;
+  wanted.replication_factor = static_cast<std::int16_t>(replicas);
+  return wanted;
 }
 
 // A schedule never changes its partition. So an ordered queue takes no further partitioner that puts its key elsewhere.
@@ -66,8 +75,9 @@ AdminResult<metadata::CommandBody> QueuePlanner::create(metadata::CreateTopic& t
   metadata::complete_new_queue_topic(topic.configs);
   metadata::MakeQueue command{.created = {topic}, .holds = {{topic.name, topic.id}}};
   if (cluster_.level() >= metadata::kLevelOfSpreadQueues) command.shards = static_cast<std::uint16_t>(shards);
-  const auto added =
-      add_dead_letters(topic.name, letters_in(topic.configs), topic.partitions.front().size(), command);
+  const std::size_t replicas = topic.partitions.front().size();
+  auto added = add_dead_letters(topic.name, letters_in(topic.configs), replicas, command);
+  if (added) added = add_results(topic.name, metadata::results_ms_of(topic.configs), replicas, command);
   if (!added) return unexpected(added.error());
   return checked(std::move(command));
 }
@@ -78,6 +88,9 @@ AdminResult<metadata::CommandBody> QueuePlanner::change(metadata::SetTopicConfig
   if (auto message =
           metadata::check_queue(after, command.set, topic.partitions.size(), options_.group_defaults))
     return refused(ErrorCode::kInvalidConfig, std::move(*message));
+  if (metadata::queue_with_results_in(cluster_, topic.name) != nullptr)
+    if (auto message = metadata::check_results_topic(topic.name, after))
+      return refused(ErrorCode::kInvalidConfig, std::move(*message));
   if (!metadata::is_queue(after)) return checked(std::move(command));
   if (const auto placed = check_places_of_schedules(cluster_, topic, after); !placed)
     return unexpected(placed.error());
@@ -101,12 +114,19 @@ AdminResult<metadata::CommandBody> QueuePlanner::change(metadata::SetTopicConfig
   const bool is_new_target = !metadata::is_queue(topic.configs) || target != letters_in(topic.configs);
   const bool is_restored =
       command.set.contains(std::string(metadata::kQueueDeadLetters)) && cluster_.topic(target) == nullptr;
-  if (!is_new_target && !is_restored) return checked(std::move(command));
+  const std::int64_t results_ms = metadata::results_ms_of(after);
+  const bool changes_results = results_ms > 0 && results_ms != metadata::results_ms_of(topic.configs);
+  if (!is_new_target && !is_restored && !changes_results) return checked(std::move(command));
 
   metadata::MakeQueue made{.changed = {std::move(command)}, .holds = {{topic.name, topic.id}}};
-  // Dead letters are copies of the records that the topic has.
-  auto added = target.empty() ? AdminResult<void>() : need(AclOperation::kRead, "read", topic.name);
-  if (added) added = add_dead_letters(topic.name, target, topic.partitions.front().target().size(), made);
+  const std::size_t replicas = topic.partitions.front().target().size();
+  AdminResult<void> added;
+  if (!target.empty() && (is_new_target || is_restored)) {
+    // Dead letters are copies of the records that the topic has.
+    added = need(AclOperation::kRead, "read", topic.name);
+    if (added) added = add_dead_letters(topic.name, target, replicas, made);
+  }
+  if (added && changes_results) added = add_results(topic.name, results_ms, replicas, made);
   if (!added) return unexpected(added.error());
   return checked(std::move(made));
 }
@@ -140,10 +160,7 @@ AdminResult<void> QueuePlanner::add_dead_letters(const std::string& queue, const
 
 AdminResult<void> QueuePlanner::create_dead_letters(const std::string& queue, std::size_t replicas,
                                                     metadata::MakeQueue& command) {
-  kafka::CreateTopicsRequest::Topic wanted;
-  wanted.name = metadata::own_dead_letter_topic(queue);
-  wanted.num_partitions = 1;
-  wanted.replication_factor = static_cast<std::int16_t>(replicas);
+  const auto wanted = one_partition_named(metadata::own_dead_letter_topic(queue), replicas);
   if (!metadata::is_valid_topic_name(wanted.name))
     return refused(
         ErrorCode::kInvalidTopicException,
@@ -159,6 +176,42 @@ AdminResult<void> QueuePlanner::create_dead_letters(const std::string& queue, st
   topic->configs.emplace("retention.unfinished", "true");
   metadata::complete_new_queue_topic(topic->configs);
   command.holds.push_back({kafka::redrive_group(topic->name), topic->id});
+  command.created.push_back(std::move(*topic));
+  return {};
+}
+
+AdminResult<void> QueuePlanner::add_results(const std::string& queue, std::int64_t results_ms,
+                                            std::size_t replicas, metadata::MakeQueue& command) {
+  if (results_ms == 0) return {};
+  const std::string name = metadata::results_topic(queue);
+  if (!metadata::is_valid_topic_name(name))
+    return refused(
+        ErrorCode::kInvalidTopicException,
+        fmt::format(
+            "The name of a queue with results has at most 241 characters, not {}, because they are in the topic results.NAME.",
+            queue.size()));
+  if (!may_(AclOperation::kCreate, metadata::AclResource::kTopic, name))
+    return refused(ErrorCode::kTopicAuthorizationFailed,
+                   fmt::format("The results of the queue need the permission to create the topic {}.", name));
+  if (const metadata::Topic* present = cluster_.topic(name)) {
+    if (present->is_copy()) return refused(ErrorCode::kPolicyViolation, metadata::copy_refusal(name));
+    if (!metadata::takes_results(present->configs))
+      return refused(
+          ErrorCode::kInvalidConfig,
+          fmt::format(
+              "{}: the results need the name \"{}\", but another topic has it: delete that topic, or give the queue another name",
+              metadata::kQueueResults, name));
+    if (auto message = metadata::check_results_topic(name, present->configs))
+      return refused(ErrorCode::kInvalidConfig, std::move(*message));
+    command.changed.push_back(
+        {.id = present->id, .set = {{"retention.ms", std::to_string(results_ms)}}, .remove = {}});
+    return {};
+  }
+  auto topic = topics_.create(one_partition_named(name, replicas));
+  if (!topic)
+    return refused(topic.error().code, fmt::format("The topic {} for results cannot be created. {}", name,
+                                                   topic.error().message));
+  metadata::complete_results_topic(results_ms, topic->configs);
   command.created.push_back(std::move(*topic));
   return {};
 }

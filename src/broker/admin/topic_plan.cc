@@ -8,6 +8,7 @@
 #include "metadata/queue_configs.h"
 #include "metadata/queues.h"
 #include "metadata/recovery.h"
+#include "metadata/result_topics.h"
 #include "metadata/topic_configs.h"
 
 #include <fmt/format.h>
@@ -276,6 +277,11 @@ AdminResult<metadata::CreateTopic> TopicPlanner::plan(const kafka::CreateTopicsR
   if (auto message = metadata::check_queue_configs(view_.cluster, wanted.name, *configs))
     return refused(ErrorCode::kInvalidConfig, std::move(*message));
   if (!metadata::is_queue(*configs)) prepare_for_letters(wanted.name, *configs);
+  if (const metadata::Topic* queue = metadata::queue_with_results_in(view_.cluster, wanted.name)) {
+    metadata::complete_results_topic(metadata::results_ms_of(queue->configs), *configs);
+    if (auto message = metadata::check_results_topic(wanted.name, *configs))
+      return refused(ErrorCode::kInvalidConfig, std::move(*message));
+  }
   if (const auto room = reserve(wanted.assignments.size()); !room) return unexpected(room.error());
   std::int32_t partitions = wanted.num_partitions;
   // A due record goes to the partition of the same number, which is that of its key only if both topics have as many.

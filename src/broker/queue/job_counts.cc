@@ -22,12 +22,14 @@ void count_begun(const share::Window& window, Offset start, JobCounts& counts) {
   counts.locked = window.acquired_records();
   counts.backing_off = window.backing_off_records();
   counts.given_up = window.archiving_records();
+  counts.accepted = window.result_records();
   for (const auto& [first, range] : window.ranges()) {
     if (first >= start) break;
     const std::int64_t deleted = std::min(range.last + 1, start) - first;
     if (range.state == share::State::kAcquired) counts.locked -= deleted;
     if (range.state == share::State::kBackingOff) counts.backing_off -= deleted;
-    if (range.state == share::State::kArchiving) counts.given_up -= deleted;
+    if (range.state == share::State::kArchiving)
+      (range.has_result() ? counts.accepted : counts.given_up) -= deleted;
   }
 }
 
@@ -43,7 +45,8 @@ JobCounts count_jobs(PartitionHost& host, const std::string& group, std::int64_t
   JobCounts counts;
   if (const share::Window* window = host.partition().share_groups().find(group))
     count_begun(*window, host.share_start(group), counts);
-  counts.ready = unfinished_offsets(host, group) - counts.locked - counts.backing_off - counts.given_up;
+  counts.ready = unfinished_offsets(host, group) - counts.locked - counts.backing_off - counts.given_up -
+                 counts.accepted;
   ShareHost* share = host.share();
   if (share == nullptr) return counts;
   share::Backlog backlog = share->backlog(group);

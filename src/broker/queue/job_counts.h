@@ -15,7 +15,7 @@ namespace kontiki::broker {
 class PartitionHost;
 class ShardContext;
 
-// Each unfinished job is in one of `ready`, `locked`, `backing_off`, `delayed` and `given_up`.
+// Each unfinished job is in one of `ready`, `locked`, `backing_off`, `delayed`, `given_up` and `accepted`.
 struct JobCounts {
   std::int64_t ready = 0;       // also those that wait only for an earlier job of their key, or for its limit
   std::int64_t behind_key = 0;  // those
@@ -23,6 +23,7 @@ struct JobCounts {
   std::int64_t backing_off = 0;
   std::int64_t delayed = 0;   // by their due time, or by an open transaction
   std::int64_t given_up = 0;  // their dead letters are not written yet
+  std::int64_t accepted = 0;  // likewise their results
   std::int64_t oldest_ready_ms = 0;
   std::int64_t blocked = 0;  // behind the first job of `blocking_key`
   std::string blocking_key = {};

@@ -2,13 +2,16 @@
 
 #include "base/check.h"
 #include "base/limits.h"
+#include "base/log.h"
 #include "broker/log/cursor.h"
 #include "broker/queue/delivery_id.h"
 #include "broker/queue/moved_batch.h"
+#include "broker/queue/result_index_budget.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/replicas/replicas.h"
 #include "broker/shard/shard_context.h"
 #include "kafka/dead_letter.h"
+#include "kafka/job_result.h"
 #include "kafka/messages/list_jobs.h"
 
 #include <algorithm>
@@ -36,21 +39,30 @@ std::optional<std::int64_t> keep_ms_in(const PartitionHost& host) {
   return shorter >= 0 ? shorter : longer >= 0 ? std::optional(longer) : std::nullopt;
 }
 
-}  // namespace
-
-std::optional<std::string> origin_of(const RecordBatchView::Record& record) {
+std::optional<std::string> origin_of_letter(const RecordBatchView::Record& record) {
   if (!kafka::last_header(record, kafka::kLetterOffsetHeader)) return std::nullopt;
   const kafka::DeadLetter letter = kafka::read_dead_letter(record);
   return kafka::letter_origin(letter.topic, letter.partition, letter.offset);
 }
 
-bool JobIds::is_kept_ready(const PartitionHost& host) {
-  return host.queue_settings().rules || host.queue_settings().keeps_unfinished;
+}  // namespace
+
+RecordNames RecordNames::of(const PartitionHost& host, const RecordBatchView::Record& record) {
+  if (!host.queue_settings().takes_results) return {delivery_id(record), origin_of_letter(record)};
+  const auto job = kafka::ResultJob::of(record);
+  if (!job) return {};
+  return {record.key.transform(as_text), kafka::result_origin(job->partition, job->offset)};
 }
 
-JobIds::JobIds(ShardContext& shard, PartitionHost& host)
+bool JobIds::is_kept_ready(const PartitionHost& host) {
+  return host.queue_settings().rules || host.queue_settings().keeps_unfinished ||
+         host.queue_settings().takes_results;
+}
+
+JobIds::JobIds(ShardContext& shard, PartitionHost& host, ResultIndexBudget& budget)
     : shard_(shard),
       host_(host),
+      budget_(budget),
       waiters_(shard.deadlines()),
       timer_(shard.deadlines(), [this] { step(); }),
       wake_up_([this] {
@@ -60,7 +72,9 @@ JobIds::JobIds(ShardContext& shard, PartitionHost& host)
 JobIds::~JobIds() = default;
 
 void JobIds::appended(const RecordBatchView& batch) {
-  const bool lacks_ids = batch.base_offset() == host_.batch_without_ids() || batch.is_control();
+  const bool lacks_ids =
+      (batch.base_offset() == host_.batch_without_ids() && !host_.queue_settings().takes_results) ||
+      batch.is_control();
   CHECK(noted_end_ <= batch.base_offset(), "the ids of a new batch are not known yet");
   note_unread(lacks_ids ? batch.base_offset() : offset_behind(batch));
   noted_end_ = offset_behind(batch);
@@ -150,6 +164,7 @@ void JobIds::step() {
     read();
   else if (probe_at_)
     probe();
+  keep_budget();
   waiters_.wake_ready();
 }
 
@@ -163,7 +178,8 @@ void JobIds::probe() {
   if (error_ == kafka::ErrorCode::kNotLeaderOrFollower) return timer_.within(kIdReadAgainMs);
   probe_at_.reset();
   const auto has_no_id = [this](const RecordBatchView::Record& record) {
-    is_reading_ |= delivery_id(record) || origin_of(record);
+    const RecordNames names = RecordNames::of(host_, record);
+    is_reading_ |= names.id || names.origin;
     return !is_reading_;
   };
   for (const Entry& entry : stretch.batches)  // one that cannot be unpacked has no ids
@@ -198,14 +214,30 @@ std::size_t JobIds::add(const Entry& entry, const Unread& unread) {
   const auto add_ids = [&](const RecordBatchView::Record& record) {
     const Offset offset = batch.base_offset() + record.offset_delta;
     if (offset < unread.from) return true;
-    if (const auto id = delivery_id(record))
-      index_.add(offset, share::hash_of_id(*id), entry.header.max_timestamp);
-    if (const auto origin = origin_of(record))
-      index_.add(offset, share::hash_of_id(*origin), entry.header.max_timestamp);
+    const RecordNames names = RecordNames::of(host_, record);
+    if (names.id) index_.add(offset, share::hash_of_id(*names.id), entry.header.max_timestamp);
+    if (names.origin) index_.add(offset, share::hash_of_id(*names.origin), entry.header.max_timestamp);
     return true;
   };
   const auto bytes = shard_.replicas().recent_batches().unpack_each(batch, limits::kRequestBytesMax, add_ids);
   return bytes.value_or(4 * kIdStepWork) / 4 + kIdRecordWork * static_cast<std::size_t>(batch.record_count());
+}
+
+void JobIds::keep_budget() {
+  if (!host_.queue_settings().takes_results) return;
+  while (true) {
+    const std::size_t bytes = index_.bytes();
+    budget_.count(host_.id(), bytes);
+    // The newest chunk stays, because the open one may have only a few results.
+    const auto oldest = budget_.is_exceeded_by(bytes) ? index_.next_span(Offset(0)) : std::nullopt;
+    if (!oldest || !index_.next_span(oldest->last + 1)) return;
+    index_.forget_below(oldest->last + 1);
+    if (!std::exchange(has_warned_, true))
+      log(LogLevel::kWarning,
+          "The indexes of results have used up half of state.memory.bytes. The oldest results in {} can be consumed, "
+          "but no longer looked up. Shorten --results, or raise that setting.",
+          host_.name().topic);
+  }
 }
 
 // The log's start stays at the oldest unfinished job, while held segments lose the finished ones around it.

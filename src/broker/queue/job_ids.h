@@ -21,20 +21,26 @@
 namespace kontiki::broker {
 
 class PartitionHost;
+class ResultIndexBudget;
 class ShardContext;
 
-// The kafka::letter_origin() of a dead letter; none for any other record.
-std::optional<std::string> origin_of(const RecordBatchView::Record& record);
+// The names under which the index has a record. The id points into the record.
+struct RecordNames {
+  std::optional<std::string_view> id = {};
+  std::optional<std::string> origin = {};  // kafka::letter_origin() or kafka::result_origin()
+
+  static RecordNames of(const PartitionHost& host, const RecordBatchView::Record& record);
+};
 
 class JobIds {
  public:
   // Beyond so many, the index forgets finished jobs although the log still has them.
   static constexpr std::size_t kIdsMax = 64u << 20;
 
-  // Whether each replica keeps the index before anybody asks: in a queue, and in a topic of dead letters.
+  // Whether each replica keeps the index before anybody asks: in a queue, and in a topic of dead letters or results.
   static bool is_kept_ready(const PartitionHost& host);
 
-  JobIds(ShardContext& shard, PartitionHost& host);
+  JobIds(ShardContext& shard, PartitionHost& host, ResultIndexBudget& budget);
   ~JobIds();
   JobIds(const JobIds&) = delete;
   JobIds& operator=(const JobIds&) = delete;
@@ -63,9 +69,11 @@ class JobIds {
   void read();
   std::size_t add(const Entry& entry, const Unread& unread);
   void prune();
+  void keep_budget();
 
   ShardContext& shard_;
   PartitionHost& host_;
+  ResultIndexBudget& budget_;
   share::IdIndex index_;
   std::deque<Unread> unread_;  // Invariant: rising, and below noted_end_. Bounded by kUnreadMax
   Offset noted_end_{0};        // Invariant: each id below it is in index_ or in unread_
@@ -76,6 +84,7 @@ class JobIds {
   std::optional<Offset> prune_from_;
   Offset wanted_end_{0};  // a request waits for the ids below it
   kafka::ErrorCode error_ = kafka::ErrorCode::kNone;
+  bool has_warned_ = false;  // of the budget
   Waiters waiters_;
   Timer timer_;
   WakeUp wake_up_;

@@ -5,6 +5,7 @@
 #include "broker/queue/page_walk.h"
 #include "broker/queue/queues.h"
 #include "broker/queue/share_host.h"
+#include "broker/queue/shown_results.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
 #include "partition/record_times.h"
@@ -273,8 +274,9 @@ class JobSearch : public std::enable_shared_from_this<JobSearch> {
   bool add(Offset offset, const RecordBatchView::Record& record) {
     const auto at = chosen_.find(offset);
     if (at == chosen_.end()) return true;
-    if ((query_.id && delivery_id(record) != *query_.id) ||
-        (query_.origin && origin_of(record) != query_.origin))
+    PartitionHost& host = *shard_.host(partition_);
+    if ((query_.id && RecordNames::of(host, record).id != *query_.id) ||
+        (query_.origin && RecordNames::of(host, record).origin != query_.origin))
       return true;
     if (!query_.of_letters && partition::move_number(*batch_) && !kafka::is_for_group(record, query_.group))
       return true;
@@ -282,9 +284,14 @@ class JobSearch : public std::enable_shared_from_this<JobSearch> {
                   .timestamp_ms = batch_->is_log_append_time() ? batch_->max_timestamp() : record.timestamp};
     std::size_t bytes = query_.value_bytes_max ? copy_content(record, *query_.value_bytes_max, job) : 0;
     copy_standing(std::move(*at->second), job);
-    if (query_.value_bytes_max == std::size_t{INT32_MAX} && !query_.of_letters)
-      job.trace = shard_.host(partition_)->partition().job_notes().trace_of(offset);
-    bytes += job.trace.size();
+    if (host.queue_settings().takes_results && !show_stored_result(shard_, host, record, job)) return true;
+    if (query_.value_bytes_max) show_progress(shard_, host, job);
+    if (query_.value_bytes_max == std::size_t{INT32_MAX} && !query_.of_letters) {
+      job.trace = host.partition().job_notes().trace_of(offset);
+      show_moving_result(host, job);
+      bytes += job.result.value_or(Slice()).size();
+    }
+    bytes += job.trace.size() + job.progress.value_or(Slice()).size();
     if (!is_falling() && !jobs_.empty() && bytes_ + bytes > kListedBytesMax) {
       next_ = offset;
       return false;

@@ -1,13 +1,16 @@
 #include "broker/queue/moved_batch.h"
 
 #include "base/limits.h"
+#include "broker/queue/delivery_id.h"
 #include "kafka/compression.h"
 #include "kafka/dead_letter.h"
 #include "kafka/job_headers.h"
+#include "kafka/job_result.h"
 #include "model/chosen_records.h"
 #include "partition/moves.h"
 #include "partition/record_times.h"
 #include "share/worker_output.h"
+#include "share/worker_result.h"
 
 #include <algorithm>
 #include <utility>
@@ -120,7 +123,9 @@ void MovedBatch::skip_to(Offset end) {
 
 void MovedBatch::fill(const RecordBatchView::Record* original) {
   Item& item = items_[filled_];
-  if (!replica_.empty())
+  if (item.cause == share::Cause::kAccepted)
+    item.record = result_record(item, original);
+  else if (!replica_.empty())
     item.record = dead_letter(item, original);
   else if (original != nullptr)
     item.record = due_copy(*original, item.due_ms);
@@ -134,6 +139,18 @@ void MovedBatch::count_filled() {
     items_.resize(filled_);
   else
     ++filled_;
+}
+
+NewRecord MovedBatch::result_record(const Item& item, const RecordBatchView::Record* job) const {
+  const auto bytes_of = [](std::string_view text) { return as_bytes(text); };
+  const share::WorkerResult result = share::result_in(item.reason);
+  const auto id = job == nullptr ? std::nullopt : delivery_id(*job);
+  NewRecord record(result.accepted_ms, id.transform(bytes_of), result.value().transform(bytes_of));
+  const kafka::ResultJob origin{source_id_, source_.partition, item.offset.value,
+                                job == nullptr ? -1 : job->timestamp, item.deliveries};
+  record.add({kafka::kResultJobHeader, as_bytes(origin.text())});
+  if (!result.error().empty()) record.add({kafka::kResultErrorHeader, as_bytes(result.error())});
+  return record;
 }
 
 std::optional<NewRecord> MovedBatch::dead_letter(const Item& item,

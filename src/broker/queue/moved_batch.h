@@ -1,4 +1,4 @@
-// MovedBatch: makes the batch of a MovePlan from the source's log: copies of delayed records, or dead letters. Its
+// MovedBatch: makes the batch of a MovePlan from the source's log: copies of delayed records, dead letters, or results. Its
 // owner reads the log where next() says. Pure; owned by a RecordMover.
 #pragma once
 
@@ -64,6 +64,7 @@ class MovedBatch {
   };
   void fill(const RecordBatchView::Record* original);  // the next item; null: its record is gone
   void count_filled();
+  NewRecord result_record(const Item& item, const RecordBatchView::Record* job) const;
   std::optional<NewRecord> dead_letter(const Item& item, const RecordBatchView::Record* original) const;
 
   const TopicPartition source_;

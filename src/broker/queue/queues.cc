@@ -13,7 +13,11 @@
 
 namespace kontiki::broker {
 
-Queues::Queues(ShardContext& shard) : shard_(shard), scheduler_(std::make_unique<Scheduler>(shard)) {}
+Queues::Queues(ShardContext& shard)
+    : shard_(shard),
+      scheduler_(std::make_unique<Scheduler>(shard)),
+      progress_(share::ProgressNotes::kBrokerBytesMax / shard.shard_count()),
+      result_budget_(shard, [](ShardContext& at) { return &at.queues().result_budget(); }) {}
 
 Queues::~Queues() {
   while (!led_.empty()) end(led_.begin()->first);
@@ -44,7 +48,7 @@ RecordMover& Queues::mover(PartitionHost& host) {
 
 JobIds& Queues::ids(PartitionHost& host) {
   std::unique_ptr<JobIds>& found = ids_[host.id()];
-  if (found == nullptr) found = std::make_unique<JobIds>(shard_, host);
+  if (found == nullptr) found = std::make_unique<JobIds>(shard_, host, result_budget_);
   return *found;
 }
 
@@ -63,6 +67,7 @@ void Queues::end(LogId partition) {
   led.mover.reset();
   led.share.reset();
   led_.erase(partition);
+  progress_.forget(partition, Offset(0), share::kOffsetMax);
 }
 
 void Queues::appended(PartitionHost& host, const Slice& batch) {
@@ -99,7 +104,7 @@ void Queues::changed(PartitionHost& host) {
                         host.serves() && mover(host).has_jobs_to_schedule();
   const bool has_work = has_jobs || !host.queue_settings().delivery_topic.empty() ||
                         !state.moves().plans().empty() || !state.moves().waiting().empty() ||
-                        state.share_groups().archiving_records() > 0;
+                        state.share_groups().archiving_records() > 0 || state.share_groups().has_results();
   if (has_work && host.serves()) mover(host);
   const Led* led = find(host);
   if (led != nullptr && led->mover != nullptr && (has_work || led->mover->has_moves())) led->mover->wake();
@@ -129,11 +134,16 @@ void Queues::lead_ended(PartitionHost& host) {
   if (JobIds* kept = kept_ids(host))
     kept->lead_ended();
   else
-    ids_.erase(host.id());
+    drop_ids(host.id());
+}
+
+void Queues::drop_ids(LogId partition) {
+  ids_.erase(partition);
+  result_budget_.count(partition, 0);
 }
 
 void Queues::gone(PartitionHost& host) {
-  ids_.erase(host.id());
+  drop_ids(host.id());
   shard_.share_index().remove(host.id());
   if (metadata::queue_named(shard_.cluster(), host.name().topic) == nullptr)
     job_totals_.erase(host.name().topic);

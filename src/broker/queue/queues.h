@@ -4,10 +4,12 @@
 #pragma once
 
 #include "broker/queue/job_stats.h"
+#include "broker/queue/result_index_budget.h"
 #include "broker/replicas/queue_events.h"
 #include "kafka/error.h"
 #include "model/ids.h"
 #include "partition/command.h"
+#include "share/progress_notes.h"
 
 #include <cstddef>
 #include <cstdint>
@@ -46,6 +48,8 @@ class Queues final : public QueueEvents {
   JobIds& ids(PartitionHost& host);         // requires host.replica()
 
   Scheduler& scheduler() { return *scheduler_; }
+  share::ProgressNotes& progress() { return progress_; }
+  ResultIndexBudget& result_budget() { return result_budget_; }
 
   // The entries of all indexes of the shard, as each has last reported.
   std::size_t& indexed_jobs() { return indexed_jobs_; }
@@ -74,9 +78,12 @@ class Queues final : public QueueEvents {
   Led* find(const PartitionHost& host);
   JobIds* kept_ids(PartitionHost& host);
   void end(LogId partition);
+  void drop_ids(LogId partition);
 
   ShardContext& shard_;
   const std::unique_ptr<Scheduler> scheduler_;
+  share::ProgressNotes progress_;
+  ResultIndexBudget result_budget_;
   std::size_t indexed_jobs_ = 0;
   std::map<std::string, JobTotals> job_totals_;
   std::unordered_map<LogId, Led> led_;                      // bounded by the partitions that the shard leads

@@ -41,6 +41,7 @@ void RecordMover::step() {
   if (host_.is_copy()) return host_.queue_settings().delays_jobs() ? schedule_jobs() : void();
   schedule();
   begin_due();
+  begin_results();
   begin_dead_letters();
   for (auto at = moves_.begin(); at != moves_.end();) at = advance(*at) ? moves_.erase(at) : std::next(at);
 }
@@ -51,6 +52,11 @@ bool RecordMover::advance(Move& move) {
   if (move.stage == kRead && move.plan.is_redrive()) {
     move.batch = with_producer(move.plan.batch.bytes(), partition::move_stamp(host_.id(), move.plan.number));
     move.stage = kSend;
+  }
+  // A result names its queue by the id, which a broker that has just started may not know yet.
+  if (move.stage == kRead && move.plan.has_results() && topic_id().is_zero()) {
+    wake(kRetryMs);
+    return false;
   }
   if (move.stage == kRead) {
     if (!read_records(move)) return false;
@@ -193,7 +199,9 @@ void RecordMover::send(Move& move) {
   if (shard_.clock().monotonic_us() < move.retry_us) return wake(kRetryMs);
   if (is_deleted(move.plan.target)) {
     // Letters that were sent back go with their topic, as if they had arrived just before its end.
-    if (const auto target = move.plan.is_redrive() ? std::nullopt : free_target(move.plan.group))
+    if (const auto target = move.plan.is_redrive()    ? std::nullopt
+                            : move.plan.has_results() ? free_results_target()
+                                                      : free_target(move.plan.group))
       replan(move, target->partition);
     else if (move.plan.is_redrive() || move.plan.last_offset() < host_.partition().deleted_below())
       move.stage = Move::Stage::kEnd;
@@ -202,7 +210,9 @@ void RecordMover::send(Move& move) {
   // Either this leader was replaced, and commits nothing more, or the partition was put back from a copy.
   if (move.newest_at_target > move.plan.number) return replan(move, move.plan.target);
   move.stage = Move::Stage::kSending;  // it stays in moves_ until the answer
-  Slice batch = frees_room() ? partition::marked_as_freeing_room(move.batch) : move.batch;
+  // Workers get no jobs while many results wait, so a full queue could not drain without the reserve.
+  const bool uses_reserve = move.plan.has_results() ? host_.replica()->is_short_of_room() : frees_room();
+  Slice batch = uses_reserve ? partition::marked_as_freeing_room(move.batch) : move.batch;
   send_moved(shard_, move.plan.target, std::move(batch), [weak = weak_from_this(), &move](MoveAnswer answer) {
     if (const auto mover = weak.lock()) mover->answered(move, answer);
   });
@@ -220,7 +230,8 @@ void RecordMover::answered(Move& move, MoveAnswer answer) {
   move.stage = Move::Stage::kEnd;
   if (is_carry(move.plan)) return;
   ShareMetrics& metrics = shard_.metrics().share;
-  metrics.dead_letters += static_cast<std::uint64_t>(share::records_in(move.plan.letters));
+  (move.plan.has_results() ? metrics.results : metrics.dead_letters) +=
+      static_cast<std::uint64_t>(share::records_in(move.plan.letters));
   metrics.delayed += move.plan.due.size();
   constexpr std::int64_t kLatenessMaxMs = 86'400'000;  // producers choose due times, also ones of long ago
   const std::int64_t now_ms = shard_.dating_ms();
@@ -246,7 +257,8 @@ void RecordMover::failed(std::string_view why) {
   if (now_us - std::exchange(failed_us_, now_us) > kLastingUs) warn_us_ = now_us + kLastingUs;
   if (now_us < warn_us_) return;
   warn_us_ = now_us + kWarnEveryUs;
-  log(LogLevel::kWarning, "Partition {}-{} keeps dead letters or due records that it cannot write: {}.",
+  log(LogLevel::kWarning,
+      "Partition {}-{} keeps results, dead letters or due records that it cannot write: {}.",
       host_.name().topic, host_.name().partition, why);
 }
 

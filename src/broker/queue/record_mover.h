@@ -1,4 +1,4 @@
-// RecordMover: the leader of a partition moves due records, dead letters and letters that are sent back to other
+// RecordMover: the leader of a partition moves due records, dead letters, results and letters that are sent back to other
 // partitions, exactly once. It commits a plan, has the target commit the plan's batch, and commits the plan's end. The next leader repeats the
 // open plans, and the target drops repeats. See docs/design/moving-records.md.
 //
@@ -12,6 +12,7 @@
 #include "broker/replicas/move_answer.h"
 #include "broker/shard/timer.h"
 #include "metadata/group_configs.h"
+#include "metadata/types.h"
 #include "partition/command.h"
 
 #include <cstdint>
@@ -89,12 +90,17 @@ class RecordMover : public std::enable_shared_from_this<RecordMover> {
   void begin_dead_letters(const std::string& group, const share::Window& window);
   // For the dead letters of a group, or without one for due records. None if there is none, or another move has it.
   std::optional<Target> free_target(const std::string& group);
-  void create_target(const std::string& topic);
-  bool has_move(std::string_view group) const;
+  std::optional<Target> free_partition_of(const metadata::Topic& topic) const;
+  void create_target(const std::string& topic, bool is_for_results);
+  bool has_move(std::string_view group) const;  // other than of results
   bool has_move_to(LogId target) const;
   bool has_room_for_letters() const;
   bool is_deleted(LogId partition) const;
   TopicId topic_id() const;  // of the source; zero if the metadata does not have it
+
+  // record_mover_results.cc: the results of a queue.
+  void begin_results();
+  std::optional<Target> free_results_target();
 
   // record_mover_set_aside.cc: the long delays of a queue below level 7.
   void add_jobs_to(partition::ScheduleRecords& schedule, const RecordBatchView& batch, std::size_t& bytes);
@@ -130,7 +136,7 @@ class RecordMover : public std::enable_shared_from_this<RecordMover> {
 
   ShardContext& shard_;
   PartitionHost& host_;
-  // At most partition::kOpenPlansMax. Invariant: no two have the same target, or the same group.
+  // At most partition::kOpenPlansMax. Invariant: no two have the same target, or the letters of the same group.
   std::list<Move> moves_;
   std::uint64_t last_number_;
   Offset scheduled_end_;    // with what is proposed
@@ -148,6 +154,7 @@ class RecordMover : public std::enable_shared_from_this<RecordMover> {
   bool frees_room_ = false;
   std::int64_t frees_room_until_us_ = 0;  // monotonic; so long that answer counts
   std::int64_t create_again_us_ = 0;      // monotonic
+  std::int64_t next_results_us_ = 0;      // monotonic; until then a few results wait for more
   WakeUp wake_up_{[this] { wake(); }};
   std::int64_t failed_us_ = 0;  // monotonic; when a failure was counted last
   std::int64_t warn_us_ = 0;    // when failures in a row are logged

@@ -192,7 +192,7 @@ std::optional<RecordMover::Target> RecordMover::free_target(const std::string& g
   const std::string name =
       group.empty() ? host_.queue_settings().delivery_topic : settings_of(group).dead_letter_topic;
   if (!group.empty() && metadata::is_made_on_demand(cluster, name, shard_.options().group_defaults)) {
-    create_target(name);
+    create_target(name, false);
     return std::nullopt;
   }
   // A queue takes the letters of another queue without a setting, also after it was deleted and made anew.
@@ -205,27 +205,32 @@ std::optional<RecordMover::Target> RecordMover::free_target(const std::string& g
     failed(name.empty() ? fmt::format("{} is not set any more; set it again", setting) : topic.error());
     return std::nullopt;
   }
-  const auto& partitions = (*topic)->partitions;
+  return free_partition_of(**topic);
+}
+
+std::optional<RecordMover::Target> RecordMover::free_partition_of(const metadata::Topic& topic) const {
+  const auto& partitions = topic.partitions;
   const LogId id = partitions[static_cast<std::size_t>(host_.name().partition) % partitions.size()].log_id;
   if (has_move_to(id)) return std::nullopt;
   const auto bytes_max =
-      static_cast<std::size_t>(topic_settings((*topic)->configs, shard_.options()).max_message_bytes);
+      static_cast<std::size_t>(topic_settings(topic.configs, shard_.options()).max_message_bytes);
   return Target{id, std::min(bytes_max, limits::kMessageBytesMax)};
 }
 
-void RecordMover::create_target(const std::string& topic) {
+void RecordMover::create_target(const std::string& topic, bool is_for_results) {
   const std::int64_t now_us = shard_.clock().monotonic_us();
   if (now_us < create_again_us_) return;
   const bool is_repeated = now_us < create_again_us_ + 2 * kLookMs * 1000;
   create_again_us_ = now_us + kLookMs * 1000;
-  const auto proposed = shard_.create_dead_letter_topic(topic);
+  const auto proposed = shard_.create_target_topic(topic, is_for_results);
   if (!proposed || is_repeated)
     failed(fmt::format("the topic \"{}\" cannot be created: {}", topic,
                        proposed ? "the cluster has not taken it yet" : proposed.error()));
 }
 
 bool RecordMover::has_move(std::string_view group) const {
-  return std::ranges::any_of(moves_, [&](const Move& move) { return move.plan.group == group; });
+  return std::ranges::any_of(
+      moves_, [&](const Move& move) { return move.plan.group == group && !move.plan.has_results(); });
 }
 
 bool RecordMover::has_move_to(LogId target) const {

@@ -35,10 +35,13 @@ Offset end_of_page(const share::Window& window, Offset from, Offset end, std::si
 }
 
 // A plan finishes its jobs before their letters are in their topic. Such a job counts as unfinished, with its last try left.
-// So does a letter that is on its way back.
+// So does a letter that is on its way back, and a job whose result is not in its topic yet.
 share::Part part_with_letters(const PartitionHost& host, const std::string& group,
                               const share::Window& window, Offset at) {
   share::Part part = window.part_from(at);
+  if (part.has_result())
+    return {at, part.last, share::State::kAvailable,
+            static_cast<std::int16_t>(std::max(part.deliveries - 1, 0))};
   if (part.state != share::State::kFinished) return part;
   for (const partition::MovePlan& plan : host.partition().moves().plans()) {
     if (plan.group != group) continue;

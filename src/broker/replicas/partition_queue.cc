@@ -94,7 +94,8 @@ Offset PartitionHost::to_be_moved_from() const {
   Offset first = partition_.moves().needed_from();
   if (!rare_->queue.delivery_topic.empty()) first = std::min(first, partition_.moves().scheduled_end());
   for (const auto& [group, window] : partition_.share_groups().windows())
-    if (!window.archiving().empty()) first = std::min(first, *window.archiving().begin());
+    for (const std::set<Offset>* ranges : {&window.archiving(), &window.results()})
+      if (!ranges->empty()) first = std::min(first, *ranges->begin());
   return first;
 }
 
@@ -185,6 +186,7 @@ void PartitionHost::count(ShareMetrics& metrics) const {
     for (const auto& [index, page] : window.parked().pages())
       if (page.wait == share::Wait::kBackOff) metrics.backing_off += page.summary.rows;
     metrics.dead_letters_pending += static_cast<std::uint64_t>(window.archiving_records());
+    metrics.results_pending += static_cast<std::uint64_t>(window.result_records());
   }
   const partition::Uniqueness& ids = partition_.uniqueness();
   metrics.unique_ids += ids.applied.size() + ids.until.size();
@@ -192,7 +194,8 @@ void PartitionHost::count(ShareMetrics& metrics) const {
   metrics.waiting += partition_.moves().waiting().size();
   for (const partition::MovePlan& plan : partition_.moves().plans()) {
     metrics.waiting += plan.due.size();
-    metrics.dead_letters_pending += static_cast<std::uint64_t>(share::records_in(plan.letters));
+    (plan.has_results() ? metrics.results_pending : metrics.dead_letters_pending) +=
+        static_cast<std::uint64_t>(share::records_in(plan.letters));
   }
 }
 

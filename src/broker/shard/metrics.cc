@@ -32,6 +32,9 @@ void ShareMetrics::add(const ShareMetrics& other) {
   locked += other.locked;
   backing_off += other.backing_off;
   dead_letters_pending += other.dead_letters_pending;
+  results += other.results;
+  results_pending += other.results_pending;
+  result_index_bytes += other.result_index_bytes;
   waiting += other.waiting;
   lateness.add(other.lateness);
 }

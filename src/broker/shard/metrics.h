@@ -57,6 +57,7 @@ struct ShareMetrics {
   std::uint64_t unique_ids = 0;     // that the leaders have now
   std::uint64_t add_tokens = 0;     // likewise
   std::uint64_t dead_letters = 0;
+  std::uint64_t results = 0;
   std::uint64_t cancelled = 0;  // by an operator, as are the next
   std::uint64_t run_early = 0;
   LostRecords lost;
@@ -67,6 +68,8 @@ struct ShareMetrics {
   std::uint64_t locked = 0;
   std::uint64_t backing_off = 0;
   std::uint64_t dead_letters_pending = 0;
+  std::uint64_t results_pending = 0;
+  std::uint64_t result_index_bytes = 0;
   std::uint64_t waiting = 0;
 
   void add(const ShareMetrics& other);

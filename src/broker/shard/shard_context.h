@@ -176,7 +176,7 @@ class ShardContext {
   virtual void ask_compacted(const multiraft::Replica& replica,
                              std::move_only_function<void(Offset)> done) = 0;
   // Proposes the topic, and does not wait for the result. An error is a sentence: the topic cannot be made now.
-  virtual Result<void, std::string> create_dead_letter_topic(const std::string& name) = 0;
+  virtual Result<void, std::string> create_target_topic(const std::string& name, bool is_for_results) = 0;
   // Adds one for each connection of this shard that has sent a request.
   virtual void list_clients(std::vector<ConnectedClient>& into) = 0;
   // Runs the task when the queue for slow requests comes to it.

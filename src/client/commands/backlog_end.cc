@@ -52,7 +52,7 @@ tasks::Task<> BacklogEnd::pass_long_delays(Backlog& backlog) {
   std::int64_t left = 0;
   for (const auto& [partition, shown] : found) {
     const auto end = backlog.ends.find(partition);
-    const bool has_letters = shown.moving_offset >= 0;
+    const bool has_letters = shown.moving_offset >= 0 || shown.result_offset >= 0;
     if (end == backlog.ends.end() || shown.near_offset < end->second || has_letters) continue;
     backlog.ends.erase(end);
     left += shown.delayed;

@@ -1,5 +1,6 @@
 #include "client/commands/job_run.h"
 
+#include "base/utf8.h"
 #include "client/terminal/job_process.h"
 #include "remote/jobs/traces.h"
 
@@ -23,6 +24,8 @@ constexpr int kExitNotExecutable = 126, kExitNoSuchCommand = 127;
 constexpr std::size_t kKeyVariableBytesMax = 64u << 10;        // Linux limits a variable to 128 KiB
 constexpr std::int64_t kTerminationUs = 5 * tasks::kSecondUs;  // from SIGTERM to SIGKILL
 constexpr std::int64_t kStuckUs = 5 * tasks::kSecondUs;        // after SIGKILL
+constexpr std::int64_t kRenewalUsMax = 4 * tasks::kSecondUs;   // only a renewal tells of a cancellation
+constexpr std::size_t kStoredOutputBytesMax = kafka::SettleJobsRequest::kResultBytesMax;
 constexpr int kRenewalsBeforeStartMax = 3;  // on a very slow link, each one is old when its answer comes
 
 std::vector<std::string> variables_of(const remote::Job& job) {
@@ -44,15 +47,18 @@ tasks::Task<remote::Rulings> renew_lock(remote::JobSource& source, const HeldJob
   return source.settle(held.queue, {{held.job.receipt, JobVerdict::kExtend, lock_ms}}, patience_us(lock_ms));
 }
 
+// It succeeds if the job is cancelled, and fails if another worker may have the job.
 tasks::Task<> renew_until_refused(const tasks::Loop& loop, remote::JobSource& source, const HeldJob& held) {
-  const std::int64_t third_us = renewed_lock_ms(held) * tasks::kMillisecondUs / 3;
-  for (std::int64_t wait_us = std::max<std::int64_t>(third_us - held.age.us(), 0);; wait_us = third_us) {
+  const std::int64_t lock_us = renewed_lock_ms(held) * tasks::kMillisecondUs;
+  const std::int64_t every_us = std::min(lock_us / 3, kRenewalUsMax);
+  for (std::int64_t wait_us = std::max<std::int64_t>(every_us - held.age.us(), 0);; wait_us = every_us) {
     co_await loop.pause(wait_us);
     const auto rulings = co_await renew_lock(source, held);
     if (!rulings.front()) {
-      co_await loop.pause(3 * third_us - wait_us);  // the lock cannot be renewed, but it still lasts
+      co_await loop.pause(lock_us - wait_us);  // the lock cannot be renewed, but it still lasts
       co_await unexpected(rulings.front().error());
     }
+    if (*rulings.front() == remote::Ruling::kClosed) co_return;
     co_await remote::check(*rulings.front());
   }
 }
@@ -95,6 +101,19 @@ class CommandEnder {
     if (timeout_ms == 0) co_return;
     co_await loop_.pause(timeout_ms * tasks::kMillisecondUs);
     is_late_ = true;
+    co_await terminate();
+  }
+  // A command gets no time to clean up if another worker may have its job.
+  tasks::Task<> end_with_lock(remote::JobSource& source) {
+    const tasks::Task<> renewing = renew_until_refused(loop_, source, held_);
+    const tasks::Outcome<> renewed = co_await attempt(renewing);
+    lost_ = JobResult{.cause = renewed ? "the job is cancelled, or this try is over in another way"
+                                       : renewed.error().message,
+                      .is_cancelled = renewed.has_value()};
+    if (renewed) co_await terminate();
+    kill();
+  }
+  tasks::Task<> terminate() {
     process_.terminate();
     co_await loop_.pause(kTerminationUs);
     kill();
@@ -108,6 +127,7 @@ class CommandEnder {
     if (!watching_) watching_ = watch();
   }
   bool is_late() const { return is_late_; }
+  const std::optional<JobResult>& lost() const { return lost_; }  // none: the worker still has the lock
 
  private:
   tasks::Task<> watch() {
@@ -122,6 +142,7 @@ class CommandEnder {
   const HeldJob& held_;
   JobProcess& process_;
   bool is_late_ = false;
+  std::optional<JobResult> lost_;
   std::optional<tasks::Counted> stuck_;
   std::optional<tasks::Task<>> watching_;
 };
@@ -141,6 +162,19 @@ bool has_lost_output(const JobProcess::End& end) {
     return false;
   pollfd output{STDOUT_FILENO, 0, 0};
   return ::poll(&output, 1, 0) > 0;
+}
+
+// The work is done, so an output that cannot be stored does not make the job run again.
+JobResult accepted_with(const remote::Receipt& receipt, const std::string& output) {
+  remote::Verdict verdict{receipt, JobVerdict::kAccept};
+  if (output.size() > kStoredOutputBytesMax)
+    verdict.result_error =
+        fmt::format("the command's output has more than {} bytes, and is not stored", kStoredOutputBytesMax);
+  else if (!is_utf8(output))
+    verdict.result_error = "the command's output is not UTF-8, and is not stored";
+  else
+    verdict.result = Slice::copy_of(output);
+  return {verdict, verdict.result_error};
 }
 
 JobResult result_of(const remote::Receipt& receipt, const JobProcess::End& end, std::string_view command) {
@@ -181,8 +215,10 @@ tasks::Task<JobResult> run_job(const tasks::Loop& loop, remote::JobSource& sourc
   if (refused) co_return std::move(*refused);
   const remote::Receipt& receipt = held.job.receipt;
   tasks::Future<JobProcess::End> ended(loop.executor);
-  const auto process = JobProcess::start(
-      {command.command, command.input, variables_of(held.job), command.error_output}, ended.setter());
+  const auto process =
+      JobProcess::start({command.command, command.input, variables_of(held.job), command.error_output,
+                         command.stores_result ? kStoredOutputBytesMax + 1 : 0},
+                        ended.setter());
   if (!process) {
     JobResult result{remote::Verdict{receipt, JobVerdict::kGiveBack}, process.error().message, false, true};
     co_return result;
@@ -190,21 +226,20 @@ tasks::Task<JobResult> run_job(const tasks::Loop& loop, remote::JobSource& sourc
   CommandEnder ender(loop, control, held, **process);
   const tasks::Task<> timing = ender.end_after(command.timeout_ms);
   const tasks::Task<> aborting = ender.kill_at_abort();
-  tasks::Task<> renewing = renew_until_refused(loop, source, held);
-  renewing.when_done([&ender] { ender.kill(); });
+  const tasks::Task<> renewing = ender.end_with_lock(source);
   const auto waiting = tasks::wait_for(std::move(ended));
   const JobProcess::End end = co_await waiting;
 
   JobResult result = result_of(receipt, end, command.command);
-  if (renewing.is_done()) {
-    const auto lost = co_await attempt(renewing);
-    result = {std::nullopt, lost.error().message};
+  if (command.stores_result && end.code == 0) result = accepted_with(receipt, end.output);
+  if (const std::optional<JobResult>& lost = ender.lost()) {
+    result = *lost;
   } else if (ender.is_late()) {
     const std::string cause = "the command ran longer than --job-timeout";
     result = {remote::Verdict{receipt, JobVerdict::kRelease, std::nullopt, cause, end.tail}, cause};
   } else if (aborting.is_done() && end.crash == SIGKILL) {
     result = given_back(held, "a second signal has killed the command", true);
-  } else if (has_lost_output(end)) {
+  } else if (!command.stores_result && has_lost_output(end)) {
     result = given_back(held, "nobody reads the command's output", true);
     result.lacks_reader = true;
   }

@@ -42,6 +42,7 @@ struct JobCommand {
   std::string input = {};
   std::int64_t timeout_ms = 0;  // 0: none
   int error_output = 2;
+  bool stores_result = false;
 };
 
 struct JobResult {
@@ -52,6 +53,7 @@ struct JobResult {
   bool cannot_run = false;
   bool is_command_missing = false;  // the shell has named the command itself, not one that it calls
   bool lacks_reader = false;        // of standard output, so further jobs would fail too
+  bool is_cancelled = false;        // or over in another way. It has no verdict
 };
 
 // The state that a worker shares with all its runs. It outlives them.

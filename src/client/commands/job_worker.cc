@@ -38,7 +38,7 @@ constexpr std::int64_t kAbortUs = 3 * kSecondUs;  // for the verdicts after a se
 constexpr std::int32_t kMissingCommandWaitMs = 1000;
 constexpr std::int64_t kQuietOutageUs = 5 * kSecondUs;
 
-// A running command takes three files, and connections for its verdicts.
+// A running command takes up to four files, and connections for its verdicts.
 Outcome<void> make_room_for(std::int32_t commands) {
   const rlim_t needed = 64 + 8 * static_cast<rlim_t>(commands);
   rlimit limit{};
@@ -157,7 +157,7 @@ class JobWorker {
       if (!remote::is_worth_waiting(stepped.error())) co_await unexpected(stepped.error());
       paused_until_us_ = std::max(paused_until_us_, loop_.now_us() + kInterruptCheckUs);
       if (loop_.now_us() - served_us_ >= kQuietOutageUs && !std::exchange(has_named_outage_, true))
-        cli::print_notice(io_.err, "kontiki: still waiting: {}\n", stepped.error().message);
+        log_.waiting(stepped.error().message);
     }
   }
 
@@ -231,7 +231,7 @@ class JobWorker {
   tasks::Task<> execute(HeldJob held, records::Decoded decoded) {
     ++running_;
     const JobCommand command{options_.exec, std::string(writer_.formatted(held.job.record, decoded)),
-                             options_.job_timeout_ms, fileno(io_.err)};
+                             options_.job_timeout_ms, fileno(io_.err), options_.stores_result};
     JobResult result = co_await run_job(loop_, source_, control_, held, command);
     if (result.cannot_run)
       wait_for_command(held, result);
@@ -250,8 +250,17 @@ class JobWorker {
       else
         co_await settle(held.queue, held.lock_ms, verdicts);
     }
+    if (result.is_cancelled && source_.gives_back()) co_await unlock_cancelled(held);
     --running_;
     changed_.notify();
+  }
+
+  // A cancelled job holds its key and its place under a limit until its lock ends. That also happens without this verdict.
+  tasks::Task<> unlock_cancelled(const HeldJob& held) {
+    const auto always = [] { return true; };
+    const std::vector<remote::Verdict> verdicts{{held.job.receipt, remote::Verdict::Kind::kGiveBack}};
+    auto settling = source_.settle(held.queue, verdicts, patience_us(held.lock_ms));
+    co_await outlast(settling, kAbortUs, always);
   }
 
   // Only take_once() looks whether the backlog has ended.

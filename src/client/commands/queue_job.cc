@@ -4,6 +4,7 @@
 #include "base/utf8.h"
 #include "cli/units.h"
 #include "client/commands/common_flags.h"
+#include "client/commands/job_wait.h"
 #include "client/commands/selected_jobs.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
@@ -32,6 +33,7 @@ struct JobOptions {
   remote::JobSelection selection;
   std::int64_t count = 100;
   std::string cursor;
+  std::int64_t timeout_ms = 0;
   bool json = false;
 };
 
@@ -115,7 +117,8 @@ Outcome<void> run_job_list(Io& io, Session& session, const JobOptions& options) 
             remote::priority_text(*queue, job),
             {number_text(job.place.partition), number_text(job.place.offset),
              facts.id ? printable(remote::text_or_hex(facts.id->text())) : "-", job_cell(facts.key),
-             job_age(job, now_ms), number_text(facts.delivery_count), or_dash(job_detail(job, now_ms)),
+             job_age(job, now_ms), number_text(facts.delivery_count),
+             or_dash(job_detail(job, now_ms)) + (facts.progress ? ", at " + job_cell(facts.progress) : ""),
              or_dash(job_cell(facts.last_error)), job_cell(facts.value)}));
     }
     left -= std::ssize(page->jobs);
@@ -149,6 +152,10 @@ void print_job(Io& io, const remote::Queue& queue, const remote::QueueJob& job) 
   line("priority", std::string(remote::priority_text(queue, job)));
   line("tries", number_text(facts.delivery_count));
   line("last error", facts.last_error);
+  if (facts.progress) line("progress", std::string(facts.progress->text()));
+  if (facts.ended_ms >= 0) line("ended", time_text(facts.ended_ms));
+  if (facts.result) line("result", std::string(facts.result->text()));
+  line("no result", facts.result_error);
   line("age", job_age(job, now_ms));
   line("partition", number_text(job.place.partition));
   line("offset", number_text(job.place.offset));
@@ -182,6 +189,15 @@ Outcome<void> run_job_show(Io& io, Session& session, const JobOptions& options) 
   else
     print_job(io, *queue, *job);
   return {};
+}
+
+Outcome<void> run_job_wait(Io& io, Session& session, const JobOptions& options) {
+  const auto queue = queue_of_jobs(session, options);
+  if (!queue) return unexpected(queue.error());
+  const auto names = names_of_jobs(options, *queue);
+  if (!names) return unexpected(names.error());
+  if (names->size() > 1) return failed(ExitCode::kUsage, "name one job");
+  return wait_for_job(io, session, *queue, {names->front(), options.timeout_ms, options.json});
 }
 
 template <remote::Steer kHow>
@@ -260,7 +276,7 @@ JobOptions& runs_on_jobs(Syntax command, Outcome<void> (*run)(Io&, Session&, con
   return options;
 }
 
-void runs_on_named_jobs(Syntax command, Outcome<void> (*run)(Io&, Session&, const JobOptions&)) {
+JobOptions& runs_on_named_jobs(Syntax command, Outcome<void> (*run)(Io&, Session&, const JobOptions&)) {
   JobOptions& options = runs_on_jobs(command, run);
   const auto take_id = [&options](const std::string& id) -> Syntax::Taken {
     if (id.empty()) return unexpected("must not be empty");
@@ -278,6 +294,7 @@ void runs_on_named_jobs(Syntax command, Outcome<void> (*run)(Io&, Session&, cons
           .greedy();
   command.number("-p,--partition N", options.partition, 0, Syntax::kIntMax, "the partition of --offset")
       .needs(offset);
+  return options;
 }
 
 }  // namespace
@@ -301,6 +318,10 @@ void add_queue_job_commands(Syntax queue) {
                                  "kontiki queue job show mail order-17\n"
                                  "kontiki queue job show mail --partition 0 --offset 42"),
                      run_job_show);
+  const Syntax wait = job.command("wait", "Wait for the end of a job, and print its result",
+                                  "kontiki queue job wait mail order-17 --timeout 1m");
+  wait.duration("--timeout DURATION", runs_on_named_jobs(wait, run_job_wait).timeout_ms,
+                "then exit with 3 (default: no limit); an unknown job gives 4, and a failed one 5");
   runs_on_named_jobs(job.command("cancel", "End unfinished jobs without a dead letter",
                                  "kontiki queue job cancel mail order-17 order-18"),
                      run_job_steering<remote::Steer::kCancel>);

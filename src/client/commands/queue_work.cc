@@ -61,6 +61,12 @@ Outcome<void> run_queue_work(Io& io, Session& session, const QueueWorkOptions& o
     if (has_weights) one.weight = std::max(one.weight, 1);
     const auto queue = session.run(remote::find_queue(session.client(), one.name.topic));
     if (!queue) return unexpected(queue.error());
+    if (options.work.stores_result && queue->rules.results_ms == 0)
+      return failed(
+          ExitCode::kUsage,
+          fmt::format(
+              "queue '{0}' keeps no results; run `kontiki queue alter {0} --results 1d`, or leave --result out",
+              queue->name));
     if (queue->rules.is_paused)
       cli::print_notice(io.err, "kontiki: queue '{0}' is paused; `kontiki queue resume {0}` ends that\n",
                         queue->name);
@@ -91,6 +97,8 @@ void add_queue_work_command(Syntax queue) {
               "run this shell command with each job as its input; exit code 0 accepts, 65 rejects, others try again")
           .required();
   add_job_flags(command, exec, options.work);
+  command.boolean("--result", options.work.stores_result,
+                  "store the standard output of the command as the result of its job");
   command.number("-n,--count N", options.work.count, 1, Syntax::kLongMax,
                  "stop after this many runs of the command");
   command.boolean("-e,--exit-at-end", options.work.exit_at_end,

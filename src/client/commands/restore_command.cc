@@ -7,6 +7,7 @@
 #include "client/commands/topic_command.h"
 #include "client/records/facts_file.h"
 #include "client/records/record_loader.h"
+#include "client/records/restored_results.h"
 #include "client/records/saved_schemas.h"
 #include "client/records/unfinished_file.h"
 #include "client/terminal/json.h"
@@ -14,6 +15,7 @@
 #include "metadata/levels.h"
 #include "metadata/queue_restoring.h"
 #include "metadata/queue_rules.h"
+#include "metadata/result_topics.h"
 #include "metadata/topic_configs.h"
 #include "remote/groups.h"
 #include "remote/jobs/schedules.h"
@@ -147,9 +149,14 @@ class Restore {
           if (const auto added = loader.add(empty); !added) return unexpected(added.error());
     }
     std::size_t lost_letters = 0;
+    const auto queue = metadata::takes_results(topic.settings)
+                           ? topics_.find(metadata::queue_of_results(topic.name))
+                           : topics_.end();
+    std::string result_job;
     auto read = read_saved_records(options_.folder, topic, [&](RecordView record) -> Outcome<bool> {
       if (!plan_.offsets.translate_letter(record, ids)) ++lost_letters;
       drop_times_of_letter(record, topic);
+      if (queue != topics_.end()) translate_result(record, *queue->second, plan_.offsets, ids, result_job);
       if (present[record.partition].end-- > 0) return true;
       if (const auto added = loader.add(record); !added) return unexpected(added.error());
       return true;
@@ -211,7 +218,7 @@ class Restore {
       if (!plan_.deep_queues.contains(topic.name)) continue;
       SettingChanges changes = holding_settings();
       for (const auto& [name, value] : topic.settings)
-        if (name.starts_with("queue.")) changes.emplace(name, value);
+        if (name.starts_with("queue.") && name != metadata::kQueueResults) changes.emplace(name, value);
       if (auto changed = change_some(remote::SettingsOf::kTopic, topic.name, changes); !changed)
         return changed;
     }
@@ -317,7 +324,7 @@ class Restore {
         finish_topic(topic);
   }
 
-  // The dead letters of a queue may go to another queue, which comes first.
+  // The dead letters of a queue may go to another queue, which comes first. So does the topic of its results.
   void finish_topic(const SavedTopic& topic) {
     // A run that left its mark may have applied only some settings of a topic.
     if ((plan_.marked.empty() && plan_.finished.contains(topic.name)) ||
@@ -326,6 +333,8 @@ class Restore {
     const auto letters = metadata::topic_config_value(topic.settings, metadata::kQueueDeadLetters);
     const auto target = topics_.find(letters);
     if (target != topics_.end()) finish_topic(*target->second);
+    if (const auto results = topics_.find(metadata::results_topic(topic.name)); results != topics_.end())
+      finish_topic(*results->second);
     SettingChanges changes = final_settings(topic);
     if (topic.name == marked_) {
       unmarking_[kRestoreMarkSetting] = changes[kRestoreMarkSetting];

@@ -17,7 +17,8 @@ struct WorkOptions {
   bool exit_at_end = false;
   std::string format = "%s\\n";
   bool json = false;
-  bool decodes = false;  // by the schemas of the registry
+  bool decodes = false;        // by the schemas of the registry
+  bool stores_result = false;  // the standard output of the command
 };
 
 }  // namespace kontiki::client

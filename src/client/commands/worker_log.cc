@@ -1,6 +1,11 @@
 #include "client/commands/worker_log.h"
 
+#include "base/printable.h"
+#include "base/utf8.h"
 #include "cli/notice.h"
+#include "client/terminal/job_process.h"
+#include "kafka/job_headers.h"
+#include "model/time_headers.h"
 #include "remote/jobs/new_group.h"
 
 #include <fmt/format.h>
@@ -9,6 +14,26 @@
 #include <utility>
 
 namespace kontiki::client {
+namespace {
+
+// Such as " (job 'order-17')". A job without a delivery id goes by its unique id.
+std::string logged_id_of(const remote::Job& job) {
+  constexpr std::size_t kShownBytesMax = 256;
+  std::optional<std::string_view> id;
+  for (const std::string_view wanted : {kafka::kUniqueIdHeader, kDeliveryIdHeader})
+    for (const auto& [name, value] : job.record.headers)
+      if (name == wanted) id = value;
+  return id ? fmt::format(" (job '{}')", printable(short_text(*id, kShownBytesMax))) : "";
+}
+
+std::string_view logged_verb_of(remote::Verdict::Kind kind) {
+  using enum remote::Verdict::Kind;
+  if (kind == kAccept) return "accepted";
+  if (kind == kGiveBack) return "gave back";
+  return kind == kReject ? "rejected" : "released";
+}
+
+}  // namespace
 
 WorkerLog::WorkerLog(std::FILE* err, const remote::Wanted& wanted, const WorkOptions& options,
                      RulesOfQueues rules)
@@ -35,28 +60,33 @@ void WorkerLog::started() const {
   if (!is_service()) return;
   std::string names;
   for (const remote::Wanted::Queue& queue : wanted_.queues) names += fmt::format("'{}', ", queue.name.topic);
-  cli::print_notice(err_, "kontiki: the worker has started on {}with --jobs {}\n", names, options_.jobs);
+  print(fmt::format("the worker has started on {}with --jobs {}", names, options_.jobs));
 }
 
 void WorkerLog::stopping(std::uint64_t running) const {
   if (running == 0) return;
-  cli::print_notice(err_, "kontiki: waiting for {} running job{}; a second signal kills {}\n", running,
-                    running == 1 ? "" : "s", running == 1 ? "it" : "them");
+  print(fmt::format("waiting for {} running job{}; a second signal kills {}", running,
+                    running == 1 ? "" : "s", running == 1 ? "it" : "them"));
 }
 
 void WorkerLog::stopped() const {
-  if (is_service()) cli::print_notice(err_, "kontiki: the worker has stopped\n");
+  if (is_service()) print("the worker has stopped");
+}
+
+void WorkerLog::waiting(std::string_view cause) const {
+  print(fmt::format("still waiting: {}", cause));
 }
 
 void WorkerLog::ended(const HeldJob& held, const JobResult& result) const {
   using Kind = remote::Verdict::Kind;
   if (result.cause.empty()) return;
+  if (result.is_cancelled) return print_job("ended the command of", held, result.cause);
   if (!result.verdict)
     return print_job(result.was_started ? "killed the command of" : "did not start", held, result.cause);
   const auto& rules = rules_[held.queue];
   const bool dies = result.verdict->kind == Kind::kRelease && rules &&
                     rules->tries != metadata::kUnlimitedTries && held.job.receipt.deliveries >= rules->tries;
-  print_job(result.verdict->kind == Kind::kReject ? "rejected" : "released", held,
+  print_job(logged_verb_of(result.verdict->kind), held,
             dies ? result.cause + "; that was its last try" : result.cause);
 }
 
@@ -64,11 +94,15 @@ void WorkerLog::stuck(const HeldJob& held) const {
   print_job("cannot end the command of", held, "it still runs after SIGKILL");
 }
 
+void WorkerLog::print(std::string_view line) const {
+  cli::print_notice(err_, "{}kontiki: {}\n", JobProcess::end_open_line(), line);
+}
+
 void WorkerLog::print_job(std::string_view done, const HeldJob& held, std::string_view cause) const {
   const std::string of_queue =
       wanted_.queues.size() > 1 ? fmt::format(" of '{}'", held.job.record.topic) : "";
-  cli::print_notice(err_, "kontiki: {} offset {} of partition {}{}: {}\n", done, held.job.receipt.offset,
-                    held.job.receipt.partition, of_queue, cause);
+  print(fmt::format("{} offset {} of partition {}{}{}: {}", done, held.job.receipt.offset,
+                    held.job.receipt.partition, of_queue, logged_id_of(held.job), cause));
 }
 
 void WorkerLog::ruled(std::size_t queue, const std::vector<remote::Verdict>& verdicts,
@@ -76,11 +110,10 @@ void WorkerLog::ruled(std::size_t queue, const std::vector<remote::Verdict>& ver
   for (std::size_t i = 0; i < rulings.size(); ++i) {
     const tasks::Outcome<> done = rulings[i] ? remote::check(*rulings[i]) : unexpected(rulings[i].error());
     if (done) continue;
-    cli::print_notice(
-        err_,
-        "kontiki: cannot acknowledge offset {} in partition {} of topic '{}', so the message may be delivered again. {}\n",
+    print(fmt::format(
+        "cannot acknowledge offset {} in partition {} of topic '{}', so the message may be delivered again. {}",
         verdicts[i].receipt.offset, verdicts[i].receipt.partition, wanted_.queues[queue].name.topic,
-        done.error().message);
+        done.error().message));
     break;
   }
 }

@@ -26,6 +26,7 @@ class WorkerLog {
   void started() const;
   void stopping(std::uint64_t running) const;
   void stopped() const;
+  void waiting(std::string_view cause) const;
   void ended(const HeldJob& held, const JobResult& result) const;
   void stuck(const HeldJob& held) const;
   // Names the first verdict that has not counted.
@@ -34,6 +35,7 @@ class WorkerLog {
 
  private:
   bool is_service() const;
+  void print(std::string_view line) const;
   void print_job(std::string_view done, const HeldJob& held, std::string_view cause) const;
 
   std::FILE* const err_;

@@ -30,6 +30,11 @@ namespace {
 constexpr int kExitCheckMs = 50;  // only while another process holds the standard error of the shell
 constexpr int kExitOfFailedStart = 126;
 
+std::atomic<bool>& has_open_error_line() {
+  static std::atomic<bool> is_open = false;
+  return is_open;
+}
+
 unexpected<Failure> start_failed(int error) {
   return failed(ExitCode::kInputOutput, fmt::format("cannot run the command: {}", std::strerror(error)));
 }
@@ -116,9 +121,10 @@ void await_end_of_group(pid_t group) {
 //
 // When one end of a pipe is closed, Linux sends a signal to the owner of the other end. Only the worker keeps the two ends of
 // `lifeline`, so its end sends SIGKILL to this group. PR_SET_PDEATHSIG would reach the shell, and not its children.
-[[noreturn]] void become_shell(char* const* words, char* const* environment, int input, int errors,
-                               const JobPipe& lifeline) {
+[[noreturn]] void become_shell(char* const* words, char* const* environment, int input, int output,
+                               int errors, const JobPipe& lifeline) {
   bool is_ready = ::setsid() >= 0 && ::dup2(input, STDIN_FILENO) >= 0 && ::dup2(errors, STDERR_FILENO) >= 0;
+  is_ready = is_ready && (output < 0 || ::dup2(output, STDOUT_FILENO) >= 0);
   for (const int end : lifeline.ends)
     is_ready = is_ready && ::fcntl(end, F_SETOWN, -::getpid()) == 0 && ::fcntl(end, F_SETSIG, SIGKILL) == 0 &&
                ::fcntl(end, F_SETFL, O_ASYNC) == 0;
@@ -130,13 +136,33 @@ void await_end_of_group(pid_t group) {
 }  // namespace
 
 struct JobProcess::Running {
-  // Copies one piece of the command's standard error. Returns its size, or 0 at the end.
-  std::size_t pass_on() {
+  // Reads one piece of the command's standard error or output, and returns its size. It closes the pipe at the end.
+  std::size_t read_piece(JobPipe& pipe) {
     std::array<char, 16384> buffer{};
     ssize_t size = 0;
-    while ((size = ::read(errors.ends[0], buffer.data(), buffer.size())) < 0 && errno == EINTR) continue;
-    if (size <= 0) return 0;
-    std::string_view rest(buffer.data(), static_cast<std::size_t>(size));
+    while ((size = ::read(pipe.ends[0], buffer.data(), buffer.size())) < 0 && errno == EINTR) continue;
+    const std::string_view piece(buffer.data(), static_cast<std::size_t>(std::max<ssize_t>(size, 0)));
+    if (piece.empty())
+      pipe.close(0);
+    else if (&pipe == &errors)
+      pass_on(piece);
+    else
+      kept_output += piece.substr(0, output_bytes_max - kept_output.size());
+    return piece.size();
+  }
+
+  // False if both pipes have ended.
+  bool read_some(int wait_ms) {
+    if (errors.ends[0] < 0 && output.ends[0] < 0) return false;
+    std::array<pollfd, 2> readable{{{errors.ends[0], POLLIN, 0}, {output.ends[0], POLLIN, 0}}};
+    if (::poll(readable.data(), readable.size(), wait_ms) <= 0) return true;
+    if (readable[0].revents != 0) read_piece(errors);
+    if (readable[1].revents != 0) read_piece(output);
+    return true;
+  }
+
+  void pass_on(std::string_view rest) {
+    has_open_error_line() = !rest.ends_with('\n');
     line.add(rest);
     tail.add(rest);
     while (!rest.empty()) {
@@ -144,7 +170,6 @@ struct JobProcess::Running {
       if (written < 0 && errno != EINTR) break;  // nobody reads it, which is no failure of the job
       rest.remove_prefix(static_cast<std::size_t>(std::max<ssize_t>(written, 0)));
     }
-    return static_cast<std::size_t>(size);
   }
 
   // The shell stays a zombie, so that no other process gets the number of its group.
@@ -155,18 +180,16 @@ struct JobProcess::Running {
   }
 
   void watch() {
-    bool is_open = true;
-    while (is_open && (signal == SIGTERM || !has_exited(WNOHANG))) {
-      pollfd readable{errors.ends[0], POLLIN, 0};
-      if (::poll(&readable, 1, kExitCheckMs) > 0) is_open = pass_on() > 0;
-    }
+    while ((signal == SIGTERM || !has_exited(WNOHANG)) && read_some(kExitCheckMs)) continue;
     has_exited(0);
-    int unread = 0;
-    if (is_open) ::ioctl(errors.ends[0], FIONREAD, &unread);
-    while (unread > 0) unread -= static_cast<int>(std::max<std::size_t>(pass_on(), 1));
+    for (JobPipe* pipe : {&errors, &output}) {
+      int unread = 0;
+      if (pipe->ends[0] >= 0) ::ioctl(pipe->ends[0], FIONREAD, &unread);
+      while (unread > 0) unread -= static_cast<int>(std::max<std::size_t>(read_piece(*pipe), 1));
+    }
     report({exit.si_code == CLD_EXITED ? exit.si_status : 128 + exit.si_status, line.finish(), tail.finish(),
-            crash_of(exit)});
-    while (is_open) is_open = pass_on() > 0;
+            crash_of(exit), std::exchange(kept_output, {})});
+    while (read_some(-1)) continue;
   }
 
   void report(End end) {
@@ -195,6 +218,9 @@ struct JobProcess::Running {
 
   JobPipe lifeline;
   JobPipe errors;
+  JobPipe output;  // closed unless the output is kept
+  std::size_t output_bytes_max = 0;
+  std::string kept_output;
   int error_output = STDERR_FILENO;
   LastLine line;
   OutputTail tail;
@@ -214,7 +240,13 @@ Outcome<std::unique_ptr<JobProcess>> JobProcess::start(Launch launch, Ended ende
     return start_failed(errno);
   const int input = fileno(file.get());
   const auto running = std::make_shared<Running>();
-  if (!running->lifeline.is_open || !running->errors.is_open) return start_failed(errno);
+  if (!running->lifeline.is_open || !running->errors.is_open || !running->output.is_open)
+    return start_failed(errno);
+  running->output_bytes_max = launch.output_bytes_max;
+  if (launch.output_bytes_max == 0) {
+    running->output.close(0);
+    running->output.close(1);
+  }
   // A parent that ignores SIGCHLD passes that on, and the exit code would be lost.
   if (std::signal(SIGCHLD, SIG_DFL) == SIG_ERR) return start_failed(errno);
   const std::vector<char*> environment = environment_with(launch.variables);
@@ -224,8 +256,10 @@ Outcome<std::unique_ptr<JobProcess>> JobProcess::start(Launch launch, Ended ende
   const pid_t pid = ::fork();
   if (pid < 0) return start_failed(errno);
   if (pid == 0)
-    become_shell(words.data(), environment.data(), input, running->errors.ends[1], running->lifeline);
+    become_shell(words.data(), environment.data(), input, running->output.ends[1], running->errors.ends[1],
+                 running->lifeline);
   running->errors.close(1);
+  running->output.close(1);
   running->pid = pid;
   running->error_output = launch.error_output;
   running->ended = std::move(ended);
@@ -252,6 +286,10 @@ void JobProcess::terminate() {
 
 void JobProcess::kill() {
   running_->send(SIGKILL);
+}
+
+std::string_view JobProcess::end_open_line() {
+  return has_open_error_line().exchange(false) ? "\n" : "";
 }
 
 bool JobProcess::is_alive() const {

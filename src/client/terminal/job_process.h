@@ -23,6 +23,8 @@ class JobProcess {
     std::string_view input = {};              // its standard input
     std::vector<std::string> variables = {};  // "NAME=value", added to its environment
     int error_output = 2;                     // gets a copy of its standard error
+    std::size_t output_bytes_max =
+        0;  // End keeps so much of its standard output; 0: it inherits this process's
   };
   struct End {
     int code = 0;                // the exit code, or 128 plus the signal that ended the shell
@@ -30,6 +32,7 @@ class JobProcess {
     std::string tail =
         {};  // of its standard error, as UTF-8 without the last line feeds; at most kTailBytesMax bytes
     int crash = 0;  // the signal that has killed the shell, or by which its last program has crashed
+    std::string output = {};  // see output_bytes_max
   };
   using Ended = std::function<void(End)>;
 
@@ -44,6 +47,9 @@ class JobProcess {
   void terminate();
   void kill();
   bool is_alive() const;  // the shell
+
+  // A line feed if the last text that a command has written to standard error lacks one. The caller must print it.
+  static std::string_view end_open_line();
 
  private:
   struct Running;

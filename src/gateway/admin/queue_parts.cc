@@ -4,6 +4,7 @@
 #include "broker/broker.h"
 #include "kafka/dead_letter.h"
 #include "metadata/queues.h"
+#include "metadata/result_topics.h"
 #include "metadata/topic_configs.h"
 
 namespace kontiki::gateway {
@@ -20,6 +21,8 @@ QueueParts queue_parts_in(broker::ShardBroker& shard, const Identity& identity) 
     parts.queues[name] = name;  // also if it takes the letters of another queue
     const std::string letters(metadata::topic_config_value(topic.configs, metadata::kQueueDeadLetters));
     if (!letters.empty()) parts.queues.emplace(letters, name);
+    if (const auto* results = metadata::find_results_topic(shard.cluster(), name))
+      parts.queues.emplace(results->name, name);
   }
   return parts;
 }

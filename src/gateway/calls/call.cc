@@ -32,12 +32,12 @@ Outcome<> check_name(std::string_view kind, std::string_view name, std::optional
 }
 
 // Refuses a text that no request to a broker could carry. A worker's reason may have any length, since it is shortened.
-// The PEM texts of a mirror travel as bytes, and have their own bound.
+// Results, progress and the PEM texts of a mirror travel as bytes, and have their own bounds.
 Outcome<> check_text_sizes(std::string_view name, const json::value& value) {
   if (name.size() > kafka::kTextBytesMax)
     return check_body(fmt::format("the name of a field has more than {} bytes", kafka::kTextBytesMax));
   if (value.is_string() && value.get_string().size() > kafka::kTextBytesMax && name != "reason" &&
-      !name.ends_with(".pem"))
+      name != "result" && name != "result_error" && name != "progress" && !name.ends_with(".pem"))
     return check_body(fmt::format("\"{}\" has more than {} bytes", name, kafka::kTextBytesMax));
   if (const json::array* array = value.if_array())
     for (const json::value& element : *array)

@@ -77,6 +77,7 @@ Task<Answer> hand_out(Call& call, remote::Takers& takers, remote::Taken& taken,
   call.count_answer(text.size());
   if (taken.has_leftovers()) co_await taken.settle_leftovers(*call.client);
   text.append(R"(],"lock_ms":)").append(std::to_string(taken.lock_ms()));
+  if (taken.keeps_results()) text.append(R"(,"keeps_results":true)");
   text.append(further_fields.empty() ? "" : ",").append(further_fields).append("}");
   call.exchange.when_delivered([handed = std::move(unsent)]() mutable { handed.sent(); });
   if (!call.is_streaming()) co_return Answer::of_text(std::move(text));
@@ -85,20 +86,23 @@ Task<Answer> hand_out(Call& call, remote::Takers& takers, remote::Taken& taken,
   co_return Answer::no_content();
 }
 
-// `has_names` remembers that the cluster has their level.
-Task<> check_worker_name(Call& call, const std::string& name, bool& has_names) {
+// `level` remembers the highest level that the cluster is known to have.
+Task<> check_level(Call& call, std::string_view what_needs, std::uint32_t needed, std::uint32_t& level) {
+  if (level >= needed) co_return;
+  const bool is_offered = co_await call.client->has_level(needed);
+  if (!is_offered) co_await refuse(Code::kBadRequest, metadata::level_refusal(what_needs, needed));
+  level = std::max(level, needed);
+}
+
+Task<> check_worker_name(Call& call, const std::string& name, std::uint32_t& level) {
   if (!is_worker_name(name))
     co_await refuse(Code::kBadRequest, fmt::format("\"worker\" must be {}.", kWorkerNameForm));
-  if (has_names) co_return;
-  const bool is_offered = co_await call.client->has_level(metadata::kLevelOfWorkerNames);
-  if (!is_offered)
-    co_await refuse(Code::kBadRequest,
-                    metadata::level_refusal("The parameter \"worker\" needs", metadata::kLevelOfWorkerNames));
-  has_names = true;
+  if (level < metadata::kLevelOfWorkerNames)
+    co_await check_level(call, "The parameter \"worker\" needs", metadata::kLevelOfWorkerNames, level);
 }
 
 // Returns when the budget of answers has room for a take.
-Task<remote::Wanted> wanted_by(Call& call, bool& has_names) {
+Task<remote::Wanted> wanted_by(Call& call, std::uint32_t& level) {
   remote::Wanted wanted;
   if (call.arguments.empty()) {
     const std::string from = co_await call.required("from");
@@ -107,7 +111,7 @@ Task<remote::Wanted> wanted_by(Call& call, bool& has_names) {
     wanted.queues.push_back({{call.arguments[0], call.arguments[1]}});
   }
   const std::optional<std::string> worker = call.parameter("worker");
-  if (worker) co_await check_worker_name(call, *worker, has_names);
+  if (worker) co_await check_worker_name(call, *worker, level);
   wanted.worker = worker.value_or("");
   const std::int64_t jobs_max = co_await call.number("max", 1, 1, kReceiptsMax);
   const std::optional<std::int32_t> wait_ms = co_await duration_parameter(call, "wait", kTakeWaitMsMax);
@@ -120,8 +124,8 @@ Task<remote::Wanted> wanted_by(Call& call, bool& has_names) {
   co_return wanted;
 }
 
-Task<Answer> take(Call& call, remote::Takers& takers, bool& has_names) {
-  const remote::Wanted wanted = co_await wanted_by(call, has_names);
+Task<Answer> take(Call& call, remote::Takers& takers, std::uint32_t& level) {
+  const remote::Wanted wanted = co_await wanted_by(call, level);
   const Task<remote::Taken> taking = takers.take_packed(call.client, wanted);
   remote::Taken taken = co_await taking;
   const Task<Answer> answering = hand_out(call, takers, taken, "");
@@ -141,8 +145,20 @@ Answer answer_with(const VerdictReport& report, const std::optional<Problem>& pr
   return answer;
 }
 
-Task<Answer> settle_receipts(Call& call, remote::Takers& takers, Verdict::Kind kind) {
+bool has_progress(const std::vector<Verdict>& verdicts) {
+  return std::ranges::any_of(verdicts, [](const Verdict& one) { return one.progress.has_value(); });
+}
+
+// An older leader would skip the field.
+Task<> check_progress(Call& call, std::uint32_t& level) {
+  if (call.arguments[0] != call.arguments[1])
+    co_await refuse(Code::kBadRequest, "Only the own group of a queue has progress. Leave the field out.");
+  co_await check_level(call, "The field \"progress\" needs", metadata::kLevelOfResults, level);
+}
+
+Task<Answer> settle_receipts(Call& call, remote::Takers& takers, Verdict::Kind kind, std::uint32_t& level) {
   const std::vector<Verdict> verdicts = co_await verdicts_of(call, kind);
+  if (has_progress(verdicts)) co_await check_progress(call, level);
   const remote::QueueName queue{call.arguments[0], call.arguments[1]};
   const Task<remote::Rulings> settling = takers.settle(call.client, queue, verdicts);
   const remote::Rulings rulings = co_await settling;
@@ -151,9 +167,10 @@ Task<Answer> settle_receipts(Call& call, remote::Takers& takers, Verdict::Kind k
 }
 
 // Messages that are locked must reach the worker, so an answer with messages has the status 200.
-Task<Answer> settle_and_take(Call& call, remote::Takers& takers, bool& has_names) {
+Task<Answer> settle_and_take(Call& call, remote::Takers& takers, std::uint32_t& level) {
   const std::vector<Verdict> verdicts = co_await named_verdicts_of(call);
-  const remote::Wanted wanted = co_await wanted_by(call, has_names);
+  if (has_progress(verdicts)) co_await check_progress(call, level);
+  const remote::Wanted wanted = co_await wanted_by(call, level);
   const Task<remote::Settled> settling =
       takers.settle_and_take(call.client, wanted.queues.front().name, verdicts, wanted);
   remote::Settled settled = co_await settling;
@@ -168,17 +185,17 @@ Task<Answer> settle_and_take(Call& call, remote::Takers& takers, bool& has_names
 }  // namespace
 
 void add_queue_routes(Routes& routes, remote::Takers& takers) {
-  const auto has_names = std::make_shared<bool>(false);
-  const auto taking = [&takers, has_names](Call& call) { return take(call, takers, *has_names); };
+  const auto level = std::make_shared<std::uint32_t>(0);
+  const auto taking = [&takers, level](Call& call) { return take(call, takers, *level); };
   routes.add({"POST", "/queues/{}/{}/take", Effect::kMessages, "max wait lock worker", taking, true});
   routes.add({"POST", "/queues/take", Effect::kMessages, "from max wait lock worker", taking, true});
   routes.add({"POST", "/queues/{}/{}/next", Effect::kMessages,
               "max wait lock worker accept release give_back reject extend reason",
-              [&takers, has_names](Call& call) { return settle_and_take(call, takers, *has_names); }, true,
-              false, kVerdictFields});
+              [&takers, level](Call& call) { return settle_and_take(call, takers, *level); }, true, false,
+              kVerdictFields});
   const auto add = [&](std::string_view path, std::string_view parameters, Verdict::Kind kind) {
     routes.add({"POST", path, Effect::kMessages, parameters,
-                [&takers, kind](Call& call) { return settle_receipts(call, takers, kind); }});
+                [&takers, kind, level](Call& call) { return settle_receipts(call, takers, kind, *level); }});
   };
   add("/queues/{}/{}/accept", "receipt", Verdict::Kind::kAccept);
   add("/queues/{}/{}/release", "receipt wait reason", Verdict::Kind::kRelease);

@@ -46,7 +46,40 @@ void set_reason(Verdict& verdict, std::string_view reason) {
   constexpr std::size_t kShortReasonBytes = 200;
   const std::string trace = remote::short_trace(reason, kafka::SettleJobsRequest::kLongOutputBytesMax);
   verdict.reason = short_text(remote::error_line_of_reason(trace), kafka::SettleJobsRequest::kReasonBytesMax);
-  if (trace.size() > kShortReasonBytes || trace != verdict.reason) verdict.output = trace;
+  verdict.output = trace.size() > kShortReasonBytes || trace != verdict.reason ? trace : std::string();
+}
+
+bool has_entry_field(const VerdictName& named, std::string_view name) {
+  if (name == "reason") return takes_reason(named.kind);
+  if (name == "result" || name == "result_error") return named.kind == Verdict::Kind::kAccept;
+  if (name == "progress") return named.kind == Verdict::Kind::kExtend;
+  return name == "receipt" || (!name.empty() && name == named.time);
+}
+
+Outcome<> read_bounded_text(const JsonFields& fields, std::string_view name, std::size_t bytes_max,
+                            std::optional<Slice>& into) {
+  if (!fields.has(name)) return {};
+  const std::string_view text = fields.text(name);
+  if (text.size() > bytes_max)
+    return refuse(
+        Code::kTooLarge,
+        fmt::format(
+            "\"{}\" has {} bytes, and may have {}. Store the data elsewhere, and send its address. No verdict of the request has counted.",
+            name, text.size(), bytes_max));
+  into = Slice::copy_of(text);
+  return {};
+}
+
+Outcome<> read_report(const JsonFields& fields, Verdict& verdict) {
+  using Request = kafka::SettleJobsRequest;
+  if (fields.has("result_error")) {
+    verdict.result_error = short_text(fields.text("result_error"), Request::kReasonBytesMax);
+    if (verdict.result_error.empty()) fields.reject("result_error", "a string that is not empty");
+    if (fields.has("result")) return check_body(R"(give "result" or "result_error", but not both)");
+  }
+  if (Outcome<> read = read_bounded_text(fields, "result", Request::kResultBytesMax, verdict.result); !read)
+    return read;
+  return read_bounded_text(fields, "progress", Request::kProgressBytesMax, verdict.progress);
 }
 
 // `like` lacks its receipt.
@@ -68,14 +101,14 @@ Outcome<> add_entry(std::vector<Verdict>& verdicts, const VerdictName& named, Ve
   if (!entry.is_object()) return add_verdict(verdicts, like, entry);
   for (const auto& field : entry.get_object()) {
     const std::string_view name = field.key();
-    if (name != "receipt" && (name.empty() || name != named.time) &&
-        (name != "reason" || !takes_reason(named.kind)))
+    if (!has_entry_field(named, name))
       return check_body(fmt::format("an entry of \"{}\" has no field \"{}\"", named.name, name));
   }
   std::string error;
   const JsonFields fields(entry, error);
   fields.text("receipt");
   if (fields.has("reason")) set_reason(like, fields.text("reason"));
+  if (Outcome<> read = read_report(fields, like); !read) return read;
   const bool has_time = fields.has(named.time);
   const std::string_view time = has_time ? fields.text(named.time) : "";
   if (!error.empty()) return check_body(error);
@@ -116,7 +149,9 @@ Outcome<> drop_repeats(std::vector<Verdict>& verdicts) {
     std::ranges::sort(verdicts, {}, &Verdict::receipt);
   const auto conflict = std::ranges::adjacent_find(verdicts, [](const Verdict& one, const Verdict& next) {
     return one.receipt == next.receipt &&
-           (one.kind != next.kind || one.ms != next.ms || one.reason != next.reason);
+           (one.kind != next.kind || one.ms != next.ms || one.reason != next.reason ||
+            one.result != next.result || one.result_error != next.result_error ||
+            one.progress != next.progress);
   });
   if (conflict != verdicts.end())
     return refuse(Code::kBadRequest,
@@ -155,7 +190,11 @@ Task<std::vector<Verdict>> verdicts_of(Call& call, Verdict::Kind kind) {
   like.ms = co_await duration_parameter(call, time, remote::kLockMsMax);
   std::vector<Verdict> verdicts;
   verdicts.reserve(count);
-  for (const json::value& text : texts) co_await add_verdict(verdicts, like, text);
+  const VerdictName& named = *std::ranges::find(kVerdictNames, kind, &VerdictName::kind);
+  for (const json::value& entry : texts) {
+    Outcome<> added = add_entry(verdicts, named, like, entry);
+    co_await std::move(added);
+  }
   if (in_query) {
     const json::value text(*in_query);
     co_await add_verdict(verdicts, like, text);

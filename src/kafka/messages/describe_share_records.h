@@ -118,8 +118,9 @@ struct DescribeShareRecordsResponse {
     std::int8_t has_workers = -1;
     std::int64_t succeeded = -1;  // tries of a queue in the last minute; -1: an older broker
     std::int64_t failed = -1;
-    bool is_copy = false;          // of a mirror
-    std::int64_t gap_offsets = 0;  // a recovery has left so many before `end_offset` without messages
+    bool is_copy = false;             // of a mirror
+    std::int64_t gap_offsets = 0;     // a recovery has left so many before `end_offset` without messages
+    std::int64_t result_offset = -1;  // like moving_offset, for results
 
     friend bool operator==(const Partition&, const Partition&) = default;
     template <class V>
@@ -152,6 +153,7 @@ struct DescribeShareRecordsResponse {
       v.tagged("failed", failed, 27, since(0), std::int64_t{-1});
       v.tagged("is_copy", is_copy, 29, since(0));
       v.tagged("gap_offsets", gap_offsets, 30, since(0), std::int64_t{0});
+      v.tagged("result_offset", result_offset, 40, since(0), std::int64_t{-1});
     }
   };
 

@@ -20,6 +20,7 @@ struct TopicTies {
   std::vector<std::string> readers = {};  // share groups
   std::vector<std::string> senders = {};  // queues whose dead letters it takes
   std::vector<Uuid> earlier_ids = {};     // of the topics from which mirrors have copied it, the newest first
+  bool has_results = false;               // the topic results.NAME exists, and takes results
 
   friend bool operator==(const TopicTies&, const TopicTies&) = default;
   template <class V>
@@ -28,6 +29,7 @@ struct TopicTies {
     v("readers", readers);
     v("senders", senders);
     v("earlier_ids", earlier_ids);
+    v.tagged("has_results", has_results, 0, since(0));
   }
 };
 

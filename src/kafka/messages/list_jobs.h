@@ -34,6 +34,7 @@ struct ListJobsRequest {
   std::string topic = {};
   std::int32_t partition = 0;
   // The topic has dead letters. An open one is kDead, and any other kFinished. Only kDead can be listed.
+  // From level 10 on it also serves a topic of results, by id or by result_origin().
   bool of_letters = false;
   // Give exactly one of the next four. Jobs come by rising offset; finished ones, and those of a name, by falling offset.
   std::int8_t state = kAnyState;
@@ -115,6 +116,11 @@ struct ListJobsResponse {
     std::int64_t lock_ends_ms = -1;
     std::string last_error = {};
     std::string trace = {};  // the whole text of the last error, if that is longer; only with a whole value
+    std::optional<Slice> progress = {};
+    // These come with a whole value: from the queue while the result is on its way, and then from the topic of results.
+    std::int64_t ended_ms = -1;
+    std::optional<Slice> result = {};
+    std::string result_error = {};
 
     // Jobs without a fixed due time come last.
     std::int64_t place_ms() const { return why == kDelay || why == kBackOff ? due_ms : INT64_MAX; }
@@ -139,6 +145,10 @@ struct ListJobsResponse {
       v("lock_ends_ms", lock_ends_ms);
       v("last_error", last_error);
       v.tagged("trace", trace, 0, since(0));
+      v.tagged("progress", progress, 4, since(0));
+      v.tagged("ended_ms", ended_ms, 5, since(0), std::int64_t{-1});
+      v.tagged("result", result, 6, since(0));
+      v.tagged("result_error", result_error, 7, since(0));
     }
   };
 

@@ -2,6 +2,7 @@
 // Send it to the leader of the partitions. It takes the rights to read the group and the topic.
 #pragma once
 
+#include "base/slice.h"
 #include "base/uuid.h"
 #include "kafka/api.h"
 #include "kafka/error.h"
@@ -9,6 +10,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,6 +21,8 @@ struct SettleJobsRequest {
   static constexpr std::size_t kReasonBytesMax = 1024;
   static constexpr std::size_t kOutputBytesMax = 4096;
   static constexpr std::size_t kLongOutputBytesMax = 16u << 10;
+  static constexpr std::size_t kResultBytesMax = 256u << 10;
+  static constexpr std::size_t kProgressBytesMax = 1024;
   // The offset of a verdict of kind 5 for all records that its member holds in the partition.
   static constexpr std::int64_t kWholeTake = -1;
 
@@ -33,6 +37,10 @@ struct SettleJobsRequest {
     std::string output = {};   // likewise: the end of the worker's; dropped below feature level 7
     bool keeps_place = false;  // kind 5: the record does not go behind the other ready ones
     std::string long_output = {};  // takes the place of `output` from feature level 9 on
+    // The next three need level 10. A queue without queue.results.ms drops the first two.
+    std::optional<Slice> result = {};    // kind 1
+    std::string result_error = {};       // kind 1: why there is no result
+    std::optional<Slice> progress = {};  // kind 4
 
     friend bool operator==(const Verdict&, const Verdict&) = default;
     template <class V>
@@ -47,6 +55,9 @@ struct SettleJobsRequest {
       v.tagged("output", output, 0, since(0));
       v.tagged("keeps_place", keeps_place, 1, since(0), false);
       v.tagged("long_output", long_output, 2, since(0));
+      v.tagged("result", result, 3, since(0));
+      v.tagged("result_error", result_error, 4, since(0));
+      v.tagged("progress", progress, 5, since(0));
     }
   };
 

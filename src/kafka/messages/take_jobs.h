@@ -93,6 +93,7 @@ struct TakeJobsResponse {
   // The rules under which the records were acquired.
   std::int32_t tries = 0;  // -1: unlimited; 0: the broker does not tell
   bool has_priorities = false;
+  bool keeps_results = false;  // of the jobs that this group accepts
 
   friend bool operator==(const TakeJobsResponse&, const TakeJobsResponse&) = default;
   template <class V>
@@ -102,6 +103,7 @@ struct TakeJobsResponse {
     v("has_jobs", has_jobs);
     v("partitions", partitions);
     v.tagged("results", results, 0, since(0));
+    v.tagged("keeps_results", keeps_results, 1, since(0));
     v.tagged("tries", tries, 2, since(0));
     v.tagged("has_priorities", has_priorities, 3, since(0));
   }

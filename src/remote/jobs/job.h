@@ -40,6 +40,9 @@ struct Verdict {
   std::string reason = {};   // for the dead letter of a kReject, or of a kRelease that uses up the last try
   std::string output = {};   // likewise: the longer text of the error
   bool keeps_place = false;  // kGiveBack: the job does not go behind the other ready ones
+  std::optional<Slice> result = {};    // kAccept
+  std::string result_error = {};       // kAccept: why there is no result
+  std::optional<Slice> progress = {};  // kExtend
 };
 
 // What the leader made of a verdict.

@@ -34,6 +34,10 @@ std::optional<std::string_view> text_of_field(const std::optional<Slice>& field)
   return field ? std::optional(field->text()) : std::nullopt;
 }
 
+json::value field_json(const std::optional<Slice>& field) {
+  return field ? json::value(as_utf8(std::string(field->text()))) : json::value();
+}
+
 double to_hundredths(double rate) {
   return std::round(rate * 100) / 100;
 }
@@ -69,7 +73,8 @@ std::string_view outcome_text(const QueueJob& job) {
 }
 
 std::string_view priority_text(const Queue& queue, const QueueJob& job) {
-  if (!queue.rules.has_priorities) return {};
+  const bool has_only_result = job.facts.ended_ms >= 0 && job.facts.size_bytes == 0;
+  if (!queue.rules.has_priorities || has_only_result) return {};
   std::optional<std::string_view> last;
   for (const auto& header : job.facts.headers)
     if (header.name.text() == kPriorityHeader) last = text_of_field(header.value);
@@ -127,6 +132,10 @@ json::object job_json(const Queue& queue, const QueueJob& job, std::int64_t now_
   shown["worker"] = text_or_null(facts.worker);
   shown["lock_ends_ms"] = number_json(facts.lock_ends_ms);
   shown["outcome"] = text_or_null(outcome_text(job));
+  shown["progress"] = field_json(facts.progress);
+  shown["result"] = field_json(facts.result);
+  shown["result_error"] = text_or_null(facts.result_error);
+  shown["ended_ms"] = number_json(facts.ended_ms);
   shown["letter"] = nullptr;
   if (job.letter)
     shown["letter"] = json::object{{"topic", queue.rules.dead_letter_topic},

@@ -62,7 +62,10 @@ kafka::SettleJobsRequest::Verdict as_sent(const Verdict& one) {
           one.keeps_place,
           one.output.size() > kafka::SettleJobsRequest::kOutputBytesMax
               ? short_trace(one.output, kafka::SettleJobsRequest::kLongOutputBytesMax)
-              : std::string()};
+              : std::string(),
+          one.result,
+          short_text(one.result_error, kafka::SettleJobsRequest::kReasonBytesMax),
+          one.progress};
 }
 
 JobProtocol& own_requests() {

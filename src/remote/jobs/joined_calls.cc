@@ -10,6 +10,7 @@ namespace {
 // A few calls gain little from each other, and a distant leader would make them wait long.
 constexpr std::int64_t kGatheringUsPerCall = 100;  // that is under way
 constexpr std::int64_t kGatheringUsMax = kMillisecondUs;
+constexpr std::size_t kJoinedResultBytesMax = 4096;  // so that a joined request stays small
 
 bool has_denial(const Settled& settled) {
   const auto is_denied = [](const auto& outcome) {
@@ -116,7 +117,8 @@ std::optional<JoinedCalls::Kind> JoinedCalls::kind_of(const Client& client, cons
   if (call.verdicts.empty()) return kind;
   kind.partition = call.verdicts.front().receipt.partition;
   const auto fits = [&](const Verdict& one) {
-    return one.receipt.partition == kind.partition && !one.receipt.is_of_session;
+    return one.receipt.partition == kind.partition && !one.receipt.is_of_session &&
+           (!one.result || one.result->size() <= kJoinedResultBytesMax);
   };
   if (call.verdicts.size() > kVerdictsMax || !std::ranges::all_of(call.verdicts, fits)) return std::nullopt;
   return kind;

@@ -1,6 +1,7 @@
 // Counts the jobs of queues, and removes them.
 #include "kafka/dead_letter.h"
 #include "metadata/levels.h"
+#include "metadata/result_topics.h"
 #include "metadata/topic_configs.h"
 #include "remote/groups.h"
 #include "remote/jobs/queues.h"
@@ -250,6 +251,8 @@ Task<> delete_queue(Client& client, const std::string& name, bool is_forced) {
     co_await delete_unused_group(client, redrive, queue.rules.dead_letter_topic);
   }
   co_await delete_unused_group(client, name, name);
+  const std::string results = metadata::results_topic(name);
+  if (own.has_results) co_await delete_topic(client, results);
 }
 
 }  // namespace kontiki::remote

@@ -1,8 +1,11 @@
-// Lists and finds the jobs of a queue. A dead job is found by its letter, since its record may have left the queue.
+// Lists and finds the jobs of a queue. A dead job is found by its letter, and an accepted one by its result, since its
+// record may have left the queue.
 #include "remote/jobs/queue_jobs.h"
 
 #include "base/printable.h"
 #include "kafka/dead_letter.h"
+#include "kafka/job_result.h"
+#include "metadata/result_topics.h"
 #include "remote/partition_requests.h"
 
 #include <fmt/format.h>
@@ -63,16 +66,26 @@ std::optional<QueueJob> job_of_letter(const Queue& queue, std::int32_t partition
   return job;
 }
 
+std::optional<QueueJob> job_of_result(ListedFacts facts) {
+  std::optional<kafka::ResultJob> origin;
+  for (const auto& header : std::exchange(facts.headers, {}))
+    if (header.value && header.name.text() == kafka::kResultJobHeader)
+      origin = kafka::ResultJob::parse(header.value->text());
+  if (!origin) return std::nullopt;
+  return QueueJob{{origin->partition, origin->offset}, std::move(facts)};
+}
+
 std::optional<QueueJob> job_of_answer(const Queue& queue, const ListJobsRequest& request, ListedFacts facts) {
+  if (request.of_letters && facts.ended_ms >= 0) return job_of_result(std::move(facts));
   if (request.of_letters) return job_of_letter(queue, request.partition, std::move(facts));
   const JobPlace place{request.partition, facts.offset};
   return QueueJob{place, std::move(facts)};
 }
 
 // A topic that is gone has none.
-Task<std::int32_t> letter_partitions(Client& client, const Queue& queue) {
-  if (queue.rules.dead_letter_topic.empty()) co_return 0;
-  const auto finding = client.topic(queue.rules.dead_letter_topic);
+Task<std::int32_t> target_partitions(Client& client, const std::string& name) {
+  if (name.empty()) co_return 0;
+  const auto finding = client.topic(name);
   auto topic = co_await attempt(finding);
   if (!topic && topic.error().code == Code::kNoTopic) co_return 0;
   const TopicRef found = co_await std::move(topic);
@@ -110,19 +123,78 @@ Task<std::optional<QueueJob>> newest_of_all(Client& client, const Queue& queue,
   co_return newest;
 }
 
+// Asks a topic of dead letters or of results.
+Task<std::optional<QueueJob>> newest_in_target(Client& client, const Queue& queue,
+                                               const ListJobsRequest& request, std::string_view action) {
+  const std::int32_t partitions = co_await target_partitions(client, request.topic);
+  co_return co_await newest_of_all(client, queue, request, partitions, action);
+}
+
 // A user who may not read the letters finds none.
 Task<std::optional<QueueJob>> newest_letter(Client& client, const Queue& queue, ListJobsRequest request,
                                             std::string_view action) {
   request.topic = queue.rules.dead_letter_topic;
   request.of_letters = true;
-  auto search = [&]() -> Task<std::optional<QueueJob>> {
-    const std::int32_t partitions = co_await letter_partitions(client, queue);
-    co_return co_await newest_of_all(client, queue, request, partitions, action);
-  };
-  const auto searching = search();
+  const auto searching = newest_in_target(client, queue, request, action);
   auto found = co_await attempt(searching);
   if (!found && found.error().code == Code::kForbidden) co_return std::nullopt;
   co_return co_await std::move(found);
+}
+
+Task<std::optional<QueueJob>> newest_result(Client& client, const Queue& queue, const JobName& name,
+                                            std::string_view action) {
+  ListJobsRequest request;
+  request.topic = metadata::results_topic(queue.name);
+  request.of_letters = true;
+  request.id = name.id;
+  if (!name.id) request.origin = kafka::result_origin(name.place.partition, name.place.offset);
+  request.jobs_max = 1;
+  request.value_bytes_max = INT32_MAX;
+  co_return co_await newest_in_target(client, queue, request, action);
+}
+
+// For a job that is accepted, or whose outcome is forgotten.
+Task<> add_stored_result(Client& client, const Queue& queue, QueueJob& job, std::string_view action) {
+  const JobName own{.place = job.place};
+  const auto searching = newest_result(client, queue, own, action);
+  auto found = co_await attempt(searching);
+  ListedFacts& facts = job.facts;
+  if (!found && found.error().code == Code::kForbidden) {
+    facts.result_error = fmt::format("Reading the result needs the permission to read the topic '{}'.",
+                                     metadata::results_topic(queue.name));
+    co_return;
+  }
+  std::optional<QueueJob> stored = co_await std::move(found);
+  // A log that has gone back in time may have had another job at this offset.
+  if (stored && stored->facts.id == facts.id && stored->facts.timestamp_ms == facts.timestamp_ms) {
+    facts.outcome = ListedFacts::kAccepted;
+    facts.delivery_count = stored->facts.delivery_count;
+    facts.ended_ms = stored->facts.ended_ms;
+    facts.result = std::move(stored->facts.result);
+    facts.result_error = std::move(stored->facts.result_error);
+  } else if (facts.outcome == ListedFacts::kAccepted) {
+    facts.result_error =
+        "No result is kept: it has expired or was deleted, or the job ended while the queue kept no results.";
+  }
+}
+
+// `job` is the newest one of that name in the queue and its letters. A newer one may have left only its result.
+Task<> find_result(Client& client, const Queue& queue, const JobName& name, std::optional<QueueJob>& job,
+                   std::string_view action) {
+  if (job && (job->facts.state < ListJobsRequest::kDead || job->facts.ended_ms >= 0)) co_return;
+  if (job && job->facts.state == ListJobsRequest::kFinished && job->facts.outcome <= ListedFacts::kAccepted) {
+    co_await add_stored_result(client, queue, *job, action);
+    co_return;
+  }
+  if (job && !name.id) co_return;
+  const auto searching = newest_result(client, queue, name, action);
+  auto found = co_await attempt(searching);
+  if (!found && found.error().code == Code::kForbidden) co_return;
+  std::optional<QueueJob> stored = co_await std::move(found);
+  if (!stored) co_return;
+  // A restore may move the saved jobs behind the offsets of newer ones.
+  if (!job || is_newer_job(*stored, *job) || stored->facts.timestamp_ms > job->facts.timestamp_ms)
+    job = std::move(stored);
 }
 
 }  // namespace
@@ -139,7 +211,8 @@ Task<JobPage> list_jobs(Client& client, const Queue& queue, std::string_view sta
   ListJobsRequest request;
   request.state = static_cast<std::int8_t>(named - kJobStates.begin());
   std::int32_t lanes = queue.partitions;
-  if (request.state == ListJobsRequest::kDead) lanes += co_await letter_partitions(client, queue);
+  if (request.state == ListJobsRequest::kDead)
+    lanes += co_await target_partitions(client, queue.rules.dead_letter_topic);
   const std::int64_t until_us = client.loop().now_us() + kJobPageUs;
   JobPage page;
   for (std::size_t bytes = 0;
@@ -186,12 +259,13 @@ std::string unknown_jobs_text(const Queue& queue, const std::vector<JobName>& na
     return name.id && name.id->size() == 36 && std::ranges::count(*name.id, '-') == 4;
   });
   return fmt::format(
-      "The queue '{}' has no job {}. {}Finished jobs stay only for the time of --keep. "
+      "The queue '{}' has no job {}. {}Finished jobs stay only for the time of --keep{}. "
       "`kontiki cluster health` names offsets that were lost to damage.",
       queue.name, fmt::join(texts, ", and none "),
       has_uuid ? "The MessageId of SQS is not a job's id; name such a job by its deduplication id, "
                  "or by partition and offset. "
-               : "");
+               : "",
+      queue.rules.results_ms > 0 ? " or --results" : "");
 }
 
 Outcome<> check_job_name(const Queue& queue, const JobName& name) {
@@ -241,6 +315,7 @@ Task<QueueJob> find_job(Client& client, const Queue& queue, const JobName& name)
               (is_newer_job(*letter, *job) && letter->facts.timestamp_ms >= job->facts.timestamp_ms))) {
     job = std::move(letter);
   }
+  if (queue.rules.results_ms > 0) co_await find_result(client, queue, name, job, action);
   if (!job) {
     const std::vector<JobName> unknown(1, name);
     co_await refuse(Code::kNotFound, unknown_jobs_text(queue, unknown));

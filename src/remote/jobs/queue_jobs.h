@@ -54,7 +54,7 @@ struct JobPage {
 // Partition after partition. A page that has a cursor may be short. `cursor` is empty for the first page.
 Task<JobPage> list_jobs(Client& client, const Queue& queue, std::string_view state, std::int32_t limit,
                         const std::string& cursor, const TextFilter& filter);
-// The newest job of that name, with its whole value. Code::kNotFound if there is none.
+// The newest job of that name, with its whole value and its result. Code::kNotFound if there is none.
 Task<QueueJob> find_job(Client& client, const Queue& queue, const JobName& name);
 
 enum class Steer : std::uint8_t { kCancel, kRun, kRelease };

@@ -90,7 +90,7 @@ Task<QueueReport> describe_queue(Client& client, const std::string& name);
 
 // Deletes the ready, locked and waiting jobs, and returns their number. Dead letters stay.
 Task<std::int64_t> purge_queue(Client& client, const std::string& name);
-// Deletes the topic, its group, and dlq.NAME unless that is a queue or another queue uses it. Without `is_forced` it
+// Deletes the topic, its group, its results, and dlq.NAME unless that is a queue or another queue uses it. Without `is_forced` it
 // refuses with Code::kConflict while that would lose jobs or letters, or while the queue takes the letters of another.
 Task<> delete_queue(Client& client, const std::string& name, bool is_forced);
 

@@ -19,9 +19,11 @@ using ShareRecords = std::map<TopicPartition, kafka::DescribeShareRecordsRespons
 Task<ShareRecords> describe_share_records(Client& client, const std::string& group,
                                           const std::vector<TopicPartition>& partitions,
                                           std::int32_t ranges_max);
-// Requires: the group has begun. A record counts as unfinished until its dead letter is written.
+// Requires: the group has begun. A record counts as unfinished until its dead letter or its result is written.
 inline std::int64_t first_unfinished(const kafka::DescribeShareRecordsResponse::Partition& one) {
-  return one.moving_offset < 0 ? one.start_offset : std::min(one.start_offset, one.moving_offset);
+  const std::int64_t first =
+      one.moving_offset < 0 ? one.start_offset : std::min(one.start_offset, one.moving_offset);
+  return one.result_offset < 0 ? first : std::min(first, one.result_offset);
 }
 // The first unfinished offset of the group in those of `partitions` where it has begun. It waits for the answer of each leader.
 Task<Offsets> share_starts(Client& client, const std::string& group,

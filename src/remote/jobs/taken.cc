@@ -36,7 +36,8 @@ Taken::Taken(std::size_t queue, QueueName name, JobProtocol& protocol, const Job
       take_(answer.take),
       lock_ms_(answer.response.lock_ms),
       tries_(answer.response.tries),
-      has_priorities_(answer.response.has_priorities) {
+      has_priorities_(answer.response.has_priorities),
+      keeps_results_(answer.response.keeps_results) {
   for (const auto& one : answer.response.partitions) {
     Part part{one.partition_index, one.records ? one.records->whole() : Slice()};
     for (const auto& range : one.acquired_records)
@@ -95,6 +96,7 @@ Taken Taken::split_off(bool is_last) {
   one.name_ = name_;
   one.protocol_ = protocol_;
   one.take_ = take_;
+  one.keeps_results_ = keeps_results_;
   one.is_compressed_ = is_compressed_;
   one.tries_ = tries_;
   one.has_priorities_ = has_priorities_;

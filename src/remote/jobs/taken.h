@@ -23,6 +23,7 @@ class Taken {
 
   std::size_t queue() const { return queue_; }
   std::int32_t lock_ms() const { return lock_ms_; }
+  bool keeps_results() const { return keeps_results_; }
   bool has_more() const { return !parts_.empty(); }
   bool is_compressed() const { return is_compressed_; }  // some of it
   // The jobs of the next batch, or some of them, or none. See Selection::memory_bytes.
@@ -67,6 +68,7 @@ class Taken {
   bool is_compressed_ = false;
   std::int32_t tries_ = 0;  // as in a TakeJobsResponse
   bool has_priorities_ = false;
+  bool keeps_results_ = false;
   std::list<Part> parts_;  // Invariant: each has an open offset
   bool has_given_jobs_ = false;
   std::vector<Verdict> leftovers_;

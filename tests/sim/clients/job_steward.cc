@@ -30,13 +30,18 @@ JobSteward::JobSteward(SimNode& node, std::vector<env::Address> bootstrap, std::
   client_.follow(kTopic);
 }
 
+void JobSteward::expect_results() {
+  expects_results_ = true;
+  client_.follow(kResultsTopic);
+}
+
 template <class Request, class Answered>
 void JobSteward::insist(const Request& request, Answered answered) {
   const auto again = [this, request, answered] {
     client_.refresh([] {});
     client_.executor().schedule(kStewardRetryUs, [this, request, answered] { insist(request, answered); });
   };
-  Wire* wire = client_.wire_to(client_.place(kTopic, 0).leader);
+  Wire* wire = client_.wire_to(client_.place(request.topic, 0).leader);
   if (wire == nullptr) return again();
   if (client_.prng().chance(1, 6)) wire->call<Request>(request, 0, kAnswerTimeoutUs, [](const auto&) {});
   wire->call<Request>(request, 0, kAnswerTimeoutUs, [this, again, answered](const auto& response) {
@@ -158,18 +163,24 @@ void JobSteward::settle() {
   if (kind != kExtend) held_.pop_front();
   verdict.kind = static_cast<std::int8_t>(kind);
   if (kind == kRelease) verdict.reason = "it has failed";
+  const std::string result = fmt::format("{} by {}", verdict.offset, verdict.member_id);
+  if (expects_results_ && kind == kAccept) verdict.result = Slice::copy_of(result);
+  if (expects_results_ && kind == kExtend) verdict.progress = Slice::copy_of(verdict.member_id);
   const auto job = static_cast<std::size_t>(verdict.offset);
   jobs_[job].may_have_ended |= kind == kAccept;
   const kafka::SettleJobsRequest request{kTopic, client_.topic(kTopic)->id, {verdict}};
-  wire->call<kafka::SettleJobsRequest>(request, 0, kAnswerTimeoutUs, [this, job, kind](const auto& response) {
-    const bool counts = response && !response->results.empty() &&
-                        response->results.front().error_code == kafka::ErrorCode::kNone &&
-                        response->results.front().ruling <= 1;
-    if (counts && kind == share::VerdictKind::kExtend && jobs_[job].has_ended)
-      watch_.judge("jobs by id", fmt::format("the lock of job {} is extended after its end", job));
-    jobs_[job].has_ended |= counts && kind == share::VerdictKind::kAccept;
-    next();
-  });
+  wire->call<kafka::SettleJobsRequest>(
+      request, 0, kAnswerTimeoutUs, [this, job, kind, result](const auto& response) {
+        const bool counts = response && !response->results.empty() &&
+                            response->results.front().error_code == kafka::ErrorCode::kNone &&
+                            response->results.front().ruling <= 1;
+        if (counts && kind == share::VerdictKind::kExtend && jobs_[job].has_ended)
+          watch_.judge("jobs by id", fmt::format("the lock of job {} is extended after its end", job));
+        if (expects_results_ && counts && kind == share::VerdictKind::kAccept && !jobs_[job].has_ended)
+          results_[static_cast<std::int64_t>(job)] = result;
+        jobs_[job].has_ended |= counts && kind == share::VerdictKind::kAccept;
+        results_.contains(static_cast<std::int64_t>(job)) ? show(job, -1) : next();
+      });
 }
 
 // ---- the operator -----------------------------------------------------------------------------------------
@@ -211,19 +222,40 @@ void JobSteward::judge(const kafka::ListJobsResponse::Job& shown) {
   };
   if (!shown.id || shown.id->text() != steward_id(number)) complain("with another id");
   if (is_finished ? !job.may_have_ended : job.has_ended) complain("and the steward knows otherwise");
+  if (shown.progress && shown.progress->text() != shown.worker) complain("with the progress of another try");
   if (job.was_run && shown.why == kafka::ListJobsResponse::Job::kDelay)
     complain("and is delayed after it was run");
 }
 
 void JobSteward::show(std::size_t job, std::int64_t cursor) {
-  const kafka::ListJobsRequest request{.topic = kTopic, .id = steward_id(job), .cursor = cursor};
+  const kafka::ListJobsRequest request{
+      .topic = kTopic, .id = steward_id(job), .cursor = cursor, .value_bytes_max = INT32_MAX};
   insist(request, [this, job](const kafka::ListJobsResponse& answer) {
     if (answer.jobs.empty() && answer.cursor >= 0) return show(job, answer.cursor);
     if (answer.jobs.size() > 1 || (answer.jobs.empty() && !jobs_[job].may_have_ended))
       watch_.judge("jobs by id", fmt::format("{} jobs have the id of job {}", answer.jobs.size(), job));
     for (const auto& shown : answer.jobs) judge(shown);
+    if (!results_.contains(static_cast<std::int64_t>(job))) return next();
+    if (answer.jobs.empty() || answer.jobs.front().ended_ms < 0) return show_result(job, -1);
+    judge_result(job, answer.jobs.front());
     next();
   });
+}
+
+// The queue has not shown the result, so its topic must have it.
+void JobSteward::show_result(std::size_t job, std::int64_t cursor) {
+  const kafka::ListJobsRequest request{
+      .topic = kResultsTopic, .of_letters = true, .id = steward_id(job), .cursor = cursor};
+  insist(request, [this, job](const kafka::ListJobsResponse& answer) {
+    if (answer.jobs.empty() && answer.cursor >= 0) return show_result(job, answer.cursor);
+    judge_result(job, answer.jobs.empty() ? kafka::ListJobsResponse::Job() : answer.jobs.front());
+    next();
+  });
+}
+
+void JobSteward::judge_result(std::size_t job, const kafka::ListJobsResponse::Job& shown) {
+  if (!shown.result || shown.result->text() != results_.at(static_cast<std::int64_t>(job)))
+    watch_.judge("results", fmt::format("the accepted job {} is shown without its result", job));
 }
 
 void JobSteward::list() {

@@ -23,14 +23,19 @@ namespace kontiki::sim {
 class JobSteward {
  public:
   static constexpr const char* kTopic = "steered";
+  static constexpr const char* kResultsTopic = "results.steered";
 
   JobSteward(SimNode& node, std::vector<env::Address> bootstrap, std::uint64_t seed, Watch& watch);
 
+  void expect_results();  // before begin(): the queue keeps them
+  bool expects_results() const { return expects_results_; }
   void begin() { send(); }
   void finish() { finishing_ = true; }  // it then cancels all jobs that are left
   bool finished() const { return is_finished_; }
   // The number of changed jobs that each request was told, by its token. Those without a change are left out.
   const std::map<std::int64_t, std::int32_t>& told() const { return told_; }
+  // Of the acceptances that have counted, by offset.
+  const std::map<std::int64_t, std::string>& results() const { return results_; }
 
  private:
   // The job with the id "j<n>" has the offset n.
@@ -47,6 +52,8 @@ class JobSteward {
   void settle();
   void steer(std::size_t job, bool cancels, std::int64_t cursor, const Then& then);
   void show(std::size_t job, std::int64_t cursor);
+  void show_result(std::size_t job, std::int64_t cursor);
+  void judge_result(std::size_t job, const kafka::ListJobsResponse::Job& shown);
   void list();
   void judge(const kafka::ListJobsResponse::Job& shown);
   std::size_t some_job();
@@ -60,7 +67,9 @@ class JobSteward {
   std::vector<Job> jobs_;  // that are acknowledged
   std::deque<kafka::SettleJobsRequest::Verdict> held_;
   std::map<std::int64_t, std::int32_t> told_;
+  std::map<std::int64_t, std::string> results_;
   std::uint64_t takes_ = 0;
+  bool expects_results_ = false;
   bool finishing_ = false;
   bool is_finished_ = false;
 };

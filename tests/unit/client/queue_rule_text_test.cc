@@ -93,6 +93,7 @@ TEST(QueueRuleText, JsonHasNullForNoLimitAndNoTopic) {
   EXPECT_EQ(
       boost::json::value(remote::queue_json(remote::Queue{"q", 2, {.tries = -1}})),
       boost::json::parse(R"({"name": "q", "partitions": 2, "paused": false, "tries": null, "backoff_ms": 1000,
+              "results_ms": 0,
               "backoff_max_ms": 300000, "lock_ms": 30000, "ordered": false, "unique_ms": 0, "dead_letters": null,
               "rate": null, "concurrency": null, "key_rate": null, "key_concurrency": null, "fair": false,
               "priorities": false,

@@ -28,6 +28,7 @@
 #include "kafka/messages/write_txn_markers.h"
 #include "metadata/cluster.h"
 #include "metadata/key_partitioner.h"
+#include "metadata/result_topics.h"
 #include "metadata/topic_configs.h"
 
 #include <limits>
@@ -86,9 +87,11 @@ Permit<Response> with_discreet_errors(const CallerRef& caller, Permit<Response> 
   if constexpr (requires(Asked one) { one.configs; })
     for (const Asked& one : asked) {
       if constexpr (requires { one.name; })
-        known.insert({one.name, metadata::own_dead_letter_topic(one.name)});
+        known.insert(
+            {one.name, metadata::own_dead_letter_topic(one.name), metadata::results_topic(one.name)});
       if constexpr (requires { one.resource_name; })
-        known.insert({one.resource_name, metadata::own_dead_letter_topic(one.resource_name)});
+        known.insert({one.resource_name, metadata::own_dead_letter_topic(one.resource_name),
+                      metadata::results_topic(one.resource_name)});
       for (const auto& config : one.configs) known.insert(config.value.value_or(""));
     }
   return amended(std::move(permit), [caller, known, results](Response& response) {

@@ -12,6 +12,7 @@
 #include "kafka/messages/set_unfinished.h"
 #include "kafka/messages/skip_offsets.h"
 #include "kafka/messages/steer_jobs.h"
+#include "metadata/result_topics.h"
 
 #include <string>
 
@@ -87,7 +88,18 @@ Permit<kafka::SetUnfinishedResponse> permit(const CallerRef& caller, kafka::SetU
 }
 
 Permit<kafka::ListJobsResponse> permit(const CallerRef& caller, kafka::ListJobsRequest& request) {
-  return need_topic<kafka::ListJobsResponse>(caller, AclOperation::kRead, request.topic);
+  auto permit = need_topic<kafka::ListJobsResponse>(caller, AclOperation::kRead, request.topic);
+  if (permit.refusal || request.of_letters) return permit;
+  // A queue shows the results that are on their way.
+  return amended(std::move(permit), [caller, results = metadata::results_topic(request.topic)](
+                                        kafka::ListJobsResponse& response) {
+    for (auto& job : response.jobs) {
+      if (job.ended_ms < 0 || caller->may(AclOperation::kRead, AclResource::kTopic, results)) continue;
+      job.ended_ms = -1;
+      job.result.reset();
+      job.result_error.clear();
+    }
+  });
 }
 
 Permit<kafka::SteerJobsResponse> permit(const CallerRef& caller, kafka::SteerJobsRequest& request) {

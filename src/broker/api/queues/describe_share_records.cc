@@ -43,13 +43,18 @@ void describe_window(PartitionHost& host, const std::string& group, std::size_t 
       shown.moving_letters += share::records_in(plan.sent_back);
     }
     if (plan.group != group || plan.letters.empty()) continue;
+    if (plan.has_results()) {
+      shown.result_offset = plan.first_offset().value;
+      continue;
+    }
     shown.moving_offset = plan.first_offset().value;
     shown.moving_letters += share::records_in(plan.letters);
   }
   for (const auto& [begin, range] : host.partition().share_groups().find(group)->ranges()) {
     const Offset first = std::max(begin, progress->start);
     const bool is_new = range.state == share::State::kAvailable && range.deliveries == 0;
-    if (first > range.last || range.state == share::State::kFinished || is_new) continue;
+    if (first > range.last || range.state == share::State::kFinished || range.has_result() || is_new)
+      continue;
     (range.state == share::State::kAcquired     ? shown.locked
      : range.state == share::State::kBackingOff ? shown.backing_off
      : range.state == share::State::kArchiving  ? shown.dead_letters_pending

@@ -4,6 +4,7 @@
 
 #include "broker/api/handlers.h"
 #include "broker/shard/shard_context.h"
+#include "metadata/result_topics.h"
 #include "metadata/topic_links.h"
 
 #include <set>
@@ -26,6 +27,7 @@ void handle(const RequestContext& context, kafka::DescribeTiesRequest request,
     for (const auto& [group, hold] : cluster.holds_of(topic->id)) ties.readers.push_back(group);
     for (const metadata::TopicLink& link : cluster.links().to(name))
       if (link.kind == metadata::TopicLink::Kind::kLettersOfQueue) ties.senders.push_back(link.source);
+    ties.has_results = metadata::find_results_topic(cluster, name) != nullptr;
     if (topic->copy) ties.earlier_ids = topic->copy->lineage();
   }
   respond(response);

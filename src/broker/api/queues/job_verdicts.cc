@@ -17,6 +17,8 @@ namespace {
 using kafka::ErrorCode;
 using SentVerdict = kafka::SettleJobsRequest::Verdict;
 
+constexpr std::size_t kCommandResultBytes = 1u << 20;  // further results go into another command
+
 // Used on the shard of the request.
 struct VerdictResults {
   std::vector<kafka::SettleJobsResponse::Result> results;
@@ -30,6 +32,7 @@ struct PartitionVerdicts {
     share::Verdicts verdicts = {};
     bool is_whole_take = false;            // the partition fills in the records
     std::vector<std::size_t> places = {};  // in the request
+    std::size_t result_bytes = 0;
     ErrorCode error = ErrorCode::kNone;
     std::vector<share::Ruling> rulings = {};
   };
@@ -46,6 +49,25 @@ bool names_whole_take(const SentVerdict& verdict) {
          verdict.kind == static_cast<std::int8_t>(share::VerdictKind::kGiveBack);
 }
 
+bool has_sound_texts(const SentVerdict& verdict) {
+  using Request = kafka::SettleJobsRequest;
+  const auto kind = static_cast<share::VerdictKind>(verdict.kind);
+  if (verdict.progress &&
+      (kind != share::VerdictKind::kExtend || verdict.progress->size() > Request::kProgressBytesMax))
+    return false;
+  if (!verdict.result && verdict.result_error.empty()) return true;
+  if (kind != share::VerdictKind::kAccept) return false;
+  if (!verdict.result) return verdict.result_error.size() <= Request::kReasonBytesMax;
+  return verdict.result_error.empty() && verdict.result->size() <= Request::kResultBytesMax;
+}
+
+void copy_texts(const SentVerdict& verdict, share::Verdicts::Record& record) {
+  if (verdict.progress) record.progress.emplace(verdict.progress->text());
+  if (!verdict.result && verdict.result_error.empty()) return;
+  record.result_kind = verdict.result ? share::ResultKind::kValue : share::ResultKind::kError;
+  record.result = verdict.result ? verdict.result->text() : std::string_view(verdict.result_error);
+}
+
 ErrorCode check_verdict(const metadata::Topic& topic, const SentVerdict& verdict) {
   if (verdict.partition_index < 0 || verdict.partition_index >= std::ssize(topic.partitions))
     return ErrorCode::kUnknownTopicOrPartition;
@@ -58,7 +80,7 @@ ErrorCode check_verdict(const metadata::Topic& topic, const SentVerdict& verdict
                         verdict.reason.size() <= kafka::SettleJobsRequest::kReasonBytesMax &&
                         verdict.output.size() <= kafka::SettleJobsRequest::kOutputBytesMax &&
                         verdict.long_output.size() <= kafka::SettleJobsRequest::kLongOutputBytesMax;
-  return is_sound ? ErrorCode::kNone : ErrorCode::kInvalidRequest;
+  return is_sound && has_sound_texts(verdict) ? ErrorCode::kNone : ErrorCode::kInvalidRequest;
 }
 
 auto command_key(const SentVerdict& verdict) {
@@ -144,7 +166,8 @@ std::map<std::int32_t, PartitionTask> plan_verdicts(ShardContext& shard, const m
       own->all = all;
       tasks[one.partition_index] = [own](ShardContext& at) { rule_in_partition(at, own); };
     }
-    if (last == nullptr || command_key(*last) != command_key(one))
+    if (last == nullptr || command_key(*last) != command_key(one) ||
+        own->commands.back().result_bytes >= kCommandResultBytes)
       own->commands.push_back({.verdicts = {.member = one.member_id,
                                             .kind = static_cast<share::VerdictKind>(one.kind),
                                             .ms = job_time(one.ms),
@@ -156,6 +179,8 @@ std::map<std::int32_t, PartitionTask> plan_verdicts(ShardContext& shard, const m
       one.output = std::move(one.long_output);
     command.verdicts.records.push_back({Offset(one.offset), one.delivery_count, std::move(one.reason),
                                         keeps_output ? std::move(one.output) : std::string()});
+    copy_texts(one, command.verdicts.records.back());
+    command.result_bytes += command.verdicts.records.back().result.size();
     last = &one;
   }
   all->open_partitions = tasks.size();

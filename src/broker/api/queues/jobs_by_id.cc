@@ -11,6 +11,7 @@
 #include "kafka/messages/describe_jobs.h"
 #include "kafka/messages/list_jobs.h"
 #include "kafka/messages/steer_jobs.h"
+#include "metadata/result_topics.h"
 #include "model/worker_name.h"
 
 #include <algorithm>
@@ -29,7 +30,7 @@ ErrorCode check_jobs_request(const ShardContext& at, const std::string& topic, b
   const metadata::Topic* found = at.cluster().topic(topic);
   if (found == nullptr) return ErrorCode::kUnknownTopicOrPartition;
   const bool is_fit =
-      metadata::is_queue(found->configs) ||
+      metadata::is_queue(found->configs) || (!needs_queue && metadata::takes_results(found->configs)) ||
       (!needs_queue && metadata::topic_config_value(found->configs, metadata::kTakesDeadLetters) == "true");
   return is_fit ? ErrorCode::kNone : ErrorCode::kInvalidTopicException;
 }

@@ -10,6 +10,7 @@
 #include "broker/api/queues/unsent_records.h"
 #include "broker/api/run_table.h"
 #include "broker/replicas/partition_host.h"
+#include "metadata/result_topics.h"
 
 #include <algorithm>
 #include <memory>
@@ -83,6 +84,9 @@ struct TakeUnderWay {
     TakeJobsResponse response = answer_to_take(shard, request.lock_ms, std::move(places));
     for (const auto& result : results) shard.count_error(result.error_code);
     response.results = std::move(results);
+    const metadata::Topic* topic = shard.cluster().topic(request.topic_id);
+    response.keeps_results =
+        topic != nullptr && topic->name == request.group_id && metadata::results_ms_of(topic->configs) > 0;
     respond(response);
   }
 

@@ -115,7 +115,7 @@ PlannedCommand plan_for_topic(const RequestContext& context, const std::string& 
   if (!whole) return unexpected(whole.error());
   if (is_conditional && !std::holds_alternative<metadata::SetTopicConfigs>(*whole))
     return refused(ErrorCode::kInvalidRequest,
-                   "A change of a queue's dead letters cannot expect values of settings.");
+                   "A change of a queue's dead letters or results cannot expect values of settings.");
   return std::optional(std::move(*whole));
 }
 

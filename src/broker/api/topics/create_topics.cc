@@ -18,6 +18,7 @@
 #include "broker/cluster/refused_topics.h"
 #include "metadata/names.h"
 #include "metadata/queues.h"
+#include "metadata/result_topics.h"
 #include "metadata/topic_configs.h"
 
 #include <algorithm>
@@ -57,6 +58,8 @@ void wait_for_leaders(const PendingTopics& run, std::int64_t deadline_us) {
     for (const auto& partition : topic->partitions) log_ids.push_back(partition.log_id);
     const auto letters = metadata::topic_config_value(topic->configs, metadata::kQueueDeadLetters);
     if (const auto* first = run->shard.cluster().partition(letters, 0)) log_ids.push_back(first->log_id);
+    if (const auto* results = metadata::find_results_topic(run->shard.cluster(), topic->name))
+      log_ids.push_back(results->partitions.front().log_id);
   }
   const auto left_us = deadline_us - run->shard.clock().monotonic_us();
   when_led(run->shard, std::move(log_ids), left_us, [run] { run->send(); });

@@ -49,7 +49,7 @@ void JobJournal::announce(const share::Change& change) {
     return part.state == share::State::kFinished && part.cause != share::Cause::kNone;
   };
   const auto is_unusual = [&](const share::Part& part) {
-    return part.state != share::State::kAcquired &&
+    return part.state != share::State::kAcquired && !part.has_result() &&
            (part.state != share::State::kFinished || is_dropped(part));
   };
   if (std::ranges::none_of(change.parts, is_unusual) || !is_own(change.group)) return;

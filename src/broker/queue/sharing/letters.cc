@@ -20,9 +20,10 @@ bool Letters::propose_plan(const partition::MovePlan& plan) {
     if (window == nullptr) return false;
     const auto at = window->find(part.first);
     return at != window->ranges().end() && at->second.state == share::State::kArchiving &&
-           at->second.last >= part.last;
+           at->second.cause == part.cause && at->second.last >= part.last;
   };
   if (!log_.may_decide() || !std::ranges::all_of(plan.letters, is_there)) return false;
+  if (awaits_results(plan.group)) log_.wake_at_next_entry();
   const share::Change change = plan.share_change();
   log_.propose(partition::encode(plan), {&change, 1});
   return !log_.is_astray();

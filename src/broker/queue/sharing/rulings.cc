@@ -29,6 +29,16 @@ void count_verdicts(ShareMetrics& metrics, share::VerdictKind kind, const share:
       static_cast<std::uint64_t>(share::records_in(change.parts));
 }
 
+// A job whose result waits stays as it is.
+void finish_below(const share::Window& window, Offset end, std::vector<share::Part>& parts) {
+  Offset from = window.start();
+  for (auto first = window.results().begin(); first != window.results().end() && *first < end; ++first) {
+    if (from < *first) parts.push_back({from, *first - 1, share::State::kFinished});
+    from = window.part_from(*first).last + 1;
+  }
+  if (from < end) parts.push_back({from, end - 1, share::State::kFinished});
+}
+
 // Without those of a repeated verdict.
 std::vector<Offset> parked_among(const share::Groups& groups, const std::string& group,
                                  const share::Verdicts& verdicts) {
@@ -55,8 +65,8 @@ share::Acknowledged Rulings::acknowledge(const ShareRequest& request, const shar
   };
   if (window == nullptr)
     return refuse(ErrorCode::kInvalidRecordState, "This share group has not read this partition.");
-  auto said = share::acknowledge(*window, request.member, request.acknowledgements, settings,
-                                 host_.log_start(), request.renews);
+  auto said = share::acknowledge(*window, request.member, request.acknowledgements,
+                                 reports_.dated(request.group, settings), host_.log_start(), request.renews);
   if (!said) {
     const bool is_state = said.error().error == share::AcknowledgeError::kInvalidRecordState;
     return refuse(is_state ? ErrorCode::kInvalidRecordState : ErrorCode::kInvalidRequest,
@@ -76,8 +86,7 @@ share::Acknowledged Rulings::acknowledge(const ShareRequest& request, const shar
       request.group, {said_as(share::AcknowledgeType::kAccept),
                       said_as(share::AcknowledgeType::kRelease) + said_as(share::AcknowledgeType::kReject)});
   // Retention has taken these records here, and the next leader may still have them.
-  if (window->start() < host_.log_start())
-    said->parts.push_back({window->start(), host_.log_start() - 1, share::State::kFinished});
+  if (window->start() < host_.log_start()) finish_below(*window, host_.log_start(), said->parts);
   ShareMetrics& metrics = shard_.metrics().share;
   for (std::size_t type = 0; type < metrics.acknowledged.size(); ++type)
     metrics.acknowledged[type] += static_cast<std::uint64_t>(said->records[type]);
@@ -99,7 +108,8 @@ void Rulings::rule_now(const std::string& group, const share::Verdicts& verdicts
                                  may ? rule_now(group, verdicts, std::move(answer_to))
                                      : answer_to(ErrorCode::kNotLeaderOrFollower, {});
                                });
-  const share::Settings settings = rules_of(settings_of(group));
+  share::Settings settings = reports_.dated(group, rules_of(settings_of(group)));
+  if (!reports_.admit(group, verdicts, settings)) return done(ErrorCode::kRequestTimedOut, {});
   if (verdicts.kind == share::VerdictKind::kExtend && !settings.renew_acknowledge_enable)
     return done(ErrorCode::kInvalidRecordState, {});
   share::Ruled ruled = share::rule(log_.live(), group, verdicts, settings, host_.log_start(),
@@ -107,6 +117,7 @@ void Rulings::rule_now(const std::string& group, const share::Verdicts& verdicts
   if (!ruled.change.is_empty() && !log_.live().has_room_for(ruled.change.parts))
     return done(ErrorCode::kRequestTimedOut, {});
   journal_.note_verdicts(group, verdicts, ruled);
+  reports_.note_progress(group, verdicts, ruled);
   const bool changes = !ruled.change.is_empty();
   count_verdicts(shard_.metrics().share, verdicts.kind, ruled.change);
   share::JobIndex* jobs = log_.index(group);

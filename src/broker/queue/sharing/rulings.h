@@ -3,6 +3,7 @@
 // A part of the ShareHost.
 #pragma once
 
+#include "broker/queue/sharing/job_reports.h"
 #include "broker/queue/sharing/locks.h"
 #include "broker/queue/sharing/parking.h"
 #include "broker/queue/sharing/queue_limits.h"
@@ -21,7 +22,8 @@ class Rulings : SharePart {
         journal_(journal),
         locks_(locks),
         parking_(parking),
-        limits_(limits) {}
+        limits_(limits),
+        reports_(base) {}
 
   // The caller takes the parts on. The answer gets the error of a refusal.
   share::Acknowledged acknowledge(const ShareRequest& request, const share::Settings& settings,
@@ -37,6 +39,7 @@ class Rulings : SharePart {
   Locks& locks_;
   Parking& parking_;
   QueueLimits& limits_;
+  JobReports reports_;
 };
 
 }  // namespace kontiki::broker

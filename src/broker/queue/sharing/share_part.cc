@@ -15,6 +15,7 @@ std::int64_t SharePart::now_ms() const {
 metadata::GroupSettings SharePart::settings_of(const std::string& group) const {
   metadata::GroupSettings settings =
       in_topic(group_settings(shard_.cluster(), group, shard_.options()), host_.queue_settings());
+  if (awaits_results(group)) settings.is_paused = true;
   if (!host_.is_copy()) return settings;
   settings.is_paused = true;
   settings.start = metadata::GroupStart::kEarliest;  // until the source's state has come
@@ -40,6 +41,16 @@ share::Settings SharePart::rules_of(const metadata::GroupSettings& settings) {
           .backoff_max_ms = settings.backoff_max_ms,
           .backoff_doubles = settings.backoff_doubles,
           .backoff_reaches_max = is_queue};
+}
+
+bool SharePart::keeps_results(const std::string& group) const {
+  return host_.queue_settings().keeps_results() && group == host_.name().topic;
+}
+
+bool SharePart::awaits_results(const std::string& group) const {
+  constexpr std::size_t kPausingBytes = 4u << 20;
+  const share::Window* window = keeps_results(group) ? log_.window(group) : nullptr;
+  return window != nullptr && window->result_bytes() >= kPausingBytes;
 }
 
 Offset SharePart::end_for(const metadata::GroupSettings& settings) const {

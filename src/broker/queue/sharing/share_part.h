@@ -21,6 +21,9 @@ class SharePart {
   std::int64_t now_ms() const;  // monotonic
   metadata::GroupSettings settings_of(const std::string& group) const;
   share::Settings rules_of(const metadata::GroupSettings& settings);
+  bool keeps_results(const std::string& group) const;
+  bool awaits_results(
+      const std::string& group) const;  // so many wait for their move that no job is handed out
   // Behind the committed records that may be handed out.
   Offset end_for(const metadata::GroupSettings& settings) const;
 
