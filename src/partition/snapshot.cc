@@ -23,6 +23,7 @@ constexpr std::uint16_t kGapsVersion = 9;
 constexpr std::uint16_t kLevel9Version = 10;
 constexpr std::uint16_t kJobEndsVersion = 11;
 constexpr std::uint16_t kResultsVersion = 12;
+constexpr std::uint16_t kPrioritiesVersion = 13;
 
 share::Form form_of_groups(std::uint16_t version) {
   return version >= kParkedJobsVersion ? share::Form::kLong : share::Form::kShort;
@@ -35,7 +36,8 @@ Slice Partition::snapshot(const RecentEnds* ends) const {
   if (ends == nullptr) ends = &no_ends;
   const bool has_results =
       share_groups_->has_results() || std::ranges::any_of(moves_->plans(), &MovePlan::has_results);
-  const bool has_ends = has_results || !ends->is_empty();
+  const bool has_priorities = share_groups_->has_page_with_priority();
+  const bool has_ends = has_priorities || has_results || !ends->is_empty();
   const bool has_level9_state = has_ends || copy().cut() != kNoOffset || !spent_keys().is_empty() ||
                                 uniqueness_->has_more() || job_notes_->has_traces();
   const bool has_gaps = has_level9_state || !gaps().is_empty();
@@ -46,7 +48,8 @@ Slice Partition::snapshot(const RecentEnds* ends) const {
   const bool has_queue_state =
       has_jobs_state || !uniqueness_->is_empty() || share_groups_->has_reasons() || moves_->has_queue_plans();
   const PlanForm form = has_queue_state ? PlanForm::kLong : moves_->shortest_form();
-  const std::uint16_t version = has_results                  ? kResultsVersion
+  const std::uint16_t version = has_priorities               ? kPrioritiesVersion
+                                : has_results                ? kResultsVersion
                                 : has_ends                   ? kJobEndsVersion
                                 : has_level9_state           ? kLevel9Version
                                 : has_gaps                   ? kGapsVersion
@@ -76,7 +79,7 @@ Slice Partition::snapshot(const RecentEnds* ends) const {
 }
 
 Result<void, RestoreError> Partition::restore(Bytes snapshot, RecentEnds* ends) {
-  auto saved = open_saved_state(snapshot, kMagic, kResultsVersion);
+  auto saved = open_saved_state(snapshot, kMagic, kPrioritiesVersion);
   if (!saved) return unexpected(saved.error());
   Partition restored(config_);
   RecentEnds restored_ends;
