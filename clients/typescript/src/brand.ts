@@ -1,6 +1,7 @@
-/** Makes `instanceof` also accept the objects of these classes from another copy of the package. */
-export function brand(classes: Record<string, { prototype: object }>): void {
+/** Names the error classes, and makes `instanceof` also accept their objects from another copy of the package. */
+export function brand(classes: Record<string, { prototype: Error }>): void {
     for (const [name, Class] of Object.entries(classes)) {
+        Class.prototype.name = name;
         const mark = Symbol.for(`kontiki.${name}`);
         Object.defineProperty(Class.prototype, mark, { value: true });
         Object.defineProperty(Class, Symbol.hasInstance, {

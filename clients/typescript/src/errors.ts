@@ -14,7 +14,6 @@ interface Details {
 
 /** A call has failed. */
 export class KontikiError extends Error {
-    override name = "KontikiError";
     /** The HTTP status, if a broker has answered. */
     readonly status: number | undefined;
     /** The API's `error_code`. Its first three digits are the status. */
@@ -22,6 +21,7 @@ export class KontikiError extends Error {
 
     constructor(message: string, details: Details = {}) {
         super(message, details);
+        this.name = new.target.prototype.name;
         this.status = details.status;
         this.code = details.code;
     }
@@ -29,7 +29,6 @@ export class KontikiError extends Error {
 
 /** No broker has served the call in time. */
 export class Unavailable extends KontikiError {
-    override name = "Unavailable";
     /** False if no request was sent. Otherwise a change may have taken effect, or may do so later. */
     readonly mayHaveEffect: boolean;
 
@@ -40,14 +39,10 @@ export class Unavailable extends KontikiError {
 }
 
 /** The job has not ended within the timeout of `Queue.wait`. It stays in its queue. */
-export class WaitTimeout extends KontikiError {
-    override name = "WaitTimeout";
-}
+export class WaitTimeout extends KontikiError {}
 
 /** The job of `Queue.wait` has ended without being accepted. */
 export class JobFailed extends KontikiError {
-    override name = "JobFailed";
-
     constructor(
         message: string,
         readonly outcome: "dead" | "cancelled" | "dropped" | "redriven-or-dropped",
