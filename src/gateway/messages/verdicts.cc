@@ -53,6 +53,7 @@ bool has_entry_field(const VerdictName& named, std::string_view name) {
   if (name == "reason") return takes_reason(named.kind);
   if (name == "result" || name == "result_error") return named.kind == Verdict::Kind::kAccept;
   if (name == "progress") return named.kind == Verdict::Kind::kExtend;
+  if (name == "keep_place") return named.kind == Verdict::Kind::kGiveBack;
   return name == "receipt" || (!name.empty() && name == named.time);
 }
 
@@ -109,6 +110,7 @@ Outcome<> add_entry(std::vector<Verdict>& verdicts, const VerdictName& named, Ve
   fields.text("receipt");
   if (fields.has("reason")) set_reason(like, fields.text("reason"));
   if (Outcome<> read = read_report(fields, like); !read) return read;
+  like.keeps_place = fields.flag("keep_place");
   const bool has_time = fields.has(named.time);
   const std::string_view time = has_time ? fields.text(named.time) : "";
   if (!error.empty()) return check_body(error);
