@@ -52,6 +52,7 @@ void set_reason(Verdict& verdict, std::string_view reason) {
 bool has_entry_field(const VerdictName& named, std::string_view name) {
   if (name == "reason") return takes_reason(named.kind);
   if (name == "result" || name == "result_error") return named.kind == Verdict::Kind::kAccept;
+  if (name == "keep_place") return named.kind == Verdict::Kind::kGiveBack;
   if (name == "progress") return named.kind == Verdict::Kind::kExtend;
   if (name == "keep_place") return named.kind == Verdict::Kind::kGiveBack;
   return name == "receipt" || (!name.empty() && name == named.time);
@@ -111,6 +112,7 @@ Outcome<> add_entry(std::vector<Verdict>& verdicts, const VerdictName& named, Ve
   if (fields.has("reason")) set_reason(like, fields.text("reason"));
   if (Outcome<> read = read_report(fields, like); !read) return read;
   like.keeps_place = fields.flag("keep_place");
+  like.keeps_place = fields.flag("keep_place");
   const bool has_time = fields.has(named.time);
   const std::string_view time = has_time ? fields.text(named.time) : "";
   if (!error.empty()) return check_body(error);
@@ -153,7 +155,7 @@ Outcome<> drop_repeats(std::vector<Verdict>& verdicts) {
     return one.receipt == next.receipt &&
            (one.kind != next.kind || one.ms != next.ms || one.reason != next.reason ||
             one.result != next.result || one.result_error != next.result_error ||
-            one.progress != next.progress);
+            one.progress != next.progress || one.keeps_place != next.keeps_place);
   });
   if (conflict != verdicts.end())
     return refuse(Code::kBadRequest,
