@@ -31,7 +31,7 @@ constexpr auto kFeaturesOfLevels = std::to_array<std::string_view>({
     "schedules that are run, skipped or replaced, checked promotions by topic, schemas, queues that use all shards",
     "ids that are skipped after a start from old copies, mirrors that keep lost schemas, "
     "deleted keys that stay deleted, adds that can be repeated after added partitions, "
-    "ends of jobs that survive a restart",
+    "ends of jobs that survive a restart, results, progress, priorities",
 });
 static_assert(kFeaturesOfLevels.size() == kLevelMax + 1, "each level says what it brings");
 
