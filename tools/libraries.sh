@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Builds the libraries of clients/.
 #   tools/libraries.sh compile        clients/typescript/dist, unless it is up to date
+#   tools/libraries.sh wheel <folder> only the wheel
 #   tools/libraries.sh pack <folder>  the wheel and the npm archive
 set -euo pipefail
 root=$(realpath "$(dirname "$0")/..")
@@ -20,26 +21,32 @@ compile() (
 )
 
 # It packs copies, because setuptools leaves files beside the sources. Debian's Python has the tools, so pip fetches none.
-pack() {
+wheel() {
     mkdir -p "$1"
     target=$(realpath "$1")
     copies=$(mktemp -d)
     trap 'rm -rf "$copies"' EXIT
-    compile
     mkdir "$copies"/{python,typescript}
-    cp -r "$root"/LICENSE "$root"/clients/python/{README.md,pyproject.toml,kontiki} "$copies/python"
+    cp "$root"/LICENSE "$root"/clients/pyproject.toml "$copies"
+    cp -r "$root"/clients/python/{README.md,kontiki} "$copies/python"
+    /usr/bin/python3 -m pip wheel --quiet --no-index --no-build-isolation --wheel-dir "$target" "$copies"
+}
+
+pack() {
+    wheel "$1"
+    compile
     cp -r "$root"/LICENSE "$root"/clients/typescript/{README.md,package.json,dist} "$copies/typescript"
-    /usr/bin/python3 -m pip wheel --quiet --no-index --no-build-isolation --wheel-dir "$target" "$copies/python"
     (cd "$copies/typescript" && npm pack --loglevel=error --pack-destination "$target" >/dev/null)
     version=$(jq -r .version "$copies/typescript/package.json")
-    ls "$1/kontiki-$version-py3-none-any.whl" "$1/kontiki-$version.tgz"
+    ls "$1/kontiki_queue-$version-py3-none-any.whl" "$1/kontiki-$version.tgz"
 }
 
 case "${1:-} $#" in
     "compile 1") compile ;;
+    "wheel 2") wheel "$2" ;;
     "pack 2") pack "$2" ;;
     *)
-        echo "libraries.sh: say 'compile', or 'pack FOLDER'" >&2
+        echo "libraries.sh: say 'compile', 'wheel FOLDER' or 'pack FOLDER'" >&2
         exit 2
         ;;
 esac

@@ -59,15 +59,18 @@ class LibraryPackages(unittest.TestCase):
         self.assertEqual(list(self.folder.glob("kontiki-*")), [])
 
     def test_the_wheel(self):
-        self.pip_install(*self.packages.glob("*.whl"))
+        self.pip_install(*self.packages.glob("kontiki_queue-*.whl"))
         self.runs_on_the_fixture("python/examples/mail.py", sys.executable, "-c", PYTHON_TEST)
 
     def test_python_from_git(self):
         shutil.copytree(ROOT / "clients/python", self.folder / "source/clients/python")
+        shutil.copy(ROOT / "clients/pyproject.toml", self.folder / "source/clients")
         for words in ("init", "add .", "-c user.name=test -c user.email=test@example.org commit --no-gpg-sign -m test"):
             self.do("git", "-C", "source", *words.split())
-        self.pip_install(f"git+file://{self.folder}/source#subdirectory=clients/python")
-        self.do(sys.executable, "-c", "from kontiki import Worker")
+        for name, folder in (("kontiki-queue", "clients"), ("kontiki", "clients/python")):
+            self.pip_install(f"{name} @ git+file://localhost{self.folder}/source#subdirectory={folder}")
+            self.do(sys.executable, "-c", "from kontiki import Worker")
+            shutil.rmtree(self.folder / "installed")
 
     def test_the_npm_archive(self):
         (self.folder / "package.json").write_text("{}")
