@@ -20,10 +20,11 @@ lint_console() {
         $programs/eslint --max-warnings 0 -c tests/console/eslint.config.js "${scripts[@]}"
 }
 
-# Debian 12's mypy needs the flag for Unpack.
+# The types of Django and OpenTelemetry come from PyPI, with a mypy that can read them.
 lint_libraries() {
     flake8 --max-line-length 120 clients/python/{kontiki,examples} &&
-        mypy --strict --enable-incomplete-feature=Unpack --cache-dir build/mypy-strict clients/python/{kontiki,examples} &&
+        "$(python3 -B tools/framework_python.py)" -m mypy --strict --cache-dir build/mypy-strict \
+            clients/python/{kontiki,examples} &&
         tools/libraries.sh compile &&
         tests/console/_install.sh clients/typescript/lint &&
         npm run --silent --prefix clients/typescript/lint lint &&

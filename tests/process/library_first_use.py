@@ -16,7 +16,7 @@ with contextlib.contextmanager(client)() as real:
     test_welcome(real)
     queue = real.queue("mail")
     added = queue.add("welcome", {})
-    raises(TypeError, "result of add", queue.wait, added.id)
+    raises(TypeError, "result of add", queue.wait, added.offset)
     raises(TypeError, "id of a job", queue.cancel, added)
     raises(TypeError, "id of a job", queue.get, None)
     raises(TypeError, "name of a queue", kontiki.Worker, real, [queue])

@@ -1,8 +1,6 @@
 """Python's client: connections, certificates, rules and times, gevent and freezegun, and the manual's recipes."""
 import asyncio
-import importlib
 import itertools
-import re
 import shutil
 import socket
 import subprocess
@@ -18,12 +16,10 @@ from pathlib import Path
 from _certificates import Certificates
 from _cluster import HANG_SECONDS, ProcessTest, die_with_parent, free_ports
 from _http import Http
-from _libraries import ROOT, WITH_PYTHON_LIBRARY
+from _libraries import WITH_PYTHON_LIBRARY
 from _libraries.proxy import SILENCE, Proxy
+from _libraries.python import kontiki, recipe
 from _libraries.scene import until
-
-sys.path.insert(0, WITH_PYTHON_LIBRARY["PYTHONPATH"])
-kontiki = importlib.import_module("kontiki")
 
 GUEST = """
 import sys, time, unittest
@@ -52,11 +48,6 @@ if __name__ == "__main__":
 """
 GEVENT = "import gevent.monkey; gevent.monkey.patch_all()"
 FREEZEGUN = "import freezegun; freezegun.freeze_time('2020-01-01').start()"
-
-
-def recipe(page, word):
-    blocks = re.findall("```python\n(.*?)```", (ROOT / "docs/build" / page).read_text(), re.S)
-    return next(block for block in blocks if word in block)
 
 
 class PythonClient(ProcessTest):

@@ -8,6 +8,7 @@
     worker.run()
 """
 from ._client import Client
+from ._encoder import Encoder
 from ._errors import (
     Aborted,
     GraceEnded,
@@ -22,10 +23,12 @@ from ._errors import (
     WaitTimeout,
     WorkerStuck,
 )
-from ._job import Job, Reject, Retry, Snooze
+from ._hooks import Adding, Hook
+from ._job import Job, Reject, Retry, Snooze, current_job
 from ._new_job import Added, NewJob
 from ._queue import Queue
-from ._types import JobInfo, Place, QueueInfo, QueueRules
+from ._tasks.app import App, Task
+from ._types import JobInfo, Place, Priority, QueueInfo, QueueRules
 from ._worker import Worker
 
 __version__ = "0.5.0"
@@ -33,11 +36,15 @@ __version__ = "0.5.0"
 __all__ = [
     "Aborted",
     "Added",
+    "Adding",
+    "App",
     "Client",
+    "Encoder",
     "GraceEnded",
     "HandlerCrashed",
     "HandlerStuck",
     "HandlerTimeout",
+    "Hook",
     "Job",
     "JobFailed",
     "JobInfo",
@@ -45,15 +52,18 @@ __all__ = [
     "LockLost",
     "NewJob",
     "Place",
+    "Priority",
     "Queue",
     "QueueInfo",
     "QueueRules",
     "Reject",
     "Retry",
     "Snooze",
+    "Task",
     "Unavailable",
     "UnknownName",
     "WaitTimeout",
     "Worker",
     "WorkerStuck",
+    "current_job",
 ]

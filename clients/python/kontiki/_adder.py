@@ -41,13 +41,13 @@ class Adder:
 
     def add(self, queue: str, jobs: list[PackedJob]) -> list[Added]:
         with _collecting() as added:
-            for part in _parts(jobs):
+            for part in parts(jobs):
                 added += self._lane(queue).submit(part, may_block=True).result()
         return added
 
     async def add_async(self, queue: str, jobs: list[PackedJob]) -> list[Added]:
         with _collecting() as added:
-            for part in _parts(jobs):
+            for part in parts(jobs):
                 stored = asyncio.wrap_future(self._lane(queue).submit(part, may_block=False))
                 added += await stored
         return added
@@ -165,7 +165,7 @@ def _collecting() -> Iterator[list[Added]]:
         raise
 
 
-def _parts(jobs: list[PackedJob]) -> Iterator[list[PackedJob]]:
+def parts(jobs: list[PackedJob]) -> Iterator[list[PackedJob]]:
     first = 0
     while first < len(jobs):
         count = _count_fitting([job] for job in jobs[first:first + JOBS_MAX])

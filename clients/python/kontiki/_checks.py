@@ -1,9 +1,11 @@
 """Checks of arguments. Each returns the value that it has checked."""
 import math
 import re
+from collections.abc import Mapping
 from datetime import datetime, timedelta
 
 from ._time import Duration, Wait
+from ._types import PRIORITIES, Priority
 
 
 def seconds(name: str, value: Duration, *, may_be_zero: bool = True) -> float:
@@ -43,6 +45,25 @@ def count(name: str, value: int) -> int:
     if not isinstance(value, int) or value < 1:
         raise ValueError(f"{name} must be a whole number of at least 1, not {value!r}.")
     return value
+
+
+def priority(value: Priority) -> Priority:
+    if value not in PRIORITIES:
+        raise ValueError(f"priority must be {', '.join(PRIORITIES[:-1])} or {PRIORITIES[-1]}, not {value!r}.")
+    return value
+
+
+def headers(given: Mapping[str, str]) -> dict[str, str]:
+    if not isinstance(given, Mapping) or not all(isinstance(value, str) for value in given.values()):
+        raise TypeError("headers must be a dictionary of strings.")
+    for name in given:
+        if is_reserved_header(text("The name of a header", name)):
+            raise ValueError(f"The header {name!r} is reserved, like ttl and all names that begin with x-opt- or __.")
+    return dict(given)
+
+
+def is_reserved_header(name: str) -> bool:
+    return name.startswith(("x-opt-", "__")) or name == "ttl"
 
 
 def queue_name(name: str) -> str:

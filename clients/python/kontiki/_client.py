@@ -5,6 +5,8 @@ from typing import Self
 from . import _checks
 from ._adder import Adder
 from ._address import Address
+from ._encoder import Encoder, Plain
+from ._hooks import Extensions, Hook
 from ._login import Login
 from ._queue import Queue
 from ._time import Duration
@@ -25,6 +27,8 @@ class Client:
         timeout: The seconds for which a call is repeated before it raises `Unavailable`. For adds, 100 at most.
         cert_file: A PEM file with the client's certificate, for mTLS. New connections use a renewed file.
         key_file: A PEM file with its key, unless `cert_file` has it.
+        encoder: Carries further types in data, results and progress. Producers and workers need the same.
+        hooks: They surround this client's adds, and its workers' runs. The first is the outermost.
     """
 
     def __init__(
@@ -38,18 +42,28 @@ class Client:
         *,
         cert_file: File = None,
         key_file: File = None,
+        encoder: Encoder | None = None,
+        hooks: Sequence[Hook] = (),
     ) -> None:
         tls = Tls(ca_file, cert_file, key_file)
         addresses = [Address(url, tls) for url in ([urls] if isinstance(urls, str) else urls)]
         if not addresses:
             raise ValueError("Give at least one URL, such as http://localhost:9094.")
         timeout = _checks.seconds("timeout", timeout, may_be_zero=False)
-        self._transport = Transport(addresses, Login(user, password, token), timeout)
-        self._adder = Adder(self._transport)
+        self._set_up(Transport(addresses, Login(user, password, token), timeout), encoder, hooks)
+
+    def _set_up(self, transport: Transport, encoder: Encoder | None, hooks: Sequence[Hook]) -> None:
+        if encoder is not None and not isinstance(encoder, Encoder):
+            raise TypeError(f"encoder must be an instance of kontiki.Encoder, not {encoder!r}.")
+        if not isinstance(hooks, Sequence) or not all(isinstance(hook, Hook) for hook in hooks):
+            raise TypeError(f"hooks must be a list of instances of kontiki.Hook, not {hooks!r}.")
+        self._transport = transport
+        self._adder = Adder(transport)
+        self._extensions = Extensions(encoder or Plain(), tuple(hooks))
 
     def queue(self, name: str) -> Queue:
         """Names a queue. This sends no request, and creates nothing."""
-        return Queue(self._transport, self._adder, name)
+        return Queue(self._transport, self._adder, name, self._extensions)
 
     def close(self) -> None:
         """Closes the idle connections. A later call connects again."""

@@ -2,14 +2,30 @@
 import base64
 import json
 import threading
+from collections.abc import Callable, Mapping
+from contextvars import ContextVar
 from dataclasses import dataclass, field
+from datetime import datetime, timezone
 from typing import Any, Generic, TypeVar
 
 from . import _checks
+from ._encoder import Encoder, Plain, bounded_json
 from ._errors import Aborted
 from ._time import Wait
+from ._types import Priority
+
+PROGRESS_BYTES_MAX = 1024
+LATEST_SECONDS = 32_503_680_000  # a producer may set any timestamp, and datetime cannot hold all
 
 Data = TypeVar("Data")
+
+
+class Progress:
+    """The newest progress of one try, as JSON."""
+
+    text: str | None = None
+    encoder: Encoder = Plain()
+    send: Callable[[str], object] | None = None  # for a reader that cannot see this object
 
 
 @dataclass(frozen=True, eq=False)
@@ -34,6 +50,29 @@ class Job(Generic[Data]):
     """The job's place is the same in every try. Unlike a unique id, it never names another job of the queue."""
     abort_reason: Aborted | None = field(default=None, repr=False)
     """Says why `aborted` is set."""
+    added_at: datetime = field(default_factory=lambda: datetime.now(timezone.utc))
+    """In UTC. It is the same in every try."""
+    headers: Mapping[str, str] = field(default_factory=dict, repr=False)
+    """The headers that have text, without the broker's own."""
+    priority: Priority = "normal"
+    is_last_try: bool = False
+    """A failure makes the job a dead letter, by the tries of its handler or of its queue."""
+    _progress: Progress = field(default_factory=Progress, repr=False)
+
+    def progress(self, value: object) -> None:
+        """Shows up to 1 KiB of JSON within a second, until this try ends. It never blocks."""
+        progress = self._progress
+        text = progress.text = bounded_json("Progress", progress.encoder.encode(value), PROGRESS_BYTES_MAX)
+        if (send := progress.send) is not None:
+            send(text)
+
+
+running_job: ContextVar[Job[Any] | None] = ContextVar("kontiki job", default=None)
+
+
+def current_job() -> Job[Any] | None:
+    """Returns the job of the calling handler or task, or None outside a job."""
+    return running_job.get()
 
 
 class Reject(Exception):
@@ -65,9 +104,9 @@ def abort(job: Job[Any], reason: Aborted) -> None:
     job.aborted.set()
 
 
-def job_in(message: dict[str, Any]) -> Job[Any]:
+def job_in(message: dict[str, Any], is_last_try: bool = False) -> Job[Any]:
     """Converts a message of a take."""
-    headers = {header["name"]: header for header in message["headers"]}
+    headers = {header["name"]: header for header in message["headers"] if "name" in header}
     id_header = headers.get("x-opt-delivery-id") or headers.get("x-opt-unique-id") or {}
     name, data = _name_and_data(message)
     return Job(
@@ -79,6 +118,11 @@ def job_in(message: dict[str, Any]) -> Job[Any]:
         attempt=message["delivery_count"],
         partition=message["partition"],
         offset=message["offset"],
+        added_at=datetime.fromtimestamp(min(max(message["timestamp_ms"] / 1000, 0), LATEST_SECONDS), timezone.utc),
+        headers={name: header["value"] for name, header in headers.items()
+                 if header.get("value") is not None and not _checks.is_reserved_header(name)},
+        priority=message.get("priority", "normal"),
+        is_last_try=is_last_try,
     )
 
 

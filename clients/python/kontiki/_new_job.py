@@ -1,15 +1,18 @@
 """A job on its way into a queue."""
 import json
 import os
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import NamedTuple, NotRequired, TypedDict
 
 from . import _checks
+from ._encoder import Encoder, json_of
+from ._hooks import Adding, Hook, surrounded
 from ._time import Wait
-from ._types import Place
+from ._types import Place, Priority
 
-VALUE_ENCODER = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":"))
+quoted = json.JSONEncoder().encode
 
 
 class NewJob(TypedDict):
@@ -20,6 +23,10 @@ class NewJob(TypedDict):
     key: NotRequired[str | None]
     delay: NotRequired[Wait | None]
     unique_id: NotRequired[str | None]
+    priority: NotRequired[Priority | None]
+    headers: NotRequired[Mapping[str, str] | None]
+    id: NotRequired[str | None]
+    token: NotRequired[str | None]
 
 
 @dataclass(frozen=True)
@@ -27,7 +34,7 @@ class Added(Place):
     """A job that the queue has on disk."""
 
     id: str
-    """For `get` and `cancel`: the `unique_id`, or else a random text."""
+    """For `get` and `cancel`: the `unique_id`, the `id`, or else the token."""
     is_repeat: bool
     """The queue has dropped the job for its `unique_id`. The place is that of the job which has the id."""
 
@@ -40,35 +47,61 @@ class PackedJob(NamedTuple):
     json: str
 
 
-def job_value(name: str, data: object) -> str:
-    value = VALUE_ENCODER.encode({"name": _checks.text("The name of a job", name), "data": data})
-    # Half of a surrogate pair, as in a file's name, stays intact as an escape of JSON.
-    return value if value.isascii() else value.encode(errors="backslashreplace").decode()
+def job_value(name: str, data: object, encoder: Encoder) -> str:
+    return json_of({"name": _checks.text("The name of a job", name), "data": encoder.encode(data)})
 
 
-def pack_job(
-    name: str, data: object = None, key: str | None = None, delay: Wait | None = None, unique_id: str | None = None
-) -> PackedJob:
-    token = os.urandom(16).hex()
-    fields = f'"value":{json.dumps(job_value(name, data))},"token":"{token}"'
-    if key is not None:
-        fields += f',"key":{json.dumps(_checks.text("key", key))}'
-    if delay is not None:
-        fields += f',"delay":"{_checks.seconds_as_ms("delay", _checks.wait("delay", delay))}ms"'
-    if unique_id is None:
-        fields += f',"id":"{token}"'
-    else:
-        fields += f',"unique_id":{json.dumps(_checks.text("unique_id", unique_id))}'
-    return PackedJob(unique_id or token, key, "{" + fields + "}")
-
-
-def pack_jobs(jobs: Iterable[NewJob]) -> list[PackedJob]:
-    packed = []
+def checked_jobs(given: Iterable[NewJob]) -> Iterator[NewJob]:
     known = NewJob.__annotations__.keys()
-    for place, job in enumerate(jobs):
+    for place, job in enumerate(given):
         if not isinstance(job, dict) or "name" not in job:
             raise TypeError(f"Job {place} must be a dictionary with a name, such as {{'name': 'welcome', 'data': 1}}.")
-        if unknown := job.keys() - known:
-            raise TypeError(f"Job {place} has the unknown field {unknown.pop()!r}. Use {', '.join(known)}.")
-        packed.append(pack_job(**job))
-    return packed
+        if not job.keys() <= known:
+            unknown = (job.keys() - known).pop()
+            raise TypeError(f"Job {place} has the unknown field {unknown!r}. Use {', '.join(known)}.")
+        yield job.copy()
+
+
+@contextmanager
+def hooked(hooks: Sequence[Hook], queue: str, jobs: Iterable[NewJob]) -> Iterator[Iterable[NewJob]]:
+    """Surrounds an add. Gives the jobs with the headers that the hooks have set."""
+    if not hooks:
+        yield jobs
+        return
+    jobs = list(jobs)
+    shown = []
+    for job in jobs:
+        headers = job["headers"] = _checks.headers(job.get("headers") or {})
+        shown.append(Adding(job["name"], job.get("data"), headers))
+    with surrounded(hook.around_add(queue, shown) for hook in hooks):
+        yield jobs
+
+
+def pack_jobs(jobs: Iterable[NewJob], encoder: Encoder) -> list[PackedJob]:
+    return [_pack(job, encoder) for job in jobs]
+
+
+def with_delay(job: PackedJob, delay: Wait | None) -> PackedJob:
+    if delay is None:
+        return job
+    ms = _checks.seconds_as_ms("delay", _checks.wait("delay", delay))
+    return job._replace(json=f'{job.json[:-1]},"delay":"{ms}ms"}}')
+
+
+def _pack(job: NewJob, encoder: Encoder) -> PackedJob:
+    key, id, unique_id, token = job.get("key"), job.get("id"), job.get("unique_id"), job.get("token")
+    token = os.urandom(16).hex() if token is None else _checks.text("token", token)
+    fields = f'"value":{quoted(job_value(job["name"], job.get("data"), encoder))},"token":{quoted(token)}'
+    if key is not None:
+        fields += f',"key":{quoted(_checks.text("key", key))}'
+    if unique_id is None:
+        fields += f',"id":{quoted(token if id is None else _checks.text("id", id))}'
+    elif id is None:
+        fields += f',"unique_id":{quoted(_checks.text("unique_id", unique_id))}'
+    else:
+        raise ValueError("Give either id or unique_id.")
+    if (priority := job.get("priority")) is not None:
+        fields += f',"priority":"{_checks.priority(priority)}"'
+    if headers := job.get("headers"):
+        fields += f',"headers":{json.dumps(_checks.headers(headers))}'
+    return with_delay(PackedJob(unique_id or id or token, key, "{" + fields + "}"), job.get("delay"))

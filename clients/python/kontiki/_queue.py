@@ -1,23 +1,26 @@
 """The calls that concern one queue."""
 import asyncio
 import logging
+import math
 import time
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator, Mapping
 from datetime import timedelta
 from typing import Any, Unpack, cast
-from urllib.parse import quote
+from urllib.parse import quote, urlencode
 
 from . import _checks
 from ._adder import Adder
-from ._errors import CONFLICT, NO_QUEUE, NOT_FOUND, TOPIC_EXISTS, JobFailed, KontikiError, Unavailable, WaitTimeout
-from ._new_job import Added, NewJob, job_value, pack_job, pack_jobs
+from ._encoder import value_in
+from ._errors import CONFLICT, NO_QUEUE, NOT_FOUND, TOPIC_EXISTS, KontikiError
+from ._hooks import Extensions
+from ._new_job import Added, NewJob, checked_jobs, hooked, job_value, pack_jobs
 from ._rules import changed_rules
-from ._time import Duration, Wait, between, clock
+from ._time import Duration, Wait
 from ._transport import Request, Transport
-from ._types import JobInfo, Place, QueueInfo, QueueRules
+from ._types import JobInfo, Place, Priority, QueueInfo, QueueRules
+from ._waiting import Waiting
 
-POLL_SECONDS_FIRST = 0.05
-POLL_SECONDS_MAX = 1.0
+PAGE_JOBS = 500
 
 
 class Queue:
@@ -26,10 +29,11 @@ class Queue:
     Every call can raise `KontikiError`. Its status is 404 if the queue does not exist.
     """
 
-    def __init__(self, transport: Transport, adder: Adder, name: str) -> None:
+    def __init__(self, transport: Transport, adder: Adder, name: str, extensions: Extensions) -> None:
         self.name = _checks.queue_name(name)
         self._transport = transport
         self._adder = adder
+        self._encoder, self._hooks = extensions
         self._path = f"/api/queues/{name}"
 
     def __repr__(self) -> str:
@@ -42,6 +46,11 @@ class Queue:
         key: str | None = None,
         delay: Wait | None = None,
         unique_id: str | None = None,
+        *,
+        priority: Priority | None = None,
+        headers: Mapping[str, str] | None = None,
+        id: str | None = None,
+        token: str | None = None,
     ) -> Added:
         """Stores a job, and returns once it is on disk. The queue gets one job, also if an answer is lost.
 
@@ -51,15 +60,22 @@ class Queue:
             key: The customer or account of the job, for the queue's order, limits and fairness.
             delay: No worker gets the job for so many seconds, or before this time. A past time means now.
             unique_id: The queue drops the job while this id is taken. It needs `unique_until` or `unique_ms`.
+            priority: It needs the rule `priorities`.
+            headers: The handler gets them as `job.headers`.
+            id: Names the job for `get`, `cancel` and `wait`. It drops no repeats.
+            token: Replaces the random token. Adds with the same token within two minutes store one job.
 
         Raises:
             Unavailable: The job may be stored all the same, if the error has `may_have_effect`.
         """
-        return self._adder.add(self.name, [pack_job(name, data, key, delay, unique_id)])[0]
+        job = NewJob(name=name, data=data, key=key, delay=delay, unique_id=unique_id, priority=priority,
+                     headers=headers, id=id, token=token)
+        return self.add_many([job])[0]
 
     def add_many(self, jobs: Iterable[NewJob]) -> list[Added]:
         """Stores any number of jobs in their order, in requests of up to 1,000. An error says how many are stored."""
-        return self._adder.add(self.name, pack_jobs(jobs))
+        with hooked(self._hooks, self.name, checked_jobs(jobs)) as jobs:
+            return self._adder.add(self.name, pack_jobs(jobs, self._encoder))
 
     async def add_async(
         self,
@@ -68,16 +84,27 @@ class Queue:
         key: str | None = None,
         delay: Wait | None = None,
         unique_id: str | None = None,
+        *,
+        priority: Priority | None = None,
+        headers: Mapping[str, str] | None = None,
+        id: str | None = None,
+        token: str | None = None,
     ) -> Added:
         """Like `add`, without blocking the event loop. A cancelled call may still store its job."""
-        return (await self._adder.add_async(self.name, [pack_job(name, data, key, delay, unique_id)]))[0]
+        job = NewJob(name=name, data=data, key=key, delay=delay, unique_id=unique_id, priority=priority,
+                     headers=headers, id=id, token=token)
+        with hooked(self._hooks, self.name, [job]) as jobs:
+            return (await self._adder.add_async(self.name, pack_jobs(jobs, self._encoder)))[0]
 
     async def add_many_async(self, jobs: Iterable[NewJob]) -> list[Added]:
         """Like `add_many`, without blocking the event loop."""
-        return await self._adder.add_async(self.name, await asyncio.to_thread(pack_jobs, list(jobs)))
+        with hooked(self._hooks, self.name, checked_jobs(list(jobs))) as jobs:
+            return await self._adder.add_async(self.name, await asyncio.to_thread(pack_jobs, jobs, self._encoder))
 
     def ensure(self, **rules: Unpack[QueueRules]) -> None:
         """Creates the queue, or alters only the given rules. Many processes may call it at once."""
+        if not self._transport.has_rules:
+            return
         wanted = {rule: _checks.seconds_as_ms(rule, value) if isinstance(value, timedelta) and rule.endswith("_ms")
                   else value for rule, value in rules.items()}
         found = self._call_unless(Request("GET", self._path), NO_QUEUE)
@@ -110,49 +137,77 @@ class Queue:
 
     def get(self, id: str) -> JobInfo | None:
         """Returns the newest job with this id, or None. A finished job is known for the queue's `keep_ms`."""
-        _checks.text("The id of a job", id)
-        job = self._call_unless(self._show(f"id={quote(id, safe='')}"), NOT_FOUND)
-        return cast(JobInfo | None, job)
+        try:
+            return self._show(_checks.text("The id of a job", id))
+        except KontikiError as error:
+            if error.code == NOT_FOUND:
+                return None
+            raise
+
+    def jobs(self, state: str, *, key: str | None = None, error: str | None = None) -> Iterator[JobInfo]:
+        """Lists jobs, and fetches further pages as you iterate. Keys and values are cut at 1 KiB.
+
+        Args:
+            state: `ready`, `locked`, `waiting`, `retrying`, `unfinished`, `dead` or `finished`.
+            key: Only jobs with this key.
+            error: Only waiting or retrying jobs whose last error contains this text.
+        """
+        query = {"state": _checks.text("state", state), "key": key, "error": error, "limit": PAGE_JOBS}
+        while True:
+            given = urlencode({name: value for name, value in query.items() if value is not None}, quote_via=quote)
+            page = self._transport.call(Request("GET", f"{self._path}/jobs?{given}", since="0.3.0"))
+            yield from map(self._decoded, page["jobs"])
+            if page["cursor"] is None:
+                return
+            query["cursor"] = page["cursor"]
+
+    def purge(self) -> int:
+        """Deletes the ready, locked and waiting jobs, and returns their number."""
+        return int(self._transport.call(Request("POST", f"{self._path}/purge", may_repeat=False))["purged"])
+
+    def redrive(self, *, reason: str | None = None) -> int:
+        """Makes new jobs of this queue's dead letters, or of the letters with this reason. Returns their number."""
+        topic = self.describe()["dead_letters"]
+        if topic is None:
+            raise KontikiError(f"The queue '{self.name}' keeps no dead letters. Give it the rule dead_letters.")
+        chosen = {"topic": self.name} | ({} if reason is None else {"reason": _checks.text("reason", reason)})
+        request = Request("POST", f"/api/topics/{topic}/dead-letters/redrive", chosen, may_repeat=False)
+        count = 0
+        while True:
+            handled = self._transport.call(request)
+            count += int(handled["count"])
+            if handled["is_complete"]:
+                return count
+            chosen["ranges"] = handled["rest"]
 
     def cancel(self, id: str) -> bool:
         """Ends the jobs with this id, and returns False if all are unknown or over. It needs the right `delete`.
 
-        The handler of a running job is aborted at the next renewal of its lock.
+        The handler of a running job is aborted within 5 seconds.
         """
         _checks.text("The id of a job", id)
         request = Request("POST", f"{self._path}/jobs/cancel", {"ids": [id]}, since="0.3.0")
         return self._call_unless(request, NOT_FOUND, CONFLICT) is not None
 
-    def wait(self, added: Place, timeout: Duration = 60) -> None:
-        """Returns when a worker has accepted the job.
+    def wait(self, added: Place | str, timeout: Duration = 60) -> Any:
+        """Returns the job's result once it is accepted, or None without the rule `results_ms`. It also takes an id.
 
         Raises:
             JobFailed: The job has ended in another way.
             WaitTimeout: The job has not ended after `timeout` seconds.
-            KontikiError: With status 404 if the queue has forgotten the job.
+            KontikiError: The result could not be stored. With status 404, the queue has forgotten the job.
         """
-        if not isinstance(added, Place):
-            raise TypeError(f"wait() takes the result of add() or a Place, not {type(added).__name__}.")
-        timeout = _checks.seconds("timeout", timeout)
-        deadline = clock() + timeout
-        request = self._show(f"partition={added.partition}&offset={added.offset}")
-        subject = f"The job {added.partition}-{added.offset} of the queue '{self.name}'"
-        pause = POLL_SECONDS_FIRST
-        while True:
-            patience = min(max(deadline - clock(), POLL_SECONDS_MAX), self._transport.timeout)
-            try:
-                job = self._transport.call(request, patience)
-            except Unavailable as error:
-                if clock() < deadline:
-                    raise
-                raise WaitTimeout(f"{subject} was not seen to end within {timeout:g} s. {error}") from error
-            if _is_accepted(job, subject):
-                return
-            left = deadline - clock()
-            if left <= 0:
-                raise WaitTimeout(f"{subject} is still {job['state']} after {timeout:g} s.")
-            time.sleep(min(pause * between(0.5, 1), left))
-            pause = min(2 * pause, POLL_SECONDS_MAX)
+        waiting = Waiting(self._show, self.name, added, timeout)
+        while (pause := waiting.poll()) is not None:
+            time.sleep(pause)
+        return waiting.result
+
+    async def wait_async(self, added: Place | str, timeout: Duration = 60) -> Any:
+        """Like `wait`, without blocking the event loop."""
+        waiting = Waiting(self._show, self.name, added, timeout)
+        while (pause := await asyncio.to_thread(waiting.poll)) is not None:
+            await asyncio.sleep(pause)
+        return waiting.result
 
     def schedule(
         self,
@@ -179,7 +234,7 @@ class Queue:
             raise ValueError("Give either cron or every.")
         body = {
             "queue": self.name,
-            "value": job_value(name, data),
+            "value": job_value(name, data, self._encoder),
             "cron": cron,
             "zone": zone,
             "every_ms": None if every is None else _checks.seconds_as_ms("every", every),
@@ -198,8 +253,16 @@ class Queue:
             raise KontikiError(message, 409, CONFLICT)
         self._call_unless(request._replace(method="DELETE"), NOT_FOUND, NO_QUEUE)
 
-    def _show(self, query: str) -> Request:
-        return Request("GET", f"{self._path}/job?{query}", since="0.3.0")
+    def _show(self, job: Place | str, timeout: float = math.inf) -> JobInfo:
+        name = f"id={quote(job, safe='')}" if isinstance(job, str) else f"partition={job.partition}&offset={job.offset}"
+        request = Request("GET", f"{self._path}/job?{name}", since="0.3.0")
+        return self._decoded(self._transport.call(request, min(timeout, self._transport.timeout)))
+
+    def _decoded(self, job: dict[str, Any]) -> JobInfo:
+        """Brokers before 0.5.0 lack these fields."""
+        for name in ("result", "progress"):
+            job[name] = value_in(job.get(name), self._encoder)
+        return cast(JobInfo, {"priority": None, "result_error": None, "ended_ms": None, **job})
 
     def _call_unless(self, request: Request, *codes: int) -> Any:
         """Returns None in place of an error with one of these codes."""
@@ -213,14 +276,3 @@ class Queue:
 
 def _schedule_path(id: str) -> str:
     return "/api/schedules/" + quote(_checks.text("The id of a schedule", id), safe="")
-
-
-def _is_accepted(job: JobInfo, subject: str) -> bool:
-    """Returns False for a job that has not ended. Raises for every end but the acceptance."""
-    outcome = "dead" if job["state"] == "dead" else job["outcome"]
-    if outcome is None and job["state"] == "finished":
-        raise KontikiError(f"{subject} has ended, and the queue has forgotten how.", 404, NOT_FOUND)
-    if outcome is not None and outcome != "accepted":
-        reason = job["last_error"]
-        raise JobFailed(f"{subject} is {outcome}" + (f": {reason}" if reason else "."), outcome, reason)
-    return outcome == "accepted"

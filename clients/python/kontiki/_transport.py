@@ -2,6 +2,7 @@
 import json
 import math
 import os
+import re
 import threading
 import time
 from typing import Any, NamedTuple
@@ -19,6 +20,7 @@ SILENCE_SECONDS_FIRST = 1
 SLOW_LINK_BYTES_PER_SECOND = 100_000
 ATTEMPT_SECONDS_MAX = 60
 ATTEMPT_SHARE_MAX = 0.8  # of the timeout. A single address may be a load balancer, so it gets a second attempt
+NEWER_FIELD = re.compile(r'field "(headers|priority|priorities|results_ms)" is unknown')
 ENCODER = json.JSONEncoder(separators=(",", ":"))
 
 
@@ -28,6 +30,7 @@ class Request(NamedTuple):
     body: object = None  # bytes are JSON already
     since: str = "0.2.0"  # the first version of the broker that is sure to have the route
     has_tokens: bool = False
+    may_repeat: bool = True  # also after it may have taken effect
 
     @property
     def first_silence(self) -> float:
@@ -48,6 +51,8 @@ class Answer(NamedTuple):
 class Transport:
     """Stays with one address until it fails. Threads may share it."""
 
+    has_rules = True  # unlike the transport of FakeClient
+
     def __init__(self, addresses: list[Address], login: Login, timeout: float) -> None:
         self.timeout = timeout
         self._addresses = addresses
@@ -60,7 +65,7 @@ class Transport:
 
     def call(self, request: Request, timeout: float | None = None, deadline: float | None = None,
              refusal: LastRefusal | None = None) -> Any:
-        """Repeats the request until the timeout, and returns the answer's fields. It must be safe to repeat."""
+        """Repeats the request until the timeout, and returns the answer's fields."""
         timeout = self.timeout if timeout is None else timeout
         deadline = clock() + timeout if deadline is None else deadline
         refusal = refusal or LastRefusal()
@@ -68,10 +73,10 @@ class Transport:
         share = min(self.timeout * min(1 / len(self._addresses), ATTEMPT_SHARE_MAX), ATTEMPT_SECONDS_MAX)
         backoff, silence, may_have_effect = self.new_backoff(), request.first_silence, False
         while True:
-            fields, error = self._attempt_in_turn(request, share, silence, deadline)
+            fields, error = self._attempt_in_turn(request, share if request.may_repeat else timeout, silence, deadline)
             if error is None:
                 return fields
-            if not isinstance(error, Unavailable):
+            if not isinstance(error, Unavailable) or (error.may_have_effect and not request.may_repeat):
                 raise error
             refusal.note(error)
             silence = math.inf
@@ -137,6 +142,8 @@ def _read(address: Address, request: Request, response: Response) -> Answer:
         if status == 200:
             return Answer(fields)
         if status != 405 and isinstance(fields.get("error_code"), int) and "message" in fields:
+            if status == 400 and NEWER_FIELD.search(str(fields["message"])):
+                fields["message"] = f"This option needs Kontiki 0.5.0 or later. {fields['message']}"
             return Answer(fields, error_in(fields))
     route = f"{request.method} {request.path.partition('?')[0]}"
     if status in (404, 405):

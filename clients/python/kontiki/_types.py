@@ -1,6 +1,9 @@
 """Arguments and answers of `Queue`. The dictionaries have the field names of the HTTP API."""
 from dataclasses import dataclass
-from typing import Any, Literal, NotRequired, TypedDict
+from typing import Any, Literal, NotRequired, TypedDict, get_args
+
+Priority = Literal["highest", "high", "normal", "low", "lowest"]
+PRIORITIES: tuple[Priority, ...] = get_args(Priority)
 
 
 @dataclass(frozen=True)
@@ -29,6 +32,8 @@ class QueueRules(TypedDict, total=False):
     key_concurrency: int | None
     fair: bool
     partitions: int
+    results_ms: int
+    priorities: bool
 
 
 class QueueInfo(QueueRules):
@@ -68,6 +73,13 @@ class JobInfo(TypedDict):
     due_ms: int | None
     delivery_count: int | None
     last_error: str | None
+    trace: str | None
+    name: str | None
+    priority: Priority | None
+    progress: Any
+    result: Any
+    result_error: str | None
+    ended_ms: int | None
     worker: str | None
     lock_ends_ms: int | None
     letter: dict[str, Any] | None

@@ -12,10 +12,10 @@ from typing import Any
 
 from . import _checks, _signals
 from ._client import Client
-from ._engine.child_main import note_stop
+from ._engine.child_main import is_child, note_stop
 from ._engine.children import ProcessOptions
 from ._engine.dispatcher import Dispatcher, Options
-from ._engine.handlers import Handler, Handlers
+from ._engine.handlers import Backoff, Handler, Handlers
 from ._engine.journal import Journal
 from ._engine.routes import Routes
 from ._engine.stop import Stop
@@ -73,14 +73,24 @@ class Worker:
         name = _checked_name(name)
         self._routes = Routes(client._transport, served, name)
         self._journal = Journal(name, on_error)
-        self._handlers = Handlers()
+        self._handlers = Handlers(client._extensions)
         self._stop = Stop(_checks.seconds("grace", grace))
         self._has_signals = signals
         self._has_run = False
 
-    def handle(
-        self, name: str, function: Callable[[Job[Data]], object], tries: int | None = None, timeout: Duration = 3600
-    ) -> None:
+    @property
+    def concurrency(self) -> int:
+        """The number of slots, and so of `processes`. Any thread may set it. A lower number aborts no job."""
+        return self._options.concurrency
+
+    @concurrency.setter
+    def concurrency(self, count: int) -> None:
+        if self._options.processes and is_child():
+            raise RuntimeError("A child process cannot change the concurrency. Set it in the parent.")
+        self._options.concurrency = _checks.count("concurrency", count)
+
+    def handle(self, name: str, function: Callable[[Job[Data]], object], tries: int | None = None,
+               timeout: Duration = 3600, *, backoff: Backoff = None) -> None:
         """Sets the handler for the jobs of one name. The name `"*"` gets all jobs without a handler of their own.
 
         Args:
@@ -89,12 +99,12 @@ class Worker:
                 `Retry` and `Snooze`. Coroutines share one event loop, and an abort cancels them.
             tries: A failure in this attempt makes the job a dead letter. The queue's tries stay the upper bound.
             timeout: After so many seconds the job is aborted, and the try has failed.
+            backoff: The wait after a failure, or a function of the job and its exception that returns the wait.
+                None means the queue's back-off.
         """
         if self._has_run and self._options.processes:
             raise RuntimeError("The child processes have started. Call handle() before run().")
-        if tries is not None:
-            _checks.count("tries", tries)
-        self._handlers.add(name, Handler(function, tries, _checks.seconds("timeout", timeout, may_be_zero=False)))
+        self._handlers.add(name, Handler(function, tries, timeout, backoff))
 
     def run(self) -> None:
         """Works until `stop`, and outlasts outages. On the main thread, SIGTERM and SIGINT also stop it.

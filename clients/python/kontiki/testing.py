@@ -1,4 +1,4 @@
-"""A real broker for the tests of an application.
+"""For the tests of an application: `FakeClient`, which needs no broker, and a real broker.
 
     @pytest.fixture(scope="session")
     def client():
@@ -19,9 +19,10 @@ from pathlib import Path
 
 from ._client import Client
 from ._errors import KontikiError
+from ._fake import FakeClient, Recorded
 from ._time import clock
 
-__all__ = ["Broker", "start_broker"]
+__all__ = ["Broker", "FakeClient", "Recorded", "start_broker"]
 
 
 @dataclass(frozen=True)

@@ -109,6 +109,32 @@ async def exit_with_picture(job):
     sys.exit(str(picture))
 
 
+def answer(job):
+    quick(job)
+    return object() if job.data == "object" else job.data
+
+
+async def answer_async(job):
+    return answer(job)
+
+
+def report(job):
+    for rows in range(1000):
+        job.progress({"rows": rows})
+    hold(job) if way == "threads" else hang_in_c(job)
+
+
+async def report_async(job):
+    job.progress({"rows": 999})
+    await asyncio.Event().wait()
+
+
+def facts(job):
+    quick(job, priority=job.priority, headers=job.headers, is_last_try=job.is_last_try,
+          added_ms=round(job.added_at.timestamp() * 1000))
+    raise kontiki.Retry(0)
+
+
 def on_error(error, job):
     say("error", id=job and job.id, kind=type(error).__name__, notes=getattr(error, "__notes__", None))
 
@@ -134,7 +160,8 @@ worker = kontiki.Worker(kontiki.Client(plan["urls"]), plan["queues"], **{"on_err
 
 if __name__ == "__main__":
     logging.basicConfig(level=logging.INFO)
-    for function in (quick, hold, crash, hang_in_c, leak, use_pool, fail, stop, sleep, block, exit_with_picture):
+    for function in (quick, hold, crash, hang_in_c, leak, use_pool, fail, stop, sleep, block, exit_with_picture,
+                     answer, answer_async, report, report_async, facts):
         worker.handle(function.__name__, function, **plan["handlers"].get(function.__name__, {}))
     if "lambda" in plan["handlers"]:
         worker.handle("lambda", lambda job: quick(job))

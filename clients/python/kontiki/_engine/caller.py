@@ -1,15 +1,16 @@
 """Calls a handler, and turns its end into a verdict. Threads and child processes both use it."""
 import asyncio
-import inspect
-from collections.abc import Awaitable, Callable
+from collections.abc import Callable
 from dataclasses import dataclass
-from typing import Any, cast
+from typing import Any
 
-from .._job import Job, Reject, Retry, Snooze
+from .._encoder import Encoder, bounded_json
+from .._errors import KontikiError
+from .._job import Job, Snooze
 from .coroutines import Coroutines
-from .handlers import Handler
-from .reasons import reason_of
-from .verdict import ACCEPT, GIVE_BACK, Verdict, failure, snooze
+from .handlers import Handlers
+from .reasons import reason_of, summary_of
+from .verdict import ACCEPT, GIVE_BACK, RESULT_BYTES_MAX, Verdict, snooze, without_result
 
 
 class NotBegun(Exception):
@@ -18,22 +19,24 @@ class NotBegun(Exception):
 
 @dataclass
 class Caller:
+    handlers: Handlers
     coroutines: Coroutines
     is_stopping: Callable[[], bool]
 
-    def call(self, handler: Handler, job: Job[Any], begin: Callable[[], bool],
+    def call(self, job: Job[Any], keeps_result: bool, begin: Callable[[], bool],
              on_failure: Callable[[BaseException, Verdict], None]) -> Verdict:
         """Blocks until the handler ends. If `begin` returns False, the handler is not called."""
+        handler = self.handlers[job.name]
+
         def start() -> Any:
             if not begin():
                 raise NotBegun
-            return handler.function(job)
+            if handler.is_async:
+                return self.handlers.call_async(handler, job)
+            return self.handlers.call(handler, job, lambda awaitable: self.coroutines.run(job, lambda: awaitable))
 
         try:
-            if inspect.iscoroutinefunction(handler.function):
-                self.coroutines.run(job, start)
-            elif (result := start()) is not None and inspect.isawaitable(result):
-                self.coroutines.run(job, lambda: cast(Awaitable[object], result))
+            result = self.coroutines.run(job, start) if handler.is_async else start()
         except NotBegun:
             return GIVE_BACK
         except Snooze as snoozed:
@@ -43,8 +46,19 @@ class Caller:
                 return GIVE_BACK  # the abort was reported, and has chosen the real verdict
             if isinstance(error, asyncio.CancelledError) and self.is_stopping():
                 return GIVE_BACK  # asyncio.run cancels all tasks at its end
-            verdict = failure(reason_of(error), is_last=isinstance(error, Reject) or handler.is_last_try(job),
-                              wait=error.wait if isinstance(error, Retry) else None)
+            verdict = handler.failure(job, reason_of(error), error)
             on_failure(error, verdict)
             return verdict
+        verdict = acceptance(result, self.handlers.encoder) if keeps_result else ACCEPT
+        if verdict.result_error is not None:
+            on_failure(KontikiError(verdict.result_error), verdict)
+        return verdict
+
+
+def acceptance(result: object, encoder: Encoder) -> Verdict:
+    if result is None:
         return ACCEPT
+    try:
+        return Verdict("accept", result=bounded_json("A result", encoder.encode(result), RESULT_BYTES_MAX))
+    except Exception as error:
+        return without_result(summary_of(error))

@@ -14,6 +14,7 @@ from .._errors import Aborted
 from .._time import clock
 from . import child_main
 from .handlers import Handlers
+from .progress_cell import ProgressCell
 
 POLL_MS = 100
 EXIT_POLL_SECONDS = 0.002
@@ -42,13 +43,14 @@ class Child:
         self._has_fork_server = start_method == "forkserver"
         context: Any = multiprocessing.get_context(start_method)
         with lock:
+            self.progress = ProgressCell()
             self._pipe, its_pipe = context.Pipe()
             self._its_lifeline, self._lifeline = context.Pipe(duplex=False)
             for end in (self._pipe, its_pipe):
                 os.set_blocking(end.fileno(), True)  # gevent's sockets are not
             _parent_ends.update((self._pipe, self._lifeline))
-            self._process = context.Process(target=child_main.main, name="kontiki-child", daemon=False,
-                                            args=(its_pipe, self._its_lifeline, handlers, max_memory))
+            arguments = its_pipe, self._its_lifeline, self.progress, handlers.rebuild or handlers, max_memory
+            self._process = context.Process(target=child_main.main, name="kontiki-child", daemon=False, args=arguments)
             with its_pipe:
                 try:
                     self._process.start()

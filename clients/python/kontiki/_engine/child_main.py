@@ -1,6 +1,6 @@
 """The program of a child process, and its messages.
 
-The child sends READY. Then it gets a job's name and message, and answers with an Answer, until it gets None.
+The child sends READY. Then it gets a job's message, and answers with an Answer, until it gets None.
 For an abort the parent sends the reason, and then SIGUSR1. An aborted child gets no further job.
 """
 import os
@@ -8,6 +8,7 @@ import pickle
 import signal
 import sys
 import threading
+from collections.abc import Callable
 from contextlib import suppress
 from multiprocessing.connection import Connection
 from types import FrameType
@@ -18,12 +19,18 @@ from .._job import Job, abort, job_in
 from .caller import Caller
 from .coroutines import Coroutines
 from .handlers import Handlers
+from .progress_cell import ProgressCell
 from .reasons import summary_of, trace_of
 from .verdict import Verdict
 
 READY = "ready"
 
 _stopped_process: int | None = None
+_is_child = False
+
+
+def is_child() -> bool:
+    return _is_child
 
 
 def note_stop() -> None:
@@ -65,12 +72,16 @@ class Answer(NamedTuple):
     stops_worker: bool
 
 
-def main(pipe: Connection, lifeline: Connection, handlers: Handlers, max_memory: int | None) -> None:
+def main(pipe: Connection, lifeline: Connection, progress: ProgressCell, source: Handlers | Callable[[], Handlers],
+         max_memory: int | None) -> None:
+    global _is_child
+    _is_child = True
     os.setsid()
     _end_with_parent(lifeline)
     _leave_stops_to_parent()
     os.set_inheritable(pipe.fileno(), False)
-    caller = Caller(Coroutines(None), lambda: False)
+    handlers = source if isinstance(source, Handlers) else source()
+    caller = Caller(handlers, Coroutines(None), lambda: False)
     job: Job[Any] | None = None
 
     def on_abort(number: int, frame: FrameType | None) -> None:
@@ -83,18 +94,28 @@ def main(pipe: Connection, lifeline: Connection, handlers: Handlers, max_memory:
     try:
         pipe.send(READY)
         while isinstance(order := pipe.recv(), tuple):
-            name, message = order
+            message, is_last_try, keeps_result = order
             errors: list[PackedError] = []
-            job = job_in(message)
-            verdict = caller.call(handlers[name], job, lambda: True,
+            job = job_in(message, is_last_try)
+            job._progress.send = progress.write
+            verdict = caller.call(job, keeps_result, lambda: True,
                                   lambda error, _: errors.append(PackedError.of(error)))
+            job._progress.send = None  # a thread that the handler has left must not report for the next job
+            if job.aborted.is_set():  # the parent kills this process after the answer
+                _flush_hooks(handlers)
             job = None
             _flush_output()
             is_too_large = max_memory is not None and _resident_bytes() > max_memory
             pipe.send(Answer(verdict, errors[0] if errors else None, is_too_large, _stopped_process == os.getpid()))
     except (EOFError, ConnectionError, Aborted):  # the parent has gone, or its abort has just missed the handler
         os.killpg(0, signal.SIGKILL)
+    _flush_hooks(handlers)
     caller.coroutines.close()
+
+
+def _flush_hooks(handlers: Handlers) -> None:
+    for hook in handlers.hooks:
+        hook.flush()
 
 
 def _end_with_parent(lifeline: Connection) -> None:

@@ -6,6 +6,7 @@ import os
 import sys
 import threading
 from collections import deque
+from collections.abc import Callable
 from dataclasses import dataclass
 
 from .. import _checks
@@ -18,7 +19,7 @@ from .lease import Lease
 from .reporter import Reporter
 from .runner import ABORT_SECONDS, Outcome
 from .stop import Stop
-from .verdict import GIVE_BACK, failure
+from .verdict import GIVE_BACK
 
 START_SECONDS = 120
 EXIT_SECONDS = 0.8
@@ -51,8 +52,10 @@ class Children:
 
     abort_seconds = ABORT_SECONDS + 1  # the kill comes first
 
-    def __init__(self, options: ProcessOptions, handlers: Handlers, reporter: Reporter, stop: Stop) -> None:
+    def __init__(self, options: ProcessOptions, slots: Callable[[], int], handlers: Handlers, reporter: Reporter,
+                 stop: Stop) -> None:
         self._options = options
+        self._slots = slots
         self._handlers = handlers
         self._reporter = reporter
         self._stop = stop
@@ -63,7 +66,7 @@ class Children:
 
     def open(self) -> None:
         atexit.register(self.close)  # multiprocessing would wait for the children of a worker on a daemon thread
-        for child in [self._start() for _ in range(self._options.count)]:
+        for child in [self._start() for _ in range(self._slots())]:
             if child is not None and self._becomes_ready(child):
                 self._idle.append(child)
 
@@ -94,8 +97,14 @@ class Children:
 
     def _run_in(self, child: Child, handler: Handler, lease: Lease) -> Outcome:
         job = lease.job
-        child.send((job.name, lease.message))  # pickle cannot nest data as deeply as JSON
-        answer: Answer | None = child.receive(job.aborted.is_set)
+
+        def watch() -> bool:
+            job._progress.text = child.progress.read() or job._progress.text
+            return job.aborted.is_set()
+
+        child.progress.write("")
+        child.send((lease.message, job.is_last_try, lease.keeps_result))  # pickle cannot nest data as deeply as JSON
+        answer: Answer | None = child.receive(watch)
         if job.abort_reason is not None:
             if answer is None:
                 child.abort(job.abort_reason, clock() + ABORT_SECONDS)
@@ -103,7 +112,7 @@ class Children:
             return Outcome(GIVE_BACK)  # the abort has chosen the real verdict
         if answer is None:
             crash = HandlerCrashed(f"The handler's process {self._end(child, clock() + EXIT_SECONDS)}.")
-            return Outcome(failure(str(crash), is_last=handler.is_last_try(job)), crash)
+            return Outcome(handler.failure(job, str(crash)), crash)
         if answer.stops_worker:
             self._stop.begin()
         child.jobs += 1
@@ -112,6 +121,8 @@ class Children:
             self._retire([child])
         else:
             self._idle.append(child)
+        while len(self._idle) > self._slots() and (surplus := self._take_idle()):
+            self._retire([surplus])
         return Outcome(answer.verdict, answer.error.unpack() if answer.error else None)
 
     def _take_idle(self) -> Child | None:

@@ -22,14 +22,15 @@ class Coroutines:
         self._is_closed = False
         self._tasks: dict[Job[Any], asyncio.Task[None]] = {}
 
-    def run(self, job: Job[Any], function: Callable[[], Awaitable[object]]) -> None:
-        """Blocks until the coroutine has really ended, also after `cancel`. Raises its exception."""
+    def run(self, job: Job[Any], function: Callable[[], Awaitable[object]]) -> object:
+        """Blocks until the coroutine has really ended, also after `cancel`. Returns or raises as it does."""
         ended: queue.SimpleQueue[object] = queue.SimpleQueue()
         errors: list[BaseException] = []
+        results: list[object] = []
 
         async def guarded() -> None:
             try:
-                await function()
+                results.append(await function())
             except BaseException as error:  # SystemExit would end the loop
                 errors.append(error)
             ended.put(None)  # the next coroutine may block the loop before this task's callback
@@ -47,6 +48,7 @@ class Coroutines:
             raise asyncio.CancelledError
         if errors:
             raise errors.pop()  # a variable would form a cycle with the trace, and keep the handler's memory
+        return results.pop()
 
     def cancel(self, job: Job[Any]) -> bool:
         """Returns False if the job has no coroutine."""

@@ -1,8 +1,8 @@
 """Fills a worker's slots, and follows each job from its take to its verdict."""
 import asyncio
 import math
+from dataclasses import dataclass
 from functools import partial
-from typing import NamedTuple
 
 from .._errors import Aborted, KontikiError, LockLost, Unavailable, WorkerStuck, is_final
 from .._job import abort
@@ -20,7 +20,7 @@ from .settler import TIMEOUT_SECONDS_FIRST, TIMEOUT_SECONDS_MAX, Settler
 from .stop import Stop
 from .suspects import Step, Suspects
 from .unknown_names import UnknownNames
-from .verdict import GIVE_BACK, Verdict
+from .verdict import GIVE_BACK, KEEP_PLACE, Verdict
 from .watchdog import Watchdog
 
 # Renewals and verdicts are repeated at this pace, because a new leader gives an overdue lock only one second.
@@ -33,8 +33,9 @@ ALL_STUCK_SECONDS = 10
 CLOSING_SECONDS = 4  # after the grace, for the aborts and the last verdicts
 
 
-class Options(NamedTuple):
-    concurrency: int
+@dataclass
+class Options:
+    concurrency: int  # any thread may change it
     unknown_name_wait: float
     processes: ProcessOptions | None
 
@@ -48,17 +49,16 @@ class Dispatcher:
         self._handlers = handlers
         self._journal = journal
         self._stop = stop
-        self._concurrency = options.concurrency
-        self._shares_process = options.concurrency > 1 and options.processes is None
+        self._options = options
         self._loop = Loop()
         self._slots = Pool(self._loop, "kontiki-slot")
         self._requests = Pool(self._loop, "kontiki-request", spares=1)
         self._reporter = Reporter(self._requests, journal)
         self._runner: Runner
         if options.processes is None:
-            self._runner = Threads(journal, stop, event_loop)
+            self._runner = Threads(handlers, journal, stop, event_loop)
         else:
-            self._runner = Children(options.processes, handlers, self._reporter, stop)
+            self._runner = Children(options.processes, lambda: options.concurrency, handlers, self._reporter, stop)
         self._renewer = Renewer(self._requests, routes, self._reporter, self._on_lost)
         self._settler = Settler(self._requests, routes, self._reporter, self._on_settled)
         self._suspects = Suspects(self._requests, routes, self._reporter)
@@ -94,12 +94,16 @@ class Dispatcher:
 
     @property
     def _free(self) -> int:
-        """Negative after a request that has taken jobs although some of its verdicts have failed."""
-        return self._concurrency - len(self._leases) - self._reserved
+        """Negative if the concurrency was lowered, or if a request has taken jobs although its verdicts have failed."""
+        return self._options.concurrency - len(self._leases) - self._reserved
 
     @property
     def _active(self) -> int:
         return self._reserved + sum(not lease.is_stuck for lease in self._leases)
+
+    @property
+    def _shares_process(self) -> bool:
+        return self._options.processes is None and self._options.concurrency > 1
 
     @property
     def _busy_since(self) -> float:
@@ -155,7 +159,7 @@ class Dispatcher:
         if error is None:
             if is_first:
                 self._take_at = clock()
-                self._reporter.write(partial(self._journal.started, self._routes.names, self._concurrency))
+                self._reporter.write(partial(self._journal.started, self._routes.names, self._options.concurrency))
         elif not is_first:
             self._reporter.report_repeated(error)
         elif isinstance(error, Unavailable):
@@ -168,7 +172,7 @@ class Dispatcher:
         if self._suspects.limits_takes and self._active:
             return
         self._reserved = 1 if self._suspects.limits_takes else min(self._free, BATCH_MAX)
-        self._suspects.on_take()
+        self._suspects.on_take(clock())
         self._requests.spawn(partial(self._routes.take, self._reserved), self._on_taken)
 
     def _on_taken(self, reply: Reply) -> None:
@@ -185,7 +189,8 @@ class Dispatcher:
 
     def _hold(self, taken: list[Lease]) -> None:
         for lease in taken:
-            lease.is_last_try = lease.job.attempt >= (self._routes.tries[lease.job.queue] or math.inf)
+            tries = self._routes.tries[lease.job.queue] or math.inf
+            lease.is_last_try = lease.message.get("is_last_try", lease.job.attempt >= tries)
         self._leases.update(taken)
         self._waiting += taken
 
@@ -199,12 +204,16 @@ class Dispatcher:
             step = self._unknown_names.verdict_for(lease, now)
         elif lease.lock_used(now) > LOCK_USED_MAX:
             step = "wait"
+        elif self._free < 0 and sum(one.is_running for one in self._leases) >= self._options.concurrency:
+            step = KEEP_PLACE if lease.can_keep_place else GIVE_BACK
         elif self._shares_process and lease.is_last_try and lease.job.attempt > 1:
             step = self._suspects.judge(lease, self._busy_since, now, is_alone=self._active == 1)
         if isinstance(step, Verdict):
             self._settler.add(lease, step)
         elif step == "start":
             handler = self._handlers[lease.job.name]
+            if lease.is_last_try or handler.is_last_try(lease.job):
+                object.__setattr__(lease.job, "is_last_try", True)
             lease.is_running = True
             lease.started_at = now
             lease.times_out_at = now + max(handler.timeout, BEGIN_SECONDS_MIN)
@@ -235,7 +244,7 @@ class Dispatcher:
         running = [lease for lease in self._leases if lease.is_running]
         self._watchdog.tick(running, now)
         stuck = [lease for lease in running if lease.is_stuck]
-        if len(stuck) < self._concurrency:
+        if len(stuck) < self._options.concurrency:
             self._unstuck_at = now
         elif now >= self._unstuck_at + ALL_STUCK_SECONDS:
             self._fail(WorkerStuck(f"All {len(stuck)} slot(s) have handlers that run on after their timeouts. "

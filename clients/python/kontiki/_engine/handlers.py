@@ -1,24 +1,54 @@
 """The application's functions."""
 import inspect
-from collections.abc import Callable
-from typing import Any, NamedTuple
+from collections.abc import Awaitable, Callable, Iterator
+from contextlib import contextmanager, nullcontext
+from typing import Any
 
-from .._job import Job
+from .. import _checks
+from .._hooks import Extensions, surrounded
+from .._job import Job, Reject, Retry, running_job
+from .._time import Duration, Wait
+from .journal import logger
+from .verdict import Verdict, failure
+
+Backoff = Duration | Callable[[Job[Any], BaseException], Wait | None] | None
 
 
-class Handler(NamedTuple):
-    function: Callable[[Job[Any]], object]
-    tries: int | None
-    timeout: float
+class Handler:
+    def __init__(self, function: Callable[[Job[Any]], object], tries: int | None, timeout: Duration,
+                 backoff: Backoff) -> None:
+        self.function = function
+        self.is_async = inspect.iscoroutinefunction(function)
+        self.timeout = _checks.seconds("timeout", timeout, may_be_zero=False)
+        self._tries = None if tries is None else _checks.count("tries", tries)
+        self._backoff = backoff if backoff is None or callable(backoff) else _checks.seconds("backoff", backoff)
 
     def is_last_try(self, job: Job[Any]) -> bool:
-        return self.tries is not None and job.attempt >= self.tries
+        return self._tries is not None and job.attempt >= self._tries
+
+    def failure(self, job: Job[Any], reason: str, error: BaseException | None = None) -> Verdict:
+        """Without an error it calls no function of the application, so the loop may use it."""
+        if isinstance(error, Reject) or self.is_last_try(job):
+            return failure(reason, is_last=True)
+        return failure(reason, is_last=False, wait=error.wait if isinstance(error, Retry) else self._wait(job, error))
+
+    def _wait(self, job: Job[Any], error: BaseException | None) -> float | None:
+        if not callable(self._backoff):
+            return self._backoff
+        try:
+            wait = None if error is None or job.is_last_try else self._backoff(job, error)
+            return None if wait is None else _checks.wait("The result of backoff", wait)
+        except Exception:
+            logger.exception("The backoff of %r has failed. The queue's back-off applies.", job.name)
+            return None
 
 
 class Handlers:
     """The handlers of one worker, by name."""
 
-    def __init__(self) -> None:
+    def __init__(self, extensions: Extensions) -> None:
+        self.encoder, self.hooks = extensions
+        self.rebuild: Callable[[], Handlers] | None = None  # a spawned child calls it, and needs no pickled handler
         self._by_name: dict[str | None, Handler] = {}
 
     def __len__(self) -> int:
@@ -38,3 +68,26 @@ class Handlers:
 
     def __getitem__(self, name: str | None) -> Handler:
         return self._by_name.get(name) or self._by_name["*"]
+
+    def call(self, handler: Handler, job: Job[Any], finish: Callable[[Awaitable[object]], object]) -> object:
+        """Returns the handler's result. `finish` waits for a result that is awaitable."""
+        with self._running(job):
+            result = handler.function(job)
+            return finish(result) if result is not None and inspect.isawaitable(result) else result
+
+    async def call_async(self, handler: Handler, job: Job[Any]) -> object:
+        with self._running(job):
+            result = handler.function(job)
+            return await result if inspect.isawaitable(result) else result
+
+    @contextmanager
+    def _running(self, job: Job[Any]) -> Iterator[None]:
+        job._progress.encoder = self.encoder
+        if job.name is not None:
+            object.__setattr__(job, "data", self.encoder.decode(job.data))
+        token = running_job.set(job)
+        try:
+            with surrounded(hook.around_run(job) for hook in self.hooks) if self.hooks else nullcontext():
+                yield
+        finally:
+            running_job.reset(token)

@@ -35,7 +35,8 @@ class Journal:
             logger.error("The worker %s has stopped: %s", self.worker, failure)
 
     def suspect(self, lease: Lease) -> None:
-        logger.warning("%s has its last try after a crash. It runs alone, once no other job runs.", _subject(lease))
+        logger.warning("%s has its last try after a crash. It runs alone, once no other job runs.",
+                       subject_of(lease.job))
 
     def error(self, error: BaseException, lease: Lease | None = None, verdict: Verdict | None = None) -> None:
         is_chosen = isinstance(error, (Reject, Retry))
@@ -47,14 +48,14 @@ class Journal:
         elif lease is None:
             logger.warning("%s", error)
         elif verdict is None or verdict.reason is None:
-            logger.warning("%s: %r", _subject(lease), str(error))
+            logger.warning("%s: %r", subject_of(lease.job), str(error))
         else:
             is_dead = verdict.kind == "reject" or lease.is_last_try
             line, _, trace = verdict.reason.partition("\n")
             logger.log(logging.WARNING if is_chosen and not is_dead else logging.ERROR, "%s %s try %d: %r",
-                       _subject(lease), "is dead after" if is_dead else "has failed in", lease.job.attempt, line,
+                       subject_of(lease.job), "is dead after" if is_dead else "has failed in", lease.job.attempt, line,
                        exc_info=error if trace else None)
 
 
-def _subject(lease: Lease) -> str:
-    return f"The job {lease.job.id!r} ({lease.job.name!r:.200}) of the queue {lease.job.queue!r}"
+def subject_of(job: Job[Any]) -> str:
+    return f"The job {job.id!r} ({job.name!r:.200}) of the queue {job.queue!r}"

@@ -17,6 +17,8 @@ class Lease:
     message: dict[str, Any]  # of the take
     lock_ms: int
     renewed_at: float
+    keeps_result: bool = False
+    sent_progress: str | None = None
     is_renewing: bool = False
     is_lost: bool = False
 
@@ -37,6 +39,11 @@ class Lease:
     @property
     def receipt(self) -> str:
         return str(self.message["receipt"])
+
+    @property
+    def can_keep_place(self) -> bool:
+        """A give-back can keep the job's place since version 0.5.0, which also brought this field."""
+        return "is_last_try" in self.message
 
     def lock_used(self, now: float) -> float:
         """From 1 on, the lock may have ended."""

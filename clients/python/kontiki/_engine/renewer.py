@@ -1,4 +1,4 @@
-"""Renews locks."""
+"""Renews locks, which also sends progress and notices a cancellation."""
 from collections import defaultdict
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
@@ -11,6 +11,8 @@ from .reporter import Reporter
 from .routes import Reply, Routes, batches
 
 TIMEOUT_SECONDS_MAX = 15
+PERIOD_SECONDS_MAX = 4  # a cancelled handler must be aborted within 5 s
+PROGRESS_SECONDS = 0.5
 
 
 @dataclass
@@ -23,23 +25,26 @@ class Renewer:
     on_lost: Callable[[Lease, KontikiError], None]
 
     def tick(self, leases: Iterable[Lease], now: float) -> None:
-        """Renews all locks of a queue once a third of one has passed. A failed renewal is due at the next tick."""
+        """Renews all locks of a queue once one is due. A failed renewal is due at the next tick."""
         groups = defaultdict(list)
         for lease in leases:
             if not (lease.is_renewing or lease.is_lost or lease.is_settled):
                 groups[lease.job.queue, lease.lock_ms].append(lease)
         for (_, lock_ms), group in groups.items():
             lock = lock_ms / 1000
-            if any(now >= lease.renewed_at + lock / 3 for lease in group):
-                for batch in batches(group):
+            if any(now >= lease.renewed_at + min(lock / 3, _period_of(lease)) for lease in group):
+                for batch in batches(group, lambda lease: lease.job._progress.text):
                     self._renew(batch, now, min(lock / 6, TIMEOUT_SECONDS_MAX))
 
     def _renew(self, leases: list[Lease], now: float, timeout: float) -> None:
         for lease in leases:
             lease.is_renewing = True
+            lease.sent_progress = lease.job._progress.text
         self.pool.spawn(partial(self.routes.extend, leases, timeout), partial(self._on_reply, leases, now))
 
     def _on_reply(self, leases: list[Lease], sent_at: float, reply: Reply) -> None:
+        if reply.note is not None:
+            self.reporter.report(reply.note)
         for lease in leases:
             lease.is_renewing = False
             error = reply.refused.get(lease.receipt)
@@ -50,4 +55,10 @@ class Renewer:
                 lease.is_lost = True
                 self.on_lost(lease, error)
             else:
+                lease.sent_progress = None
                 self.reporter.report_repeated(error)
+
+
+def _period_of(lease: Lease) -> float:
+    has_news = lease.job._progress.text != lease.sent_progress and not lease.is_decided
+    return PROGRESS_SECONDS if has_news else PERIOD_SECONDS_MAX

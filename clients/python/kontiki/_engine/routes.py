@@ -1,8 +1,10 @@
 """A worker's requests. Each method makes one attempt, and blocks."""
+import json
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple, TypeVar
 
+from .._adder import BYTES_MAX
 from .._errors import KontikiError, error_in
 from .._job import job_in
 from .._time import clock
@@ -11,11 +13,12 @@ from .lease import Lease
 from .verdict import Verdict
 
 BATCH_MAX = 1000
+ENTRY_BYTES = 200  # a receipt, and the names of its fields
 # A take whose answer is not read costs its jobs a try. So a stop waits for the last take, which must be short.
 TAKE_WAIT_SECONDS = 2
 LOCK_MS_MIN = 1000  # a queue of SQS can have less, which is too short to renew
 LOCK_MS_USUAL = 30_000
-NAMELESS_SECONDS = 60
+OLD_BROKER_SECONDS = 60  # then a refused field is tried again
 
 Item = TypeVar("Item")
 
@@ -24,10 +27,20 @@ class Reply(NamedTuple):
     taken: list[Lease]
     refused: dict[str, KontikiError]  # by receipt
     error: KontikiError | None
+    note: KontikiError | None = None  # for the log
 
 
-def batches(items: list[Item]) -> Iterator[list[Item]]:
-    return (items[first:first + BATCH_MAX] for first in range(0, len(items), BATCH_MAX))
+def batches(items: list[Item], text_of: Callable[[Item], str | None]) -> Iterator[list[Item]]:
+    """Splits by count, and by the bytes of the items' texts."""
+    first = total = 0
+    for place, item in enumerate(items):
+        size = ENTRY_BYTES + (len(json.dumps(text)) if (text := text_of(item)) else 0)
+        if place - first == BATCH_MAX or (total and total + size > BYTES_MAX):
+            yield items[first:place]
+            first, total = place, 0
+        total += size
+    if items:
+        yield items[first:]
 
 
 class Routes:
@@ -41,6 +54,7 @@ class Routes:
         self._from = ",".join(queues)
         self._worker = worker
         self._nameless_until = 0.0
+        self._no_progress_until = 0.0
         self._lock = ""  # a parameter, unless the queue's own lock serves
         self._take_timeout = 5.0
 
@@ -73,21 +87,33 @@ class Routes:
         body: dict[str, list[object]] = defaultdict(list)
         for lease, verdict in verdicts:
             choices = {name: text for name, text in (("reason", verdict.reason), ("wait", verdict.wait)) if text}
-            body[verdict.kind].append({"receipt": lease.receipt, **choices} if choices else lease.receipt)
+            body[verdict.kind].append(_entry(lease, verdict.own_fields | choices))
         path = f"{_path_of(verdicts[0][0])}/next?max={len(verdicts)}{self._lock}"
         return _reply(clock(), self._post_named(path, body, self._take_timeout), [lease for lease, _ in verdicts])
 
-    def settle(self, leases: list[Lease], verdict: Verdict, timeout: float) -> Reply:
-        """The leases are of one queue."""
-        action = verdict.kind.replace("_", "-") + (f"?wait={verdict.wait}" if verdict.wait else "")
-        return self._send_receipts(action, leases, {"reason": verdict.reason} if verdict.reason else {}, timeout)
+    def settle(self, verdicts: Sequence[tuple[Lease, Verdict]], timeout: float) -> Reply:
+        """The verdicts are of one queue, and differ only in their own fields."""
+        first = verdicts[0][1]
+        action = first.kind.replace("_", "-") + (f"?wait={first.wait}" if first.wait else "")
+        body: dict[str, object] = {"receipts": [_entry(lease, verdict.own_fields) for lease, verdict in verdicts]}
+        if first.reason:
+            body["reason"] = first.reason
+        return self._send(action, [lease for lease, _ in verdicts], body, timeout)
 
     def extend(self, leases: list[Lease], timeout: float) -> Reply:
-        """The leases are of one queue, and have the same length of lock."""
-        return self._send_receipts(f"extend?lock={leases[0].lock_ms}ms", leases, {}, timeout)
+        """The leases are of one queue, and have the same length of lock. Older brokers refuse progress."""
+        action = f"extend?lock={leases[0].lock_ms}ms"
+        refusal = None
+        if clock() >= self._no_progress_until and any(lease.sent_progress for lease in leases):
+            entries = [_entry(one, {"progress": one.sent_progress} if one.sent_progress else {}) for one in leases]
+            reply = self._send(action, leases, {"receipts": entries}, timeout)
+            if reply.error is None or reply.error.status not in (400, 413):
+                return reply
+            self._no_progress_until = clock() + OLD_BROKER_SECONDS
+            refusal = KontikiError(f"Progress does not show. It needs Kontiki 0.5.0 at feature level 10. {reply.error}")
+        return self._send(action, leases, {"receipts": [one.receipt for one in leases]}, timeout)._replace(note=refusal)
 
-    def _send_receipts(self, action: str, leases: list[Lease], fields: dict[str, str], timeout: float) -> Reply:
-        body: dict[str, object] = {"receipts": [lease.receipt for lease in leases], **fields}
+    def _send(self, action: str, leases: list[Lease], body: object, timeout: float) -> Reply:
         return _reply(clock(), self._post(f"{_path_of(leases[0])}/{action}", body, timeout), leases)
 
     def _post_named(self, path: str, body: object, timeout: float) -> Answer:
@@ -96,11 +122,15 @@ class Routes:
             answer = self._post(f"{path}&worker={self._worker}", body, timeout)
             if answer.error is None or answer.error.status != 400 or '"worker"' not in str(answer.error):
                 return answer
-            self._nameless_until = clock() + NAMELESS_SECONDS
+            self._nameless_until = clock() + OLD_BROKER_SECONDS
         return self._post(path, body, timeout)
 
     def _post(self, path: str, body: object, timeout: float) -> Answer:
         return self._transport.attempt(Request("POST", path, body), timeout)
+
+
+def _entry(lease: Lease, fields: dict[str, object]) -> object:
+    return {"receipt": lease.receipt, **fields} if fields else lease.receipt
 
 
 def _path_of(lease: Lease) -> str:
@@ -110,7 +140,8 @@ def _path_of(lease: Lease) -> str:
 def _reply(sent_at: float, answer: Answer, sent: list[Lease]) -> Reply:
     """A lock counts from the request, because the answer may have waited for a frozen process."""
     fields, error = answer
-    taken = [Lease(job_in(one), one, fields["lock_ms"], sent_at) for one in fields.get("messages", ())]
+    taken = [Lease(job_in(one), one, fields["lock_ms"], sent_at, fields.get("keeps_results", False))
+             for one in fields.get("messages", ())]
     if error is not None and "failed" not in fields:
         return Reply(taken, {lease.receipt: error for lease in sent}, error)
     # Each receipt counts by itself, whatever the status.

@@ -6,7 +6,7 @@ from typing import NamedTuple, Protocol
 from .._errors import KontikiError
 from .caller import Caller
 from .coroutines import Coroutines
-from .handlers import Handler
+from .handlers import Handler, Handlers
 from .journal import Journal
 from .lease import Lease
 from .stop import Stop
@@ -40,16 +40,18 @@ class Runner(Protocol):
 class Threads:
     abort_seconds = ABORT_SECONDS
 
-    def __init__(self, journal: Journal, stop: Stop, event_loop: asyncio.AbstractEventLoop | None) -> None:
+    def __init__(self, handlers: Handlers, journal: Journal, stop: Stop,
+                 event_loop: asyncio.AbstractEventLoop | None) -> None:
         self._journal = journal
         self._stop = stop
-        self._caller = Caller(Coroutines(event_loop), lambda: stop.has_begun)
+        self._caller = Caller(handlers, Coroutines(event_loop), lambda: stop.has_begun)
 
     def open(self) -> None:
         """Threads start when they are needed."""
 
     def run(self, handler: Handler, lease: Lease) -> Outcome:
-        return Outcome(self._caller.call(handler, lease.job, partial(lease.begin, self._stop, handler.timeout),
+        begin = partial(lease.begin, self._stop, handler.timeout)
+        return Outcome(self._caller.call(lease.job, lease.keeps_result, begin,
                                          lambda error, verdict: self._journal.error(error, lease, verdict)))
 
     def interrupt(self, lease: Lease) -> None:

@@ -5,12 +5,13 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import NamedTuple
 
-from .._errors import is_final
+from .._errors import KontikiError, is_final
+from .._transport import SLOW_LINK_BYTES_PER_SECOND
 from .lease import Lease
 from .loop import Pool
 from .reporter import Reporter
 from .routes import Reply, Routes, batches
-from .verdict import Verdict
+from .verdict import GIVE_BACK, Verdict, without_result
 
 REQUESTS_USUAL = 2
 TIMEOUT_SECONDS_FIRST = 2.0
@@ -21,6 +22,10 @@ class Entry(NamedTuple):
     lease: Lease
     verdict: Verdict
     timeout: float = TIMEOUT_SECONDS_FIRST
+    goes_alone: bool = False
+
+    def text(self) -> str | None:
+        return self.verdict.result or self.verdict.result_error or self.verdict.reason
 
 
 @dataclass
@@ -58,7 +63,7 @@ class Settler:
     def _send_new(self, may_take: bool) -> None:
         entries, self._new = self._new, []
         if may_take and len(self.routes.names) == 1 and not any(entry.lease.is_running for entry in entries):
-            for batch in batches(entries):
+            for batch in batches(entries, Entry.text):
                 self._send(batch, partial(self.routes.settle_and_take, [(one.lease, one.verdict) for one in batch]))
         else:
             self._send_alone(entries)
@@ -66,11 +71,14 @@ class Settler:
     def _send_alone(self, entries: list[Entry]) -> None:
         groups = defaultdict(list)
         for entry in entries:
-            groups[entry.lease.job.queue, entry.verdict].append(entry)
-        for (_, verdict), group in groups.items():
-            for batch in batches(group):
-                timeout = max(entry.timeout for entry in batch)
-                self._send(batch, partial(self.routes.settle, [entry.lease for entry in batch], verdict, timeout))
+            lease, verdict = entry.lease, entry.verdict
+            shared = lease.job.queue, verdict.kind, verdict.reason, verdict.wait
+            groups[lease if entry.goes_alone else shared].append(entry)
+        for group in groups.values():
+            for batch in batches(group, Entry.text):
+                size = sum(len(entry.verdict.result or "") for entry in batch)
+                timeout = max(entry.timeout for entry in batch) + size / SLOW_LINK_BYTES_PER_SECOND
+                self._send(batch, partial(self.routes.settle, [(one.lease, one.verdict) for one in batch], timeout))
 
     def _send(self, entries: list[Entry], request: Callable[[], Reply]) -> None:
         self._requests += 1
@@ -79,8 +87,12 @@ class Settler:
     def _read(self, entries: list[Entry], reply: Reply) -> None:
         self._requests -= 1
         settled = []
-        for lease, verdict, timeout in entries:
+        for lease, verdict, timeout, _ in entries:
             error = reply.refused.get(lease.receipt)
+            if error is not None and error.status in (400, 413):  # by a proxy's bound, or by an older broker
+                if simpler := verdict if len(entries) > 1 else self._simplified(lease, verdict, error):
+                    self._failed.append(Entry(lease, simpler, goes_alone=True))
+                    continue
             if error is not None and not is_final(error):
                 self.reporter.report_repeated(error)
                 self._failed.append(Entry(lease, verdict, min(2 * timeout, TIMEOUT_SECONDS_MAX)))
@@ -89,3 +101,10 @@ class Settler:
                 self.reporter.report(error, lease)
             settled.append(lease)
         self.on_reply(settled, reply.taken)
+
+    def _simplified(self, lease: Lease, verdict: Verdict, refusal: KontikiError) -> Verdict | None:
+        if verdict.result is None:
+            return GIVE_BACK if verdict.keep_place else None
+        verdict = without_result(str(refusal))
+        self.reporter.report(KontikiError(str(verdict.result_error), refusal.status, refusal.code), lease)
+        return verdict

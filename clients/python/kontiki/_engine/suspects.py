@@ -12,7 +12,7 @@ from .lease import Lease
 from .loop import Pool
 from .reporter import Reporter
 from .routes import Routes
-from .verdict import GIVE_BACK, Verdict, snooze
+from .verdict import GIVE_BACK, KEEP_PLACE, Verdict, snooze
 
 ASKING_SECONDS = 2
 SINGLE_TAKES = 3  # a queue hands out old and fresh jobs in turns
@@ -41,7 +41,9 @@ class Suspects:
         """If so, the worker takes one job, and only while it has none."""
         return bool(self._asking or self._single_takes)
 
-    def on_take(self) -> None:
+    def on_take(self, now: float) -> None:
+        """A single take may bring a fresh job before the suspect, so each gets the whole time of a drain."""
+        self._drain_began_at = now
         self._single_takes = max(self._single_takes - 1, 0)
 
     def on_empty_take(self) -> None:
@@ -75,12 +77,12 @@ class Suspects:
             return snooze(seconds * between(1, 2))
         if self._chosen is None or self._chosen.is_decided or self._chosen.is_stuck:
             self._drain(seconds, now)
-            # A crash would also cost a waiting job its try. But a job that is given back goes behind the backlog, and
-            # might never find the worker idle. So it waits when it comes again.
-            if waited is not None:
+            # A crash would also cost a waiting job its try. But an older broker puts a job that is given back behind
+            # the backlog, so it might never find the worker idle. There it waits when it comes again.
+            if waited is not None and not lease.can_keep_place:
                 self._chosen = lease
                 return "wait"
-        return GIVE_BACK
+        return KEEP_PLACE if lease.can_keep_place else GIVE_BACK
 
     def _drain(self, seconds: float, now: float) -> None:
         self._single_takes = SINGLE_TAKES

@@ -5,22 +5,37 @@ WAIT_SECONDS_MAX = 12 * 3600
 REASON_BYTES_MAX = 4096
 REASON_HEAD_BYTES = 1024
 REASON_TAIL_BYTES = 3000
+RESULT_BYTES_MAX = 256 * 1024
 
 
 class Verdict(NamedTuple):
     kind: Literal["accept", "release", "give_back", "reject"]
     reason: str | None = None
     wait: str | None = None
+    result: str | None = None
+    result_error: str | None = None
+    keep_place: bool = False
+
+    @property
+    def own_fields(self) -> dict[str, object]:
+        """The fields that the receipts of a request cannot share. Brokers before 0.5.0 refuse them."""
+        fields = ("result", self.result), ("result_error", self.result_error), ("keep_place", self.keep_place)
+        return {name: value for name, value in fields if value}
 
 
 ACCEPT = Verdict("accept")
 GIVE_BACK = Verdict("give_back")
+KEEP_PLACE = Verdict("give_back", keep_place=True)
 
 
 def failure(reason: str, *, is_last: bool, wait: float | None = None) -> Verdict:
     if is_last:
         return Verdict("reject", _cut(reason))
     return Verdict("release", _cut(reason), None if wait is None else _duration(wait))
+
+
+def without_result(why: str) -> Verdict:
+    return Verdict("accept", result_error=_cut(f"The result cannot be stored: {why}"))
 
 
 def snooze(wait: float) -> Verdict:

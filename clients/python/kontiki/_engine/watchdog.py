@@ -10,7 +10,7 @@ from .lease import Lease
 from .reporter import Reporter
 from .runner import Runner
 from .stop import Stop
-from .verdict import GIVE_BACK, Verdict, failure
+from .verdict import GIVE_BACK, Verdict
 
 REMINDER_SECONDS = 60
 
@@ -47,7 +47,7 @@ class Watchdog:
             message = "The handler has not ended within the grace of the stop. The job is given back."
             self.abort(lease, GraceEnded(message))
         elif lease.has_begun:
-            verdict = failure("timeout", is_last=self.handlers[lease.job.name].is_last_try(lease.job))
+            verdict = self.handlers[lease.job.name].failure(lease.job, "timeout")
             self.abort(lease, HandlerTimeout("The handler has exceeded its timeout."), verdict)
         else:
             self.abort(lease, Aborted("The handler could not start within its timeout. The job is given back."))

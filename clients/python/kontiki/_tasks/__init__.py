@@ -1,0 +1,1 @@
+"""Functions as tasks: `App`, and the parts that it shares with the backend for Django."""

@@ -1,0 +1,159 @@
+"""Tasks without a framework."""
+import copy
+import inspect
+from collections.abc import Callable, Mapping, Sequence
+from functools import update_wrapper
+from typing import Any, Generic, ParamSpec, Self, TypedDict, TypeVar, Unpack, cast, overload
+
+from .._client import Client
+from .._engine.handlers import Backoff
+from .._job import Job
+from .._new_job import Added, NewJob
+from .._queue import Queue
+from .._time import Duration, Wait
+from .._types import Priority, QueueRules
+from .._worker import Worker
+from .queues import Queues, default_urls
+from .spec import TaskSpec, arguments_of
+
+Arguments = ParamSpec("Arguments")
+Result = TypeVar("Result")
+
+
+class AddOptions(TypedDict, total=False):
+    key: str | None
+    delay: Wait | None
+    unique_id: str | None
+    priority: Priority | None
+    headers: Mapping[str, str] | None
+    id: str | None
+
+
+class Task(Generic[Arguments, Result]):
+    """A function of `App.task`. A direct call runs it inline."""
+
+    def __init__(self, app: "App", function: Callable[Arguments, Result], spec: TaskSpec,
+                 priority: Priority | None) -> None:
+        if inspect.isgeneratorfunction(function) or inspect.isasyncgenfunction(function):
+            raise TypeError(f"The task {spec.name!r} is a generator, so a call would not run it. Remove its yield.")
+        update_wrapper(self, function)
+        self.name = spec.name
+        self._app, self._function, self._spec = app, function, spec
+        self._signature = inspect.signature(function, follow_wrapped=False)
+        self._options: Mapping[str, object] = {"priority": priority}
+        if spec.cron is not None:
+            self._job((), {})
+
+    def __call__(self, /, *args: Arguments.args, **kwargs: Arguments.kwargs) -> Result:
+        return self._function(*args, **kwargs)
+
+    @property
+    def queue(self) -> Queue:
+        """For `wait`, `get` and `cancel`."""
+        return self._app.client.queue(self._spec.queue)
+
+    def using(self, **options: Unpack[AddOptions]) -> Self:
+        """Returns a copy that adds its jobs with these options of `Queue.add`."""
+        if unknown := options.keys() - AddOptions.__annotations__.keys():
+            raise TypeError(f"using() has no option {unknown.pop()!r}. Use {', '.join(AddOptions.__annotations__)}.")
+        task = copy.copy(self)
+        task._options = {**self._options, **options}
+        return task
+
+    def add(self, /, *args: Arguments.args, **kwargs: Arguments.kwargs) -> Added:
+        """Stores a job that calls the function with these arguments."""
+        return self._app._queues.add(self._spec.queue, self._job(args, kwargs))
+
+    async def add_async(self, /, *args: Arguments.args, **kwargs: Arguments.kwargs) -> Added:
+        """Like `add`, without blocking the event loop."""
+        return await self._app._queues.add_async(self._spec.queue, self._job(args, kwargs))
+
+    def _job(self, args: Any, kwargs: Any) -> NewJob:
+        try:
+            self._signature.bind(*args, **kwargs)
+        except TypeError as error:
+            raise TypeError(f"A job of the task {self.name!r} has wrong arguments: {error}") from None
+        return cast(NewJob, {"name": self.name, "data": {"args": args, "kwargs": kwargs}, **self._options})
+
+    def _run(self, job: Job[Any]) -> Any:
+        args, kwargs = arguments_of(job)
+        return self._function(*args, **kwargs)
+
+    async def _run_async(self, job: Job[Any]) -> object:
+        return await self._run(job)
+
+
+class App:
+    """The tasks of an application. `python -m kontiki worker module:app` runs them.
+
+    Args:
+        client: By default it has the addresses in `KONTIKI_URL`, or else `http://localhost:9094`.
+        rules: The arguments of `Queue.ensure`, by queue. By default a queue has priorities, and results for a day.
+    """
+
+    def __init__(self, client: Client | None = None, *, rules: Mapping[str, QueueRules] | None = None) -> None:
+        if client is not None and not isinstance(client, Client):
+            raise TypeError(f"App() takes a kontiki.Client, not {type(client).__name__}.")
+        self._queues = Queues(client or Client(default_urls()), rules or {})
+        self._tasks: dict[str, Task[..., Any]] = {}
+
+    @property
+    def client(self) -> Client:
+        """A test may set it to a `FakeClient`."""
+        return self._queues.client
+
+    @client.setter
+    def client(self, client: Client) -> None:
+        self._queues = Queues(client, self._queues.rules)
+
+    @overload
+    def task(self, function: Callable[Arguments, Result], /) -> Task[Arguments, Result]:
+        ...
+
+    @overload
+    def task(self, /, *, name: str | None = None, queue: str = "default", priority: Priority | None = None,
+             tries: int | None = None, timeout: Duration = 3600, backoff: Backoff = None, cron: str | None = None,
+             zone: str | None = None) -> Callable[[Callable[Arguments, Result]], Task[Arguments, Result]]:
+        ...
+
+    def task(self, function: Any = None, /, *, name: str | None = None, queue: str = "default",
+             priority: Priority | None = None, **options: Any) -> Any:
+        """Declares a task. Its options are those of `Queue.add`, `Worker.handle` and `Queue.schedule`."""
+        def decorate(function: Callable[..., Any]) -> Task[..., Any]:
+            spec = TaskSpec(_name_of(function) if name is None else name, queue, **options)
+            if spec.name in self._tasks:
+                raise ValueError(f"Two tasks have the name {spec.name!r}. Give one another name=.")
+            if spec.cron is not None and priority not in (None, "normal"):
+                raise ValueError(f"The jobs of a schedule have no priority. Remove it from the task {spec.name!r}.")
+            task = self._tasks[spec.name] = Task(self, function, spec, priority)
+            return task
+        return decorate if function is None else decorate(function)
+
+    def declare(self, queues: Sequence[str] | None = None) -> None:
+        """Declares these queues and their schedules, by default all. The worker command calls it."""
+        for name in queues or self._queue_names():
+            self._queues.prepare(name, [task._spec for task in self._tasks.values()])
+
+    def worker(self, queues: Sequence[str] | None = None, **options: Any) -> Worker:
+        """Returns a `Worker` with all tasks, and with these options. By default all queues have the same weight."""
+        if not self._tasks:
+            raise ValueError("The app has no task. Import the modules of its tasks.")
+        worker = Worker(self.client, queues or [f"{name}:1" for name in self._queue_names()], **options)
+        for task in self._tasks.values():
+            is_async = inspect.iscoroutinefunction(task._function)
+            self._queues.handle(worker, task._spec, task._run_async if is_async else task._run)
+        return worker
+
+    def _queue_names(self) -> list[str]:
+        return sorted({task._spec.queue for task in self._tasks.values()} | set(self._queues.rules))
+
+    def __reduce__(self) -> str:
+        raise TypeError("An App cannot be pickled. For child processes, use `python -m kontiki worker module:app`")
+
+
+def _name_of(function: Callable[..., Any]) -> str:
+    """A module that runs as a script gives its tasks the names that a worker's import gives them."""
+    module = function.__module__
+    if module == "__main__" and (main := inspect.getmodule(function)):
+        module = main.__spec__.name if main.__spec__ else inspect.getmodulename(getattr(main, "__file__", "")) or module
+    return f"{module}.{function.__qualname__}"

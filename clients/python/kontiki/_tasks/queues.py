@@ -1,0 +1,125 @@
+"""Declares the queues and schedules of an application's tasks."""
+import asyncio
+import os
+import re
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from typing import Any
+
+from .._client import Client
+from .._engine.journal import logger
+from .._errors import NO_QUEUE, KontikiError, is_final
+from .._job import Job
+from .._new_job import Added, NewJob
+from .._queue import Queue
+from .._transport import Request
+from .._worker import Worker
+from .spec import TaskSpec
+
+DAY_MS = 86_400_000
+TRIES_USUAL = 5
+TRIES_MAX = 1000  # of a queue
+BROKER_DEFAULTS = {"results_ms": 0, "priorities": False, "keep_ms": 60_000}
+
+
+def default_urls() -> list[str]:
+    return [url.strip() for url in (os.environ.get("KONTIKI_URL") or "http://localhost:9094").split(",")]
+
+
+class Queues:
+    """Each process declares a queue at its first use, never at an import. Threads may share this."""
+
+    def __init__(self, client: Client, rules: Mapping[str, Mapping[str, Any]], **defaults: Any) -> None:
+        self.client = client
+        self.rules = rules
+        self._defaults = {"results_ms": DAY_MS, "priorities": True, **defaults}
+        self._declared: set[str] = set()
+
+    @contextmanager
+    def using(self, name: str) -> Iterator[Queue]:
+        """A queue that was deleted is declared again at its next use."""
+        self._declare(name)
+        try:
+            yield self.client.queue(name)
+        except KontikiError as error:
+            if error.code == NO_QUEUE:
+                self._declared.discard(name)
+            raise
+
+    def add(self, name: str, job: NewJob) -> Added:
+        with self.using(name) as queue:
+            return queue.add(**job)
+
+    async def add_async(self, name: str, job: NewJob) -> Added:
+        if name not in self._declared:
+            await asyncio.to_thread(self._declare, name)
+        with self.using(name) as queue:
+            return await queue.add_async(**job)
+
+    def handle(self, worker: Worker, task: TaskSpec, function: Callable[[Job[Any]], object]) -> None:
+        worker.handle(task.name, function, self._tries_of(task), task.timeout, backoff=task.backoff)
+
+    def prepare(self, name: str, tasks: Sequence[TaskSpec]) -> None:
+        """Declares all that a worker of the queue needs."""
+        with self.using(name) as queue:
+            if self.client._transport.has_rules:
+                self._allow_tries(queue, [task for task in tasks if task.queue == name])
+                self._schedule(queue, tasks)
+
+    def _declare(self, name: str) -> None:
+        if name in self._declared or not self.client._transport.has_rules:
+            return
+        queue, rules = self.client.queue(name), self.rules.get(name, {})
+        queue.ensure(**rules)
+        found: Mapping[str, Any] = queue.describe()
+        for rule, value in self._defaults.items():
+            is_chosen = rule in rules or found.get(rule, BROKER_DEFAULTS[rule]) != BROKER_DEFAULTS[rule]
+            if not is_chosen and not (rule == "priorities" and (found["ordered"] or found["partitions"] > 1)):
+                with _warning(f"The queue {name!r} works without {rule}={value}"):
+                    queue.ensure(**{rule: value})
+        self._declared.add(name)
+
+    def _tries_of(self, task: TaskSpec) -> int | None:
+        return task.tries or (None if "tries" in self.rules.get(task.queue, {}) else TRIES_USUAL)
+
+    def _allow_tries(self, queue: Queue, tasks: list[TaskSpec]) -> None:
+        """The queue gets a spare try, so that the death of a worker costs no task its last one."""
+        most = max((self._tries_of(task) or 0 for task in tasks), default=0)
+        if "tries" not in self.rules.get(queue.name, {}) and (queue.describe()["tries"] or TRIES_MAX) <= most:
+            with _warning(f"The queue {queue.name!r} keeps its tries"):
+                queue.ensure(tries=min(most + 1, TRIES_MAX))
+        tries = queue.describe()["tries"]
+        for task in tasks:
+            if tries is not None and (task.tries or 0) > tries:
+                raise KontikiError(f"The task {task.name!r} has {task.tries} tries, but the queue {queue.name!r} "
+                                   f"allows only {tries}. Raise the queue's tries.")
+
+    def _schedule(self, queue: Queue, tasks: Sequence[TaskSpec]) -> None:
+        prefix = f"task.{queue.name}."
+        known = {prefix + re.sub(r"[^A-Za-z0-9._]", lambda odd: f"-{ord(odd[0]):x}-", task.name): task
+                 for task in tasks}
+        wanted = {id: task for id, task in known.items() if task.cron is not None and task.queue == queue.name}
+        for id, task in wanted.items():
+            try:
+                queue.schedule(id, task.name, cron=task.cron, zone=task.zone)
+            except KontikiError as error:
+                error.args = (f"The task {task.name!r} cannot be scheduled. {error}",)
+                raise
+        for schedule in self.client._transport.call(Request("GET", "/api/schedules", since="0.3.0"))["schedules"]:
+            if schedule["queue"] != queue.name or not (id := schedule["name"]).startswith(prefix) or id in wanted:
+                continue
+            if id in known:
+                queue.unschedule(id)
+            else:  # a newer worker may know it
+                logger.warning("The schedule %s has no task here. To end it: kontiki schedule delete %s", id, id)
+
+
+@contextmanager
+def _warning(consequence: str) -> Iterator[None]:
+    """For a rule that the application has not asked for. An old broker or a missing permission may prevent it."""
+    try:
+        yield
+    except KontikiError as error:
+        if not is_final(error):
+            raise
+        logger.warning("%s: %s", consequence, error)

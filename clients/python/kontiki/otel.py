@@ -1,0 +1,57 @@
+"""Spans of OpenTelemetry for adds and runs: `Client(urls, hooks=[Tracing()])`. It needs `opentelemetry-api`."""
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from typing import Any
+
+from opentelemetry import context, propagate, trace
+
+from . import Adding, Hook, Job, Snooze, __version__
+
+__all__ = ["Tracing"]
+
+_tracer = trace.get_tracer("kontiki", __version__)
+
+
+class Tracing(Hook):
+    """A job's span continues the trace that has added it. It uses the global tracer provider and propagator."""
+
+    @contextmanager
+    def around_add(self, queue: str, jobs: Sequence[Adding]) -> Iterator[None]:
+        facts = {"kontiki.job.name": jobs[0].name} if len(jobs) == 1 else {"messaging.batch.message_count": len(jobs)}
+        with _span("send", trace.SpanKind.PRODUCER, queue, facts):
+            for job in jobs:
+                if "traceparent" not in job.headers:
+                    propagate.inject(job.headers)
+            yield
+
+    @contextmanager
+    def around_run(self, job: Job[Any]) -> Iterator[None]:
+        facts = {"messaging.message.id": job.id, "kontiki.job.attempt": job.attempt}
+        if job.name is not None:
+            facts["kontiki.job.name"] = job.name
+        token = context.attach(propagate.extract(job.headers, context.Context()))
+        try:
+            with _span("process", trace.SpanKind.CONSUMER, job.queue, facts):
+                yield
+        finally:
+            context.detach(token)
+
+    def flush(self) -> None:
+        if flush := getattr(trace.get_tracer_provider(), "force_flush", None):  # only the SDK has it
+            flush()
+
+
+@contextmanager
+def _span(operation: str, kind: trace.SpanKind, queue: str, facts: Any) -> Iterator[None]:
+    attributes = {"messaging.system": "kontiki", "messaging.destination.name": queue,
+                  "messaging.operation.name": operation, "messaging.operation.type": operation, **facts}
+    with _tracer.start_as_current_span(f"{operation} {queue}", kind=kind, attributes=attributes,
+                                       record_exception=False, set_status_on_exception=False) as span:
+        try:
+            yield
+        except BaseException as error:
+            if not isinstance(error, Snooze):
+                span.set_status(trace.StatusCode.ERROR)
+                span.set_attribute("error.type", type(error).__name__)
+                span.record_exception(error)
+            raise
