@@ -1,0 +1,4 @@
+"""A backend for the tasks of Django 6. As an installed app, it brings `manage.py kontiki_worker` and the outbox."""
+from ._backend import Backend
+
+__all__ = ["Backend"]

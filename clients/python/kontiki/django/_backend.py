@@ -1,0 +1,99 @@
+"""Enqueues Django's tasks, and reads their results."""
+import json
+import os
+import re
+from typing import Any
+
+from django.db import transaction
+from django.tasks import TaskResult
+from django.tasks.backends.base import BaseTaskBackend
+from django.tasks.exceptions import TaskResultDoesNotExist
+from django.tasks.signals import task_enqueued
+from django.utils import timezone
+from django.utils.json import normalize_json
+
+from .. import _checks
+from .._client import Client
+from .._encoder import json_of
+from .._errors import NO_QUEUE, KontikiError
+from .._new_job import NewJob
+from .._types import JobInfo
+from . import _declared, _outbox
+from ._options import options_of
+from ._results import AnyResult, AnyTask, as_enqueued, data_of, level_of, new_result, update, with_state
+
+
+class Backend(BaseTaskBackend):
+    """The inherited `aenqueue` runs on the thread that has the caller's transaction."""
+
+    supports_defer = True
+    supports_async_task = True
+    supports_get_result = True
+    supports_priority = True
+
+    def __init__(self, alias: str, params: dict[str, Any]) -> None:
+        super().__init__(alias, params)
+        self._options = options_of(alias, self.options)
+        if self.queues:
+            self._options.check("queue", self.options.get("rules", ()), self.queues)
+
+    @property
+    def client(self) -> Client:
+        """For progress and cancelling. The id of a TaskResult is `QUEUE:ID`."""
+        return self._options.queues.client
+
+    def validate_task(self, task: AnyTask) -> None:
+        super().validate_task(task)
+        _checks.queue_name(task.queue_name)
+        _declared.note(task)
+
+    def enqueue(self, task: AnyTask, args: Any, kwargs: dict[str, Any]) -> "TaskResult[Any, Any]":
+        self.validate_task(task)
+        options, encoder = self._options, self.client._extensions.encoder
+        # Bad arguments fail here, before the commit. The copy ignores later changes of the arguments.
+        data = encoder.decode(json.loads(json_of(normalize_json(encoder.encode(data_of(task, args, kwargs))))))
+        token = os.urandom(16).hex()
+        job = NewJob(name=task.module_path, data=data, token=token, priority=level_of(task.priority))
+        result = new_result(task, token, data)
+
+        def finish() -> None:
+            if options.enqueue != "outbox":
+                job["delay"] = task.run_after
+                options.queues.add(task.queue_name, job)
+            task_enqueued.send(type(self), task_result=update(result, enqueued_at=timezone.now()))
+
+        if options.enqueue == "outbox":
+            _outbox.store(options, task.queue_name, job, task.run_after)
+        if options.enqueue != "immediately" and transaction.get_connection(options.database).in_atomic_block:
+            transaction.on_commit(finish, options.database)
+        else:
+            finish()
+        return result
+
+    def get_result(self, result_id: str) -> AnyResult:
+        parts = re.fullmatch(r"([\w.-]{1,249}):([!-~]{1,1024})", str(result_id), re.ASCII)
+        if parts is None or (self.queues and parts[1] not in self.queues):
+            raise TaskResultDoesNotExist(result_id)
+        queue, id = parts.groups()
+        # The row comes first, because a relay deletes it only after the add.
+        row = _outbox.rows_of(self._options).filter(token=id).first() if self._options.enqueue == "outbox" else None
+        job = self._find(queue, id) if row is None or row.claims else None
+        text = job.get("value") if job is not None else row and json.loads(row.job)["value"]
+        if not text or (job is not None and job["name"] is None):
+            raise TaskResultDoesNotExist(result_id)
+        value = json.loads(text)
+        if value["name"] not in _declared.TASKS:
+            _declared.discover(self._options.imports)
+        if (task := _declared.TASKS.get(value["name"])) is None:
+            raise TaskResultDoesNotExist(f"{result_id} belongs to {value['name']!r}, which is no task of this project.")
+        data = self.client._extensions.encoder.decode(value.get("data"))
+        result = new_result(as_enqueued(task, self.alias, queue, data), id, data)
+        return result if job is None else with_state(result, job)
+
+    def _find(self, queue: str, id: str) -> JobInfo | None:
+        try:
+            return self.client.queue(queue).get(id)
+        except KontikiError as error:
+            if error.code == NO_QUEUE:
+                return None
+            raise

@@ -1,0 +1,165 @@
+"""Stores jobs in the caller's transaction, and relays them. docs/design/libraries.md says why each is added once."""
+import secrets
+import threading
+import time
+from collections import defaultdict
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from datetime import datetime
+from typing import Any, NamedTuple
+
+from django.apps import apps
+from django.core.exceptions import ImproperlyConfigured
+from django.db import Error as DatabaseError
+from django.db import connections
+from django.db.models import F, QuerySet
+
+from .._adder import BYTES_MAX, JOBS_MAX, parts
+from .._engine.journal import logger
+from .._errors import KontikiError, is_final
+from .._new_job import NewJob, PackedJob, hooked, pack_jobs, with_delay
+from .._queue import Queue
+from .._time import clock
+from ._options import Options
+
+POLL_SECONDS = 0.2
+FAILURE_SECONDS = 2
+CLAIM_SECONDS = 15  # with the 100 s of an add, less than the two minutes for which a broker knows a token
+REFUSED_SECONDS = 60
+LOOKUP_SECONDS = 3  # of a round, so that a slow link leaves time for the add
+CLOSING_SECONDS = 0.5
+
+
+def rows_of(options: Options) -> "QuerySet[Any]":
+    if not apps.is_installed("kontiki.django"):
+        raise ImproperlyConfigured("The outbox needs 'kontiki.django' in INSTALLED_APPS.")
+    model = apps.get_model("kontiki", "OutboxJob")
+    return QuerySet(model, using=options.database).filter(backend=options.alias)
+
+
+def store(options: Options, queue: str, job: NewJob, run_after: datetime | None) -> None:
+    encoder, hooks = options.queues.client._extensions
+    with hooked(hooks, queue, [job]) as jobs:
+        [packed] = pack_jobs(jobs, encoder)
+        rows_of(options).create(backend=options.alias, queue=queue, token=packed.id, job=packed.json,
+                                size=len(packed.json), run_after=run_after)
+
+
+class Row(NamedTuple):
+    id: int
+    queue: str
+    token: str
+    job: str
+    run_after: datetime | None
+    claims: int
+
+
+class Round:
+    """Claims the oldest rows, adds their jobs, and deletes them. It holds no lock of the database during a request."""
+
+    def __init__(self, options: Options) -> None:
+        self._queues = options.queues
+        self._rows = rows_of(options)
+        self._began = clock()
+        self._done: list[int] = []
+
+    def run(self) -> bool:
+        """Returns False if the outbox has no free row."""
+        if not self._claim():
+            return False
+        by_queue = defaultdict(list)
+        for row in map(Row._make, self._rows.order_by("id").values_list(*Row._fields)):
+            by_queue[row.queue].append(row)
+        try:
+            for name, rows in by_queue.items():
+                self._relay(name, rows)
+        finally:
+            is_whole = len(self._done) == sum(map(len, by_queue.values()))
+            (self._rows if is_whole else self._rows.filter(id__in=self._done)).delete()
+        if not is_whole:
+            self._rows.update(claimed_until=0)
+        return True
+
+    def _claim(self) -> bool:
+        now, mark = int(time.time()), secrets.randbits(62) + 1
+        free = self._rows.filter(claimed_until__lte=now)
+        ids: list[int] = []
+        total = 0
+        for id, size in free.order_by("id").values_list("id", "size")[:JOBS_MAX]:
+            if (total := total + size) > BYTES_MAX and ids:
+                break
+            ids.append(id)
+        if ids:
+            span = ids[0], ids[-1]
+            free.filter(id__range=span).update(claims=F("claims") + 1, claimed_by=mark,
+                                               claimed_until=now + CLAIM_SECONDS)
+            self._rows = self._rows.filter(id__range=span, claimed_by=mark)
+        return bool(ids)
+
+    def _relay(self, name: str, rows: list[Row]) -> None:
+        try:
+            with self._queues.using(name) as queue:
+                self._add(queue, list(self._missing(queue, rows)))
+        except KontikiError as error:
+            self._put_off(rows, error, REFUSED_SECONDS if is_final(error) else CLAIM_SECONDS)
+
+    def _missing(self, queue: Queue, rows: list[Row]) -> Iterator[Row]:
+        """An earlier claim may have added a job so long ago that the broker has forgotten its token."""
+        ends_at = clock() + LOOKUP_SECONDS
+        for row in rows:
+            if row.claims > 1 and clock() >= ends_at:
+                return
+            if row.claims > 1 and queue.get(row.token) is not None:
+                self._done.append(row.id)
+            else:
+                yield row
+
+    def _add(self, queue: Queue, rows: list[Row]) -> None:
+        jobs = [with_delay(PackedJob(row.token, None, row.job), row.run_after) for row in rows]
+        sent = 0
+        for part in parts(jobs):
+            if clock() >= self._began + CLAIM_SECONDS:
+                return
+            chosen, sent = rows[sent:sent + len(part)], sent + len(part)
+            try:
+                queue._adder.add(queue.name, part)
+                self._done += [row.id for row in chosen]
+            except KontikiError as error:
+                if error.status not in (400, 413):
+                    raise
+                if len(chosen) == 1:
+                    self._put_off(chosen, error, REFUSED_SECONDS)
+                else:  # one bad job must not hold up the others
+                    self._add(queue, chosen[:len(chosen) // 2])
+                    self._add(queue, chosen[len(chosen) // 2:])
+
+    def _put_off(self, rows: list[Row], error: KontikiError, seconds: int) -> None:
+        logger.warning("%d job(s) for the queue %r stay in the outbox, from row %d on: %s",
+                       len(rows), rows[0].queue, rows[0].id, error)
+        self._rows.filter(id__in=[row.id for row in rows]).update(
+            claimed_by=0, claimed_until=int(time.time()) + seconds, error=str(error))
+
+
+@contextmanager
+def relaying(options: Options) -> Iterator[None]:
+    """Runs rounds on a thread. It survives outages of the database and of the brokers."""
+    stop = threading.Event()
+
+    def relay() -> None:
+        while not stop.is_set():
+            try:
+                if not Round(options).run():
+                    stop.wait(POLL_SECONDS)
+            except Exception as error:
+                logger.error("The outbox cannot be relayed: %s", error, exc_info=not isinstance(error, DatabaseError))
+                with suppress(DatabaseError):  # the connection is broken already
+                    connections[options.database].close()
+                stop.wait(FAILURE_SECONDS)
+
+    thread = threading.Thread(target=relay, name="kontiki-outbox", daemon=True)
+    thread.start()
+    try:
+        yield
+    finally:
+        stop.set()
+        thread.join(CLOSING_SECONDS)

@@ -1,0 +1,6 @@
+from django.apps import AppConfig
+
+
+class KontikiConfig(AppConfig):
+    name = "kontiki.django"
+    label = "kontiki"
