@@ -1,12 +1,11 @@
 """The manual's programs in TypeScript run as they are printed."""
 import os
-import re
 import signal
 import unittest
 
 from _cluster import BROKER, HANG_SECONDS, wait_until
-from _libraries import ROOT, link_typescript
-from _node_workers import NodeTest, Program
+from _libraries import link_typescript
+from _node_workers import NodeTest, Program, printed
 
 BEFORE_ATTEMPTS = """
 import { Client, Worker } from "kontiki";
@@ -17,11 +16,6 @@ function processor(job) {
   if (job.attempt === 4) process.kill(process.pid, "SIGKILL");
 }
 """
-
-
-def printed(page, heading):
-    section = (ROOT / "docs" / page).read_text().partition(f"# {heading}\n")[2]
-    return re.search("```typescript\n(.*?)```", section, re.S)[1]
 
 
 class NodeManual(NodeTest):

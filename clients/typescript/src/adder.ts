@@ -1,5 +1,5 @@
 import { nowMs, setImmediate } from "./clock.js";
-import { KontikiError, reworded, Unavailable, withSentence } from "./errors.js";
+import { isAboutBody, KontikiError, reworded, Unavailable, withSentence } from "./errors.js";
 import { LastRefusal } from "./last-refusal.js";
 import type { Added, PackedJob } from "./new-job.js";
 import type { Request, Transport } from "./transport.js";
@@ -104,11 +104,7 @@ export class Adder {
             try {
                 return await this.#request(lane, calls, deadline);
             } catch (error) {
-                if (
-                    error instanceof KontikiError &&
-                    (error.status === 400 || error.status === 413) &&
-                    calls.length > 1
-                ) {
+                if (isAboutBody(error) && calls.length > 1) {
                     // One bad job must not fail the adds of other callers.
                     await this.#send(lane, calls.splice(0, calls.length >> 1));
                     continue;

@@ -1,6 +1,8 @@
 import { Adder } from "./adder.js";
 import { checkMs, checkOptions } from "./checks.js";
+import { checkHooks, type Hook } from "./hooks.js";
 import { readCertificates, type CertificateFiles } from "./http/certificates.js";
+import type { JobTypes, Untyped } from "./job-types.js";
 import type { Credentials } from "./login.js";
 import { Queue } from "./queue.js";
 import { Transport, type Settings } from "./transport.js";
@@ -10,18 +12,25 @@ const SETTINGS = Symbol.for("kontiki.settings"); // the same in each copy of the
 export interface ClientOptions extends Credentials, CertificateFiles {
     /** A call is repeated so long before it fails with `Unavailable`. Default: 30,000. For adds, 100,000 at most. */
     timeoutMs?: number;
+    /** They run around this client's adds, and around the handlers of its workers. The first is the outermost. */
+    hooks?: readonly Hook[];
 }
 
 /** The addresses of a cluster, and a login. It connects when it is used, and does not keep the process alive. */
 export class Client {
+    /** @internal */
+    readonly hooks: Hook[];
+    /** @internal */
+    readonly isFake: boolean = false;
     readonly #settings: Settings;
     readonly #transport: Transport;
     readonly #adder: Adder;
 
     /** @param urls The HTTP addresses of the brokers, such as `["http://localhost:9094"]`. Any broker serves any call. */
     constructor(urls: string | readonly string[], options: ClientOptions = {}) {
-        checkOptions(options, ["user", "password", "token", "caFile", "certFile", "keyFile", "timeoutMs"]);
-        const { caFile, certFile, keyFile, timeoutMs = 30_000, ...credentials } = options;
+        checkOptions(options, ["user", "password", "token", "caFile", "certFile", "keyFile", "timeoutMs", "hooks"]);
+        const { caFile, certFile, keyFile, timeoutMs = 30_000, hooks = [], ...credentials } = options;
+        this.hooks = checkHooks(hooks);
         this.#settings = {
             ...credentials,
             urls: [urls].flat().map(String),
@@ -32,9 +41,9 @@ export class Client {
         this.#adder = new Adder(this.#transport);
     }
 
-    /** Names a queue. This sends no request, and creates nothing. */
-    queue(name: string): Queue {
-        return new Queue(this.#transport, this.#adder, name);
+    /** Names a queue. This sends no request, and creates nothing. For `Jobs`, see `JobTypes`. */
+    queue<Jobs extends JobTypes<Jobs> = Untyped>(name: string): Queue<Jobs> {
+        return new Queue(this.#transport, this.#adder, this.hooks, name);
     }
 
     /** Closes the idle connections. A later call connects again. */

@@ -55,6 +55,12 @@ export class JobFailed extends KontikiError {
 
 brand({ KontikiError, Unavailable, WaitTimeout, JobFailed });
 
+export function needsBroker(subject: string): KontikiError {
+    return new KontikiError(
+        `${subject} needs a broker, and a FakeClient has none. Use startBroker of kontiki/testing.`,
+    );
+}
+
 /** Keeps the status, the code and the cause. */
 export function reworded({ status, code, cause }: Details, message: string, mayHaveEffect: boolean): Unavailable {
     return new Unavailable(message, { status, code, mayHaveEffect, ...(cause !== undefined && { cause }) });
@@ -78,6 +84,11 @@ export function errorIn(problem: Problem): KontikiError {
 /** True if a worker gains nothing by repeating the request. A proxy without brokers may give 404, with no code. */
 export function isFinal(error: KontikiError): boolean {
     return error.status === 404 ? error.code !== undefined : [400, 401, 403, 409].includes(error.status ?? 0);
+}
+
+/** True if a broker or a proxy has refused the content or the size of a request. */
+export function isAboutBody(error: unknown): boolean {
+    return error instanceof KontikiError && (error.status === 400 || error.status === 413);
 }
 
 /** The error's message may lack its full stop. */

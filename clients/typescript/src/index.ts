@@ -1,16 +1,19 @@
 export { Client, type ClientOptions } from "./client.js";
 export { JobFailed, KontikiError, Unavailable, WaitTimeout } from "./errors.js";
+export type { Hook, OutgoingJob } from "./hooks.js";
+export type { HandlerOf, JobOf, JobTypes } from "./job-types.js";
 export { Reject, Retry, Snooze, type Job } from "./job.js";
 export type { Logger } from "./logger.js";
-export type { Added, AddOptions, NewJob } from "./new-job.js";
-export { Queue, type ScheduleOptions, type WaitOptions } from "./queue.js";
-export type { JobInfo, Place, QueueInfo, QueueRules } from "./types.js";
+export type { Added, AddOptions, NewJob, NewJobOf } from "./new-job.js";
+export { Queue, type JobFilter, type ScheduleOptions, type WaitOptions } from "./queue.js";
+export type { JobInfo, Place, Priority, QueueInfo, QueueRules } from "./types.js";
 export {
     Aborted,
     GraceEnded,
     HandlerStuck,
     HandlerTimeout,
     LockLost,
+    ResultLost,
     UnknownName,
     WorkerStuck,
 } from "./worker-errors.js";

@@ -1,6 +1,7 @@
 // A job as its handler sees it, and the errors by which a handler chooses a verdict.
 import { brand } from "./brand.js";
 import { checkWait } from "./checks.js";
+import type { Priority } from "./types.js";
 
 /** One try of a job. `Job<Mail>` declares the type of `data`, which is not checked at run time. */
 export interface Job<Data = unknown> {
@@ -18,6 +19,15 @@ export interface Job<Data = unknown> {
     readonly offset: number;
     /** Counts from 1. */
     readonly attempt: number;
+    /** A failure of this try makes the job a dead letter, by the tries of the queue or of the handler. */
+    readonly isLastTry: boolean;
+    /** The time of the add, or of the redrive. */
+    readonly addedAt: Date;
+    /** The headers with text, without the broker's own: `ttl`, `x-opt-*`, `kafka_*` and `__*`. */
+    readonly headers: Readonly<Record<string, string>>;
+    readonly priority: Priority;
+    /** Shows a JSON value of up to 1 KiB until this try ends. It returns at once, and only the newest value is sent. */
+    readonly progress: (value: unknown) => void;
     /** Aborts at the timeout, after the grace of a stop, or when the lock is lost. The job is then never accepted. */
     readonly signal: AbortSignal;
 }

@@ -1,8 +1,13 @@
 // A job on its way into a queue.
 import { randomUUID } from "node:crypto";
+import { inspect } from "node:util";
 
 import { checkDuration, checkOptions, checkText, checkWait } from "./checks.js";
-import type { Place } from "./types.js";
+import type { DataOf, NameOf } from "./job-types.js";
+import { checkJson } from "./json.js";
+import { PRIORITIES, RESERVED_HEADER, type Place, type Priority } from "./types.js";
+
+const OPTIONS: (keyof AddOptions)[] = ["key", "delayMs", "uniqueId", "priority", "headers", "id", "token"];
 
 export interface AddOptions {
     /** The customer or account of the job, for the queue's order, limits and fairness. */
@@ -11,6 +16,14 @@ export interface AddOptions {
     delayMs?: number | Date;
     /** The queue drops the job while this id is taken. It needs the rule `unique_until` or `unique_ms`. */
     uniqueId?: string;
+    /** It needs the rule `priorities`. Default: `"normal"`. */
+    priority?: Priority;
+    /** The handler gets them as `job.headers`. */
+    headers?: Readonly<Record<string, string>>;
+    /** Names the job for `get`, `cancel` and `wait`. It does not make the job unique. Default: the token. */
+    id?: string;
+    /** Adds with the same token within two minutes store one job. Default: a random text. */
+    token?: string;
 }
 
 /** One job of `Queue.addMany`. */
@@ -20,9 +33,30 @@ export interface NewJob<Data = unknown> extends AddOptions {
     data?: Data;
 }
 
+type IsOptional<Jobs, Name> = undefined extends DataOf<Jobs, Name> ? true : false;
+
+export type AddArguments<Jobs, Name, Declared> =
+    IsOptional<Jobs, Name> extends true
+        ? [data?: DataOf<Jobs, Name, Declared>, options?: AddOptions]
+        : [data: DataOf<Jobs, Name>, options?: AddOptions];
+
+type Named<Jobs, Name> = Name extends string
+    ? NewJob<DataOf<Jobs, Name>> &
+          (IsOptional<Jobs, Name> extends true ? { name: Name } : { name: Name; data: unknown })
+    : never;
+
+export type NewJobOf<Jobs, Declared = unknown> = unknown extends Jobs ? NewJob<Declared> : Named<Jobs, NameOf<Jobs>>;
+
+declare const RESULT: unique symbol;
+
+/** Carries the type of a job's result from `add` to `wait`. */
+export interface Awaitable<Result> extends Place {
+    readonly [RESULT]?: Result;
+}
+
 /** A job that the queue has on disk. */
-export interface Added extends Place {
-    /** For `get` and `cancel`: the `uniqueId`, or else a random text. */
+export interface Added<Result = unknown> extends Awaitable<Result> {
+    /** For `get`, `cancel` and `wait`: the `uniqueId`, the `id`, or else the token. */
     id: string;
     /** The queue has dropped the job for its `uniqueId`. The place is that of the job which has the id. */
     isRepeat: boolean;
@@ -36,21 +70,47 @@ export interface PackedJob {
 }
 
 export function jobValue(name: string, data: unknown): string {
-    if (typeof data === "function" || typeof data === "symbol" || data instanceof Promise) {
-        throw new TypeError("The data of a job must be a value that JSON can hold.");
-    }
-    return JSON.stringify({ name: checkText("The name of a job", name), data });
+    return JSON.stringify({ name: checkText("The name of a job", name), data: checkJson("The data of a job", data) });
 }
 
 export function packJob(name: string, data: unknown, options: AddOptions): PackedJob {
-    const { key, delayMs, uniqueId } = checkOptions(options, ["key", "delayMs", "uniqueId"]);
-    const token = randomUUID();
-    let json = `{"value":${JSON.stringify(jobValue(name, data))},"token":"${token}"`;
-    if (key !== undefined) json += `,"key":${JSON.stringify(checkText("key", key))}`;
+    const { key, delayMs, uniqueId, priority, headers, id } = checkOptions(options, OPTIONS);
+    if (id !== undefined && uniqueId !== undefined) throw new TypeError("Give either id or uniqueId.");
+    const token = options.token ?? randomUUID();
+    const tokenJson = options.token === undefined ? `"${token}"` : quoted("token", token);
+    let json = `{"value":${JSON.stringify(jobValue(name, data))},"token":${tokenJson}`;
+    if (key !== undefined) json += `,"key":${quoted("key", key)}`;
     if (delayMs !== undefined) json += `,"delay":"${checkDuration("delayMs", checkWait("delayMs", delayMs))}ms"`;
-    json +=
-        uniqueId === undefined
-            ? `,"id":"${token}"}`
-            : `,"unique_id":${JSON.stringify(checkText("uniqueId", uniqueId))}}`;
-    return { id: uniqueId ?? token, key, json };
+    if (priority !== undefined) json += `,"priority":"${checkPriority(priority)}"`;
+    if (headers !== undefined && Object.keys(checkHeaders(headers)).length > 0) {
+        json += `,"headers":${JSON.stringify(headers)}`;
+    }
+    if (uniqueId !== undefined) json += `,"unique_id":${quoted("uniqueId", uniqueId)}}`;
+    else json += `,"id":${id === undefined ? tokenJson : quoted("id", id)}}`;
+    return { id: uniqueId ?? id ?? token, key, json };
+}
+
+export function headersIn(options: AddOptions): Record<string, string> {
+    const { headers = {} } = checkOptions(options, OPTIONS);
+    return { ...checkHeaders(headers) };
+}
+
+function checkHeaders(headers: Record<string, string>): Record<string, string> {
+    if (typeof headers !== "object" || headers === null || Symbol.iterator in headers) {
+        throw new TypeError('headers must be a plain object of strings, such as { tenant: "acme" }.');
+    }
+    for (const [name, value] of Object.entries(headers)) {
+        if (typeof value !== "string") throw new TypeError(`The header ${inspect(name)} must be a string.`);
+        if (RESERVED_HEADER.test(name)) throw new RangeError(`The header ${inspect(name)} is reserved. Rename it.`);
+    }
+    return headers;
+}
+
+function checkPriority(priority: Priority): Priority {
+    if (PRIORITIES.includes(priority)) return priority;
+    throw new RangeError(`priority must be highest, high, normal, low or lowest, not ${inspect(priority)}.`);
+}
+
+function quoted(name: string, text: string): string {
+    return JSON.stringify(checkText(name, text));
 }

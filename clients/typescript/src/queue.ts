@@ -1,24 +1,24 @@
 import type { Adder } from "./adder.js";
 import { checkDuration, checkMs, checkOptions, checkQueueName, checkText } from "./checks.js";
-import { jittered, nowMs, sleep } from "./clock.js";
-import {
-    CONFLICT,
-    JobFailed,
-    KontikiError,
-    NO_QUEUE,
-    NOT_FOUND,
-    TOPIC_EXISTS,
-    Unavailable,
-    WaitTimeout,
-} from "./errors.js";
+import { CONFLICT, KontikiError, NO_QUEUE, NOT_FOUND, TOPIC_EXISTS } from "./errors.js";
+import { around, type Hook } from "./hooks.js";
+import { awaitResult, decoded, lookupOf } from "./job-lookup.js";
+import type { DataOf, JobTypes, NameOf, ResultOf, Untyped } from "./job-types.js";
 import { STDERR } from "./logger.js";
-import { jobValue, packJob, type Added, type AddOptions, type NewJob } from "./new-job.js";
+import { headersIn, jobValue, packJob } from "./new-job.js";
+import type { AddArguments, Added, AddOptions, Awaitable, NewJob, NewJobOf } from "./new-job.js";
 import { changedRules } from "./rules.js";
-import type { Request, Transport } from "./transport.js";
+import type { Caller, Request } from "./transport.js";
 import type { JobInfo, Place, QueueInfo, QueueRules } from "./types.js";
 
-const POLL_MS_FIRST = 50;
-const POLL_MS_MAX = 1000;
+const PAGE_JOBS = 200;
+
+export interface JobFilter {
+    /** It serves the states `waiting`, `retrying` and `unfinished`. */
+    key?: string;
+    /** The whole last error. It serves the states `waiting` and `retrying`. */
+    error?: string;
+}
 
 export interface WaitOptions {
     /** Default: 60,000. */
@@ -37,17 +37,19 @@ export interface ScheduleOptions {
 }
 
 /** A queue, from `Client.queue`. Every call can fail with a `KontikiError`, with status 404 if the queue is missing. */
-export class Queue {
+export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
     readonly name: string;
-    readonly #transport: Transport;
-    readonly #adder: Adder;
+    readonly #transport: Caller;
+    readonly #adder: Pick<Adder, "add" | "addMany">;
+    readonly #hooks: Hook[];
     readonly #path: string;
 
     /** @internal */
-    constructor(transport: Transport, adder: Adder, name: string) {
+    constructor(transport: Caller, adder: Pick<Adder, "add" | "addMany">, hooks: Hook[], name: string) {
         this.name = checkQueueName(name);
         this.#transport = transport;
         this.#adder = adder;
+        this.#hooks = hooks.filter((hook) => hook.aroundAdd !== undefined);
         this.#path = `/api/queues/${name}`;
     }
 
@@ -58,15 +60,21 @@ export class Queue {
      * @param data Any value that JSON can hold.
      * @throws {Unavailable} With `mayHaveEffect`, the job may be stored or not.
      */
-    async add<Data = unknown>(name: string, data?: Data, options: AddOptions = {}): Promise<Added> {
-        const added = await this.#adder.add(this.name, [packJob(name, data, options)]);
+    add<Data = unknown, Name extends NameOf<Jobs> = NameOf<Jobs>>(
+        name: Name,
+        ...rest: AddArguments<Jobs, Name, Data>
+    ): Promise<Added<ResultOf<Jobs, Name>>>;
+    async add(name: string, data?: unknown, options: AddOptions = {}): Promise<Added> {
+        const added = await (this.#hooks.length > 0
+            ? this.#addWithHooks([{ name, data, options }])
+            : this.#adder.add(this.name, [packJob(name, data, options)]));
         return added[0]!;
     }
 
     /** Stores any number of jobs in their order, in requests of up to 1,000. An error says how many are stored. */
-    async addMany<Data = unknown>(jobs: Iterable<NewJob<Data>>): Promise<Added[]> {
-        const packed = [...jobs].map(({ name, data, ...options }) => packJob(name, data, options));
-        return this.#adder.addMany(this.name, packed);
+    addMany<Data = unknown>(jobs: Iterable<NewJobOf<Jobs, Data>>): Promise<Added[]>;
+    async addMany(jobs: Iterable<NewJob>): Promise<Added[]> {
+        return this.#addWithHooks([...jobs].map(({ name, data, ...options }) => ({ name, data, options })));
     }
 
     /** Creates the queue, or alters only the given rules. Many processes may call it at once. */
@@ -111,15 +119,57 @@ export class Queue {
         await this.#transport.call({ method: "POST", path: `${this.#path}/resume` });
     }
 
-    /** Gives the newest job with this id, or `null`. A finished job is known for the queue's `keep_ms`. */
+    /** Deletes the ready, locked and waiting jobs, and gives their number. */
+    async purge(): Promise<number> {
+        const request: Request = { method: "POST", path: `${this.#path}/purge`, isSentOnce: true };
+        return (await this.#transport.call<{ purged: number }>(request)).purged;
+    }
+
+    /** Adds the queue's dead letters again, or only those with this whole reason. Gives their number. */
+    async redrive(options: { reason?: string } = {}): Promise<number> {
+        const { reason } = checkOptions(options, ["reason"]);
+        if (reason !== undefined) checkText("reason", reason);
+        const { dead_letters } = await this.describe();
+        if (!dead_letters) throw new KontikiError(`The queue '${this.name}' keeps no dead letters.`);
+        const path = `/api/topics/${dead_letters}/dead-letters/redrive`;
+        for (let count = 0, ranges: unknown; ;) {
+            const request: Request = {
+                method: "POST",
+                path,
+                body: { topic: this.name, reason, ranges },
+                isSentOnce: true,
+            };
+            const done = await this.#transport.call<{ count: number; is_complete: boolean; rest?: unknown }>(request);
+            count += done.count;
+            if (done.is_complete) return count;
+            ranges = done.rest;
+        }
+    }
+
+    /** Lists the jobs in one state, and reads further pages on demand. Keys and values are cut at 1 KiB. */
+    async *jobs(state: JobInfo["state"] | "retrying" | "unfinished", filter: JobFilter = {}): AsyncGenerator<JobInfo> {
+        const { key, error } = checkOptions(filter, ["key", "error"]);
+        let path = `${this.#path}/jobs?limit=${PAGE_JOBS}${parameter("state", state)}`;
+        if (key !== undefined) path += parameter("key", key);
+        if (error !== undefined) path += parameter("error", error);
+        for (let cursor = ""; ;) {
+            const request: Request = { method: "GET", path: path + cursor, since: "0.3.0" };
+            const page = await this.#transport.call<{ jobs: JobInfo[]; cursor: string | null }>(request);
+            yield* page.jobs.map(decoded);
+            if (!page.cursor) return;
+            cursor = parameter("cursor", page.cursor);
+        }
+    }
+
+    /** Gives the newest job with this id, or `null`. A finished job is known for `keep_ms` or `results_ms`. */
     async get(id: string): Promise<JobInfo | null> {
-        checkText("The id of a job", id);
-        return this.#callUnless(this.#show(`id=${encodeURIComponent(id)}`), NOT_FOUND);
+        const job = await this.#callUnless<JobInfo>(lookupOf(this.name, checkText("The id of a job", id)), NOT_FOUND);
+        return job && decoded(job);
     }
 
     /**
      * Ends the jobs with this id, and gives `false` if all are unknown or over. It needs the right `delete`.
-     * The handler of a running job is aborted at the next renewal of its lock.
+     * The handler of a running job is aborted within 5 seconds.
      */
     async cancel(id: string): Promise<boolean> {
         checkText("The id of a job", id);
@@ -133,34 +183,23 @@ export class Queue {
     }
 
     /**
-     * Resolves when a worker has accepted the job.
+     * Gives the job's result once a worker has accepted it. Without the rule `results_ms`, that is `null`.
      *
+     * @param job The awaited result of `add`, or an id.
      * @throws {JobFailed} The job has ended in another way.
      * @throws {WaitTimeout} The job has not ended in time.
-     * @throws {KontikiError} With status 404 if the queue has forgotten the job.
+     * @throws {KontikiError} With status 404 if the queue has forgotten the job. Also if the result is not stored.
      */
-    async wait(added: Place, options: WaitOptions = {}): Promise<void> {
-        if (added?.partition === undefined || added.offset === undefined) {
-            throw new TypeError("wait() takes the awaited result of add(), or an object with partition and offset.");
+    wait<Result>(job: unknown extends Jobs ? never : Awaitable<Result>, options?: WaitOptions): Promise<Result>;
+    wait<Result = unknown>(job: unknown extends Jobs ? Place | string : string, options?: WaitOptions): Promise<Result>;
+    async wait(job: Place | string, options: WaitOptions = {}): Promise<unknown> {
+        if (typeof job !== "string" && (job?.partition === undefined || job.offset === undefined)) {
+            throw new TypeError(
+                "wait() takes the awaited result of add(), an id, or an object with partition and offset.",
+            );
         }
         const { timeoutMs = 60_000 } = checkOptions(options, ["timeoutMs"]);
-        const deadline = nowMs() + checkMs("timeoutMs", timeoutMs);
-        const request = this.#show(`partition=${added.partition}&offset=${added.offset}`);
-        const subject = `The job ${added.partition}-${added.offset} of the queue '${this.name}'`;
-        for (let pauseMs = POLL_MS_FIRST; ; pauseMs = Math.min(2 * pauseMs, POLL_MS_MAX)) {
-            const patienceMs = Math.min(Math.max(deadline - nowMs(), POLL_MS_MAX), this.#transport.timeoutMs);
-            const isLastCall = deadline - nowMs() <= patienceMs;
-            const job = await this.#transport.call<JobInfo>(request, patienceMs).catch((cause: unknown) => {
-                if (!(cause instanceof Unavailable && isLastCall)) throw cause;
-                throw new WaitTimeout(`${subject} was not seen to end within ${timeoutMs} ms. ${cause.message}`, {
-                    cause,
-                });
-            });
-            if (isAccepted(job, subject)) return;
-            const leftMs = deadline - nowMs();
-            if (leftMs <= 0) throw new WaitTimeout(`${subject} is still ${job.state} after ${timeoutMs} ms.`);
-            await sleep(Math.min(jittered(pauseMs, 0.75, 1), leftMs));
-        }
+        return awaitResult(this.#transport, this.name, job, checkMs("timeoutMs", timeoutMs));
     }
 
     /**
@@ -169,7 +208,12 @@ export class Queue {
      * @param id Names the schedule in the whole cluster, and is the key of its jobs.
      * @param name Chooses the handler.
      */
-    async schedule<Data = unknown>(id: string, name: string, data: Data, options: ScheduleOptions): Promise<void> {
+    async schedule<Data = unknown, Name extends NameOf<Jobs> = NameOf<Jobs>>(
+        id: string,
+        name: Name,
+        data: DataOf<Jobs, Name, Data>,
+        options: ScheduleOptions,
+    ): Promise<void> {
         const { cron, zone, everyMs, skipUnfinished } = checkOptions(options, [
             "cron",
             "zone",
@@ -201,8 +245,16 @@ export class Queue {
         await this.#callUnless({ ...request, method: "DELETE" }, NOT_FOUND, NO_QUEUE);
     }
 
-    #show(query: string): Request {
-        return { method: "GET", path: `${this.#path}/job?${query}`, since: "0.3.0" };
+    async #addWithHooks(jobs: { name: string; data: unknown; options: AddOptions }[]): Promise<Added[]> {
+        if (jobs.length === 0) return [];
+        const shown = jobs.map(({ name, data, options }) => ({ name, data, headers: headersIn(options) }));
+        const send = () => {
+            const packed = jobs.map(({ name, data, options }, index) =>
+                packJob(name, data, { ...options, headers: shown[index]!.headers }),
+            );
+            return this.#adder.addMany(this.name, packed);
+        };
+        return around(this.#hooks, (hook, next) => hook.aroundAdd?.(this.name, shown, next), send);
     }
 
     /** Gives `null` in place of an error with one of these codes. */
@@ -216,22 +268,10 @@ export class Queue {
     }
 }
 
-function schedulePath(id: string): string {
-    return `/api/schedules/${encodeURIComponent(checkText("The id of a schedule", id))}`;
+function parameter(name: string, value: string): string {
+    return `&${name}=${encodeURIComponent(checkText(name, value))}`;
 }
 
-/** Returns false for a job that has not ended. Throws for every end but the acceptance. */
-function isAccepted(job: JobInfo, subject: string): boolean {
-    const outcome = job.state === "dead" ? "dead" : job.outcome;
-    if (outcome === null && job.state === "finished") {
-        throw new KontikiError(`${subject} has ended, and the queue has forgotten how.`, {
-            status: 404,
-            code: NOT_FOUND,
-        });
-    }
-    if (outcome !== null && outcome !== "accepted") {
-        const reason = job.last_error;
-        throw new JobFailed(`${subject} is ${outcome}${reason ? `: ${reason}` : "."}`, outcome, reason);
-    }
-    return outcome === "accepted";
+function schedulePath(id: string): string {
+    return `/api/schedules/${encodeURIComponent(checkText("The id of a schedule", id))}`;
 }

@@ -1,4 +1,4 @@
-// A real broker for the tests of an application.
+// For the tests of an application: a real broker, or a client that needs none.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
@@ -11,6 +11,9 @@ import { Client } from "./client.js";
 import { nowMs, sleep } from "./clock.js";
 import { KontikiError } from "./errors.js";
 import { Address } from "./http/address.js";
+
+export { FakeClient } from "./fake/client.js";
+export type { RecordedJob } from "./fake/store.js";
 
 export interface BrokerOptions {
     /** By default the variable `KONTIKI`, or else `kontiki` on the PATH. */

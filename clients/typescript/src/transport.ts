@@ -1,7 +1,7 @@
 // Requests to a cluster: the choice of the broker, the login, JSON and repeats.
 import { Backoff, type Failure } from "./backoff.js";
 import { nowMs, sleep, timerMsUntil } from "./clock.js";
-import { errorIn, errorOf, isFinal, KontikiError, reworded, Unavailable } from "./errors.js";
+import { errorIn, errorOf, isFinal, KontikiError, reworded, Unavailable, withSentence } from "./errors.js";
 import { Address } from "./http/address.js";
 import type { Incoming } from "./http/answer-reader.js";
 import type { Certificates } from "./http/certificates.js";
@@ -15,6 +15,7 @@ const FIRST_BYTE_MS = 1000;
 const SLOW_LINK_BYTES_PER_MS = 100;
 const ATTEMPT_MS_MAX = 60_000;
 const ATTEMPT_SHARE_MAX = 0.8; // of the timeout. A single address may be a load balancer, so it gets a second attempt
+const NEWER_FIELD = /field "(headers|priority|priorities|results_ms)" is unknown/;
 
 export interface Settings extends Credentials {
     urls: string[];
@@ -31,6 +32,14 @@ export interface Request {
     since?: string;
     /** A repeat gets the same answer, also while the first request is under way. Every GET counts as such. */
     isIdempotent?: boolean;
+    /** A repeat could do harm, so the call ends once a request may have been sent. */
+    isSentOnce?: boolean;
+}
+
+/** The part of a Transport that a Queue uses. */
+export interface Caller {
+    readonly timeoutMs: number;
+    call<Fields>(request: Request, timeoutMs?: number): Promise<Fields>;
 }
 
 /** An answer to several verdicts can have both fields and an error. */
@@ -52,7 +61,7 @@ export class Transport {
         this.#login = new Login(settings);
     }
 
-    /** Repeats the request until the timeout. It must be safe to repeat. */
+    /** Repeats the request until the timeout. It must be safe to repeat, or have `isSentOnce`. */
     async call<Fields>(
         request: Request,
         timeoutMs = this.timeoutMs,
@@ -60,10 +69,9 @@ export class Transport {
         refusal = new LastRefusal(),
     ): Promise<Fields> {
         // One silent broker must not use all the time.
-        const shareMs = Math.min(
-            this.timeoutMs * Math.min(1 / this.#addresses.length, ATTEMPT_SHARE_MAX),
-            ATTEMPT_MS_MAX,
-        );
+        const shareMs = request.isSentOnce
+            ? timeoutMs
+            : Math.min(this.timeoutMs * Math.min(1 / this.#addresses.length, ATTEMPT_SHARE_MAX), ATTEMPT_MS_MAX);
         const backoff = this.newBackoff();
         let last: Unavailable | undefined;
         let mayHaveEffect = false;
@@ -78,6 +86,13 @@ export class Transport {
             if (!answer.error) return answer.fields;
             if (!(answer.error instanceof Unavailable)) throw answer.error;
             last = answer.error;
+            if (request.isSentOnce && last.mayHaveEffect) {
+                throw reworded(
+                    last,
+                    withSentence(last, "The call may have taken effect, so it is not repeated."),
+                    true,
+                );
+            }
             mayHaveEffect ||= last.mayHaveEffect;
             refusal.note(last);
             const nextAt = nowMs() + backoff.pauseMsAfter(answer);
@@ -146,7 +161,12 @@ function read<Fields>(address: Address, request: Request, { status, text, retryA
     if (fields && status === 200) return { fields: fields as Fields };
     const { error_code, message } = fields ?? {};
     if (status !== 405 && typeof error_code === "number" && typeof message === "string") {
-        return { fields: fields as Partial<Fields>, error: errorIn({ error_code, message }), retryAfterMs };
+        const hint = status === 400 && NEWER_FIELD.test(message) ? " This field needs Kontiki 0.5.0 or later." : "";
+        return {
+            fields: fields as Partial<Fields>,
+            error: errorIn({ error_code, message: message + hint }),
+            retryAfterMs,
+        };
     }
     const route = `${request.method} ${request.path.split("?")[0]}`;
     const problem =

@@ -6,6 +6,12 @@ export interface Place {
     offset: number;
 }
 
+/** The broker gives these headers a meaning. */
+export const RESERVED_HEADER = /^(x-opt-|__|kafka_|ttl$)/;
+
+export const PRIORITIES = ["highest", "high", "normal", "low", "lowest"] as const;
+export type Priority = (typeof PRIORITIES)[number];
+
 /** The rules of a queue. `null` means unlimited, for ever, off, or no dead letters. */
 export interface QueueRules {
     /** The tries before a job becomes a dead letter. */
@@ -34,6 +40,10 @@ export interface QueueRules {
     key_concurrency?: number | null;
     /** The keys with ready jobs take turns. */
     fair?: boolean;
+    /** How long a job's result stays after its end. With 0, results are dropped. */
+    results_ms?: number;
+    /** Jobs of a higher `priority` go first. */
+    priorities?: boolean;
     partitions?: number;
 }
 
@@ -67,6 +77,9 @@ export interface Message extends Place {
 export interface TakenMessage extends Message {
     delivery_count: number;
     receipt: string;
+    /** Since Kontiki 0.5.0. */
+    is_last_try?: boolean;
+    priority?: Priority;
 }
 
 /** A job as the broker shows it. */
@@ -81,5 +94,14 @@ export interface JobInfo extends Message {
     last_error: string | null;
     worker: string | null;
     lock_ends_ms: number | null;
+    name: string | null;
+    /** `null` in a queue without priorities. */
+    priority: Priority | null;
+    /** The newest value of `job.progress` in the running try. */
+    progress: unknown;
+    /** The value that the handler has returned. Lists lack it. */
+    result: unknown;
+    /** Says why an accepted job has no result. */
+    result_error: string | null;
     letter: (Place & { topic: string }) | null;
 }

@@ -23,6 +23,18 @@ export class WorkerStuck extends KontikiError {}
 /** The worker has no handler for a job. */
 export class UnknownName extends KontikiError {}
 
+/** The job is accepted without its result, and does not run again. */
+export class ResultLost extends KontikiError {}
+
 /** @internal */
-export const WORKER_ERRORS = { Aborted, HandlerTimeout, GraceEnded, LockLost, HandlerStuck, WorkerStuck, UnknownName };
+export const WORKER_ERRORS = {
+    Aborted,
+    HandlerTimeout,
+    GraceEnded,
+    LockLost,
+    HandlerStuck,
+    WorkerStuck,
+    UnknownName,
+    ResultLost,
+};
 brand(WORKER_ERRORS);

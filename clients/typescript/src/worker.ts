@@ -3,11 +3,14 @@ import { hostname } from "node:os";
 
 import { checkCount, checkMs, checkOptions, checkQueueName, checkText } from "./checks.js";
 import { Client } from "./client.js";
+import type { Delivery } from "./engine/delivery.js";
 import { Handlers } from "./engine/handlers.js";
 import { Runner } from "./engine/runner.js";
 import { watchSignals } from "./engine/signals.js";
 import { UnknownNames } from "./engine/unknown-names.js";
 import { WorkerLog } from "./engine/worker-log.js";
+import { needsBroker } from "./errors.js";
+import type { HandlerOf, JobTypes, NameOf, Untyped } from "./job-types.js";
 import type { Job } from "./job.js";
 import { checkLogger, STDERR, type Logger } from "./logger.js";
 
@@ -33,6 +36,8 @@ export interface HandleOptions {
     tries?: number;
     /** After this time the job is aborted, and the try has failed. Default: one hour. */
     timeoutMs?: number;
+    /** The wait after a failure, in place of the queue's back-off. A function may give undefined, and gets no timeouts. */
+    backoffMs?: number | ((job: Job, error: unknown) => number | undefined);
 }
 
 /**
@@ -44,9 +49,10 @@ export interface HandleOptions {
  * worker.handle<Mail>("welcome", (job) => sendWelcome(job.data, job.signal));
  * await worker.run();
  */
-export class Worker {
+export class Worker<Jobs extends JobTypes<Jobs> = Untyped> {
     readonly #handlers: Handlers;
     readonly #runner: Runner;
+    readonly #isFake: boolean;
     #hasRun = false;
 
     /** @param queues In strict order, as `["urgent", "mail"]`, or all with weights, as `["urgent:3", "mail:1"]`. */
@@ -65,22 +71,42 @@ export class Worker {
             signals,
         };
         const log = new WorkerLog(plan, checkLogger(logger), onError);
-        this.#handlers = new Handlers(log, new UnknownNames(checkMs("unknownNameWaitMs", unknownNameWaitMs)));
+        this.#handlers = new Handlers(
+            log,
+            new UnknownNames(checkMs("unknownNameWaitMs", unknownNameWaitMs)),
+            client.hooks,
+        );
         this.#runner = new Runner(plan, settings, this.#handlers, log);
+        this.#isFake = client.isFake;
+    }
+
+    /** The number of handlers that run at once. It can change while the worker runs. Lowering it aborts nothing. */
+    get concurrency(): number {
+        return this.#runner.plan.concurrency;
+    }
+
+    set concurrency(count: number) {
+        this.#runner.resize(checkCount("concurrency", count));
     }
 
     /**
      * Sets the handler for the jobs of one name. The name `"*"` gets all jobs without a handler of their own.
      *
-     * @param handler If it returns or resolves, the job is accepted. If it throws, the job is tried again; see also
-     * `Reject`, `Retry` and `Snooze`.
+     * @param handler If it returns or resolves, the job is accepted with that result. If it throws, the job is tried
+     * again; see also `Reject`, `Retry` and `Snooze`.
      */
-    handle<Data = unknown>(name: string, handler: (job: Job<Data>) => unknown, options: HandleOptions = {}): this {
-        const { tries, timeoutMs = 3_600_000 } = checkOptions(options, ["tries", "timeoutMs"]);
+    handle<Data = unknown, Name extends NameOf<Jobs> | "*" = NameOf<Jobs>>(
+        name: Name,
+        handler: HandlerOf<Jobs, Name, Data>,
+        options: HandleOptions = {},
+    ): this {
+        const { tries, timeoutMs = 3_600_000, backoffMs } = checkOptions(options, ["tries", "timeoutMs", "backoffMs"]);
+        if (backoffMs !== undefined && typeof backoffMs !== "function") checkMs("backoffMs", backoffMs);
         this.#handlers.add(name, {
             work: handler as (job: Job) => unknown,
             tries: tries === undefined ? Infinity : checkCount("tries", tries),
             timeoutMs: checkMs("timeoutMs", timeoutMs, 1),
+            backoffMs,
         });
         return this;
     }
@@ -94,6 +120,7 @@ export class Worker {
      */
     async run(): Promise<void> {
         if (this.#handlers.isEmpty) throw new Error("The worker has no handler. Call handle() before run().");
+        if (this.#isFake) throw needsBroker("Unlike client.drain(worker), run()");
         if (this.#hasRun) throw new Error("A worker runs only once. Make a new Worker.");
         this.#hasRun = true;
         const unwatch = this.#runner.plan.signals ? watchSignals(this.#runner) : undefined;
@@ -107,6 +134,15 @@ export class Worker {
     /** Starts no further job, and returns at once, so a handler may call it. Await `run()` for the end. */
     stop(): void {
         this.#runner.stop();
+    }
+
+    /** @internal For a FakeClient. */
+    get inline() {
+        return {
+            queues: this.#runner.plan.queues.map((queue) => queue.replace(/:.*/, "")),
+            run: (delivery: Delivery, onProgress: (text: string) => void) =>
+                this.#handlers.runInline(delivery, onProgress),
+        };
     }
 }
 

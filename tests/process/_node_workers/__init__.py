@@ -7,9 +7,15 @@ from pathlib import Path
 
 from _cluster import HANG_SECONDS, ProcessTest, wait_until
 from _http import Http
-from _libraries import compile_typescript
+from _libraries import ROOT, compile_typescript, link_typescript
 
 HERE = Path(__file__).resolve().parent
+MODULES = ROOT / "clients/typescript/node_modules"
+
+
+def printed(page, heading, language="typescript"):
+    section = (ROOT / "docs" / page).read_text().partition(f"# {heading}\n")[2]
+    return re.search(f"```{language}\n(.*?)```", section, re.S)[1]
 
 
 class Program(subprocess.Popen):
@@ -54,6 +60,14 @@ class NodeTest(ProcessTest):
     def serve(self, *options):
         broker = self.one_broker(*options)
         self.http, self.url = Http(broker), f"http://{broker.http}"
+
+    def link_with_peers(self):
+        link_typescript(self.folder)
+        for scope in ("@nestjs", "@opentelemetry", "@types"):
+            Path(self.folder, "node_modules", scope).symlink_to(MODULES / scope)
+
+    def save(self, name, text):
+        Path(self.folder, name).write_text(text.replace("http://localhost:9094", self.url))
 
     def start(self, module, name, *arguments, node=("node",), **options):
         """The program's queue has the program's name."""

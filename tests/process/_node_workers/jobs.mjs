@@ -1,7 +1,5 @@
 // A bad job harms no other, and its failure shows.
-import { execFileSync } from "node:child_process";
-
-import { assert, block, fill, kontiki, name, never, numbers, queue, RULES, sleep, until, url, work } from "./rig.mjs";
+import { assert, block, fill, kontiki, name, never, numbers, queue, RULES, showNow, sleep, until, work } from "./rig.mjs";
 
 export async function stuckSlotsEndTheWorker() {
     await queue.ensure({ ...RULES, tries: 1 });
@@ -52,12 +50,11 @@ export async function oneSlotRunsEachJobOnceAndRenewsItsLock() {
     await queue.ensure(RULES);
     const added = await fill(200);
     const runs = [];
-    const show = (id) => JSON.parse(execFileSync("curl", ["-s", `${url}/api/queues/${name}/job?id=${id}`]));
     const worker = work(({ id, data, attempt }) => {
         runs.push(data);
         if (data === 50 && attempt === 1) throw new Error("once");
         if (data !== 150) return;
-        for (const { lock_ends_ms } = show(id); show(id).lock_ends_ms === lock_ends_ms; ) block(1000);
+        for (const { lock_ends_ms } = showNow(id); showNow(id).lock_ends_ms === lock_ends_ms; ) block(1000);
     });
     await Promise.all([50, 150, 199].map((index) => queue.wait(added[index])));
     await worker.end();

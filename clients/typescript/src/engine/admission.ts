@@ -42,15 +42,15 @@ export class Admission {
     admit(lease: Lease, now: number): boolean {
         const { delivery } = lease;
         const rules = this.#rules.get(delivery.queue)!;
-        delivery.isLastTry = delivery.attempt >= rules.tries;
-        const areRulesOld = now >= rules.readAt + RULES_AGE_MS_MAX;
+        const areRulesOld = delivery.isLastTry === undefined && now >= rules.readAt + RULES_AGE_MS_MAX;
+        delivery.isLastTry ??= delivery.attempt >= rules.tries;
         if (delivery.attempt > 1 && (delivery.isLastTry || areRulesOld)) {
             // If this fails, the old rules serve.
             if (areRulesOld) {
                 rules.reading ??= this.#readRules(delivery.queue, LOOKUP_MS).then(() => (rules.reading = undefined));
             }
             this.#held.set(lease, "unknown");
-            void this.#examine(lease, rules.reading);
+            void this.#examine(lease, areRulesOld ? rules.reading : undefined);
         } else if (isFresh(lease, now)) {
             return true;
         } else {
@@ -80,7 +80,7 @@ export class Admission {
     async #examine(lease: Lease, readingRules: Promise<unknown> | undefined): Promise<void> {
         const { delivery } = lease;
         await readingRules;
-        delivery.isLastTry = delivery.attempt >= this.#rules.get(delivery.queue)!.tries;
+        if (readingRules) delivery.isLastTry = delivery.attempt >= this.#rules.get(delivery.queue)!.tries;
         const isSuspect = delivery.isLastTry && (await this.#mayHaveCrashed(delivery));
         if (this.#held.has(lease)) this.#held.set(lease, isSuspect ? "suspect" : "plain");
         this.onExamined(isSuspect ? delivery : undefined);

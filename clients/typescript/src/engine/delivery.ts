@@ -1,19 +1,31 @@
 // The way from a message of a take to a Job.
 import type { Job } from "../job.js";
-import { parseObject } from "../json.js";
-import type { TakenMessage } from "../types.js";
+import { encode, parseObject } from "../json.js";
+import { RESERVED_HEADER, type Priority, type TakenMessage } from "../types.js";
+
+export const PROGRESS_BYTES_MAX = 1024;
 
 /** The part of a message that goes to the application's thread. */
 export interface Delivery extends Pick<Job, "id" | "key" | "queue" | "partition" | "offset" | "attempt"> {
     value: string | null;
     isBase64: boolean;
-    /** By the queue's rules. The Admission sets it. */
-    isLastTry: boolean;
+    /** By the queue's rules. For brokers before 0.5.0, the Admission sets it. */
+    isLastTry?: boolean;
+    addedAtMs: number;
+    headers?: [name: string, value: string][];
+    priority?: Priority;
+    keepsResult: boolean;
 }
 
-export function deliveryOf(message: TakenMessage): Delivery {
-    const lastHeader = (name: string) => message.headers.filter((header) => header.name === name).at(-1);
-    const id = lastHeader("x-opt-delivery-id") ?? lastHeader("x-opt-unique-id");
+export function deliveryOf(message: TakenMessage, keepsResult: boolean): Delivery {
+    let id, uniqueId, headers: Delivery["headers"];
+    for (const header of message.headers) {
+        const { name, value } = header;
+        if (name === "x-opt-delivery-id") id = header;
+        else if (name === "x-opt-unique-id") uniqueId = header;
+        else if (typeof value === "string" && !RESERVED_HEADER.test(name)) (headers ??= []).push([name, value]);
+    }
+    id ??= uniqueId;
     return {
         id: textOrHex(id?.value, id?.value_base64) || `${message.partition}-${message.offset}`,
         key: textOrHex(message.key, message.key_base64),
@@ -23,7 +35,11 @@ export function deliveryOf(message: TakenMessage): Delivery {
         attempt: message.delivery_count,
         value: message.value_base64 ?? message.value ?? null,
         isBase64: message.value_base64 !== undefined,
-        isLastTry: false,
+        isLastTry: message.is_last_try,
+        addedAtMs: message.timestamp_ms,
+        headers,
+        priority: message.priority,
+        keepsResult,
     };
 }
 
@@ -36,9 +52,18 @@ export class DeliveredJob implements Job {
     readonly partition: number;
     readonly offset: number;
     readonly attempt: number;
+    readonly isLastTry: boolean;
+    readonly addedAt: Date;
+    readonly headers: Record<string, string>;
+    readonly priority: Priority;
+    readonly #onProgress?: (text: string) => void;
     #controller?: AbortController; // made on demand, because it is costly
 
-    constructor(delivery: Delivery) {
+    constructor(
+        delivery: Delivery,
+        handlers: { find(name: string | null): { tries: number } },
+        onProgress?: (text: string) => void,
+    ) {
         this.id = delivery.id;
         [this.name, this.data] = nameAndData(delivery);
         this.key = delivery.key;
@@ -46,6 +71,15 @@ export class DeliveredJob implements Job {
         this.partition = delivery.partition;
         this.offset = delivery.offset;
         this.attempt = delivery.attempt;
+        this.isLastTry = delivery.isLastTry || this.attempt >= handlers.find(this.name).tries;
+        this.addedAt = new Date(delivery.addedAtMs);
+        this.headers = delivery.headers ? Object.fromEntries(delivery.headers) : {};
+        this.priority = delivery.priority ?? "normal";
+        this.#onProgress = onProgress;
+    }
+
+    get progress(): (value: unknown) => void {
+        return (value) => this.#onProgress?.(encode("The progress", value, PROGRESS_BYTES_MAX));
     }
 
     get signal(): AbortSignal {

@@ -16,7 +16,7 @@ import type { Routes } from "./routes.js";
 import { Settler, TIMEOUT_MS_FIRST, TIMEOUT_MS_MAX } from "./settler.js";
 import { ONLY_SLOT, Shortcut, SHORTCUT_LOCK_MS_MIN } from "./shortcut.js";
 import { Slots } from "./slots.js";
-import { ACCEPT, GIVE_BACK, type Verdict } from "./verdict.js";
+import { GIVE_BACK, KEEP_PLACE, type Verdict } from "./verdict.js";
 import { Watchdog } from "./watchdog.js";
 
 // Failed renewals and verdicts are repeated at this pace, because a new leader gives an overdue lock only one second.
@@ -27,7 +27,7 @@ const CLOSING_MS = 4000; // after the grace, for the aborts and the last verdict
 /** Fills a worker's slots, and follows each job from its take to its verdict. No handler can block its thread. */
 export class Dispatcher {
     readonly #plan: Plan;
-    readonly #slots: Slots;
+    readonly #slots = new Slots();
     readonly #shortcut?: Shortcut;
     readonly #held: Holdings;
     readonly #reporter: Reporter;
@@ -53,9 +53,9 @@ export class Dispatcher {
         private readonly post: (message: ToRunner) => void,
     ) {
         this.#plan = plan;
-        this.#slots = new Slots(plan.concurrency, slots);
+        this.#slots.attach(slots);
         this.#shortcut = shortcut && new Shortcut(shortcut);
-        this.#held = new Holdings(plan.concurrency, this.#slots);
+        this.#held = new Holdings(this.#slots);
         this.#reporter = new Reporter(post);
         const judge = (lease: Lease) => isolation.judge(this, lease, nowMs());
         this.#admission = new Admission(routes, judge, this.#onExamined.bind(this));
@@ -99,18 +99,22 @@ export class Dispatcher {
                 return this.#collectSuccesses(message.slots);
             case "ended":
                 return this.#onEnded(message.slot, message.verdict);
+            case "resize":
+                this.#slots.attach(message.slots);
+                this.#plan.concurrency = message.concurrency;
+                return this.#stepSoon();
             case "stop":
                 return this.#stop(message.graceEndsAt);
             case "shortcutEnded": {
                 const lease = this.#held.vacate(ONLY_SLOT);
                 if (message.error) this.#reporter.reportRepeated(unpack(message.error));
-                if (!message.isSettled) this.#settler.repeat(lease, ACCEPT);
-                return this.#onSettled(message.isSettled ? [lease] : [], message.taken);
+                if (message.unsettled) this.#settler.repeat(lease, message.unsettled);
+                return this.#onSettled(message.unsettled ? [] : [lease], message.taken);
             }
         }
     }
 
-    /** Negative after a request that has taken jobs although some of its verdicts have failed. */
+    /** Negative after a lowered concurrency, or if a request has taken jobs although some of its verdicts have failed. */
     get #free(): number {
         return this.#plan.concurrency - this.#held.all.size - this.#reserved;
     }
@@ -127,6 +131,7 @@ export class Dispatcher {
         this.#collectSuccesses(this.#held.bySlot.keys());
         this.#watchHandlers(now);
         this.isolation.tick(now);
+        this.#held.readProgress();
         this.#renewer.tick(this.#held.all, now);
         this.#settler.tick(this.#mayRefill);
         this.#stepSoon();
@@ -172,7 +177,7 @@ export class Dispatcher {
     async #take(): Promise<void> {
         if (!this.#admission.isEmpty) return;
         const isSingle = this.isolation.isActive;
-        this.#reserved = this.isolation.grantTake(this, Math.min(this.#free, BATCH_MAX));
+        this.#reserved = this.isolation.grantTake(this, Math.min(this.#free, BATCH_MAX), nowMs());
         if (this.#reserved === 0) return;
         const { taken, error, retryAfterMs } = await this.routes.take(this.#reserved);
         this.#reserved = 0;
@@ -214,9 +219,12 @@ export class Dispatcher {
     }
 
     #handOver(leases: Lease[]): void {
+        // The concurrency may have been lowered during the take.
+        const room = Math.max(this.#plan.concurrency - this.#held.bySlot.size, 0);
+        for (const lease of leases.splice(room)) this.#settler.add(lease, KEEP_PLACE);
         const [first] = leases;
         if (!first) return;
-        const isPlain = !first.isRenewing && !first.delivery.isLastTry && this.#mayRefill;
+        const isPlain = this.#slots.count === 1 && !first.isRenewing && !first.delivery.isLastTry && this.#mayRefill;
         if (this.#shortcut && isPlain && Math.min(first.lockMs, this.#admission.lockMs) >= SHORTCUT_LOCK_MS_MIN) {
             this.#held.place(first);
             this.#shortcut.open();
@@ -235,7 +243,8 @@ export class Dispatcher {
     /** The slots are only hints: a tick may have collected a success before its message. */
     #collectSuccesses(slots: Iterable<number>): void {
         for (const slot of slots) {
-            if (this.#slots.hasSucceeded(slot)) this.#onEnded(slot, ACCEPT);
+            const { success } = this.#slots.at(slot);
+            if (success) this.#onEnded(slot, success);
         }
     }
 
@@ -251,7 +260,7 @@ export class Dispatcher {
     }
 
     #onRenewed(lease: Lease): void {
-        if (lease.slot !== undefined) this.#slots.noteLock(lease.slot, lease);
+        if (lease.slot !== undefined) this.#slots.at(lease.slot).noteLock(lease);
         this.#stepSoon();
     }
 

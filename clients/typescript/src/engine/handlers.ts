@@ -1,27 +1,46 @@
 import { types } from "node:util";
 
+import { checkWait } from "../checks.js";
+import { KontikiError } from "../errors.js";
+import { around, type Hook } from "../hooks.js";
 import { Reject, Retry, Snooze, type Job } from "../job.js";
-import { UnknownName } from "../worker-errors.js";
-import { reasonOf } from "./reason.js";
+import { encode } from "../json.js";
+import { ResultLost, UnknownName } from "../worker-errors.js";
+import { DeliveredJob, type Delivery } from "./delivery.js";
+import { firstLineOf, reasonOf } from "./reason.js";
 import type { UnknownNames } from "./unknown-names.js";
-import { ACCEPT, failure, GIVE_BACK, snooze, type Verdict } from "./verdict.js";
+import {
+    ACCEPT,
+    acceptWith,
+    acceptWithoutResult,
+    failure,
+    GIVE_BACK,
+    RESULT_BYTES_MAX,
+    snooze,
+    type Verdict,
+} from "./verdict.js";
 import type { WorkerLog } from "./worker-log.js";
 
 export interface Handler {
     work: (job: Job) => unknown;
     tries: number;
     timeoutMs: number;
+    backoffMs?: number | ((job: Job, error: unknown) => number | undefined);
 }
 
 /** Runs the application's functions on its own thread, and turns their ends into verdicts. */
 export class Handlers {
     readonly #byName = new Map<string | null, Handler>();
     readonly #missing: Handler = { work: (job) => this.#refuse(job), tries: Infinity, timeoutMs: Infinity };
+    readonly #hooks: Hook[];
 
     constructor(
         private readonly log: WorkerLog,
         private readonly unknownNames: UnknownNames,
-    ) {}
+        hooks: Hook[] = [],
+    ) {
+        this.#hooks = hooks.filter((hook) => hook.aroundRun !== undefined);
+    }
 
     get isEmpty(): boolean {
         return this.#byName.size === 0;
@@ -35,32 +54,71 @@ export class Handlers {
             throw new TypeError(`The handler of '${name}' is a generator, so a call would not run it. Make it async.`);
         }
         if (this.#byName.has(name)) throw new TypeError(`The name '${name}' has a handler already.`);
-        this.#byName.set(name, handler);
+        const { work } = handler;
+        const withHooks = (job: Job) =>
+            around(
+                this.#hooks,
+                (hook, next) => hook.aroundRun?.(job, next),
+                () => work(job),
+            );
+        this.#byName.set(name, this.#hooks.length > 0 ? { ...handler, work: withHooks } : handler);
     }
 
-    find(job: Job): Handler {
-        return this.#byName.get(job.name) ?? this.#byName.get("*") ?? this.#missing;
+    find(name: string | null): Handler {
+        return this.#byName.get(name) ?? this.#byName.get("*") ?? this.#missing;
     }
 
     /** Never rejects. */
-    async run({ work, tries }: Handler, job: Job, isLastOfQueue: boolean): Promise<Verdict> {
+    async run({ work, tries, backoffMs }: Handler, job: Job, keepsResult: boolean): Promise<Verdict> {
         try {
-            await work(job);
-            return ACCEPT;
+            const result = await work(job);
+            return keepsResult ? this.#accept(job, result) : ACCEPT;
         } catch (error) {
             if (job.signal.aborted) return GIVE_BACK; // the abort was reported, and has chosen the real verdict
             if (error instanceof Snooze) return snooze(error.waitMs);
             const isLast = error instanceof Reject || job.attempt >= tries;
             const reason = reasonOfFailure(error);
-            this.log.failed(job, error, reason, isLast || isLastOfQueue);
-            return failure(reason, { isLast, waitMs: error instanceof Retry ? error.waitMs : undefined });
+            const isDead = isLast || job.isLastTry;
+            this.log.failed(job, error, reason, isDead);
+            if (error instanceof Retry) return failure(reason, { isLast, waitMs: error.waitMs });
+            return failure(reason, { isLast, waitMs: isDead ? undefined : this.#waitMs(backoffMs, job, error) });
+        }
+    }
+
+    /** Rejects with the handler's error. */
+    async runInline(delivery: Delivery, onProgress: (text: string) => void): Promise<Verdict> {
+        const job = new DeliveredJob(delivery, this, onProgress);
+        const handler = this.find(job.name);
+        if (handler === this.#missing) throw new UnknownName(noHandlerFor(job));
+        return this.#accept(job, await handler.work(job));
+    }
+
+    #accept(job: Job, result: unknown): Verdict {
+        if (result === undefined || result === null) return ACCEPT;
+        try {
+            return acceptWith(encode("The result", result, RESULT_BYTES_MAX));
+        } catch (cause) {
+            const problem = `The result cannot be stored: ${firstLineOf(cause)}`;
+            this.log.report(new ResultLost(problem, { cause }), job);
+            return acceptWithoutResult(problem);
+        }
+    }
+
+    #waitMs(backoffMs: Handler["backoffMs"], job: Job, error: unknown): number | undefined {
+        if (typeof backoffMs !== "function") return backoffMs;
+        try {
+            const waitMs = backoffMs(job, error) ?? undefined;
+            return waitMs === undefined ? undefined : checkWait("Its value", waitMs);
+        } catch (cause) {
+            const problem = `backoffMs has failed, so the queue's back-off counts: ${firstLineOf(cause)}`;
+            this.log.report(new KontikiError(problem, { cause }), job);
+            return undefined;
         }
     }
 
     #refuse(job: Job): never {
-        if (job.name === null) throw new UnknownName("This worker has no handler for jobs without a name.");
-        const problem = `This worker has no handler for the name '${job.name}'.`;
-        const wait = this.unknownNames.waitFor(job.name);
+        const problem = noHandlerFor(job);
+        const wait = job.name !== null && this.unknownNames.waitFor(job.name);
         if (!wait) throw new UnknownName(problem);
         if (wait.isFirst) {
             const seconds = this.unknownNames.patienceMs / 1000;
@@ -68,6 +126,10 @@ export class Handlers {
         }
         throw new Snooze(wait.ms);
     }
+}
+
+function noHandlerFor({ name }: Job): string {
+    return `This worker has no handler for ${name === null ? "jobs without a name" : `the name '${name}'`}.`;
 }
 
 function reasonOfFailure(error: unknown): string {

@@ -8,14 +8,9 @@ import type { Slots } from "./slots.js";
 export class Holdings {
     readonly all = new Set<Lease>();
     readonly bySlot = new Map<number, Lease>();
-    readonly #emptySlots: number[];
+    readonly #emptySlots: number[] = []; // of those that were used before
 
-    constructor(
-        count: number,
-        private readonly slots: Slots,
-    ) {
-        this.#emptySlots = Array.from({ length: count }, (_, slot) => slot);
-    }
+    constructor(private readonly slots: Slots) {}
 
     get unsettled(): Lease[] {
         return [...this.all].filter((lease) => !lease.isSettled);
@@ -24,13 +19,18 @@ export class Holdings {
     /** Whether a handler is within its timeout. One with a lost lock may be. */
     hasHandlerInTime(now: number): boolean {
         return [...this.bySlot].some(
-            ([slot, { stuckAt }]) => this.slots.timesOutAt(slot) !== undefined || (now < stuckAt && stuckAt < Infinity),
+            ([slot, { stuckAt }]) =>
+                this.slots.at(slot).timesOutAt !== undefined || (now < stuckAt && stuckAt < Infinity),
         );
     }
 
     busySince(now: number): number {
         const running = [...this.bySlot.values()].filter((lease) => !lease.isStuck(now));
         return running.reduce((oldest, lease) => Math.min(oldest, lease.startedAt), Infinity);
+    }
+
+    readProgress(): void {
+        for (const [slot, lease] of this.bySlot) lease.progress = this.slots.at(slot).progress ?? lease.progress;
     }
 
     add(taken: Taken): Lease {
@@ -41,11 +41,11 @@ export class Holdings {
 
     /** Gives the lease a slot. */
     place(lease: Lease): number {
-        lease.slot = this.#emptySlots.pop();
-        assert(lease.slot !== undefined, "A take has brought more jobs than there are slots.");
+        lease.slot = this.#emptySlots.pop() ?? this.bySlot.size;
+        assert(lease.slot < this.slots.count, "A take has brought more jobs than there are slots.");
         lease.startedAt = nowMs();
         this.bySlot.set(lease.slot, lease);
-        this.slots.noteLock(lease.slot, lease);
+        this.slots.at(lease.slot).noteLock(lease);
         return lease.slot;
     }
 
@@ -56,7 +56,7 @@ export class Holdings {
     }
 
     vacate(slot: number): Lease {
-        this.slots.reset(slot);
+        this.slots.at(slot).reset();
         return this.#remove(slot);
     }
 

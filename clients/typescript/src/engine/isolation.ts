@@ -1,6 +1,6 @@
 import { jittered } from "../clock.js";
 import type { Lease } from "./lease.js";
-import { snooze, type Verdict } from "./verdict.js";
+import { KEEP_PLACE, snooze, type Verdict } from "./verdict.js";
 
 const SINGLE_TAKES = 3; // a suspect that was given back may come behind other jobs
 const GIVEN_BACK_MAX = 1000; // then the oldest is forgotten
@@ -35,8 +35,8 @@ export class Isolation {
     }
 
     /**
-     * A crash would cost a waiting suspect its try, so it is given back. But behind a backlog it would then never come
-     * alone. So when it comes again it waits for the other jobs' ends, unless another suspect waits.
+     * A crash would cost a waiting suspect its try, so it is given back, and keeps its place. An older broker puts it
+     * behind the backlog, where it would never come alone. So there it waits when it comes again, unless another one does.
      */
     judge(member: Member, suspect: Lease, now: number): "start" | "wait" | Verdict {
         if (this.#jobsAtRisk() === 1) {
@@ -52,8 +52,9 @@ export class Isolation {
         this.#singleTakes.set(member, SINGLE_TAKES);
         if (!this.#chosen || this.#chosen.isDecided || this.#chosen.isStuck(now)) {
             this.#drain = { beganAt: now, limitMs };
-            if (waitedMs !== undefined) this.#chosen = suspect;
+            if (waitedMs !== undefined && !suspect.canKeepPlace) this.#chosen = suspect;
         }
+        if (suspect.canKeepPlace) return KEEP_PLACE;
         return suspect === this.#chosen ? "wait" : snooze(GIVE_BACK_WAIT_MS);
     }
 
@@ -66,10 +67,11 @@ export class Isolation {
     }
 
     /** The number of jobs that a worker with free slots may take now. It must then send that take. */
-    grantTake(member: Member, free: number): number {
+    grantTake(member: Member, free: number, now: number): number {
         if (!this.isActive) return free;
         const left = this.#singleTakes.get(member);
         if (left === undefined || this.#jobsAtRisk() > 0) return 0;
+        this.#drain.beganAt = now; // the take may bring another job, which must end first
         if (left > 1) this.#singleTakes.set(member, left - 1);
         else this.end(member);
         return 1;

@@ -20,9 +20,13 @@ export class Lease implements Taken {
     readonly delivery: Delivery;
     readonly receipt: string;
     readonly lockMs: number;
+    /** Brokers before 0.5.0 put a job that is given back behind the backlog. */
+    readonly canKeepPlace: boolean;
     renewedAt: number;
     isRenewing = false;
     isLost = false;
+    progress?: string;
+    sentProgress?: string;
 
     /** Set while the Runner has the job. */
     slot?: number;
@@ -42,6 +46,7 @@ export class Lease implements Taken {
         this.delivery = taken.delivery;
         this.receipt = taken.receipt;
         this.lockMs = taken.lockMs;
+        this.canKeepPlace = taken.delivery.isLastTry !== undefined;
         this.renewedAt = taken.renewedAt;
     }
 

@@ -28,7 +28,8 @@ export interface Opening {
 export type ToDispatcher =
     | { type: "succeeded"; slots: number[] }
     | { type: "ended"; slot: number; verdict: Verdict }
-    | { type: "shortcutEnded"; isSettled: boolean; taken: Taken[]; error?: PackedError }
+    | { type: "shortcutEnded"; unsettled?: Verdict; taken: Taken[]; error?: PackedError }
+    | { type: "resize"; concurrency: number; slots: SharedArrayBuffer }
     | { type: "token"; token: string }
     | { type: "noToken"; reason: string }
     | { type: "stop"; graceEndsAt: number };

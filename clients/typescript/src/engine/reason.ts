@@ -15,6 +15,11 @@ export function reasonOf(error: unknown): string {
     }
 }
 
+/** Never throws. */
+export function firstLineOf(error: unknown): string {
+    return reasonOf(error).split("\n", 1).join();
+}
+
 /** Gives one line, and adds the errors in it to `seen`. */
 export function summaryOf(error: unknown, seen = new Set<unknown>()): string {
     if (seen.has(error) || seen.size >= ERRORS_MAX) return "";

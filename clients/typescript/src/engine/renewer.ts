@@ -1,4 +1,4 @@
-import { isFinal, NO_QUEUE } from "../errors.js";
+import { isFinal, KontikiError, NO_QUEUE } from "../errors.js";
 import { LockLost } from "../worker-errors.js";
 import { batchesBy, type Batch } from "./batches.js";
 import type { Lease } from "./lease.js";
@@ -6,6 +6,8 @@ import type { Reporter } from "./reporter.js";
 import type { Routes } from "./routes.js";
 
 const TIMEOUT_MS_MAX = 15_000;
+const PAUSE_MS_MAX = 4000; // only a renewal tells the worker that a job is cancelled
+const PROGRESS_PAUSE_MS = 500;
 
 /** Renews a lock until its verdict is answered, because the verdict may be stuck at a silent broker. */
 export class Renewer {
@@ -16,17 +18,27 @@ export class Renewer {
         private readonly onLost: (lease: Lease, error: LockLost) => void,
     ) {}
 
-    /** Renews all locks of a queue once a third of one has passed. A failed renewal is due at the next tick. */
+    /** Renews all locks of a queue once one is due. A failed renewal is due at the next tick. */
     tick(leases: Iterable<Lease>, now: number): void {
         const held = [...leases].filter((lease) => !(lease.isRenewing || lease.isLost || lease.isSettled));
-        for (const batch of batchesBy(held, (lease) => `${lease.delivery.queue} ${lease.lockMs}`)) {
-            if (batch.some((lease) => now >= lease.renewedAt + lease.lockMs / 3)) void this.#renew(batch, now);
+        for (const batch of batchesBy(
+            held,
+            (lease) => `${lease.delivery.queue} ${lease.lockMs}`,
+            (lease) => lease.progress?.length ?? 0,
+        )) {
+            if (batch.some((lease) => now >= lease.renewedAt + pauseMsOf(lease))) void this.#renew(batch, now);
         }
     }
 
     async #renew(leases: Batch<Lease>, sentAt: number): Promise<void> {
-        for (const lease of leases) lease.isRenewing = true;
-        const reply = await this.routes.extend(leases, Math.min(leases[0].lockMs / 6, TIMEOUT_MS_MAX));
+        for (const lease of leases) {
+            lease.isRenewing = true;
+            lease.sentProgress = lease.progress;
+        }
+        const reply = await this.routes.extend(leases, Math.min(leases[0].lockMs / 6, TIMEOUT_MS_MAX), (error) => {
+            const need = error.status === 400 ? "It needs Kontiki 0.5.0 at feature level 10." : error.message;
+            this.reporter.report(new KontikiError(`The progress of jobs is not shown. ${need}`, error));
+        });
         for (const lease of leases) {
             lease.isRenewing = false;
             const error = reply.refusalOf(lease);
@@ -38,8 +50,13 @@ export class Renewer {
                 lease.isLost = true;
                 this.onLost(lease, new LockLost(error.message, error));
             } else {
+                lease.sentProgress = undefined;
                 this.reporter.reportRepeated(error);
             }
         }
     }
+}
+
+function pauseMsOf({ lockMs, progress, sentProgress }: Lease): number {
+    return Math.min(lockMs / 3, progress === sentProgress ? PAUSE_MS_MAX : PROGRESS_PAUSE_MS);
 }

@@ -1,17 +1,18 @@
 import { nowMs } from "../clock.js";
-import { errorIn, type KontikiError, type Problem } from "../errors.js";
+import { errorIn, isAboutBody, type KontikiError, type Problem } from "../errors.js";
+import { lookupOf } from "../job-lookup.js";
 import type { Answer, Transport } from "../transport.js";
 import type { JobInfo, QueueInfo, TakenMessage } from "../types.js";
 import type { Batch } from "./batches.js";
 import { deliveryOf, type Delivery } from "./delivery.js";
-import type { Taken } from "./lease.js";
+import type { Lease, Taken } from "./lease.js";
 import type { Verdict } from "./verdict.js";
 
 // A take whose answer is not read costs its jobs a try. So a stop waits for the last take, which must be short.
 const TAKE_WAIT_MS = 2000;
 const LOCK_MS_MIN = 1000; // a queue of SQS can have less, which is too short to renew
 const LOCK_MS_USUAL = 30_000;
-const NAMELESS_MS = 60_000;
+const FALLBACK_MS = 60_000; // then a field that a broker has refused is sent again
 
 export interface Decision {
     lease: Taken;
@@ -29,6 +30,7 @@ export interface Reply {
 interface Fields {
     messages?: TakenMessage[];
     lock_ms?: number;
+    keeps_results?: boolean;
     failed?: string[];
     problems?: Problem[];
 }
@@ -38,6 +40,7 @@ export class Routes {
     #lock = ""; // a parameter, unless the queue's own lock serves
     #takeTimeoutMs = 5000;
     #namelessUntil = 0;
+    #withoutProgressUntil = 0;
 
     constructor(
         readonly transport: Transport,
@@ -55,9 +58,8 @@ export class Routes {
         return this.transport.attempt({ method: "GET", path: `/api/queues/${queue}` }, timeoutMs);
     }
 
-    show({ queue, partition, offset }: Delivery, timeoutMs: number): Promise<Answer<JobInfo>> {
-        const path = `/api/queues/${queue}/job?partition=${partition}&offset=${offset}`;
-        return this.transport.attempt({ method: "GET", path }, timeoutMs);
+    show(delivery: Delivery, timeoutMs: number): Promise<Answer<JobInfo>> {
+        return this.transport.attempt(lookupOf(delivery.queue, delivery), timeoutMs);
     }
 
     take(count: number): Promise<Reply> {
@@ -71,22 +73,33 @@ export class Routes {
         for (const { lease, verdict } of decisions) {
             const { kind, reason, wait } = verdict;
             body[kind] ??= [];
-            body[kind].push(reason || wait ? { receipt: lease.receipt, reason, wait } : lease.receipt);
+            body[kind].push(reason || wait ? { receipt: lease.receipt, reason, wait } : entryOf(lease, verdict));
         }
         const path = `${pathOf(decisions[0].lease)}/next?max=${decisions.length}${this.#lock}`;
         return this.#postNamed(path, body, this.#takeTimeoutMs);
     }
 
-    /** The decisions are of one queue, and have equal verdicts. */
+    /** The decisions are of one queue, and have the same kind, reason and wait. */
     settle(decisions: Batch<Decision>, timeoutMs: number): Promise<Reply> {
         const { kind, reason, wait } = decisions[0].verdict;
         const path = `${pathOf(decisions[0].lease)}/${kind.replace("_", "-")}${wait ? `?wait=${wait}` : ""}`;
-        return this.#post(path, { receipts: decisions.map(({ lease }) => lease.receipt), reason }, timeoutMs);
+        return this.#post(
+            path,
+            { receipts: decisions.map(({ lease, verdict }) => entryOf(lease, verdict)), reason },
+            timeoutMs,
+        );
     }
 
     /** The leases are of one queue, and have the same length of lock. */
-    extend(leases: Batch<Taken>, timeoutMs: number): Promise<Reply> {
+    async extend(leases: Batch<Lease>, timeoutMs: number, onNoProgress: (error: KontikiError) => void): Promise<Reply> {
         const path = `${pathOf(leases[0])}/extend?lock=${leases[0].lockMs}ms`;
+        if (nowMs() >= this.#withoutProgressUntil && leases.some(({ progress }) => progress)) {
+            const receipts = leases.map(({ receipt, progress }) => ({ receipt, progress }));
+            const reply = await this.#post(path, { receipts }, timeoutMs);
+            if (!reply.error || !isAboutBody(reply.error)) return reply;
+            this.#withoutProgressUntil = nowMs() + FALLBACK_MS;
+            onNoProgress(reply.error);
+        }
         return this.#post(path, { receipts: leases.map((lease) => lease.receipt) }, timeoutMs);
     }
 
@@ -95,7 +108,7 @@ export class Routes {
         if (nowMs() >= this.#namelessUntil) {
             const reply = await this.#post(`${path}&worker=${this.worker}`, body, timeoutMs);
             if (reply.error?.status !== 400 || !reply.error.message.includes('"worker"')) return reply;
-            this.#namelessUntil = nowMs() + NAMELESS_MS;
+            this.#namelessUntil = nowMs() + FALLBACK_MS;
         }
         return this.#post(path, body, timeoutMs);
     }
@@ -104,11 +117,11 @@ export class Routes {
         const renewedAt = nowMs();
         const answer = await this.transport.attempt<Fields>({ method: "POST", path, body }, timeoutMs);
         const { fields, error } = answer;
-        const { messages = [], lock_ms = LOCK_MS_USUAL, failed, problems = [] } = fields ?? {};
+        const { messages = [], lock_ms = LOCK_MS_USUAL, keeps_results = false, failed, problems = [] } = fields ?? {};
         const refused = new Map(problems.map((problem, index) => [failed?.[index], errorIn(problem)]));
         return {
             taken: messages.map((message) => ({
-                delivery: deliveryOf(message),
+                delivery: deliveryOf(message, keeps_results),
                 receipt: message.receipt,
                 lockMs: lock_ms,
                 renewedAt,
@@ -118,6 +131,10 @@ export class Routes {
             refusalOf: (lease) => (failed ? refused.get(lease.receipt) : error),
         };
     }
+}
+
+function entryOf({ receipt }: Taken, { result, result_error, keep_place }: Verdict): unknown {
+    return (result ?? result_error ?? keep_place) ? { receipt, result, result_error, keep_place } : receipt;
 }
 
 function pathOf({ delivery }: Taken): string {

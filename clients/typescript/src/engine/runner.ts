@@ -13,12 +13,12 @@ import { SharedThread, type Link } from "./shared-thread.js";
 import { ONLY_SLOT, Shortcut, SHORTCUT_LOCK_MS_MIN } from "./shortcut.js";
 import { Slots } from "./slots.js";
 import { startInTurn } from "./turns.js";
-import { ACCEPT, GIVE_BACK, TIMEOUT_REASON, type Verdict } from "./verdict.js";
+import { GIVE_BACK, TIMEOUT_REASON, type Verdict } from "./verdict.js";
 import type { WorkerLog } from "./worker-log.js";
 
 /** The half of a worker on the application's thread. It runs the jobs that its Dispatcher hands over. */
 export class Runner {
-    readonly #slots: Slots;
+    readonly #slots = new Slots();
     readonly #shortcut?: Shortcut;
     readonly #routes: Routes; // for the shortcut
 
@@ -35,7 +35,6 @@ export class Runner {
         private readonly handlers: Handlers,
         readonly log: WorkerLog,
     ) {
-        this.#slots = new Slots(plan.concurrency);
         if (Shortcut.serves(plan)) this.#shortcut = new Shortcut();
         const token = typeof settings.token === "function" ? () => this.#token : settings.token;
         this.#routes = new Routes(new Transport({ ...settings, token }), plan.queues, plan.name);
@@ -69,6 +68,11 @@ export class Runner {
         this.log.stopping(this.#running.size, isBySignal);
     }
 
+    resize(concurrency: number): void {
+        this.plan.concurrency = concurrency;
+        this.#link?.post({ type: "resize", concurrency, slots: this.#slots.growTo(concurrency) });
+    }
+
     endGrace(): void {
         this.#link?.post({ type: "stop", graceEndsAt: nowMs() });
     }
@@ -80,7 +84,7 @@ export class Runner {
             plan: this.plan,
             settings,
             asksForTokens,
-            slots: this.#slots.memory,
+            slots: this.#slots.growTo(this.plan.concurrency),
             shortcut: this.#shortcut?.memory,
         };
     }
@@ -96,7 +100,7 @@ export class Runner {
                 this.#routes.useLock(message.taken.lockMs);
                 return startInTurn(() => void this.#runByShortcut(this.#shortcut!, message.taken), nowMs());
             case "isolating":
-                return this.log.isolating(new DeliveredJob(message.delivery));
+                return this.log.isolating(new DeliveredJob(message.delivery, this.handlers));
             case "abort": {
                 const job = this.#running.get(message.slot);
                 return job && DeliveredJob.abort(job, unpack(message.error));
@@ -122,24 +126,26 @@ export class Runner {
     }
 
     async #runJob(slot: number, delivery: Delivery): Promise<Verdict> {
-        const job = new DeliveredJob(delivery);
-        const handler = this.handlers.find(job);
-        if (this.#isStopping || !this.#slots.start(slot, nowMs(), handler.timeoutMs, job.attempt >= handler.tries)) {
+        const job = new DeliveredJob(delivery, this.handlers, (progress) => {
+            if (this.#running.get(slot) === job) this.#slots.at(slot).noteProgress(progress);
+        });
+        const handler = this.handlers.find(job.name);
+        if (this.#isStopping || !this.#slots.at(slot).start(nowMs(), job.attempt, handler)) {
             return GIVE_BACK;
         }
         this.#running.set(slot, job);
-        const verdict = await this.handlers.run(handler, job, delivery.isLastTry);
+        const verdict = await this.handlers.run(handler, job, delivery.keepsResult);
         this.#running.delete(slot);
         return verdict;
     }
 
     #finish(slot: number, verdict: Verdict): void {
-        if (verdict === ACCEPT && this.#slots.succeed(slot)) {
+        if (this.#slots.at(slot).succeed(verdict)) {
             // The successes of one turn of the event loop share a message.
             if (this.#succeeded.push(slot) > 1) return;
             setImmediate(() => this.#link?.post({ type: "succeeded", slots: this.#succeeded.splice(0) }));
         } else {
-            this.#slots.end(slot);
+            this.#slots.at(slot).end();
             this.#link?.post({ type: "ended", slot, verdict });
         }
     }
@@ -149,14 +155,20 @@ export class Runner {
         for (;;) {
             const verdict = await this.#runJob(ONLY_SLOT, lease.delivery);
             // The handler of another worker could block the event loop while the answer is unread.
-            const goesOn = verdict === ACCEPT && shortcut.isOpen && !this.#isStopping && this.#link?.isOnlyWorker();
-            if (!goesOn || !this.#slots.end(ONLY_SLOT)) return this.#finish(ONLY_SLOT, verdict);
+            const goesOn =
+                verdict.kind === "accept" && shortcut.isOpen && !this.#isStopping && this.#link?.isOnlyWorker();
+            if (!goesOn || !this.#slots.at(ONLY_SLOT).end()) return this.#finish(ONLY_SLOT, verdict);
             const reply = await this.#routes.settleAndTake([{ lease, verdict }]);
             const refusal = reply.refusalOf(lease);
             const [next] = reply.taken;
             if (refusal || !next || !isPlain(next) || !shortcut.moveOn(next, this.#slots)) {
                 const error = refusal && !isFinal(refusal) ? pack(refusal) : undefined;
-                return this.#link?.post({ type: "shortcutEnded", isSettled: !refusal, taken: reply.taken, error });
+                return this.#link?.post({
+                    type: "shortcutEnded",
+                    unsettled: refusal && verdict,
+                    taken: reply.taken,
+                    error,
+                });
             }
             lease = next;
         }
@@ -164,9 +176,9 @@ export class Runner {
 
     #report(error: KontikiError, delivery: Delivery | undefined): void {
         if (!delivery) return this.log.report(error);
-        const job = new DeliveredJob(delivery);
+        const job = new DeliveredJob(delivery, this.handlers);
         if (!(error instanceof HandlerTimeout)) return this.log.report(error, job);
-        this.log.failed(job, error, TIMEOUT_REASON, delivery.isLastTry || job.attempt >= this.handlers.find(job).tries);
+        this.log.failed(job, error, TIMEOUT_REASON, job.isLastTry);
     }
 
     async #sendToken(): Promise<void> {

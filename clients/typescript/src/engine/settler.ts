@@ -1,9 +1,10 @@
-import { isFinal } from "../errors.js";
+import { isAboutBody, isFinal, type KontikiError } from "../errors.js";
+import { ResultLost } from "../worker-errors.js";
 import { batchesBy } from "./batches.js";
 import type { Lease, Taken } from "./lease.js";
 import type { Reporter } from "./reporter.js";
 import type { Decision, Reply, Routes } from "./routes.js";
-import type { Verdict } from "./verdict.js";
+import { ACCEPT, acceptWithoutResult, GIVE_BACK, type Verdict } from "./verdict.js";
 
 const REQUESTS_USUAL = 2;
 export const TIMEOUT_MS_FIRST = 2000;
@@ -12,6 +13,7 @@ export const TIMEOUT_MS_MAX = 16_000; // a broker needs 10 s to say which receip
 interface Entry extends Decision {
     lease: Lease;
     timeoutMs: number;
+    needsOwnRequest?: boolean;
 }
 
 /**
@@ -56,17 +58,16 @@ export class Settler {
     #sendNew(mayTake: boolean): void {
         const entries = this.#new.splice(0);
         if (mayTake && this.routes.queues.length === 1 && entries.every(({ lease }) => lease.slot === undefined)) {
-            for (const batch of batchesBy(entries, () => "")) void this.#read(batch, this.routes.settleAndTake(batch));
+            for (const batch of batchesBy(entries, () => "", charactersOf)) {
+                void this.#read(batch, this.routes.settleAndTake(batch));
+            }
         } else {
             this.#sendAlone(entries);
         }
     }
 
     #sendAlone(entries: Entry[]): void {
-        for (const batch of batchesBy(
-            entries,
-            ({ lease, verdict }) => lease.delivery.queue + JSON.stringify(verdict),
-        )) {
+        for (const batch of batchesBy(entries, keyOf, charactersOf)) {
             void this.#read(batch, this.routes.settle(batch, Math.max(...batch.map((entry) => entry.timeoutMs))));
         }
     }
@@ -76,16 +77,39 @@ export class Settler {
         const reply = await request;
         this.#requests -= 1;
         const settled = [];
-        for (const { lease, verdict, timeoutMs } of entries) {
+        for (const entry of entries) {
+            const { lease, verdict, timeoutMs } = entry;
             const error = reply.refusalOf(lease);
-            if (error && !isFinal(error)) {
+            if (isAboutBody(error) && entries.length > 1) {
+                this.#failed.push({ ...entry, needsOwnRequest: true });
+            } else if (isAboutBody(error) && verdict.keep_place) {
+                this.#failed.push({ ...entry, verdict: GIVE_BACK });
+            } else if (error && isAboutBody(error) && (verdict.result ?? verdict.result_error)) {
+                this.#failed.push({ ...entry, verdict: this.#withoutResult(entry, error) });
+            } else if (error && !isFinal(error)) {
                 this.reporter.reportRepeated(error);
-                this.#failed.push({ lease, verdict, timeoutMs: Math.min(2 * timeoutMs, TIMEOUT_MS_MAX) });
-                continue;
+                this.#failed.push({ ...entry, timeoutMs: Math.min(2 * timeoutMs, TIMEOUT_MS_MAX) });
+            } else {
+                if (error && !lease.abortVerdict) this.reporter.report(error, lease);
+                settled.push(lease);
             }
-            if (error && !lease.abortVerdict) this.reporter.report(error, lease);
-            settled.push(lease);
         }
         this.onReply(settled, reply.taken);
     }
+
+    /** A refused result must not make its job run again. */
+    #withoutResult({ lease, verdict }: Entry, refusal: KontikiError): Verdict {
+        if (verdict.result === undefined) return ACCEPT;
+        const problem = `The result was refused: ${refusal.message}`;
+        this.reporter.report(new ResultLost(problem, refusal), lease);
+        return acceptWithoutResult(problem);
+    }
+}
+
+function keyOf({ lease, verdict: { kind, wait, reason } }: Entry): string {
+    return `${lease.delivery.queue} ${kind} ${wait} ${reason}`;
+}
+
+function charactersOf({ verdict: { result, result_error, reason }, needsOwnRequest }: Entry): number {
+    return needsOwnRequest ? Infinity : (result ?? result_error ?? reason ?? "").length;
 }

@@ -47,8 +47,8 @@ export class Shortcut {
         const json = JSON.stringify(taken);
         if (3 * json.length > JOB_BYTES_MAX || this.#changeIfOpen(State.Writing) !== State.Open) return false;
         this.#words[Word.Length] = this.#job.write(json);
-        slots.reset(ONLY_SLOT);
-        slots.noteLock(ONLY_SLOT, taken);
+        slots.at(ONLY_SLOT).reset();
+        slots.at(ONLY_SLOT).noteLock(taken);
         Atomics.store(this.#words, Word.State, State.Open);
         return true;
     }

@@ -1,4 +1,11 @@
+import { PROGRESS_BYTES_MAX } from "./delivery.js";
+import type { Handler } from "./handlers.js";
 import type { Taken } from "./lease.js";
+import { acceptWith, failure, TIMEOUT_REASON, type Verdict } from "./verdict.js";
+
+const READS_MAX = 1000; // of a progress that the handler changes meanwhile
+const HEAD_BYTES = 64;
+const SLOT_BYTES = HEAD_BYTES + PROGRESS_BYTES_MAX;
 
 const enum State {
     Waiting,
@@ -9,82 +16,149 @@ const enum State {
     Aborted,
 }
 
-/**
- * The state of each handler, in memory that both threads share. So the Dispatcher sees a start or a success without a
- * message, also while the next handler blocks the application's thread. Of an end and an abort, the first counts.
- */
-export class Slots {
-    readonly #timeouts: Float64Array;
-    readonly #lockEnds: Float64Array;
-    readonly #states: Int32Array;
-    readonly #lastTries: Uint8Array;
+const enum Word {
+    State,
+    IsLastTry,
+    TextBytes,
+    /** Counts the changes of the text. It is odd while the text is no whole progress. */
+    Version,
+}
 
-    constructor(
-        count: number,
-        readonly memory = new SharedArrayBuffer(count * (8 + 8 + 4 + 1)),
-    ) {
-        this.#timeouts = new Float64Array(memory, 0, count);
-        this.#lockEnds = new Float64Array(memory, count * 8, count);
-        this.#states = new Int32Array(memory, count * (8 + 8), count);
-        this.#lastTries = new Uint8Array(memory, count * (8 + 8 + 4), count);
+const enum Time {
+    Timeout,
+    LockEnd,
+    /** NaN stands for the queue's back-off. */
+    Backoff,
+}
+
+/** The slots of a worker. Each thread has its own views of them. Their number only grows. */
+export class Slots {
+    readonly #slots: Slot[] = [];
+
+    get count(): number {
+        return this.#slots.length;
+    }
+
+    at(index: number): Slot {
+        return this.#slots[index]!;
+    }
+
+    /** Gives the memory of the new slots, which the other thread must attach. */
+    growTo(count: number): SharedArrayBuffer {
+        const memory = new SharedArrayBuffer(Math.max(count - this.count, 0) * SLOT_BYTES);
+        this.attach(memory);
+        return memory;
+    }
+
+    attach(memory: SharedArrayBuffer): void {
+        for (let at = 0; at < memory.byteLength; at += SLOT_BYTES) this.#slots.push(new Slot(memory, at));
+    }
+}
+
+/**
+ * The state of one handler, in memory that both threads share. So the Dispatcher sees a start, progress or a success
+ * without a message, also while a handler blocks the application's thread. Of an end and an abort, the first counts.
+ */
+export class Slot {
+    readonly #words: Int32Array;
+    readonly #times: Float64Array;
+    readonly #text: Buffer; // the progress, and then the result
+
+    constructor(memory: SharedArrayBuffer, at: number) {
+        this.#words = new Int32Array(memory, at, 4);
+        this.#times = new Float64Array(memory, at + this.#words.byteLength, 3);
+        this.#text = Buffer.from(memory, at + HEAD_BYTES, PROGRESS_BYTES_MAX);
     }
 
     // For the Runner.
 
     /** Returns false if the job was aborted before its start, or if its lock may have ended. */
-    start(slot: number, now: number, timeoutMs: number, isLastTry: boolean): boolean {
-        if (now >= this.#lockEnds[slot]!) return false;
-        this.#timeouts[slot] = now + timeoutMs;
-        this.#lastTries[slot] = Number(isLastTry);
-        return this.#change(slot, State.Waiting, State.Running);
+    start(now: number, attempt: number, { timeoutMs, tries, backoffMs }: Handler): boolean {
+        if (now >= this.#times[Time.LockEnd]!) return false;
+        this.#times[Time.Timeout] = now + timeoutMs;
+        this.#times[Time.Backoff] = typeof backoffMs === "number" ? backoffMs : NaN;
+        this.#words[Word.IsLastTry] = Number(attempt >= tries);
+        return this.#change(State.Waiting, State.Running);
     }
 
-    /** Returns false if the job was aborted. Otherwise the Dispatcher may use the slot again at any moment. */
-    succeed(slot: number): boolean {
-        return this.#change(slot, State.Running, State.Succeeded);
+    noteProgress(text: string): void {
+        this.#write(text);
+        Atomics.add(this.#words, Word.Version, 1);
+    }
+
+    /** Returns false if the verdict needs a message. Otherwise the Dispatcher may use the slot again at any moment. */
+    succeed({ kind, result, result_error }: Verdict): boolean {
+        if (kind !== "accept" || result_error || (result && Buffer.byteLength(result) > this.#text.length))
+            return false;
+        this.#write(result);
+        return this.#change(State.Running, State.Succeeded);
     }
 
     /** Returns false if the job was aborted. */
-    end(slot: number): boolean {
-        return this.#change(slot, State.Running, State.Ended);
-    }
-
-    // For the Dispatcher, and for the Runner while it moves on by the Shortcut.
-
-    noteLock(slot: number, { renewedAt, lockMs }: Taken): void {
-        this.#lockEnds[slot] = renewedAt + lockMs;
-    }
-
-    reset(slot: number): void {
-        Atomics.store(this.#states, slot, State.Waiting);
+    end(): boolean {
+        return this.#change(State.Running, State.Ended);
     }
 
     // For the Dispatcher.
 
-    /** Returns false if the handler has ended, or was aborted before. */
-    abort(slot: number): boolean {
-        return this.#change(slot, State.Waiting, State.Aborted) || this.#change(slot, State.Running, State.Aborted);
+    noteLock({ renewedAt, lockMs }: Taken): void {
+        this.#times[Time.LockEnd] = renewedAt + lockMs;
     }
 
-    hasSucceeded(slot: number): boolean {
-        return this.#state(slot) === State.Succeeded;
+    reset(): void {
+        this.#words[Word.Version] = 0;
+        this.#words[Word.TextBytes] = 0;
+        Atomics.store(this.#words, Word.State, State.Waiting);
+    }
+
+    /** Returns false if the handler has ended, or was aborted before. */
+    abort(): boolean {
+        return this.#change(State.Waiting, State.Aborted) || this.#change(State.Running, State.Aborted);
+    }
+
+    get success(): Verdict | undefined {
+        return this.#state === State.Succeeded ? acceptWith(this.#read()) : undefined;
+    }
+
+    /** Undefined if the handler has none, or keeps changing it. */
+    get progress(): string | undefined {
+        for (let reads = 0; reads < READS_MAX && this.#state === State.Running; reads++) {
+            const version = Atomics.load(this.#words, Word.Version);
+            const text = this.#read();
+            if (version % 2 === 0 && Atomics.add(this.#words, Word.Version, 0) === version) return text;
+        }
+        return undefined;
     }
 
     /** Undefined unless the handler runs, and is not aborted. */
-    timesOutAt(slot: number): number | undefined {
-        return this.#state(slot) === State.Running ? this.#timeouts[slot] : undefined;
+    get timesOutAt(): number | undefined {
+        return this.#state === State.Running ? this.#times[Time.Timeout] : undefined;
     }
 
-    isLastTry(slot: number): boolean {
-        return this.#lastTries[slot] === 1;
+    get timeoutVerdict(): Verdict {
+        const ms = this.#times[Time.Backoff];
+        return failure(TIMEOUT_REASON, {
+            isLast: this.#words[Word.IsLastTry] === 1,
+            waitMs: Number.isNaN(ms) ? undefined : ms,
+        });
     }
 
-    #state(slot: number): State {
-        return Atomics.load(this.#states, slot);
+    get #state(): State {
+        return Atomics.load(this.#words, Word.State);
     }
 
-    #change(slot: number, from: State, to: State): boolean {
-        const found: State = Atomics.compareExchange(this.#states, slot, from, to);
+    #change(from: State, to: State): boolean {
+        const found: State = Atomics.compareExchange(this.#words, Word.State, from, to);
         return found === from;
+    }
+
+    #write(text: string | undefined): void {
+        Atomics.add(this.#words, Word.Version, 1);
+        this.#words[Word.TextBytes] = text ? this.#text.write(text) : 0;
+    }
+
+    #read(): string | undefined {
+        const bytes = this.#words[Word.TextBytes];
+        return bytes ? this.#text.toString("utf8", 0, bytes) : undefined;
     }
 }

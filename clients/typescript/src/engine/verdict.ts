@@ -1,5 +1,6 @@
 // A worker's answer for one try of a job, within the broker's bounds.
 
+export const RESULT_BYTES_MAX = 256 * 1024;
 const WAIT_MS_MAX = 12 * 3_600_000;
 const REASON_BYTES_MAX = 4096;
 const REASON_HEAD_BYTES = 1024;
@@ -8,15 +9,27 @@ export interface Verdict {
     kind: "accept" | "release" | "give_back" | "reject";
     reason?: string;
     wait?: string;
+    keep_place?: true;
+    result?: string;
+    result_error?: string;
 }
 
 export const TIMEOUT_REASON = "timeout";
 export const ACCEPT: Verdict = { kind: "accept" };
 export const GIVE_BACK: Verdict = { kind: "give_back" };
+export const KEEP_PLACE: Verdict = { kind: "give_back", keep_place: true };
 
 export function failure(reason: string, { isLast, waitMs }: { isLast: boolean; waitMs?: number }): Verdict {
     if (isLast) return { kind: "reject", reason: cut(reason) };
     return { kind: "release", reason: cut(reason), wait: waitMs === undefined ? undefined : duration(waitMs) };
+}
+
+export function acceptWith(result: string | undefined): Verdict {
+    return result === undefined ? ACCEPT : { kind: "accept", result };
+}
+
+export function acceptWithoutResult(problem: string): Verdict {
+    return { kind: "accept", result_error: cut(problem) };
 }
 
 export function snooze(waitMs: number): Verdict {

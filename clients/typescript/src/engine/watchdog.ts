@@ -11,7 +11,7 @@ import type { LoopWatch } from "./loop-watch.js";
 import { pack, type Plan, type ToRunner } from "./messages.js";
 import type { Reporter } from "./reporter.js";
 import type { Slots } from "./slots.js";
-import { failure, GIVE_BACK, TIMEOUT_REASON, type Verdict } from "./verdict.js";
+import { GIVE_BACK, type Verdict } from "./verdict.js";
 
 const ABORT_MS = 2000; // for an aborted handler to end
 const REMINDER_MS = 60_000;
@@ -32,7 +32,7 @@ export class Watchdog {
 
     /** The handler keeps its whole timeout, so that a cancelled job does not end the worker. */
     onLost(lease: Lease, slot: number, error: LockLost): void {
-        this.#abort(lease, GIVE_BACK, error, this.slots.timesOutAt(slot) ?? Infinity);
+        this.#abort(lease, GIVE_BACK, error, this.slots.at(slot).timesOutAt ?? Infinity);
     }
 
     /** Gives the stuck ones. */
@@ -42,8 +42,8 @@ export class Watchdog {
             if (lease.isStuck(now)) {
                 stuck.push(lease);
                 if (now < graceEndsAt) this.#remind(lease, now);
-            } else if (now >= (this.slots.timesOutAt(slot) ?? Infinity)) {
-                const verdict = failure(TIMEOUT_REASON, { isLast: this.slots.isLastTry(slot) });
+            } else if (now >= (this.slots.at(slot).timesOutAt ?? Infinity)) {
+                const verdict = this.slots.at(slot).timeoutVerdict;
                 this.#abort(lease, verdict, new HandlerTimeout("The handler has exceeded its timeout."), now);
             } else if (now >= graceEndsAt) {
                 const message = "The handler has not ended within the grace of the stop. The job is given back.";
@@ -57,7 +57,7 @@ export class Watchdog {
     findStandstill(stuck: number, now: number): WorkerStuck | undefined {
         const { name, concurrency, signals, graceMs } = this.plan;
         const loop = stuck > 0 ? this.loop.probe() : undefined;
-        const stands = loop === "stuck" || (loop === "turning" && stuck === concurrency);
+        const stands = loop === "stuck" || (loop === "turning" && stuck >= concurrency);
         this.#standsSince = stands ? Math.min(this.#standsSince, now) : Infinity;
         if (now < this.#standsSince + STANDSTILL_MS) return undefined;
         if (loop === "turning") {
@@ -76,7 +76,7 @@ export class Watchdog {
     }
 
     #abort(lease: Lease, verdict: Verdict, error: Aborted, dueAt: number): void {
-        if (lease.slot !== undefined && this.slots.abort(lease.slot)) {
+        if (lease.slot !== undefined && this.slots.at(lease.slot).abort()) {
             lease.abortVerdict = verdict;
             this.post({ type: "abort", slot: lease.slot, error: pack(error) });
             this.reporter.report(error, lease);

@@ -1,0 +1,48 @@
+// The application's code around each add and each run.
+import type { Job } from "./job.js";
+import type { Added } from "./new-job.js";
+
+/** A job on its way into a queue. A hook may change its headers. */
+export interface OutgoingJob {
+    readonly name: string;
+    readonly data: unknown;
+    headers: Record<string, string>;
+}
+
+/**
+ * Serves logs, metrics and error trackers. Each method must call `next`, or throw. An error of a hook counts as an error
+ * of the add or of the handler. Otherwise the outcome of `next` counts, whatever the hook returns.
+ */
+export interface Hook {
+    /** Runs once for each call of `add` or `addMany`. */
+    aroundAdd?(queue: string, jobs: readonly OutgoingJob[], next: () => Promise<Added[]>): unknown;
+    /** Runs once for each try. `next` rejects with the handler's error, also with `Retry`, `Reject` and `Snooze`. */
+    aroundRun?(job: Job, next: () => Promise<unknown>): unknown;
+}
+
+export function checkHooks(hooks: readonly Hook[]): Hook[] {
+    const isHook = (hook?: Hook) => {
+        const kinds = [typeof hook?.aroundAdd, typeof hook?.aroundRun].filter((kind) => kind !== "undefined");
+        return kinds.length > 0 && kinds.every((kind) => kind === "function");
+    };
+    if (typeof hooks?.every === "function" && hooks.every(isHook)) return [...hooks];
+    throw new TypeError("hooks must be a list of objects with the method aroundAdd or aroundRun.");
+}
+
+/** The first hook is the outermost. */
+export async function around<Result>(
+    [hook, ...others]: readonly Hook[],
+    call: (hook: Hook, next: () => Promise<Result>) => unknown,
+    work: () => Result | Promise<Result>,
+): Promise<Result> {
+    if (!hook) return work();
+    let outcome: Promise<Result> | undefined;
+    try {
+        await call(hook, () => (outcome ??= around(others, call, work)));
+    } catch (error) {
+        await Promise.allSettled([outcome]); // a verdict must not overtake its handler
+        throw error;
+    }
+    if (!outcome) throw new TypeError("A hook has returned without calling next().");
+    return outcome;
+}

@@ -1,0 +1,69 @@
+// Reads one job, and polls for its end.
+import { checkText } from "./checks.js";
+import { jittered, nowMs, sleep } from "./clock.js";
+import { JobFailed, KontikiError, NOT_FOUND, Unavailable, WaitTimeout } from "./errors.js";
+import { decode } from "./json.js";
+import type { Caller, Request } from "./transport.js";
+import type { JobInfo, Place } from "./types.js";
+
+const POLL_MS_MIN = 20;
+const POLL_MS_MAX = 1000;
+
+export function lookupOf(queue: string, job: Place | string): Request {
+    const query =
+        typeof job === "string"
+            ? `id=${encodeURIComponent(checkText("The id of a job", job))}`
+            : `partition=${job.partition}&offset=${job.offset}`;
+    return { method: "GET", path: `/api/queues/${queue}/job?${query}`, since: "0.3.0" };
+}
+
+/** Brokers before 0.5.0 lack these four fields. */
+export function decoded(job: JobInfo): JobInfo {
+    const { progress, result, result_error = null, priority = null } = job;
+    return { ...job, progress: decode(progress), result: decode(result), result_error, priority };
+}
+
+export async function awaitResult(
+    caller: Caller,
+    queue: string,
+    wanted: Place | string,
+    timeoutMs: number,
+): Promise<unknown> {
+    const beganAt = nowMs();
+    const deadline = beganAt + timeoutMs;
+    const label = typeof wanted === "string" ? `'${wanted}'` : `${wanted.partition}-${wanted.offset}`;
+    const subject = `The job ${label} of the queue '${queue}'`;
+    for (;;) {
+        const patienceMs = Math.min(Math.max(deadline - nowMs(), POLL_MS_MAX), caller.timeoutMs);
+        const isLastCall = deadline - nowMs() <= patienceMs;
+        const job = await caller.call<JobInfo>(lookupOf(queue, wanted), patienceMs).catch((cause: unknown) => {
+            if (!(cause instanceof Unavailable && isLastCall)) throw cause;
+            throw new WaitTimeout(`${subject} was not seen to end within ${timeoutMs} ms. ${cause.message}`, { cause });
+        });
+        if (isAccepted(job, subject)) {
+            if (!job.result_error) return decode(job.result);
+            throw new KontikiError(`${subject} is accepted, but has no result: ${job.result_error}`);
+        }
+        if (typeof wanted === "string") wanted = job; // a later job may get the same id
+        const leftMs = deadline - nowMs();
+        if (leftMs <= 0) throw new WaitTimeout(`${subject} is still ${job.state} after ${timeoutMs} ms.`);
+        const pauseMs = jittered(Math.min((nowMs() - beganAt) / 4, POLL_MS_MAX), 0.75, 1);
+        await sleep(Math.min(Math.max(pauseMs, POLL_MS_MIN), leftMs));
+    }
+}
+
+/** Returns false for a job that has not ended. Throws for every end but the acceptance. */
+function isAccepted(job: JobInfo, subject: string): boolean {
+    const outcome = job.state === "dead" ? "dead" : job.outcome;
+    if (outcome === null && job.state === "finished") {
+        throw new KontikiError(`${subject} has ended, and the queue has forgotten how.`, {
+            status: 404,
+            code: NOT_FOUND,
+        });
+    }
+    if (outcome !== null && outcome !== "accepted") {
+        const reason = job.last_error;
+        throw new JobFailed(`${subject} is ${outcome}${reason ? `: ${reason}` : "."}`, outcome, reason);
+    }
+    return outcome === "accepted";
+}
