@@ -6,7 +6,11 @@
 #include <boost/json/serialize.hpp>
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <array>
+#include <bit>
 #include <cstdint>
+#include <cstring>
 #include <optional>
 #include <string_view>
 #include <utility>
@@ -14,18 +18,17 @@
 namespace kontiki::gateway {
 namespace {
 
-// The compiler turns a block into a few vector instructions.
+// The vector type gives vector instructions at every level of optimisation. Bytes above 127 are negative.
 bool is_plain_ascii(std::string_view bytes) {
-  constexpr std::size_t kBlockBytes = 16;
-  const auto is_other = [](char c) {
-    const auto byte = static_cast<std::int8_t>(c);
-    return static_cast<std::uint8_t>(int{byte < ' '} | int{byte == '"'} | int{byte == '\\'});
-  };
-  std::uint8_t others = 0;
-  for (; bytes.size() >= kBlockBytes; bytes.remove_prefix(kBlockBytes))
-    for (std::size_t i = 0; i < kBlockBytes; ++i) others |= is_other(bytes[i]);
-  for (const char c : bytes) others |= is_other(c);
-  return others == 0;
+  using Block [[gnu::vector_size(16)]] = signed char;
+  for (; bytes.size() >= sizeof(Block); bytes.remove_prefix(sizeof(Block))) {
+    Block block;
+    std::memcpy(&block, bytes.data(), sizeof(block));
+    const auto others =
+        std::bit_cast<std::array<std::uint64_t, 2>>((block < ' ') | (block == '"') | (block == '\\'));
+    if ((others[0] | others[1]) != 0) return false;
+  }
+  return std::ranges::none_of(bytes, [](char byte) { return byte < ' ' || byte == '"' || byte == '\\'; });
 }
 
 // `name` has no quotes yet. Bytes that are no UTF-8 become the field NAME_base64.
