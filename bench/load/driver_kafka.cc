@@ -77,7 +77,7 @@ class KafkaProducer : public Producer {
     rd_kafka_topic_conf_t* conf = rd_kafka_topic_conf_new();
     rd_kafka_topic_conf_set_opaque(conf, this);
     topic_.reset(rd_kafka_topic_new(client_->handle(), topic.c_str(), conf));
-    if (!topic_) fail(fmt::format("cannot use topic {}: {}", topic, client::describe(rd_kafka_last_error())));
+    if (!topic_) fail(fmt::format("cannot use topic {}: {}", topic, rd_kafka_err2str(rd_kafka_last_error())));
     // Asked for only now, since librdkafka takes the settings of the first handle of a topic. With this its
     // metadata is here before the first message is due.
     if (const auto known = client_->topic(topic); !known) fail(known.error().message);
@@ -99,7 +99,7 @@ class KafkaProducer : public Producer {
       return true;
     }
     if (error == RD_KAFKA_RESP_ERR__QUEUE_FULL) return false;
-    fail(fmt::format("cannot produce to partition {}: {}", partition, client::describe(error)));
+    fail(fmt::format("cannot produce to partition {}: {}", partition, rd_kafka_err2str(error)));
   }
 
   void poll(std::chrono::microseconds timeout) override {
@@ -189,7 +189,7 @@ class KafkaConsumer : public Consumer {
         partitions_(std::move(partitions)) {
     readable_.watch(queue_.get());
     topic_.reset(rd_kafka_topic_new(client_->handle(), topic.c_str(), nullptr));
-    if (!topic_) fail(fmt::format("cannot use topic {}: {}", topic, client::describe(rd_kafka_last_error())));
+    if (!topic_) fail(fmt::format("cannot use topic {}: {}", topic, rd_kafka_err2str(rd_kafka_last_error())));
     // From the beginning: not before the first poll(), since librdkafka would read ahead before the clock
     // runs. Else the present end is asked for now, so that whatever is sent after this is received.
     if (!from_beginning)
@@ -215,7 +215,7 @@ class KafkaConsumer : public Consumer {
       if (offsets[i] == -1) fail(fmt::format("partition {} does not tell its end", partitions_[i]));
       if (rd_kafka_consume_start_queue(topic_.get(), partitions_[i], offsets[i], queue_.get()) != 0) {
         fail(fmt::format("cannot consume partition {}: {}", partitions_[i],
-                         client::describe(rd_kafka_last_error())));
+                         rd_kafka_err2str(rd_kafka_last_error())));
       }
     }
   }
