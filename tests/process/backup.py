@@ -38,7 +38,9 @@ class Backup(CommandTest):
         wait_until("share groups are on", lambda: self.attempt("consume none --share g")[0] == NOT_FOUND)
         self.do(f"restore {self.saved}")
         self.assertEqual((self.records("t"), self.settings("t")), (records, settings))
-        self.assertEqual([self.offsets(one) for one in ("early", "middle", "workers")], [[0, 0], [2, 1], [3, 1]])
+        self.assertEqual([self.offsets(one) for one in ("early", "middle")], [[3, 0], [5, 1]])
+        self.do("produce t -p 0", stdin="new\n")
+        self.assertEqual(self.values("t --share workers"), ["new"])
         self.fails(f"restore {self.saved}", REFUSED, "exists already")
 
     def test_rules_return_and_users_are_listed(self):

@@ -124,8 +124,8 @@ class Queues(BackupTest):
         after, = wait_until("it is scheduled", lambda: self.ask("topic delayed later")["messages"])
         self.assertEqual((after["id"], after["due_ms"]), ("waits", before["messages"][0]["due_ms"]))
         self.assertEqual((self.values("later"), self.values("due")), (["waits"], ["delivered"]))
-        self.fails(f"topic delayed later --cancel-offset 0 --topic-id={before['topic_id']}", NOT_FOUND, "created again")
-        self.do(f"topic delayed later --cancel-offset 0 --topic-id={self.ask('topic delayed later')['topic_id']}")
+        self.fails(f"topic delayed later --cancel-offset 2 --topic-id={before['topic_id']}", NOT_FOUND, "created again")
+        self.do(f"topic delayed later --cancel-offset 2 --topic-id={self.ask('topic delayed later')['topic_id']}")
 
     def test_a_share_group_gets_the_backlog_of_an_added_partition(self):
         self.start(1)
@@ -258,8 +258,10 @@ class Restores(BackupTest):
         self.send("b", *saved[:2])
         self.do(f"restore {self.saved}")
         self.assertEqual(self.records("b"), saved)
-        # As if it had ended between the settings of the two topics.
-        self.do(f"topic alter b {LOADING}")
+        # As if an older version, which sets no mark, had ended between the settings of the two topics.
+        self.do("topic delete b")
+        self.do(f"topic create b {LOADING}")
+        self.send("b", *saved)
         self.do(f"restore {self.saved}")
         self.assertEqual((self.records("b"), self.settings("b")), (saved, self.settings("a")))
         self.assertEqual(self.values("a"), ["1", "2", "3"])

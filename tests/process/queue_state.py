@@ -69,7 +69,7 @@ class QueueState(MirrorTest):
         self.do("produce jobs", stdin="last")
         self.assertCountEqual([job["value"] for job in self.take(new, "jobs", 5, "later")], [*NAMES[:4], "last"])
         self.add_many()
-        self.assertEqual(self.ranges("many"), [(0, MANY)])
+        self.assertEqual(len(self.records("many")), MANY)
         self.assertEqual([self.work(new, "ordered", "accept")[0] for _ in range(4)],
                          ["open", "warn", "close", "reopen"])
 

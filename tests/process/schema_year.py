@@ -109,7 +109,7 @@ class SchemaYear(MirrorTest):
         self.assertEqual(self.read(4), [{"item": "rope"}, {"item": "sail", "count": 2}, {"item": "log", "count": 9},
                                         {"item": "oar", "gift": True}])
         self.assertEqual(json.loads(self.do("consume orders -e --decode").splitlines()[0]), {"item": "rope"})
-        self.assertEqual(standby.get(versions("orders-value")), [3, 4, 5])
+        self.assertEqual(standby.get(versions("orders-value")), [3, 4, 5 + 2 * 2**20])  # after two ways back
         self.assertEqual(standby.get("/config/orders-value"), OLD_PAGES["/config/orders-value"])
         self.assertEqual(self.values("_schemas"), ["outside"])
 
