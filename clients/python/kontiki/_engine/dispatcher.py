@@ -12,6 +12,7 @@ from .handlers import Handlers
 from .journal import Journal
 from .lease import Lease
 from .loop import Loop, Pool
+from .prefetch import Prefetch
 from .renewer import Renewer
 from .reporter import Reporter
 from .routes import BATCH_MAX, Reply, Routes
@@ -20,7 +21,7 @@ from .settler import TIMEOUT_SECONDS_FIRST, TIMEOUT_SECONDS_MAX, Settler
 from .stop import Stop
 from .suspects import Step, Suspects
 from .unknown_names import UnknownNames
-from .verdict import GIVE_BACK, KEEP_PLACE, Verdict
+from .verdict import GIVE_BACK, Verdict
 from .watchdog import Watchdog
 
 # Renewals and verdicts are repeated at this pace, because a new leader gives an overdue lock only one second.
@@ -64,9 +65,11 @@ class Dispatcher:
         self._suspects = Suspects(self._requests, routes, self._reporter)
         self._unknown_names = UnknownNames(self._reporter, options.unknown_name_wait)
         self._watchdog = Watchdog(handlers, self._runner, self._reporter, stop)
+        self._prefetch = Prefetch()
 
         self._leases: set[Lease] = set()
-        self._waiting: list[Lease] = []  # those that are neither running nor decided
+        self._waiting: list[Lease] = []  # those that are not running, decided or prefetched
+        self._running = 0
         self._reserved = 0  # slots for the take that is under way
         self._take_at = math.inf  # until the queues are checked
         self._check_at = -math.inf
@@ -94,8 +97,8 @@ class Dispatcher:
 
     @property
     def _free(self) -> int:
-        """Negative if the concurrency was lowered, or if a request has taken jobs although its verdicts have failed."""
-        return self._options.concurrency - len(self._leases) - self._reserved
+        """Negative if a limit has fallen, or if a request has taken jobs although its verdicts have failed."""
+        return self._options.concurrency + self._prefetch.room - len(self._leases) - self._reserved
 
     @property
     def _active(self) -> int:
@@ -129,18 +132,22 @@ class Dispatcher:
         """Returns the time of the next tick."""
         self._loop.turn(tick_at - clock())
         now = clock()
+        self._waiting[:0] = self._prefetch.pop(self._options.concurrency - self._running)
         if self._waiting:
             self._waiting = [lease for lease in self._waiting if not self._admit(lease, now)]
         if now >= tick_at:
             self._renewer.tick(self._leases, now)
             self._watch_handlers(now)
             self._suspects.tick(self._busy_since, now)
+            for lease in self._prefetch.tick(self._options.concurrency, now):
+                self._settler.add(lease, lease.put_back)
             self._settler.tick(may_take=self._may_refill)
             if now >= self._check_at:
                 self._check_at = math.inf
                 self._requests.spawn(partial(self._routes.check_queues, self._check_timeout), self._on_checked)
             tick_at = now + TICK_SECONDS * between(0.5, 1.5)
-        self._settler.flush(may_take=self._may_refill)
+        if not self._prefetch.is_well_filled:
+            self._settler.flush(may_take=self._may_refill)
         if self._free > 0 and not self._reserved and now >= self._take_at and not self._stop.has_begun:
             self._take()
         return tick_at
@@ -195,17 +202,19 @@ class Dispatcher:
         self._waiting += taken
 
     def _admit(self, lease: Lease, now: float) -> bool:
-        """Starts the job, or gives it a verdict. Returns False if it must wait."""
+        """Starts the job, holds it for a slot, or gives it a verdict. Returns False if it must wait."""
         assert not lease.is_running and not lease.is_decided
         step: Step = "start"
         if self._stop.has_begun or lease.is_lost:
-            step = GIVE_BACK
+            step = lease.put_back
         elif lease.job.name not in self._handlers:
             step = self._unknown_names.verdict_for(lease, now)
         elif lease.lock_used(now) > LOCK_USED_MAX:
             step = "wait"
-        elif self._free < 0 and sum(one.is_running for one in self._leases) >= self._options.concurrency:
-            step = KEEP_PLACE if lease.can_keep_place else GIVE_BACK
+        elif self._running >= self._options.concurrency:
+            if self._options.processes and self._prefetch.hold(lease, now):
+                return True
+            step = lease.put_back
         elif self._shares_process and lease.is_last_try and lease.job.attempt > 1:
             step = self._suspects.judge(lease, self._busy_since, now, is_alone=self._active == 1)
         if isinstance(step, Verdict):
@@ -214,6 +223,7 @@ class Dispatcher:
             handler = self._handlers[lease.job.name]
             if lease.is_last_try or handler.is_last_try(lease.job):
                 object.__setattr__(lease.job, "is_last_try", True)
+            self._running += 1
             lease.is_running = True
             lease.started_at = now
             lease.times_out_at = now + max(handler.timeout, BEGIN_SECONDS_MIN)
@@ -222,6 +232,9 @@ class Dispatcher:
 
     def _on_ended(self, lease: Lease, outcome: Outcome) -> None:
         lease.is_running = lease.is_stuck = False
+        self._running -= 1
+        if self._options.processes and outcome.verdict.kind == "accept" and not lease.is_last_try:
+            self._prefetch.on_accepted()
         if outcome.fatal is not None:
             self._fail(outcome.fatal)
         if outcome.error is not None and lease.abort_verdict is None:

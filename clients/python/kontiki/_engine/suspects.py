@@ -12,7 +12,7 @@ from .lease import Lease
 from .loop import Pool
 from .reporter import Reporter
 from .routes import Routes
-from .verdict import GIVE_BACK, KEEP_PLACE, Verdict, snooze
+from .verdict import Verdict, snooze
 
 ASKING_SECONDS = 2
 SINGLE_TAKES = 3  # a queue hands out old and fresh jobs in turns
@@ -82,7 +82,7 @@ class Suspects:
             if waited is not None and not lease.can_keep_place:
                 self._chosen = lease
                 return "wait"
-        return KEEP_PLACE if lease.can_keep_place else GIVE_BACK
+        return lease.put_back
 
     def _drain(self, seconds: float, now: float) -> None:
         self._single_takes = SINGLE_TAKES
