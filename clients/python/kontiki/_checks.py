@@ -58,12 +58,12 @@ def headers(given: Mapping[str, str]) -> dict[str, str]:
         raise TypeError("headers must be a dictionary of strings.")
     for name in given:
         if is_reserved_header(text("The name of a header", name)):
-            raise ValueError(f"The header {name!r} is reserved, like ttl and all names that begin with x-opt- or __.")
+            raise ValueError(f"The header {name!r} is reserved, like ttl, x-opt-*, kafka_* and __*.")
     return dict(given)
 
 
 def is_reserved_header(name: str) -> bool:
-    return name.startswith(("x-opt-", "__")) or name == "ttl"
+    return name.startswith(("x-opt-", "__", "kafka_")) or name == "ttl"
 
 
 def queue_name(name: str) -> str:

@@ -149,8 +149,8 @@ class Queue:
 
         Args:
             state: `ready`, `locked`, `waiting`, `retrying`, `unfinished`, `dead` or `finished`.
-            key: Only jobs with this key.
-            error: Only waiting or retrying jobs whose last error contains this text.
+            key: Only jobs with this key. It needs the state `waiting`, `retrying` or `unfinished`.
+            error: Only waiting or retrying jobs with exactly this last error.
         """
         query = {"state": _checks.text("state", state), "key": key, "error": error, "limit": PAGE_JOBS}
         while True:

@@ -113,7 +113,8 @@ class App:
     @overload
     def task(self, /, *, name: str | None = None, queue: str = "default", priority: Priority | None = None,
              tries: int | None = None, timeout: Duration = 3600, backoff: Backoff = None, cron: str | None = None,
-             zone: str | None = None) -> Callable[[Callable[Arguments, Result]], Task[Arguments, Result]]:
+             zone: str | None = None,
+             skip_unfinished: bool = False) -> Callable[[Callable[Arguments, Result]], Task[Arguments, Result]]:
         ...
 
     def task(self, function: Any = None, /, *, name: str | None = None, queue: str = "default",

@@ -101,7 +101,7 @@ class Queues:
         wanted = {id: task for id, task in known.items() if task.cron is not None and task.queue == queue.name}
         for id, task in wanted.items():
             try:
-                queue.schedule(id, task.name, cron=task.cron, zone=task.zone)
+                queue.schedule(id, task.name, cron=task.cron, zone=task.zone, skip_unfinished=task.skip_unfinished)
             except KontikiError as error:
                 error.args = (f"The task {task.name!r} cannot be scheduled. {error}",)
                 raise

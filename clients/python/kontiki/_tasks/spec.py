@@ -17,14 +17,15 @@ class TaskSpec:
     backoff: Backoff = None
     cron: str | None = None
     zone: str | None = None
+    skip_unfinished: bool = False
 
     def __post_init__(self) -> None:
         _checks.text("The name of a task", self.name)
         _checks.queue_name(self.queue)
         if self.tries is not None:
             _checks.count("tries", self.tries)
-        if self.zone is not None and self.cron is None:
-            raise ValueError(f"The task {self.name!r} has a zone, but no cron.")
+        if (self.zone is not None or self.skip_unfinished) and self.cron is None:
+            raise ValueError(f"The task {self.name!r} has zone or skip_unfinished, but no cron.")
 
 
 def arguments_of(job: Job[Any]) -> tuple[list[Any], dict[str, Any]]:
