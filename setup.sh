@@ -65,6 +65,7 @@ test_packages=(
     flake8 mypy shellcheck lintian
     "${package_packages[@]}" "systemd-standalone-sysusers|systemd"  # tests install what they make
     python3-gevent python3-freezegun  # the Python library works under them
+    postgresql  # of the tests with Django
     valgrind  # of the benchmark that counts instructions
     chromium python3-jsonschema  # of tests/console
 )

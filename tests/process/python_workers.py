@@ -36,7 +36,7 @@ def only_a_last_try_after_a_crash_runs_alone(scene):
     worker.awaits("start", id="g")
 
 
-def a_last_try_after_a_crash_goes_behind_the_backlog_only_once(scene):
+def a_last_try_after_a_crash_waits_in_the_queue_and_keeps_its_place(scene):
     scene.create(tries=2)
     scene.add("quick", crashed=None)
     crashed = take(scene)
@@ -53,9 +53,7 @@ def a_last_try_after_a_crash_goes_behind_the_backlog_only_once(scene):
     scene.job("crashed", state="ready")
     scene.open("first")
     worker.awaits("start", id="last")
-    time.sleep(1)
-    scene.job("crashed", state="locked", delivery_count=2)
-    same(worker.events("start", id="crashed"), [])
+    assert "crashed" in worker.started()[:5], worker.started()
     scene.open("last")
     scene.counts()
 
@@ -199,7 +197,7 @@ WAYS = {
     a_blocked_loop_keeps_locks_and_starts_nothing_after_a_stop: "threads asyncio",
     a_program_with_a_server_ends_at_sigterm: "threads asyncio",
     only_a_last_try_after_a_crash_runs_alone: "threads",
-    a_last_try_after_a_crash_goes_behind_the_backlog_only_once: "threads",
+    a_last_try_after_a_crash_waits_in_the_queue_and_keeps_its_place: "threads",
     a_cancelled_job_is_not_stuck: "threads",
     a_thawed_worker_starts_no_stale_job: "threads",
     an_unknown_name_waits_and_then_fails: "threads",

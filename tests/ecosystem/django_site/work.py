@@ -1,0 +1,50 @@
+"""Tasks beyond the manual's."""
+import asyncio
+import os
+
+import kontiki
+from django.contrib.auth.models import Group, User
+from django.db import transaction
+from django.dispatch import receiver
+from django.tasks import signals, task
+
+
+@task
+def echo(value):
+    return value
+
+
+@task(takes_context=True)
+def flaky(context, failures):
+    if context.attempt <= failures:
+        raise LookupError("not yet")
+    return context.attempt
+
+
+@task
+async def has_user(name):
+    return await User.objects.filter(username=name).aexists()
+
+
+@task
+async def hang():
+    await asyncio.Event().wait()
+
+
+@task
+def crash():
+    os._exit(3)
+
+
+@receiver([signals.task_started, signals.task_finished])
+def note(task_result, **_):
+    if task_result.task.func is not echo.func:
+        Group.objects.create(name=f"{task_result.id} {kontiki.current_job().attempt} {task_result.status}")
+
+
+def sign_up(prefix, count):
+    """Each third transaction is rolled back."""
+    for number in range(count):
+        with transaction.atomic():
+            echo.enqueue(User.objects.create(username=f"{prefix}{number}").username)
+            transaction.set_rollback(number % 3 == 2)

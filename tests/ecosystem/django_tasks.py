@@ -1,0 +1,56 @@
+"""The example of docs/build/django.md, and the backend's features with and without the outbox."""
+import json
+import unittest
+from urllib.request import urlopen
+
+from _frameworks import DjangoTest, recipe, until
+from _http import Http
+
+URLS = """
+from shop import views
+urlpatterns += [path("sign-up", views.sign_up), path("status/<task_id>", views.status)]
+"""
+TASKS = {"*": {"tries": 1}, "shop.work.flaky": {"tries": 2, "backoff": 0}, "shop.work.hang": {"timeout": 2}}
+
+
+class DjangoTasks(DjangoTest):
+    def test_the_page(self):
+        def sign_up(name):
+            id = json.load(urlopen(f"{url}/sign-up", f"name={name}".encode()))["task"]
+            self.assertEqual(until("it ends", lambda: json.load(urlopen(f"{url}/status/{id}"))["text"]),
+                             f"Welcome, {name}")
+            self.assertEqual(queue.get(id.partition(":")[2])["delivery_count"], 1)
+
+        self.save("project/urls.py", URLS, "a")
+        queue = self.library.queue("default")
+        worker = self.manage("kontiki_worker", "--processes", "1")
+        _, url = self.serve("manage.py", "runserver", "--noreload")
+        sign_up("ada")
+        self.cut_connections()
+        sign_up("bob")
+        queue.add("os.getpid")
+        worker.logs("no handler for the name 'os.getpid'")
+        worker.terminate()
+        worker.ends()
+
+        self.configure(recipe("django.md", '"cron"'))
+        worker = self.manage("kontiki_worker", "--threads", "2")
+        worker.logs("has started")
+        Http(self.broker).post("/api/schedules/task.default.shop.tasks.count_users/run")
+        worker.logs("('shop.tasks.count_users') of the queue 'default' has succeeded")
+        self.manage("makemigrations", "--check").ends()
+        self.configure(tasks={"shop.tasks.welcom": {}})
+        self.assertIn("unknown task 'shop.tasks.welcom'", self.manage("kontiki_worker").ends(1))
+
+    def test_features(self):
+        for mode in ("on_commit", "outbox"):
+            self.configure(enqueue=mode, imports=["shop.work"], encoder="kontiki.Encoder", tasks=TASKS)
+            worker = self.manage("kontiki_worker", "--processes", "1")
+            worker.logs("has started")
+            self.shell("import unittest; unittest.main('shop.checks', argv=['checks'])").ends()
+            worker.terminate()
+            worker.ends()
+
+
+if __name__ == "__main__":
+    unittest.main()
