@@ -19,7 +19,7 @@ export class JobChart extends Chart {
     /** @param {"succeeded" | "failed"} result @returns {import("./chart.js").Point[]} */
     const points = (result) => moments.map(([time, some]) => [time, (1000 * sum(some, result)) / intervalMs]);
     const lack = haveAllAnswered && samples.length === brokers.flat().length ? "" : " · some brokers are missing";
-    const totals = `${count(sum(samples, "succeeded"))} succeeded · ${count(sum(samples, "failed"))} failed${lack}`;
+    const totals = `${count(sum(samples, "succeeded"))} succeeded · ${count(sum(samples, "failed"))} failed in total${lack}`;
     this.show(samples.length > 0 ? totals : "", [
       { name: "Succeeded", points: points("succeeded") },
       { name: "Failed tries", points: points("failed") },
