@@ -1,0 +1,102 @@
+"""Jobs and dead letters are grouped by the pattern of their error, and chosen by name or by a part of the error."""
+import json
+import unittest
+from urllib.parse import urlencode
+
+from _cluster import wait_until
+from _commands import USAGE, CommandTest
+from _http import Http
+
+JOBS = "/api/queues/q/jobs"
+LETTERS = "/api/topics/dlq.q/dead-letters"
+PATTERN = "Zahlung für * scheitert: status 503"
+
+
+class ErrorFilters(CommandTest):
+    def start(self, rules=""):
+        self.http = Http(*self.use(self.one_broker()))
+        self.do(f"queue create q --backoff 1h --lock 1h --keep 1h {rules}")
+
+    def take(self):
+        jobs = self.http.post("/queues/q/q/take?wait=30s&max=500")["messages"]
+        self.assertTrue(jobs)
+        return jobs
+
+    def play(self, verb):
+        """20 jobs `pay` get status 503, and 10 jobs `größe` get 404. Some have their name behind long data."""
+        self.start("--partitions 2")
+        for n in range(30):
+            value = json.dumps({"name": "pay" if n % 3 else "größe", "data": [n, "x" * 2000]}, sort_keys=n % 5 == 0)
+            self.http.post("/api/topics/q/messages", {"partition": n % 2, "key": str(n), "value": value})
+        self.check_pages(state="ready", name="pay")
+        left = 30
+        while left:
+            for job in self.take():
+                reason = PATTERN.replace("503", "503" if int(job["key"]) % 3 else "404").replace("*", job["key"])
+                more = {} if verb == "accept" else {"reason": reason}
+                self.http.post(f"/queues/q/q/{verb}", {"receipts": [job["receipt"]], **more})
+                left -= 1
+
+    def check_pages(self, **query):
+        keys, cursor = [], ""
+        while cursor is not None:
+            page = self.http.get(f"{JOBS}?{urlencode({'limit': 3, 'cursor': cursor, **query})}")
+            self.assertLessEqual(len(page["jobs"]), 3)
+            keys += [int(job["key"]) for job in page["jobs"]]
+            cursor = page["cursor"]
+        self.assertEqual(sorted(keys), [n for n in range(30) if n % 3], query)
+
+    def test_retries(self):
+        self.play("release")
+        self.assertEqual(self.ask("queue describe q")["failed"], 30)
+        self.do("cluster health")
+        tally = self.ask("queue job count q")
+        self.assertEqual((len(tally["errors"]), [one["jobs"] for one in tally["groups"]]), (30, [20, 10]))
+        self.assertIn(PATTERN, self.do("queue job count q --name pay"))
+        self.check_pages(error_like=PATTERN)
+        self.check_pages(error_contains="503", sort="due")
+        self.assertIn("--error-like", self.attempt("queue job cancel-all q --error", PATTERN)[2])
+        first = self.http.post(f"{JOBS}/run-all", {"where": {"name": "pay"}, "limit": 7})
+        self.assertEqual(first["count"], 7)
+        _, out, err = self.attempt("queue job run-all q --error-like", tally["groups"][0]["example"])
+        self.assertEqual(out, "made 13 jobs due now\n")
+        self.assertIn("left 7 jobs", err)
+        self.assertEqual(self.ask("queue job cancel-all q --name größe --error-contains 503")["count"], 0)
+        self.assertEqual(self.ask("queue job cancel-all q --error-contains 503")["count"], 20)
+
+    def test_finished_jobs(self):
+        self.play("accept")
+        self.check_pages(state="finished", name="pay")
+
+    def test_dead_letters(self):
+        self.play("reject")
+        wait_until("the letters are written", lambda: len(self.ask("dlq list dlq.q")) == 30)
+        self.assertEqual(self.ask("dlq list dlq.q --grouped")[0], {"messages": 20, "topic": "q", "reason": PATTERN})
+        group, = self.http.get(f"{LETTERS}?grouped=true&name=pay")["reasons"]
+        self.assertEqual((group["reason"], group["count"], len(group["examples"])), (PATTERN, 20, 3))
+        self.check_pages(state="dead", error_contains="503")
+        for field in "name", "error_contains", "error_like":
+            self.assertEqual(self.attempt(f"dlq drop dlq.q --{field.replace('_', '-')}", "")[0], USAGE)
+            self.assertEqual(self.http.ask("GET", f"{JOBS}?state=dead&{field}=")[0], 400)
+            for text in "", None, 5:
+                self.assertEqual(self.http.ask("POST", f"{LETTERS}/drop", {field: text})[0], 400)
+                self.assertEqual(self.http.ask("POST", f"{JOBS}/cancel-all", {"where": {field: text}})[0], 400)
+        self.assertEqual(self.http.post(f"{LETTERS}/drop", {"reason": PATTERN})["count"], 0)
+        self.assertEqual(self.ask("dlq drop dlq.q --name größe")["messages"], 10)
+        self.assertEqual(self.http.post(f"{LETTERS}/redrive", {"error_like": PATTERN})["count"], 20)
+
+    def test_an_action_tells_of_forgotten_errors(self):
+        self.start()
+        left = 9000
+        self.do("produce q", stdin="v\n" * left)
+        while left:
+            receipts = [job["receipt"] for job in self.take()]
+            self.http.post("/queues/q/q/release", {"receipts": receipts, "reason": "refused"})
+            left -= len(receipts)
+        for line in "count q --error refused", "run-all q --error refused", "cancel-all q --error-contains fuse":
+            answer = self.ask(f"queue job {line}")
+            self.assertEqual((answer["count"], answer["without_error"]), (8192, 808), line)
+
+
+if __name__ == "__main__":
+    unittest.main()
