@@ -96,7 +96,7 @@ function countTabs(queue, finished, current, choose) {
 /** @param {string} queue @param {string} topic of the letters @param {AbortSignal} signal @param {() => void} done */
 async function reasonSection(queue, topic, signal, done) {
   /** @type {DeadLetters | ApiError} */
-  const found = await refusable(get(topicPath(topic, "/dead-letters"), { grouped: true, topic: queue }, signal));
+  const found = await refusable(get(topicPath(topic, "/dead-letters"), { grouped: true, origin: queue }, signal));
   if (found instanceof ApiError) return section("Reasons", null, notice("plain", found.message));
   const own = found.reasons;
   const allowed = await allowedReasons(topic, own, signal);

@@ -77,7 +77,7 @@ class LetterOrigins {
 
 Task<Answer> show_dead_letters(Call& call) {
   const bool is_grouped = co_await call.flag("grouped");
-  const remote::LetterChoice choice{.origin = call.parameter("topic"), .text = text_filter_in_query(call)};
+  const remote::LetterChoice choice{.origin = call.parameter("origin"), .text = text_filter_in_query(call)};
   remote::Letters letters(*call.client, call.arguments[0], choice);
   co_await letters.open();
   co_await call.hold_for_answer(kExamplesBytesMax);
@@ -159,7 +159,7 @@ Task<Answer> finish_dead_letters(Call& call, bool drops) {
 
 void add_letter_routes(Routes& routes) {
   routes.add({"GET", "/api/topics/{}/dead-letters", Effect::kReads,
-              "grouped topic name error_contains error_like", show_dead_letters});
+              "grouped origin name error_contains error_like", show_dead_letters});
   routes.add({"POST", "/api/topics/{}/dead-letters/redrive", Effect::kChanges, "",
               [](Call& call) { return finish_dead_letters(call, false); }});
   routes.add({"POST", "/api/topics/{}/dead-letters/drop", Effect::kChanges, "",
