@@ -44,6 +44,9 @@ bool Caller::may(AclOperation operation, AclResource resource, std::string_view 
 }
 
 std::string Caller::denial(bool is_named) const {
+  // A part of a request may have two bytes, so only the first parts get the long message.
+  constexpr std::size_t kExplainedMax = 1000;
+  if (++explained_ > kExplainedMax) return std::string(metadata::kLacksPermission);
   const bool shows_name = is_named || is_allowed(AclOperation::kDescribe, denied_resource_, denied_name_);
   return metadata::missing_permission(user(), denied_operation_, denied_resource_,
                                       shows_name ? denied_name_ : "");

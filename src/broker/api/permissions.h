@@ -53,7 +53,10 @@ class Caller {
     has_denied_ |= !is_allowed(operation, resource, name);
   }
   // Whether a right was missing since the last call.
-  bool take_denial() const { return std::exchange(has_denied_, false); }
+  bool take_denial() const {
+    explained_ = 0;
+    return std::exchange(has_denied_, false);
+  }
 
  private:
   bool is_allowed(metadata::AclOperation operation, metadata::AclResource resource,
@@ -66,6 +69,7 @@ class Caller {
   mutable metadata::AclOperation denied_operation_ = metadata::AclOperation::kAll;
   mutable metadata::AclResource denied_resource_ = metadata::AclResource::kCluster;
   mutable std::string denied_name_;
+  mutable std::size_t explained_ = 0;  // calls of denial() since take_denial()
 };
 using CallerRef = std::shared_ptr<const Caller>;  // null: who may do everything
 // `user` is empty if the client needs no login; `remote` is its "host:port".
