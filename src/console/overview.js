@@ -287,7 +287,8 @@ export function show(page) {
       update(refusal);
     } catch (error) {
       if (!(error instanceof ApiError && error.status === 403)) throw error;
-      update(refusal, notice("plain", "Traffic, disks and reassignments need the permission to describe the cluster."));
+      const reason = "Traffic, disks and reassignments need the permission to describe the cluster.";
+      update(refusal, notice("plain", `${reason} ${error.message}`));
     }
   };
   // Coordinators may be slow or away in an outage. The cluster's own problems say why, and do not wait for them.
