@@ -120,7 +120,7 @@ class HiddenTopics(CommandTest):
 
         self.do("queue create open -c queue.dead.letters=secret")
         enable(of_admin, "false")
-        self.assertIn(b"write to the topic (hidden).", enable(of_alice, "true"))
+        self.assertIn(b"write --topic (hidden)`", enable(of_alice, "true"))
 
     def test_moves_and_elections_name_no_hidden_topic(self):
         self.broker.kill()
