@@ -41,7 +41,7 @@ FILES = {
           optional uint64 e = 5 [default = 18446744073709551615];
           oneof choice { bool f = 6; } optional bool g = 7; reserved 8 to 9; extensions 100 to max;
         }""",
-    "order.avsc": record("shop.Order", price=("double", 1e20), note=(["null", "string"], None), to=("string", "Tromsø")),
+    "order.avsc": record("a.Order", price=("double", 1e20), note=(["null", "string"], None), to=("string", "Tromsø")),
 }
 
 

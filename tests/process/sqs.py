@@ -256,7 +256,7 @@ class OneBroker(SqsTest):
         self.assertEqual((error.name, error.headers["x-amzn-query-error"]),
                          ("QueueDoesNotExist", OLD + "NonExistentQueue;Sender"))
         listing = {"X-Amz-Target": "AmazonSQS.ListQueues"}
-        for body, more in (b"[" * 100_000, {}), (b'{"Prefix": "a"}', {}), (None, {"Content-Length": "100000000"}):
+        for body, more in (b"[" * 100_000, {}), (b'{"maxResults": 1}', {}), (None, {"Content-Length": "100000000"}):
             self.assertEqual(self.json_error(self.json.post, body, {**listing, **more}).name, "InvalidParameterValue")
 
         purge = "/000000000000/jobs?Action=PurgeQueue"
