@@ -29,6 +29,7 @@ AclOperation operation_needed_by(kafka::ApiKey key) {
     case kafka::ApiKey::kEndTxn:
       return AclOperation::kWrite;
     case kafka::ApiKey::kSetFacts:
+    case kafka::ApiKey::kSkipOffsets:
       return AclOperation::kAlterConfigs;
     case kafka::ApiKey::kCopyJobs:
       return AclOperation::kAlter;
