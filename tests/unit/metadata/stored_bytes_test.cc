@@ -86,6 +86,9 @@ TEST(MetadataStoredBytes, SnapshotsAreThoseOfReleasedVersions) {
   pin_after(11, {ChangeMirror{ChangeMirror::Step::kCreate, "m", uuid(6), "f:1", "t", "s", "c", 4, 5},
                  ChangeCopy{uuid(6), uuid(7), "n", uuid(10), 0, {nodes({3})}, {}, {}, "s", "r"},
                  ChangeSchedule{.schedule = {"n", {}, LogId(2), "* * * * *", "UTC", 0, "v", 4, 5}}});
+  pin_after(13, {RaiseLevel{10}, CreatePartitions{uuid(5), 1, {nodes({3})}},
+                 SetTopicConfigs{uuid(5), {{"key.partitioner", "crc32"}}, {}},
+                 ChangeMirror{ChangeMirror::Step::kForcePromotion, "m", uuid(6)}});
   pins.check("metadata-snapshots.hex");
 }
 
