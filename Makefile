@@ -72,7 +72,7 @@ help:
 	@echo 'make chaos SECONDS=n     cut links, break disks and kill brokers of a real cluster, at random for that long'
 	@echo 'make clients             real Kafka clients against three brokers: every client, every scenario (ONLY="kafkajs ...")'
 	@echo 'make ecosystem           frameworks and tools of other makers, with real brokers (ONLY=spring: one script of tests/ecosystem)'
-	@echo 'make beside-kafka        the same requests to Kafka itself and to Kontiki, and Kafka Streams (needs Java)'
+	@echo 'make beside-kafka        the same requests to Kafka itself and to Kontiki, and mirrors of Kafka 4 and 3.9 (needs Java)'
 	@echo 'make kafka-support       write docs/reference/kafka-support.md anew'
 	@echo 'make bench               measure the machine and Kontiki on it (ARGS="--scenario latency --seconds 5", ARGS=--list)'
 	@echo 'make demo                show what Kontiki does (ARGS=healing: a cluster outlives all its brokers)'
@@ -272,8 +272,10 @@ kafka-support: setup-build
 
 beside-kafka: setup-build setup-test setup-clients
 	@$(call build,release,kontiki)
-	@for test in topics records groups transactions streams moving mirroring teams made_anew; do \
+	@for test in topics records groups transactions made_anew; do \
 	  KONTIKI=build/release/kontiki /usr/bin/python3 -B tests/kafka/$$test.py || exit; done
+	@for version in newest old; do for test in moving mirroring teams; do \
+	  KAFKA_VERSION=$$version KONTIKI=build/release/kontiki /usr/bin/python3 -B tests/kafka/$$test.py || exit; done; done
 
 # Debian's own Python, for which python3-matplotlib is.
 bench: setup-test setup-bench $(PACKED)

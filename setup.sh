@@ -74,14 +74,18 @@ bench_packages=(
     redis-server libhiredis-dev rabbitmq-server librabbitmq-dev  # the peers
     postgresql python3-celery python3-redis python3-gevent
 )
-command -v javac >/dev/null || bench_packages+=(default-jdk-headless)  # for Kafka and its producer, which tools/kafka.py fetches
+java_packages=()  # for Kafka and its clients, which tools/kafka.py fetches
+command -v javac >/dev/null || java_packages+=(default-jdk-headless)
+command -v mvn >/dev/null || java_packages+=(maven)
+bench_packages+=("${java_packages[@]}")
 # What some of them start by themselves; the benchmarks start their own.
 unwanted_services=(postgresql prometheus redis-server rabbitmq-server)
 client_packages=(
     golang-go golang-github-shopify-sarama-dev golang-github-xdg-go-scram-dev
     awscli python3-celery python3-pycurl  # clients of SQS
+    postgresql  # Debezium reads it
+    "${java_packages[@]}"
 )
-command -v javac >/dev/null || client_packages+=(default-jdk-headless)
 
 fail() {
     echo "setup.sh: $*" >&2

@@ -75,12 +75,12 @@ def python_with(name: str, *requirements: str) -> Path:
     return cached(name, (Path(PYTHON).resolve().name, requirements), fill) / "bin" / "python"
 
 
-def go_program(module: Path, *sources: Path) -> Path:
-    """The program of these sources, with the versions of go.mod and go.sum in the folder `module`."""
-    files = [module / "go.mod", module / "go.sum", *sources]
+def go_program(module: Path, sources: dict[str, str], **variables: str) -> Path:
+    """The program of these sources (name: text), with the versions of go.mod and go.sum in the folder `module`."""
+    files = sources | {name: (module / name).read_text() for name in ("go.mod", "go.sum")}
 
     def fill(folder: Path) -> None:
-        for one in files:
-            shutil.copy(one, folder)
-        run("go", "build", "-buildvcs=false", "-o", "program", ".", cwd=folder, CGO_ENABLED="0")
-    return cached("go", [one.read_bytes() for one in files], fill) / "program"
+        for name, text in files.items():
+            (folder / name).write_text(text)
+        run("go", "build", "-buildvcs=false", "-o", "program", ".", cwd=folder, CGO_ENABLED="0", **variables)
+    return cached("go", (files, variables), fill) / "program"

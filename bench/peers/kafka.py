@@ -7,7 +7,7 @@ from pathlib import Path
 from ._process import NODES, Peer, free_ports
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tools"))
-from kafka import NoKafka, class_path, prepare_servers  # noqa: E402  (tools/kafka.py)
+from kafka import JVM, NotInstalled, class_path, installed_version as kafka_version, prepare_servers  # noqa: E402  (tools/kafka.py)
 
 METADATA = struct.pack(">ihhihi", 14, 3, 1, 0, -1, 0)  # a request, version 1, that names no topics
 
@@ -16,13 +16,9 @@ def why_no_kafka():
     """Why it cannot be measured here; empty if it can. Fetches Kafka if need be."""
     try:
         class_path()
-    except NoKafka as error:
+    except NotInstalled as error:
         return str(error)
     return ""
-
-
-def kafka_version():
-    return next(Path(class_path()).parent.glob("kafka-clients-*.jar")).stem.removeprefix("kafka-clients-")
 
 
 class Kafka(Peer):
@@ -39,7 +35,7 @@ class Kafka(Peer):
         self.clients = ports[:NODES]
         addresses, controllers = ([f"127.0.0.1:{port}" for port in some] for some in (self.clients, ports[NODES:]))
         self.servers = ",".join(addresses)
-        for i, command in enumerate(prepare_servers(self.folder, addresses, controllers, **self.settings)):
+        for i, command in enumerate(prepare_servers(self.folder, addresses, controllers, jvm=JVM, **self.settings)):
             self.run(f"kafka-{i}", command)
 
     def wait_ready(self):

@@ -1,12 +1,11 @@
 """Kafka's own kafka-configs.sh and kafka-reassign-partitions.sh change the settings of brokers."""
 import json
-import os
 import unittest
 
 from _deploy import DeployTest, kafka_classes, run
 from _cluster import wait_until
 
-CONFIGS = "kafka.admin.ConfigCommand"
+CONFIGS = "org.apache.kafka.tools.ConfigCommand"
 REASSIGN = "org.apache.kafka.tools.reassign.ReassignPartitionsCommand"
 
 
@@ -28,7 +27,6 @@ class KafkaTools(DeployTest):
             self.assertIn("log.retention.ms=5000", shown)
             self.assertNotIn("log.level", shown)
 
-    @unittest.skipUnless(os.environ.get("KAFKA_HOME"), "conda-forge's Kafka lacks this tool: set KAFKA_HOME")
     def test_reassign_sets_raises_and_removes_a_throttle(self):
         self.create_topic(self.brokers, "t")
         self.kontiki("produce", "t", "-b", self.brokers[0].kafka, stdin=("x" * 100_000 + "\n") * 100)

@@ -9,7 +9,7 @@ from _cluster import free_ports, wait_until
 
 sys.path.insert(0, str(ROOT / "tools"))
 
-from kafka import TOOL_JVM, prepare_servers  # noqa: E402  (its folder has to be known first)
+from kafka import QUICK_JVM, prepare_servers  # noqa: E402  (its folder has to be known first)
 
 JAVA_SECONDS = 300
 # The test's Kafka is one broker, and the test does not wait a minute for each step.
@@ -24,7 +24,7 @@ sync.group.offsets.interval.seconds = 2
 """
 
 
-@unittest.skipUnless(os.environ.get("KAFKA_HOME"), "conda-forge's Kafka lacks MirrorMaker: set KAFKA_HOME")
+@unittest.skipUnless(os.environ.get("KAFKA_HOME"), "tools/kafka.py does not download MirrorMaker: set KAFKA_HOME")
 class MirrorMaker(DeployTest):
     def start_kafka(self):
         address, controller = (f"127.0.0.1:{port}" for port in free_ports(2))
@@ -61,7 +61,7 @@ class MirrorMaker(DeployTest):
         self.assertCountEqual(self.consume(old), range(1000))
         self.send(old, range(1000, 1050))
         settings = printed("run/mirror-maker.md", "properties").replace("kafka1:9092", old).replace("node1:9092", new)
-        self.spawn("mirror", "java", *TOOL_JVM, "-cp", kafka_classes(), "org.apache.kafka.connect.mirror.MirrorMaker",
+        self.spawn("mirror", "java", *QUICK_JVM, "-cp", kafka_classes(), "org.apache.kafka.connect.mirror.MirrorMaker",
                    self.write("mirror.properties", settings + FOR_THE_TEST))
 
         self.wait("the copy has caught up", lambda: self.records(new) == self.records(old))

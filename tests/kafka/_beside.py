@@ -14,7 +14,7 @@ for folder in ("tests/process", "tests/clients", "tools"):
 
 from _adapter import Adapter, ClientError  # noqa: E402
 from _cluster import Brokers, die_with_parent, free_ports, wait_until  # noqa: E402
-from kafka import class_path, prepare_servers  # noqa: E402
+from kafka import OLD, class_path, prepare_servers  # noqa: E402
 
 START_SECONDS = 300  # a busy machine takes its time for two of Java's
 # Of no interest: they say which broker answered, when, and in which words.
@@ -28,7 +28,7 @@ class Broker:
     def __init__(self, name, address, folder):
         self.name = name
         self.address = address
-        self.adapter = Adapter(["java", "-cp", class_path(), str(HERE / "Ask.java")], address, Path(folder) / f"ask-{name}.log")
+        self.adapter = Adapter(["java", "-cp", class_path(OLD), str(HERE / "Ask.java")], address, Path(folder) / f"ask-{name}.log")
 
     def ask(self, api, version, connection="", **body):
         """The answer's body. A broker that hangs up is a ClientError."""
@@ -46,6 +46,7 @@ class BesideTest(unittest.TestCase):
     """A broker of each for all tests of the class; names of topics and groups are a test's own."""
 
     maxDiff = None
+    kafka_version = OLD  # Kafka 4 has dropped the old versions of many requests
 
     @classmethod
     def setUpClass(cls):
@@ -55,7 +56,7 @@ class BesideTest(unittest.TestCase):
         address, controller = (f"127.0.0.1:{port}" for port in ports)
         folder = Path(cls.brokers.folder) / "kafka"
         folder.mkdir()
-        command, = prepare_servers(folder, [address], [controller], group_initial_rebalance_delay_ms=0)
+        command, = prepare_servers(folder, [address], [controller], version=cls.kafka_version, group_initial_rebalance_delay_ms=0)
         with open(Path(cls.brokers.folder) / "kafka.log", "wb") as log:
             process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, preexec_fn=die_with_parent)
         cls.addClassCleanup(lambda: (process.kill(), process.wait()))

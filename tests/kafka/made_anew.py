@@ -6,7 +6,7 @@ from pathlib import Path
 
 from _beside import HERE
 from _cluster import ProcessTest, die_with_parent, wait_until
-from kafka import TOOL_JVM, class_path
+from kafka import QUICK_JVM, class_path
 
 READ_SECONDS = 60
 OLD = [f"old-{number}" for number in range(40)]
@@ -23,7 +23,7 @@ class MadeAnew(ProcessTest):
         brokers = [self.one_broker("--group.initial.rebalance.delay.ms", "0")]
         self.fill(brokers, OLD)
         output = Path(self.folder) / "values"
-        command = ["java", *TOOL_JVM, "-cp", class_path(), str(HERE / "MadeAnew.java")]
+        command = ["java", *QUICK_JVM, "-cp", class_path(), str(HERE / "MadeAnew.java")]
         with open(output, "wb") as out:
             consumer = subprocess.Popen([*command, self.addresses(brokers)],
                                         stdin=subprocess.DEVNULL, stdout=out, preexec_fn=die_with_parent)

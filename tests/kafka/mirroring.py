@@ -10,7 +10,7 @@ from confluent_kafka import Consumer, Producer
 from _beside import HERE, START_SECONDS
 from _cluster import die_with_parent, free_ports, wait_until
 from _mirrors import MirrorTest
-from kafka import TOOL_JVM, class_path, prepare_servers
+from kafka import QUICK_JVM, class_path, prepare_servers
 
 PARTITIONS = 6
 REFUSED_SETTING = "unclean.leader.election.enable"
@@ -73,7 +73,7 @@ class Mirroring(MirrorTest):
         self.do("topic trim payments --before-offset 2")
 
     def read_by_java(self, count, reset):
-        words = ["java", *TOOL_JVM, "-cp", class_path(), str(HERE / "GoOn.java"), self.at[1], str(count), reset]
+        words = ["java", *QUICK_JVM, "-cp", class_path(), str(HERE / "GoOn.java"), self.at[1], str(count), reset]
         done = subprocess.run(words, capture_output=True, text=True, timeout=START_SECONDS, check=False)
         self.assertEqual(done.returncode, 0, done.stderr[-2000:])
         return [line.split()[1] for line in done.stdout.splitlines() if line.startswith("read ")]

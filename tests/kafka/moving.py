@@ -6,6 +6,8 @@ from _commands import NOT_FOUND, REFUSED, CommandTest, hours_ago
 
 
 class Moving(BesideTest, CommandTest):
+    kafka_version = None  # the environment decides
+
     def test_a_topic_and_its_group_move_over(self):
         self.at = ("-b", self.kafka.address)
         self.assertIn("deleted after 30 days", self.do("topic create t --set retention.ms=30d"))

@@ -74,19 +74,15 @@ class Team:
 class Teams(MirrorTest):
     def start_kafka(self):
         inside, self.door, controller = (f"127.0.0.1:{port}" for port in free_ports(3))
-        listeners = f"PLAINTEXT://{inside},TEAMS://{self.door}"
         users = " ".join(f'user_{user}="{PASSWORD}"' for user in (*TEAMS, "audit", "mirror"))
         (self.home / "kafka").mkdir()
         command, = prepare_servers(
-            self.home / "kafka", [inside], [controller], "400M", listeners=f"{listeners},CONTROLLER://{controller}",
-            advertised_listeners=listeners, sasl_enabled_mechanisms="PLAIN", super_users="User:ANONYMOUS",
-            listener_security_protocol_map="PLAINTEXT:PLAINTEXT,TEAMS:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
-            authorizer_class_name="org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-            listener_name_teams_plain_sasl_jaas_config=(
+            self.home / "kafka", [inside], [controller], "400M", logins=[self.door], sasl_enabled_mechanisms="PLAIN",
+            listener_name_login_plain_sasl_jaas_config=(
                 f"org.apache.kafka.common.security.plain.PlainLoginModule required {users};"),
             offsets_topic_num_partitions=2, group_initial_rebalance_delay_ms=0)
         with open(self.home / "kafka/log", "wb") as log:
-            server = subprocess.Popen([command[0], "-XX:TieredStopAtLevel=1", *command[1:]], stdout=log, stderr=log,
+            server = subprocess.Popen(command, stdout=log, stderr=log,
                                       stdin=subprocess.DEVNULL, preexec_fn=die_with_parent)
         self.addCleanup(server.wait)
         self.addCleanup(server.kill)

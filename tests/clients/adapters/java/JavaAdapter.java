@@ -11,7 +11,6 @@ import java.util.Scanner;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
-import org.apache.kafka.common.utils.AppInfoParser;
 
 /**
  * Apache Kafka's own client, kafka-clients. Only the main thread touches the clients and writes; between two operations it
@@ -32,7 +31,9 @@ class JavaAdapter {
         common.put("bootstrap.servers", arguments[0]);
         Member member = new Member(common);
         Map<String, Operation> operations = new HashMap<>();
-        operations.put("hello", given -> Map.of("version", AppInfoParser.getVersion()));
+        Properties build = new Properties();
+        build.load(JavaAdapter.class.getResourceAsStream("/kafka/kafka-version.properties"));
+        operations.put("hello", given -> Map.of("version", build.get("version")));
         member.addTo(operations);
         new Records(common).addTo(operations);
         new Administration(common).addTo(operations);
