@@ -7,6 +7,7 @@ from pathlib import Path
 import _go
 import _java
 import _npm
+import _pypi
 from _cluster import KONTIKI
 
 ADAPTERS = Path(__file__).resolve().parent / "adapters"
@@ -59,8 +60,12 @@ def lacking(reason, *capabilities):
 
 
 JAVA = Client(
-    "java", "Java client (kafka-clients)", "kafka.apache.org",
+    "java", "Java client (kafka-clients)", "Maven Central",
     ("java", *_java.OPTIONS, "-cp", _java.class_path, "JavaAdapter"), missing=_java.why_missing)
+
+OLD_JAVA = Client(
+    "java-3", "Java client 3", "Maven Central",
+    ("java", *_java.OPTIONS, "-cp", lambda: _java.class_path(_java.kafka.OLD), "JavaAdapter"), missing=_java.why_missing)
 
 KCAT = Client(
     "kcat", "kcat", "Debian package kcat", (PYTHON, ADAPTERS / "kcat_adapter.py"), commit="auto",
@@ -79,7 +84,7 @@ LIBRDKAFKA = Client(
     lacks=lacking("came to librdkafka later than Debian's version", "broker_assigns"))
 
 CONFLUENT_PYTHON = Client(
-    "confluent-kafka-python", "confluent-kafka-python", "Debian package python3-confluent-kafka",
+    "confluent-kafka-python", "confluent-kafka-python of Debian", "Debian package python3-confluent-kafka",
     (PYTHON, ADAPTERS / "confluent_kafka_adapter.py"),
     lacks=lacking("came to confluent-kafka-python later than Debian's version", "broker_assigns", "delete_group", "alter_group_offsets",
                   "delete_records"))
@@ -103,9 +108,26 @@ KAFKAJS = Client(
     | lacking("kafkajs's commit is one promise, to be waited for or not", "commit_async"))
 
 DEBIAN = [KCAT, LIBRDKAFKA, CONFLUENT_PYTHON, KAFKA_PYTHON]
-SARAMA_PACKAGE = "golang-github-shopify-sarama-dev"
+
+NEW_CONFLUENT_PYTHON = Client(
+    "confluent-kafka-pypi", "confluent-kafka-python", "PyPI", (_pypi.python, ADAPTERS / "confluent_kafka_adapter.py"))
+
+AIOKAFKA = Client(
+    "aiokafka", "aiokafka", "PyPI", (_pypi.python, ADAPTERS / "aiokafka_adapter.py"),
+    lacks=lacking("aiokafka has eager assignors only", "cooperative", "broker_assigns")
+    | lacking("aiokafka's commit is one coroutine, to be waited for or not", "commit_async")
+    | lacking("aiokafka has no such call", "delete_group", "alter_group_offsets"))
+
+FRANZ = Client("franz-go", "franz-go", "Go module", (_go.franz, _go.pinned("twmb/franz-go")))
+
+NEW_SARAMA = Client(
+    "ibm-sarama", "sarama (Go)", "Go module", (_go.new_sarama, _go.pinned("IBM/sarama")), commit="auto",
+    lacks=lacking("sarama's commit always waits", "commit_async")
+    | lacking("sarama has only the classic group protocol", "broker_assigns")
+    | lacking("sarama's member cannot seek; it may begin its next session at another offset", "seek"))
+
 SARAMA = Client(
-    "sarama", "sarama (Go)", f"Debian package {SARAMA_PACKAGE}", (lambda: _go.program("sarama", SARAMA_PACKAGE),),
+    "sarama", "sarama of Debian", f"Debian package {_go.DEBIAN_SARAMA}", (_go.debian_sarama, _go.debian_version),
     commit="auto", resends=True,
     notes={"broker_killed": "without idempotence: an idempotent sarama 1.22 may send again in other batches than before, "
                             "which is out of order for any broker, as is all that follows"},
@@ -145,4 +167,4 @@ NODE_RDKAFKA = Client(
                   "delete_group", "alter_group_offsets", "delete_records"))
 
 NPM = [KAFKAJS, PLATFORMATIC, CONFLUENT_JAVASCRIPT, NODE_RDKAFKA]
-ALL = [JAVA, *DEBIAN, SARAMA, *NPM]  # as the page has them
+ALL = [JAVA, OLD_JAVA, *DEBIAN, NEW_CONFLUENT_PYTHON, AIOKAFKA, FRANZ, NEW_SARAMA, SARAMA, *NPM]  # as the page has them

@@ -1,28 +1,40 @@
-"""Go's clients: an adapter's program, built into build/clients from Debian's packages of Go sources, without the network."""
-import os
-import shutil
+"""The programs of Go's adapters. Each is made of the files in go/ and of folders in adapters/."""
+import re
 import subprocess
+import sys
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-FOLDER = HERE.parent.parent / "build" / "clients"
-SOURCES = "/usr/share/gocode"  # where Debian's packages put theirs
-BUILD_SECONDS = 900
+sys.path.insert(0, str(HERE.parents[1] / "tools"))
+
+from downloads import go_program  # noqa: E402
+
+MODULE = HERE / "go"
+DEBIAN_SARAMA = "golang-github-shopify-sarama-dev"
 
 
-def program(name, package):
-    """The program of adapters/<name>, built anew if its source is newer. package: Debian's, whose version it tells."""
-    source, made = HERE / "adapters" / name, FOLDER / name
-    if made.exists() and made.stat().st_mtime > max(one.stat().st_mtime for one in source.glob("*.go")):
-        return made
-    known = subprocess.run(["dpkg-query", "-W", "-f=${source:Upstream-Version}", package], capture_output=True, text=True,
-                           check=False)
-    if shutil.which("go") is None or known.returncode != 0:
-        raise RuntimeError(f"Go or {package} is not installed (./setup.sh clients)")
-    print(f"compiling {name}'s adapter, which takes a minute", flush=True)
-    environment = {**os.environ, "GO111MODULE": "off", "GOPATH": SOURCES, "GOCACHE": str(FOLDER / "go-cache")}
-    done = subprocess.run(["nice", "go", "build", "-p", "2", "-ldflags", f"-X main.version={known.stdout}", "-o", made, "."],
-                          cwd=source, env=environment, capture_output=True, text=True, timeout=BUILD_SECONDS, check=False)
-    if done.returncode != 0:
-        raise RuntimeError(f"{name}'s adapter cannot be built:\n{done.stderr}")
-    return made
+def sources(*adapters):
+    folders = [MODULE, *(HERE / "adapters" / name for name in adapters)]
+    return {one.name: one.read_text() for folder in folders for one in sorted(folder.glob("*.go"))}
+
+
+def pinned(module):
+    return re.search(rf"/{module} v(\S+)", (MODULE / "go.mod").read_text())[1]
+
+
+def franz():
+    return go_program(MODULE, sources("franz"))
+
+
+def new_sarama():
+    """The module has moved from Shopify to IBM."""
+    return go_program(MODULE, {name: text.replace("/Shopify/", "/IBM/")
+                               for name, text in sources("sarama", "ibm_sarama").items()})
+
+
+def debian_sarama():
+    return go_program(MODULE, sources("sarama"), GO111MODULE="off", GOPATH="/usr/share/gocode")
+
+
+def debian_version():
+    return subprocess.check_output(["dpkg-query", "-W", "-f=${source:Upstream-Version}", DEBIAN_SARAMA], text=True)

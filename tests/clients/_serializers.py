@@ -1,11 +1,10 @@
 """The serializers of confluent-kafka-python and of two npm clients, in all three formats, with references.
 
 Each client registers its schemas and writes an order. Then each one reads the orders of all, and so does
-`kontiki consume --decode`. `make clients` runs this. It needs npm and micromamba.
+`kontiki consume --decode`. `make clients` runs this. It needs npm and PyPI.
 """
 import json
 import os
-import shutil
 import subprocess
 import sys
 import unittest
@@ -15,13 +14,11 @@ HERE = Path(__file__).resolve().parent / "schemas"
 sys.path.insert(0, str(HERE.parents[1] / "process"))
 
 import _npm  # noqa: E402
+import _pypi  # noqa: E402
 from _commands import CommandTest  # noqa: E402
 
 NPM = _npm.FOLDER.parent / "schemas-npm"
-CONDA = _npm.FOLDER.parent / "schemas-python"
-PACKAGES = ("python-confluent-kafka=2.14 fastavro httpx authlib cachetools attrs jsonschema protobuf "
-            "orjson googleapis-common-protos")
-CLIENTS = {"python": [CONDA / "bin" / "python", HERE / "python_client.py"],
+CLIENTS = {"python": [_pypi.python(), HERE / "python_client.py"],
            "javascript": [_npm.NODE, HERE / "confluent_client.cjs"],
            "kafkajs": [_npm.NODE, HERE / "kafkajs_client.cjs"]}
 SHOP = json.loads((HERE / "shop.json").read_text())
@@ -30,11 +27,6 @@ SHOP = json.loads((HERE / "shop.json").read_text())
 class Serializers(CommandTest):
     @classmethod
     def setUpClass(cls):
-        if not (CONDA / "bin" / "python").exists():
-            if not shutil.which("micromamba"):
-                raise unittest.SkipTest("needs micromamba")
-            subprocess.run(["micromamba", "create", "-qy", "-p", CONDA, "--override-channels", "-c", "conda-forge",
-                            *PACKAGES.split()], check=True, timeout=_npm.INSTALL_SECONDS)
         _npm.install(HERE, NPM)
 
     def client(self, name, records=None):

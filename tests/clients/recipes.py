@@ -27,10 +27,10 @@ SLOW_WORK = {"javascript": ("console.log(", "await new Promise((go) => setTimeou
 
 
 class Recipes(ProcessTest):
-    def write(self, language, name):
+    def write(self, language, name, heading=""):
         """Starts the broker, and writes the recipe for it into a file."""
         broker = self.one_broker()
-        text = re.search(f"```{language}\n(.*?)```", PAGE, re.S).group(1)
+        text = re.search(f"{heading}.*?```{language}\n(.*?)```", PAGE, re.S).group(1)
         self.assertEqual(text.count(SLOW_WORK[language][0]), 1)
         text = ("#include <unistd.h>\n" if language == "c" else "") + text.replace(*SLOW_WORK[language])
         path = Path(self.folder) / name

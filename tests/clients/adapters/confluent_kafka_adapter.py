@@ -1,4 +1,4 @@
-"""confluent-kafka-python (Debian's python3-confluent-kafka, on librdkafka)."""
+"""confluent-kafka-python (on librdkafka), both Debian's and the newest."""
 import sys
 import time
 
@@ -29,7 +29,7 @@ class ConfluentKafka(AdapterBase):
                          "acks": "all", "linger.ms": 5, "message.max.bytes": 2_000_000, **more})
 
     def op_hello(self):
-        return {"version": f"{confluent_kafka.version()[0]}, librdkafka {confluent_kafka.libversion()[0]}"}
+        return {"version": f"{confluent_kafka.__version__}, librdkafka {confluent_kafka.libversion()[0]}"}
 
     def op_produce(self, topic, records, codec="none", idempotent=False):
         producer = self.producer(codec, idempotent)
@@ -241,6 +241,18 @@ class ConfluentKafka(AdapterBase):
     def op_describe_cluster(self):
         found = self.admin().list_topics(timeout=SECONDS)
         return {"brokers": sorted(found.brokers), "controller": found.controller_id}
+
+    # ---- calls that Debian's version lacks
+
+    def op_delete_group(self, group):
+        self.done(self.admin().delete_consumer_groups([group]))
+
+    def op_alter_group_offsets(self, group, topic, offsets):
+        places = [TopicPartition(topic, *one) for one in enumerate(offsets)]
+        self.done(self.admin().alter_consumer_group_offsets([confluent_kafka.ConsumerGroupTopicPartitions(group, places)]))
+
+    def op_delete_records(self, topic, partition, before):
+        self.done(self.admin().delete_records([TopicPartition(topic, partition, before)]))
 
 
 ConfluentKafka(sys.argv[1]).run()

@@ -1,21 +1,14 @@
 package main
 
 import (
-	"bufio"
 	"crypto/sha256"
 	"crypto/sha512"
-	"crypto/tls"
-	"crypto/x509"
-	"errors"
 	"os"
-	"strings"
 	"time"
 
 	"github.com/Shopify/sarama"
 	"github.com/xdg-go/scram"
 )
-
-var brokers []string
 
 func newConfig() *sarama.Config {
 	config := sarama.NewConfig()
@@ -35,25 +28,9 @@ func newConfig() *sarama.Config {
 	return config
 }
 
-// What the client needs beside the brokers' addresses, as librdkafka names it.
-func settings(path string) map[string]string {
-	file := must(os.Open(path))
-	defer file.Close()
-	found := map[string]string{}
-	for lines := bufio.NewScanner(file); lines.Scan(); {
-		name, value, _ := strings.Cut(lines.Text(), "=")
-		found[name] = value
-	}
-	return found
-}
-
 func logIn(config *sarama.Config, given map[string]string) {
-	authorities := x509.NewCertPool()
-	if !authorities.AppendCertsFromPEM(must(os.ReadFile(given["ssl.ca.location"]))) {
-		panic(errors.New("no certificate in " + given["ssl.ca.location"]))
-	}
 	config.Net.TLS.Enable = true
-	config.Net.TLS.Config = &tls.Config{RootCAs: authorities}
+	config.Net.TLS.Config = trusting(given)
 	config.Net.SASL.Enable = true
 	config.Net.SASL.User, config.Net.SASL.Password = given["sasl.username"], given["sasl.password"]
 	config.Net.SASL.Mechanism = sarama.SASLMechanism(given["sasl.mechanism"])

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"log"
+	"sync/atomic"
 	"time"
 
 	"github.com/Shopify/sarama"
@@ -11,36 +12,37 @@ import (
 // member of a group: what sarama calls when it has partitions, loses them, and reads them.
 type member struct {
 	topic   string
-	commits bool
+	marks   bool
+	session atomic.Value
 	stop    func()
 	stopped chan bool
 }
 
 var current *member
 
-func assigned(partitions []int32) {
-	if partitions == nil {
-		partitions = []int32{}
-	}
-	emit(answer{"event": "assigned", "partitions": partitions})
-}
+// configureMember sets what only newer versions of sarama have.
+var configureMember = func(*sarama.Config, request) {}
+
+// marksAlways is for versions that can mark a message without committing it.
+var marksAlways bool
 
 func (one *member) Setup(session sarama.ConsumerGroupSession) error {
-	assigned(session.Claims()[one.topic])
+	one.session.Store(session)
 	return nil
 }
 
 func (one *member) Cleanup(sarama.ConsumerGroupSession) error {
-	assigned(nil)
 	return nil
 }
 
 func (one *member) ConsumeClaim(session sarama.ConsumerGroupSession, claim sarama.ConsumerGroupClaim) error {
+	hold(true, claim.Partition())
+	defer hold(false, claim.Partition())
 	for each := range claim.Messages() {
-		emit(answer{"event": "records", "records": [][]interface{}{{each.Partition, each.Offset, string(each.Value)}}})
-		if one.commits {
+		if one.marks {
 			session.MarkMessage(each, "")
 		}
+		emit(answer{"event": "records", "records": [][]interface{}{{each.Partition, each.Offset, string(each.Value)}}})
 	}
 	return nil
 }
@@ -66,16 +68,14 @@ func join(asked request) answer {
 	config := newConfig()
 	config.Consumer.Group.Heartbeat.Interval = 500 * time.Millisecond
 	config.Consumer.Group.Rebalance.Timeout = 10 * time.Second
-	config.Consumer.Group.Session.Timeout = 6 * time.Second
-	if asked.SessionMs != 0 {
-		config.Consumer.Group.Session.Timeout = time.Duration(asked.SessionMs) * time.Millisecond
-	}
+	config.Consumer.Group.Session.Timeout = time.Duration(asked.SessionMs) * time.Millisecond
 	if asked.Reset != "latest" {
 		config.Consumer.Offsets.Initial = sarama.OffsetOldest
 	}
+	configureMember(config, asked)
 	client := must(sarama.NewClient(brokers, config))
 	running, stop := context.WithCancel(context.Background())
-	current = &member{topic: asked.Topic, commits: asked.Commit == "auto", stop: stop, stopped: make(chan bool)}
+	current = &member{topic: asked.Topic, marks: asked.Commit == "auto" || marksAlways, stop: stop, stopped: make(chan bool)}
 	go current.consume(running, client, asked.Group)
 	return answer{}
 }

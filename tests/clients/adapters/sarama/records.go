@@ -1,7 +1,6 @@
 package main
 
 import (
-	"encoding/json"
 	"errors"
 	"log"
 	"strconv"
@@ -10,49 +9,9 @@ import (
 	"github.com/Shopify/sarama"
 )
 
-const patience = 30 * time.Second
-
 var codecs = map[string]sarama.CompressionCodec{
 	"": sarama.CompressionNone, "none": sarama.CompressionNone, "gzip": sarama.CompressionGZIP,
 	"snappy": sarama.CompressionSnappy, "lz4": sarama.CompressionLZ4, "zstd": sarama.CompressionZSTD,
-}
-
-type outgoing struct {
-	Key, Value []byte
-	Partition  int32
-	Timestamp  int64
-	Headers    []header
-}
-
-// header is a pair of name and value.
-type header sarama.RecordHeader
-
-func (one *header) UnmarshalJSON(text []byte) error {
-	var name string
-	err := json.Unmarshal(text, &[]interface{}{&name, &one.Value})
-	one.Key = []byte(name)
-	return err
-}
-
-// place says which offset is meant: an offset, one of sarama's numbers for the ends, or a time in ms.
-type place struct {
-	number int64
-	isTime bool
-}
-
-func (one *place) UnmarshalJSON(text []byte) error {
-	switch {
-	case string(text) == `"earliest"`:
-		one.number = sarama.OffsetOldest
-	case string(text) == `"latest"`:
-		one.number = sarama.OffsetNewest
-	case text[0] == '{':
-		one.isTime = true
-		return json.Unmarshal(text, &struct{ Timestamp *int64 }{&one.number})
-	default:
-		return json.Unmarshal(text, &one.number)
-	}
-	return nil
 }
 
 // message leaves out what is null: an Encoder of nothing is an empty value.
