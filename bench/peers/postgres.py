@@ -10,6 +10,11 @@ PROGRAMS = max(Path("/usr/lib/postgresql").glob("*/bin/postgres"), default=None)
 
 
 class Postgres(Peer):
+    def __init__(self, folder: str | Path, *settings: str) -> None:
+        """Each setting is NAME=VALUE."""
+        super().__init__(folder)
+        self.flags = [f"--{one}" for one in settings]
+
     def start(self) -> None:
         assert PROGRAMS, "PostgreSQL is not installed (./setup.sh bench)"
         port, = free_ports(1)
@@ -19,7 +24,7 @@ class Postgres(Peer):
         as_user = ["unshare", "--map-user=nobody"] if os.geteuid() == 0 else []
         subprocess.run([*as_user, str(PROGRAMS.with_name("initdb")), "-U", "postgres", "--no-sync", "data"],
                        cwd=self.folder, capture_output=True, check=True)
-        self.run("postgres", [*as_user, PROGRAMS, "-D", "data", "-h", "127.0.0.1", "-p", port, "-k", ""])
+        self.run("postgres", [*as_user, PROGRAMS, "-D", "data", "-h", "127.0.0.1", "-p", port, "-k", "", *self.flags])
 
     def wait_ready(self) -> None:
         self.wait_until("PostgreSQL answers", lambda: subprocess.run(self.probe, check=False).returncode == 0)
