@@ -3,7 +3,9 @@ import contextlib
 import os
 import platform
 import subprocess
+import time
 from pathlib import Path
+from typing import Any, Iterator
 
 
 def processor():
@@ -33,6 +35,21 @@ def cpu_seconds(pids):
     """What these processes have used since they started."""
     stats = [Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split() for pid in pids]
     return sum(int(fields[11]) + int(fields[12]) for fields in stats) / os.sysconf("SC_CLK_TCK")
+
+
+@contextlib.contextmanager
+def measured(pids: list[int]) -> Iterator[dict[str, Any]]:
+    """Gives a run. After the block it has the fields by which noise is judged, as a run of the load generator does."""
+    def sample() -> list[float]:
+        user, nice, system, _, _, hard, soft, stolen = (
+            int(word) / os.sysconf("SC_CLK_TCK") for word in Path("/proc/stat").read_text().split()[1:9])
+        return [time.monotonic(), user + nice + system + hard + soft, stolen, *(cpu_seconds([pid]) for pid in pids)]
+    run: dict[str, Any] = {}
+    before = sample()
+    yield run
+    seconds, busy, stolen, *used = (last - first for first, last in zip(before, sample()))
+    run.update(seconds=seconds, machine={"cpu_seconds": busy, "stolen_seconds": stolen},
+               processes=[{"cpu_seconds": one} for one in used])
 
 
 def disk_bytes(folder):

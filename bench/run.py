@@ -24,6 +24,7 @@ import rig
 import table
 from scenarios import builds, by_id, cluster, depth, failover, features, healing, in_turn, job_limits, job_rates, jobs, many_queues, mirror_checks, mirroring, nearest, over_http, peers, producing, queues, quotas, reading, schedules, schemas, scrubbing, shards, steady
 from scenarios import backups, job_cores, job_libraries, mirror_links, outbox
+from scenarios.share_groups import share_groups
 
 SCENARIOS = {one.__name__: one for one in (producing.latency, producing.throughput, producing.small, producing.partitions,
                                             features.transactions, features.tls, reading.catch_up, reading.cold,
@@ -37,6 +38,7 @@ SCENARIOS = {one.__name__: one for one in (producing.latency, producing.throughp
                                             steady.retention, steady.returning, steady.own_disk, shards.shards, quotas.quota, backups.backup,
                                             scrubbing.scrub, mirroring.mirror, mirror_checks.mirror_check, schedules.schedules, many_queues.many_queues, schemas.schemas, builds.other_build)}
 NAMED = {**SCENARIOS, **peers.ROWS}  # a run of everything has these rows in `peers`
+NAMED["share_groups"] = share_groups  # only by name: even a tiny run downloads and starts Kafka
 TINY_SHARE = 500  # what --tiny divides counts by
 TINY_COUNT_MIN = 12
 TINY_TRIES = 3  # each twice as long as the last, since a busy machine may answer later than such a run ends
