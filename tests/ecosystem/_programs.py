@@ -12,10 +12,10 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 sys.path[1:1] = [str(ROOT / folder) for folder in ("tests/process", "tools")]
 
+import kafka  # noqa: E402
 from _cluster import die_with_parent, free_ports, wait_until  # noqa: E402
 from _commands import CommandTest  # noqa: E402
 from downloads import QUICK_JVM, java_program  # noqa: E402
-from kafka import prepare_servers  # noqa: E402
 
 PAGE = (ROOT / "docs/build/frameworks.md").read_text()
 STEP_SECONDS = 300
@@ -45,7 +45,6 @@ class ProgramTest(CommandTest):
         super().setUp()
         self.programs = {}  # by name; they must not end by themselves
         self.start_brokers()
-        self.paste("Logins")
         self.save("client.properties", self.printed("Logins", "properties"))
 
     def start_brokers(self):
@@ -56,6 +55,7 @@ class ProgramTest(CommandTest):
         self.servers, self.bootstrap = brokers, self.addresses(brokers)
         self.log_in("admin", "secret")
         self.wait_for_cluster()
+        self.paste("Logins")
 
     def wait_for_cluster(self):
         def has_three_brokers():
@@ -147,7 +147,7 @@ class OnKafka:
 
     def start_brokers(self):
         inside, controllers, logins = ([f"127.0.0.1:{port}" for port in free_ports(3)] for _ in range(3))
-        commands = prepare_servers(
+        commands = kafka.prepare_servers(
             self.home, inside, controllers, "512M", logins=logins, sasl_enabled_mechanisms="SCRAM-SHA-256",
             default_replication_factor=3, min_insync_replicas=2, group_initial_rebalance_delay_ms=0,
             offsets_topic_num_partitions=3, transaction_state_log_num_partitions=3,
@@ -157,6 +157,9 @@ class OnKafka:
         self.servers = [self.launch(f"kafka-{node}", *command) for node, command in enumerate(commands, 1)]
         self.at, self.bootstrap = ("-b", ",".join(inside)), ",".join(logins)
         self.wait_for_cluster()
+        subprocess.run([*java(kafka.class_path()), "org.apache.kafka.tools.ConfigCommand", "--bootstrap-server",
+                        inside[0], "--alter", "--user", "app", "--add-config", "SCRAM-SHA-256=[password=app-secret]"],
+                       check=True, timeout=STEP_SECONDS)
 
     def create_queue(self, name):
         self.do(f"topic create {name} -p 3")
