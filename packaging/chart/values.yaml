@@ -20,13 +20,36 @@ storage:
 settings: {}
 
 # An existing Secret with certificates or users. Its files appear in /etc/kontiki-secret. If clients need TLS or a login,
-# add client.conf for the jobs that scale down, and for a seed with a new volume, which looks for its cluster.
+# add client.conf for the jobs that scale down or back up, and for a seed with a new volume, which looks for its cluster.
 secretName: ""
 
-# Raise the limit of memory together with its request.
+# Raise the limit of memory together with its request. A ResourceQuota on limits.cpu also needs a limit of cpu.
 resources:
   requests: {cpu: 500m, memory: 2Gi}
   limits: {memory: 2Gi}
+# For the jobs that scale down or back up. By default they request 100m and 128Mi, and are limited to 1 cpu and 1Gi.
+jobResources: {}
+
+# The user and the group of all pods. `auto` leaves them to the platform, as OpenShift requires.
+userId: 10001
+# Further volumes of all pods, such as the Secrets of cert-manager, as in a pod's `volumes` and `volumeMounts`.
+extraVolumes: []
+extraVolumeMounts: []
+
+# Only brokers reach the peer port. The pods of this namespace reach the ports for Kafka and HTTP.
+networkPolicy:
+  enabled: false
+  clients: []  # further sources for these two ports, as in a NetworkPolicy's `from`
+
+# A CronJob that runs `kontiki backup --records`.
+backup:
+  schedule: ""  # such as "30 2 * * *"
+  claimName: ""  # an existing PersistentVolumeClaim, with room for two more backups than `keep`
+  keep: 7
+
+# An idle pod for `kontiki restore` and `kontiki recover`. It mounts each of these claims at /mnt/NAME.
+toolbox:
+  claims: []
 
 # true: a pod waits until it has a machine without another broker. false: it only prefers one.
 requireSeparateNodes: false

@@ -38,15 +38,18 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{ include "kontiki.name" . }}-brokers.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
 {{- end }}
 
-{{/* The part of a pod that brokers and jobs share. Service links would be variables that begin with KONTIKI_. */}}
+{{/* The part of a pod that brokers and jobs share. It ends with the volumes. Service links would be variables that begin with KONTIKI_. */}}
 {{- define "kontiki.pod" -}}
 enableServiceLinks: false
 automountServiceAccountToken: false
 securityContext:
   runAsNonRoot: true
-  runAsUser: 10001
-  runAsGroup: 10001
-  fsGroup: 10001
+  {{- $user := .Values.userId | default 10001 | include "kontiki.text" }}
+  {{- if ne $user "auto" }}
+  runAsUser: {{ $user }}
+  runAsGroup: {{ $user }}
+  fsGroup: {{ $user }}
+  {{- end }}
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile: {type: RuntimeDefault}
 {{- $secrets := list }}
@@ -65,6 +68,9 @@ volumes:
   {{- with .Values.secretName }}
   - name: secret
     secret: {secretName: {{ quote . }}, defaultMode: 0440}
+  {{- end }}
+  {{- range .Values.extraVolumes }}
+  - {{ toJson . }}
   {{- end }}
 {{- end }}
 
@@ -85,6 +91,15 @@ volumeMounts:
   {{- if .Values.secretName }}
   - {name: secret, mountPath: /etc/kontiki-secret}
   {{- end }}
+  {{- range .Values.extraVolumeMounts }}
+  - {{ toJson . }}
+  {{- end }}
+{{- end }}
+
+{{/* A namespace with a ResourceQuota refuses a pod that lacks any of these four. */}}
+{{- define "kontiki.job-resources" -}}
+{{- $defaults := dict "requests" (dict "cpu" "100m" "memory" "128Mi") "limits" (dict "cpu" "1" "memory" "1Gi") }}
+{{- mergeOverwrite $defaults (.Values.jobResources | default dict) | toJson }}
 {{- end }}
 
 {{/* The broker's settings as JSON. `--set settings.num.partitions=3` makes nested maps, whose keys are joined again. */}}

@@ -2,6 +2,7 @@
 {{- define "kontiki.warnings" -}}
 {{- $unknown := omit .Values "replicas" "seeds" "uncheckedRevision" "image" "storage" "settings" "secretName" "resources"
       "requireSeparateNodes" "requireThreeZones" "affinity" "nodeSelector" "tolerations" "priorityClassName" "external"
+      "networkPolicy" "userId" "extraVolumes" "extraVolumeMounts" "jobResources" "backup" "toolbox"
       "monitoring" "serviceAccount" "env" "commonLabels" "podLabels" "podAnnotations" "clusterDomain" "global" | keys }}
 {{- range omit .Values.image "repository" "tag" "pullPolicy" "pullSecrets" | keys }}
 {{- $unknown = append $unknown (print "image." .) }}

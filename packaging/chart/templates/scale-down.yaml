@@ -2,6 +2,8 @@
 {{- $name := include "kontiki.name" . }}
 {{- $wanted := int .Values.replicas }}
 {{- $before := dig "spec" "replicas" 0 (lookup "apps/v1" "StatefulSet" .Release.Namespace $name) | int }}
+{{- /* Only `helm template` gets no list, not even an empty one. Its output is applied without regard to hooks. */}}
+{{- if or $before (lookup "apps/v1" "StatefulSet" .Release.Namespace "") }}
 {{- range $step, $when := dict "empty" "pre" "remove" "post" }}
 ---
 apiVersion: batch/v1
@@ -27,4 +29,6 @@ spec:
           {{- include "kontiki.container" $ | nindent 10 }}
           command: [sh, -c, {{ $.Files.Get "scale-down.sh" | toJson }}, scale-down.sh]
           args: [{{ $step }}, "{{ $name }}:9092", "{{ $wanted }}", "{{ $before }}"]
+          resources: {{ include "kontiki.job-resources" $ }}
+{{- end }}
 {{- end }}
