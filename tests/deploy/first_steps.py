@@ -19,7 +19,7 @@ class FirstProgram(DeployTest):
         broker = self.one_broker()
         self.write(file, printed("learn/first-program.md", language).replace("localhost:9092", broker.kafka))
         self.assertIn("hello", run(*command, file, cwd=self.folder, env={**os.environ, **variables}).splitlines())
-        self.assertEqual(self.kontiki("consume", "voyages", "-e", "-b", broker.kafka), "hello\n")
+        self.assertEqual(self.kontiki("consume", "greetings", "-e", "-b", broker.kafka), "hello\n")
 
     def test_python(self):
         self.says_hello("python", "first.py", sys.executable)

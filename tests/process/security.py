@@ -151,10 +151,11 @@ class SecurityTest(ProcessTest):
     def test_strict_clients_take_certificates_made_as_the_manual_says(self):
         """Python is strict from 3.13 on."""
         manual = (Path(__file__).parents[2] / "docs/run/securing.md").read_text()
-        commands = re.search(r"^openssl req -x509.*?(?=^echo)", manual, re.MULTILINE | re.DOTALL)[0]
-        made = subprocess.run(["sh", "-ec", commands], cwd=self.folder, capture_output=True, text=True, check=False)
+        commands = re.search(r"```sh\n(.*?)```", manual, re.DOTALL)[1]
+        made = subprocess.run(["sh", "-c", commands, "sh", "DNS:localhost"], cwd=self.folder, capture_output=True, text=True,
+                              check=False)
         self.assertEqual(made.returncode, 0, made.stderr)
-        broker = self.one_broker("--tls-certificate", f"{self.folder}/node.pem", "--tls-key", f"{self.folder}/node.key")
+        broker = self.one_broker("--tls-certificate", f"{self.folder}/tls.pem", "--tls-key", f"{self.folder}/tls.key")
         strict = ssl.create_default_context(cafile=f"{self.folder}/ca.pem")
         strict.verify_flags |= ssl.VERIFY_X509_STRICT
         host, port = broker.kafka.split(":")
