@@ -17,15 +17,15 @@ class FromJobQueues(CommandTest):
         work = self.home / "work.sh"
         work.write_text("#!/bin/sh\ncat\n")
         work.chmod(0o755)
-        self.do("queue create mail")
+        self.do("queue create emails")
         self.do("queue create urgent")
         flags = [one for one in OURS if one.startswith("--")]
         commands = [one for one in OURS if one.startswith("kontiki ")]
         self.assertEqual(len(flags) + len(commands), len(OURS))
 
         for flag in flags:
-            self.do(f"queue alter mail {flag}")
-        rules = json.loads(self.do("queue describe mail --json"))
+            self.do(f"queue alter emails {flag}")
+        rules = json.loads(self.do("queue describe emails --json"))
         self.assertEqual([rules[name] for name in ("tries", "rate", "key_concurrency", "fair", "dead_letters")],
                          [5, "100/s", 2, True, None])
 

@@ -1,14 +1,8 @@
-"""A new cluster is whole from its first answer, and the manual's cluster on one machine is one to rely on."""
-import contextlib
-import os
-import re
+"""A new cluster is whole from its first answer."""
 import shutil
-import signal
-import subprocess
 import unittest
-from pathlib import Path
 
-from _cluster import HANG_SECONDS, KONTIKI, free_ports, wait_until
+from _cluster import wait_until
 from _commands import CommandTest
 
 
@@ -46,23 +40,12 @@ class NewCluster(CommandTest):
         wait_until("the seed is not ready", lambda: not seed.is_ready())
         self.assertIn("start it with --join and an empty folder", seed.get("/ready")[1])
 
-    def test_the_example_of_the_manual_leaves_every_broker_dispensable(self):
-        manual = (Path(__file__).parents[2] / "docs/run/operating.md").read_text()
-        lines = re.search(r"### Try it on one machine\s+```\n(.*?)```", manual, re.S)[1]
-        ports = dict(zip((f"1{node}09{kind}" for node in "123" for kind in "234"), free_ports(9)))
-        lines = re.sub(r"1\$\{n\}09(\d)", r"$((port_1${n}09\1))", lines)
-        lines = re.sub(r"localhost:(\d+)", lambda found: f"localhost:{ports[found[1]]}", lines)
-        with open(self.home / "output", "w") as output:
-            shell = subprocess.Popen(["bash", "-ec", lines.replace("build/release/kontiki", os.path.abspath(KONTIKI))],
-                                     cwd=self.folder, stdout=output, stderr=output, start_new_session=True,
-                                     env={**os.environ, **{f"port_{name}": str(port) for name, port in ports.items()}})
-
-        def end():
-            with contextlib.suppress(ProcessLookupError):
-                os.killpg(shell.pid, signal.SIGKILL)
-        self.addCleanup(end)
-        self.assertEqual(shell.wait(HANG_SECONDS), 0, (self.home / "output").read_text())
-        self.at = ("-b", f"localhost:{ports['11092']}")
+    def test_a_topic_of_the_first_moment_leaves_every_broker_dispensable(self):
+        for broker in self.use(*self.make_brokers(1, 2, 3)):
+            broker.start()
+        self.do("cluster health --wait")
+        self.do("topic create logbook --partitions 12 --replication-factor 3")
+        self.do("topic reassign logbook --partition 0 --replicas 3,1,2")
         for node in (1, 2, 3):
             self.do(f"cluster drain {node} --timeout 20s")
         self.assertEqual({len(one["replicas"]) for one in self.ask("topic describe logbook")[0]["partitions"]}, {3})

@@ -37,12 +37,12 @@ class NodeManual(NodeTest):
 
     def test_attempts_bound_the_failures_and_survive_a_crash_in_the_last_one(self):
         recipe = BEFORE_ATTEMPTS + printed("learn/from-bullmq-and-sidekiq.md", "Attempts")
-        self.http.post("/api/queues", {"name": "mail", "tries": 1, "lock_ms": 6000, "backoff_ms": 0,
+        self.http.post("/api/queues", {"name": "emails", "tries": 1, "lock_ms": 6000, "backoff_ms": 0,
                                        "backoff_max_ms": 0})
         first = self.node(recipe).awaits("has started")
-        self.http.produce("mail", ["fails"])
-        wait_until("the job is dead", lambda: self.http.get("/api/queues/mail")["dead"], HANG_SECONDS, every=0.1)
-        self.http.produce("mail", ["crashes"])
+        self.http.produce("emails", ["fails"])
+        wait_until("the job is dead", lambda: self.http.get("/api/queues/emails")["dead"], HANG_SECONDS, every=0.1)
+        self.http.produce("emails", ["crashes"])
         self.assertEqual(first.ends(-signal.SIGKILL).said(),
                          [f"{job} {attempt}" for job in ("fails", "crashes") for attempt in (1, 2, 3, 4)])
         self.node(recipe).awaits("crashes 5")
