@@ -8,7 +8,6 @@ import yaml
 
 from _deploy import ROOT, conda_tool, printed, run
 from _kubernetes import CHART, KubernetesTest
-from _certificates import Certificates
 from _cluster import HANG_SECONDS, KONTIKI, wait_until
 
 ZONE = "topology.kubernetes.io/zone"
@@ -64,7 +63,7 @@ class ChartProduction(KubernetesTest):
         fields = {"metadata.name": name, f"metadata.labels['{ZONE}']": self.zone_of(name)}
         variables = {one["name"]: one.get("value") or fields[one["valueFrom"]["fieldRef"]["fieldPath"]]
                      for one in container["env"]}
-        Certificates(self.folder).make("tls", "ca")
+        run("sh", "-c", printed("run/securing.md", "sh"), "sh", "DNS:kontiki", cwd=self.folder)
         self.write("users", "admin:secret\n")
         self.write("identity", "")  # so that the script looks for no cluster
         settings = self.get("configmap", "kontiki")["data"]["kontiki.yaml"]

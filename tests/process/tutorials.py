@@ -3,9 +3,11 @@
 KONTIKI_REWRITE=1 writes an output that differs into its page. _transcript.py describes the form of a page.
 """
 import contextlib
+import functools
 import os
 import re
 import sys
+import tempfile
 import unittest
 from pathlib import Path
 
@@ -24,10 +26,14 @@ def readdressed(text, addresses):
     return ADDRESS.sub(lambda found: addresses.get(found[0], found[0]), text)
 
 
-class Tutorials(ProcessTest):
+class PageTest(ProcessTest):
+    @functools.cached_property
+    def readers_broker(self):
+        return self.one_broker("--shards", "1", "--group.initial.rebalance.delay.ms", "0")
+
     def open_shell(self, page):
-        """The page's addresses become free ones. A page that starts no broker gets a new one."""
-        home = Path(self.folder)
+        """The page's addresses become free ones. A page that starts no broker gets the test's."""
+        home = Path(tempfile.mkdtemp(dir=self.folder))
         (home / "kontiki").symlink_to(Path(KONTIKI).resolve())
         variables = {"PATH": f"{home}:{Path(sys.executable).parent}:{os.environ['PATH']}", "XDG_CONFIG_HOME": str(home),
                      "KONTIKI_SHARDS": "1", "no_proxy": "*", "PYTHONPATH": WITH_PYTHON_LIBRARY["PYTHONPATH"],
@@ -36,7 +42,7 @@ class Tutorials(ProcessTest):
             printed = {found[0] for found in ADDRESS.finditer(page)}
             self.real = {one: f"localhost:{port}" for one, port in zip(printed, free_ports(len(printed)))}
         else:
-            broker = self.one_broker("--shards", "1", "--group.initial.rebalance.delay.ms", "0")
+            broker = self.readers_broker
             self.real = {"localhost:9092": broker.kafka, "localhost:9094": broker.http}
             (home / "client.conf").write_text(f"bootstrap.servers={broker.kafka}\n")
             variables["KONTIKI_CLIENT_CONFIG"] = str(home / "client.conf")
@@ -75,6 +81,10 @@ class Tutorials(ProcessTest):
             page = page[:start] + output + page[end:]
         if changes:
             path.write_text(page)
+
+
+class Tutorials(PageTest):
+    """Each page by itself."""
 
 
 for found in DOCS.rglob("*.md"):
