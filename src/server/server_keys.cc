@@ -109,7 +109,7 @@ std::vector<ServerKey> security_keys() {
       text_key({{"tls-key"}}, "FILE", "none", "The private key of --tls-certificate (PEM, no pass phrase).",
                KONTIKI_TEXT(set_file, client_tls.key)),
       text_key({{"tls-client-ca"}}, "FILE", "none",
-               "Requires from each client a certificate signed by one of these authorities (PEM).",
+               "Requires from each client a certificate signed by one of these CAs (PEM).",
                KONTIKI_TEXT(set_file, client_tls.authorities)),
       choice_key(
           {{"tls-client-user"}}, "WORD", {"none", "common-name", "subject"},
@@ -122,7 +122,7 @@ std::vector<ServerKey> security_keys() {
                KONTIKI_TEXT(set_file, peer_tls.key)),
       text_key(
           {{"peer-tls-ca"}}, "FILE", "none",
-          "Accepts as a broker every certificate signed by these authorities (PEM). They must sign nothing else.",
+          "Accepts as a broker every certificate signed by these CAs (PEM). They must sign nothing else.",
           KONTIKI_TEXT(set_file, peer_tls.authorities)),
       bool_key({{"peer-tls-optional"}}, KONTIKI_FIELD(peer_tls_optional),
                "Also accepts brokers without TLS. Use it only while you turn TLS on."),
@@ -184,8 +184,7 @@ std::vector<ServerKey> oauth_keys() {
           {{"oauth-keys-refresh", Spelling::kNeedsUnit}, {"sasl.oauthbearer.jwks.endpoint.refresh.ms"}},
           {kDuration, 1000, 7 * kDayMs}, KONTIKI_FIELD(oauth.refresh_ms),
           "Fetches the keys this often, and also for a token with an unknown key. A file is read every ten seconds."),
-      text_key({{"oauth-ca"}}, "FILE", "those of the system",
-               "The authorities for the provider's HTTPS (PEM).",
+      text_key({{"oauth-ca"}}, "FILE", "those of the system", "The CAs for the provider's HTTPS (PEM).",
                KONTIKI_TEXT(set_oauth_text, oauth.authorities)),
       text_key({{"oauth-user-claim"}, {"sasl.oauthbearer.sub.claim.name"}}, "NAME", "sub",
                "The claim that names the user. Its owner must not be able to choose it.",

@@ -84,19 +84,6 @@ def clients_part(results):
     return lines
 
 
-def e2e_part(results):
-    own = results.get("node_rdkafka_e2e")
-    if not own:
-        return []
-    failed = [one for one in own if not one["passed"]]
-    lines = ["", "## node-rdkafka's own end-to-end tests", "",
-             f"They come with its npm package; {len(own) - len(failed)} of {len(own)} pass against Kontiki."]
-    if failed:
-        lines += ["", row(["test that does not", "why"]), row(["---"] * 2)]
-        lines += [row([one["title"].replace("|", "\\|"), one["reason"] or f"**not known**: {one['error']}"]) for one in failed]
-    return lines
-
-
 def page(served, results):
     names = api_names()
     lines = ["# What of Kafka is there", "",
@@ -112,7 +99,7 @@ def page(served, results):
               "`kafka-features.sh describe` shows `group.version`, `share.version`, `transaction.version` and",
               "`kontiki.queue.version`. They follow the feature level, and that tool cannot change them.", "",
               "Fetch 13, Produce 13, OffsetCommit 10 and OffsetFetch 10 name topics by id. A broker answers UNKNOWN_TOPIC_ID only",
-              "when its metadata is up to date. If a topic is deleted and made anew, a group with `group.protocol=consumer` reads",
+              "when its metadata is up to date. If a topic is deleted and recreated, a group with `group.protocol=consumer` reads",
               "all of the new one, some records perhaps twice. Classic consumers of Java, franz-go and librdkafka keep their old",
               "position and commit it. Stop them before you delete the topic. `kontiki consume` notices the new topic within about a",
               "second, commits nothing more, and ends with exit code 4. With `--group`, it reads the new topic instead if the group",
@@ -120,7 +107,7 @@ def page(served, results):
               "`__consumer_offsets` is there and empty: committed offsets are told by OffsetFetch alone. So Burrow, which reads that",
               "topic, sees no groups; kafka_exporter and kminion do. Cruise Control needs a plugin inside the broker.", "",
               "## Clients", ""]
-    lines += clients_part(results) + e2e_part(results)
+    lines += clients_part(results)
     return "\n".join(lines) + "\n"
 
 
