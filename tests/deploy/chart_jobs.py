@@ -38,7 +38,8 @@ class ChartJobs(KubernetesTest):
                   *yaml.safe_load_all(self.tool("helm", "get", "hooks", "kontiki"))]
         for number, owner in enumerate(owners):
             template = owner["spec"]["template"]
-            self.create(kind="Pod", metadata={**template.get("metadata", {}), "name": f"pod-{number}"}, spec=template["spec"])
+            self.create(kind="Pod", metadata={**template.get("metadata", {}), "name": f"pod-{number}"},
+                        spec=template["spec"])
         self.assertRaisesRegex(AssertionError, "failed quota", self.tool, "kubectl", "run", "bare", "--image=none")
         pods = [pod["spec"] for pod in self.get("pods")["items"]]
         self.assertEqual([pod["securityContext"]["runAsUser"] for pod in pods], [1000650000] * 5)
@@ -48,12 +49,14 @@ class ChartJobs(KubernetesTest):
         sources = {port["port"]: rule.get("from") for rule in self.get("networkpolicy", "kontiki")["spec"]["ingress"]
                    for port in rule["ports"]}
         clients = [{"podSelector": {}}, *yaml.safe_load(PRODUCTION)["networkPolicy"]["clients"]]
-        self.assertEqual(sources, {9092: clients, 9093: [{"podSelector": brokers["spec"]["selector"]}], 9094: clients, 9095: None})
+        self.assertEqual(sources, {9092: clients, 9093: [{"podSelector": brokers["spec"]["selector"]}],
+                                   9094: clients, 9095: None})
 
     def test_the_output_of_helm_template_can_be_applied_with_a_new_image(self):
         values = self.write("values.yaml", PRODUCTION + BACKUP)
         for tag in "ab":
-            made = self.tool("helm", "template", "kontiki", CHART, "-f", values, "--set", f"image.tag={tag},userId=auto")
+            made = self.tool("helm", "template", "kontiki", CHART, "-f", values,
+                             "--set", f"image.tag={tag},userId=auto")
             self.tool("kubectl", "apply", "--warnings-as-errors", "-f", "-", input=made)
             self.assertNotIn("runAsUser", made)
         self.assertEqual(self.get("jobs")["items"], [])
@@ -81,7 +84,8 @@ class WithABroker(DeployTest):
         self.kontiki("queue", "create", "mail", "-b", broker.kafka)
         self.kontiki("produce", "mail", "-b", broker.kafka, stdin=b"a\nb\n")
         ready, locked = re.findall(r"sum\((.*?)\)", KEDA)
-        wait_until("both series are there", lambda: {f"{ready} 2", f"{locked} 0"} <= set(broker.get("/metrics")[1].splitlines()),
+        wait_until("both series are there",
+                   lambda: {f"{ready} 2", f"{locked} 0"} <= set(broker.get("/metrics")[1].splitlines()),
                    HANG_SECONDS, 1)
 
 

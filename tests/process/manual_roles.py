@@ -18,7 +18,8 @@ ALLOWED = {
     "oncall": ["cluster health", "queue stats payouts", "queue pause payouts", "queue resume payouts",
                "queue job run payouts later", "queue job cancel payouts later", "queue purge payouts --yes"],
 }
-FORBIDDEN = {"deployer": "queue job cancel payouts later", "producer": "queue pause payouts", "worker": "queue job run payouts later",
+FORBIDDEN = {"deployer": "queue job cancel payouts later", "producer": "queue pause payouts",
+             "worker": "queue job run payouts later",
              "oncall": "acl allow oncall all --cluster", "backup": "topic delete payouts"}
 
 
@@ -28,7 +29,8 @@ class ManualRoles(CommandTest):
         for user in FORBIDDEN:
             (self.home / f"{user}.password").write_text("secret\n")
         script = dict(FILE.findall(PAGE.read_text()))["roles.sh"]
-        subprocess.run(["sh", "-c", f'kontiki() {{ "$0" "$@" {" ".join(self.at)}; }}\n{script}', os.path.abspath(KONTIKI)],
+        as_admin = f'kontiki() {{ "$0" "$@" {" ".join(self.at)}; }}\n'
+        subprocess.run(["sh", "-c", as_admin + script, os.path.abspath(KONTIKI)],
                        cwd=self.home, check=True, stdout=subprocess.DEVNULL, timeout=2 * HANG_SECONDS)
         for user, commands in ALLOWED.items():
             self.log_in(user, "secret")
