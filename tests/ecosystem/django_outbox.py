@@ -32,7 +32,7 @@ class DjangoOutbox(DjangoTest):
     def test_a_relay_dies_at_each_step(self):
         proxy = self.enterContext(Proxy(self.broker))
         self.addCleanup(proxy.shutdown)
-        self.configure(urls=[proxy.url])
+        self.configure(urls=[proxy.url], max_bytes=3_000_000)
         self.shell("from shop.work import *; sign_up('a', 30)").ends()
         for route, fate, written in (("/add", 503, 0), ("/job?", 503, 0), ("/add", None, 20), ("/job?", None, 20)):
             proxy.fate = lambda path: (relay.kill() or fate) if route in path else None
@@ -45,6 +45,13 @@ class DjangoOutbox(DjangoTest):
         self.shell("from shop.work import *; echo.enqueue('x' * 2_000_000); sign_up('b', 30)").ends()
         self.relay().logs("1 job(s) for the queue 'default' stay in the outbox")
         self.check_ledger(refused=1)
+
+    def test_a_task_is_cancelled_in_the_outbox_and_in_its_query(self):
+        self.configure(tasks={"*": {"tries": 1}})
+        self.shell("from shop.cancelling import *; without_a_worker()").ends()
+        self.assertEqual(self.sql("select id from kontiki_outbox"), [])
+        self.manage("kontiki_worker", "--processes", "1")
+        self.shell("from shop.cancelling import *; beside_a_worker()").ends()
 
     def test_two_relays_under_kills_and_outages(self):
         def passes(count):

@@ -4,7 +4,7 @@ import os
 
 import kontiki
 from django.contrib.auth.models import Group, User
-from django.db import transaction
+from django.db import connection, transaction
 from django.dispatch import receiver
 from django.tasks import signals, task
 
@@ -34,6 +34,17 @@ async def hang():
 @task
 def crash():
     os._exit(3)
+
+
+@task
+def slow_query():
+    kontiki.current_job().progress("querying")
+    connection.cursor().execute("select pg_sleep(600)")
+
+
+@task
+def find_nobody():
+    User.objects.get(id=-1)
 
 
 @receiver([signals.task_started, signals.task_finished])

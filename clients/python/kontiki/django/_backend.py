@@ -7,6 +7,7 @@ from typing import Any
 from django.db import transaction
 from django.tasks import TaskResult
 from django.tasks.backends.base import BaseTaskBackend
+from django.tasks.base import TaskError
 from django.tasks.exceptions import TaskResultDoesNotExist
 from django.tasks.signals import task_enqueued
 from django.utils import timezone
@@ -14,7 +15,7 @@ from django.utils.json import normalize_json
 
 from .. import _checks
 from .._client import Client
-from .._encoder import json_of
+from .._encoder import bounded_json
 from .._errors import NO_QUEUE, KontikiError
 from .._new_job import NewJob
 from .._types import JobInfo
@@ -39,7 +40,7 @@ class Backend(BaseTaskBackend):
 
     @property
     def client(self) -> Client:
-        """For progress and cancelling. The id of a TaskResult is `QUEUE:ID`."""
+        """For the other calls of a queue. The id of a TaskResult is `QUEUE:ID`."""
         return self._options.queues.client
 
     def validate_task(self, task: AnyTask) -> None:
@@ -51,7 +52,9 @@ class Backend(BaseTaskBackend):
         self.validate_task(task)
         options, encoder = self._options, self.client._extensions.encoder
         # Bad arguments fail here, before the commit. The copy ignores later changes of the arguments.
-        data = encoder.decode(json.loads(json_of(normalize_json(encoder.encode(data_of(task, args, kwargs))))))
+        encoded = normalize_json(encoder.encode(data_of(task, args, kwargs)))
+        what = f"By the option max_bytes, the arguments of {task.module_path}"
+        data = encoder.decode(json.loads(bounded_json(what, encoded, options.max_bytes)))
         token = os.urandom(16).hex()
         job = NewJob(name=task.module_path, data=data, token=token, priority=level_of(task.priority))
         result = new_result(task, token, data)
@@ -71,10 +74,7 @@ class Backend(BaseTaskBackend):
         return result
 
     def get_result(self, result_id: str) -> AnyResult:
-        parts = re.fullmatch(r"([\w.-]{1,249}):([!-~]{1,1024})", str(result_id), re.ASCII)
-        if parts is None or (self.queues and parts[1] not in self.queues):
-            raise TaskResultDoesNotExist(result_id)
-        queue, id = parts.groups()
+        queue, id = self._split(result_id)
         # The row comes first, because a relay deletes it only after the add.
         row = _outbox.rows_of(self._options).filter(token=id).first() if self._options.enqueue == "outbox" else None
         job = self._find(queue, id) if row is None or row.claims else None
@@ -88,7 +88,28 @@ class Backend(BaseTaskBackend):
             raise TaskResultDoesNotExist(f"{result_id} belongs to {value['name']!r}, which is no task of this project.")
         data = self.client._extensions.encoder.decode(value.get("data"))
         result = new_result(as_enqueued(task, self.alias, queue, data), id, data)
+        if job is None and row is not None and row.error:
+            result.errors.append(TaskError(exception_class_path="kontiki.KontikiError", traceback=row.error))
         return result if job is None else with_state(result, job)
+
+    def get_progress(self, result_id: str) -> Any:
+        """Returns the newest progress of a running task, or None."""
+        job = self._find(*self._split(result_id))
+        return None if job is None else job["progress"]
+
+    def cancel(self, result_id: str) -> bool:
+        """Ends a task, also one in the outbox. Returns False if it is unknown or over."""
+        queue, id = self._split(result_id)
+        claims = _outbox.withdraw(self._options, id) if self._options.enqueue == "outbox" else None
+        if claims == 0 or self._find(queue, id) is None:
+            return claims is not None
+        return self.client.queue(queue).cancel(id)
+
+    def _split(self, result_id: str) -> tuple[str, str]:
+        parts = re.fullmatch(r"([\w.-]{1,249}):([!-~]{1,1024})", str(result_id), re.ASCII)
+        if parts is None or (self.queues and parts[1] not in self.queues):
+            raise TaskResultDoesNotExist(result_id)
+        return parts[1], parts[2]
 
     def _find(self, queue: str, id: str) -> JobInfo | None:
         try:

@@ -27,7 +27,8 @@ class Options:
         self.database: str = given.get("database", "default")
         self.imports: list[str] = given.get("imports", [])
         self.tasks: Mapping[str, Mapping[str, Any]] = given.get("tasks", {})
-        self.check("option", given, (*OF_CLIENT, "enqueue", "database", "imports", "tasks", "rules"))
+        self.max_bytes = int(given.get("max_bytes", 1_000_000))  # a queue accepts about 1 MiB by default
+        self.check("option", given, (*OF_CLIENT, "enqueue", "database", "imports", "tasks", "rules", "max_bytes"))
         self.check("value of enqueue", [self.enqueue], MODES)
         self.check("database", [self.database], {"default", *settings.DATABASES})
         for options in self.tasks.values():

@@ -12,7 +12,7 @@ from django.apps import apps
 from django.core.exceptions import ImproperlyConfigured
 from django.db import Error as DatabaseError
 from django.db import connections
-from django.db.models import F, QuerySet
+from django.db.models import F, Q, QuerySet
 
 from .._adder import BYTES_MAX, JOBS_MAX, parts
 from .._engine.journal import logger
@@ -43,6 +43,20 @@ def store(options: Options, queue: str, job: NewJob, run_after: datetime | None)
         [packed] = pack_jobs(jobs, encoder)
         rows_of(options).create(backend=options.alias, queue=queue, token=packed.id, job=packed.json,
                                 size=len(packed.json), run_after=run_after)
+
+
+def withdraw(options: Options, token: str) -> int | None:
+    """Deletes a row once no relay has it. Returns how often relays had claimed it, or None if it is gone."""
+    rows, ends_at = rows_of(options).filter(token=token), clock() + 2 * CLAIM_SECONDS
+    while (row := rows.only("claims").first()) is not None:
+        is_free = Q(claimed_by=0) | Q(claimed_until__lte=int(time.time()))
+        if rows.filter(is_free, claims=row.claims).update(claimed_until=int(time.time()) + CLAIM_SECONDS):
+            rows.delete()
+            return int(row.claims)
+        if clock() >= ends_at:
+            raise KontikiError(f"A worker is still relaying the job {token}. Try again when a broker answers.")
+        time.sleep(POLL_SECONDS)
+    return None
 
 
 class Row(NamedTuple):

@@ -3,7 +3,8 @@ import inspect
 import os
 import socket
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from contextlib import ExitStack
 from functools import partial
 from typing import Any
 
@@ -88,7 +89,9 @@ class Attempt:
     def fail(self, error: BaseException) -> None:
         """A task that will run again has not finished."""
         error = self._job.abort_reason or error
-        path = f"{type(error).__module__}.{type(error).__qualname__}"
+        # Django cannot import a nested class, such as a model's DoesNotExist.
+        kind = next(base for base in type(error).__mro__ if "." not in base.__qualname__)
+        path = f"{kind.__module__}.{kind.__qualname__}"
         self._result.errors.append(TaskError(exception_class_path=path, traceback=trace_of(error)))
         error.add_note(CLASS_NOTE + path)
         has_failed = isinstance(error, HandlerTimeout) if self._job.abort_reason else not isinstance(error, Snooze)
@@ -105,7 +108,11 @@ def _run(backend: Backend, task: AnyTask, job: Job[Any]) -> object:
     try:
         attempt = Attempt(backend, task, job)
         try:
-            value = attempt.call()
+            with ExitStack() as wrappers:
+                for connection in connections.all():
+                    if connection.vendor == "postgresql":
+                        wrappers.enter_context(connection.execute_wrapper(partial(_execute, job)))
+                value = attempt.call()
         except BaseException as error:
             attempt.fail(error)
             raise
@@ -113,6 +120,16 @@ def _run(backend: Backend, task: AnyTask, job: Job[Any]) -> object:
     finally:
         close_old_connections()
         reset_queries()
+
+
+def _execute(job: Job[Any], execute: Callable[..., Any], sql: str, params: Any, many: bool, context: Any) -> Any:
+    """An abort interrupts only the client. PostgreSQL would finish the statement, and commit it."""
+    try:
+        return execute(sql, params, many, context)
+    except BaseException as error:
+        if error is job.abort_reason:
+            context["connection"].connection.cancel()
+        raise
 
 
 async def _run_async(backend: Backend, task: AnyTask, job: Job[Any]) -> object:
