@@ -57,6 +57,7 @@ function jobCell(job, onclick) {
     job.name && h("div", { title: job.name }, h("strong", {}, named(job.name))),
     h("button", { type: "button", class: "row-link", title, onclick }, named(nameOf(job))),
     job.key !== null && h("div", { class: "muted" }, h("small", {}, "key "), lineOf(job, 0)),
+    job.priority && h("div", { class: "muted" }, h("small", {}, "priority "), priorityOf(job)),
   ];
 }
 
@@ -223,7 +224,6 @@ export class JobList {
     const columns = [
       choosable.length > 0 && this.#tickColumn(choosable),
       { title: "Job", kind: "key lines", cell: (job) => jobCell(job, () => this.#open(fetchJob(job))) },
-      queue.priorities && { title: "Priority", kind: "wide", cell: priorityOf },
       {
         title: "Age",
         kind: "number wide",
