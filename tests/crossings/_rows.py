@@ -198,6 +198,30 @@ class OrderedQueue(NamedQueue):
                 for place, one in enumerate(records)]
 
 
+class PriorityQueue(NamedQueue):
+    """A queue with priorities, and so with one partition. A job's value chooses its level."""
+    writer = staticmethod(by_librdkafka)
+
+    def create(self, partitions=1, settings=""):
+        super().create(1, settings)
+
+    def create_topic(self, name, settings=""):
+        self.partitions = 1
+        super().create_topic(name, settings + " queue.priorities=true")
+
+    @staticmethod
+    def level_of(record):
+        return ("high", "normal", "low")[zlib.crc32(record["value"].encode()) % 3]
+
+    def stamp(self, records):
+        return [{**one, "headers": [{"name": "x-opt-priority", "value": self.level_of(one)}]} for one in records]
+
+    def take(self):
+        jobs = super().take()
+        assert all(self.level_of(one) == jobs[0]["priority"] for one in jobs), "a take has jobs of another level"
+        return jobs
+
+
 class Stream(Way):
     """Server-sent events. Like a browser, the reader connects again with the last id when its connection ends."""
     writer = staticmethod(by_http_v2)
@@ -377,4 +401,4 @@ ROWS = {"kafka": KafkaProtocol, "share-session": ShareSession, "commands": Comma
         "http-consumer": HttpConsumer, "http-queue": HttpQueue, "queue": NamedQueue, "sqs": Sqs, "fifo": SqsFifo,
         "stream": Stream, "delay": Delay,
         "dead-letters": DeadLetters, "pointing-letters": PointingLetters, "second-letters": SecondLetters,
-        "backup": Backup, "ordered-queue": OrderedQueue}
+        "backup": Backup, "ordered-queue": OrderedQueue, "priority-queue": PriorityQueue}

@@ -8,7 +8,8 @@ from _way import values_of
 
 
 class Compaction(Column):
-    cannot_occur = dict.fromkeys(("queue", "ordered-queue", "sqs", "fifo"), "a queue refuses compaction")
+    cannot_occur = dict.fromkeys(("queue", "ordered-queue", "priority-queue", "sqs", "fifo"),
+                                 "a queue refuses compaction")
 
     def cell(self, way):
         way.create(settings="cleanup.policy=compact segment.ms=100 min.cleanable.dirty.ratio=0")

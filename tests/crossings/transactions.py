@@ -33,7 +33,8 @@ class Transactions(Column):
         commit("committed")
         way.finish()
         begin("open", partition=0)
-        way.write(records("beside", partition=1))
+        if way.partitions > 1:
+            way.write(records("beside", partition=1))
         way.finish(settles=False)
         way.write(records("behind", partition=0))
         commit("open")

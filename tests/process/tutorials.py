@@ -12,7 +12,7 @@ import unittest
 from pathlib import Path
 
 from _cluster import HANG_SECONDS, KONTIKI, ProcessTest, free_ports, wait_until
-from _libraries import WITH_PYTHON_LIBRARY
+from _libraries import WITH_PYTHON_LIBRARY, link_typescript
 from _transcript import CONSOLE, FILE, Shell, steps_of
 
 DOCS = Path(__file__).resolve().parents[2] / "docs"
@@ -46,6 +46,8 @@ class PageTest(ProcessTest):
             self.real = {"localhost:9092": broker.kafka, "localhost:9094": broker.http}
             (home / "client.conf").write_text(f"bootstrap.servers={broker.kafka}\n")
             variables["KONTIKI_CLIENT_CONFIG"] = str(home / "client.conf")
+        if "$ node " in page:
+            link_typescript(home)
         for name, text in FILE.findall(page):
             (home / name).write_text(readdressed(text, self.real))
         self.shell = Shell(home, variables)
