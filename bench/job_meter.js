@@ -7,6 +7,8 @@ import { setTimeout as sleep } from "node:timers/promises";
  * @typedef {object} Options
  * @property {string} kind of the load
  * @property {"kontiki" | "redis" | "postgres"} [store] of library_workers.js
+ * @property {boolean} [results] each job gives its data as its result
+ * @property {boolean} [priorities] the jobs spread over five levels
  * @property {number} [queues] the workers spread over QUEUE0, QUEUE1, ...
  * @property {string} server HOST:PORT
  * @property {string} queue

@@ -7,10 +7,12 @@ import { FILLED_AT_ONCE, host, meter, options, port, printRun } from "./job_mete
 /**
  * @typedef {object} Library
  * @property {(data: string) => Promise<unknown>} add
- * @property {(jobs: {name: string, data: string}[]) => Promise<unknown>} addMany
- * @property {(handler: (job: {data: string}) => Promise<void>, over: Promise<unknown>) => Promise<unknown>} work
+ * @property {(jobs: {name: string, data: string, level: number}[]) => Promise<unknown>} addMany
+ * @property {(handler: (job: {data: string}) => Promise<unknown>, over: Promise<unknown>) => Promise<unknown>} work
  * @property {() => Promise<unknown>} [close]
  */
+
+const LEVELS = ["highest", "high", "normal", "low", "lowest"];
 
 /** @returns {Library} */
 function openKontiki() {
@@ -19,7 +21,8 @@ function openKontiki() {
   const queue = client.queue(options.queue);
   return {
     add: (data) => queue.add("job", data),
-    addMany: (jobs) => queue.addMany(jobs),
+    addMany: (jobs) =>
+      queue.addMany(jobs.map(({ level, ...job }) => (options.priorities ? { ...job, priority: LEVELS[level] } : job))),
     work(handler, over) {
       const worker = new Worker(client, [options.queue], { concurrency: options.workers });
       worker.handle("job", handler);
@@ -36,7 +39,10 @@ function openBullmq() {
   const queue = new Queue(options.queue, { connection }, backend);
   return {
     add: (data) => queue.add("job", data),
-    addMany: (jobs) => queue.addBulk(jobs),
+    addMany: (jobs) =>
+      queue.addBulk(
+        jobs.map(({ level, ...job }) => (options.priorities ? { ...job, opts: { priority: level + 1 } } : job)),
+      ),
     async work(handler, over) {
       const worker = new Worker(options.queue, handler, { connection, concurrency: options.workers }, backend);
       await over;
@@ -76,13 +82,17 @@ async function noteDelay(job) {
 
 async function count() {
   meter.done += 1;
+  return options.results ? data : undefined;
 }
 
 /** @type {Record<string, () => Promise<unknown>>} */
 const KINDS = {
   async fill() {
     for (let left = options.backlog; left > 0; left -= FILLED_AT_ONCE) {
-      await library.addMany(Array(Math.min(left, FILLED_AT_ONCE)).fill({ name: "job", data }));
+      const length = Math.min(left, FILLED_AT_ONCE);
+      await library.addMany(
+        Array.from({ length }, (_, index) => ({ name: "job", data, level: index % LEVELS.length })),
+      );
     }
     console.log(JSON.stringify({ added: options.backlog }));
   },

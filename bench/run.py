@@ -38,6 +38,7 @@ SCENARIOS = {one.__name__: one for one in (producing.latency, producing.throughp
                                             steady.retention, steady.returning, steady.own_disk, shards.shards, quotas.quota, backups.backup,
                                             scrubbing.scrub, mirroring.mirror, mirror_checks.mirror_check, schedules.schedules, many_queues.many_queues, schemas.schemas, builds.other_build)}
 NAMED = {**SCENARIOS, **peers.ROWS}  # a run of everything has these rows in `peers`
+NAMED["library_targets"] = job_libraries.library_targets  # a part of `libraries`
 NAMED["share_groups"] = share_groups  # only by name: even a tiny run downloads and starts Kafka
 TINY_SHARE = 500  # what --tiny divides counts by
 TINY_COUNT_MIN = 12

@@ -20,6 +20,7 @@ from turns import take_turns
 
 OURS, POSTGRES = "Kontiki", "BullMQ on PostgreSQL"
 STORES = {OURS: "kontiki", FLUSHING: "redis", DEFAULT: "redis", POSTGRES: "postgres"}
+FLAGS = {"results": ("--results", "1d"), "priorities": ("--priorities",)}
 CELERY_POOLS = ("solo", "prefork", "gevent")  # with Redis, the pool of threads rests for seconds after each few jobs
 WARMUP_SECONDS = 1.5
 TURN_SECONDS = 2
@@ -28,6 +29,15 @@ MIB = 1 << 20
 
 def libraries(bench: Any) -> Result:
     """The TypeScript library beside BullMQ, the Python library beside Celery, and a worker's memory."""
+    return compare(bench, only_targets=False)
+
+
+def library_targets(bench: Any) -> Result:
+    """The rates of `libraries` that have a target beside BullMQ or Celery's prefork, each beside that rival alone."""
+    return compare(bench, only_targets=True)
+
+
+def compare(bench: Any, only_targets: bool) -> Result:
     result = Result(plotted={"latency": [], "time": []})
     subprocess.run([str(ROOT / "tools/libraries.sh"), "compile"], check=True)
     with ExitStack() as running:
@@ -39,24 +49,33 @@ def libraries(bench: Any) -> Result:
         else:
             peers = {FLUSHING: bullmq.SingleRedis(folder / "1", True), DEFAULT: bullmq.SingleRedis(folder / "2", False),
                      POSTGRES: postgres.Postgres(folder / "3")}
+            if only_targets:
+                del peers[POSTGRES]
             servers |= {side: running.enter_context(peer).servers for side, peer in peers.items()}
             pids |= {side: peer.pids for side, peer in peers.items()}
-        beside = partial(typescript_load, bench, result, ours, servers, pids)
+
+        def beside(name: str, kind: str, count: int, rival: str, rules: tuple[str, ...] = (), **target: float) -> None:
+            wanted = (OURS, rival) if only_targets or rules else tuple(servers)
+            sides = {side: server for side, server in servers.items() if side in wanted}
+            typescript_load(bench, result, ours, sides, pids, name, kind, count, rival, rules, **target)
         beside("concurrency 64", "work", 64, DEFAULT, at_least=3)
         beside("64 concurrent adds", "add", 64, DEFAULT, at_least=2)
         beside("concurrency 1", "work", 1, FLUSHING, at_least=1)
-        beside("from add to handler at 1,000 jobs/s", "delay", 64, FLUSHING, at_most=1)
+        beside("results of 100 bytes", "work", 64, DEFAULT, ("results",), at_least=1.5)
+        beside("results and five levels", "work", 64, DEFAULT, ("results", "priorities"), at_least=2)
         python = partial(python_load, bench, result, servers, folder)
-        python("concurrency 16", "kontiki", CELERY_POOLS, "Celery's best pool", at_least=5)
         python("two processes", "kontiki:2", ("prefork:2",), "Celery's prefork with acks_late", at_least=2)
-        memory(bench, result, ours)
+        if not only_targets:
+            python("concurrency 16", "kontiki", CELERY_POOLS, "Celery's best pool", at_least=5)
+            beside("from add to handler at 1,000 jobs/s", "delay", 64, FLUSHING, at_most=1)
+            memory(bench, result, ours)
     return result
 
 
 def typescript_load(bench: Any, result: Result, ours: Kontiki, servers: dict[str, str], pids: dict[str, list[int]],
-                    name: str, kind: str, count: int, rival: str, **target: float) -> None:
-    queue = f"{kind}-{count}"
-    ours.create_queue(queue)
+                    name: str, kind: str, count: int, rival: str, rules: tuple[str, ...], **target: float) -> None:
+    queue = "-".join((kind, str(count), *rules))
+    ours.create_queue(queue, *(flag for rule in rules for flag in FLAGS[rule]))
 
     def endless_turn(side: str) -> Run:
         return run_node(kind=kind, store=STORES[side], server=servers[side], queue=queue, workers=count, backlog=1e9,
@@ -65,7 +84,7 @@ def typescript_load(bench: Any, result: Result, ours: Kontiki, servers: dict[str
     turns = take_turns(bench, ROUNDS, {
         f"{name}, {side}": partial(endless_turn, side) if kind != "work" else
         partial(Workers(kind, server, pids[side], queue, count, 1, 4000 if side == POSTGRES else backlog,
-                        more={"store": STORES[side]}).turn, bench)
+                        more={"store": STORES[side], **dict.fromkeys(rules, True)}).turn, bench)
         for side, server in servers.items()})
     turns.add_to(result)
     load, figure = Load(name, turns), p99_ms if kind == "delay" else rate
