@@ -29,7 +29,8 @@ lint_libraries() {
         tests/console/_install.sh clients/typescript/lint &&
         npm run --silent --prefix clients/typescript/lint lint &&
         clients/typescript/lint/node_modules/.bin/eslint --no-config-lookup --rule '{no-unused-vars: 2, eqeqeq: 2}' \
-            tests/process/{_libraries,_node_workers}/*.mjs tests/ecosystem/node/*.{mjs,cjs} clients/typescript/build.mjs
+            tests/process/{_libraries,_node_workers}/*.mjs tests/ecosystem/node/*.{mjs,cjs} \
+            tests/ecosystem/applications/*.mjs clients/typescript/build.mjs
 }
 
 # Some scripts have no suffix, such as those of the Debian package.

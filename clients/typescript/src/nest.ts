@@ -4,6 +4,7 @@ import { ModulesContainer } from "@nestjs/core";
 
 import { checkOptions, checkQueueName } from "./checks.js";
 import { Client, type ClientOptions } from "./client.js";
+import { lifecycleModule } from "./nest/lifecycle.js";
 import { KontikiWorkers } from "./nest/workers.js";
 import type { Queue } from "./queue.js";
 import type { WorkerOptions } from "./worker.js";
@@ -46,7 +47,8 @@ export class KontikiModule {
     }
 
     static forRootAsync(options: KontikiAsyncOptions): DynamicModule {
-        const { imports = [], ...factory } = checkOptions(options, ["imports", "inject", "useFactory"]);
+        const { imports: own = [], ...factory } = checkOptions(options, ["imports", "inject", "useFactory"]);
+        const imports = [...own, lifecycleModule()];
         const providers = [
             { provide: OPTIONS, ...factory },
             { provide: Client, inject: [OPTIONS], useFactory: newClient },

@@ -3,7 +3,7 @@ import type { Type } from "@nestjs/common";
 import { ContextIdFactory, ModuleRef, type ModulesContainer } from "@nestjs/core";
 
 import { checkQueueName, checkText } from "../checks.js";
-import type { HandlerOf, JobTypes, NameOf, Untyped } from "../job-types.js";
+import type { HandlerOf, JobTypes, NameOf } from "../job-types.js";
 import type { Job } from "../job.js";
 import type { HandleOptions } from "../worker.js";
 
@@ -14,6 +14,7 @@ interface Mark {
     method: string | symbol;
 }
 
+type Decorator<Method> = (prototype: object, method: string | symbol, descriptor: { value?: Method }) => void;
 type Methods = Record<Mark["method"], (job: Job) => unknown>;
 
 const marks = new WeakMap<object, Mark[]>(); // by prototype
@@ -22,14 +23,16 @@ const marks = new WeakMap<object, Mark[]>(); // by prototype
  * Makes a method of a provider the handler for the jobs of one name, as `Worker.handle` does.
  * `@Handle<Jobs, "welcome">("mail", "welcome")` also checks the method's types.
  */
-export function Handle<Jobs extends JobTypes<Jobs> = Untyped, Name extends NameOf<Jobs> | "*" = NameOf<Jobs>>(
+export function Handle(queue: string, name: string, options?: HandleOptions): Decorator<(job: never) => unknown>;
+export function Handle<Jobs extends JobTypes<Jobs>, Name extends NameOf<Jobs>>(
     queue: string,
     name: Name,
-    options: HandleOptions = {},
-) {
+    options?: HandleOptions,
+): Decorator<HandlerOf<Jobs, Name>>;
+export function Handle(queue: string, name: string, options: HandleOptions = {}): Decorator<unknown> {
     checkQueueName(queue);
     checkText("The name of a job", name);
-    return (prototype: object, method: string | symbol, descriptor: { value?: HandlerOf<Jobs, Name, never> }): void => {
+    return (prototype, method, descriptor) => {
         if (typeof prototype !== "object" || typeof descriptor?.value !== "function") {
             throw new TypeError(`@Handle("${queue}", "${name}") must decorate a method that is not static.`);
         }

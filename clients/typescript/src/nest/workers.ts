@@ -1,4 +1,4 @@
-import { Logger, type OnApplicationBootstrap, type OnModuleDestroy } from "@nestjs/common";
+import { Logger } from "@nestjs/common";
 import type { ModulesContainer } from "@nestjs/core";
 
 import type { Client } from "../client.js";
@@ -7,7 +7,7 @@ import { Worker, type WorkerOptions } from "../worker.js";
 import { findHandlers } from "./handle.js";
 
 /** The application's workers: one for each queue that has a handler. */
-export class KontikiWorkers implements OnApplicationBootstrap, OnModuleDestroy {
+export class KontikiWorkers {
     readonly #options = new Map<string, WorkerOptions | undefined>();
     readonly #workers = new Map<string, Worker>();
     readonly #runs: Promise<void>[] = [];
@@ -17,11 +17,7 @@ export class KontikiWorkers implements OnApplicationBootstrap, OnModuleDestroy {
         private readonly client: Client,
         private readonly modules: ModulesContainer,
         private readonly mayRun: boolean,
-    ) {
-        // Nest starts the module with the least distance last, and destroys it first. A global module has the greatest,
-        // so the running jobs would lose their database at a shutdown.
-        for (const module of modules.values()) if (module.hasProvider(KontikiWorkers)) module.distance = -1;
-    }
+    ) {}
 
     /** Gives a queue's worker, for its `concurrency` or for `FakeClient.drain`. */
     get(queue: string): Worker {
@@ -37,21 +33,24 @@ export class KontikiWorkers implements OnApplicationBootstrap, OnModuleDestroy {
         this.#options.set(queue, options ?? earlier);
     }
 
-    onModuleInit(): void {
+    /** @internal */
+    prepare(): void {
         for (const { queue, name, work, options } of findHandlers(this.modules)) {
             if (!this.#workers.has(queue)) this.#workers.set(queue, this.#newWorker(queue));
             this.get(queue).handle(name, work, options);
         }
     }
 
-    onApplicationBootstrap(): void {
+    /** @internal */
+    start(): void {
         if (!this.mayRun || this.client.isFake) return;
         for (const worker of this.#workers.values()) {
             this.#runs.push(worker.run().catch((error: unknown) => void this.#crash(error)));
         }
     }
 
-    async onModuleDestroy(): Promise<void> {
+    /** @internal */
+    async stop(): Promise<void> {
         for (const worker of this.#workers.values()) worker.stop();
         await Promise.all(this.#runs);
     }
@@ -67,7 +66,7 @@ export class KontikiWorkers implements OnApplicationBootstrap, OnModuleDestroy {
 
     /** An application without its worker would look healthy. The uncaught error lets a supervisor restart it. */
     async #crash(error: unknown): Promise<void> {
-        await this.onModuleDestroy();
+        await this.stop();
         setImmediate(() => {
             throw error;
         });

@@ -1,0 +1,37 @@
+"""One trace of OpenTelemetry goes from a request in Node to a job in Python, and back to a job in Node."""
+import json
+import os
+import unittest
+from pathlib import Path
+
+from _node_projects import ProjectTest  # first, because it sets the path
+
+from _node_workers import Program
+from framework_python import framework_python
+
+
+class Traces(ProjectTest):
+    def test_a_trace_crosses_both_languages(self):
+        for queue in ("python", "node"):
+            self.http.post("/api/queues", {"name": queue, "backoff_ms": 0, "backoff_max_ms": 0})
+        [wheel] = Path(self.folder).glob("*.whl")
+        programs = (Program(self, framework_python(), "traced.py", self.url, env={**os.environ, "PYTHONPATH": wheel}),
+                    Program(self, "node", "traced.mjs", self.url))
+        spans = [json.loads(line) for program in programs for line in program.ends().said()]
+        self.assertEqual(len({span["trace"] for span in spans}), 1)
+        names = {span["id"]: span["name"] for span in spans}
+        self.assertCountEqual([(names.get(one.get("parent")), one["name"], one["kind"], one["status"]) for one in spans], [
+            (None, "request", "INTERNAL", "UNSET"),
+            ("request", "send python", "PRODUCER", "UNSET"),
+            ("send python", "process python", "CONSUMER", "UNSET"),
+            ("process python", "send node", "PRODUCER", "UNSET"),
+            *(("send node", "process node", "CONSUMER", status) for status in ("UNSET", "ERROR", "UNSET")),
+            ("process node", "query of acme", "INTERNAL", "UNSET")])
+        attributes = {span["name"]: set(span["attributes"]) for span in spans}
+        for operation in ("send", "process"):
+            self.assertEqual(attributes[f"{operation} python"], attributes[f"{operation} node"])
+        self.assertIn("RangeError", [span["attributes"].get("error.type") for span in spans])
+
+
+if __name__ == "__main__":
+    unittest.main()
