@@ -5,6 +5,7 @@ import { errorIn, errorOf, isFinal, KontikiError, reworded, Unavailable, withSen
 import { Address } from "./http/address.js";
 import type { Incoming } from "./http/answer-reader.js";
 import type { Certificates } from "./http/certificates.js";
+import type { OverdueAnswer } from "./http/overdue-answer.js";
 import { parseObject } from "./json.js";
 import { LastRefusal } from "./last-refusal.js";
 import { Login, type Credentials } from "./login.js";
@@ -54,10 +55,10 @@ export class Transport {
     /** The index of the address in use. */
     current = 0;
 
-    constructor(settings: Settings) {
+    constructor(settings: Settings, overdue?: OverdueAnswer) {
         if (settings.urls.length === 0) throw new TypeError("Give at least one URL, such as http://localhost:9094.");
         this.timeoutMs = settings.timeoutMs;
-        this.#addresses = settings.urls.map((url) => new Address(url, settings.certificates));
+        this.#addresses = settings.urls.map((url) => new Address(url, settings.certificates, overdue));
         this.#login = new Login(settings);
     }
 

@@ -1,7 +1,23 @@
 // Hooks, back-offs, the concurrency, and the calls for many jobs. They need no new feature of the broker.
 import { once } from "node:events";
+import { Socket } from "node:net";
 
-import { assert, fill, kontiki, name, numbers, proxied, queue, RULES, sleep, until, url, work } from "./rig.mjs";
+import {
+    assert,
+    block,
+    fill,
+    kontiki,
+    name,
+    numbers,
+    proxied,
+    queue,
+    RULES,
+    showNow,
+    sleep,
+    until,
+    url,
+    work,
+} from "./rig.mjs";
 
 async function list(...filter) {
     const offsets = [];
@@ -49,7 +65,12 @@ export async function hooksWrapAddsAndRunsAndHideNoFailure() {
     const worker = work(() => Promise.reject(new Error("spam")), { by });
     await assert.rejects(queue.wait(added), { reason: "spam" });
     await worker.end();
-    assert.deepEqual(seen, [`outer adds 7 to ${name}`, `inner adds 7 to ${name}`, "inner sees spam", "outer sees spam"]);
+    assert.deepEqual(seen, [
+        `outer adds 7 to ${name}`,
+        `inner adds 7 to ${name}`,
+        "inner sees spam",
+        "outer sees spam",
+    ]);
 }
 
 export async function aHandlerHasItsOwnBackoffAndKnowsItsLastTry() {
@@ -68,7 +89,10 @@ export async function aHandlerHasItsOwnBackoffAndKnowsItsLastTry() {
         const added = await queue.add(kind);
         await assert.rejects(queue.wait(added), { outcome: "dead" });
         const { timestamp_ms } = await queue.get(added.id);
-        assert.deepEqual(tries.splice(0).map((job) => [job.isLastTry, job.addedAt]), expected.map((isLast) => [isLast, new Date(timestamp_ms)]));
+        assert.deepEqual(
+            tries.splice(0).map((job) => [job.isLastTry, job.addedAt]),
+            expected.map((isLast) => [isLast, new Date(timestamp_ms)]),
+        );
     }
     const { id } = await queue.add("broken");
     await until(async () => (await queue.get(id)).due_ms > Date.now() + HOUR / 3);
@@ -116,7 +140,10 @@ export async function aQueueListsRedrivesAndPurges() {
     assert.deepEqual([await queue.redrive({ reason: "spam & eggs" }), await queue.redrive()], [2, 1]);
     assert.equal(await queue.purge(), 3);
     const added = await fill(450);
-    assert.deepEqual(await list("ready"), added.map(({ offset }) => offset));
+    assert.deepEqual(
+        await list("ready"),
+        added.map(({ offset }) => offset),
+    );
     const twice = [];
     for (const data of numbers(2)) twice.push(await queue.add("job", data, { key: "a&b", id: "own", token: '"' }));
     assert.deepEqual(await list("unfinished", { key: "a&b" }), [(await queue.get(twice[1].id)).offset]);
@@ -127,4 +154,28 @@ export async function aQueueListsRedrivesAndPurges() {
     assert.equal(purges, 1);
     await queue.ensure({ dead_letters: null });
     await assert.rejects(queue.redrive(), /keeps no dead letters/);
+}
+
+/** The blocking code runs right after the application's thread has sent a take. */
+export async function otherCodeThatBlocksTheLoopDuringATakeCostsNoTry() {
+    await queue.ensure(RULES);
+    const added = await fill(40);
+    const attempts = [];
+    const blockUntilTheJobIsFree = ({ id }) => {
+        for (const state of ["locked", "ready"]) while (showNow(id).state !== state) block(500);
+    };
+    const { write } = Socket.prototype;
+    Socket.prototype.write = function (...parts) {
+        const isFlushed = write.apply(this, parts);
+        if (String(parts[0]).includes("/next?")) {
+            Socket.prototype.write = write;
+            process.nextTick(blockUntilTheJobIsFree, added[attempts.length]);
+        }
+        return isFlushed;
+    };
+    const worker = work((job) => attempts.push(job.attempt));
+    await until(() => attempts.length === added.length);
+    await worker.end();
+    assert.equal(Socket.prototype.write, write);
+    assert.deepEqual(attempts, Array(added.length).fill(1));
 }

@@ -54,7 +54,7 @@ export class Dispatcher {
     ) {
         this.#plan = plan;
         this.#slots.attach(slots);
-        this.#shortcut = shortcut && new Shortcut(shortcut);
+        this.#shortcut = shortcut && new Shortcut(...shortcut);
         this.#held = new Holdings(this.#slots);
         this.#reporter = new Reporter(post);
         const judge = (lease: Lease) => isolation.judge(this, lease, nowMs());
@@ -128,6 +128,7 @@ export class Dispatcher {
         if (this.#isDone) return;
         const now = nowMs();
         this.#closeShortcut();
+        for (const taken of this.#shortcut?.rescue(now) ?? []) this.#settler.add(this.#held.add(taken), KEEP_PLACE);
         this.#collectSuccesses(this.#held.bySlot.keys());
         this.#watchHandlers(now);
         this.isolation.tick(now);

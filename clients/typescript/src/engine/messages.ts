@@ -22,7 +22,7 @@ export interface Opening {
     asksForTokens: boolean;
     slots: SharedArrayBuffer;
     /** Only for a worker that can use a Shortcut. */
-    shortcut?: SharedArrayBuffer;
+    shortcut?: [job: SharedArrayBuffer, overdue: SharedArrayBuffer];
 }
 
 export type ToDispatcher =

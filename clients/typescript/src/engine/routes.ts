@@ -117,20 +117,25 @@ export class Routes {
         const renewedAt = nowMs();
         const answer = await this.transport.attempt<Fields>({ method: "POST", path, body }, timeoutMs);
         const { fields, error } = answer;
-        const { messages = [], lock_ms = LOCK_MS_USUAL, keeps_results = false, failed, problems = [] } = fields ?? {};
+        const { failed, problems = [] } = fields ?? {};
         const refused = new Map(problems.map((problem, index) => [failed?.[index], errorIn(problem)]));
         return {
-            taken: messages.map((message) => ({
-                delivery: deliveryOf(message, keeps_results),
-                receipt: message.receipt,
-                lockMs: lock_ms,
-                renewedAt,
-            })),
+            taken: takenIn(fields, renewedAt),
             error,
             retryAfterMs: answer.error && answer.retryAfterMs,
             refusalOf: (lease) => (failed ? refused.get(lease.receipt) : error),
         };
     }
+}
+
+export function takenIn(fields: Fields | undefined, renewedAt: number): Taken[] {
+    const { messages = [], lock_ms: lockMs = LOCK_MS_USUAL, keeps_results = false } = fields ?? {};
+    return messages.map((one) => ({
+        delivery: deliveryOf(one, keeps_results),
+        receipt: one.receipt,
+        lockMs,
+        renewedAt,
+    }));
 }
 
 function entryOf({ receipt }: Taken, { result, result_error, keep_place }: Verdict): unknown {

@@ -35,9 +35,13 @@ export class Runner {
         private readonly handlers: Handlers,
         readonly log: WorkerLog,
     ) {
-        if (Shortcut.serves(plan)) this.#shortcut = new Shortcut();
+        if (Shortcut.serves(plan, settings.urls)) this.#shortcut = new Shortcut();
         const token = typeof settings.token === "function" ? () => this.#token : settings.token;
-        this.#routes = new Routes(new Transport({ ...settings, token }), plan.queues, plan.name);
+        this.#routes = new Routes(
+            new Transport({ ...settings, token }, this.#shortcut?.overdue),
+            plan.queues,
+            plan.name,
+        );
     }
 
     async run(): Promise<void> {
@@ -85,7 +89,7 @@ export class Runner {
             settings,
             asksForTokens,
             slots: this.#slots.growTo(this.plan.concurrency),
-            shortcut: this.#shortcut?.memory,
+            shortcut: this.#shortcut && [this.#shortcut.memory, this.#shortcut.overdue.memory],
         };
     }
 

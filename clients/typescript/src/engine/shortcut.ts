@@ -1,8 +1,11 @@
+import { OverdueAnswer } from "../http/overdue-answer.js";
+import { parseObject } from "../json.js";
 import type { Taken } from "./lease.js";
 import type { Plan } from "./messages.js";
+import { takenIn } from "./routes.js";
 import type { Slots } from "./slots.js";
 
-/** The application's other code may block the event loop while an answer is unread. The lock must outlast that. */
+/** A lock must outlast the deadline of its take, after which the Dispatcher reads the answer. */
 export const SHORTCUT_LOCK_MS_MIN = 30_000;
 export const ONLY_SLOT = 0;
 const JOB_BYTES_MAX = 1 << 16; // a larger job goes by the Dispatcher
@@ -22,16 +25,22 @@ const enum State {
  * With one slot, the two messages between the threads take about as long as the broker needs for a job. So the
  * Dispatcher lets the Runner accept a job and take the next one by itself. The Runner notes its newest job in this shared
  * memory. The Dispatcher closes the shortcut at its next tick, and then renews and watches that job like any other.
+ * If other code blocks the event loop during a take, the Dispatcher reads the answer, and gives its job back.
  */
 export class Shortcut {
+    readonly overdue: OverdueAnswer;
     readonly #words: Int32Array;
     readonly #job: Buffer;
 
-    static serves({ concurrency, queues }: Plan): boolean {
-        return concurrency === 1 && queues.length === 1;
+    static serves({ concurrency, queues }: Plan, urls: string[]): boolean {
+        return concurrency === 1 && queues.length === 1 && OverdueAnswer.serves(urls);
     }
 
-    constructor(readonly memory = new SharedArrayBuffer(2 * 4 + JOB_BYTES_MAX)) {
+    constructor(
+        readonly memory = new SharedArrayBuffer(2 * 4 + JOB_BYTES_MAX),
+        overdue?: SharedArrayBuffer,
+    ) {
+        this.overdue = new OverdueAnswer(overdue);
         this.#words = new Int32Array(memory, 0, 2);
         this.#job = Buffer.from(memory, this.#words.byteLength);
     }
@@ -68,6 +77,11 @@ export class Shortcut {
         }
         const length = found === State.Open ? this.#words[Word.Length] : 0;
         return length ? (JSON.parse(this.#job.toString("utf8", 0, length)) as Taken) : undefined;
+    }
+
+    /** Gives the job of a take whose answer the Runner has not read in time. */
+    rescue(now: number): Taken[] {
+        return takenIn(parseObject(this.overdue.read(now) ?? ""), now);
     }
 
     /** Gives the state before. */
