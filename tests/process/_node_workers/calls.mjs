@@ -99,7 +99,7 @@ export async function aPastTimeMeansNow() {
 }
 
 export async function slipsGetClearErrors() {
-    await assert.rejects(queue.wait("id"), /result of add/);
+    await assert.rejects(queue.wait({}), /result of add/);
     await assert.rejects(queue.cancel({}), /id of a job/);
     await assert.rejects(queue.get(undefined), /id of a job/);
     await assert.rejects(queue.ensure(7), /as an object/);

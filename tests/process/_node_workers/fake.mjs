@@ -16,7 +16,9 @@ export async function jobsAreRecordedAndRunByPriority() {
     assert((await queue.add("job", 2, options)).isRepeat);
     const data = new Date(0).toJSON();
     const headers = { tenant: "acme" };
-    assert.deepEqual(client.jobs, [{ queue: "purge", id: "one", name: "job", data, priority: "normal", headers, ...options }]);
+    assert.deepEqual(client.jobs, [
+        { queue: "purge", id: "one", name: "job", data, priority: "normal", headers, ...options },
+    ]);
     await queue.add("job", "urgent", { priority: "high" });
     await client.queue("other").add("job");
     const seen = [];
@@ -38,7 +40,8 @@ export async function mistakesReachTheTest() {
     worker.handle("fails", () => Promise.reject(new RangeError("no"))).handle("loops", () => queue.add("loops"));
     const [failing, , cancelled] = await queue.addMany(["fails", "typo", "fails", "loops"].map((name) => ({ name })));
     assert.deepEqual([await queue.cancel(cancelled.id), await queue.cancel(cancelled.id)], [true, false]);
-    for (const error of [RangeError, kontiki.UnknownName, /adds itself/]) await assert.rejects(client.drain(worker), error);
+    for (const error of [RangeError, kontiki.UnknownName, /adds itself/])
+        await assert.rejects(client.drain(worker), error);
     await assert.rejects(queue.wait(failing), { outcome: "dead", reason: "no" });
     await assert.rejects(queue.describe(), /startBroker/);
     await assert.rejects(worker.run(), /startBroker/);
