@@ -110,6 +110,9 @@ class AddingJobs(CommandTest):
         self.assertEqual(self.ask("queue job show q u")["value"], "named")
         self.do("topic create plain")
         self.fails("produce plain --id u", USAGE, "needs a queue", stdin="x")
+        for flag in "--id u", "--priority high", "--delay 1m":
+            self.assertNotEqual(self.attempt(f"produce typo {flag}", stdin="x")[0], 0)
+        self.do("queue create typo")
 
     def test_adding_takes_the_right_to_write(self):
         self.use_secured_broker("--shards", "1")

@@ -183,12 +183,7 @@ Outcome<void> produce_input(Io& io, const ProduceOptions& options) {
                             .compression = options.compression,
                             .timeout_ms = options.timeout_ms};
   warn_of_overruled_settings(io, sending);
-  const auto connected = connect_sender(sending, io.err);
-  if (!connected) return unexpected(connected.error());
-  Sender& sender = **connected;
-  const TopicInfo& topic = sender.topic();
-  if (const auto exists = choose_partitions(topic, {options.partition}); !exists)
-    return unexpected(exists.error());
+  // The sender creates a missing topic, so the refusals come first.
   if (options.has_delay)
     if (auto delays = check_topic_delays(io, options); !delays) return delays;
   if (options.has_priority)
@@ -196,6 +191,12 @@ Outcome<void> produce_input(Io& io, const ProduceOptions& options) {
   const Outcome<bool> drops_repeats =
       options.has_id ? check_topic_takes_ids(io, options) : Outcome<bool>(false);
   if (!drops_repeats) return unexpected(drops_repeats.error());
+  const auto connected = connect_sender(sending, io.err);
+  if (!connected) return unexpected(connected.error());
+  Sender& sender = **connected;
+  const TopicInfo& topic = sender.topic();
+  if (const auto exists = choose_partitions(topic, {options.partition}); !exists)
+    return unexpected(exists.error());
 
   catch_interrupts();  // Ctrl-C ends the input; the lines before it are still delivered
   LineReader lines(*file ? fileno(file->get()) : io.in,
