@@ -424,7 +424,9 @@ class Restore {
     fmt::print(io_.out, "restored {}, {}, {} and {}\n", count_of(manifest_.topics.size(), "topic"),
                count_of(manifest_.messages(), "message"), count_of(groups, "group"),
                count_of(rules_, "rule"));
-    if (schemas_ > 0) fmt::print(io_.out, "restored {}\n", count_of(schemas_, "schema"));
+    if (schemas_ > 0)
+      fmt::print(io_.out, "restored {}\nrestart the producers, which may remember the ids of lost schemas\n",
+                 count_of(schemas_, "schema"));
     if (quotas_ > 0) fmt::print(io_.out, "restored {}\n", count_of(quotas_, "quota"));
     if (schedules_ > 0) fmt::print(io_.out, "restored {}\n", count_of(schedules_, "schedule"));
     if (!users.empty())

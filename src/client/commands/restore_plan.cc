@@ -35,7 +35,8 @@ unexpected<Failure> exists_already(const std::string& topic) {
       ExitCode::kRefused,
       fmt::format(
           "topic '{}' exists already, so nothing was restored; restore into an empty cluster, or choose "
-          "other topics with --topic",
+          "other topics with --topic. A connected producer creates its topics, even while idle: stop it, or "
+          "start the brokers with --auto-create-topics false",
           topic));
 }
 
