@@ -26,7 +26,7 @@ const STATES = {
   ready: ["A worker can take these jobs."],
   locked: [
     "Workers have these jobs now.",
-    { title: "Locked by", kind: "wide", cell: (job) => [lockOf(job), progressOf(job, false)] },
+    { title: "Locked by", kind: "wide", cell: (job) => h("div", {}, lockOf(job), progressOf(job, false)) },
   ],
   waiting: ["These jobs wait for a time, or for their key.", { title: "Waits for", kind: "wide", cell: waitOf }],
   retrying: [

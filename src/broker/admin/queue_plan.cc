@@ -190,9 +190,9 @@ AdminResult<void> QueuePlanner::add_results(const std::string& queue, std::int64
         fmt::format(
             "The name of a queue with results has at most 241 characters, not {}, because they are in the topic results.NAME.",
             queue.size()));
-  if (!may_(AclOperation::kCreate, metadata::AclResource::kTopic, name))
+  if (const auto allowed = may_(AclOperation::kCreate, metadata::AclResource::kTopic, name); !allowed)
     return refused(ErrorCode::kTopicAuthorizationFailed,
-                   fmt::format("The results of the queue need the permission to create the topic {}.", name));
+                   fmt::format("The results of the queue need the topic {}: {}.", name, allowed.error()));
   if (const metadata::Topic* present = cluster_.topic(name)) {
     if (present->is_copy()) return refused(ErrorCode::kPolicyViolation, metadata::copy_refusal(name));
     if (!metadata::takes_results(present->configs))

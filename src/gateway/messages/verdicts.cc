@@ -52,7 +52,6 @@ void set_reason(Verdict& verdict, std::string_view reason) {
 bool has_entry_field(const VerdictName& named, std::string_view name) {
   if (name == "reason") return takes_reason(named.kind);
   if (name == "result" || name == "result_error") return named.kind == Verdict::Kind::kAccept;
-  if (name == "keep_place") return named.kind == Verdict::Kind::kGiveBack;
   if (name == "progress") return named.kind == Verdict::Kind::kExtend;
   if (name == "keep_place") return named.kind == Verdict::Kind::kGiveBack;
   return name == "receipt" || (!name.empty() && name == named.time);
@@ -111,7 +110,6 @@ Outcome<> add_entry(std::vector<Verdict>& verdicts, const VerdictName& named, Ve
   fields.text("receipt");
   if (fields.has("reason")) set_reason(like, fields.text("reason"));
   if (Outcome<> read = read_report(fields, like); !read) return read;
-  like.keeps_place = fields.flag("keep_place");
   like.keeps_place = fields.flag("keep_place");
   const bool has_time = fields.has(named.time);
   const std::string_view time = has_time ? fields.text(named.time) : "";
