@@ -74,8 +74,8 @@ TEST_F(MovedResultsTest, AWaitingResultShowsAndKeepsItsLastTryInABackup) {
 TEST_F(MovedResultsTest, WaitingResultsAreBoundedAndCostNoTry) {
   set_topic("queue.tries", "1");
   set_target_open(false);
-  ASSERT_TRUE(gets_jobs(49));
-  for (int job = 0; job < 48; ++job) ASSERT_TRUE(accepts(job, std::string(256u << 10, 'r')));
+  for (int job = 0; job < 49; ++job) ASSERT_TRUE(gets_jobs(1));
+  for (int job = 0; job < 48; ++job) ASSERT_TRUE(accepts(job, std::string(256u << 10, 'r'))) << job;
   EXPECT_FALSE(gets_jobs(1));
   for (int round = 0; round < 8; ++round) {
     EXPECT_FALSE(accepts(48, "late"));
