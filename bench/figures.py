@@ -14,7 +14,8 @@ from table import noise, number, target
 
 PAGE = Path(__file__).with_name("figures.md")
 QUEUE_PAGE = PAGE.with_name("queue-figures.md")
-OF_QUEUES = {"workers", "rounds", "waiting", "due", "ordered", "backlog", "http_rounds", "idle_worker", "sqs", "jobs",
+OF_QUEUES = {"kept_results",
+             "workers", "rounds", "waiting", "due", "ordered", "backlog", "http_rounds", "idle_worker", "sqs", "jobs",
              "depth", "jobs_by_id", "limits", "job_cores", "libraries", "outbox", "schedules", "many_queues",
              "share_groups"}
 
