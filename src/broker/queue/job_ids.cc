@@ -136,6 +136,7 @@ bool JobIds::catch_up(Offset end) {
   note_unread(end);
   wanted_end_ = std::max(wanted_end_, end);
   if (!has_read(end)) read();
+  keep_budget();
   waiters_.wake_ready();
   return has_read(end);
 }
