@@ -80,11 +80,12 @@ def typescript_load(bench: Any, result: Result, ours: Kontiki, servers: dict[str
     def endless_turn(side: str) -> Run:
         return run_node(kind=kind, store=STORES[side], server=servers[side], queue=queue, workers=count, backlog=1e9,
                         watch=pids[side], warmup=bench.warmup(WARMUP_SECONDS), seconds=min(TURN_SECONDS, bench.seconds))
+    features: dict[str, Any] = dict.fromkeys(rules, True)
     backlog = 4000 if bench.tiny or count == 1 else 20_000
     turns = take_turns(bench, ROUNDS, {
         f"{name}, {side}": partial(endless_turn, side) if kind != "work" else
         partial(Workers(kind, server, pids[side], queue, count, 1, 4000 if side == POSTGRES else backlog,
-                        more={"store": STORES[side], **dict.fromkeys(rules, True)}).turn, bench)
+                        more={"store": STORES[side], **features}).turn, bench)
         for side, server in servers.items()})
     turns.add_to(result)
     load, figure = Load(name, turns), p99_ms if kind == "delay" else rate

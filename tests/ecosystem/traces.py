@@ -20,7 +20,8 @@ class Traces(ProjectTest):
         spans = [json.loads(line) for program in programs for line in program.ends().said()]
         self.assertEqual(len({span["trace"] for span in spans}), 1)
         names = {span["id"]: span["name"] for span in spans}
-        self.assertCountEqual([(names.get(one.get("parent")), one["name"], one["kind"], one["status"]) for one in spans], [
+        tree = [(names.get(one.get("parent")), one["name"], one["kind"], one["status"]) for one in spans]
+        self.assertCountEqual(tree, [
             (None, "request", "INTERNAL", "UNSET"),
             ("request", "send python", "PRODUCER", "UNSET"),
             ("send python", "process python", "CONSUMER", "UNSET"),

@@ -88,8 +88,9 @@ export class Slot {
 
     /** Returns false if the verdict needs a message. Otherwise the Dispatcher may use the slot again at any moment. */
     succeed({ kind, result, result_error }: Verdict): boolean {
-        if (kind !== "accept" || result_error || (result && Buffer.byteLength(result) > this.#text.length))
+        if (kind !== "accept" || result_error || (result && Buffer.byteLength(result) > this.#text.length)) {
             return false;
+        }
         this.#write(result);
         return this.#change(State.Running, State.Succeeded);
     }
