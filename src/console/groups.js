@@ -24,7 +24,10 @@ export async function queueStatsOf({ name, queue }, signal) {
 /** @param {QueueStats | ApiError | undefined} stats */
 export const workerCount = (stats) => (!stats || stats instanceof ApiError ? null : stats.workers.length);
 
-/** Kafka's state of a group, such as "PreparingRebalance", in plain words. @param {string} state @param {number | null} workers */
+/**
+ * Kafka's state of a group, such as "PreparingRebalance", in plain words.
+ * @param {string} state @param {number | null} workers
+ */
 export function stateBadge(state, workers) {
   if (workers !== null) return workers > 0 ? badge("good", plural(workers, "worker")) : badge("plain", "no workers");
   const words = state.replace(/(?<=[a-z])(?=[A-Z])/g, " ").toLowerCase();

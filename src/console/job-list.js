@@ -50,7 +50,10 @@ function tickBox(label, checked, onchange) {
 const turnButton = (text, disabled, onclick) =>
   h("button", { type: "button", class: "small", disabled, onclick }, text);
 
-/** The name, the id and the key share a column, which leaves the room to the data. @param {Job} job @param {() => void} onclick */
+/**
+ * The name, the id and the key share a column, which leaves the room to the data.
+ * @param {Job} job @param {() => void} onclick
+ */
 function jobCell(job, onclick) {
   const title = job.id ?? "Partition and offset";
   return [

@@ -21,7 +21,10 @@ async function work(verb, body) {
   return answer.json();
 }
 
-/** Adds jobs, and ends one try of each. @param {string} name @param {number} length @param {string} verb @param {(number: number) => string} [errorOf] */
+/**
+ * Adds jobs, and ends one try of each.
+ * @param {string} name @param {number} length @param {string} verb @param {(number: number) => string} [errorOf]
+ */
 async function play(name, length, verb, errorOf) {
   await produce(
     "billing",
@@ -52,8 +55,9 @@ const step = (/** @type {string} */ promise, /** @type {() => Promise<void>} */ 
 async function checkLayout(name) {
   for (const size of [PHONE, LAPTOP]) {
     await tab.page.setViewportSize(size);
-    if (process.env.SCREENSHOTS)
+    if (process.env.SCREENSHOTS) {
       await tab.page.screenshot({ path: `${process.env.SCREENSHOTS}/outage-${name}-${size.width}.png` });
+    }
     const fits = await tab.page.evaluate(() => {
       const data = document.querySelector(".jobs .wrapped");
       const boxes = [...document.querySelectorAll("html, .jobs .scroll")];
