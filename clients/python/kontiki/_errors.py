@@ -1,4 +1,5 @@
 """The errors of calls and workers, and the broker's codes that the library tells apart."""
+import re
 from typing import Any
 
 TOPIC_EXISTS = 40002
@@ -69,7 +70,7 @@ class HandlerCrashed(KontikiError):
 
 
 class HandlerStuck(KontikiError):
-    """A handler runs on after its timeout. Its job stays locked."""
+    """A handler runs on after its abort, and keeps its slot."""
 
 
 class WorkerStuck(KontikiError):
@@ -98,3 +99,9 @@ def with_sentence(error: Exception, sentence: str) -> str:
 def is_final(error: KontikiError) -> bool:
     """True if a worker gains nothing by repeating the request. A proxy without brokers may give 404, with no code."""
     return error.code is not None if error.status == 404 else error.status in (400, 401, 403, 409)
+
+
+def in_worker_terms(error: KontikiError) -> KontikiError:
+    """Rewords the broker's refusal of a renewal, which follows each cancellation of a running job."""
+    found = re.match(r"Cannot settle the job: (.*) \(INVALID_RECORD_STATE\)", str(error))
+    return KontikiError(f"This try no longer counts: {found[1]}.", error.status, error.code) if found else error

@@ -91,6 +91,12 @@ export function isAboutBody(error: unknown): boolean {
     return error instanceof KontikiError && (error.status === 400 || error.status === 413);
 }
 
+/** Rewords the broker's refusal of a renewal, which follows each cancellation of a running job. */
+export function inWorkerTerms(error: KontikiError): KontikiError {
+    const why = /^Cannot settle the job: (.*) \(INVALID_RECORD_STATE\)/.exec(error.message)?.[1];
+    return why ? new KontikiError(`This try no longer counts: ${why}.`, error) : error;
+}
+
 /** The error's message may lack its full stop. */
 export function withSentence({ message }: Error, sentence: string): string {
     return `${message.replace(/\.$/, "")}. ${sentence}`;

@@ -251,7 +251,7 @@ class Dispatcher:
         self._hold(taken)
 
     def _on_lost(self, lease: Lease, error: KontikiError) -> None:
-        self._watchdog.abort(lease, LockLost(str(error), error.status, error.code))
+        self._watchdog.on_lost(lease, LockLost(str(error), error.status, error.code), clock())
 
     def _watch_handlers(self, now: float) -> None:
         running = [lease for lease in self._leases if lease.is_running]
@@ -260,7 +260,7 @@ class Dispatcher:
         if len(stuck) < self._options.concurrency:
             self._unstuck_at = now
         elif now >= self._unstuck_at + ALL_STUCK_SECONDS:
-            self._fail(WorkerStuck(f"All {len(stuck)} slot(s) have handlers that run on after their timeouts. "
+            self._fail(WorkerStuck(f"All {len(stuck)} slot(s) have handlers that run on after their aborts. "
                                    "Restart the process. With processes=N, the worker can end such handlers."))
         # A stuck job keeps its key until a stop has nothing else to wait for.
         is_ending = self._stop.has_begun and (

@@ -2,6 +2,7 @@
 import logging
 from collections.abc import Callable
 from dataclasses import dataclass
+from signal import SIGINT
 from typing import Any
 
 from .._job import Job, Reject, Retry
@@ -24,8 +25,8 @@ class Journal:
                     self.worker, ", ".join(queues), concurrency)
 
     def stopping(self, stop: Stop, running: int) -> None:
-        hint = " Press Ctrl-C again to give them back now." if running and stop.signal else ""
-        logger.log(logging.WARNING if hint else logging.INFO,
+        hint = " Press Ctrl-C again to give them back now." if running and stop.signal == SIGINT else ""
+        logger.log(logging.WARNING if running and stop.signal else logging.INFO,
                    "The worker %s is stopping. %d running job(s) get %g s.%s", self.worker, running, stop.grace, hint)
 
     def stopped(self, failure: Exception | None) -> None:

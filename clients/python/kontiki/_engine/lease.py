@@ -30,7 +30,9 @@ class Lease:
     has_begun: bool = False  # the runner has called the handler
     times_out_at: float = math.inf
     abort_verdict: Verdict | None = None  # replaces the handler's verdict
-    overdue_at: float = math.inf  # when the Watchdog next reports that the handler has not ended
+    lost_at: float = math.inf  # when the handler was aborted for a lost lock
+    overdue_at: float = math.inf  # from then on, a handler that still runs is stuck
+    reported_stuck_at: float = -math.inf
     is_stuck: bool = False
 
     is_decided: bool = False  # the Settler has got the one verdict of this lease

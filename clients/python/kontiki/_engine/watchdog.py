@@ -3,7 +3,7 @@ import math
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from .._errors import Aborted, GraceEnded, HandlerStuck, HandlerTimeout
+from .._errors import Aborted, GraceEnded, HandlerStuck, HandlerTimeout, LockLost
 from .._job import abort
 from .handlers import Handlers
 from .lease import Lease
@@ -12,6 +12,8 @@ from .runner import Runner
 from .stop import Stop
 from .verdict import GIVE_BACK, Verdict
 
+LOST_NOTICE_SECONDS = 10
+LOST_TIMEOUT_SECONDS = 300
 REMINDER_SECONDS = 60
 
 
@@ -24,15 +26,20 @@ class Watchdog:
 
     def tick(self, running: Iterable[Lease], now: float) -> None:
         for lease in running:
+            due_at = min(lease.times_out_at, lease.lost_at + LOST_TIMEOUT_SECONDS, self.stop.grace_ends_at)
             if now >= lease.overdue_at:
                 lease.is_stuck = True
-                lease.overdue_at = now + REMINDER_SECONDS
-                if not self.stop.has_begun:
-                    message = "The handler runs on after its timeout. It keeps its slot and its job until it ends."
-                    self.reporter.report(HandlerStuck(message), lease)
-            elif lease.overdue_at == math.inf and now >= min(lease.times_out_at, self.stop.grace_ends_at):
+            elif lease.overdue_at == math.inf and now >= due_at:
                 lease.overdue_at = now + self.runner.abort_seconds
                 self._abort_late(lease, now)
+            if lease.is_stuck or now >= lease.lost_at + LOST_NOTICE_SECONDS:
+                self._remind(lease, now)
+
+    def on_lost(self, lease: Lease, reason: LockLost, now: float) -> None:
+        """A sound handler may ignore this abort. So it is reported soon, but gets minutes before it is stuck."""
+        self.abort(lease, reason)
+        if lease.has_begun:
+            lease.lost_at = now
 
     def abort(self, lease: Lease, reason: Aborted, verdict: Verdict = GIVE_BACK) -> None:
         """Only the first abort counts. The verdict frees the job's key, so it waits for the handler's end."""
@@ -41,6 +48,12 @@ class Watchdog:
             abort(lease.job, reason)
             self.runner.interrupt(lease)
             self.reporter.report(reason, lease, verdict)
+
+    def _remind(self, lease: Lease, now: float) -> None:
+        if now >= lease.reported_stuck_at + REMINDER_SECONDS and not self.stop.has_begun:
+            lease.reported_stuck_at = now
+            message = "The handler still runs after its abort, and keeps its slot. Let it watch job.aborted."
+            self.reporter.report(HandlerStuck(message), lease)
 
     def _abort_late(self, lease: Lease, now: float) -> None:
         if now < lease.times_out_at:

@@ -267,7 +267,7 @@ export class Dispatcher {
 
     #onLost(lease: Lease, error: LockLost): void {
         if (lease.slot !== undefined) {
-            this.#watchdog.onLost(lease, lease.slot, error);
+            this.#watchdog.onLost(lease, lease.slot, error, nowMs());
         } else if (!lease.isDecided && !lease.isSettled) {
             lease.abortVerdict = GIVE_BACK; // the Admission holds it
             this.#reporter.report(error, lease);

@@ -36,6 +36,8 @@ export class Lease implements Taken {
     abortVerdict?: Verdict;
     /** From then on, an aborted handler that still runs is stuck. */
     stuckAt = Infinity;
+    /** When the running handler was aborted for a lost lock. */
+    lostAt = Infinity;
     reportedStuckAt = -Infinity;
 
     /** The Settler has got the one verdict of this lease. */

@@ -64,12 +64,12 @@ export class Runner {
         if (error) throw error;
     }
 
-    stop({ isBySignal = false } = {}): void {
+    stop(signal?: NodeJS.Signals): void {
         if (this.#isStopping) return;
         this.#isStopping = true;
         if (!this.#link) return;
         this.#link.post({ type: "stop", graceEndsAt: nowMs() + this.plan.graceMs });
-        this.log.stopping(this.#running.size, isBySignal);
+        this.log.stopping(this.#running.size, signal);
     }
 
     resize(concurrency: number): void {

@@ -50,7 +50,7 @@ function onSignal(signal: NodeJS.Signals): void {
     };
     shutdown.isHurried ||= signal === "SIGINT" && nowMs() >= shutdown.at + ECHO_MS;
     for (const runner of runners) {
-        runner.stop({ isBySignal: true });
+        runner.stop(signal);
         if (shutdown.isHurried) runner.endGrace();
     }
 }

@@ -14,6 +14,8 @@ import type { Slots } from "./slots.js";
 import { GIVE_BACK, type Verdict } from "./verdict.js";
 
 const ABORT_MS = 2000; // for an aborted handler to end
+const LOST_NOTICE_MS = 10_000;
+const LOST_TIMEOUT_MS = 300_000;
 const REMINDER_MS = 60_000;
 const STANDSTILL_MS = 10_000;
 const KILL_MS = 5000; // after the grace, as a supervisor would
@@ -30,9 +32,11 @@ export class Watchdog {
         private readonly post: (message: ToRunner) => void,
     ) {}
 
-    /** The handler keeps its whole timeout, so that a cancelled job does not end the worker. */
-    onLost(lease: Lease, slot: number, error: LockLost): void {
-        this.#abort(lease, GIVE_BACK, error, this.slots.at(slot).timesOutAt ?? Infinity);
+    /** A sound handler may ignore this abort. So it is reported soon, but gets minutes before it can end the worker. */
+    onLost(lease: Lease, slot: number, error: LockLost, now: number): void {
+        const { timesOutAt } = this.slots.at(slot);
+        if (timesOutAt !== undefined) lease.lostAt = now;
+        this.#abort(lease, GIVE_BACK, error, Math.min(timesOutAt ?? Infinity, lease.lostAt + LOST_TIMEOUT_MS));
     }
 
     /** Gives the stuck ones. */
@@ -48,6 +52,8 @@ export class Watchdog {
             } else if (now >= graceEndsAt) {
                 const message = "The handler has not ended within the grace of the stop. The job is given back.";
                 this.#abort(lease, GIVE_BACK, new GraceEnded(message), now);
+            } else if (now >= lease.lostAt + LOST_NOTICE_MS) {
+                this.#remind(lease, now);
             }
         }
         return stuck;

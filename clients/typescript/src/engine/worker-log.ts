@@ -20,12 +20,12 @@ export class WorkerLog {
         this.#write("info", `The worker ${name} has started: queues ${queues.join(", ")}; concurrency ${concurrency}.`);
     }
 
-    stopping(running: number, isBySignal: boolean): void {
+    stopping(running: number, signal?: NodeJS.Signals): void {
         const line = `The worker ${this.plan.name} is stopping.`;
         if (running === 0) return this.#write("info", line);
-        const hint = isBySignal ? " Press Ctrl-C again to give them back now." : "";
+        const hint = signal === "SIGINT" ? " Press Ctrl-C again to give them back now." : "";
         this.#write(
-            isBySignal ? "warn" : "info",
+            signal ? "warn" : "info",
             `${line} ${running} running job(s) get ${this.plan.graceMs / 1000} s.${hint}`,
         );
     }
