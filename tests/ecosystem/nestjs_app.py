@@ -3,6 +3,7 @@ import json
 import os
 import signal
 import unittest
+from urllib.error import HTTPError
 from urllib.request import urlopen
 
 from _node_projects import ROOT, ProjectTest  # first, because it sets the path
@@ -30,6 +31,11 @@ class NestjsApp(ProjectTest):
         wait_until("the application listens", lambda: is_open(port), HANG_SECONDS)
         added = json.load(urlopen(f"http://127.0.0.1:{port}/invoices/ada", b""))
         self.assertEqual(json.load(urlopen(f"http://127.0.0.1:{port}/invoices/{added['id']}")), {"file": "ada.pdf"})
+        cancelled = {"value": "{}", "id": "cancelled", "delay": "1h"}
+        self.http.post("/queues/invoices/add", {"jobs": [cancelled]})
+        self.http.post("/api/queues/invoices/jobs/cancel", {"ids": ["cancelled"]})
+        for id, status in (("unknown", "404"), ("cancelled", "422")):
+            self.assertRaisesRegex(HTTPError, status, urlopen, f"http://127.0.0.1:{port}/invoices/{id}")
         app.terminate()
         app.ends(-signal.SIGTERM).awaits("has stopped")
         check_lifecycle(self)

@@ -2,7 +2,7 @@
 import asyncio
 import logging
 import math
-import time
+import threading
 from collections.abc import Iterable, Iterator, Mapping
 from datetime import timedelta
 from typing import Any, Unpack, cast
@@ -189,21 +189,22 @@ class Queue:
         request = Request("POST", f"{self._path}/jobs/cancel", {"ids": [id]}, since="0.3.0")
         return self._call_unless(request, NOT_FOUND, CONFLICT) is not None
 
-    def wait(self, added: Place | str, timeout: Duration = 60) -> Any:
+    def wait(self, added: Place | str, timeout: Duration = 60, *, aborted: threading.Event | None = None) -> Any:
         """Returns the job's result once it is accepted, or None without the rule `results_ms`. It also takes an id.
 
         Raises:
+            Aborted: The event `aborted` is set, such as a handler's `job.aborted`. The job stays in its queue.
             JobFailed: The job has ended in another way.
             WaitTimeout: The job has not ended after `timeout` seconds.
             KontikiError: The result could not be stored. With status 404, the queue has forgotten the job.
         """
         waiting = Waiting(self._show, self.name, added, timeout)
         while (pause := waiting.poll()) is not None:
-            time.sleep(pause)
+            waiting.sleep(pause, aborted)
         return waiting.result
 
     async def wait_async(self, added: Place | str, timeout: Duration = 60) -> Any:
-        """Like `wait`, without blocking the event loop."""
+        """Like `wait`, without blocking the event loop. Cancel its task to end it early."""
         waiting = Waiting(self._show, self.name, added, timeout)
         while (pause := await asyncio.to_thread(waiting.poll)) is not None:
             await asyncio.sleep(pause)

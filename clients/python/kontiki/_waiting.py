@@ -1,9 +1,11 @@
 """Waits for the end of one job."""
+import threading
+import time
 from collections.abc import Callable
 from typing import Any
 
 from . import _checks
-from ._errors import NOT_FOUND, JobFailed, KontikiError, Unavailable, WaitTimeout
+from ._errors import NOT_FOUND, Aborted, JobFailed, KontikiError, Unavailable, WaitTimeout
 from ._time import Duration, clock
 from ._types import JobInfo, Place
 
@@ -43,6 +45,12 @@ class Waiting:
         if now >= deadline:
             raise WaitTimeout(f"{self._subject} is still {job['state']} after {self._timeout:g} s.")
         return min(max((now - self._began) / 4, POLL_SECONDS_MIN), POLL_SECONDS_MAX, deadline - now)
+
+    def sleep(self, pause: float, aborted: threading.Event | None) -> None:
+        if aborted is None:
+            time.sleep(pause)
+        elif aborted.wait(pause):
+            raise Aborted(f"{self._subject} has not ended, and the wait is aborted.")
 
     def _is_accepted(self, job: JobInfo) -> bool:
         """Returns False for a job that has not ended. Raises for every end without a result."""

@@ -2,6 +2,7 @@ import { Adder } from "./adder.js";
 import { checkMs, checkOptions } from "./checks.js";
 import { checkHooks, type Hook } from "./hooks.js";
 import { readCertificates, type CertificateFiles } from "./http/certificates.js";
+import type { WaitLimit } from "./job-lookup.js";
 import type { JobTypes, Untyped } from "./job-types.js";
 import type { Credentials } from "./login.js";
 import { Queue } from "./queue.js";
@@ -22,6 +23,8 @@ export class Client {
     readonly hooks: Hook[];
     /** @internal */
     readonly isFake: boolean = false;
+    /** @internal */
+    readonly waitLimit: WaitLimit = { endsAt: Infinity };
     readonly #settings: Settings;
     readonly #transport: Transport;
     readonly #adder: Adder;
@@ -43,7 +46,7 @@ export class Client {
 
     /** Names a queue. This sends no request, and creates nothing. For `Jobs`, see `JobTypes`. */
     queue<Jobs extends JobTypes<Jobs> = Untyped>(name: string): Queue<Jobs> {
-        return new Queue(this.#transport, this.#adder, this.hooks, name);
+        return new Queue(this.#transport, this.#adder, this.hooks, this.waitLimit, name);
     }
 
     /** Closes the idle connections. A later call connects again. */

@@ -9,6 +9,11 @@ import type { JobInfo, Place } from "./types.js";
 const POLL_MS_MIN = 20;
 const POLL_MS_MAX = 1000;
 
+/** Shared by the queues of a client. While the application shuts down, no wait goes beyond this time. */
+export interface WaitLimit {
+    endsAt: number;
+}
+
 export function lookupOf(queue: string, job: Place | string): Request {
     const query =
         typeof job === "string"
@@ -27,29 +32,47 @@ export async function awaitResult(
     caller: Caller,
     queue: string,
     wanted: Place | string,
-    timeoutMs: number,
+    { timeoutMs, signal, limit }: { timeoutMs: number; signal?: AbortSignal; limit: WaitLimit },
 ): Promise<unknown> {
     const beganAt = nowMs();
-    const deadline = beganAt + timeoutMs;
     const label = typeof wanted === "string" ? `'${wanted}'` : `${wanted.partition}-${wanted.offset}`;
     const subject = `The job ${label} of the queue '${queue}'`;
     for (;;) {
+        const deadline = Math.min(beganAt + timeoutMs, limit.endsAt);
+        const when = (word: string) =>
+            deadline === limit.endsAt ? "at the application's shutdown" : `${word} ${timeoutMs} ms`;
         const patienceMs = Math.min(Math.max(deadline - nowMs(), POLL_MS_MAX), caller.timeoutMs);
         const isLastCall = deadline - nowMs() <= patienceMs;
-        const job = await caller.call<JobInfo>(lookupOf(queue, wanted), patienceMs).catch((cause: unknown) => {
-            if (!(cause instanceof Unavailable && isLastCall)) throw cause;
-            throw new WaitTimeout(`${subject} was not seen to end within ${timeoutMs} ms. ${cause.message}`, { cause });
-        });
+        const request = { ...lookupOf(queue, wanted), signal };
+        const job = await unlessAborted(signal, () => caller.call<JobInfo>(request, patienceMs)).catch(
+            (cause: unknown) => {
+                if (!(cause instanceof Unavailable && isLastCall)) throw cause;
+                throw new WaitTimeout(`${subject} was not seen to end ${when("within")}. ${cause.message}`, { cause });
+            },
+        );
         if (isAccepted(job, subject)) {
             if (!job.result_error) return decode(job.result);
             throw new KontikiError(`${subject} is accepted, but has no result: ${job.result_error}`);
         }
         if (typeof wanted === "string") wanted = job; // a later job may get the same id
         const leftMs = deadline - nowMs();
-        if (leftMs <= 0) throw new WaitTimeout(`${subject} is still ${job.state} after ${timeoutMs} ms.`);
+        if (leftMs <= 0) throw new WaitTimeout(`${subject} is still ${job.state} ${when("after")}.`);
         const pauseMs = jittered(Math.min((nowMs() - beganAt) / 4, POLL_MS_MAX), 0.75, 1);
-        await sleep(Math.min(Math.max(pauseMs, POLL_MS_MIN), leftMs));
+        await unlessAborted(signal, () => sleep(Math.min(Math.max(pauseMs, POLL_MS_MIN), leftMs)));
     }
+}
+
+/** Rejects with the signal's reason at once, without waiting for the step. */
+async function unlessAborted<Value>(signal: AbortSignal | undefined, step: () => Promise<Value>): Promise<Value> {
+    if (!signal) return step();
+    signal.throwIfAborted();
+    return new Promise((resolve, reject) => {
+        const abort = () => reject(signal.reason as Error);
+        signal.addEventListener("abort", abort);
+        step()
+            .finally(() => signal.removeEventListener("abort", abort))
+            .then(resolve, reject);
+    });
 }
 
 /** Returns false for a job that has not ended. Throws for every end but the acceptance. */

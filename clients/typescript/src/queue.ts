@@ -2,7 +2,7 @@ import type { Adder } from "./adder.js";
 import { checkDuration, checkMs, checkOptions, checkQueueName, checkText } from "./checks.js";
 import { CONFLICT, KontikiError, NO_QUEUE, NOT_FOUND, TOPIC_EXISTS } from "./errors.js";
 import { around, type Hook } from "./hooks.js";
-import { awaitResult, decoded, lookupOf } from "./job-lookup.js";
+import { awaitResult, decoded, lookupOf, type WaitLimit } from "./job-lookup.js";
 import type { DataOf, JobTypes, NameOf, ResultOf, Untyped } from "./job-types.js";
 import { STDERR } from "./logger.js";
 import { headersIn, jobValue, packJob } from "./new-job.js";
@@ -23,6 +23,8 @@ export interface JobFilter {
 export interface WaitOptions {
     /** Default: 60,000. */
     timeoutMs?: number;
+    /** Its abort rejects the wait with the signal's reason. The job stays in its queue. */
+    signal?: AbortSignal;
 }
 
 export interface ScheduleOptions {
@@ -42,14 +44,22 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
     readonly #transport: Caller;
     readonly #adder: Pick<Adder, "add" | "addMany">;
     readonly #hooks: Hook[];
+    readonly #waitLimit: WaitLimit;
     readonly #path: string;
 
     /** @internal */
-    constructor(transport: Caller, adder: Pick<Adder, "add" | "addMany">, hooks: Hook[], name: string) {
+    constructor(
+        transport: Caller,
+        adder: Pick<Adder, "add" | "addMany">,
+        hooks: Hook[],
+        waitLimit: WaitLimit,
+        name: string,
+    ) {
         this.name = checkQueueName(name);
         this.#transport = transport;
         this.#adder = adder;
         this.#hooks = hooks.filter((hook) => hook.aroundAdd !== undefined);
+        this.#waitLimit = waitLimit;
         this.#path = `/api/queues/${name}`;
     }
 
@@ -198,8 +208,10 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
                 "wait() takes the awaited result of add(), an id, or an object with partition and offset.",
             );
         }
-        const { timeoutMs = 60_000 } = checkOptions(options, ["timeoutMs"]);
-        return awaitResult(this.#transport, this.name, job, checkMs("timeoutMs", timeoutMs));
+        const { timeoutMs = 60_000, signal } = checkOptions(options, ["timeoutMs", "signal"]);
+        checkMs("timeoutMs", timeoutMs);
+        if (signal !== undefined && !signal?.throwIfAborted) throw new TypeError("signal must be an AbortSignal.");
+        return awaitResult(this.#transport, this.name, job, { timeoutMs, signal, limit: this.#waitLimit });
     }
 
     /**

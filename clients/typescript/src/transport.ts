@@ -35,6 +35,8 @@ export interface Request {
     isIdempotent?: boolean;
     /** A repeat could do harm, so the call ends once a request may have been sent. */
     isSentOnce?: boolean;
+    /** No attempt begins after its abort. */
+    signal?: AbortSignal;
 }
 
 /** The part of a Transport that a Queue uses. */
@@ -79,6 +81,7 @@ export class Transport {
         while (await this.#calls.enter(deadline)) {
             let answer;
             try {
+                request.signal?.throwIfAborted();
                 const firstByteMs = last ? Infinity : firstByteMsOf(request);
                 answer = await this.attempt<Fields>(request, Math.min(shareMs, deadline - nowMs()), firstByteMs);
             } finally {

@@ -14,6 +14,9 @@ import type { HandlerOf, JobTypes, NameOf, Untyped } from "./job-types.js";
 import type { Job } from "./job.js";
 import { checkLogger, STDERR, type Logger } from "./logger.js";
 
+/** @internal */
+export const GRACE_MS = 25_000;
+
 export interface WorkerOptions {
     /** The number of handlers that run at once. Default: 1. */
     concurrency?: number;
@@ -58,7 +61,7 @@ export class Worker<Jobs extends JobTypes<Jobs> = Untyped> {
     /** @param queues In strict order, as `["urgent", "mail"]`, or all with weights, as `["urgent:3", "mail:1"]`. */
     constructor(client: Client, queues: string | readonly string[], options: WorkerOptions = {}) {
         checkOptions(options, ["concurrency", "graceMs", "onError", "name", "logger", "signals", "unknownNameWaitMs"]);
-        const { concurrency = 1, graceMs = 25_000, onError, logger = STDERR } = options;
+        const { concurrency = 1, graceMs = GRACE_MS, onError, logger = STDERR } = options;
         const { signals = true, unknownNameWaitMs = 900_000 } = options;
         if (onError !== undefined && typeof onError !== "function") throw new TypeError("onError must be a function.");
         if (typeof signals !== "boolean") throw new TypeError("signals must be true or false.");

@@ -12,4 +12,6 @@ def check_lifecycle(test):
     test.assertEqual(test.http.get("/api/queues/deploy/job?partition=0&offset=2")["outcome"], "accepted")
     test.assertEqual(web.ends().said(), ["open"])
     test.assertIn('registerQueue("tpyo")', typo.ends(1).log())
+    test.save("nest_scopes.mjs", (HERE / "nest_scopes.mjs").read_text())
+    Program(test, "node", "nest_scopes.mjs", test.url).ends()
     test.assertIn("WorkerStuck", hang.ends(1).log())

@@ -1,6 +1,6 @@
-import { Controller, Get, Injectable, Module, Param, Post } from "@nestjs/common";
+import { Controller, Get, HttpException, Injectable, Module, Param, Post } from "@nestjs/common";
 import { NestFactory } from "@nestjs/core";
-import type { JobOf, Queue } from "kontiki";
+import { JobFailed, KontikiError, WaitTimeout, type Hook, type JobOf, type Queue } from "kontiki";
 import { Handle, InjectQueue, KontikiModule } from "kontiki/nest";
 
 interface Jobs {
@@ -25,14 +25,23 @@ class Invoices {
     }
 
     @Get(":id")
-    result(@Param("id") id: string) {
-        return this.queue.wait(id);
+    async result(@Param("id") id: string) {
+        try {
+            return await this.queue.wait(id);
+        } catch (error) {
+            if (error instanceof JobFailed) throw new HttpException(`The job is ${error.outcome}.`, 422);
+            if (error instanceof WaitTimeout) throw new HttpException("The job has not ended. Ask again.", 503);
+            if (error instanceof KontikiError && error.status === 404) throw new HttpException("No such job.", 404);
+            throw error;
+        }
     }
 }
 
+const hooks: Hook[] = []; // for tracing, tenants or metrics
+
 @Module({
     imports: [
-        KontikiModule.forRoot({ urls: process.env.KONTIKI_URL ?? "http://localhost:9094" }),
+        KontikiModule.forRoot({ urls: process.env.KONTIKI_URL ?? "http://localhost:9094", hooks }),
         KontikiModule.registerQueue("invoices", {
             rules: { tries: 5, results_ms: 3_600_000 },
             worker: { concurrency: 10 },

@@ -32,7 +32,7 @@ export class FakeClient extends Client {
             call: <Fields>(request: Request) =>
                 new Promise<Fields>((resolve) => resolve(this.#answer(name, request) as Fields)),
         };
-        const queue = new Queue<Jobs>(caller, this.#store, this.hooks, name);
+        const queue = new Queue<Jobs>(caller, this.#store, this.hooks, this.waitLimit, name);
         queue.ensure = queue.unschedule = queue.pause = queue.resume = () => Promise.resolve();
         return queue;
     }

@@ -1,6 +1,6 @@
 // The decorator for handlers, and the search for its methods.
 import type { Type } from "@nestjs/common";
-import { ContextIdFactory, ModuleRef, type ModulesContainer } from "@nestjs/core";
+import { ContextIdFactory, INQUIRER, ModuleRef, REQUEST, type ModulesContainer } from "@nestjs/core";
 
 import { checkQueueName, checkText } from "../checks.js";
 import type { HandlerOf, JobTypes, NameOf } from "../job-types.js";
@@ -14,10 +14,17 @@ interface Mark {
     method: string | symbol;
 }
 
+interface Wrapper {
+    token: unknown;
+    isFactory: boolean;
+    isTransient: boolean;
+    isDependencyTreeStatic(): boolean;
+}
+
 type Decorator<Method> = (prototype: object, method: string | symbol, descriptor: { value?: Method }) => void;
 type Methods = Record<Mark["method"], (job: Job) => unknown>;
 
-const marks = new WeakMap<object, Mark[]>(); // by prototype
+const marks = new Map<object, Mark[]>(); // by prototype
 
 /**
  * Makes a method of a provider the handler for the jobs of one name, as `Worker.handle` does.
@@ -46,20 +53,38 @@ export function* findHandlers(modules: ModulesContainer): Iterable<Mark & { work
     for (const module of modules.values()) {
         for (const wrapper of [...module.providers.values(), ...module.controllers.values()]) {
             const instance = wrapper.instance as Methods | undefined;
-            const prototype: unknown = instance ? Object.getPrototypeOf(instance) : wrapper.metatype?.prototype;
+            // A scoped factory has no instance yet, so only its token can name the class.
+            const type = isScopedFactory(wrapper) ? (wrapper.token as Type) : wrapper.metatype;
+            const prototype: unknown = instance ? Object.getPrototypeOf(instance) : type?.prototype;
             if (wrapper.isAlias || seen.has(prototype)) continue;
             seen.add(prototype);
             for (const mark of marksOf(prototype)) {
-                const isShared = wrapper.isDependencyTreeStatic() && !wrapper.isTransient;
                 const injector = module.getProviderByKey<ModuleRef>(ModuleRef).instance;
                 const work = async (job: Job) => {
-                    const owner = isShared ? instance! : await instanceFor(job, injector, wrapper.token as Type);
+                    const owner = isShared(wrapper)
+                        ? instance!
+                        : await instanceFor(job, injector, wrapper.token as Type);
                     return owner[mark.method]!(job);
                 };
                 yield { ...mark, work };
             }
         }
     }
+}
+
+/** @internal Gives the handlers that a scoped factory may hide. The application may also have left them out. */
+export function findHidden(modules: ModulesContainer, found: Mark[]): Mark[] {
+    if (![...modules.values()].some(({ providers }) => [...providers.values()].some(isScopedFactory))) return [];
+    const known = new Set(found.map(({ queue, name }) => `${queue} ${name}`));
+    return [...marks.values()].flat().filter(({ queue, name }) => !known.has(`${queue} ${name}`));
+}
+
+function isShared(wrapper: Wrapper): boolean {
+    return wrapper.isDependencyTreeStatic() && !wrapper.isTransient;
+}
+
+function isScopedFactory(wrapper: Wrapper): boolean {
+    return wrapper.isFactory && !isShared(wrapper) && wrapper.token !== REQUEST && wrapper.token !== INQUIRER;
 }
 
 function marksOf(prototype: unknown): Mark[] {

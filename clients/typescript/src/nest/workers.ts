@@ -2,14 +2,15 @@ import { Logger } from "@nestjs/common";
 import type { ModulesContainer } from "@nestjs/core";
 
 import type { Client } from "../client.js";
-import { setImmediate } from "../clock.js";
-import { Worker, type WorkerOptions } from "../worker.js";
-import { findHandlers } from "./handle.js";
+import { nowMs, setImmediate } from "../clock.js";
+import { GRACE_MS, Worker, type WorkerOptions } from "../worker.js";
+import { findHandlers, findHidden } from "./handle.js";
 
 /** The application's workers: one for each queue that has a handler. */
 export class KontikiWorkers {
     readonly #options = new Map<string, WorkerOptions | undefined>();
     readonly #workers = new Map<string, Worker>();
+    readonly #log = new Logger("Kontiki");
     readonly #runs: Promise<void>[] = [];
 
     /** @internal */
@@ -35,7 +36,16 @@ export class KontikiWorkers {
 
     /** @internal */
     prepare(): void {
-        for (const { queue, name, work, options } of findHandlers(this.modules)) {
+        this.client.waitLimit.endsAt = Infinity; // tests may give one client to several applications in turn
+        const handlers = [...findHandlers(this.modules)];
+        for (const { queue, name } of findHidden(this.modules, handlers)) {
+            if (!this.#options.has(queue)) continue;
+            this.#log.warn(
+                `@Handle("${queue}", "${name}") was found in no provider, so it does not run. ` +
+                    "If a scoped useFactory creates its class, make that class the provider's token.",
+            );
+        }
+        for (const { queue, name, work, options } of handlers) {
             if (!this.#workers.has(queue)) this.#workers.set(queue, this.#newWorker(queue));
             this.get(queue).handle(name, work, options);
         }
@@ -51,6 +61,9 @@ export class KontikiWorkers {
 
     /** @internal */
     async stop(): Promise<void> {
+        // Nest waits for open requests. Their waits get the whole grace, because another process may run their jobs.
+        const graces = [...this.#options.values()].map((options) => options?.graceMs ?? GRACE_MS);
+        this.client.waitLimit.endsAt = nowMs() + (graces.length > 0 ? Math.max(...graces) : GRACE_MS);
         for (const worker of this.#workers.values()) worker.stop();
         await Promise.all(this.#runs);
     }
@@ -59,7 +72,7 @@ export class KontikiWorkers {
         if (!this.#options.has(queue)) {
             throw new Error(`@Handle names an unknown queue. Import KontikiModule.registerQueue("${queue}").`);
         }
-        const log = new Logger("Kontiki");
+        const log = this.#log;
         const logger = { info: log.log.bind(log), warn: log.warn.bind(log), error: log.error.bind(log) };
         return new Worker(this.client, queue, { logger, ...this.#options.get(queue) });
     }
