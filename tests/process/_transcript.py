@@ -56,8 +56,10 @@ class Shell:
 
     def __init__(self, folder, variables):
         self.output, self.ended = folder / ".output", folder / ".ended"
+        # A broker would warn of the tests' own variables.
+        inherited = {name: value for name, value in os.environ.items() if not name.startswith("KONTIKI_")}
         self.process = subprocess.Popen(["bash"], stdin=subprocess.PIPE, text=True, cwd=folder, start_new_session=True,
-                                        env={**os.environ, **variables})
+                                        env={**inherited, **variables})
         # If the test is killed, bash reaches the end of its input, and ends its own process group.
         self.run("trap 'kill -KILL 0' EXIT")
 
