@@ -112,7 +112,7 @@ class Quotas(CommandTest):
         job, = http.post("/queues/take?from=jobs&wait=20s&lock=1m")["messages"]
 
         self.do("quota set --default-user --consume 1")
-        http.post("/queues/take?from=jobs&wait=3s&lock=1m")  # its turn by the old rate may still come
+        http.post("/queues/take?from=jobs&wait=3s&lock=1m")  # its turn may have come; the old rate would pay the debt
         self.assertEqual(http.post("/queues/take?from=jobs")["messages"], [])
         self.assertEqual(http.post("/queues/jobs/jobs/accept", {"receipts": [job["receipt"]]})["done"], 1)
         self.assertFalse(json.loads(self.sqs("ReceiveMessage", QueueUrl=JOBS_URL)[1]).get("Messages"))

@@ -45,6 +45,17 @@ std::shared_ptr<QuotaBudget> QuotaBudgets::open(QuotaBudget::Key key, double rat
   }
   std::shared_ptr<QuotaBudget>& budget = budgets_[key];
   if (budget == nullptr) budget = std::make_shared<QuotaBudget>(std::move(key), rate, now_us);
+  // A shard without a request of this client would go on earning at the old rate.
+  const bool has_new_rate = as_of >= budget->rate_as_of_ && rate != budget->rate_;
+  for (std::size_t other = 0; has_new_rate && other < shard_.shard_count(); ++other) {
+    if (other == shard_.number()) continue;
+    shard_.post_to_shard(other, [changed = budget->key_, rate, as_of](ShardContext& at) {
+      const auto copy = at.quota_budgets().budgets_.find(changed);
+      if (copy == at.quota_budgets().budgets_.end() || copy->second->rate_as_of_ > as_of) return;
+      copy->second->change(rate, 0, at.clock().monotonic_us());
+      copy->second->rate_as_of_ = as_of;
+    });
+  }
   budget->change(as_of >= budget->rate_as_of_ ? rate : budget->rate_, 0, now_us);
   budget->rate_as_of_ = std::max(budget->rate_as_of_, as_of);
   return budget;
