@@ -30,6 +30,7 @@ constexpr QueueState kQueueStates[] = {
     {"requests of running clients", Carrier::kNone,
      "Partition.producers Partition.transactions Moves.cancelled JobNotes.tokens"},
     {"spent rates", Carrier::kNone, "Window.spent Rare.spent_keys"},
+    {"changes of the partitioner", Carrier::kNone, "Topic.partitioner_changes"},
     {"hints for the next leader", Carrier::kNone, "Window.plain Window.is_plain_keyless"},
 };
 
