@@ -139,7 +139,7 @@ class Window {
   std::int64_t archiving_records() const { return archiving_records_; }
   const std::set<Offset>& archiving() const { return archiving_; }  // the first offsets of those ranges
   std::size_t letter_bytes() const { return letter_bytes_; }        // of their reasons
-  // Likewise for the accepted jobs whose results are not planned yet.
+  // The next three count the accepted jobs whose results are not planned yet.
   std::int64_t result_records() const { return result_records_; }
   const std::set<Offset>& results() const { return results_; }
   std::size_t result_bytes() const { return result_bytes_; }  // about, in their topic

@@ -84,7 +84,7 @@ func (one *place) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
-// What the client needs beside the brokers' addresses, as librdkafka names it.
+// settings reads the client's further settings from a file, under librdkafka's names.
 func settings(path string) map[string]string {
 	file := must(os.Open(path))
 	defer file.Close()
