@@ -127,6 +127,8 @@ Task<> refuse_loss(Client& client, const Queue& whole, bool loses_written_letter
   const JobCounts counts = co_await count_jobs(client, queue);
   const std::int64_t jobs = counts.ready + counts.locked + counts.waiting;
   if (jobs == 0 && counts.dead == 0) co_return;
+  if (jobs == 0 && counts.dead < 0)
+    co_await count_letters(client, queue.rules.dead_letter_topic);  // says why
   const std::string dead = counts.dead < 0 ? "unknown" : std::to_string(counts.dead);
   co_await refuse(Code::kConflict,
                   fmt::format("The queue '{}' is not empty (unfinished jobs: {}, dead letters: {}). {}",
@@ -144,6 +146,26 @@ Task<> refuse_loss_of_other_groups(Client& client, const std::string& name,
       co_await refuse(Code::kConflict,
                       fmt::format("The queue '{}' is not empty (unfinished jobs of the group '{}': {}). {}",
                                   name, group, jobs, kForceAdvice));
+  }
+}
+
+// A queue has up to three topics, and a refusal must leave them all.
+Task<> check_may_delete(Client& client, const std::vector<std::string>& topics) {
+  kafka::MetadataRequest request;
+  request.allow_auto_topic_creation = false;
+  request.include_topic_authorized_operations = true;
+  for (const std::string& name : topics) request.topics->emplace_back().name = name;
+  const kafka::MetadataResponse answer = co_await client.ask_metadata(request);
+  for (const auto& topic : answer.topics) {
+    const std::string name = topic.name.value_or("");
+    const bool may =
+        topic.error_code == kafka::ErrorCode::kNone
+            ? ((topic.topic_authorized_operations >> std::to_underlying(AclOperation::kDelete)) & 1) != 0
+            : topic.error_code != kafka::ErrorCode::kTopicAuthorizationFailed;
+    if (!may)
+      co_await client.check_needing(kafka::ErrorCode::kTopicAuthorizationFailed,
+                                    fmt::format("delete the topic '{}'", name),
+                                    Need(AclOperation::kDelete, name));
   }
 }
 
@@ -242,6 +264,11 @@ Task<> delete_queue(Client& client, const std::string& name, bool is_forced) {
                     own.senders.front(), name));
   const bool has_own_letters =
       co_await owns_letters(client, queue, ties[queue.rules.dead_letter_topic].senders);
+  const std::string results = metadata::results_topic(name);
+  std::vector<std::string> topics{name};
+  if (has_own_letters) topics.push_back(queue.rules.dead_letter_topic);
+  if (own.has_results) topics.push_back(results);
+  co_await check_may_delete(client, topics);
   if (!is_forced) co_await refuse_loss(client, queue, has_own_letters);
   if (!is_forced) co_await refuse_loss_of_other_groups(client, name, own.readers);
   co_await delete_topic(client, name);
@@ -251,7 +278,6 @@ Task<> delete_queue(Client& client, const std::string& name, bool is_forced) {
     co_await delete_unused_group(client, redrive, queue.rules.dead_letter_topic);
   }
   co_await delete_unused_group(client, name, name);
-  const std::string results = metadata::results_topic(name);
   if (own.has_results) co_await delete_topic(client, results);
 }
 
