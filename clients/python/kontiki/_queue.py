@@ -107,11 +107,14 @@ class Queue:
             return
         wanted = {rule: _checks.seconds_as_ms(rule, value) if isinstance(value, timedelta) and rule.endswith("_ms")
                   else value for rule, value in rules.items()}
-        found = self._call_unless(Request("GET", self._path), NO_QUEUE)
-        if found is None:
+        try:
+            found = self._rules()
+        except KontikiError as error:
+            if error.code != NO_QUEUE:
+                raise
             if self._call_unless(Request("POST", "/api/queues", dict(wanted, name=self.name)), TOPIC_EXISTS):
                 return
-            found = self.describe()
+            found = self._rules()
         changes = changed_rules(wanted, found)
         try:
             if changes:
@@ -253,6 +256,18 @@ class Queue:
             message = f"The schedule '{id}' belongs to the queue '{schedule['queue']}', not to '{self.name}'."
             raise KontikiError(message, 409, CONFLICT)
         self._call_unless(request._replace(method="DELETE"), NOT_FOUND, NO_QUEUE)
+
+    def _rules(self) -> Mapping[str, Any]:
+        """Like `describe`, also for a user who may not count the jobs. The list of queues lacks `keep_ms`."""
+        try:
+            return self.describe()
+        except KontikiError as error:
+            if error.status == 403:
+                listed = self._transport.call(Request("GET", f"/api/queues?filter={self.name}&limit={PAGE_JOBS}"))
+                for queue in listed["queues"]:
+                    if queue["name"] == self.name:
+                        return dict(queue)
+            raise
 
     def _show(self, job: Place | str, timeout: float = math.inf) -> JobInfo:
         name = f"id={quote(job, safe='')}" if isinstance(job, str) else f"partition={job.partition}&offset={job.offset}"

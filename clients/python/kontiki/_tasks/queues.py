@@ -71,7 +71,7 @@ class Queues:
             return
         queue, rules = self.client.queue(name), self.rules.get(name, {})
         queue.ensure(**rules)
-        found: Mapping[str, Any] = queue.describe()
+        found = queue._rules()
         for rule, value in self._defaults.items():
             is_chosen = rule in rules or found.get(rule, BROKER_DEFAULTS[rule]) != BROKER_DEFAULTS[rule]
             if not is_chosen and not (rule == "priorities" and (found["ordered"] or found["partitions"] > 1)):
@@ -85,10 +85,10 @@ class Queues:
     def _allow_tries(self, queue: Queue, tasks: list[TaskSpec]) -> None:
         """The queue gets a spare try, so that the death of a worker costs no task its last one."""
         most = max((self._tries_of(task) or 0 for task in tasks), default=0)
-        if "tries" not in self.rules.get(queue.name, {}) and (queue.describe()["tries"] or TRIES_MAX) <= most:
+        if "tries" not in self.rules.get(queue.name, {}) and (queue._rules()["tries"] or TRIES_MAX) <= most:
             with _warning(f"The queue {queue.name!r} keeps its tries"):
                 queue.ensure(tries=min(most + 1, TRIES_MAX))
-        tries = queue.describe()["tries"]
+        tries = queue._rules()["tries"]
         for task in tasks:
             if tries is not None and (task.tries or 0) > tries:
                 raise KontikiError(f"The task {task.name!r} has {task.tries} tries, but the queue {queue.name!r} "
