@@ -4,6 +4,7 @@ import unittest
 
 from _commands import NOT_FOUND, REFUSED
 from _http import Http
+from _libraries.python import kontiki
 from _results import LARGEST, WORK, ResultTest
 
 
@@ -66,6 +67,16 @@ class JobResults(ResultTest):
         self.assertEqual(self.look("old")[0], 404)
         self.do("queue delete q")
         self.fails("topic describe results.q", NOT_FOUND, "results.q")
+
+    def test_a_wait_takes_no_job_of_a_recreated_queue_for_its_own(self):
+        self.start()
+        with kontiki.Client(f"http://{self.http.address}") as client:
+            added = client.queue("q").add("export", id="alice")
+            self.do("queue delete q --force")
+            self.do("queue create q --results 1h")
+            self.finish("bob")
+            self.assertRaisesRegex(kontiki.KontikiError, "Another job has its place", client.queue("q").wait, added)
+            self.assertEqual(client.queue("q").wait(kontiki.Place(added.partition, added.offset)), "BOB")
 
     def test_bad_input_changes_nothing(self):
         self.start()

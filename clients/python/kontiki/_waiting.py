@@ -23,6 +23,7 @@ class Waiting:
         self.result: Any = None
         self._show = show
         self._job = job
+        self._id: str | None = getattr(job, "id", None)
         self._timeout = _checks.seconds("timeout", timeout)
         self._began = clock()
         name = repr(job) if isinstance(job, str) else f"{job.partition}-{job.offset}"
@@ -37,10 +38,13 @@ class Waiting:
             if clock() < deadline:
                 raise
             raise WaitTimeout(f"{self._subject} was not seen to end within {self._timeout:g} s. {error}") from error
+        if self._id is not None and job["id"] not in (None, self._id):
+            raise KontikiError(f"{self._subject} is gone. Another job has its place, as in a recreated queue.",
+                               404, NOT_FOUND)
         if self._is_accepted(job):
             self.result = job["result"]
             return None
-        self._job = Place(job["partition"], job["offset"])  # a newer job may get the same id
+        self._job, self._id = Place(job["partition"], job["offset"]), job["id"]  # a newer job may get the same id
         now = clock()
         if now >= deadline:
             raise WaitTimeout(f"{self._subject} is still {job['state']} after {self._timeout:g} s.")

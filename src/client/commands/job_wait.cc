@@ -37,6 +37,10 @@ tasks::Task<> follow_job(remote::Client& client, const std::string& topic, const
     const auto looking = look_at_job(client, topic, wanted);
     auto found = co_await attempt(looking);
     if (!found && !found.error().passes()) co_await unexpected(found.error());
+    // A recreated queue has another job at the same place.
+    if (found && seen && found->facts.id && found->facts.id != seen->facts.id)
+      co_await tasks::refuse(tasks::Code::kNotFound,
+                             fmt::format("The queue '{}' was recreated, and no longer has the job.", topic));
     if (found) {
       const remote::QueueJob& job = seen.emplace(std::move(*found));
       if (has_job_ended(job)) co_return;

@@ -259,7 +259,7 @@ std::string unknown_jobs_text(const Queue& queue, const std::vector<JobName>& na
     return name.id && name.id->size() == 36 && std::ranges::count(*name.id, '-') == 4;
   });
   return fmt::format(
-      "The queue '{}' has no job {}. {}Finished jobs stay only for the time of --keep{}. "
+      "The queue '{}' has no job {}. {}Finished jobs stay only for the time of --keep{}, and purged jobs are gone. "
       "`kontiki cluster health` names offsets that were lost to damage.",
       queue.name, fmt::join(texts, ", and none "),
       has_uuid ? "The MessageId of SQS is not a job's id; name such a job by its deduplication id, "

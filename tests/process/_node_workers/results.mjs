@@ -33,6 +33,7 @@ export async function eachJobGetsItsOwnResult() {
         assert(!worker.got(Error));
     }
     await assert.rejects(queue.wait("nobody"), { status: 404 });
+    await assert.rejects(queue.wait({ partition: 0, offset: 0, id: "of an earlier queue" }), { status: 404 });
 }
 
 export async function aResultThatCannotBeStoredRunsNoJobAgain() {
