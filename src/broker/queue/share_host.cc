@@ -38,6 +38,7 @@ void ShareHost::made_anew() {
   locks_.take_over();
   tending_.parking().log_changed();
   tending_.changed();
+  rulings_.changed();
 }
 
 void ShareHost::appended(const Slice& batch) {

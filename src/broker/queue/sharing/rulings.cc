@@ -108,6 +108,8 @@ void Rulings::rule_now(const std::string& group, const share::Verdicts& verdicts
                                  may ? rule_now(group, verdicts, std::move(answer_to))
                                      : answer_to(ErrorCode::kNotLeaderOrFollower, {});
                                });
+  if (const auto marked = reports_.with_missed_results(group, verdicts))
+    return rule_now(group, *marked, std::move(done));
   share::Settings settings = reports_.dated(group, rules_of(settings_of(group)));
   if (!reports_.admit(group, verdicts, settings)) return done(ErrorCode::kRequestTimedOut, {});
   if (verdicts.kind == share::VerdictKind::kExtend && !settings.renew_acknowledge_enable)
