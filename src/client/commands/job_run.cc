@@ -180,7 +180,7 @@ JobResult accepted_with(const remote::Receipt& receipt, const std::string& outpu
 JobResult result_of(const remote::Receipt& receipt, const JobProcess::End& end, std::string_view command) {
   if (end.code == 0) return {remote::Verdict{receipt, JobVerdict::kAccept}};
   std::string cause = fmt::format("the command exited with {}", end.code);
-  std::string reason(remote::error_line_of_output(end.tail));
+  std::string reason = remote::short_error_line(remote::error_line_of_output(end.tail));
   if (reason.empty()) reason = end.last_line;
   if (const char* name = end.crash != 0 ? ::sigabbrev_np(end.crash) : nullptr) {
     cause += fmt::format(" (SIG{})", name);

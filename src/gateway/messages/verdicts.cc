@@ -43,10 +43,12 @@ Outcome<std::optional<std::int32_t>> duration_in(std::string_view name, std::str
 
 // A letter's reason is one line of 200 bytes. A longer text, such as a stack trace, also becomes its output.
 void set_reason(Verdict& verdict, std::string_view reason) {
-  constexpr std::size_t kShortReasonBytes = 200;
   const std::string trace = remote::short_trace(reason, kafka::SettleJobsRequest::kLongOutputBytesMax);
-  verdict.reason = short_text(remote::error_line_of_reason(trace), kafka::SettleJobsRequest::kReasonBytesMax);
-  verdict.output = trace.size() > kShortReasonBytes || trace != verdict.reason ? trace : std::string();
+  const std::string_view line = remote::error_line_of_reason(trace);
+  verdict.reason = line.size() < trace.size() ? remote::short_error_line(line)
+                                              : short_text(line, kafka::SettleJobsRequest::kReasonBytesMax);
+  verdict.output =
+      trace.size() > remote::kErrorLineBytesMax || trace != verdict.reason ? trace : std::string();
 }
 
 bool has_entry_field(const VerdictName& named, std::string_view name) {

@@ -1,19 +1,24 @@
 #include "remote/jobs/error_pattern.h"
 
 #include "base/utf8.h"
+#include "remote/jobs/traces.h"
 
 #include <algorithm>
 #include <array>
 #include <cstddef>
+#include <span>
 
 namespace kontiki::remote {
 namespace {
 
-constexpr std::size_t kCutErrorBytesMin = 197;  // an error is cut at 200 bytes, between two characters
+constexpr std::size_t kCutErrorBytesMin = kErrorLineBytesMax - 6;  // a cut leaves characters whole
 constexpr std::size_t kCutPatternStep = 40;
 constexpr std::size_t kRandomLettersMin = 7;
-constexpr auto kWordsBeforeCodes = std::to_array<std::string_view>(
-    {"status", "code", "http", "error", "errno", "exit", "signal", "returned", "response"});
+constexpr auto kWordsBeforeCodes =
+    std::to_array<std::string_view>({"status", "code", "http", "error", "errno", "exit", "signal", "returned",
+                                     "response", "answered", "responded", "responded with", "replied"});
+constexpr auto kWordsBeforeLongCodes = std::to_array<std::string_view>({"error", "errno", "sqlstate"});
+constexpr std::size_t kLongCodeBytesMax = 5;
 constexpr auto kWordsOfDates = std::to_array<std::string_view>(
     {"Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun", "Jan", "Feb", "Mar", "Apr",
      "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec", "AM",  "PM"});
@@ -35,17 +40,25 @@ std::string_view leading_bytes(std::string_view text, bool (*belongs)(char)) {
   return {text.begin(), std::ranges::find_if_not(text, belongs)};
 }
 
-// As in "status 503", "[Errno 111]" and "Failed: 503 Service Unavailable".
-bool is_status_code(std::string_view before, std::string_view word, std::string_view after) {
-  if (word.size() > 3 || !std::ranges::all_of(word, ErrorByte::is_digit)) return false;
-  if (word.size() == 3 && (before.empty() || before.ends_with(": ") || before.ends_with('\'')) &&
-      after.size() > 1 && after[0] == ' ' && ErrorByte::is_upper(after[1]))
-    return true;
-  before = before.substr(0, before.find_last_not_of(" :='\"") + 1);
-  return std::ranges::any_of(kWordsBeforeCodes, [before](std::string_view name) {
-    return before.size() >= name.size() &&
-           std::ranges::equal(before.substr(before.size() - name.size()), name, {}, ErrorByte::lowered);
+bool ends_with_one_of(std::string_view text, std::span<const std::string_view> words) {
+  return std::ranges::any_of(words, [text](std::string_view word) {
+    return text.size() >= word.size() &&
+           std::ranges::equal(text.substr(text.size() - word.size()), word, {}, ErrorByte::lowered);
   });
+}
+
+// As in "status 503", "[Errno 111]", "Failed: 503 Service Unavailable", "550 5.1.1", "(550, b'" and "SQLSTATE 40P01".
+bool is_status_code(std::string_view before, std::string_view word, std::string_view after) {
+  if (word.size() <= kLongCodeBytesMax && (before.ends_with(' ') || before.ends_with('[')) &&
+      ends_with_one_of(before.substr(0, before.size() - 1), kWordsBeforeLongCodes))
+    return true;
+  if (word.size() > 3 || !std::ranges::all_of(word, ErrorByte::is_digit)) return false;
+  const bool begins_text =
+      before.empty() || before.ends_with(": ") || before.ends_with('\'') || before.ends_with('(');
+  const bool precedes_text = after.size() > 2 && after[0] == ' ' &&
+                             (ErrorByte::is_upper(after[1]) || (after[1] == word[0] && after[2] == '.'));
+  if (word.size() == 3 && begins_text && (precedes_text || after.starts_with(", b'"))) return true;
+  return ends_with_one_of(before.substr(0, before.find_last_not_of(" :='\"") + 1), kWordsBeforeCodes);
 }
 
 bool is_changing_word(std::string_view before, std::string_view word, std::string_view after) {
@@ -69,9 +82,7 @@ void add_star(std::string& pattern) {
   pattern += '*';
 }
 
-}  // namespace
-
-std::string error_pattern(std::string_view error) {
+std::string with_stars(std::string_view error) {
   std::string pattern;
   for (std::string_view rest = error; !rest.empty();) {
     std::string_view part = leading_bytes(rest, ErrorByte::is_of_word);
@@ -94,10 +105,29 @@ std::string error_pattern(std::string_view error) {
     }
     rest.remove_prefix(part.size());
   }
-  // Ids of different lengths move the cut of a long error, so its last words differ.
-  if (error.size() >= kCutErrorBytesMin && pattern.size() > kCutPatternStep) {
-    pattern = short_text(pattern, (pattern.size() - 1) / kCutPatternStep * kCutPatternStep);
+  return pattern;
+}
+
+// Ids of different lengths move the cut of a long error, so the words beside the cut differ.
+std::size_t steady_bytes_of(const std::string& pattern) {
+  return pattern.size() > kCutPatternStep ? (pattern.size() - 1) / kCutPatternStep * kCutPatternStep
+                                          : pattern.size();
+}
+
+}  // namespace
+
+std::string error_pattern(std::string_view error) {
+  const bool is_cut = error.size() >= kCutErrorBytesMin;
+  const std::size_t gap = is_cut ? error.find(kErrorLineGap) : std::string_view::npos;
+  std::string pattern = with_stars(error.substr(0, gap));
+  if (is_cut && (gap != std::string_view::npos || pattern.size() > kCutPatternStep)) {
+    pattern = short_text(pattern, steady_bytes_of(pattern));
     add_star(pattern);
+  }
+  if (gap != std::string_view::npos) {
+    const std::string end = with_stars(error.substr(gap + kErrorLineGap.size()));
+    // The kept end begins with a word.
+    pattern += end.substr(std::min(end.find(' ', end.size() - steady_bytes_of(end)), end.size()));
   }
   // A table does not show outer blanks.
   const std::size_t first = pattern.find_first_not_of(' ');

@@ -45,6 +45,14 @@ bool is_stack_frame(std::string_view line) {
          (without_indent(line).starts_with("at ") || without_indent(line).starts_with("from "));
 }
 
+std::string without_middle(std::string text, std::size_t head_bytes, std::string_view gap,
+                           std::size_t bytes_max) {
+  if (text.size() <= bytes_max) return text;
+  std::size_t end_from = text.size() - (bytes_max - head_bytes - gap.size());
+  while ((text[end_from] & 0xc0) == 0x80) ++end_from;  // keeps UTF-8 whole
+  return short_text(text, head_bytes).append(gap).append(text, end_from);
+}
+
 }  // namespace
 
 std::string_view error_line_of_reason(std::string_view reason) {
@@ -73,15 +81,15 @@ std::string_view error_line_of_output(std::string_view output) {
   return {};
 }
 
+std::string short_error_line(std::string_view line) {
+  constexpr std::size_t kHeadBytes = 115;
+  return without_middle(as_utf8(std::string(line)), kHeadBytes, kErrorLineGap, kErrorLineBytesMax);
+}
+
 std::string short_trace(std::string_view trace, std::size_t bytes_max) {
   constexpr std::string_view kGap = "\n[...]\n";
   if (!trace.contains('\n')) return short_text(trace, bytes_max);
-  std::string text = as_utf8(std::string(trace));
-  if (text.size() <= bytes_max) return text;
-  const std::size_t half = (bytes_max - kGap.size()) / 2;
-  std::size_t end_from = text.size() - half;
-  while ((text[end_from] & 0xc0) == 0x80) ++end_from;  // keeps UTF-8 whole
-  return short_text(text, half).append(kGap).append(text, end_from);
+  return without_middle(as_utf8(std::string(trace)), (bytes_max - kGap.size()) / 2, kGap, bytes_max);
 }
 
 }  // namespace kontiki::remote

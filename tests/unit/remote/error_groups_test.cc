@@ -1,8 +1,10 @@
 // Errors of one cause are counted and chosen together, and errors of different causes are not.
 
+#include "base/utf8.h"
 #include "remote/jobs/error_counts.h"
 #include "remote/jobs/error_pattern.h"
 #include "remote/jobs/text_filter.h"
+#include "remote/jobs/traces.h"
 
 #include <gtest/gtest.h>
 
@@ -21,6 +23,12 @@ TEST(ErrorGroups, ChangingPartsBecomeStars) {
       {"No such customer: 'cus_NffrFeUfNV'", "No such customer: '*'"},
       {"HTTPError: 429 Client Error for url: /find?q=shoes", "HTTPError: 429 Client Error for url: /find?*"},
       {"S3Error: [Errno 111] after 503 ms", "S3Error: [Errno 111] after * ms"},
+      {"bank answered 402 for order 1235", "bank answered 402 for order *"},
+      {"550 5.1.1 <a@example.org>: rejected", "550 * <*>: rejected"},
+      {"(451, b'4.3.0 Try later')", "(451, b'* Try later')"},
+      {"SQLSTATE 40P01 in tx 7", "SQLSTATE 40P01 in tx *"},
+      {"Error 1213 in tx 5", "Error 1213 in tx *"},
+      {"error: 1213 is unknown", "error: * is unknown"},
       {"找不到客户42的地址", "找不到客户*的地址"},
       {"KeyError: 'email' ", "KeyError: 'email'"}};
   for (const auto& [error, pattern] : cases) {
@@ -36,6 +44,27 @@ TEST(ErrorGroups, TheCutOfALongErrorMakesNoGroup) {
   const std::string rest(200, 'x');
   EXPECT_EQ(error_pattern(("job 7 " + rest).substr(0, 200)),
             error_pattern(("job 70001 " + rest).substr(0, 200)));
+}
+
+TEST(ErrorGroups, TheRootCauseOfALongLineStaysAndMakesTheGroup) {
+  const auto error = [](int id, const char* cause) {
+    return short_error_line(
+        "HTTPSConnectionPool(host='api.bank.example', port=443): Max retries exceeded with url: /v1/pay/" +
+        std::to_string(id) +
+        " (Caused by NewConnectionError('<urllib3.connection.HTTPSConnection object at 0x7f3a2c1d9e50>: "
+        "Failed to establish a new connection: " +
+        cause + "'))");
+  };
+  const std::string refused = error(17, "[Errno 111] Connection refused");
+  EXPECT_EQ(refused.size(), kErrorLineBytesMax);
+  EXPECT_TRUE(error_pattern(refused).ends_with("* [Errno 111] Connection refused'))"))
+      << error_pattern(refused);
+  EXPECT_EQ(error_pattern(refused), error_pattern(error(1712345, "[Errno 111] Connection refused")));
+  EXPECT_NE(error_pattern(refused), error_pattern(error(17, "[Errno -2] Name or service not known")));
+  EXPECT_TRUE(TextFilter{.error_like = error_pattern(refused)}.takes_error(refused));
+  std::string wide;
+  for (int i = 0; i < 99; ++i) wide += "客";
+  EXPECT_TRUE(is_utf8(short_error_line(wide)));
 }
 
 TEST(ErrorGroups, AFrequentErrorShowsBehindManyRareOnes) {
