@@ -1,5 +1,8 @@
 """The application's functions."""
 import inspect
+import os
+import sys
+import traceback
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager, nullcontext
 from typing import Any
@@ -72,7 +75,7 @@ class Handlers:
     def call(self, handler: Handler, job: Job[Any], finish: Callable[[Awaitable[object]], object]) -> object:
         """Returns the handler's result. `finish` waits for a result that is awaitable."""
         with self._running(job):
-            result = handler.function(job)
+            result = _call_in_this_process(handler, job)
             return finish(result) if result is not None and inspect.isawaitable(result) else result
 
     async def call_async(self, handler: Handler, job: Job[Any]) -> object:
@@ -91,3 +94,24 @@ class Handlers:
                 yield
         finally:
             running_job.reset(token)
+
+
+def _call_in_this_process(handler: Handler, job: Job[Any]) -> object:
+    """A process that the handler has forked ends here. It must give no verdict, and take no job."""
+    process, code = os.getpid(), 0
+    try:
+        return handler.function(job)
+    except BaseException as error:
+        if os.getpid() != process:
+            status = error.code if isinstance(error, SystemExit) else error
+            code = status if isinstance(status, int) else int(status is not None)
+            if not isinstance(status, int | None):
+                traceback.print_exc()
+        raise
+    finally:
+        if os.getpid() != process:
+            try:
+                sys.stdout.flush()
+                sys.stderr.flush()
+            finally:
+                os._exit(code)
