@@ -24,7 +24,8 @@ from .verdict import GIVE_BACK
 START_SECONDS = 120
 EXIT_SECONDS = 0.8
 MEMORY_BYTES_MIN = 1 << 20
-SPAWN_HINT = ' Each handler must be a function of a module, and run() must be under `if __name__ == "__main__":`.'
+SPAWN_HINT = (" Its own error is above. If it has none, check that each handler is a function of a module, "
+              'and that run() is under `if __name__ == "__main__":`.')
 
 
 @dataclass(frozen=True)

@@ -4,7 +4,7 @@ from signal import SIGINT
 
 from .._time import clock
 
-ECHO_SECONDS = 0.5  # a wrapper may pass on a Ctrl-C that the terminal has sent to both
+ECHO_SECONDS = 0.2  # a wrapper may pass on a Ctrl-C that the terminal has sent to both
 
 
 class Stop:

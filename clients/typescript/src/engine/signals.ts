@@ -7,7 +7,7 @@ import type { WorkerLog } from "./worker-log.js";
 
 const SIGNALS = ["SIGTERM", "SIGINT"] as const;
 const OURS = Symbol.for("kontiki.listener"); // also marks the listener of another copy of the package
-const ECHO_MS = 500; // npm forwards a Ctrl-C that the process has got already
+const ECHO_MS = 200; // npm forwards a Ctrl-C that the process has got already
 const CLEANUP_MS = 5000; // for the application's code after run()
 const HURRIED_CLEANUP_MS = 1000;
 const NOTICE_MS = 1000; // a process that ends sooner needs no explanation
