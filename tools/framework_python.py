@@ -5,8 +5,8 @@ from pathlib import Path
 
 from downloads import NotInstalled, cached, run
 
-PACKAGES = ("django==6.0.11", "psycopg[binary]==3.3.11", "fastapi==0.170.9", "uvicorn==0.58.0",
-            "opentelemetry-sdk==1.46.2", "mypy==1.20.2", "django-stubs==6.0.9")
+PACKAGES = ("django==6.0.11", "psycopg[binary]==3.3.11", "psycopg-pool==3.3.4", "fastapi==0.170.9",
+            "uvicorn==0.58.0", "opentelemetry-sdk==1.46.2", "mypy==1.20.2", "django-stubs==6.0.9")
 VERSION = "python=3.12"  # Django 6 needs it, and Debian 12 has 3.11
 
 

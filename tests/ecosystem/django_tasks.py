@@ -42,6 +42,19 @@ class DjangoTasks(DjangoTest):
         self.configure(tasks={"shop.tasks.welcom": {}})
         self.assertIn("unknown task 'shop.tasks.welcom'", self.manage("kontiki_worker").ends(1))
 
+    def test_a_pool_gives_no_ended_connection(self):
+        self.configure('DATABASES["default"] |= {"CONN_MAX_AGE": 0, "OPTIONS": {"pool": True}}', tasks=TASKS,
+                       imports=["shop.work"])
+        self.manage("kontiki_worker", "--processes", "1").logs("has started")
+        queue = self.library.queue("default")
+        for _ in range(2):
+            self.assertEqual(queue.wait(queue.add("shop.tasks.count_users"))["value"], 0)
+            self.cut_connections()
+
+    def test_a_cron_needs_a_task_without_arguments(self):
+        self.configure(tasks={"shop.tasks.welcome": {"cron": "* * * * *"}})
+        self.assertIn("missing a required argument: 'user_id'", self.manage("kontiki_worker").ends(1))
+
     def test_features(self):
         for mode in ("on_commit", "outbox"):
             self.configure(enqueue=mode, imports=["shop.work"], encoder="kontiki.Encoder", tasks=TASKS)

@@ -13,7 +13,7 @@ from django.tasks import default_task_backend, signals
 from django.tasks.exceptions import TaskResultDoesNotExist
 from django.utils import timezone
 
-from .work import crash, echo, flaky, hang, has_user
+from .work import crash, echo, flaky, hang, has_user, settle_in_tokyo
 
 QUEUE = default_task_backend.client.queue("default")
 
@@ -57,6 +57,10 @@ class Checks(unittest.TestCase):
         self.assertIn("exited with 3", once(crash.enqueue()).errors[0].traceback)
         hung = once(hang.enqueue())
         self.assertEqual((hung.errors[0].exception_class, signals_of(hung)[-1]), (kontiki.HandlerTimeout, "1 FAILED"))
+
+    def test_no_task_inherits_a_language_or_a_time_zone(self):
+        for _ in range(2):
+            self.assertEqual(once(settle_in_tokyo.enqueue()).return_value, ["en-us", "UTC"])
 
     def test_async(self):
         name = User.objects.create(username=uuid4().hex).username

@@ -7,6 +7,7 @@ from django.contrib.auth.models import Group, User
 from django.db import connection, transaction
 from django.dispatch import receiver
 from django.tasks import signals, task
+from django.utils import timezone, translation
 
 
 @task
@@ -59,3 +60,11 @@ def sign_up(prefix, count):
         with transaction.atomic():
             echo.enqueue(User.objects.create(username=f"{prefix}{number}").username)
             transaction.set_rollback(number % 3 == 2)
+
+
+@task
+def settle_in_tokyo():
+    found = [translation.get_language(), timezone.get_current_timezone_name()]
+    translation.activate("ja")
+    timezone.activate("Asia/Tokyo")
+    return found

@@ -158,6 +158,11 @@ class Round:
 def relaying(options: Options) -> Iterator[None]:
     """Runs rounds on a thread. It survives outages of the database and of the brokers."""
     stop = threading.Event()
+    database = connections[options.database]
+    mode = database.settings_dict["OPTIONS"].get("transaction_mode") or "DEFERRED"
+    if database.vendor == "sqlite" and mode.upper() == "DEFERRED":
+        logger.warning('The relay writes to SQLite, so your transactions may fail with "database is locked". '
+                       'Add "transaction_mode": "IMMEDIATE" to the OPTIONS of the database.')
 
     def relay() -> None:
         while not stop.is_set():

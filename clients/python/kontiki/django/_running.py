@@ -16,6 +16,7 @@ from django.db import close_old_connections, connections, reset_queries
 from django.tasks import TaskContext, TaskResultStatus, task_backends
 from django.tasks.base import TaskError
 from django.tasks.signals import task_finished, task_started
+from django.utils import timezone, translation
 
 from .._engine.reasons import trace_of
 from .._errors import HandlerTimeout
@@ -37,6 +38,7 @@ class Project:
         if not isinstance(backend, Backend):
             raise ImproperlyConfigured(f"TASKS[{alias!r}] must have the BACKEND 'kontiki.django.Backend'.")
         self.options, self._backend = backend._options, backend
+        _check_pooled_connections()
         _declared.discover([*self.options.imports, *modules])
         self._tasks = dict(_declared.TASKS)
         if not self._tasks:
@@ -45,6 +47,9 @@ class Project:
         self.options.check("task", self.options.tasks, ["*", *self._tasks])
         self.modules = sorted({task.func.__module__ for task in self._tasks.values()})
         self._specs = [self.options.spec_of(name, task.queue_name) for name, task in self._tasks.items()]
+        for spec in self._specs:
+            if spec.cron is not None:
+                _check_takes_no_arguments(self._tasks[spec.name])
 
     def declare(self, queues: Sequence[str] | None = None) -> None:
         for name in queues or ():
@@ -120,6 +125,8 @@ def _run(backend: Backend, task: AnyTask, job: Job[Any]) -> object:
     finally:
         close_old_connections()
         reset_queries()
+        translation.deactivate()  # the next task has the same thread
+        timezone.deactivate()
 
 
 def _execute(job: Job[Any], execute: Callable[..., Any], sql: str, params: Any, many: bool, context: Any) -> Any:
@@ -145,6 +152,25 @@ async def _run_async(backend: Backend, task: AnyTask, job: Job[Any]) -> object:
             return await sync_to_async(attempt.succeed)(value)
         finally:
             await sync_to_async(connections.close_all)()
+
+
+def _check_takes_no_arguments(task: AnyTask) -> None:
+    try:
+        inspect.signature(task.func, follow_wrapped=False).bind(*[None] * task.takes_context)
+    except TypeError as error:
+        raise ImproperlyConfigured(f"The task {task.module_path!r} has a cron, and so gets no arguments: "
+                                   f"{error}.") from None
+
+
+def _check_pooled_connections() -> None:
+    """A pool hands out the connections that a restart of the database has ended, unless it checks them."""
+    for connection in connections.all():
+        close_pool = getattr(connection, "close_pool", None)
+        given = connection.settings_dict
+        if close_pool and given["OPTIONS"].get("pool") and not given["CONN_HEALTH_CHECKS"]:
+            given["CONN_HEALTH_CHECKS"] = True
+            connection.close()
+            close_pool()  # the next one has the check
 
 
 def _drop_stale_connections() -> None:
