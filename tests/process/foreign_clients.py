@@ -72,6 +72,7 @@ class ForeignClients(CommandTest):
 
         code, out, err = self.attempt(line, "--json")
         self.assertEqual((code, len(json.loads(out)["left_out"])), (REFUSED, 8), err)
+        self.assertEqual(json.loads(out)["only_here"], [{"subject": "own", "version": 1}])
         for reason in ("a-referrer'.*e.proto", "clash'.*another schema", "edition'.*editions", "error'.*500",
                        "list'.*not an object", "twin'.*two different", "rules'.*ruleSet", ":.eu:.*contexts"):
             self.assertRegex(err, reason)
@@ -86,6 +87,14 @@ class ForeignClients(CommandTest):
         self.assertEqual(self.api.add("avro", record(a=("int", "none"), b=("int", 0))), 92)
         self.fails(line + " --unchecked", REFUSED, "lacks 6 subjects")
         self.assertEqual(self.api.get("/schemas/ids/7")["schema"], 'edition = "2023";')
+
+    def test_a_refused_change_is_no_finding(self):
+        self.api.add("s", '"int"')
+        self.assertEqual(self.api.code("DELETE", "/subjects/s?permanent=true"), 40405)
+        self.api.put("/mode", mode="READONLY")
+        self.assertEqual(self.api.refusal("other", '"long"'), 42205)
+        self.assertEqual(self.ask("cluster health")["findings"], [])
+        self.assertNotIn("POLICY_VIOLATION", self.broker.log_text() + self.broker.get("/metrics")[1])
 
     def test_a_name_that_resembles_a_known_one_is_taken(self):
         for subject in "gone", "live":

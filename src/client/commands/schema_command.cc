@@ -269,6 +269,27 @@ Outcome<posix::WebRequest> access_to_registry(const SchemaOptions& options) {
   return access;
 }
 
+// The source may have deleted these live versions permanently since an earlier import.
+json::array warn_of_versions_only_here(Io& io, const remote::SchemaSet& own,
+                                       const remote::ImportChoice& source) {
+  constexpr std::size_t kNamedMax = 20;
+  json::array all;
+  for (const auto& [place, one] : own.versions) {
+    if (one.is_deleted || source.taken.versions.contains(place) || source.left_out.contains(one.subject))
+      continue;
+    all.push_back(json::object{{"subject", one.subject}, {"version", one.version}});
+    if (all.size() <= kNamedMax)
+      cli::print_notice(io.err, "kontiki: the source lacks version {} of subject '{}', which stays here\n",
+                        one.version, printable(one.subject));
+  }
+  if (!all.empty())
+    cli::print_notice(
+        io.err,
+        "kontiki: only this cluster has {}; `kontiki schema delete` removes one, and --json lists all\n",
+        count_of(all.size(), "version"));
+  return all;
+}
+
 Outcome<void> run_schema_import(Io& io, Session& session, const SchemaOptions& options) {
   const auto access = access_to_registry(options);
   if (!access) return unexpected(access.error());
@@ -299,12 +320,14 @@ Outcome<void> run_schema_import(Io& io, Session& session, const SchemaOptions& o
     cli::print_notice(
         io.err, "kontiki: the mode is now {}, as at the source; PUT /mode on the HTTP port changes it\n",
         mode);
+  const json::array only_here = warn_of_versions_only_here(io, *own, *choice);
   const std::size_t subjects = wanted.subjects.size() - 1;
   if (options.json)
     print_json(io.out, {{"subjects", subjects},
                         {"versions", wanted.versions.size()},
                         {"changed", missing->versions.size()},
-                        {"left_out", left_out}});
+                        {"left_out", left_out},
+                        {"only_here", only_here}});
   else
     fmt::print(io.out, "imported {} with {}; new or changed: {}\n", count_of(subjects, "subject"),
                count_of(wanted.versions.size(), "version"), missing->versions.size());

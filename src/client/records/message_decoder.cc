@@ -38,8 +38,7 @@ void MessageDecoder::report(const records::RecordView& record, std::string_view 
   if (reported_.size() >= kReportedMax) reported_.clear();
   if (reason.empty() || !reported_.insert(reason).second) return;
   cli::print_notice(
-      err_,
-      "kontiki: the {} at offset {} of partition {} is not decoded, nor are later ones for this reason: {}\n",
+      err_, "kontiki: the {} at offset {} of partition {} is not decoded (said once for each reason): {}\n",
       part, record.offset, record.partition, printable(reason));
 }
 

@@ -74,7 +74,7 @@ struct RecordDecoder::Piece {
     auto text = (*fetched->parsed)->decode(std::string(indexes).append(data));
     if (text) return {fetched->name, std::move(*text), ""};
     return {fetched->name, "",
-            fmt::format("The bytes do not fit schema {}: {}.", fetched->name, text.error())};
+            fmt::format("Schema {} cannot decode the bytes: {}.", fetched->name, text.error())};
   }
 };
 

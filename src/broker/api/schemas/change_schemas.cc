@@ -52,7 +52,9 @@ void handle(const RequestContext& context, kafka::ChangeSchemasRequest request,
             Respond<kafka::ChangeSchemasResponse> respond) {
   ShardContext& shard = context.shard;
   auto answer = [&shard, to = std::move(respond)](const kafka::ChangeSchemasResponse& response) mutable {
-    shard.count_error(response.error_code);
+    // Any other fault of a schema is the client's mistake, and no reason for a finding.
+    if (response.fault == 0 || response.fault == std::to_underlying(SchemaFault::kTooLarge))
+      shard.count_error(response.error_code);
     to(response);
   };
   const auto change = std::make_shared<const SchemaChange>(std::move(request.change));
