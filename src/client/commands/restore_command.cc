@@ -172,9 +172,11 @@ class Restore {
     if (!ranges) return unexpected(ranges.error());
     for (const auto& [partition, range] : *ranges)
       if (range.end != plan_.offsets.end({topic.name, partition}))
-        return failed(ExitCode::kRefused,
-                      fmt::format("another producer has written to topic '{}'; stop it, and delete the topic",
-                                  topic.name));
+        return failed(
+            ExitCode::kRefused,
+            fmt::format(
+                "another producer, or a late batch of a killed restore, has written to topic '{}'; stop all producers, delete the topic, and run the restore again",
+                topic.name));
     if (starts.empty()) return {};
     const std::string what = fmt::format("trim topic '{}'", topic.name);
     return session_.run(remote::delete_records(session_.client(), starts, what), what);
