@@ -38,9 +38,12 @@ constexpr std::int64_t offsets_skipped_in(Term term) {
   return kSkippedOffsets + place_in_era(term) * kOffsetsPerPlace;
 }
 
-// The same backup may be restored twice, too.
-constexpr std::int64_t offsets_skipped_at(std::int64_t wall_ms) {
-  return offsets_skipped_in(term_after_copy(Term(), wall_ms).value_or(Term()));
+// The next two begin no era, and only choose the length of their skips. The same backup may be restored twice, too.
+constexpr Term term_of_restore(std::int64_t wall_ms) {
+  return term_after_copy(Term(), wall_ms).value_or(Term());
 }
+
+// The source may have gone back in time before it was lost. So a forced promotion skips more than any other way back.
+inline constexpr Term kTermOfPromotion(kSkippedTerms / 16 * 9);
 
 }  // namespace kontiki

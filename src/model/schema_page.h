@@ -25,13 +25,13 @@ inline constexpr std::size_t kSchemaReferencesMax = 1000;
 // Records and producers may have ids that lost metadata gave. New ids leave out so many.
 inline constexpr std::int32_t kSkippedSchemaIds = 1 << 20;
 
-constexpr std::int32_t after_skipped_schema_ids(std::int32_t id) {
-  return std::min(id, INT32_MAX - kSkippedSchemaIds) + kSkippedSchemaIds;
+constexpr std::int32_t after_skipped_schema_ids(std::int32_t id, std::int32_t further) {
+  return std::min(id, INT32_MAX - kSkippedSchemaIds - further) + kSkippedSchemaIds + further;
 }
 
 // A subject skips as many versions, unless it has had none, or would have too few left.
-constexpr std::int32_t after_skipped_versions(std::int32_t last, std::int32_t further = 0) {
-  return last == 0 || last > INT32_MAX / 2 ? last : after_skipped_schema_ids(last + further);
+constexpr std::int32_t after_skipped_versions(std::int32_t last, std::int32_t further) {
+  return last == 0 || last > INT32_MAX / 2 ? last : after_skipped_schema_ids(last, further);
 }
 
 // The first of each list is the default.

@@ -75,7 +75,7 @@ class SchemaYear(MirrorTest):
         old.pages = OLD_PAGES
         self.fails(anonymous, REFUSED, "--from-login")
         self.assertEqual(api.everything(), [])
-        self.assertEqual(self.ask(line), {"subjects": 2, "versions": 3, "changed": 3, "left_out": []})
+        self.assertEqual(self.ask(line), {"subjects": 2, "versions": 3, "changed": 3, "left_out": [], "only_here": []})
 
     def test_the_oldest_record_is_read_at_the_end_of_the_year(self):
         api = self.new_site()
@@ -97,7 +97,8 @@ class SchemaYear(MirrorTest):
         self.assertEqual(api.everything(), saved)
         standby = self.new_site()
         self.create_mirror()
-        self.assertEqual(api.add("autumn", BROKEN), 42 + 2**20)
+        autumn = api.add("autumn", BROKEN)
+        self.assertIn(autumn - 42, range(2**20, 2**20 + 2**19))
         self.await_copy("orders")
         self.await_copy("_schemas")
         self.eventually("the schemas are copied", lambda: standby.everything() == api.everything())
@@ -105,11 +106,12 @@ class SchemaYear(MirrorTest):
         lost.kill()
         self.do("mirror promote old --force")
 
-        self.assertEqual(self.write(record(item="string", gift=("boolean", False)), item="oar", gift=True), 43 + 2**21)
+        newest = self.write(record(item="string", gift=("boolean", False)), item="oar", gift=True)
+        self.assertGreater(newest, autumn + 2**20 + 2**19)
         self.assertEqual(self.read(4), [{"item": "rope"}, {"item": "sail", "count": 2}, {"item": "log", "count": 9},
                                         {"item": "oar", "gift": True}])
         self.assertEqual(json.loads(self.do("consume orders -e --decode").splitlines()[0]), {"item": "rope"})
-        self.assertEqual(standby.get(versions("orders-value")), [3, 4, 5 + 2 * 2**20])  # after two ways back
+        self.assertEqual(standby.get(versions("orders-value")), [3, 4, 5 + newest - 43])  # they skip as the ids do
         self.assertEqual(standby.get("/config/orders-value"), OLD_PAGES["/config/orders-value"])
         self.assertEqual(self.values("_schemas"), ["outside"])
 

@@ -53,7 +53,7 @@ void PartitionHost::promote() {
   if (ref && ref->topic->copy->is_forced && rare_->skipped_in != led_term_) {
     rare_.edit().skipped_in = led_term_;
     const Offset end = std::max(partition_.log_end_offset(), partition_.copy().source_start());
-    return skip_to(end + kSkippedOffsets, std::move(go_on));
+    return skip_to(end + offsets_skipped_in(kTermOfPromotion), std::move(go_on));
   }
   propose(partition::PromoteCopy{shard_.cluster().level() >= metadata::kLevelOfTeamMoves},
           shard_.clock().monotonic_us() + kPromotionPatienceUs, std::move(go_on));

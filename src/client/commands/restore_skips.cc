@@ -36,7 +36,7 @@ Outcome<void> skip_offsets(Session& session, const remote::Offsets& ends) {
 
 Outcome<void> skip_lost_offsets(Session& session, RestorePlan& plan) {
   if (!plan.skips_offsets) return {};
-  const std::int64_t skipped = offsets_skipped_at(wall_clock_ms());
+  const std::int64_t skipped = offsets_skipped_in(term_of_restore(wall_clock_ms()));
   remote::Offsets ends;
   for (const SavedTopic& topic : plan.manifest.topics)
     for (const TopicPartition& at : topic.all_partitions()) {

@@ -2,6 +2,8 @@
 
 #include "client/terminal/files.h"
 #include "client/terminal/json.h"
+#include "client/terminal/times.h"
+#include "model/era.h"
 #include "remote/schemas/record_decoder.h"
 #include "remote/schemas/schema_json.h"
 
@@ -140,7 +142,8 @@ Outcome<std::size_t> restore_schemas(Session& session, const std::string& folder
   };
   const auto own = session.run(remote::read_registry(session.client()), "read the schemas");
   if (!own) return unexpected(own.error());
-  const auto missing = remote::missing_schemas(saved, *own, remote::SchemaImport::kOfBackup);
+  const auto missing = remote::missing_schemas(saved, *own, remote::SchemaImport::kOfBackup,
+                                               place_in_era(term_of_restore(wall_clock_ms())));
   if (!missing) return with_advice(session.failure(missing.error()));
   if (auto imported =
           session.run(remote::import_schemas(session.client(), *missing, Uuid()), "restore the schemas");

@@ -4,6 +4,7 @@
 #include "metadata/cluster.h"
 #include "metadata/levels.h"
 #include "metadata/schemas/registry.h"
+#include "model/era.h"
 
 namespace kontiki::metadata {
 
@@ -62,9 +63,10 @@ void Cluster::tell_registry(const ChangeMirror& command) {
   if (command.copies_schemas) registry_.edit().set_copying(command.id, *command.copies_schemas);
   // After a promotion of some topics, the source still gives the ids.
   if (!registry().is_copied_by(command.id) || !command.only.empty()) return;
-  if (command.step == kForcePromotion) registry_.edit().skip_ids();
+  const std::int32_t further = level_ >= kLevelOfSkippedNumbers ? place_in_era(kTermOfPromotion) : 0;
+  if (command.step == kForcePromotion) registry_.edit().skip_ids(further);
   if (command.step == kForcePromotion && level_ >= kLevelOfSkippedNumbers && registry().follows(command.id))
-    registry_.edit().skip_versions();
+    registry_.edit().skip_versions(further);
   if (command.step == kForcePromotion || command.step == kFinishPromotion)
     registry_.edit().forget_mirror(command.id);
 }

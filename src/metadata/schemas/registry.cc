@@ -178,7 +178,7 @@ void Registry::unindex(const Place& place, std::int32_t id) {
 
 void Registry::skip_ids(std::int32_t further) {
   ++revision_;
-  highest_id_ = after_skipped_schema_ids(std::min(highest_id_, INT32_MAX - further) + further);
+  highest_id_ = after_skipped_schema_ids(highest_id_, further);
 }
 
 void Registry::skip_versions(std::int32_t further) {

@@ -157,12 +157,13 @@ Outcome<> check_no_schema_clash(const SchemaSet& wanted, const SchemaSet& own, S
 
 }  // namespace
 
-Outcome<SchemaSet> missing_schemas(const SchemaSet& wanted, const SchemaSet& own, SchemaImport kind) {
+Outcome<SchemaSet> missing_schemas(const SchemaSet& wanted, const SchemaSet& own, SchemaImport kind,
+                                   std::int32_t further) {
   if (auto checked = check_no_schema_clash(wanted, own, kind); !checked) return unexpected(checked.error());
   const bool restores = kind == SchemaImport::kOfBackup;
   SchemaSet missing;
   if (wanted.highest_id > own.highest_id)
-    missing.highest_id = restores ? after_skipped_schema_ids(wanted.highest_id) : wanted.highest_id;
+    missing.highest_id = restores ? after_skipped_schema_ids(wanted.highest_id, further) : wanted.highest_id;
   for (const auto& [place, one] : wanted.versions) {
     const auto known = own.versions.find(place);
     if (known == own.versions.end() || known->second.id != one.id ||
@@ -174,7 +175,7 @@ Outcome<SchemaSet> missing_schemas(const SchemaSet& wanted, const SchemaSet& own
     const bool is_in_use = name.empty() ? !own.is_blank() : known.settings != SchemaSettings();
     if (restores && is_in_use) head.settings = known.settings;
     if (restores && head.last_version > known.last_version)
-      head.last_version = after_skipped_versions(head.last_version);
+      head.last_version = after_skipped_versions(head.last_version, further);
     if (head.settings != known.settings || head.last_version > known.last_version)
       missing.subjects[name] = head;
   }

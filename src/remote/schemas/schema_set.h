@@ -52,7 +52,8 @@ enum class SchemaImport : std::uint8_t {
   kOfMirror,  // as kOfRegistry, and a version that the source has deleted permanently is deleted softly
 };
 // The part of `wanted` that `own` lacks. It fails if an id or a version names different schemas in the two.
-// A mirror may replace a version that its source has lost.
-Outcome<SchemaSet> missing_schemas(const SchemaSet& wanted, const SchemaSet& own, SchemaImport kind);
+// A mirror may replace a version that its source has lost. `further` lengthens the skips of a backup.
+Outcome<SchemaSet> missing_schemas(const SchemaSet& wanted, const SchemaSet& own, SchemaImport kind,
+                                   std::int32_t further = 0);
 
 }  // namespace kontiki::remote

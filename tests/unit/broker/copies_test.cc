@@ -151,7 +151,7 @@ TEST_F(CopiesTest, ACopyRefusesEveryWrite) {
   EXPECT_EQ(values(), (Values{"0", "1"}));
   promote();
   run(1);
-  EXPECT_EQ(write("new", {ProducerId(0), 0, 0}).base_offset, kSkippedOffsets + 3)
+  EXPECT_EQ(write("new", {ProducerId(0), 0, 0}).base_offset, offsets_skipped_in(kTermOfPromotion) + 3)
       << "the source's producer 0 is another one";
   EXPECT_EQ(values(), (Values{"0", "1", "moved", "new"}));
 }

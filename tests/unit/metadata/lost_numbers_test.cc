@@ -47,9 +47,10 @@ TEST_F(LostNumbers, VersionsAreSkippedFromTheirLevelOn) {
   EXPECT_EQ(cluster.registry().subject("s").last_version, 2);
   apply(RaiseLevel{kLevelOfSkippedNumbers});
   apply(ChangeMirror{.step = ChangeMirror::Step::kForcePromotion, .name = "m", .id = uuid(1)});
-  EXPECT_EQ(cluster.registry().subject("s").last_version, 2 + kSkippedSchemaIds);
+  const std::int32_t promoted = 2 + kSkippedSchemaIds + place_in_era(kTermOfPromotion);
+  EXPECT_EQ(cluster.registry().subject("s").last_version, promoted);
   apply_in_era(1, RegisterNode{node_of(1)});
-  EXPECT_EQ(cluster.registry().subject("s").last_version, 2 + 2 * kSkippedSchemaIds);
+  EXPECT_EQ(cluster.registry().subject("s").last_version, promoted + kSkippedSchemaIds);
 }
 
 TEST_F(LostNumbers, AMirrorKeepsTheSchemaOfAVersionThatItReplaces) {
