@@ -10,6 +10,7 @@
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
 #include "metadata/levels.h"
+#include "metadata/names.h"
 #include "remote/jobs/schedules.h"
 #include "remote/quotas.h"
 #include "remote/schemas/requests.h"
@@ -110,8 +111,14 @@ void note_partition_ends(Session& session, Manifest& manifest, bool with_records
 Outcome<std::size_t> save_cluster(Io& io, BackupJob& job, bool with_records) {
   Session& session = job.session;
   Manifest& manifest = job.manifest;
-  for (const std::string& name : job.chosen)
+  for (const std::string& name : job.chosen) {
     if (const auto exists = session.topic(name); !exists) return unexpected(exists.error());
+    if (metadata::is_internal_topic(name))
+      cli::print_notice(
+          io.err,
+          "kontiki: the internal topic '{}' is left out; groups are saved with the topics that they read\n",
+          name);
+  }
   RecordSaver records(job);
   auto saved = update_saved_topics(session, job.chosen, manifest);
   std::optional<remote::SchemaSet> first_schemas;
