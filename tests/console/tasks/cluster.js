@@ -19,6 +19,7 @@ await task("a reassignment is shown with the time that is left", async (tab) => 
 });
 
 await task("a killed broker is the first thing that the overview says", async (tab) => {
+  await kontiki("queue delete mail --force"); // for a minute, its failed tries would come first
   await tab.go("");
   const first = tab.page.locator("main .notice").first();
   await tab.polls(first.getByText("The cluster is healthy."));
