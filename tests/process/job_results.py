@@ -78,6 +78,16 @@ class JobResults(ResultTest):
             self.assertRaisesRegex(kontiki.KontikiError, "Another job has its place", client.queue("q").wait, added)
             self.assertEqual(client.queue("q").wait(kontiki.Place(added.partition, added.offset)), "BOB")
 
+    def test_a_job_from_before_the_setting_says_that_its_result_is_missing(self):
+        self.start("")
+        self.add("early")
+        held = self.take()
+        self.do("queue alter q --results 1h")
+        self.eventually("the leader knows the setting", lambda: self.http.post(WORK + "take").get("keeps_results"))
+        self.finish("later")
+        self.assertEqual(self.verdict("accept", held["early"]), 200)
+        self.fails("queue job wait q early", REFUSED, "had started before")
+
     def test_bad_input_changes_nothing(self):
         self.start()
         self.add("a", "b")

@@ -38,7 +38,6 @@ void ShareHost::made_anew() {
   locks_.take_over();
   tending_.parking().log_changed();
   tending_.changed();
-  rulings_.changed();
 }
 
 void ShareHost::appended(const Slice& batch) {
@@ -73,6 +72,7 @@ void ShareHost::when_committed(ShareCommitted done) {
 
 void ShareHost::changed() {
   tending_.changed();
+  rulings_.changed();
 }
 
 void ShareHost::note_deleted() {
