@@ -23,7 +23,8 @@ class Waiting:
         self.result: Any = None
         self._show = show
         self._job = job
-        self._id: str | None = getattr(job, "id", None)
+        # The job that a repeat names may have another id beside its unique one.
+        self._id: str | None = None if getattr(job, "is_repeat", False) else getattr(job, "id", None)
         self._timeout = _checks.seconds("timeout", timeout)
         self._began = clock()
         name = repr(job) if isinstance(job, str) else f"{job.partition}-{job.offset}"

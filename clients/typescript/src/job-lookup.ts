@@ -31,7 +31,7 @@ export function decoded(job: JobInfo): JobInfo {
 export async function awaitResult(
     caller: Caller,
     queue: string,
-    wanted: (Place & { id?: string | null }) | string,
+    wanted: (Place & { id?: string | null; isRepeat?: boolean }) | string,
     { timeoutMs, signal, limit }: { timeoutMs: number; signal?: AbortSignal; limit: WaitLimit },
 ): Promise<unknown> {
     const beganAt = nowMs();
@@ -50,7 +50,8 @@ export async function awaitResult(
                 throw new WaitTimeout(`${subject} was not seen to end ${when("within")}. ${cause.message}`, { cause });
             },
         );
-        if (typeof wanted !== "string" && wanted.id && job.id && job.id !== wanted.id) {
+        // The job that a repeat names may have another id beside its unique one.
+        if (typeof wanted !== "string" && !wanted.isRepeat && wanted.id && job.id && job.id !== wanted.id) {
             throw new KontikiError(`${subject} is gone. Another job has its place, as in a recreated queue.`, {
                 status: 404,
                 code: NOT_FOUND,
