@@ -12,7 +12,7 @@ from django.apps import apps
 from django.core.exceptions import ImproperlyConfigured
 from django.db import Error as DatabaseError
 from django.db import connections
-from django.db.models import F, Q, QuerySet
+from django.db.models import Case, F, Q, QuerySet, When
 
 from .._adder import BYTES_MAX, JOBS_MAX, parts
 from .._engine.journal import logger
@@ -74,6 +74,7 @@ class Round:
     def __init__(self, options: Options) -> None:
         self._queues = options.queues
         self._rows = rows_of(options)
+        self._backend = options.alias
         self._began = clock()
         self._done: list[int] = []
 
@@ -97,9 +98,12 @@ class Round:
     def _claim(self) -> bool:
         now, mark = int(time.time()), secrets.randbits(62) + 1
         free = self._rows.filter(claimed_until__lte=now)
+        # Without statistics, PostgreSQL takes the plain condition for rare, and sorts the whole table in each round.
+        is_free = Case(When(backend=self._backend, claimed_until__lte=now, then=True), default=False)
+        oldest = QuerySet(free.model, using=free.db).filter(is_free)
         ids: list[int] = []
         total = 0
-        for id, size in free.order_by("id").values_list("id", "size")[:JOBS_MAX]:
+        for id, size in oldest.order_by("id").values_list("id", "size")[:JOBS_MAX]:
             if (total := total + size) > BYTES_MAX and ids:
                 break
             ids.append(id)

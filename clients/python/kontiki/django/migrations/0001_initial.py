@@ -1,4 +1,12 @@
+from typing import Any
+
 from django.db import migrations, models
+
+
+def leave_room_for_claims(_apps: Any, editor: Any) -> None:
+    """A claim rewrites its row. Within the same page, PostgreSQL does that without changing the indexes."""
+    if editor.connection.vendor == "postgresql":
+        editor.execute("ALTER TABLE kontiki_outbox SET (fillfactor = 45)")
 
 
 class Migration(migrations.Migration):
@@ -25,4 +33,5 @@ class Migration(migrations.Migration):
                 "indexes": [models.Index(fields=["token"], name="kontiki_outbox_token")],
             },
         ),
+        migrations.RunPython(leave_room_for_claims, migrations.RunPython.noop, hints={"model_name": "outboxjob"}),
     ]
