@@ -100,7 +100,7 @@ class Round:
         free = self._rows.filter(claimed_until__lte=now)
         # Without statistics, PostgreSQL takes the plain condition for rare, and sorts the whole table in each round.
         is_free = Case(When(backend=self._backend, claimed_until__lte=now, then=True), default=False)
-        oldest = QuerySet(free.model, using=free.db).filter(is_free)
+        oldest: QuerySet[Any] = QuerySet(free.model, using=free.db).filter(is_free)
         ids: list[int] = []
         total = 0
         for id, size in oldest.order_by("id").values_list("id", "size")[:JOBS_MAX]:
