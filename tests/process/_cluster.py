@@ -165,10 +165,11 @@ class Broker:
         return self.log.read_text(errors="replace") if self.log.exists() else ""
 
     def resident_bytes(self):
+        """Without the pages of the program's files, since the page cache decides how many of them are mapped."""
         for line in Path(f"/proc/{self.process.pid}/status").read_text().splitlines():
-            if line.startswith("VmRSS:"):
+            if line.startswith("RssAnon:"):
                 return int(line.split()[1]) * 1024
-        raise AssertionError("no VmRSS line")
+        raise AssertionError("no RssAnon line")
 
     def cpu_seconds(self):
         fields = Path(f"/proc/{self.process.pid}/stat").read_text().rsplit(")", 1)[1].split()

@@ -12,7 +12,7 @@ from _cluster import HANG_SECONDS, KONTIKI, ProcessTest, die_with_parent, wait_u
 
 COMPRESSIONS = ("none", "gzip", "snappy", "lz4", "zstd")
 START_SECONDS_MAX = 0.5
-IDLE_BASE_BYTES_MAX = 24 << 20
+IDLE_BASE_BYTES_MAX = 12 << 20
 THREAD_BYTES_MAX = 4 << 20  # two huge pages
 IDLE_CPU_SHARE_MAX = 0.02
 
