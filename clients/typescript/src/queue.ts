@@ -7,7 +7,7 @@ import type { DataOf, JobTypes, NameOf, ResultOf, Untyped } from "./job-types.js
 import { STDERR } from "./logger.js";
 import { headersIn, jobValue, packJob } from "./new-job.js";
 import type { AddArguments, Added, AddOptions, Awaitable, NewJob, NewJobOf } from "./new-job.js";
-import { changedRules } from "./rules.js";
+import { changedRules, shownRules } from "./rules.js";
 import type { Caller, Request } from "./transport.js";
 import type { JobInfo, Place, QueueInfo, QueueRules } from "./types.js";
 
@@ -94,14 +94,14 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
             // JSON would turn it into null, which lifts the limit.
             if (Number.isNaN(value)) throw new RangeError(`${rule} must be a number, not NaN.`);
         }
-        let found = await this.#rules().catch((error: unknown) => {
+        let found = await shownRules(this.#transport, this.name).catch((error: unknown) => {
             if (error instanceof KontikiError && error.code === NO_QUEUE) return null;
             throw error;
         });
         if (!found) {
             const body = { ...rules, name: this.name };
             if (await this.#callUnless({ method: "POST", path: "/api/queues", body }, TOPIC_EXISTS)) return;
-            found = await this.#rules();
+            found = await shownRules(this.#transport, this.name);
         }
         const body = changedRules(rules, found);
         const changed = Object.keys(body).join();
@@ -258,20 +258,6 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
             throw new KontikiError(message, { status: 409, code: CONFLICT });
         }
         await this.#callUnless({ ...request, method: "DELETE" }, NOT_FOUND, NO_QUEUE);
-    }
-
-    /** Like `describe`, also for a user who may not count the jobs. The list of queues lacks `keep_ms`. */
-    async #rules(): Promise<QueueInfo> {
-        try {
-            return await this.describe();
-        } catch (error) {
-            if (!(error instanceof KontikiError && error.status === 403)) throw error;
-            const path = `/api/queues?filter=${this.name}&limit=${PAGE_JOBS}`;
-            const { queues } = await this.#transport.call<{ queues: QueueInfo[] }>({ method: "GET", path });
-            const found = queues.find(({ name }) => name === this.name);
-            if (!found) throw error;
-            return found;
-        }
     }
 
     async #addWithHooks(jobs: { name: string; data: unknown; options: AddOptions }[]): Promise<Added[]> {

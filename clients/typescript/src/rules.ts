@@ -1,6 +1,9 @@
 // Compares the rules of `ensure` with those that a broker shows, which it may spell differently.
-import type { QueueRules } from "./types.js";
+import { KontikiError } from "./errors.js";
+import type { Caller } from "./transport.js";
+import type { QueueInfo, QueueRules } from "./types.js";
 
+const PAGE_QUEUES = 200;
 const ONLY_AT_CREATION = ["replication_factor", "adopt"];
 const WORDS_FOR_NULL: Record<string, string> = {
     rate: "unlimited",
@@ -9,6 +12,20 @@ const WORDS_FOR_NULL: Record<string, string> = {
     dead_letters: "",
 };
 const UNIT_SECONDS: Record<string, number> = { s: 1, m: 60, h: 3600, d: 86_400 };
+
+/** Like `Queue.describe`, also for a user who may not count the jobs. The list of queues lacks `keep_ms`. */
+export async function shownRules(transport: Caller, queue: string): Promise<QueueInfo> {
+    try {
+        return await transport.call({ method: "GET", path: `/api/queues/${queue}` });
+    } catch (error) {
+        if (!(error instanceof KontikiError && error.status === 403)) throw error;
+        const path = `/api/queues?filter=${queue}&limit=${PAGE_QUEUES}`;
+        const { queues } = await transport.call<{ queues: QueueInfo[] }>({ method: "GET", path });
+        const found = queues.find(({ name }) => name === queue);
+        if (!found) throw error;
+        return found;
+    }
+}
 
 export function changedRules(wanted: QueueRules, found: QueueRules): QueueRules {
     const shown = new Map(Object.entries(found));
