@@ -99,11 +99,11 @@ Outcome<void> RecordSaver::add_savers() {
 
 Outcome<remote::Offsets> RecordSaver::offsets_of(const Savers& savers, std::int64_t which,
                                                  remote::Isolation isolation) {
-  constexpr std::size_t kPartitionsAtOnce = 200;
+  constexpr std::size_t kPartitionsOfLookup = 200;
   remote::Offsets all;
   for (auto next = savers.begin(); next != savers.end();) {
     std::vector<TopicPartition> partitions;
-    for (; next != savers.end() && partitions.size() < kPartitionsAtOnce; ++next)
+    for (; next != savers.end() && partitions.size() < kPartitionsOfLookup; ++next)
       std::ranges::move((*next)->topic().all_partitions(), std::back_inserter(partitions));
     auto found = session_.run(remote::offsets_at(session_.client(), partitions, which, isolation),
                               "look up the offsets of the topics");
