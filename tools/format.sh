@@ -7,7 +7,7 @@ cd "$(dirname "$0")/.."
 mode=${1:?say write or check}
 shift
 [[ $# -gt 0 ]] || exit 0
-mapfile -d '' files < <(find "$@" -type f \( -name '*.cc' -o -name '*.h' \) -print0)
+mapfile -d '' files < <(find "$@" -name node_modules -prune -o -type f \( -name '*.cc' -o -name '*.h' \) -print0)
 [[ ${#files[@]} -gt 0 ]] || exit 0
 
 if [[ $mode == write ]]; then
