@@ -3,6 +3,7 @@ import unittest
 
 from _beside import BesideTest
 from _commands import NOT_FOUND, REFUSED, CommandTest, hours_ago
+from kafka import installed_version
 
 
 class Moving(BesideTest, CommandTest):
@@ -26,7 +27,10 @@ class Moving(BesideTest, CommandTest):
 
         self.at = ("-b", self.kontiki.address)
         self.do(f"restore {self.home}/saved")
-        self.assertEqual((self.records("t"), self.settings("t")), (records, {"retention.ms": "2592000000"}))
+        settings = {"retention.ms": "2592000000"}
+        if installed_version().startswith("3."):  # the topic keeps the source's default, which Kafka 4 has changed
+            settings["message.timestamp.after.max.ms"] = str(2**63 - 1)
+        self.assertEqual((self.records("t"), self.settings("t")), (records, settings))
         self.assertEqual(self.values("t -g g"), ["3", "after"])
 
     def test_topics_and_groups_are_administered(self):
