@@ -4,6 +4,7 @@
 
 #include "model/ids.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 
@@ -13,7 +14,10 @@ inline constexpr std::uint64_t kSkippedTerms = std::uint64_t{1} << 20;  // the l
 inline constexpr std::int64_t kSkippedOffsets = std::int64_t{1} << 30;
 inline constexpr std::int64_t kSkippedProducerIds = std::int64_t{1} << 40;
 inline constexpr std::int64_t kSkippedOffsetMax = std::int64_t{1}
-                                                  << 52;  // JavaScript counts exactly to twice this
+                                                  << 52;     // JavaScript counts exactly to twice this
+inline constexpr std::uint32_t kPlaces = kSkippedTerms / 2;  // the terms with which an era can begin
+inline constexpr std::int64_t kOffsetsPerPlace = 1 << 16;
+inline constexpr std::int64_t kProducerIdsPerPlace = kSkippedProducerIds / std::int64_t{kSkippedTerms};
 // Leader epochs and schema ids have 31 bits. Starts use only so many eras, and leave the rest to `kontiki recover`.
 inline constexpr std::uint64_t kErasOfStartsMax = 512;
 
@@ -29,16 +33,21 @@ constexpr std::int32_t place_in_era(Term term) {
 // The first term after an old copy that ends in `term`. None if no era is left.
 constexpr std::optional<Term> term_after_copy(Term term, std::int64_t wall_ms) {
   if (era_of(term) >= kErasOfStartsMax) return std::nullopt;
-  const auto seconds = static_cast<std::uint64_t>(wall_ms / 1000);
-  return Term((era_of(term) + 1) * kSkippedTerms + seconds % (kSkippedTerms / 2));
+  return Term((era_of(term) + 1) * kSkippedTerms + static_cast<std::uint64_t>(wall_ms / 1000) % kPlaces);
 }
 
 constexpr std::int64_t offsets_skipped_in(Term term) {
-  constexpr std::int64_t kOffsetsPerPlace = 1 << 16;
   return kSkippedOffsets + place_in_era(term) * kOffsetsPerPlace;
 }
 
-// The next two begin no era, and only choose the length of their skips. The same backup may be restored twice, too.
+// The place that belongs to a skip of so many offsets.
+constexpr std::int32_t place_of_skip(std::int64_t offsets) {
+  return static_cast<std::int32_t>(std::max<std::int64_t>(offsets - kSkippedOffsets, 0) / kOffsetsPerPlace %
+                                   kPlaces);
+}
+
+// The next two begin no era, and only choose the length of their skips. The same backup may be restored twice, too, and
+// the same folder recovered twice.
 constexpr Term term_of_restore(std::int64_t wall_ms) {
   return term_after_copy(Term(), wall_ms).value_or(Term());
 }

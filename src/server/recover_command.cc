@@ -1,6 +1,7 @@
 // `kontiki recover`: the last resort. Works on the data folders of stopped brokers, and needs no cluster.
 #include "cli/notice.h"
 #include "cli/syntax.h"
+#include "cli/times.h"
 #include "posix/data_folder.h"
 #include "posix/posix_disk.h"
 #include "recovery/recovery.h"
@@ -34,7 +35,7 @@ struct RecoverOptions {
   std::vector<std::string> reports;
   std::string report_to;
   bool abandons = false;
-  std::int64_t skipped_offsets = kSkippedOffsets;
+  std::int64_t skipped_offsets = 0;  // 0: not given
   bool is_confirmed = false;
   bool json = false;
 };
@@ -45,8 +46,15 @@ unexpected<Failure> failure_of(const recovery::Problem& problem) {
   return unexpected(Failure{kCodesOfProblems.at(static_cast<std::size_t>(problem.kind)), problem.message});
 }
 
+// A copy of the folders may have been recovered before. But survivors on several machines must agree without a clock.
+std::int64_t offsets_to_skip(const RecoverOptions& options) {
+  if (options.skipped_offsets > 0) return options.skipped_offsets;
+  if (!options.reports.empty()) return kSkippedOffsets;
+  return offsets_skipped_in(term_of_restore(cli::wall_clock_ms()));
+}
+
 cli::Outcome<recovery::Case> read_case(const RecoverOptions& options) {
-  recovery::Case given{.abandons = options.abandons, .skipped_offsets = options.skipped_offsets};
+  recovery::Case given{.abandons = options.abandons, .skipped_offsets = offsets_to_skip(options)};
   for (const std::string& path : options.reports) {
     std::error_code error;
     std::ifstream file(path, std::ios::binary);
@@ -184,6 +192,9 @@ cli::Outcome<void> recover_folders(cli::Io& io, const RecoverOptions& options) {
       plan.survivors.size() > options.folders.size() && !plan.is_local
           ? "Run this command with the same reports and flags on the other survivors. Then start all of them."
           : "Start the surviving brokers as before.");
+  fmt::print(
+      io.out,
+      "If a folder is an old copy or a disk snapshot, start its broker with --accept-old-copy true.\n");
   return {};
 }
 
@@ -212,7 +223,7 @@ void add_recover_command(CLI::App& app, cli::Command& selected) {
   command
       .number(
           "--skip-offsets N", options->skipped_offsets, 1, std::int64_t{1} << 44,
-          "a partition whose end is lost skips so many offsets; more than it can have lost (default 2^30)")
+          "a partition whose end is lost skips so many offsets; more than it can have lost (default: at least 2^30)")
       .excludes(writes);
   command
       .boolean("-y,--yes", options->is_confirmed, "carry the plan out; without it, only a terminal is asked")

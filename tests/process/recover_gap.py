@@ -42,7 +42,7 @@ class RecoverGap(ProcessTest):
         self.do("topic create later -p 1")
         survivor = self.go_on_with_one()
 
-        self.assertEqual(self.ends([survivor], "t"), [SKIPPED + 3])
+        self.assertGreaterEqual(self.ends([survivor], "t")[0], SKIPPED + 3)
         self.assertEqual(self.do("consume t -e"), "a\nb\nc\n")
         self.assertEqual(self.do("consume later -e"), "")
         self.assertEqual(self.kcat(survivor, "-C", "-t", "t", "-e", "-q").split(), [b"a", b"b", b"c"])

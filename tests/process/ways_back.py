@@ -1,6 +1,7 @@
 """The table of docs/run/disaster-recovery.md: the same clients keep running through each way back in time."""
 import shutil
 import subprocess
+import time
 import unittest
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -13,6 +14,7 @@ from _schemas import Registry, record
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaException, Producer, TopicPartition
 
 SMALL = ("--shards", "1", "--offsets.topic.num.partitions", "1")
+CLOCK_PERIOD_SECONDS = 2**19  # of the skips
 
 
 class WaysBack(MirrorTest):
@@ -178,6 +180,38 @@ class WaysBack(MirrorTest):
         self.kontiki("recover", "--data", str(survivor.data), "--abandon", "--yes")
         self.start(survivor)
         self.check_numbers()
+
+    def recover_twice(self, *, by_report: bool, options: list[str]) -> None:
+        """The first recovery is lost too, and the operator goes back to a copy of the same folder."""
+        survivor, *others = self.begin(1, 2, 3)
+        self.producer("payer")
+        self.do("cluster health --wait")
+        for broker in (survivor, *others):
+            broker.kill()
+        copy = self.home / "copy"
+        subprocess.run(["cp", "-a", survivor.data, copy], check=True)
+        reports = []
+        if by_report:
+            self.kontiki("recover", "--data", str(copy), "--write-report", f"{self.home}/report")
+            reports = ["--report", f"{self.home}/report"]
+        if (left := -time.time() % CLOCK_PERIOD_SECONDS) < 120:  # the second skip would be the shorter one
+            time.sleep(left)
+        self.kontiki("recover", "--data", str(survivor.data), *reports, "--abandon", "--yes")
+        self.start(survivor)
+        self.remember_numbers()
+        survivor.kill()
+        time.sleep(2)  # each second skips one more schema id
+        survivor.data = copy
+        survivor.options += options
+        self.kontiki("recover", "--data", str(copy), *reports, "--abandon", "--yes")
+        self.start(survivor)
+        self.check_numbers()
+
+    def test_recover_twice(self) -> None:
+        self.recover_twice(by_report=False, options=[])
+
+    def test_recover_twice_by_reports(self) -> None:
+        self.recover_twice(by_report=True, options=["--accept-old-copy", "true"])
 
     def test_restore(self) -> None:
         self.begin(1)
