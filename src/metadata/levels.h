@@ -77,6 +77,7 @@ inline constexpr std::uint32_t kLevelOfPriorities = 10;
 inline constexpr std::uint32_t kLevelOfResults = 10;  // also of progress
 inline constexpr std::uint32_t kLevelOfKeptTombstones = 10;
 inline constexpr std::uint32_t kLevelOfJobEnds = 10;
+inline constexpr std::uint32_t kLevelOfSpareTries = 10;
 inline constexpr std::uint32_t kLevelMax = 10;  // known to this program
 
 // What a level brings, for people. Requires level <= kLevelMax.

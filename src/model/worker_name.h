@@ -10,6 +10,9 @@ namespace kontiki {
 inline constexpr std::string_view kWorkerNameForm = "1 to 40 of a-z, A-Z, 0-9, '.', '_', '-', ':' and '@'";
 bool is_worker_name(std::string_view name);
 
+// The member id of a take that asks for spare tries begins so (share/spare_try.h). Other ids go on with a hex digit.
+inline constexpr std::string_view kSparedTakerPrefix = "http-s";
+
 // It adds only letters, digits, '-' and '~', as a receipt needs. An empty name adds nothing.
 std::string with_worker_name(std::string member, std::string_view name);
 std::string worker_name_in(std::string_view member);  // empty: it has none

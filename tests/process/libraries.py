@@ -12,7 +12,7 @@ from pathlib import Path
 from _certificates import Certificates
 from _cluster import HANG_SECONDS, ProcessTest
 from _http import Http
-from _libraries import WITH_PYTHON_LIBRARY, adding, calls, compile_typescript, jobs, outages, refusals
+from _libraries import WITH_PYTHON_LIBRARY, adding, calls, compile_typescript, crashes, jobs, outages, refusals
 from _libraries.scene import LANGUAGES, play, until
 from _provider import Provider
 
@@ -33,6 +33,9 @@ SITUATIONS = {
     jobs.a_backlog_shares_requests: SHARED,
     jobs.only_free_slots_are_filled_and_each_at_once: SHARED,
     jobs.last_tries_fill_all_slots: SHARED,
+    crashes.a_crash_costs_no_last_try_after_an_ordinary_failure: SHARED,
+    crashes.a_job_that_crashes_its_spare_try_is_dead: SHARED,
+    crashes.only_a_take_that_asks_gets_a_spare_try: SHARED,
     jobs.a_killed_worker_repeats_only_running_jobs: SHARED,
     jobs.sigterm_lets_running_jobs_end: SHARED,
     jobs.the_end_of_the_grace_costs_no_try: SHARED,

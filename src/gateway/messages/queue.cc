@@ -113,6 +113,9 @@ Task<remote::Wanted> wanted_by(Call& call, std::uint32_t& level) {
   const std::optional<std::string> worker = call.parameter("worker");
   if (worker) co_await check_worker_name(call, *worker, level);
   wanted.worker = worker.value_or("");
+  wanted.has_spare_try = co_await call.flag("spare");
+  if (wanted.has_spare_try && level < metadata::kLevelOfSpareTries)
+    co_await check_level(call, "The parameter \"spare\" needs", metadata::kLevelOfSpareTries, level);
   const std::int64_t jobs_max = co_await call.number("max", 1, 1, kReceiptsMax);
   const std::optional<std::int32_t> wait_ms = co_await duration_parameter(call, "wait", kTakeWaitMsMax);
   wanted.jobs_max = static_cast<std::int32_t>(jobs_max);
@@ -187,10 +190,10 @@ Task<Answer> settle_and_take(Call& call, remote::Takers& takers, std::uint32_t& 
 void add_queue_routes(Routes& routes, remote::Takers& takers) {
   const auto level = std::make_shared<std::uint32_t>(0);
   const auto taking = [&takers, level](Call& call) { return take(call, takers, *level); };
-  routes.add({"POST", "/queues/{}/{}/take", Effect::kMessages, "max wait lock worker", taking, true});
-  routes.add({"POST", "/queues/take", Effect::kMessages, "from max wait lock worker", taking, true});
+  routes.add({"POST", "/queues/{}/{}/take", Effect::kMessages, "max wait lock worker spare", taking, true});
+  routes.add({"POST", "/queues/take", Effect::kMessages, "from max wait lock worker spare", taking, true});
   routes.add({"POST", "/queues/{}/{}/next", Effect::kMessages,
-              "max wait lock worker accept release give_back reject extend reason",
+              "max wait lock worker spare accept release give_back reject extend reason",
               [&takers, level](Call& call) { return settle_and_take(call, takers, *level); }, true, false,
               kVerdictFields});
   const auto add = [&](std::string_view path, std::string_view parameters, Verdict::Kind kind) {

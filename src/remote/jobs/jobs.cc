@@ -346,7 +346,8 @@ class Takers::State {
       if (is_stopped_) co_await stopping();
       JobProtocol& protocol = protocol_for(wanted);
       kafka::TakeJobsRequest sent = request;
-      sent.member_id = marked(wanted.tether != nullptr ? wanted.tether->next_taker() : new_taker("http-"),
+      const std::string_view prefix = wanted.has_spare_try ? kSparedTakerPrefix : "http-";
+      sent.member_id = marked(wanted.tether != nullptr ? wanted.tether->next_taker() : new_taker(prefix),
                               name.group, topic.topic_id);
       sent.member_id = with_worker_name(std::move(sent.member_id), wanted.worker);
       if (wanted.riding != nullptr) wanted.riding->board(topic, leader, sent);

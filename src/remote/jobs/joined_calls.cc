@@ -113,6 +113,7 @@ std::optional<JoinedCalls::Kind> JoinedCalls::kind_of(const Client& client, cons
     kind.lock_ms = wanted->lock_ms.value_or(-1);
     kind.bytes_max = wanted->bytes_max;
     kind.worker = wanted->worker;
+    kind.has_spare_try = wanted->has_spare_try;
   }
   if (call.verdicts.empty()) return kind;
   kind.partition = call.verdicts.front().receipt.partition;
@@ -160,6 +161,7 @@ Task<> JoinedCalls::serve(Party& party) {
   wanted.jobs_max = static_cast<std::int32_t>(party.members.size());
   wanted.bytes_max = kind.bytes_max;
   wanted.worker = kind.worker;
+  wanted.has_spare_try = kind.has_spare_try;
   if (kind.lock_ms >= 0) wanted.lock_ms = kind.lock_ms;
   wanted.isolates_suspects = false;
   const JobCall call{kind.queue, party.verdicts, kind.takes ? &wanted : nullptr};

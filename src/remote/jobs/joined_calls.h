@@ -50,6 +50,7 @@ class JoinedCalls {
     std::size_t bytes_max = 0;
     QueueName queue = {};
     std::string worker = {};
+    bool has_spare_try = false;
     friend auto operator<=>(const Kind&, const Kind&) = default;
   };
   struct Line;

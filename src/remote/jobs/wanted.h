@@ -34,6 +34,7 @@ struct Wanted {
   JobProtocol* protocol = nullptr;      // null: the best one without state that the cluster has
   RidingVerdicts* riding = nullptr;     // set by Takers
   std::string worker = {};              // see model/worker_name.h; not with a tether
+  bool has_spare_try = false;           // see share/spare_try.h; not with a tether
 };
 
 // The result of a call that settles jobs and takes others. Each part fails by itself.

@@ -13,6 +13,7 @@ OLD_ANSWERS = {  # of version 0.3.3, by a part of the request's line
     "/add ": (404, b"Not found"),
     "PUT /api/schedules/": (405, b'{"error_code":40501,"message":"This path takes GET, DELETE."}'),
     "&worker=": (400, rb'{"error_code":40001,"message":"The parameter \"worker\" is unknown."}'),
+    "&spare=": (400, rb'{"error_code":40001,"message":"The parameter \"spare\" is unknown."}'),
 }
 
 

@@ -52,8 +52,8 @@ class Routes:
         self.backoff = transport.new_backoff()  # of takes
         self._transport = transport
         self._from = ",".join(queues)
-        self._worker = worker
-        self._nameless_until = 0.0
+        self._optional = {"worker": worker, "spare": "true"}  # parameters of takes, since 0.4.0 and 0.5.0
+        self._refused_until = dict.fromkeys(self._optional, 0.0)
         self._no_progress_until = 0.0
         self._lock = ""  # a parameter, unless the queue's own lock serves
         self._take_timeout = 5.0
@@ -80,7 +80,7 @@ class Routes:
 
     def take(self, count: int) -> Reply:
         path = f"/queues/take?from={self._from}&max={count}&wait={TAKE_WAIT_SECONDS}s{self._lock}"
-        return _reply(clock(), self._post_named(path, None, TAKE_WAIT_SECONDS + self._take_timeout), [])
+        return _reply(clock(), self._post_take(path, None, TAKE_WAIT_SECONDS + self._take_timeout), [])
 
     def settle_and_take(self, verdicts: Sequence[tuple[Lease, Verdict]]) -> Reply:
         """Takes up to one job for each verdict, and does not wait for jobs. It serves only one queue."""
@@ -89,7 +89,7 @@ class Routes:
             choices = {name: text for name, text in (("reason", verdict.reason), ("wait", verdict.wait)) if text}
             body[verdict.kind].append(_entry(lease, verdict.own_fields | choices))
         path = f"{_path_of(verdicts[0][0])}/next?max={len(verdicts)}{self._lock}"
-        return _reply(clock(), self._post_named(path, body, self._take_timeout), [lease for lease, _ in verdicts])
+        return _reply(clock(), self._post_take(path, body, self._take_timeout), [lease for lease, _ in verdicts])
 
     def settle(self, verdicts: Sequence[tuple[Lease, Verdict]], timeout: float) -> Reply:
         """The verdicts are of one queue, and differ only in their own fields."""
@@ -116,14 +116,17 @@ class Routes:
     def _send(self, action: str, leases: list[Lease], body: object, timeout: float) -> Reply:
         return _reply(clock(), self._post(f"{_path_of(leases[0])}/{action}", body, timeout), leases)
 
-    def _post_named(self, path: str, body: object, timeout: float) -> Answer:
-        """Brokers before 0.4.0 refuse the worker's name."""
-        if clock() >= self._nameless_until:
-            answer = self._post(f"{path}&worker={self._worker}", body, timeout)
-            if answer.error is None or answer.error.status != 400 or '"worker"' not in str(answer.error):
+    def _post_take(self, path: str, body: object, timeout: float) -> Answer:
+        """Leaves out the parameters that an older broker refuses."""
+        names = [name for name, until in self._refused_until.items() if clock() >= until]
+        while True:
+            answer = self._post(path + "".join(f"&{name}={self._optional[name]}" for name in names), body, timeout)
+            refusal = str(answer.error) if answer.error is not None and answer.error.status == 400 else ""
+            refused = [name for name in names if f'"{name}"' in refusal]
+            if not refused:
                 return answer
-            self._nameless_until = clock() + OLD_BROKER_SECONDS
-        return self._post(path, body, timeout)
+            names.remove(refused[0])
+            self._refused_until[refused[0]] = clock() + OLD_BROKER_SECONDS
 
     def _post(self, path: str, body: object, timeout: float) -> Answer:
         return self._transport.attempt(Request("POST", path, body), timeout)

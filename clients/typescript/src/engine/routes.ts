@@ -39,7 +39,7 @@ interface Fields {
 export class Routes {
     #lock = ""; // a parameter, unless the queue's own lock serves
     #takeTimeoutMs = 5000;
-    #namelessUntil = 0;
+    readonly #refusedUntil = { worker: 0, spare: 0 }; // parameters of takes, since 0.4.0 and 0.5.0
     #withoutProgressUntil = 0;
 
     constructor(
@@ -64,7 +64,7 @@ export class Routes {
 
     take(count: number): Promise<Reply> {
         const path = `/queues/take?from=${this.queues.join(",")}&max=${count}&wait=${TAKE_WAIT_MS}ms${this.#lock}`;
-        return this.#postNamed(path, undefined, TAKE_WAIT_MS + this.#takeTimeoutMs);
+        return this.#postTake(path, undefined, TAKE_WAIT_MS + this.#takeTimeoutMs);
     }
 
     /** Takes up to one job for each verdict, and does not wait for jobs. It serves only one queue. */
@@ -76,7 +76,7 @@ export class Routes {
             body[kind].push(reason || wait ? { receipt: lease.receipt, reason, wait } : entryOf(lease, verdict));
         }
         const path = `${pathOf(decisions[0].lease)}/next?max=${decisions.length}${this.#lock}`;
-        return this.#postNamed(path, body, this.#takeTimeoutMs);
+        return this.#postTake(path, body, this.#takeTimeoutMs);
     }
 
     /** The decisions are of one queue, and have the same kind, reason and wait. */
@@ -103,14 +103,19 @@ export class Routes {
         return this.#post(path, { receipts: leases.map((lease) => lease.receipt) }, timeoutMs);
     }
 
-    /** Brokers before 0.4.0 refuse the worker's name. */
-    async #postNamed(path: string, body: object | undefined, timeoutMs: number): Promise<Reply> {
-        if (nowMs() >= this.#namelessUntil) {
-            const reply = await this.#post(`${path}&worker=${this.worker}`, body, timeoutMs);
-            if (reply.error?.status !== 400 || !reply.error.message.includes('"worker"')) return reply;
-            this.#namelessUntil = nowMs() + FALLBACK_MS;
+    /** Leaves out the parameters that an older broker refuses. */
+    async #postTake(path: string, body: object | undefined, timeoutMs: number): Promise<Reply> {
+        const values = { worker: this.worker, spare: true };
+        const now = nowMs();
+        for (;;) {
+            const names = (["worker", "spare"] as const).filter((name) => now >= this.#refusedUntil[name]);
+            const query = names.map((name) => `&${name}=${values[name]}`).join("");
+            const reply = await this.#post(path + query, body, timeoutMs);
+            const { error } = reply;
+            const refused = error?.status === 400 && names.find((name) => error.message.includes(`"${name}"`));
+            if (!refused) return reply;
+            this.#refusedUntil[refused] = nowMs() + FALLBACK_MS;
         }
-        return this.#post(path, body, timeoutMs);
     }
 
     async #post(path: string, body: object | undefined, timeoutMs: number): Promise<Reply> {

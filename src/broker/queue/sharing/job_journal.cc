@@ -7,7 +7,10 @@
 #include "broker/shard/shard_context.h"
 #include "model/worker_name.h"
 #include "partition/record_times.h"
+#include "share/spare_try.h"
 #include "share/worker_output.h"
+
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>
@@ -33,6 +36,11 @@ bool JobJournal::is_own(std::string_view group) const {
 
 share::NoteJobs JobJournal::new_note() const {
   return {.group = host_.name().topic, .forget_below = host_.log_start()};
+}
+
+bool JobJournal::notes_errors_of(std::string_view group) const {
+  return is_own(group) && shard_.cluster().level() >= metadata::kLevelOfJobsById &&
+         !host_.replica()->awaits_cleaning();
 }
 
 // On a full disk the room goes to the verdicts. But a dropped job without a note would look accepted.
@@ -126,7 +134,7 @@ void JobJournal::note_verdicts(const std::string& group, const share::Verdicts& 
 }
 
 void JobJournal::note_lost_locks(const std::string& group, const std::vector<share::Part>& parts,
-                                 std::string_view error) {
+                                 std::string_view event) {
   if (!is_own(group)) return;
   share::NoteJobs note = new_note();
   JobTotals tries;
@@ -135,7 +143,7 @@ void JobJournal::note_lost_locks(const std::string& group, const std::vector<sha
       const share::Part before = log_.window(group)->part_from(at);
       const Offset last = std::min(before.last, part.last);
       if (before.state == share::State::kAcquired) {
-        add_failure(note, at, last, std::string(error));
+        add_failure(note, at, last, fmt::format("{} {}", event, share::kLostTryEnd));
         tries.failed += last - at + 1;
       }
       at = last + 1;

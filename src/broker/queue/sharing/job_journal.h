@@ -22,13 +22,14 @@ class JobJournal : SharePart {
   bool has_workers() const;
   JobTotals recent_tries() const { return stats_.recent(now_ms()).tries; }
   share::NoteJobs new_note() const;
+  bool notes_errors_of(std::string_view group) const;
 
   // Each comes before its change is staged.
   void announce(const share::Change& change);
   void count_tries(const std::string& group, const JobTotals& tries);
   void note_verdicts(const std::string& group, const share::Verdicts& verdicts, share::Ruled& ruled);
   void note_lost_locks(const std::string& group, const std::vector<share::Part>& parts,
-                       std::string_view error);
+                       std::string_view event);
   void note_asked(const std::string& group, std::string_view member = {});
   void sample_wait(const std::string& group, const ShareAnswer& answer);
 

@@ -2,6 +2,7 @@
 
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
+#include "share/spare_try.h"
 
 #include <algorithm>
 #include <utility>
@@ -89,8 +90,11 @@ void Locks::expire() {
     const std::string group = log_.leader().next_deadline()->second;
     const share::Window& window = *log_.window(group);
     const std::int64_t locked = window.acquired_records();
-    std::vector<share::Part> parts = share::expire(window, now_ms(), rules_of(settings_of(group)));
-    journal_.note_lost_locks(group, parts, "the lock ended without a verdict");
+    const share::Settings rules = rules_of(settings_of(group));
+    std::vector<share::Part> parts = share::expire(window, now_ms(), rules);
+    if (journal_.notes_errors_of(group))
+      parts = share::with_spare_tries(parts, window, host_.partition().job_notes(), rules);
+    journal_.note_lost_locks(group, parts, "the lock ended");
     give_back(group, std::move(parts));
     shard_.metrics().share.locks_expired += static_cast<std::uint64_t>(locked - window.acquired_records());
   }
@@ -119,7 +123,7 @@ void Locks::give_up(const std::string& group, const std::string& member) {
   const share::Window* window = log_.window(group);
   if (window == nullptr) return;
   std::vector<share::Part> parts = share::give_up(*window, member, rules_of(settings_of(group)));
-  journal_.note_lost_locks(group, parts, "the worker left without a verdict");
+  journal_.note_lost_locks(group, parts, "the worker left");
   give_back(group, std::move(parts));
 }
 
