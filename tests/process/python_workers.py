@@ -36,6 +36,28 @@ def only_a_last_try_after_a_crash_runs_alone(scene):
     worker.awaits("start", id="g")
 
 
+def a_last_try_after_a_crash_runs_alone_among_all_workers_of_the_process(scene):
+    other = f"{scene.queue}-other"
+    scene.create(tries=2)
+    scene.create(other)
+    scene.add("hold", crashed=None)
+    crashed = take(scene)
+    scene.add("hold", queue=other, running=None)
+    worker = scene.worker(second_queue=other, has_endless_drain=True)
+    worker.awaits("start", id="running")
+    settle(scene, "extend?lock=1s", crashed)
+    worker.logs("has its last try after a crash")
+    scene.job("crashed", state="ready", delivery_count=1)
+    same(worker.started(), ["running"])
+    scene.open("running")
+    worker.awaits("start", id="crashed", attempt=2)
+    scene.add("hold", queue=other, later=None)
+    time.sleep(1)
+    same(worker.started(), ["running", "crashed"])
+    scene.open("crashed")
+    worker.awaits("start", id="later")
+
+
 def a_last_try_after_a_crash_waits_in_the_queue_and_keeps_its_place(scene):
     scene.create(tries=2)
     scene.add("quick", crashed=None)
@@ -197,6 +219,7 @@ WAYS = {
     a_blocked_loop_keeps_locks_and_starts_nothing_after_a_stop: "threads asyncio",
     a_program_with_a_server_ends_at_sigterm: "threads asyncio",
     only_a_last_try_after_a_crash_runs_alone: "threads",
+    a_last_try_after_a_crash_runs_alone_among_all_workers_of_the_process: "threads",
     a_last_try_after_a_crash_waits_in_the_queue_and_keeps_its_place: "threads",
     a_cancelled_job_is_not_stuck: "threads",
     a_thawed_worker_starts_no_stale_job: "threads",

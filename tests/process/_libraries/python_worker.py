@@ -152,6 +152,7 @@ async def serve():
 way, plan = sys.argv[1], json.loads(sys.argv[2])
 options = plan["worker"]
 has_server = options.pop("has_server", False)
+second_queue = options.pop("second_queue", None)  # of another worker in this process
 if options.pop("has_endless_drain", False):
     suspects.DRAIN_SECONDS_FIRST = suspects.DRAIN_SECONDS_MAX = 3600
 if options.pop("has_eager_prefetch", False):  # also on a slow machine
@@ -167,6 +168,10 @@ if __name__ == "__main__":
         worker.handle(function.__name__, function, **plan["handlers"].get(function.__name__, {}))
     if "lambda" in plan["handlers"]:
         worker.handle("lambda", lambda job: quick(job))
+    if second_queue:
+        second = kontiki.Worker(kontiki.Client(plan["urls"]), [second_queue], concurrency=2, signals=False)
+        second.handle("hold", hold)
+        threading.Thread(target=second.run, daemon=True).start()
     if has_server:
         threading.Thread(target=time.sleep, args=[600]).start()
     try:

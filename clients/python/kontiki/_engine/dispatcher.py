@@ -13,6 +13,7 @@ from .journal import Journal
 from .lease import Lease
 from .loop import Loop, Pool
 from .prefetch import Prefetch
+from .process_workers import WORKERS
 from .renewer import Renewer
 from .reporter import Reporter
 from .routes import BATCH_MAX, Reply, Routes
@@ -78,10 +79,12 @@ class Dispatcher:
         self._failure: KontikiError | None = None
 
     def run(self) -> None:
+        WORKERS.add(self)
         try:
             self._runner.open()
             self._work()
         finally:
+            WORKERS.remove(self)
             for lease in self._leases:
                 abort(lease.job, lease.job.abort_reason or Aborted("The worker has ended."))
                 self._runner.interrupt(lease)
@@ -101,20 +104,30 @@ class Dispatcher:
         return self._options.concurrency + self._prefetch.room - len(self._leases) - self._reserved
 
     @property
-    def _active(self) -> int:
-        return self._reserved + sum(not lease.is_stuck for lease in self._leases)
+    def jobs_at_risk(self) -> int:
+        """Other threads read it, so new leases are added before the count that they replace falls."""
+        return self._reserved + sum(not lease.is_stuck for lease in tuple(self._leases))
+
+    @property
+    def busy_since(self) -> float:
+        leases = tuple(self._leases)
+        return min((one.started_at for one in leases if one.is_running and not one.is_stuck), default=math.inf)
+
+    @property
+    def is_draining(self) -> bool:
+        return self._suspects.is_draining
+
+    @property
+    def runs_handlers(self) -> bool:
+        return self._options.processes is None
 
     @property
     def _shares_process(self) -> bool:
-        return self._options.processes is None and self._options.concurrency > 1
-
-    @property
-    def _busy_since(self) -> float:
-        return min((one.started_at for one in self._leases if one.is_running and not one.is_stuck), default=math.inf)
+        return (self.runs_handlers and self._options.concurrency > 1) or WORKERS.can_crash_each_other
 
     @property
     def _may_refill(self) -> bool:
-        return not self._stop.has_begun and self._free >= 0 and not self._suspects.limits_takes
+        return not (self._stop.has_begun or self._free < 0 or self._suspects.limits_takes or WORKERS.is_draining)
 
     def _work(self) -> None:
         tick_at = clock()
@@ -138,7 +151,7 @@ class Dispatcher:
         if now >= tick_at:
             self._renewer.tick(self._leases, now)
             self._watch_handlers(now)
-            self._suspects.tick(self._busy_since, now)
+            self._suspects.tick(WORKERS.busy_since, now)
             for lease in self._prefetch.tick(self._options.concurrency, now):
                 self._settler.add(lease, lease.put_back)
             self._settler.tick(may_take=self._may_refill)
@@ -176,18 +189,21 @@ class Dispatcher:
             self._fail(error)
 
     def _take(self) -> None:
-        if self._suspects.limits_takes and self._active:
-            return
-        self._reserved = 1 if self._suspects.limits_takes else min(self._free, BATCH_MAX)
-        self._suspects.on_take(clock())
+        with WORKERS.deciding:
+            if WORKERS.is_draining and (not self.is_draining or WORKERS.jobs_at_risk):
+                return
+            if self._suspects.limits_takes and self.jobs_at_risk:
+                return
+            self._reserved = 1 if self._suspects.limits_takes else min(self._free, BATCH_MAX)
+            self._suspects.on_take(clock())
         self._requests.spawn(partial(self._routes.take, self._reserved), self._on_taken)
 
     def _on_taken(self, reply: Reply) -> None:
+        self._hold(reply.taken)
         self._reserved = 0
         if reply.error is None:
             self._routes.backoff.reset()
-            self._hold(reply.taken)
-            if not self._active:
+            if not self.jobs_at_risk:
                 self._suspects.on_empty_take()
         elif is_final(reply.error):
             self._fail(reply.error)
@@ -216,7 +232,8 @@ class Dispatcher:
                 return True
             step = lease.put_back
         elif self._shares_process and lease.is_last_try and lease.job.attempt > 1:
-            step = self._suspects.judge(lease, self._busy_since, now, is_alone=self._active == 1)
+            with WORKERS.deciding:
+                step = self._suspects.judge(lease, WORKERS.busy_since, now, is_alone=WORKERS.jobs_at_risk == 1)
         if isinstance(step, Verdict):
             self._settler.add(lease, step)
         elif step == "start":
@@ -244,11 +261,11 @@ class Dispatcher:
             self._leases.remove(lease)
 
     def _on_settled(self, settled: list[Lease], taken: list[Lease]) -> None:
+        self._hold(taken)
         for lease in settled:
             lease.is_settled = True
             if not lease.is_running:
                 self._leases.remove(lease)
-        self._hold(taken)
 
     def _on_lost(self, lease: Lease, error: KontikiError) -> None:
         self._watchdog.on_lost(lease, LockLost(str(error), error.status, error.code), clock())
@@ -264,7 +281,7 @@ class Dispatcher:
                                    "Restart the process. With processes=N, the worker can end such handlers."))
         # A stuck job keeps its key until a stop has nothing else to wait for.
         is_ending = self._stop.has_begun and (
-            not self._active or now >= self._stop.grace_ends_at + self._runner.abort_seconds)
+            not self.jobs_at_risk or now >= self._stop.grace_ends_at + self._runner.abort_seconds)
         for lease in stuck:
             if is_ending or not lease.has_begun:
                 self._settler.add(lease, lease.abort_verdict or GIVE_BACK)

@@ -1,7 +1,7 @@
 """Keeps a crash from costing other jobs their last tries.
 
 A suspect is a job in its last try whose previous try has ended without a verdict. It has crashed its worker, or it ran
-beside the job that did. So it runs alone. For that the worker drains: it lets its other jobs end, for a limited time.
+beside the job that did. So it runs alone. For that the process drains: it lets its other jobs end, for a limited time.
 """
 from dataclasses import dataclass, field
 from functools import partial
@@ -40,6 +40,11 @@ class Suspects:
     def limits_takes(self) -> bool:
         """If so, the worker takes one job, and only while it has none."""
         return bool(self._asking or self._single_takes)
+
+    @property
+    def is_draining(self) -> bool:
+        """If so, the other workers of the process take no job."""
+        return self._single_takes > 0
 
     def on_take(self, now: float) -> None:
         """A single take may bring a fresh job before the suspect, so each gets the whole time of a drain."""
