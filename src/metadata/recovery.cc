@@ -46,7 +46,8 @@ void Cluster::follow_era(Term term) {
   const std::int64_t used = next_producer_id_.value % kUsedProducerIdsMax;
   const std::int64_t first = static_cast<std::int64_t>(era_of(term)) * kSkippedProducerIds;
   if (used >= first) return;
-  recover({.skipped_producer_ids = first - used + place_in_era(term) * kProducerIdsPerPlace,
+  constexpr std::int64_t kIdsPerPlace = kSkippedProducerIds / std::int64_t{kSkippedTerms};
+  recover({.skipped_producer_ids = first - used + place_in_era(term) * kIdsPerPlace,
            .further_schema_ids = place_in_era(term)});
 }
 

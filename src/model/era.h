@@ -4,7 +4,6 @@
 
 #include "model/ids.h"
 
-#include <algorithm>
 #include <cstdint>
 #include <optional>
 
@@ -17,7 +16,6 @@ inline constexpr std::int64_t kSkippedOffsetMax = std::int64_t{1}
                                                   << 52;     // JavaScript counts exactly to twice this
 inline constexpr std::uint32_t kPlaces = kSkippedTerms / 2;  // the terms with which an era can begin
 inline constexpr std::int64_t kOffsetsPerPlace = 1 << 16;
-inline constexpr std::int64_t kProducerIdsPerPlace = kSkippedProducerIds / std::int64_t{kSkippedTerms};
 // Leader epochs and schema ids have 31 bits. Starts use only so many eras, and leave the rest to `kontiki recover`.
 inline constexpr std::uint64_t kErasOfStartsMax = 512;
 
@@ -38,12 +36,6 @@ constexpr std::optional<Term> term_after_copy(Term term, std::int64_t wall_ms) {
 
 constexpr std::int64_t offsets_skipped_in(Term term) {
   return kSkippedOffsets + place_in_era(term) * kOffsetsPerPlace;
-}
-
-// The place that belongs to a skip of so many offsets.
-constexpr std::int32_t place_of_skip(std::int64_t offsets) {
-  return static_cast<std::int32_t>(std::max<std::int64_t>(offsets - kSkippedOffsets, 0) / kOffsetsPerPlace %
-                                   kPlaces);
 }
 
 // The next two begin no era, and only choose the length of their skips. The same backup may be restored twice, too, and

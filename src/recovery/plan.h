@@ -2,6 +2,7 @@
 #pragma once
 
 #include "metadata/cluster.h"
+#include "metadata/levels.h"
 #include "model/era.h"
 #include "recovery/folder.h"
 #include "recovery/problem.h"
@@ -27,7 +28,8 @@ struct Forced {
   // So many offsets from `skipped_from` on get no message. Records of the copy from there on move behind them.
   std::int64_t skipped = 0;
   Offset skipped_from{0};
-  Slice state = {};  // of a transaction coordinator
+  bool is_skip_guessed = false;  // nobody knows how many offsets were lost
+  Slice state = {};              // of a transaction coordinator
 
   bool may_lose() const { return is_end_lost || !copy || !copy->lost.empty() || copy->lacks_state; }
 };
@@ -46,6 +48,7 @@ struct Plan {
   // Unless it is local or empty.
   metadata::Cluster metadata = {};
   Term metadata_term = {};
+  Term metadata_campaign_term = {};  // of this machine's survivors, if it is higher
   Configuration metadata_members = {};
   bool is_metadata_forced = false;
   bool may_lose_metadata = false;
@@ -55,6 +58,8 @@ struct Plan {
   std::set<LogId> orphans = {};  // the other logs that the metadata does not know
   std::size_t ended_transactions = 0;
 
+  // Below that level, another survivor may work out the plan with an older release.
+  bool follows_clocks() const { return metadata.level() >= metadata::kLevelOfSkippedNumbers; }
   bool needs_absent() const { return is_metadata_waiting || waiting_partitions > 0; }
   bool is_empty() const { return forced.empty() && !is_metadata_forced; }
 };

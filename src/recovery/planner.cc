@@ -1,6 +1,5 @@
 #include "recovery/planner.h"
 
-#include "metadata/levels.h"
 #include "metadata/lineage.h"
 #include "metadata/recovery.h"
 #include "metadata/seeds.h"
@@ -34,8 +33,6 @@ class Planner {
   void plan_metadata_members();
   NodeId member_of(NodeId broker) const;
   bool survives(NodeId broker) const { return std::ranges::binary_search(plan_.survivors, broker); }
-  // Below that level, another survivor may work out the plan with an older release.
-  bool has_skips_by_clock() const { return plan_.metadata.level() >= metadata::kLevelOfSkippedNumbers; }
   bool needs_force(const metadata::PartitionRef& ref) const;
   bool may_force(const metadata::PartitionRef& ref) const;
   void force(const metadata::PartitionRef& ref);
@@ -173,7 +170,8 @@ void Planner::plan_skip(const metadata::PartitionInfo& info, const Configuration
   // The copy may lack the offsets that earlier recoveries have skipped, and those that were used behind them.
   const std::uint64_t recoveries = era_of(info.term);
   const std::uint64_t missed = recoveries - std::min(recoveries, era_of(copy.last.term));
-  const std::int64_t longest = has_skips_by_clock() ? offsets_skipped_in(Term(kPlaces)) : 0;
+  forced.is_skip_guessed = true;
+  const std::int64_t longest = plan_.follows_clocks() ? offsets_skipped_in(Term(kPlaces)) : 0;
   forced.skipped = case_.skipped_offsets +
                    2 * static_cast<std::int64_t>(missed) * std::max(case_.skipped_offsets, longest);
 }
@@ -211,11 +209,6 @@ void Planner::rewrite_metadata() {
                                                 ? metadata::recovered_cluster_id(cluster_id_, plan_.id)
                                                 : cluster_id_,
                               .skipped_producer_ids = kSkippedProducerIds};
-  if (const std::int32_t place = has_skips_by_clock() ? place_of_skip(case_.skipped_offsets) : 0; place > 0) {
-    const std::int64_t used_in_era = plan_.metadata.next_producer_id().value % kSkippedProducerIds;
-    recovery.skipped_producer_ids += place * kProducerIdsPerPlace - used_in_era;
-    recovery.further_schema_ids = place;
-  }
   if (!plan_.orphans.empty()) recovery.next_log_id = *plan_.orphans.rbegin() + 1;
   for (const auto& [log_id, forced] : plan_.forced)
     recovery.kept.push_back({log_id, forced.keeper, forced.epoch, forced.term});

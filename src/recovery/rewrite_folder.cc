@@ -141,6 +141,7 @@ Outcome<void> ShardRewriter::run() {
     const Index applied = plan_.metadata.applied();
     begin_at_state(kMetadataLog, plan_.metadata_term,
                    {applied, {{{applied, plan_.metadata_members}}, plan_.metadata.snapshot()}});
+    next_.logs[kMetadataLog].state.hard.term = std::max(plan_.metadata_term, plan_.metadata_campaign_term);
   }
   dropped_.finish();
 

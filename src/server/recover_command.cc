@@ -4,6 +4,7 @@
 #include "cli/times.h"
 #include "posix/data_folder.h"
 #include "posix/posix_disk.h"
+#include "recovery/own_clock.h"
 #include "recovery/recovery.h"
 #include "recovery/rewrite_folder.h"
 #include "server/recover_output.h"
@@ -46,15 +47,10 @@ unexpected<Failure> failure_of(const recovery::Problem& problem) {
   return unexpected(Failure{kCodesOfProblems.at(static_cast<std::size_t>(problem.kind)), problem.message});
 }
 
-// A copy of the folders may have been recovered before. But survivors on several machines must agree without a clock.
-std::int64_t offsets_to_skip(const RecoverOptions& options) {
-  if (options.skipped_offsets > 0) return options.skipped_offsets;
-  if (!options.reports.empty()) return kSkippedOffsets;
-  return offsets_skipped_in(term_of_restore(cli::wall_clock_ms()));
-}
-
 cli::Outcome<recovery::Case> read_case(const RecoverOptions& options) {
-  recovery::Case given{.abandons = options.abandons, .skipped_offsets = offsets_to_skip(options)};
+  recovery::Case given{
+      .abandons = options.abandons,
+      .skipped_offsets = options.skipped_offsets > 0 ? options.skipped_offsets : kSkippedOffsets};
   for (const std::string& path : options.reports) {
     std::error_code error;
     std::ifstream file(path, std::ios::binary);
@@ -165,14 +161,29 @@ bool answers_yes(cli::Io& io) {
   return answer == "y" || answer == "Y" || answer == "yes";
 }
 
+cli::Outcome<void> follow_own_clock(env::Disk& disk, const RecoverOptions& options, recovery::Plan& plan) {
+  const std::int64_t wall_ms = cli::wall_clock_ms();
+  recovery::begin_era_by_clock(plan, wall_ms);
+  if (options.skipped_offsets > 0) return {};
+  std::vector<NodeId> own;
+  for (const std::string& dir : options.folders) {
+    const auto identity = recovery::identity_of(disk, dir);
+    if (!identity) return failure_of(identity.error());
+    own.push_back(identity->node_id);
+  }
+  recovery::lengthen_skips_by_clock(plan, own, wall_ms);
+  return {};
+}
+
 cli::Outcome<void> recover_folders(cli::Io& io, const RecoverOptions& options) {
   auto given = read_case(options);
   if (!given) return unexpected(given.error());
   const auto locks = lock_folders(options.folders);
   if (!locks) return unexpected(locks.error());
   posix::PosixDisk disk;
-  const auto prepared = recovery::prepare(disk, options.folders, std::move(*given));
+  auto prepared = recovery::prepare(disk, options.folders, std::move(*given));
   if (!prepared) return failure_of(prepared.error());
+  if (auto followed = follow_own_clock(disk, options, prepared->plan); !followed) return followed;
   const recovery::Plan& plan = prepared->plan;
   if (!options.json) fmt::print(io.out, "{}", plan_as_text(*prepared));
   std::fflush(io.out);  // a failed write ends the process at once
@@ -223,7 +234,7 @@ void add_recover_command(CLI::App& app, cli::Command& selected) {
   command
       .number(
           "--skip-offsets N", options->skipped_offsets, 1, std::int64_t{1} << 44,
-          "a partition whose end is lost skips so many offsets; more than it can have lost (default: at least 2^30)")
+          "a partition whose end is lost skips so many offsets; more than it can have lost (default: at least 2^30, and another number each time)")
       .excludes(writes);
   command
       .boolean("-y,--yes", options->is_confirmed, "carry the plan out; without it, only a terminal is asked")

@@ -181,7 +181,7 @@ class WaysBack(MirrorTest):
         self.start(survivor)
         self.check_numbers()
 
-    def recover_twice(self, *, by_report: bool, options: list[str]) -> None:
+    def recover_twice(self, *, by_report: bool) -> None:
         """The first recovery is lost too, and the operator goes back to a copy of the same folder."""
         survivor, *others = self.begin(1, 2, 3)
         self.producer("payer")
@@ -200,18 +200,17 @@ class WaysBack(MirrorTest):
         self.start(survivor)
         self.remember_numbers()
         survivor.kill()
-        time.sleep(2)  # each second skips one more schema id
+        time.sleep(5)  # each second skips one more schema id, and so does each election
         survivor.data = copy
-        survivor.options += options
         self.kontiki("recover", "--data", str(copy), *reports, "--abandon", "--yes")
         self.start(survivor)
         self.check_numbers()
 
     def test_recover_twice(self) -> None:
-        self.recover_twice(by_report=False, options=[])
+        self.recover_twice(by_report=False)
 
     def test_recover_twice_by_reports(self) -> None:
-        self.recover_twice(by_report=True, options=["--accept-old-copy", "true"])
+        self.recover_twice(by_report=True)
 
     def test_restore(self) -> None:
         self.begin(1)

@@ -1,5 +1,6 @@
 // The clock lengthens the skips of a recovery, so two recoveries of the same folder share no number.
 #include "metadata/schemas/registry.h"
+#include "recovery/own_clock.h"
 #include "recovery/planner.h"
 #include "unit/recovery/disaster.h"
 
@@ -15,9 +16,11 @@ class LongSkip : public testing::Test, protected Disaster {
     for (std::size_t node = 0; node < world.size(); ++node) world.crash(node);
     lone = case_of({0}, true);
   }
-  Plan plan_at(std::uint64_t place) {
-    lone.skipped_offsets = offsets_skipped_in(Term(place));
-    return make_plan(lone).value();
+  Plan plan_at(std::int64_t second, const std::vector<NodeId>& own) const {
+    Plan plan = make_plan(lone).value();
+    begin_era_by_clock(plan, second * 1000);
+    lengthen_skips_by_clock(plan, own, second * 1000);
+    return plan;
   }
   static std::int64_t skipped_by(const Plan& plan) {
     for (const auto& [log_id, forced] : plan.forced)
@@ -28,21 +31,24 @@ class LongSkip : public testing::Test, protected Disaster {
   Case lone;
 };
 
-TEST_F(LongSkip, ALaterRecoverySkipsMoreIds) {
-  const Plan first = plan_at(100);
-  const Plan second = plan_at(160);
-  EXPECT_EQ(skipped_by(second) - skipped_by(first), 60 * kOffsetsPerPlace);
-  EXPECT_EQ(first.metadata.next_producer_id().value, kSkippedProducerIds + 100 * kProducerIdsPerPlace);
-  EXPECT_EQ(second.metadata.next_producer_id().value, kSkippedProducerIds + 160 * kProducerIdsPerPlace);
-  EXPECT_EQ(second.metadata.registry().highest_id() - first.metadata.registry().highest_id(), 60);
+TEST_F(LongSkip, ALaterRecoverySkipsMore) {
+  const Plan first = plan_at(100, {world.node_id(0)});
+  EXPECT_EQ(skipped_by(first), offsets_skipped_in(Term(100)));
+  EXPECT_EQ(skipped_by(plan_at(100, {world.node_id(1)})), kSkippedOffsets) << "the keeper's clock counts";
+
+  const Recovery later{.the_case = lone, .plan = plan_at(160, {world.node_id(0)})};
+  ASSERT_TRUE(carry_out(world.node(0).disk(), folders, later).has_value());
+  world.start(0);
+  EXPECT_EQ(produce("t", 0, "new"), 1 + offsets_skipped_in(Term(160)));
+  const metadata::Cluster& cluster = world.broker(0).shard(0).cluster();
+  EXPECT_GT(cluster.next_producer_id().value % kSkippedProducerIds, 160 << 20);
+  EXPECT_GT(cluster.registry().highest_id() % kSkippedTerms, 160U);
 }
 
 TEST_F(LongSkip, ACopyThatHasMissedARecoveryGoesOnBehindItsLongestSkip) {
-  const Plan first = plan_at(kPlaces - 1);
+  const Plan first = plan_at(kPlaces - 1, {world.node_id(0)});
   lone.reports.front().copies.at(kMetadataLog).state = first.metadata.snapshot();
-  const Plan second = plan_at(1);
-  EXPECT_GT(skipped_by(second), skipped_by(first) + kSkippedOffsets);
-  EXPECT_EQ(second.metadata.next_producer_id().value, 2 * kSkippedProducerIds + kProducerIdsPerPlace);
+  EXPECT_GT(skipped_by(plan_at(1, {world.node_id(0)})), skipped_by(first) + kSkippedOffsets);
 }
 
 }  // namespace
