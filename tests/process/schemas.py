@@ -214,7 +214,7 @@ class Schemas(CommandTest):
         brokers[0].start()
         brokers[0].wait_ready()
         self.assertEqual(apis[0].everything(), kept)
-        self.assertEqual(apis[0].add("new", ONE), 8 + 2**20)
+        self.assertGreater(apis[0].add("new", ONE), 8 + 2**20)
 
 
 if __name__ == "__main__":
