@@ -33,7 +33,7 @@ def urgent_rows(broker: Any, what: str) -> list[Row]:
     for earlier in range(TAKES_MAX):
         job, = wait_until("a job comes", lambda: take(broker, QUEUE, "wait=1s"), FILL_SECONDS_MAX)
         if job["priority"] == "high":
-            return [Row(f"{what}: jobs that overtake it", earlier, "", at_most=0),
+            return [Row(f"{what}: jobs that overtake it", earlier, "jobs", at_most=0),
                     Row(f"{what}: until a worker has it", 1000 * (time.monotonic() - began), "ms")]
     raise AssertionError(f"{what}: {TAKES_MAX} jobs have overtaken it")
 
