@@ -42,7 +42,8 @@ WERROR ?= OFF
 
 # $(call build,<preset>,<targets>): configure and build. The lock keeps two makes out of one build directory.
 build = mkdir -p build && flock build/$(1).lock sh -c \
-  'cmake --preset $(1) --log-level=WARNING -DKONTIKI_EDITED_ALONE=$(EDITED_ALONE) -DKONTIKI_WERROR=$(WERROR) $(if $(BATCH),-DKONTIKI_BATCH=$(BATCH),-UKONTIKI_BATCH) >/dev/null \
+  'tools/before_build.sh build/$(1) "$(JOBS)" \
+  && cmake --preset $(1) --log-level=WARNING -DKONTIKI_EDITED_ALONE=$(EDITED_ALONE) -DKONTIKI_WERROR=$(WERROR) $(if $(BATCH),-DKONTIKI_BATCH=$(BATCH),-UKONTIKI_BATCH) >/dev/null \
   && cmake --build --preset $(1) -j $(JOBS) $(if $(2),--target $(2))'
 
 # $(call ctest,<preset>,<options>). Some scripts have an ONLY of their own.
@@ -81,7 +82,7 @@ help:
 	@echo 'make format FILES=...    reformat;   make clean: remove build/'
 
 run: setup-build
-	@test -x build/release/kontiki || echo 'The first build compiles for some minutes: about seven on two cores. Later starts are quick.'
+	@test -x build/release/kontiki || echo 'The first build compiles for some minutes: five to twenty on two cores. Later starts are quick.'
 	@$(call build,release,kontiki)
 	@exec build/release/kontiki server --data $(DATA) $(ARGS)
 

@@ -5,7 +5,7 @@
 # kontiki_commit(<target>): adds the definition of src/main/commit.h to the target.
 function(kontiki_commit target)
   set(file ${CMAKE_BINARY_DIR}/commit.cc)
-  add_custom_target(${target}_commit BYPRODUCTS ${file}
+  add_custom_target(${target}_commit BYPRODUCTS ${file} COMMENT "Reading the commit"
     COMMAND ${CMAKE_COMMAND} -D FILE=${file} -D SOURCE=${PROJECT_SOURCE_DIR} -P ${CMAKE_CURRENT_FUNCTION_LIST_FILE})
   target_sources(${target} PRIVATE ${file})
   add_dependencies(${target} ${target}_commit)

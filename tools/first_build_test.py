@@ -31,6 +31,23 @@ class FirstBuild(unittest.TestCase):
         for name in "memory.max", "a/memory.max", "memory/memory.limit_in_bytes":
             self.assertEqual(self.compilers(16, 64, {"a/b/memory.max": "max", name: 8 * GB}), 3, name)
 
+    def before_build(self, checkout, jobs="2", **environment):
+        return subprocess.run([ROOT / "tools/before_build.sh", "build", jobs], cwd=checkout, capture_output=True,
+                              text=True, check=False, env={"PATH": os.environ["PATH"], **environment})
+
+    def test_only_a_moved_checkout_is_configured_anew(self):
+        checkout = self.folder_with({"build/CMakeCache.txt": ""})
+        cache = checkout / "build/CMakeCache.txt"
+        for home, stays in ((checkout, True), (checkout / "build", False), (checkout / "gone", False)):
+            cache.write_text(f"CMAKE_HOME_DIRECTORY:INTERNAL={home}\n")
+            self.assertEqual((self.before_build(checkout).returncode, cache.exists()), (0, stays), home)
+
+    def test_wrong_jobs_are_refused_and_an_unused_compiler_is_named(self):
+        checkout = self.folder_with({})
+        for jobs in "0", "-1", "abc":
+            self.assertEqual(self.before_build(checkout, jobs).returncode, 2, jobs)
+        self.assertIn("CXX has no effect", self.before_build(checkout, CXX="g++-99").stderr)
+
     def set_up_on(self, release):
         folder = self.folder_with({"os-release": release, "dpkg-query": "#!/bin/sh\necho installed"})
         return subprocess.run([ROOT / "setup.sh", "build"], capture_output=True, text=True, check=False,
