@@ -11,7 +11,10 @@ void BrokerCluster::split_off_twin(std::size_t i) {
   CHECK(twin_ == nullptr);
   const Uuid folder = broker(i).node().incarnation();
   crash(i);
-  if (twin_node_ == nullptr) twin_node_ = &sim_.add_node(kTwinHost, options_.shards);
+  if (twin_node_ == nullptr) {
+    twin_node_ = &sim_.add_node(kTwinHost, options_.shards);
+    twin_node_->clock().jump_wall_ms(sim_.now_us() / 1000);  // a new node's clock shows the start of the run
+  }
   twin_node_->disk().wipe();
   put_back(twin_node_->disk(), copy_of(node(i).disk()));
   node(i).disk().wipe();
