@@ -36,7 +36,7 @@ struct RecoverOptions {
   std::vector<std::string> reports;
   std::string report_to;
   bool abandons = false;
-  std::int64_t skipped_offsets = 0;  // 0: not given
+  std::int64_t skipped_offsets = kSkippedOffsets;
   bool is_confirmed = false;
   bool json = false;
 };
@@ -48,9 +48,7 @@ unexpected<Failure> failure_of(const recovery::Problem& problem) {
 }
 
 cli::Outcome<recovery::Case> read_case(const RecoverOptions& options) {
-  recovery::Case given{
-      .abandons = options.abandons,
-      .skipped_offsets = options.skipped_offsets > 0 ? options.skipped_offsets : kSkippedOffsets};
+  recovery::Case given{.abandons = options.abandons, .skipped_offsets = options.skipped_offsets};
   for (const std::string& path : options.reports) {
     std::error_code error;
     std::ifstream file(path, std::ios::binary);
@@ -164,7 +162,6 @@ bool answers_yes(cli::Io& io) {
 cli::Outcome<void> follow_own_clock(env::Disk& disk, const RecoverOptions& options, recovery::Plan& plan) {
   const std::int64_t wall_ms = cli::wall_clock_ms();
   recovery::begin_era_by_clock(plan, wall_ms);
-  if (options.skipped_offsets > 0) return {};
   std::vector<NodeId> own;
   for (const std::string& dir : options.folders) {
     const auto identity = recovery::identity_of(disk, dir);
@@ -234,7 +231,7 @@ void add_recover_command(CLI::App& app, cli::Command& selected) {
   command
       .number(
           "--skip-offsets N", options->skipped_offsets, 1, std::int64_t{1} << 44,
-          "a partition whose end is lost skips so many offsets; more than it can have lost (default: at least 2^30, and another number each time)")
+          "a partition whose end is lost skips at least so many offsets; more than it can have lost (default 2^30)")
       .excludes(writes);
   command
       .boolean("-y,--yes", options->is_confirmed, "carry the plan out; without it, only a terminal is asked")

@@ -190,19 +190,19 @@ class WaysBack(MirrorTest):
             broker.kill()
         copy = self.home / "copy"
         subprocess.run(["cp", "-a", survivor.data, copy], check=True)
-        reports = []
+        flags = []
         if by_report:
             self.kontiki("recover", "--data", str(copy), "--write-report", f"{self.home}/report")
-            reports = ["--report", f"{self.home}/report"]
+            flags = ["--report", f"{self.home}/report", "--skip-offsets", "1000"]
         if (left := -time.time() % CLOCK_PERIOD_SECONDS) < 120:  # the second skip would be the shorter one
             time.sleep(left)
-        self.kontiki("recover", "--data", str(survivor.data), *reports, "--abandon", "--yes")
+        self.kontiki("recover", "--data", str(survivor.data), *flags, "--abandon", "--yes")
         self.start(survivor)
         self.remember_numbers()
         survivor.kill()
         time.sleep(5)  # each second skips one more schema id, and so does each election
         survivor.data = copy
-        self.kontiki("recover", "--data", str(copy), *reports, "--abandon", "--yes")
+        self.kontiki("recover", "--data", str(copy), *flags, "--abandon", "--yes")
         self.start(survivor)
         self.check_numbers()
 
