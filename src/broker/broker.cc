@@ -39,7 +39,7 @@ Problem storage_problem(const storage::Error& error) {
   return {Reason::kDataDamaged, error.message};
 }
 
-Problem listen_problem(const char* what, const env::Address& address, env::NetworkError error) {
+Problem listen_problem(const char* flag, const env::Address& address, env::NetworkError error) {
   const bool in_use = error == env::NetworkError::kAddressInUse;
   const bool is_wrong = error == env::NetworkError::kBadAddress || error == env::NetworkError::kNotLocal;
   const Reason reason = is_wrong ? Reason::kUsage : Reason::kPortInUse;
@@ -47,8 +47,8 @@ Problem listen_problem(const char* what, const env::Address& address, env::Netwo
   if (error == env::NetworkError::kNotLocal)
     advice =
         " Give a host name instead: for one that stands for another machine, it listens on all addresses.";
-  return {reason, fmt::format("Cannot listen on the {} address {}: {}.{}", what, address.text(),
-                              env::to_string(error), advice)};
+  return {reason,
+          fmt::format("Cannot listen on {} {}: {}.{}", flag, address.text(), env::to_string(error), advice)};
 }
 
 // Who this node is among the seeds, and who the others are.
@@ -138,17 +138,17 @@ Result<std::unique_ptr<Broker>, Problem> Broker::start(env::Clock& clock, env::D
   if (auto opened = broker->open(network, executors); !opened) return unexpected(opened.error());
   if (auto created = broker->create_metadata_replica(); !created) return unexpected(created.error());
   if (auto started = broker->node_->start(); !started)
-    return unexpected(listen_problem("peer", broker->options_.peer, started.error()));
+    return unexpected(listen_problem("--peer", broker->options_.peer, started.error()));
   using metadata::Listener;
   const env::Address& kafka = broker->options_.kafka;
   auto main =
       broker->listen(clients.main == nullptr ? network : *clients.main, kafka, executors, Listener::kMain);
-  if (!main) return unexpected(listen_problem("Kafka", kafka, main.error()));
+  if (!main) return unexpected(listen_problem("--kafka", kafka, main.error()));
   broker->listener_ = std::move(*main);
   if (const auto& external = broker->options_.external) {
     auto second = broker->listen(clients.external == nullptr ? network : *clients.external, *external,
                                  executors, Listener::kExternal);
-    if (!second) return unexpected(listen_problem("external", *external, second.error()));
+    if (!second) return unexpected(listen_problem("--external", *external, second.error()));
     broker->external_listener_ = std::move(*second);
   }
   broker->begin();

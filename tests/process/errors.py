@@ -33,7 +33,7 @@ class StartErrors(ProcessTest):
                 broker, other = self.make_brokers(1, 2)
                 setattr(broker, which, address)
                 broker.seeds = f"{broker.peer},{other.peer}"
-                self.expect_end(broker, PORT_IN_USE, address)
+                self.expect_end(broker, PORT_IN_USE, f"--{which} {address}")
 
     def test_a_file_in_place_of_the_data_folder(self):
         broker, = self.make_brokers(1)

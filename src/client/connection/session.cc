@@ -179,7 +179,8 @@ Failure Session::unreachable(std::string_view what, const std::string& cause,
         brokers_, trouble.text));
   if (const std::string closed = out_of_reach(known); !closed.empty()) return cannot(closed);
   return cannot(
-      fmt::format("no answer from {} ({}); check that a broker runs there, or give --brokers HOST:PORT,...",
+      fmt::format("no answer from {} ({}); check that a broker runs there and that this is its Kafka port, "
+                  "or give --brokers HOST:PORT,...",
                   brokers_, trouble.text));
 }
 
