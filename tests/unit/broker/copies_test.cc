@@ -292,21 +292,38 @@ TEST_F(CopiesTest, AGroupFollowsARewindOfItsSource) {
   EXPECT_EQ(take(), (Deliveries{{1, 1}, {2, 1}}));
 }
 
-TEST_F(CopiesTest, OnlyTheRecordsThatWaitAtTheSourceAreMoved) {
-  make("t", {{"delivery.topic", "out"}});
-  world.create_topic("out", 1, 3);
-  copy({source::batch(0, 5)});
-  kafka::CopyJobsRequest page{.topic = "t", .topic_id = id_of("t")};
-  page.waiting = {{0, 10, 20}, {2, 20, 20}, {1, 30, 20}};
-  page.scheduled_end = 3;
-  EXPECT_EQ(ask(page).error_code, ErrorCode::kNone);
-  page.waiting = {{2, 20, 20}, {4, 25, 20}};
-  page.scheduled_end = -1;
-  EXPECT_EQ(ask(page).error_code, ErrorCode::kNone);
-  run(12);
-  EXPECT_EQ(values("out"), Values());
+// A delay topic with five records. Its source has delivered record 0.
+class CopiedDelaysTest : public CopiesTest {
+ protected:
+  CopiedDelaysTest() {
+    make("t", {{"delivery.topic", "out"}});
+    world.create_topic("out", 1, 3);
+    copy({source::batch(0, 5)});
+    kafka::CopyJobsRequest page{.topic = "t", .topic_id = id_of("t")};
+    page.waiting = {{0, 10, 20}, {2, 20, 20}, {1, 30, 20}};
+    page.scheduled_end = 3;
+    EXPECT_EQ(ask(page).error_code, ErrorCode::kNone);
+    page.waiting = {{2, 20, 20}, {4, 25, 20}};
+    page.scheduled_end = -1;
+    EXPECT_EQ(ask(page).error_code, ErrorCode::kNone);
+    run(12);
+    EXPECT_EQ(values("out"), Values());
+  }
+};
+
+TEST_F(CopiedDelaysTest, AForcedPromotionMovesOnlyTheRecordsThatWaitAtTheSource) {
   promote();
   run(2);
+  EXPECT_THAT(values("out"), testing::UnorderedElementsAre("1", "2", "3", "4"));
+}
+
+// A planned promotion skips no offsets, so the leader keeps the mover that it had for the copy.
+TEST_F(CopiedDelaysTest, APlannedPromotionMovesOnlyTheRecordsThatWaitAtTheSource) {
+  for (const auto action : {kafka::MirrorsRequest::kPromote, kafka::MirrorsRequest::kFinishPromotion}) {
+    const kafka::MirrorsRequest request{.action = action, .name = "old", .attempt = 1};
+    ASSERT_EQ(world.client(0).call(request, 0).error_code, ErrorCode::kNone);
+  }
+  run(3);
   EXPECT_THAT(values("out"), testing::UnorderedElementsAre("1", "2", "3", "4"));
 }
 
