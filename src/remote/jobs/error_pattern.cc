@@ -17,6 +17,9 @@ constexpr std::size_t kRandomLettersMin = 7;
 constexpr auto kWordsBeforeCodes =
     std::to_array<std::string_view>({"status", "code", "http", "error", "errno", "exit", "signal", "returned",
                                      "response", "answered", "responded", "responded with", "replied"});
+// A count is followed by a noun, and not by one of these words.
+constexpr auto kWordsAfterCodes =
+    std::to_array<std::string_view>({" from ", " to ", " for ", " on ", " at ", " while ", " - ", ": "});
 constexpr auto kWordsBeforeLongCodes = std::to_array<std::string_view>({"error", "errno", "sqlstate"});
 constexpr std::size_t kLongCodeBytesMax = 5;
 constexpr auto kWordsOfDates = std::to_array<std::string_view>(
@@ -47,6 +50,14 @@ bool ends_with_one_of(std::string_view text, std::span<const std::string_view> w
   });
 }
 
+// As in "503 from the bank" and "404: no such user". HTTP and SMTP begin the codes of failures with 4 or 5.
+bool is_leading_failure_code(std::string_view code, std::string_view after) {
+  return (code[0] == '4' || code[0] == '5') &&
+         (after.empty() || std::ranges::any_of(kWordsAfterCodes, [after](std::string_view word) {
+            return after.starts_with(word);
+          }));
+}
+
 // As in "status 503", "[Errno 111]", "Failed: 503 Service Unavailable", "550 5.1.1", "(550, b'" and "SQLSTATE 40P01".
 bool is_status_code(std::string_view before, std::string_view word, std::string_view after) {
   if (word.size() <= kLongCodeBytesMax && (before.ends_with(' ') || before.ends_with('[')) &&
@@ -58,6 +69,7 @@ bool is_status_code(std::string_view before, std::string_view word, std::string_
   const bool precedes_text = after.size() > 2 && after[0] == ' ' &&
                              (ErrorByte::is_upper(after[1]) || (after[1] == word[0] && after[2] == '.'));
   if (word.size() == 3 && begins_text && (precedes_text || after.starts_with(", b'"))) return true;
+  if (word.size() == 3 && before.empty() && is_leading_failure_code(word, after)) return true;
   return ends_with_one_of(before.substr(0, before.find_last_not_of(" :='\"") + 1), kWordsBeforeCodes);
 }
 
