@@ -85,6 +85,14 @@ class ErrorFilters(CommandTest):
         self.assertEqual(self.ask("dlq drop dlq.q --name größe")["messages"], 10)
         self.assertEqual(self.http.post(f"{LETTERS}/redrive", {"error_like": PATTERN})["count"], 20)
 
+    def test_a_count_says_why_retrying_jobs_have_no_error(self):
+        self.start()
+        self.do("produce q", stdin='{"name": "welcom", "data": 1}\n')
+        self.assertEqual(self.attempt("queue job count q")[2], "")
+        self.http.post("/queues/q/q/give-back?wait=1h", {"receipts": [self.take()[0]["receipt"]]})
+        self.assertIn("no handler for its name", self.attempt("queue job count q --state retrying")[2])
+        self.assertIn("welcom", self.do("queue job list q --state retrying"))
+
     def test_an_action_tells_of_forgotten_errors(self):
         self.start()
         left = 9000

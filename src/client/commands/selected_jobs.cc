@@ -94,12 +94,20 @@ Outcome<void> run_job_count(Io& io, Session& session, const SelectionOptions& op
   fmt::print(io.out, "{}\n", counted->text());
   Table table({"jobs", "last error"});
   std::int64_t others = counted->tally.jobs;
+  bool lacks_errors = false;
   for (const auto& row : counted->tally.by_pattern.most_frequent(remote::kShownErrorsMax)) {
     table.add({number_text(row.count), row.text.empty() ? "(none known)" : printable(row.text)});
     others -= row.count;
+    lacks_errors |= row.text.empty();
   }
   if (others > 0) table.add({number_text(others), "(others)"});
   if (counted->tally.jobs > 0) table.print(io.out);
+  if (lacks_errors && options.selection.state == "retrying")
+    cli::print_notice(
+        io.err,
+        "kontiki: no error is known if a job was snoozed, if its worker has no handler for its name, "
+        "or if its error was not kept; `kontiki queue job list {} --state retrying` shows the jobs\n",
+        options.queue);
   return {};
 }
 
