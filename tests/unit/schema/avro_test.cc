@@ -67,13 +67,17 @@ TEST(Avro, AVerdictNamesFieldAndReason) {
 
 // B seems readable while x.A is tried as a branch. That trial fails, so B is not readable either.
 TEST(Avro, AFailedTrialLeavesNoAssumptionBehind) {
-  kAvro.expect_verdicts(
-      "{{'type':'record','name':'R','fields':[{{'name':'u','type':[{}]}},{{'name':'b','type':'x.B'}}]}}",
-      {{"{'type':'record','name':'x.A','fields':[{'name':'b','type':{'type':'record','name':'B','fields':["
-        "{'name':'a','type':['null','A']}]}}]}",
-        "{'type':'record','name':'y.A','fields':[]},{'type':'record','name':'x.A','fields':[{'name':'b','type':"
-        "{'type':'record','name':'B','fields':[{'name':'a','type':['null','A']}]}},{'name':'n','type':'int'}]}",
-        "b.a.n: "}});
+  constexpr const char* kRecord =
+      "{{'type':'record','name':'x.A','fields':[{{'name':'b','type':{{'type':'record','name':'B','fields':["
+      "{{'name':'a','type':['null','A']}}]}}}}{}]}}";
+  const std::string before = fmt::format(kRecord, "");
+  const std::string fails = fmt::format(kRecord, ",{'name':'n','type':'int'}");
+  const std::string holds = "{'type':'record','name':'y.A','fields':[]}";
+  // The failing branch is tried in its place, in the search of the union, and not at all.
+  for (const std::string& after : {fails + "," + holds, "'null'," + holds + "," + fails, holds + "," + fails})
+    kAvro.expect_verdicts(
+        "{{'type':'record','name':'R','fields':[{{'name':'u','type':[{}]}},{{'name':'b','type':'x.B'}}]}}",
+        {{before, after, "b.a.n: "}});
 }
 
 TEST(Avro, TypesThatDoubleAtEachLevelTakeLittleWork) {
