@@ -17,9 +17,9 @@ constexpr std::size_t kRandomLettersMin = 7;
 constexpr auto kWordsBeforeCodes =
     std::to_array<std::string_view>({"status", "code", "http", "error", "errno", "exit", "signal", "returned",
                                      "response", "answered", "responded", "responded with", "replied"});
-// A count is followed by a noun, and not by one of these words.
+// A count is followed by a noun, and an id by a colon or a dash.
 constexpr auto kWordsAfterCodes =
-    std::to_array<std::string_view>({" from ", " to ", " for ", " on ", " at ", " while ", " - ", ": "});
+    std::to_array<std::string_view>({" from ", " to ", " for ", " on ", " at ", " while "});
 constexpr auto kWordsBeforeLongCodes = std::to_array<std::string_view>({"error", "errno", "sqlstate"});
 constexpr std::size_t kLongCodeBytesMax = 5;
 constexpr auto kWordsOfDates = std::to_array<std::string_view>(
@@ -50,12 +50,11 @@ bool ends_with_one_of(std::string_view text, std::span<const std::string_view> w
   });
 }
 
-// As in "503 from the bank" and "404: no such user". HTTP and SMTP begin the codes of failures with 4 or 5.
+// As in "503 from the bank". HTTP and SMTP begin the codes of failures with 4 or 5.
 bool is_leading_failure_code(std::string_view code, std::string_view after) {
   return (code[0] == '4' || code[0] == '5') &&
-         (after.empty() || std::ranges::any_of(kWordsAfterCodes, [after](std::string_view word) {
-            return after.starts_with(word);
-          }));
+         std::ranges::any_of(kWordsAfterCodes,
+                             [after](std::string_view word) { return after.starts_with(word); });
 }
 
 // As in "status 503", "[Errno 111]", "Failed: 503 Service Unavailable", "550 5.1.1", "(550, b'" and "SQLSTATE 40P01".
