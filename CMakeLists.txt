@@ -47,7 +47,7 @@ kontiki_module(posix LIBS spdlog asio openssl curl uring)
 kontiki_module(cli LIBS cli11 fmt COLD *.cc)
 kontiki_module(records LIBS json)
 kontiki_module(tasks)
-kontiki_module(remote COLD *.cc
+kontiki_module(kafka_client COLD *.cc
   HOT client.cc link.cc produce/producer.cc topic_mark.cc jobs/jobs.cc jobs/jobs_by_request.cc jobs/joined_calls.cc
     jobs/lost_takes.cc jobs/queue_counts.cc jobs/receipt.cc jobs/riding_verdicts.cc jobs/settle.cc jobs/taken.cc)
 kontiki_module(relay COLD *.cc)

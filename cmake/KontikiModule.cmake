@@ -4,10 +4,10 @@
 # The graph of tools/layers.txt as kontiki_deps_<module> variables, and the module names in kontiki_modules.
 set(layers_file ${PROJECT_SOURCE_DIR}/tools/layers.txt)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${layers_file})
-file(STRINGS ${layers_file} layer_lines REGEX "^[a-z]+:")
+file(STRINGS ${layers_file} layer_lines REGEX "^[a-z_]+:")
 foreach(line IN LISTS layer_lines)
   string(REGEX REPLACE ":.*" "" module "${line}")
-  string(REGEX REPLACE "^[a-z]+: *" "" deps "${line}")
+  string(REGEX REPLACE "^[a-z_]+: *" "" deps "${line}")
   string(REGEX REPLACE " +" ";" kontiki_deps_${module} "${deps}")
   list(APPEND kontiki_modules ${module})
 endforeach()
@@ -127,7 +127,7 @@ function(kontiki_module name)
       # Not for tests: there, literals are converted all the time and nothing is lost by it.
       target_compile_options(kontiki_${name} PRIVATE -Wconversion -Wno-sign-conversion)
       # A coroutine is resumed in the middle of its loops. There GCC 12 may build a vector of two values before it has
-      # loaded them. At -O2 count_jobs() of remote/jobs/queue_counts.cc shows this, so that file is HOT: `queue list` would crash.
+      # loaded them. At -O2 count_jobs() of kafka_client/jobs/queue_counts.cc shows this, so that file is HOT: `queue list` would crash.
       if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND (name STREQUAL "tasks" OR "tasks" IN_LIST kontiki_deps_${name}))
         target_compile_options(kontiki_${name} PRIVATE -fno-tree-slp-vectorize)
       endif()

@@ -130,14 +130,14 @@ class TidyTest(TreeTest):
                      "x = a ? co_await f() : b;", "x = a ? T{} : co_await f();", "if (a && !co_await f()) g();",
                      "while (co_await f(1) || b) g();", "x = (co_await f()).empty() ? a : b;"):
             with self.subTest(line):
-                self.check("src/remote/a.cc", f"\n{line}\n", "src/remote/a.cc:2: co_await: GCC 12")
+                self.check("src/kafka_client/a.cc", f"\n{line}\n", "src/kafka_client/a.cc:2: co_await: GCC 12")
 
     def test_co_await_that_is_safe(self):
         for line in ("if (a && b) co_await f(c ? d : e);", "for (auto&& x : co_await f()) {\n}",
                      "if (co_await f()) x = a ? b : c;", "if (a || b) {\n  g({1});\n}\nco_await f(key);",
                      'co_await f("{} or {}?", a);', "Awaiter operator co_await() const { return {a}; }"):
             with self.subTest(line):
-                self.check("src/remote/a.cc", f"{line}\n")
+                self.check("src/kafka_client/a.cc", f"{line}\n")
 
     def test_threads_are_fine_in_tests(self):
         self.check("tests/unit/posix/a.cc", "std::thread t;\n")

@@ -3,8 +3,8 @@
 #include "client/connection/client.h"
 #include "client/connection/offsets.h"
 #include "driver.h"
+#include "kafka_client/settings.h"
 #include "readable.h"
-#include "remote/settings.h"
 #include "share_member.h"
 
 #include <fmt/format.h>
@@ -251,8 +251,8 @@ class KafkaDriver : public Driver {
     if (!client) fail(client.error().message);
     if (!(*client)->topic(topic)) {
       client::Session& session = (*client)->session();
-      const auto created = session.run(
-          remote::create_topic(session.client(), {topic, partitions, static_cast<std::int16_t>(replicas)}));
+      const auto created = session.run(kafka_client::create_topic(
+          session.client(), {topic, partitions, static_cast<std::int16_t>(replicas)}));
       // It may exist by now, and be on its way only: the look at its partitions decides.
       if (!created) fmt::print(stderr, "kontiki_bench: {}\n", created.error().message);
     }

@@ -75,7 +75,7 @@ class RequestProducer : public Producer {
   void init_transactions(client::Session& session) {
     const std::string id = fmt::format("kontiki-bench-{}", now_ns());
     const kafka::InitProducerIdRequest request{id, kTimeoutMs};
-    const auto kind = remote::CoordinatorOf::kTransaction;
+    const auto kind = kafka_client::CoordinatorOf::kTransaction;
     const auto answer =
         or_fail(session.run(session.client().ask_coordinator(id, request, "get a producer id", kind)));
     coordinator_ = or_fail(session.run(session.client().coordinator_of(id, kind)));

@@ -66,7 +66,7 @@ void KafkaTls::shake_hands() {
 }
 
 void KafkaTls::log_in() {
-  const remote::Credentials& login = client::client_config().login;
+  const kafka_client::Credentials& login = client::client_config().login;
   const Slice secret = Slice::copy_of('\0' + login.user + '\0' + login.password);
   auto error = ask<kafka::SaslHandshakeResponse>(kafka::SaslHandshakeRequest{"PLAIN"}, 1).error_code;
   if (error == kafka::ErrorCode::kNone)

@@ -75,7 +75,7 @@ class ShareMember : public Consumer {
   }
 
   void fetch() {
-    const auto answer = session_->run(session_->client().call(leader_, fetch_, remote::Wait(kWaitMs)));
+    const auto answer = session_->run(session_->client().call(leader_, fetch_, kafka_client::Wait(kWaitMs)));
     if (!answer) fail(answer.error().message);
     require(answer->error_code, "a fetch");
     ++fetch_.share_session_epoch;

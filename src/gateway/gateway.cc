@@ -185,7 +185,7 @@ class Gateway::Parts {
     co_await poll_until(are_sent, since_us + kLastAnswersUs);
     for (auto& [number, running] : running_)
       if (!running.is_handled && running.route != nullptr && running.route->has_events)
-        cancel(running, number, remote::stopping().error());
+        cancel(running, number, kafka_client::stopping().error());
     co_await services_.loop.pause(0);  // the last lines of these streams leave
 
     const auto is_unfinished = [&](const auto& one) { return owes_answer(one) && !one.second.is_handled; };
@@ -299,7 +299,7 @@ class Gateway::Parts {
 
   Services services_;
   const http::Serve others_;
-  remote::Takers takers_{services_.loop};
+  kafka_client::Takers takers_{services_.loop};
   Routes routes_;
   Access access_{services_, routes_};
   History history_{services_};

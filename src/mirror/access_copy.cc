@@ -1,8 +1,8 @@
 #include "mirror/access_copy.h"
 
+#include "kafka_client/access.h"
+#include "kafka_client/quotas.h"
 #include "metadata/acl_words.h"
-#include "remote/access.h"
-#include "remote/quotas.h"
 
 #include <fmt/format.h>
 
@@ -14,7 +14,7 @@
 namespace kontiki::mirror {
 namespace {
 
-using remote::AccessRule;
+using kafka_client::AccessRule;
 
 auto rule_key(const AccessRule& rule) {
   return std::tie(rule.principal, rule.resource_type, rule.resource_name, rule.resource_pattern_type,
@@ -44,12 +44,12 @@ class AccessCopy {
   }
 
   Task<> copy_rules() {
-    const remote::AccessRules theirs = co_await remote::list_rules(work_.source.client());
+    const kafka_client::AccessRules theirs = co_await kafka_client::list_rules(work_.source.client());
     if (!theirs.why_off.empty())
       list_.warns("rule", "", "The source does not check access rules, so it has none to copy.");
     if (theirs.rules.empty()) co_return;
-    const auto listing = at_home(remote::list_rules(work_.home.client()));
-    remote::AccessRules ours = co_await listing;
+    const auto listing = at_home(kafka_client::list_rules(work_.home.client()));
+    kafka_client::AccessRules ours = co_await listing;
     std::ranges::sort(ours.rules, {}, rule_key);
     std::vector<AccessRule> denying, allowing;
     constexpr std::string_view kUserPrefix = "User:";
@@ -106,9 +106,9 @@ class AccessCopy {
   }
 
   Task<> copy_quotas() {
-    const remote::ListedQuotas theirs = co_await remote::list_quotas(work_.source.client());
-    const auto listing = at_home(remote::list_quotas(work_.home.client()));
-    remote::ListedQuotas ours = co_await listing;
+    const kafka_client::ListedQuotas theirs = co_await kafka_client::list_quotas(work_.source.client());
+    const auto listing = at_home(kafka_client::list_quotas(work_.home.client()));
+    kafka_client::ListedQuotas ours = co_await listing;
     if (theirs.others > 0)
       list_.warns("quota", "",
                   fmt::format("Kontiki lacks the kind of {} of the source's quotas, which stay behind.",
@@ -133,7 +133,7 @@ class AccessCopy {
       }
     }
     if (!is_dry_run_ && !changes.empty()) {
-      const Task<> changing = at_home(remote::change_quotas(work_.home.client(), changes));
+      const Task<> changing = at_home(kafka_client::change_quotas(work_.home.client(), changes));
       co_await changing;
     }
     for (const auto& [name, sentence] : brought) list_.brings("quota", name, sentence);
@@ -152,12 +152,12 @@ class AccessCopy {
 
   // No request gives a password or its hash.
   Task<> name_users() {
-    const auto asking = remote::list_users(work_.source.client());
+    const auto asking = kafka_client::list_users(work_.source.client());
     const auto theirs = co_await attempt(asking);
     if (!theirs)
       list_.warns("user", "", "Only the users of rules and quotas are known. " + theirs.error().message);
     if (theirs)
-      for (const remote::ScramUser& one : *theirs) users_.insert(one.user);
+      for (const kafka_client::ScramUser& one : *theirs) users_.insert(one.user);
 
     for (const std::string& name : users_) {
       if (name.empty() || name == "*" || name == metadata::kAnonymousUser) continue;

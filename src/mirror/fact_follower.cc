@@ -1,7 +1,7 @@
 #include "mirror/fact_follower.h"
 
+#include "kafka_client/mirrors/queue_state.h"
 #include "mirror/work.h"
-#include "remote/mirrors/queue_state.h"
 
 #include <utility>
 #include <vector>
@@ -11,7 +11,7 @@ namespace kontiki::mirror {
 // The known pages are compared side by side, because a million ids are 300 round trips.
 Task<> FactFollower::round(Client& source, const TopicPartition& at, std::int64_t end, const Send& send) {
   constexpr std::size_t kRememberedRowsMin = 64;  // a shorter page joins the next one
-  const std::vector<std::string> kinds = remote::fact_kinds();
+  const std::vector<std::string> kinds = kafka_client::fact_kinds();
   for (const std::string& kind : kinds) {
     std::map<std::int64_t, Sent>& pages = sent_[kind];
     std::vector<kafka::ListFactsRequest> requests;
@@ -25,7 +25,7 @@ Task<> FactFollower::round(Client& source, const TopicPartition& at, std::int64_
     const std::function<Task<>(std::size_t)> follow = [&](std::size_t i) -> Task<> {
       kafka::ListFactsRequest& request = requests[i];
       while (request.from_offset < request.end_offset) {
-        const kafka::ListFactsResponse listed = co_await remote::list_facts(source, request);
+        const kafka::ListFactsResponse listed = co_await kafka_client::list_facts(source, request);
         const kafka::FactPage& page = listed.page;
         request.from_offset = page.end_offset;
         if (listed.digest == std::exchange(request.known_digest, 0)) continue;

@@ -221,7 +221,7 @@ Task<> Feed::fetch() {
   request.max_wait_ms = kFetchWaitMs;
   request.min_bytes = 1;
   request.max_bytes = fetch_bytes_max();
-  request.isolation_level = static_cast<std::int8_t>(remote::Isolation::kCommitted);
+  request.isolation_level = static_cast<std::int8_t>(kafka_client::Isolation::kCommitted);
   const std::int64_t asked_us = work_.loop.now_us();
   const auto asking = session_.uses_ids()
                           ? link_->call_in(kafka::kFetchByIdSince, request, Wait(kFetchWaitMs))

@@ -64,7 +64,7 @@ class Feed {
   Signal arrived_;
   FetchSession session_;
   FetchSize size_;
-  std::unique_ptr<remote::Link> link_;
+  std::unique_ptr<kafka_client::Link> link_;
   std::vector<Task<>> writing_;  // none of them fails
   Task<> running_;
 };

@@ -9,8 +9,8 @@
 namespace kontiki::mirror {
 namespace {
 
-bool has_committed(const remote::GroupOffsets& present, const TopicPartition& at,
-                   const remote::Committed& wanted) {
+bool has_committed(const kafka_client::GroupOffsets& present, const TopicPartition& at,
+                   const kafka_client::Committed& wanted) {
   const auto found = present.find(at);
   return found != present.end() && found->second.offset == wanted.offset &&
          found->second.metadata == wanted.metadata;
@@ -18,17 +18,17 @@ bool has_committed(const remote::GroupOffsets& present, const TopicPartition& at
 
 }  // namespace
 
-remote::GroupOffsets offsets_to_commit(const remote::GroupOffsets& wanted,
-                                       const remote::GroupOffsets& present, const Offsets& ends) {
-  remote::GroupOffsets due;
+kafka_client::GroupOffsets offsets_to_commit(const kafka_client::GroupOffsets& wanted,
+                                             const kafka_client::GroupOffsets& present, const Offsets& ends) {
+  kafka_client::GroupOffsets due;
   for (const auto& [at, one] : wanted) {
-    const remote::Committed cut{std::min(one.offset, remote::offset_in(ends, at)), one.metadata};
+    const kafka_client::Committed cut{std::min(one.offset, kafka_client::offset_in(ends, at)), one.metadata};
     if (cut.offset >= 0 && !has_committed(present, at, cut)) due[at] = cut;
   }
   return due;
 }
 
-Task<> GroupKeeper::copy_offsets(const FollowedTopics& topics, const std::vector<remote::Group>& groups,
+Task<> GroupKeeper::copy_offsets(const FollowedTopics& topics, const std::vector<kafka_client::Group>& groups,
                                  bool is_last) {
   GroupSurvey survey = co_await survey_groups(work_, topics, groups);
   remember(survey);
@@ -69,10 +69,10 @@ Task<> GroupKeeper::commit_changes(const FollowedTopics& topics, const GroupSurv
       if (!has_committed(group.present, at, one)) differing.insert(at);
   if (differing.empty()) co_return;
   const std::vector<TopicPartition> asked(differing.begin(), differing.end());
-  Offsets ends = co_await remote::known_offsets_at(home, asked, remote::kEnd);
+  Offsets ends = co_await kafka_client::known_offsets_at(home, asked, kafka_client::kEnd);
   const HistoryGuard::Doubts doubts = co_await guard_.doubts(topics, asked);
   for (const auto& [at, problem] : doubts) ends.erase(at);
-  std::vector<std::pair<std::string, remote::GroupOffsets>> due;
+  std::vector<std::pair<std::string, kafka_client::GroupOffsets>> due;
   for (const auto& [name, group] : survey.groups)
     if (auto changed = offsets_to_commit(group.wanted, group.present, ends); !changed.empty())
       due.emplace_back(name, std::move(changed));
@@ -86,9 +86,10 @@ Task<> GroupKeeper::commit_changes(const FollowedTopics& topics, const GroupSurv
 }
 
 // The leader epoch stays -1. One of the source would stop a Java consumer here.
-Task<> GroupKeeper::commit(const std::string& group, const remote::GroupOffsets& offsets, bool is_marked) {
-  const remote::Member outsider{.is_mirror = is_marked};
-  const Task<> committing = at_home(remote::commit(work_.home.client(), group, outsider, offsets));
+Task<> GroupKeeper::commit(const std::string& group, const kafka_client::GroupOffsets& offsets,
+                           bool is_marked) {
+  const kafka_client::Member outsider{.is_mirror = is_marked};
+  const Task<> committing = at_home(kafka_client::commit(work_.home.client(), group, outsider, offsets));
   Outcome<> committed = co_await attempt(committing);
   if (committed) co_return;
 
@@ -99,7 +100,7 @@ Task<> GroupKeeper::commit(const std::string& group, const remote::GroupOffsets&
 
 Task<> GroupKeeper::copy_settings(const std::set<std::string>& readers) {
   if (readers.empty() && with_offsets_.empty()) co_return;
-  const auto listing = remote::groups_with_settings(work_.source.client());
+  const auto listing = kafka_client::groups_with_settings(work_.source.client());
   auto listed = co_await attempt(listing);
   // Then the user may still read the settings of a share group by its name.
   if (!listed && listed.error().code == Code::kForbidden) listed = readers;
@@ -117,27 +118,27 @@ Task<> GroupKeeper::copy_settings(const std::set<std::string>& readers) {
 
 // After a refusal it sets them one by one.
 Task<> GroupKeeper::copy_settings_of(const std::string& group) {
-  constexpr auto kOfGroup = remote::SettingsOf::kGroup;
+  constexpr auto kOfGroup = kafka_client::SettingsOf::kGroup;
   Client& home = work_.home.client();
-  const auto asking = remote::read_settings(work_.source.client(), kOfGroup, group);
+  const auto asking = kafka_client::read_settings(work_.source.client(), kOfGroup, group);
   auto answer = co_await attempt(asking);
   if (!answer && answer.error().code == Code::kForbidden && with_offsets_.contains(group)) {
     left_out_[group] = {{"values", answer.error().message}};  // a consumer group loses no message by that
     co_return;
   }
   const auto theirs = co_await std::move(answer);
-  const auto reading = at_home(remote::read_settings(home, kOfGroup, group));
+  const auto reading = at_home(kafka_client::read_settings(home, kOfGroup, group));
   const auto ours = co_await reading;
-  const remote::SettingChanges changes =
-      changes_towards(remote::own_values_of(theirs), remote::own_values_of(ours), {});
+  const kafka_client::SettingChanges changes =
+      changes_towards(kafka_client::own_values_of(theirs), kafka_client::own_values_of(ours), {});
   if (changes.empty()) left_out_.erase(group);
   if (changes.empty()) co_return;
-  const Task<> changing_all = at_home(remote::change_settings(home, kOfGroup, group, changes));
+  const Task<> changing_all = at_home(kafka_client::change_settings(home, kOfGroup, group, changes));
   const Outcome<> changed_all = co_await attempt(changing_all);
   SettingValues refused;
   for (auto change = changes.begin(); !changed_all && change != changes.end(); ++change) {
-    const remote::SettingChanges one(change, std::next(change));
-    const Task<> changing = at_home(remote::change_settings(home, kOfGroup, group, one));
+    const kafka_client::SettingChanges one(change, std::next(change));
+    const Task<> changing = at_home(kafka_client::change_settings(home, kOfGroup, group, one));
     Outcome<> changed = co_await attempt(changing);
     if (changed) continue;
     if (changed.error().passes()) co_await unexpected(changed.error());

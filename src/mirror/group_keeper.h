@@ -14,8 +14,8 @@ namespace kontiki::mirror {
 
 // The offsets to commit, so that `present` follows `wanted`. None lies beyond the copy's end, where a consumer would reset
 // its position. Partitions without a known end are left out. Pure.
-remote::GroupOffsets offsets_to_commit(const remote::GroupOffsets& wanted,
-                                       const remote::GroupOffsets& present, const Offsets& ends);
+kafka_client::GroupOffsets offsets_to_commit(const kafka_client::GroupOffsets& wanted,
+                                             const kafka_client::GroupOffsets& present, const Offsets& ends);
 
 class GroupKeeper {
  public:
@@ -23,7 +23,8 @@ class GroupKeeper {
 
   // `groups` are those of the source. A failure of one group does not stop the others.
   // With `is_last` it fails if a group could skip messages.
-  Task<> copy_offsets(const FollowedTopics& topics, const std::vector<remote::Group>& groups, bool is_last);
+  Task<> copy_offsets(const FollowedTopics& topics, const std::vector<kafka_client::Group>& groups,
+                      bool is_last);
   // `readers`: the share groups that read the copies.
   Task<> copy_settings(const std::set<std::string>& readers);
   void report(std::vector<std::string>& notes) const;
@@ -31,7 +32,7 @@ class GroupKeeper {
  private:
   void remember(const GroupSurvey& survey);
   Task<> commit_changes(const FollowedTopics& topics, const GroupSurvey& survey);
-  Task<> commit(const std::string& group, const remote::GroupOffsets& offsets, bool is_marked);
+  Task<> commit(const std::string& group, const kafka_client::GroupOffsets& offsets, bool is_marked);
   Task<> copy_settings_of(const std::string& group);
 
   Work& work_;

@@ -11,14 +11,14 @@
 namespace kontiki::mirror {
 namespace {
 
-using GroupsOffsets = std::map<std::string, remote::GroupOffsets>;
+using GroupsOffsets = std::map<std::string, kafka_client::GroupOffsets>;
 
 // Of the groups that are no share groups. The others are noted in `survey`.
-Task<GroupsOffsets> read_committed(Client& client, const std::vector<remote::Group>& groups,
+Task<GroupsOffsets> read_committed(Client& client, const std::vector<kafka_client::Group>& groups,
                                    GroupSurvey& survey) {
   constexpr std::size_t kGroupsAtOnce = 200;
   std::map<std::int32_t, std::vector<std::vector<std::string>>> by_coordinator;
-  for (const remote::Group& group : groups) {
+  for (const kafka_client::Group& group : groups) {
     if (group.is_share()) continue;
     auto& requests = by_coordinator[group.coordinator];
     if (requests.empty() || requests.back().size() == kGroupsAtOnce) requests.emplace_back();
@@ -28,14 +28,14 @@ Task<GroupsOffsets> read_committed(Client& client, const std::vector<remote::Gro
   std::vector<std::string> missing;
   for (const auto& of_broker : by_coordinator)
     for (const std::vector<std::string>& names : of_broker.second) {
-      GroupsOffsets found = co_await remote::offsets_of_groups(client, of_broker.first, names, false);
+      GroupsOffsets found = co_await kafka_client::offsets_of_groups(client, of_broker.first, names, false);
       for (const std::string& name : names)
         if (!found.contains(name)) missing.push_back(name);
       all.merge(found);
     }
   // A coordinator has moved, or it is a Kafka that takes one group in a request.
   const std::function<Task<>(std::size_t)> ask_alone = [&](std::size_t i) -> Task<> {
-    const auto asking = remote::offsets_of_group(client, missing[i], false);
+    const auto asking = kafka_client::offsets_of_group(client, missing[i], false);
     auto offsets = co_await attempt(asking);
     if (offsets)
       all[missing[i]] = std::move(*offsets);
@@ -48,14 +48,14 @@ Task<GroupsOffsets> read_committed(Client& client, const std::vector<remote::Gro
   co_return all;
 }
 
-std::set<std::string> assigned_topics(const remote::Group& group) {
+std::set<std::string> assigned_topics(const kafka_client::Group& group) {
   std::set<std::string> names;
   for (const auto& member : group.members)
     for (const TopicPartition& at : member.partitions) names.insert(at.topic);
   return names;
 }
 
-void note_local_group(const remote::Group& local, bool marks_offsets, SurveyedGroup& into) {
+void note_local_group(const kafka_client::Group& local, bool marks_offsets, SurveyedGroup& into) {
   into.is_share_here = local.is_share();
   const bool takes_none = local.is_share() || (!marks_offsets && !local.members.empty());
   const std::set<std::string> assigned = assigned_topics(local);
@@ -121,15 +121,15 @@ void GroupSurvey::check_invariants(const FollowedTopics& topics) const {
 }
 
 Task<GroupSurvey> survey_groups(Work& work, const FollowedTopics& topics,
-                                const std::vector<remote::Group>& groups) {
+                                const std::vector<kafka_client::Group>& groups) {
   GroupSurvey survey;
   if (groups.empty()) co_return survey;
   const ViewRef view = co_await work.current_view();
   survey.marks_offsets = view->level >= metadata::kLevelOfTeamMoves;
   GroupsOffsets theirs = co_await read_committed(work.source.client(), groups, survey);
   const auto is_followed = [&topics](const std::string& name) { return topics.contains(name); };
-  for (const remote::Group& group : groups) {
-    remote::GroupOffsets& offsets = theirs[group.name];
+  for (const kafka_client::Group& group : groups) {
+    kafka_client::GroupOffsets& offsets = theirs[group.name];
     std::erase_if(offsets, [&](const auto& one) {
       return !is_followed(one.first.topic) || !topics.at(one.first.topic).follows(one.first.partition);
     });
@@ -140,15 +140,16 @@ Task<GroupSurvey> survey_groups(Work& work, const FollowedTopics& topics,
   }
 
   const std::string any;
-  const auto listing = at_home(remote::list_groups(work.home.client(), any, false));
-  std::vector<remote::Group> local = co_await listing;
-  for (const remote::Group& group : local)
+  const auto listing = at_home(kafka_client::list_groups(work.home.client(), any, false));
+  std::vector<kafka_client::Group> local = co_await listing;
+  for (const kafka_client::Group& group : local)
     if (!group.members.empty() || (group.is_share() && survey.groups.contains(group.name)))
       survey.in_use.insert(group.name);
-  std::erase_if(local, [&survey](const remote::Group& group) { return !survey.groups.contains(group.name); });
+  std::erase_if(local,
+                [&survey](const kafka_client::Group& group) { return !survey.groups.contains(group.name); });
   const auto reading = at_home(read_committed(work.home.client(), local, survey));
   GroupsOffsets ours = co_await reading;
-  for (const remote::Group& group : local) {
+  for (const kafka_client::Group& group : local) {
     SurveyedGroup& one = survey.groups.at(group.name);
     one.present = std::move(ours[group.name]);
     note_local_group(group, survey.marks_offsets, one);

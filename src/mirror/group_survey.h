@@ -12,8 +12,8 @@
 namespace kontiki::mirror {
 
 struct SurveyedGroup {
-  remote::GroupOffsets wanted = {};  // the source's, in followed partitions
-  remote::GroupOffsets present = {};
+  kafka_client::GroupOffsets wanted = {};  // the source's, in followed partitions
+  kafka_client::GroupOffsets present = {};
   std::set<std::string> held = {};  // topics whose offsets belong to the group's members here
   bool is_share_here = false;
   bool has_members_there = false;  // on these topics
@@ -31,7 +31,7 @@ struct GroupSurvey {
 
 // `groups` are those of the source. A failure of one does not fail the survey.
 Task<GroupSurvey> survey_groups(Work& work, const FollowedTopics& topics,
-                                const std::vector<remote::Group>& groups);
+                                const std::vector<kafka_client::Group>& groups);
 // Says for each group what a promotion would do. Pure.
 void judge_groups(const GroupSurvey& survey, Checklist& into);
 

@@ -40,8 +40,8 @@ Task<> HistoryGuard::compare(const FollowedTopics& topics, const std::vector<Top
                              Doubts& open) {
   Client& home = work_.home.client();
   Client& source = work_.source.client();
-  const Offsets ends = co_await remote::known_offsets_at(home, partitions, remote::kEnd);
-  const Offsets starts = co_await remote::known_offsets_at(home, partitions, remote::kBeginning);
+  const Offsets ends = co_await kafka_client::known_offsets_at(home, partitions, kafka_client::kEnd);
+  const Offsets starts = co_await kafka_client::known_offsets_at(home, partitions, kafka_client::kBeginning);
   const auto finding = at_home(home.by_leader(partitions));
   const auto ours = co_await finding;
   std::map<std::pair<std::int32_t, std::int32_t>, std::vector<Tail>> by_leaders;

@@ -61,12 +61,12 @@ View view_in(const broker::ShardContext& shard, const View::Version& version) {
 
 }  // namespace
 
-class Home::OwnDialer : public remote::Dialer {
+class Home::OwnDialer : public kafka_client::Dialer {
  public:
   explicit OwnDialer(Home& home) : home_(home) {}
 
   std::int32_t home() const override { return home_.broker_.id(); }
-  Task<std::unique_ptr<remote::Link>> dial(std::int32_t node) override {
+  Task<std::unique_ptr<kafka_client::Link>> dial(std::int32_t node) override {
     return home_.broker_.link_to(node, identity_, "kontiki-mirror", home_.links_);
   }
 

@@ -83,7 +83,7 @@ class Home {
 template <class T>
 Task<T> at_home(Task<T> asking) {
   Outcome<T> outcome = co_await attempt(asking);
-  if (!outcome && remote::is_unanswered(outcome.error()))
+  if (!outcome && kafka_client::is_unanswered(outcome.error()))
     outcome = unexpected(Problem(Code::kUnavailable, "A broker of this cluster does not answer.",
                                  ErrorCode::kRequestTimedOut));
   co_return co_await std::move(outcome);

@@ -1,9 +1,9 @@
-// The names of src/tasks, src/remote and src/kafka that a puller uses, as names of this module.
+// The names of src/tasks, src/kafka_client and src/kafka that a puller uses, as names of this module.
 #pragma once
 
 #include "kafka/messages/mirror_progress.h"
-#include "remote/groups.h"
-#include "remote/settings.h"
+#include "kafka_client/groups.h"
+#include "kafka_client/settings.h"
 #include "tasks/names.h"
 
 #include <map>
@@ -14,12 +14,12 @@ namespace kontiki::mirror {
 KONTIKI_USE_TASK_NAMES;
 
 using kafka::ErrorCode;
-using remote::Client;
-using remote::entry_for;
-using remote::Offsets;
-using remote::SettingValues;
-using remote::TopicPartition;
-using remote::Wait;
+using kafka_client::Client;
+using kafka_client::entry_for;
+using kafka_client::Offsets;
+using kafka_client::SettingValues;
+using kafka_client::TopicPartition;
+using kafka_client::Wait;
 namespace states = kafka::mirror_state;
 
 using MirrorProgress = kafka::MirrorProgressResponse::Mirror;

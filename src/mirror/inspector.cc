@@ -17,7 +17,7 @@ using kafka::InspectSourceResponse;
 
 // One broker may be down. Another cluster or a refused login is the fault of the settings.
 Task<> try_brokers(Work& work, const kafka::MetadataResponse& listing) {
-  std::vector<Task<std::unique_ptr<remote::Link>>> dialling;
+  std::vector<Task<std::unique_ptr<kafka_client::Link>>> dialling;
   for (const auto& broker : listing.brokers)
     dialling.push_back(work.source.client().take_link(broker.node_id));
   std::size_t away = 0;

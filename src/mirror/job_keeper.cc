@@ -4,6 +4,8 @@
 #include "kafka/dead_letter.h"
 #include "kafka/messages/alter_share_group_offsets.h"
 #include "kafka/messages/delete_share_group_offsets.h"
+#include "kafka_client/jobs/queues.h"
+#include "kafka_client/jobs/share_records.h"
 #include "metadata/group_configs.h"
 #include "metadata/levels.h"
 #include "metadata/queue_rules.h"
@@ -12,8 +14,6 @@
 #include "metadata/topic_configs.h"
 #include "mirror/job_pages.h"
 #include "mirror/source_ends.h"
-#include "remote/jobs/queues.h"
-#include "remote/jobs/share_records.h"
 
 #include <fmt/format.h>
 
@@ -46,7 +46,7 @@ std::string late_target_text(const std::string& target) {
 // Frees the jobs that the group has in the copies `held`, if the source has deleted it. The ties also lack a group that the
 // mirror's user may not see, so each leader must confirm that. The topics that remain in `held` need another round.
 Task<> forget_deleted_group(Work& work, HistoryGuard& guard, const FollowedTopics& topics,
-                            const remote::TiesByTopic& ties, const std::string& group,
+                            const kafka_client::TiesByTopic& ties, const std::string& group,
                             std::map<std::string, TopicId>& held) {
   std::erase_if(held,
                 [&](const auto& one) { return !ties.contains(one.first) || !topics.contains(one.first); });
@@ -60,8 +60,8 @@ Task<> forget_deleted_group(Work& work, HistoryGuard& guard, const FollowedTopic
     for (TopicPartition& at : partitions_in(name, topics.at(name))) partitions.push_back(std::move(at));
   }
   if (partitions.empty()) co_return;
-  const remote::ShareRecords all =
-      co_await remote::describe_share_records(work.source.client(), group, partitions, 0);
+  const kafka_client::ShareRecords all =
+      co_await kafka_client::describe_share_records(work.source.client(), group, partitions, 0);
   const auto is_gone = [](const auto& one) {
     return one.second.error_code == ErrorCode::kNone && one.second.start_offset < 0;
   };
@@ -84,7 +84,7 @@ Task<> forget_deleted_group(Work& work, HistoryGuard& guard, const FollowedTopic
 
 }  // namespace
 
-Task<> JobKeeper::round(const FollowedTopics& topics, const std::vector<remote::Group>& groups,
+Task<> JobKeeper::round(const FollowedTopics& topics, const std::vector<kafka_client::Group>& groups,
                         bool is_last) {
   ++round_;
   topics_ = &topics;
@@ -116,7 +116,7 @@ Task<> JobKeeper::round(const FollowedTopics& topics, const std::vector<remote::
   // A copy frees the records that all of its groups have finished, so it must know them all first.
   std::erase_if(spots, [&](const Spot& spot) {
     const auto is_missing = [&](const std::string& group) {
-      return group != remote::own_share_group(spot.at.topic, spot.topic->settings) &&
+      return group != kafka_client::own_share_group(spot.at.topic, spot.topic->settings) &&
              !holds_[group].contains(spot.at.topic);
     };
     return !found && std::ranges::any_of(ties_[spot.at.topic].readers, is_missing);
@@ -125,8 +125,9 @@ Task<> JobKeeper::round(const FollowedTopics& topics, const std::vector<remote::
   for (const Spot& spot : spots) places.insert(spot.at);
   const std::vector<TopicPartition> asked(places.begin(), places.end());
   Offsets ends;
-  if (!asked.empty()) ends = co_await remote::known_offsets_at(work_.home.client(), asked, remote::kEnd);
-  for (Spot& spot : spots) spot.copy_end = remote::offset_in(ends, spot.at);
+  if (!asked.empty())
+    ends = co_await kafka_client::known_offsets_at(work_.home.client(), asked, kafka_client::kEnd);
+  for (Spot& spot : spots) spot.copy_end = kafka_client::offset_in(ends, spot.at);
   const std::function<Task<>(std::size_t)> copy = [&](std::size_t i) {
     return copy_unless_late(spots[i], is_last);
   };
@@ -159,21 +160,21 @@ void JobKeeper::report(std::vector<std::string>& notes) const {
 
 // The coordinators know neither a group that has only settings, nor every group of a queue or a redrive.
 Task<std::vector<JobKeeper::Reader>> JobKeeper::find_readers(const FollowedTopics& topics,
-                                                             const std::vector<remote::Group>& groups,
+                                                             const std::vector<kafka_client::Group>& groups,
                                                              bool is_last) {
   std::set<std::string> free_groups;
   std::vector<Reader> readers;
   if (has_own_apis_) {
-    const auto listing = remote::groups_with_settings(work_.source.client());
+    const auto listing = kafka_client::groups_with_settings(work_.source.client());
     auto configured = co_await attempt(listing);
     if (configured || configured.error().code != Code::kForbidden)
       free_groups = co_await std::move(configured);
   }
   for (const auto& [name, ties] : ties_) free_groups.insert(ties.readers.begin(), ties.readers.end());
-  for (const remote::Group& group : groups)
+  for (const kafka_client::Group& group : groups)
     group.is_share() ? void(free_groups.insert(group.name)) : void(free_groups.erase(group.name));
   for (const auto& topic : topics) {
-    const std::string own = remote::own_share_group(topic.first, topic.second.settings);
+    const std::string own = kafka_client::own_share_group(topic.first, topic.second.settings);
     const bool is_listed = free_groups.erase(own) > 0;
     const bool is_likely = own == topic.first || has_setting(topic.second, metadata::kTakesDeadLetters);
     if (is_listed || (has_own_apis_ && (is_likely || is_last))) readers.push_back({own, &topic});
@@ -187,7 +188,7 @@ Task<> JobKeeper::find_spots(const FollowedTopics& topics, const Reader& reader,
   Client& source = work_.source.client();
   // The group of a queue that is not copied would cost a question for each partition of the mirror.
   if (reader.only == nullptr && has_own_apis_) {
-    const auto finding = remote::find_queue(source, reader.group);
+    const auto finding = kafka_client::find_queue(source, reader.group);
     const auto queue = co_await attempt(finding);
     if (queue) co_return;
   }
@@ -196,20 +197,21 @@ Task<> JobKeeper::find_spots(const FollowedTopics& topics, const Reader& reader,
   std::map<TopicPartition, Spot> begun;
   Outcome<> described;
   if (has_own_apis_) {
-    const remote::ShareRecords all =
-        co_await remote::describe_share_records(source, reader.group, partitions, 0);
+    const kafka_client::ShareRecords all =
+        co_await kafka_client::describe_share_records(source, reader.group, partitions, 0);
     for (const auto& [at, one] : all) {
       if (described)
         described =
             check(one.error_code, fmt::format("read the jobs of the group '{}' at the source", reader.group));
       if (one.error_code != ErrorCode::kNone || one.start_offset < 0) continue;
       begun[at] = {
-          .start = remote::first_unfinished(one),
-          .counts = {remote::first_unfinished(one), one.lag, one.locked, one.backing_off, one.released,
+          .start = kafka_client::first_unfinished(one),
+          .counts = {kafka_client::first_unfinished(one), one.lag, one.locked, one.backing_off, one.released,
                      one.moving_letters, one.delayed, one.end_offset, one.result_offset}};
     }
   } else {
-    const remote::GroupOffsets starts = co_await remote::offsets_of_group(source, reader.group, true);
+    const kafka_client::GroupOffsets starts =
+        co_await kafka_client::offsets_of_group(source, reader.group, true);
     for (const auto& [at, one] : starts) begun[at] = {.start = one.offset, .counts = {one.offset}};
   }
   std::map<std::string, TopicId> read;
@@ -238,11 +240,12 @@ Task<std::string> JobKeeper::letter_topic_of(const Reader& reader) {
         ? setting_of(reader.only->second, metadata::kQueueDeadLetters)
         : std::string();
   if (!has_own_apis_) co_return std::string();
-  const auto reading = remote::read_settings(work_.source.client(), remote::SettingsOf::kGroup, reader.group);
+  const auto reading =
+      kafka_client::read_settings(work_.source.client(), kafka_client::SettingsOf::kGroup, reader.group);
   auto settings = co_await attempt(reading);
   if (!settings && settings.error().code == Code::kForbidden) co_return std::string();
-  const std::vector<remote::Setting> read = co_await std::move(settings);
-  co_return remote::values_of(read)[std::string(metadata::kDeadLetterTopic)];
+  const std::vector<kafka_client::Setting> read = co_await std::move(settings);
+  co_return kafka_client::values_of(read)[std::string(metadata::kDeadLetterTopic)];
 }
 
 // This creates the group, and keeps retention from its unfinished records.
@@ -280,7 +283,7 @@ Task<> JobKeeper::copy_spot(Spot& spot) {
   if (spot.copy_end < 0) co_await check(ErrorCode::kLeaderNotAvailable, "find the end of each copy");
   if (spot.group.empty()) {
     kafka::ListDelayedRequest probe{.topic = spot.at.topic, .partition = spot.at.partition, .records_max = 0};
-    const auto page = co_await remote::next_delayed_page(work_.source.client(), probe);
+    const auto page = co_await kafka_client::next_delayed_page(work_.source.client(), probe);
     spot.counts = {page.waiting, page.unread, std::ssize(page.moving)};
   }
   Copied& copied = copied_[{spot.group, spot.topic->id, spot.at.partition}];
@@ -312,7 +315,7 @@ Task<bool> JobKeeper::copy_unfinished(Spot& spot, Copied& copied) {
                                        .topic = spot.at.topic,
                                        .partition = spot.at.partition,
                                        .from_offset = spot.start};
-  std::optional<remote::DueTimes> aside;
+  std::optional<kafka_client::DueTimes> aside;
   std::int64_t from = 0;
   for (bool has_more = true; has_more;) {
     kafka::ListUnfinishedResponse listed;
@@ -324,7 +327,7 @@ Task<bool> JobKeeper::copy_unfinished(Spot& spot, Copied& copied) {
       listed.has_jobs_aside = has_own_apis_ && metadata::is_queue(spot.topic->settings);
     }
     listed.end_offset = std::max(listed.end_offset, request.from_offset);
-    if (!aside && listed.has_jobs_aside) aside = co_await remote::list_due_times(source, spot.at);
+    if (!aside && listed.has_jobs_aside) aside = co_await kafka_client::list_due_times(source, spot.at);
     if (!aside) aside.emplace();
     std::vector<kafka::CopyJobsRequest> pages = unfinished_pages(from, listed, *aside);
     for (kafka::CopyJobsRequest& page : pages) {
@@ -351,13 +354,13 @@ Task<bool> JobKeeper::copy_unfinished(Spot& spot, Copied& copied) {
 
 Task<> JobKeeper::copy_waiting(const Spot& spot) {
   Client& source = work_.source.client();
-  const std::int64_t scheduled_at_source = co_await remote::scheduled_end_of(source, spot.at);
+  const std::int64_t scheduled_at_source = co_await kafka_client::scheduled_end_of(source, spot.at);
   const std::int64_t scheduled_end = std::min(scheduled_at_source, spot.copy_end);
   kafka::ListDelayedRequest request{
       .topic = spot.at.topic, .partition = spot.at.partition, .records_max = 1000};
   for (bool has_more = true; has_more;) {
     const kafka::ListDelayedRequest asked = request;
-    const auto listed = co_await remote::next_delayed_page(source, request);
+    const auto listed = co_await kafka_client::next_delayed_page(source, request);
     const Task<bool> sending = apply(spot, waiting_page(asked, listed, scheduled_end));
     co_await sending;
     has_more = listed.has_more;
@@ -379,10 +382,10 @@ Task<bool> JobKeeper::has_arrived(const std::string& target) {
   if (!topic &&
       (topic.error().code == Code::kNoTopic || (!is_followed && topic.error().code == Code::kForbidden)))
     co_return true;
-  const remote::TopicRef found = co_await std::move(topic);
-  const std::vector<TopicPartition> partitions = remote::partitions_of(*found);
-  Offsets ends =
-      co_await remote::offsets_at(source, partitions, remote::kEnd, remote::Isolation::kUncommitted);
+  const kafka_client::TopicRef found = co_await std::move(topic);
+  const std::vector<TopicPartition> partitions = kafka_client::partitions_of(*found);
+  Offsets ends = co_await kafka_client::offsets_at(source, partitions, kafka_client::kEnd,
+                                                   kafka_client::Isolation::kUncommitted);
   std::erase_if(ends, [](const auto& one) { return one.second == 0; });
   if (!is_followed) co_return ends.empty();
   const Task<bool> reaching = reach_soon(work_, std::move(ends));

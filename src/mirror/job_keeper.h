@@ -3,10 +3,10 @@
 #pragma once
 
 #include "kafka/messages/copy_jobs.h"
+#include "kafka_client/mirrors/copied_state.h"
+#include "kafka_client/mirrors/queue_state.h"
 #include "mirror/fact_follower.h"
 #include "mirror/history_guard.h"
-#include "remote/mirrors/copied_state.h"
-#include "remote/mirrors/queue_state.h"
 
 #include <array>
 #include <cstdint>
@@ -24,7 +24,7 @@ class JobKeeper {
 
   // `groups` are those of the source. It skips the partitions whose counts have not changed since the last round. The last
   // round before a promotion also looks for groups where they are unlikely. A failure does not stop the other partitions.
-  Task<> round(const FollowedTopics& topics, const std::vector<remote::Group>& groups, bool is_last);
+  Task<> round(const FollowedTopics& topics, const std::vector<kafka_client::Group>& groups, bool is_last);
   // The share groups that read the copies, by the last round.
   const std::set<std::string>& readers() const { return readers_; }
   void report(std::vector<std::string>& notes) const;
@@ -58,7 +58,7 @@ class JobKeeper {
   };
 
   Task<std::vector<Reader>> find_readers(const FollowedTopics& topics,
-                                         const std::vector<remote::Group>& groups, bool is_last);
+                                         const std::vector<kafka_client::Group>& groups, bool is_last);
   Task<> find_spots(const FollowedTopics& topics, const Reader& reader, std::vector<Spot>& into);
   Task<> hold_topics(const std::string& group, const std::map<std::string, TopicId>& topics);
   Task<std::string> letter_topic_of(const Reader& reader);
@@ -87,7 +87,7 @@ class JobKeeper {
   bool lists_unfinished_ = false;
   bool are_redriven_late_ = false;         // in this round
   bool copies_facts_ = false;              // both clusters have level 9
-  remote::TiesByTopic ties_;               // at the source; empty below level 9
+  kafka_client::TiesByTopic ties_;         // at the source; empty below level 9
   std::vector<std::string> late_letters_;  // sentences, of the last round
   std::uint64_t round_ = 0;
   std::set<std::string> readers_;

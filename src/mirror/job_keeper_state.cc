@@ -20,7 +20,7 @@ Task<> JobKeeper::read_ties() {
   if (!is_served) co_return;
   std::vector<std::string> names;
   for (const auto& [name, topic] : *topics_) names.push_back(name);
-  ties_ = co_await remote::describe_ties(work_.source.client(), names);
+  ties_ = co_await kafka_client::describe_ties(work_.source.client(), names);
   const Task<bool> asking = at_home(work_.home.client().has_level(metadata::kLevelOfQueueState));
   copies_facts_ = co_await asking;
 }
@@ -46,7 +46,8 @@ Task<> JobKeeper::copy_facts(const Spot& spot, Copied& copied) {
   if (!copies_facts_ || spot.group != spot.at.topic || !metadata::is_queue(spot.topic->settings)) co_return;
   // The pages of this round may have finished jobs that have arrived since it began.
   const std::vector<TopicPartition> own(1, spot.at);
-  const Task<Offsets> asking = at_home(remote::offsets_at(work_.home.client(), own, remote::kEnd));
+  const Task<Offsets> asking =
+      at_home(kafka_client::offsets_at(work_.home.client(), own, kafka_client::kEnd));
   const Offsets ends = co_await asking;
   const FactFollower::Send pass_on = [&](const kafka::FactPage& page) -> Task<> {
     co_await guard_.confirm(*topics_, own);
@@ -54,7 +55,8 @@ Task<> JobKeeper::copy_facts(const Spot& spot, Copied& copied) {
     const Task<bool> sending = send(spot, request);
     co_await sending;
   };
-  co_await copied.facts.round(work_.source.client(), spot.at, remote::offset_in(ends, spot.at), pass_on);
+  co_await copied.facts.round(work_.source.client(), spot.at, kafka_client::offset_in(ends, spot.at),
+                              pass_on);
 }
 
 // The page is read already. A redrive may send a letter to any topic. The workers of a queue finish letters all the time, so
@@ -71,8 +73,8 @@ Task<> JobKeeper::await_redriven(Spot& spot, Copied& copied, const kafka::CopyJo
     if (!is_of_redrives && finished > 0 && topics_->contains(name))
       for (TopicPartition& at : partitions_in(name, topics_->at(name))) targets.push_back(std::move(at));
   if (!targets.empty() && !(is_of_redrives && are_redriven_late_)) {
-    Offsets ends = co_await remote::offsets_at(work_.source.client(), targets, remote::kEnd,
-                                               remote::Isolation::kUncommitted);
+    Offsets ends = co_await kafka_client::offsets_at(work_.source.client(), targets, kafka_client::kEnd,
+                                                     kafka_client::Isolation::kUncommitted);
     const Task<bool> reaching = reach_soon(work_, std::move(ends));
     const bool has_all = co_await reaching;
     if (has_all) targets.clear();

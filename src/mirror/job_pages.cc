@@ -7,7 +7,7 @@ namespace kontiki::mirror {
 
 std::vector<kafka::CopyJobsRequest> unfinished_pages(std::int64_t from,
                                                      const kafka::ListUnfinishedResponse& page,
-                                                     const remote::DueTimes& aside) {
+                                                     const kafka_client::DueTimes& aside) {
   std::vector<kafka::CopyJobsRequest> pages(1);
   pages.back().from_offset = from;
   const auto add = [&pages](const kafka::UnfinishedRun& run) {
@@ -17,7 +17,7 @@ std::vector<kafka::CopyJobsRequest> unfinished_pages(std::int64_t from,
     }
     pages.back().runs.push_back(run);
   };
-  auto next = std::ranges::lower_bound(aside, from, {}, &remote::DueTimes::value_type::first);
+  auto next = std::ranges::lower_bound(aside, from, {}, &kafka_client::DueTimes::value_type::first);
   std::int64_t covered_end = from;
   const auto add_aside_below = [&](std::int64_t end) {
     for (; next != aside.end() && next->first < end; ++next) {

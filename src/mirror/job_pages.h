@@ -3,7 +3,7 @@
 
 #include "kafka/messages/copy_jobs.h"
 #include "kafka/messages/list_delayed.h"
-#include "remote/mirrors/copied_state.h"
+#include "kafka_client/mirrors/copied_state.h"
 
 #include <cstdint>
 #include <vector>
@@ -14,7 +14,7 @@ namespace kontiki::mirror {
 // they still wait. There is at least one request.
 std::vector<kafka::CopyJobsRequest> unfinished_pages(std::int64_t from,
                                                      const kafka::ListUnfinishedResponse& page,
-                                                     const remote::DueTimes& aside);
+                                                     const kafka_client::DueTimes& aside);
 
 // The page of ListDelayed that answers `asked`. Records on their way to their target still wait.
 kafka::CopyJobsRequest waiting_page(const kafka::ListDelayedRequest& asked,

@@ -4,12 +4,13 @@
 
 namespace kontiki::mirror {
 
-Task<> Keepers::copy_offsets(const FollowedTopics& topics, std::vector<remote::Group>& groups, bool is_last) {
-  if (!topics.empty()) groups = co_await remote::list_every_group(work.source.client());
+Task<> Keepers::copy_offsets(const FollowedTopics& topics, std::vector<kafka_client::Group>& groups,
+                             bool is_last) {
+  if (!topics.empty()) groups = co_await kafka_client::list_every_group(work.source.client());
   co_await of_groups.copy_offsets(topics, groups, is_last);
 }
 
-Task<> Keepers::copy_jobs(const FollowedTopics& topics, const std::vector<remote::Group>& groups,
+Task<> Keepers::copy_jobs(const FollowedTopics& topics, const std::vector<kafka_client::Group>& groups,
                           bool is_last) {
   if (topics.empty()) co_return;
   const Task<> copying = of_jobs.round(topics, groups, is_last);

@@ -15,8 +15,9 @@ struct Keepers {
   Keepers(Work& its_work, const Scope& scope) : work(its_work), of_topics(its_work, scope) {}
 
   // Fills `groups` with those of the source.
-  Task<> copy_offsets(const FollowedTopics& topics, std::vector<remote::Group>& groups, bool is_last);
-  Task<> copy_jobs(const FollowedTopics& topics, const std::vector<remote::Group>& groups, bool is_last);
+  Task<> copy_offsets(const FollowedTopics& topics, std::vector<kafka_client::Group>& groups, bool is_last);
+  Task<> copy_jobs(const FollowedTopics& topics, const std::vector<kafka_client::Group>& groups,
+                   bool is_last);
   void report(TopicsProgress& topics, std::vector<std::string>& notes) const;
 
   Work& work;

@@ -13,7 +13,7 @@ using LanePlaces = std::map<TopicPartition, std::size_t>;
 // An answer may leave a partition out.
 constexpr LaneVerdict kUnanswered{LaneVerdict::Kind::kUnknown, -1, ErrorCode::kLeaderNotAvailable};
 
-Task<> check_epochs(remote::Link& link, const std::vector<LaneTurn>& lanes,
+Task<> check_epochs(kafka_client::Link& link, const std::vector<LaneTurn>& lanes,
                     std::vector<LaneVerdict>& verdicts) {
   if (!link.version_of(kafka::ApiKey::kOffsetForLeaderEpoch)) co_return;
   LanePlaces asked;
@@ -34,7 +34,7 @@ Task<> check_epochs(remote::Link& link, const std::vector<LaneTurn>& lanes,
         verdicts[found->second] = judge_epoch(*lanes[found->second].lane, one);
 }
 
-Task<> check_ranges(remote::Link& link, const std::vector<LaneTurn>& lanes,
+Task<> check_ranges(kafka_client::Link& link, const std::vector<LaneTurn>& lanes,
                     std::vector<LaneVerdict>& verdicts) {
   LanePlaces asked;
   for (std::size_t i = 0; i < lanes.size(); ++i)
@@ -42,8 +42,8 @@ Task<> check_ranges(remote::Link& link, const std::vector<LaneTurn>& lanes,
   if (asked.empty()) co_return;
   std::vector<TopicPartition> partitions;
   for (const auto& [at, i] : asked) partitions.push_back(at);
-  const Offsets starts = co_await offsets_by_link(link, partitions, remote::kBeginning);
-  const Offsets ends = co_await offsets_by_link(link, partitions, remote::kEnd);
+  const Offsets starts = co_await offsets_by_link(link, partitions, kafka_client::kBeginning);
+  const Offsets ends = co_await offsets_by_link(link, partitions, kafka_client::kEnd);
   for (const auto& [at, i] : asked)
     verdicts[i] = starts.contains(at) && ends.contains(at)
                       ? judge_range(*lanes[i].lane, starts.at(at), ends.at(at))
@@ -51,7 +51,7 @@ Task<> check_ranges(remote::Link& link, const std::vector<LaneTurn>& lanes,
 }
 
 // A recovery at the source closes all connections, so no gap appears while a lane is on its feed.
-Task<> learn_gaps(remote::Link& link, const std::vector<LaneTurn>& lanes) {
+Task<> learn_gaps(kafka_client::Link& link, const std::vector<LaneTurn>& lanes) {
   std::vector<TopicPartition> asked;
   for (const LaneTurn& held : lanes) asked.push_back(held.lane->at);
   std::ranges::sort(asked);
@@ -77,7 +77,7 @@ LaneVerdict judge_range(const Lane& lane, std::int64_t source_start, std::int64_
   return {};
 }
 
-Task<std::vector<LaneVerdict>> check_lanes(remote::Link& link, const std::vector<LaneTurn>& lanes) {
+Task<std::vector<LaneVerdict>> check_lanes(kafka_client::Link& link, const std::vector<LaneTurn>& lanes) {
   std::vector<LaneVerdict> verdicts(lanes.size());
   co_await check_epochs(link, lanes, verdicts);
   co_await check_ranges(link, lanes, verdicts);

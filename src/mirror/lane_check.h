@@ -34,6 +34,6 @@ LaneVerdict judge_epoch(const Lane& lane, const kafka::OffsetForLeaderEpochRespo
 LaneVerdict judge_range(const Lane& lane, std::int64_t source_start, std::int64_t source_end);
 
 // One verdict for each lane. It also sets their `source_gaps`. `link` goes to their leader.
-Task<std::vector<LaneVerdict>> check_lanes(remote::Link& link, const std::vector<LaneTurn>& lanes);
+Task<std::vector<LaneVerdict>> check_lanes(kafka_client::Link& link, const std::vector<LaneTurn>& lanes);
 
 }  // namespace kontiki::mirror

@@ -78,7 +78,8 @@ Task<> find_lost_job(Home& home, std::int32_t node, Tail& tail, const JobReaders
 
 }  // namespace
 
-Task<> check_tails_and_jobs(Home& home, std::int32_t node, remote::Link& source, std::vector<Tail>& tails) {
+Task<> check_tails_and_jobs(Home& home, std::int32_t node, kafka_client::Link& source,
+                            std::vector<Tail>& tails) {
   const ViewRef view = co_await home.view();
   const Task<> comparing = check_tails(home, node, source, tails);
   Outcome<> compared = co_await attempt(comparing);

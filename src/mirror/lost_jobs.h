@@ -10,6 +10,7 @@
 namespace kontiki::mirror {
 
 // Runs check_tails(), and then looks for such jobs in the copies that agree. Their finding becomes kDiffers.
-Task<> check_tails_and_jobs(Home& home, std::int32_t node, remote::Link& source, std::vector<Tail>& tails);
+Task<> check_tails_and_jobs(Home& home, std::int32_t node, kafka_client::Link& source,
+                            std::vector<Tail>& tails);
 
 }  // namespace kontiki::mirror

@@ -3,7 +3,7 @@
 
 #include "base/result.h"
 #include "env/encryption.h"
-#include "remote/provider_login.h"
+#include "kafka_client/provider_login.h"
 #include "tasks/aside.h"
 
 #include <cstddef>
@@ -18,7 +18,7 @@ struct Options {
   std::int64_t round_us = 3'000'000;     // between two looks at the source's topics and groups
   // Without these, a mirror that needs TLS or a token fails.
   std::function<Result<env::Encrypt, std::string>(const env::TlsClientOptions&)> open_encryption = {};
-  std::function<Result<std::string, std::string>(const remote::ProviderLogin&)> ask_provider =
+  std::function<Result<std::string, std::string>(const kafka_client::ProviderLogin&)> ask_provider =
       {};  // it blocks
   tasks::RunAside run_aside = {};
 };

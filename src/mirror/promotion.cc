@@ -54,7 +54,7 @@ Task<FollowedTopics> Promotion::take_last_state() {
   topics = co_await settled_topics();
   WriterWatch writers(work_, partitions_in(topics));
   co_await writers.begin();
-  std::vector<remote::Group> groups;
+  std::vector<kafka_client::Group> groups;
   auto copy_state = [&]() -> Task<> {
     co_await reach_ends(topics);
     co_await keepers_.copy_offsets(topics, groups, true);

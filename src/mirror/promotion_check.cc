@@ -3,6 +3,7 @@
 #include "broker/admin/topic_pattern.h"
 #include "kafka/messages/describe_groups.h"
 #include "kafka/messages/list_offsets.h"
+#include "kafka_client/mirrors/copied_state.h"
 #include "metadata/levels.h"
 #include "metadata/move_targets.h"
 #include "metadata/queue_rules.h"
@@ -12,7 +13,6 @@
 #include "mirror/group_survey.h"
 #include "mirror/source_ends.h"
 #include "mirror/writer_watch.h"
-#include "remote/mirrors/copied_state.h"
 
 #include <fmt/format.h>
 
@@ -78,7 +78,7 @@ class PromotionCheck {
   void sort_uncopied(const Listed& listed, bool is_chosen) {
     const std::string& name = *listed.name;
     if (has_moved(*view_, mirror_.mirror, listed)) {
-      if (is_chosen) std::ranges::move(remote::partitions_of(listed), std::back_inserter(moved_));
+      if (is_chosen) std::ranges::move(kafka_client::partitions_of(listed), std::back_inserter(moved_));
     } else if (!is_chosen) {
       list_.warns(
           "topic", name,
@@ -128,17 +128,19 @@ class PromotionCheck {
   Task<> check_records(const Offsets& first_ends) {
     constexpr std::int64_t kRecentMs = 60'000;
     const std::vector<TopicPartition> partitions = partitions_in(topics_);
-    const auto asking = at_home(remote::offsets_at(work_.home.client(), partitions, remote::kEnd));
+    const auto asking =
+        at_home(kafka_client::offsets_at(work_.home.client(), partitions, kafka_client::kEnd));
     const Offsets copied = co_await asking;
-    const Offsets ends =
-        co_await remote::offsets_at(source_, partitions, remote::kEnd, remote::Isolation::kUncommitted);
-    const Offsets recent = co_await remote::known_offsets_at(
+    const Offsets ends = co_await kafka_client::offsets_at(source_, partitions, kafka_client::kEnd,
+                                                           kafka_client::Isolation::kUncommitted);
+    const Offsets recent = co_await kafka_client::known_offsets_at(
         source_, partitions, std::max<std::int64_t>(0, work_.loop.clock.wall_ms() - kRecentMs));
     for (const auto& [name, topic] : topics_) {
       std::int64_t has = 0, lacks = 0;
       bool is_recent = false;
       for (const TopicPartition& at : partitions_in(name, topic)) {
-        const std::int64_t here = remote::offset_in(copied, at), there = remote::offset_in(ends, at);
+        const std::int64_t here = kafka_client::offset_in(copied, at),
+                           there = kafka_client::offset_in(ends, at);
         if (here > there)
           list_.blocks(
               "topic", name,
@@ -147,7 +149,7 @@ class PromotionCheck {
                   at.partition, name, there, here));
         has += here;
         lacks += std::max<std::int64_t>(0, there - here);
-        is_recent = is_recent || remote::offset_in(recent, at) >= 0;
+        is_recent = is_recent || kafka_client::offset_in(recent, at) >= 0;
       }
       list_.brings(
           "topic", name,
@@ -175,12 +177,12 @@ class PromotionCheck {
     if (moved_.empty()) co_return;
     Offsets cuts;
     if (view_->level >= metadata::kLevelOfTeamMoves)
-      cuts = co_await remote::known_offsets_at(work_.home.client(), moved_, kafka::kPromotionTimestamp);
-    const Offsets ends = co_await remote::known_offsets_at(source_, moved_, remote::kEnd);
+      cuts = co_await kafka_client::known_offsets_at(work_.home.client(), moved_, kafka::kPromotionTimestamp);
+    const Offsets ends = co_await kafka_client::known_offsets_at(source_, moved_, kafka_client::kEnd);
     std::map<std::string, std::int64_t> left;
     std::set<std::string> unknown;
     for (const TopicPartition& at : moved_) {
-      const std::int64_t cut = remote::offset_in(cuts, at), end = remote::offset_in(ends, at);
+      const std::int64_t cut = kafka_client::offset_in(cuts, at), end = kafka_client::offset_in(ends, at);
       if (cut < 0 || end < 0)
         unknown.insert(at.topic);
       else if (end > cut)
@@ -207,7 +209,7 @@ class PromotionCheck {
 
   Task<> check_groups() {
     if (topics_.empty()) co_return;
-    const std::vector<remote::Group> groups = co_await remote::list_every_group(source_);
+    const std::vector<kafka_client::Group> groups = co_await kafka_client::list_every_group(source_);
     const GroupSurvey survey = co_await survey_groups(work_, topics_, groups);
     judge_groups(survey, list_);
     const auto is_queue = [](const auto& one) { return metadata::is_queue(one.second.settings); };
@@ -216,11 +218,11 @@ class PromotionCheck {
           "group", "",
           "No consumer group that the mirror's user may see has offsets in these topics. A group without offsets "
           "may begin at the end, and skip its backlog.");
-    const auto reads = [this](const remote::Group::Member& member) {
+    const auto reads = [this](const kafka_client::Group::Member& member) {
       return std::ranges::any_of(member.partitions,
                                  [this](const TopicPartition& at) { return topics_.contains(at.topic); });
     };
-    for (const remote::Group& group : groups)
+    for (const kafka_client::Group& group : groups)
       if (group.is_share() && std::ranges::any_of(group.members, reads))
         list_.warns(
             "group", group.name,
@@ -234,7 +236,7 @@ class PromotionCheck {
     kafka::MetadataRequest of_topic;
     of_topic.topics->emplace_back().name = probe;
     of_topic.allow_auto_topic_creation = false;
-    auto link = co_await source_.take_link(remote::kAnyBroker);
+    auto link = co_await source_.take_link(kafka_client::kAnyBroker);
     kafka::MetadataResponse topics;
     if (link->version_of(kafka::ApiKey::kMetadata).value_or(0) >= 4)
       topics = co_await link->call(of_topic);  // older ones create it

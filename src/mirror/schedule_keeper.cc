@@ -1,8 +1,8 @@
 #include "mirror/schedule_keeper.h"
 
+#include "kafka_client/jobs/schedules.h"
 #include "metadata/levels.h"
 #include "metadata/queues.h"
-#include "remote/jobs/schedules.h"
 
 #include <fmt/format.h>
 
@@ -35,10 +35,10 @@ Task<ScheduleKeeper::Survey> ScheduleKeeper::survey(const FollowedTopics& topics
   const std::string all_queues;
   const auto asking = at_home(work_.home.client().has_level(metadata::kLevelOfQueueState));
   const bool takes_schedules = co_await asking;
-  const auto listing = at_home(remote::list_schedules(work_.home.client(), all_queues));
-  const std::vector<remote::Schedule> here = co_await listing;
-  const std::vector<remote::Schedule> there =
-      co_await remote::list_schedules(work_.source.client(), all_queues);
+  const auto listing = at_home(kafka_client::list_schedules(work_.home.client(), all_queues));
+  const std::vector<kafka_client::Schedule> here = co_await listing;
+  const std::vector<kafka_client::Schedule> there =
+      co_await kafka_client::list_schedules(work_.source.client(), all_queues);
   for (const kafka::Schedule& one : here) (found.present[one.name] = one).next_ms = -1;
   for (const kafka::Schedule& one : there) {
     if (!topics.contains(one.queue)) continue;
@@ -92,7 +92,7 @@ Task<> ScheduleKeeper::follow(const FollowedTopics& topics, Survey& found, const
     const auto finding = work_.source.client().current_topic(old.queue);
     auto queue = co_await attempt(finding);
     if (!queue && queue.error().code == Code::kNoTopic) co_return;
-    const remote::TopicRef at_source = co_await std::move(queue);
+    const kafka_client::TopicRef at_source = co_await std::move(queue);
     if (at_source->topic_id != topics.at(old.queue).source_id) co_return;
     co_await change(topics, ScheduleChange::kDelete, old);
   }

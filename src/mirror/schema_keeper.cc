@@ -2,11 +2,11 @@
 
 #include "broker/broker.h"
 #include "broker/shard/shard_context.h"
+#include "kafka_client/schemas/requests.h"
 #include "metadata/levels.h"
 #include "metadata/schemas/id_checks.h"
 #include "metadata/schemas/registry.h"
 #include "mirror/companion.h"
-#include "remote/schemas/requests.h"
 
 #include <fmt/format.h>
 
@@ -63,7 +63,7 @@ class SchemaKeeper final : public Companion {
 
   Task<> check(const FollowedTopics& topics, Checklist& into) override {
     SchemasAtHome home = co_await look_at_home(topics);
-    const remote::SchemaSet wanted = co_await remote::read_registry(work_.source.client());
+    const kafka_client::SchemaSet wanted = co_await kafka_client::read_registry(work_.source.client());
     if (!wanted.is_blank() && !home.are_copied)
       into.warns(
           "schema", "",
@@ -93,10 +93,11 @@ class SchemaKeeper final : public Companion {
   }
 
   // `moves` gets a sentence for each version that the import gives to another schema.
-  Task<remote::SchemaSet> missing_of(const remote::SchemaSet& wanted, std::vector<std::string>& moves) {
-    const auto reading = at_home(remote::read_registry(work_.home.client()));
-    const remote::SchemaSet own = co_await reading;
-    auto missing = remote::missing_schemas(wanted, own, remote::SchemaImport::kOfMirror);
+  Task<kafka_client::SchemaSet> missing_of(const kafka_client::SchemaSet& wanted,
+                                           std::vector<std::string>& moves) {
+    const auto reading = at_home(kafka_client::read_registry(work_.home.client()));
+    const kafka_client::SchemaSet own = co_await reading;
+    auto missing = kafka_client::missing_schemas(wanted, own, kafka_client::SchemaImport::kOfMirror);
     if (!missing)
       missing.error().message +=
           fmt::format(" Or leave the schemas out: `kontiki mirror alter {} --schemas false`.", work_.name);
@@ -113,22 +114,22 @@ class SchemaKeeper final : public Companion {
     Client& source = work_.source.client();
     const bool is_offered = co_await source.has_level(metadata::kLevelOfSchemas);
     if (!is_offered) co_return;
-    const remote::SchemaQuery query{.of = remote::SchemaQuery::kRevision, .is_current = is_last};
-    const remote::SchemaSet now = co_await remote::read_schemas(source, query);
+    const kafka_client::SchemaQuery query{.of = kafka_client::SchemaQuery::kRevision, .is_current = is_last};
+    const kafka_client::SchemaSet now = co_await kafka_client::read_schemas(source, query);
     if (now.revision == 0 ||
         (!is_last && now.revision == revision_ && work_.loop.now_us() - read_us_ < kReadAgainUs))
       co_return;
-    const remote::SchemaSet wanted = co_await remote::read_registry(source, is_last);
+    const kafka_client::SchemaSet wanted = co_await kafka_client::read_registry(source, is_last);
     std::vector<std::string> moves;
-    remote::SchemaSet missing = co_await missing_of(wanted, moves);
+    kafka_client::SchemaSet missing = co_await missing_of(wanted, moves);
     // A source without subjects may have skipped ids. It does not make the schemas of this cluster read-only.
     if (wanted.is_blank()) missing.subjects.clear();
     const Uuid copier = wanted.is_blank() && !are_followed ? Uuid() : work_.id;
     if (!are_followed || missing.highest_id > 0 || !missing.subjects.empty() || !missing.versions.empty()) {
-      const Task<> importing = at_home(remote::import_schemas(work_.home.client(), missing, copier));
+      const Task<> importing = at_home(kafka_client::import_schemas(work_.home.client(), missing, copier));
       Outcome<> imported = co_await attempt(importing);
-      const bool follows_another =
-          !imported && copier.is_zero() && remote::has_fault(imported.error(), SchemaFault::kNotPermitted);
+      const bool follows_another = !imported && copier.is_zero() &&
+                                   kafka_client::has_fault(imported.error(), SchemaFault::kNotPermitted);
       if (!follows_another) co_await std::move(imported);
     }
     for (const std::string& move : moves)

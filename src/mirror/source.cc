@@ -19,18 +19,18 @@ constexpr const char* kReplaceSettings = "`kontiki mirror alter --from-config` r
 }  // namespace
 
 // An address that the source advertises may lead to another cluster, even to this one.
-class Source::VerifyingDialer : public remote::NetworkDialer {
+class Source::VerifyingDialer : public kafka_client::NetworkDialer {
  public:
   VerifyingDialer(Source& source, NetworkDialer::Options its_options)
       : NetworkDialer(source.home_.loop, source.home_.sources, std::move(its_options)), source_(source) {}
 
-  Task<std::unique_ptr<remote::Link>> dial(std::int32_t node) override {
+  Task<std::unique_ptr<kafka_client::Link>> dial(std::int32_t node) override {
     auto link = co_await NetworkDialer::dial(node);
     ++source_.connections_;
     const kafka::MetadataRequest no_topics;
     const auto asking = link->call(no_topics);
     auto answer = co_await attempt(asking);
-    if (!answer && node == remote::kAnyBroker) change_home();
+    if (!answer && node == kafka_client::kAnyBroker) change_home();
     const kafka::MetadataResponse response = co_await std::move(answer);
     co_await source_.check_identity(response, node);
     co_return link;
@@ -42,17 +42,17 @@ class Source::VerifyingDialer : public remote::NetworkDialer {
 
 Source::Source(Home& home, const metadata::Mirror& mirror)
     : home_(home), from_(mirror.from), cluster_id_(mirror.source_cluster_id) {
-  remote::NetworkDialer::Options options{
-      .first = remote::parse_brokers(from_), .client_id = "kontiki-mirror", .has_resting_loop = false};
+  kafka_client::NetworkDialer::Options options{
+      .first = kafka_client::parse_brokers(from_), .client_id = "kontiki-mirror", .has_resting_loop = false};
   if (const auto opened = open(mirror.secret, options); !opened) unusable_ = opened.error();
   auto dialer = std::make_unique<VerifyingDialer>(*this, std::move(options));
   dialer_ = dialer.get();
   client_.emplace(home.loop, std::move(dialer), answers_, kSourcePatienceUs);
 }
 
-Outcome<> Source::open(const std::string& secret, remote::NetworkDialer::Options& into) {
+Outcome<> Source::open(const std::string& secret, kafka_client::NetworkDialer::Options& into) {
   if (into.first.empty()) return refuse(Code::kBadRequest, "The source must be HOST:PORT,....");
-  auto access = remote::source_access_in(secret);
+  auto access = kafka_client::source_access_in(secret);
   if (!access) return unexpected(access.error());
   if ((access->tls && !home_.options.open_encryption) || (access->provider && !home_.options.ask_provider))
     return refuse(Code::kTurnedOff, "This broker has neither TLS nor tokens for mirrors.");
@@ -70,7 +70,7 @@ Outcome<> Source::open(const std::string& secret, remote::NetworkDialer::Options
 }
 
 // Connections log in again after four fifths of the time that their token has left, so the next one is there by then.
-Task<> Source::keep_token(remote::ProviderLogin provider) {
+Task<> Source::keep_token(kafka_client::ProviderLogin provider) {
   constexpr std::int64_t kRestMsMax = 86'400'000;
   std::string fresh;
   const std::function<Outcome<>()> ask = [&fresh, &provider, this]() -> Outcome<> {
@@ -104,7 +104,7 @@ Task<kafka::MetadataResponse> Source::survey(kafka::MetadataRequest request, std
   request.allow_auto_topic_creation = false;
   cluster_id_ = std::move(cluster_id);
   auto response = co_await client_->ask_metadata(request);
-  Outcome<> identity = check_identity(response, remote::kAnyBroker);
+  Outcome<> identity = check_identity(response, kafka_client::kAnyBroker);
   if (!identity) client_->close_idle_links();
   co_await std::move(identity);
   co_return response;
@@ -115,7 +115,7 @@ Outcome<> Source::check_identity(const kafka::MetadataResponse& response, std::i
   if (found.empty()) return check(ErrorCode::kLeaderNotAvailable, "use a source that tells no cluster id");
   if (cluster_id_.empty()) cluster_id_ = found;
   if (found == cluster_id_ || metadata::is_recovered_from(found, cluster_id_)) return {};
-  if (node == remote::kAnyBroker) dialer_->change_home();
+  if (node == kafka_client::kAnyBroker) dialer_->change_home();
   std::string text = fmt::format(
       "The cluster at {} has the id {}, but the copies come from {}. Start that cluster, "
       "or give its address with `kontiki mirror alter --from`.",
@@ -134,10 +134,10 @@ Trouble Source::trouble_of(const Problem& problem) const {
   if (problem.code == Code::kNotLoggedIn) return {states::kLoginRefused, problem.message};
   if (problem.code == Code::kForbidden)
     return {states::kDenied, problem.message + " Give the mirror's user this right at the source."};
-  if (!remote::is_unanswered(problem)) return {states::kFailing, problem.message};
-  using enum remote::Trouble::Kind;
-  remote::Trouble cause =
-      dialer_->trouble().value_or(remote::Trouble{kCloses, "Connection closed, or timed out"});
+  if (!kafka_client::is_unanswered(problem)) return {states::kFailing, problem.message};
+  using enum kafka_client::Trouble::Kind;
+  kafka_client::Trouble cause =
+      dialer_->trouble().value_or(kafka_client::Trouble{kCloses, "Connection closed, or timed out"});
   const bool is_of_this_problem = cause.text == problem.message;
   if (cause.text.ends_with('.')) cause.text.pop_back();
   if (is_of_this_problem && (cause.kind == kLogin || cause.kind == kHandshake))

@@ -1,10 +1,10 @@
 // Source: the cluster from which a mirror copies, with its TLS and its login. Owned by a Work.
 #pragma once
 
+#include "kafka_client/mirrors/source_access.h"
+#include "kafka_client/network_dialer.h"
 #include "mirror/home.h"
 #include "mirror/trouble.h"
-#include "remote/mirrors/source_access.h"
-#include "remote/network_dialer.h"
 
 #include <cstdint>
 #include <optional>
@@ -31,8 +31,8 @@ class Source {
  private:
   class VerifyingDialer;
   Outcome<> check_identity(const kafka::MetadataResponse& response, std::int32_t node);
-  Outcome<> open(const std::string& secret, remote::NetworkDialer::Options& into);
-  Task<> keep_token(remote::ProviderLogin provider);
+  Outcome<> open(const std::string& secret, kafka_client::NetworkDialer::Options& into);
+  Task<> keep_token(kafka_client::ProviderLogin provider);
 
   Home& home_;
   const std::string from_;
@@ -42,8 +42,8 @@ class Source {
   std::string token_;
   bool awaits_token_ = false;
   Signal token_came_{home_.loop};
-  Budget answers_{home_.loop, 0};            // a Feed counts its own
-  remote::NetworkDialer* dialer_ = nullptr;  // the client owns it
+  Budget answers_{home_.loop, 0};                  // a Feed counts its own
+  kafka_client::NetworkDialer* dialer_ = nullptr;  // the client owns it
   std::optional<Client> client_;
   std::int64_t swept_us_ = 0;
   Task<> renewing_;

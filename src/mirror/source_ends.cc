@@ -21,7 +21,8 @@ std::vector<TopicPartition> keys_of(const Offsets& offsets) {
 
 // Removes the partitions whose offset has reached the wanted one.
 void drop_reached(Offsets& wanted, const Offsets& now) {
-  std::erase_if(wanted, [&now](const auto& one) { return remote::offset_in(now, one.first) >= one.second; });
+  std::erase_if(wanted,
+                [&now](const auto& one) { return kafka_client::offset_in(now, one.first) >= one.second; });
 }
 
 // Returns the partitions that are still behind when none has moved for `patience_us`, or at `until_us`.
@@ -31,7 +32,7 @@ Task<Offsets> await_copies(Work& work, Offsets behind, std::int64_t time_ms, std
   for (std::int64_t moved_us = work.loop.now_us(); !behind.empty();) {
     const std::int64_t asked_us = work.loop.now_us();
     const std::vector<TopicPartition> asked = keys_of(behind);
-    const Offsets now = co_await remote::known_offsets_at(work.home.client(), asked, time_ms);
+    const Offsets now = co_await kafka_client::known_offsets_at(work.home.client(), asked, time_ms);
     for (const auto& [at, offset] : now)
       if (std::exchange(reached[at], offset) < offset) moved_us = asked_us;
     drop_reached(behind, now);
@@ -46,7 +47,8 @@ Task<Offsets> await_copies(Work& work, Offsets behind, std::int64_t time_ms, std
 Task<> await_decisions(Work& work, Offsets open) {
   for (const std::int64_t since_us = work.loop.now_us(); !open.empty();) {
     const std::vector<TopicPartition> asked = keys_of(open);
-    const Offsets decided = co_await remote::offsets_at(work.source.client(), asked, remote::kEnd);
+    const Offsets decided =
+        co_await kafka_client::offsets_at(work.source.client(), asked, kafka_client::kEnd);
     drop_reached(open, decided);
     if (open.empty()) break;
     if (work.loop.now_us() - since_us >= kMarkersUs)
@@ -63,7 +65,7 @@ Task<bool> reach_soon(Work& work, Offsets ends) {
   constexpr std::int64_t kRestingUs = 2 * kSecondUs;
   constexpr std::int64_t kMovingUs = 10 * kSecondUs;
   const Task<Offsets> copying =
-      await_copies(work, std::move(ends), remote::kEnd, kRestingUs, work.loop.now_us() + kMovingUs);
+      await_copies(work, std::move(ends), kafka_client::kEnd, kRestingUs, work.loop.now_us() + kMovingUs);
   const Offsets behind = co_await copying;
   co_return behind.empty();
 }
@@ -72,12 +74,13 @@ Task<> reach_source_ends(Work& work, const FollowedTopics& topics) {
   const std::vector<TopicPartition> partitions = partitions_in(topics);
   if (partitions.empty()) co_return;
   Client& source = work.source.client();
-  const Offsets had = co_await remote::known_offsets_at(work.home.client(), partitions, remote::kEnd);
-  const Offsets starts = co_await remote::offsets_at(source, partitions, remote::kBeginning);
-  const Offsets ends =
-      co_await remote::offsets_at(source, partitions, remote::kEnd, remote::Isolation::kUncommitted);
+  const Offsets had =
+      co_await kafka_client::known_offsets_at(work.home.client(), partitions, kafka_client::kEnd);
+  const Offsets starts = co_await kafka_client::offsets_at(source, partitions, kafka_client::kBeginning);
+  const Offsets ends = co_await kafka_client::offsets_at(source, partitions, kafka_client::kEnd,
+                                                         kafka_client::Isolation::kUncommitted);
   for (const auto& one : ends)
-    if (remote::offset_in(had, one.first) > one.second)
+    if (kafka_client::offset_in(had, one.first) > one.second)
       co_await refuse(
           Code::kConflict,
           fmt::format("Partition {} of the topic '{}' ends at offset {} at the source, and at {} in the "
@@ -85,7 +88,7 @@ Task<> reach_source_ends(Work& work, const FollowedTopics& topics) {
                       one.first.partition, one.first.topic, one.second, had.at(one.first)));
   const Task<> deciding = await_decisions(work, ends);
   co_await deciding;
-  const Task<Offsets> copying = await_copies(work, ends, remote::kEnd, kStallUs);
+  const Task<Offsets> copying = await_copies(work, ends, kafka_client::kEnd, kStallUs);
   const Offsets behind = co_await copying;
   if (!behind.empty())
     co_await refuse(
@@ -95,7 +98,7 @@ Task<> reach_source_ends(Work& work, const FollowedTopics& topics) {
                     behind.begin()->first.partition, behind.begin()->first.topic, behind.begin()->second,
                     kStallUs / kSecondUs));
   // A start that stays behind only keeps more records.
-  const Task<Offsets> trimming = await_copies(work, starts, remote::kBeginning, kStartsUs);
+  const Task<Offsets> trimming = await_copies(work, starts, kafka_client::kBeginning, kStartsUs);
   co_await trimming;
 }
 

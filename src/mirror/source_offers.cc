@@ -7,7 +7,7 @@
 namespace kontiki::mirror {
 namespace {
 
-Outcome<SourceOffers> offers_on(const remote::Link& link) {
+Outcome<SourceOffers> offers_on(const kafka_client::Link& link) {
   using kafka::ApiKey;
   const auto lacks = [](ApiKey key, const char* result) {
     return fmt::format("The source does not offer the request {} as Kafka 0.11 has it, so {}.",

@@ -57,17 +57,17 @@ Task<> Steward::follow_groups() {
   for (std::shared_ptr<const FollowedTopics> topics;;) {
     while (topics_ == nullptr || topics_ == topics) co_await surveyed_.wait();
     topics = topics_;
-    std::vector<remote::Group> groups;
+    std::vector<kafka_client::Group> groups;
     const Task<> copying = keepers_.copy_offsets(*topics, groups, false);
     const Outcome<> copied = co_await attempt(copying);
     note(of_groups_, "the offsets of groups", copied);
-    groups_ = std::make_shared<const std::vector<remote::Group>>(std::move(groups));
+    groups_ = std::make_shared<const std::vector<kafka_client::Group>>(std::move(groups));
     surveyed_.notify();
   }
 }
 
 Task<> Steward::follow_jobs() {
-  for (std::shared_ptr<const std::vector<remote::Group>> groups;;) {
+  for (std::shared_ptr<const std::vector<kafka_client::Group>> groups;;) {
     while (topics_ == nullptr || groups_ == groups) co_await surveyed_.wait();
     groups = groups_;
     const auto topics = topics_;

@@ -31,8 +31,8 @@ class Steward {
   Keepers keepers_;
   std::optional<Promotion> promotion_;
 
-  std::shared_ptr<const FollowedTopics> topics_;              // null unless the last round has succeeded
-  std::shared_ptr<const std::vector<remote::Group>> groups_;  // likewise
+  std::shared_ptr<const FollowedTopics> topics_;  // null unless the last round has succeeded
+  std::shared_ptr<const std::vector<kafka_client::Group>> groups_;  // likewise
   Signal surveyed_{work_.loop};
   std::int64_t contact_us_ = -1;
   Setback of_topics_;

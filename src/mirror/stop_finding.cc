@@ -1,6 +1,6 @@
 #include "mirror/stop_finding.h"
 
-#include "remote/mirrors/mirrors.h"
+#include "kafka_client/mirrors/mirrors.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -16,7 +16,7 @@ std::vector<Finding> stop_findings(NodeId broker, const std::vector<MirrorProgre
     for (const auto& topic : mirror.topics) causes.insert(topic.state);
     // A topic that the source has deleted leaves nothing to copy.
     std::erase_if(causes, [](const std::string& state) {
-      return state.empty() || state == states::kDeleted || !remote::is_mirror_trouble(state);
+      return state.empty() || state == states::kDeleted || !kafka_client::is_mirror_trouble(state);
     });
     if (!causes.empty())
       stopped.push_back(fmt::format("the mirror {} ({})", mirror.name, fmt::join(causes, ", ")));

@@ -93,7 +93,7 @@ void fail_probe(const Probe& probe, ErrorCode error, std::string_view where) {
 
 // Fetches until each probe has had its answer. A broker leaves out batches that do not fit, but never the first one of an
 // answer. So a partition without records counts only if the whole answer is empty.
-Task<> run_probes(remote::Link& link, bool uses_ids, Probes probes,
+Task<> run_probes(kafka_client::Link& link, bool uses_ids, Probes probes,
                   const std::function<void(const Probe&, const ProbeAnswer&, Bytes)>& take) {
   while (!probes.empty()) {
     kafka::FetchRequest request;
@@ -162,7 +162,7 @@ Task<> find_last_records(Home& home, std::int32_t node, Probes wanted, Probes& f
   home.client().give_back(std::move(link));
 }
 
-Task<> compare_last_records(remote::Link& source, Probes probes) {
+Task<> compare_last_records(kafka_client::Link& source, Probes probes) {
   // By its name, a topic that is made anew would look like one that is cut back.
   const bool uses_ids =
       source.serves(kafka::ApiKey::kFetch, kafka::kFetchByIdSince) &&
@@ -185,9 +185,9 @@ Task<> compare_last_records(remote::Link& source, Probes probes) {
   if (outside.empty()) co_return;
   std::vector<TopicPartition> asked;
   for (const auto& [at, probe] : outside) asked.push_back(at);
-  const Offsets starts = co_await offsets_by_link(source, asked, remote::kBeginning);
+  const Offsets starts = co_await offsets_by_link(source, asked, kafka_client::kBeginning);
   for (const auto& [at, probe] : outside) {
-    if (remote::offset_in(starts, at) > probe.offset)
+    if (kafka_client::offset_in(starts, at) > probe.offset)
       probe.tail->finding = Tail::Finding::kAgrees;
     else
       probe.tail->is_beyond_source = starts.contains(at);
@@ -196,7 +196,7 @@ Task<> compare_last_records(remote::Link& source, Probes probes) {
 
 using ListedOffsets = std::map<TopicPartition, kafka::ListOffsetsResponse::Partition>;
 
-Task<ListedOffsets> list_by_link(remote::Link& link, const std::vector<TopicPartition>& asked,
+Task<ListedOffsets> list_by_link(kafka_client::Link& link, const std::vector<TopicPartition>& asked,
                                  std::int64_t time_ms, bool with_gaps) {
   kafka::ListOffsetsRequest request;
   for (const TopicPartition& at : asked)
@@ -214,7 +214,7 @@ Task<ListedOffsets> list_by_link(remote::Link& link, const std::vector<TopicPart
 
 }  // namespace
 
-Task<Offsets> offsets_by_link(remote::Link& link, const std::vector<TopicPartition>& asked,
+Task<Offsets> offsets_by_link(kafka_client::Link& link, const std::vector<TopicPartition>& asked,
                               std::int64_t time_ms) {
   const ListedOffsets listed = co_await list_by_link(link, asked, time_ms, false);
   Offsets found;
@@ -222,11 +222,11 @@ Task<Offsets> offsets_by_link(remote::Link& link, const std::vector<TopicPartiti
   co_return found;
 }
 
-Task<std::map<TopicPartition, OffsetGaps>> gaps_by_link(remote::Link& link,
+Task<std::map<TopicPartition, OffsetGaps>> gaps_by_link(kafka_client::Link& link,
                                                         const std::vector<TopicPartition>& asked) {
-  const ListedOffsets listed = co_await list_by_link(link, asked, remote::kEnd, true);
+  const ListedOffsets listed = co_await list_by_link(link, asked, kafka_client::kEnd, true);
   std::map<TopicPartition, OffsetGaps> found;
-  for (const auto& [at, one] : listed) found[at] = remote::gaps_in(one);
+  for (const auto& [at, one] : listed) found[at] = kafka_client::gaps_in(one);
   co_return found;
 }
 
@@ -251,7 +251,7 @@ Task<bool> has_record_in(Home& home, std::int32_t node, Tail& tail, OffsetGap of
   co_return is_found;
 }
 
-Task<> check_tails(Home& home, std::int32_t node, remote::Link& source, std::vector<Tail>& tails) {
+Task<> check_tails(Home& home, std::int32_t node, kafka_client::Link& source, std::vector<Tail>& tails) {
   Probes wanted;
   for (Tail& tail : tails) {
     if (tail.end > tail.start)

@@ -35,14 +35,14 @@ struct Tail {
 
 // Sets the findings. The broker `node` of this cluster leads the copies, and `source` goes to their leader at the source. It
 // fails only if that link does.
-Task<> check_tails(Home& home, std::int32_t node, remote::Link& source, std::vector<Tail>& tails);
+Task<> check_tails(Home& home, std::int32_t node, kafka_client::Link& source, std::vector<Tail>& tails);
 
 // It leaves out the partitions for which the leader has no offset.
-Task<Offsets> offsets_by_link(remote::Link& link, const std::vector<TopicPartition>& asked,
+Task<Offsets> offsets_by_link(kafka_client::Link& link, const std::vector<TopicPartition>& asked,
                               std::int64_t time_ms);
 
 // The same for the offsets that a partition has lost or skipped.
-Task<std::map<TopicPartition, OffsetGaps>> gaps_by_link(remote::Link& link,
+Task<std::map<TopicPartition, OffsetGaps>> gaps_by_link(kafka_client::Link& link,
                                                         const std::vector<TopicPartition>& asked);
 
 // Whether the copy has a record in `offsets`. Its leader is the broker `node`.

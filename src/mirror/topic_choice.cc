@@ -1,7 +1,7 @@
 #include "mirror/topic_choice.h"
 
 #include "broker/admin/topic_pattern.h"
-#include "remote/mirrors/copied_state.h"
+#include "kafka_client/mirrors/copied_state.h"
 
 #include <fmt/format.h>
 
@@ -20,7 +20,7 @@ bool Scope::has(const std::string& topic) const {
 }
 
 bool is_users_topic(const kafka::MetadataResponse::Topic& listed) {
-  return listed.name && !listed.is_internal && !remote::is_internal_at_any_cluster(*listed.name);
+  return listed.name && !listed.is_internal && !kafka_client::is_internal_at_any_cluster(*listed.name);
 }
 
 bool has_moved(const View& view, const metadata::Mirror& mirror,

@@ -1,12 +1,12 @@
 #include "mirror/topic_keeper.h"
 
 #include "base/check.h"
+#include "kafka_client/mirrors/copied_state.h"
 #include "metadata/key_partitioner.h"
 #include "metadata/levels.h"
 #include "metadata/move_targets.h"
 #include "metadata/queue_rules.h"
 #include "metadata/topic_configs.h"
-#include "remote/mirrors/copied_state.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -56,13 +56,13 @@ std::string setting_of(const Followed& topic, std::string_view name) {
   return found == topic.settings.end() ? "" : found->second;
 }
 
-remote::SettingChanges changes_towards(const SettingValues& wanted, const SettingValues& present,
-                                       const SettingValues& refused) {
+kafka_client::SettingChanges changes_towards(const SettingValues& wanted, const SettingValues& present,
+                                             const SettingValues& refused) {
   const auto has = [](const SettingValues& values, const SettingValues::value_type& one) {
     const auto found = values.find(one.first);
     return found != values.end() && found->second == one.second;
   };
-  remote::SettingChanges changes;
+  kafka_client::SettingChanges changes;
   for (const auto& one : present)
     if (!wanted.contains(one.first)) changes[one.first] = std::nullopt;
   for (const auto& one : wanted)
@@ -212,14 +212,14 @@ Task<> TopicKeeper::stop_gone(Round& now) {
 
 Task<> TopicKeeper::read_settings(Round& now) {
   if (!offers_.has_settings) {
-    for (auto& wanted : now.wanted) wanted.second.settings = remote::copied_settings({});
+    for (auto& wanted : now.wanted) wanted.second.settings = kafka_client::copied_settings({});
     co_return;
   }
   for (auto next = now.wanted.begin(); next != now.wanted.end();) {
     kafka::DescribeConfigsRequest request;
     for (; next != now.wanted.end() && request.resources.size() < kDescribedAtOnce; ++next) {
       request.resources.push_back(
-          {static_cast<std::int8_t>(remote::SettingsOf::kTopic), next->first, std::nullopt});
+          {static_cast<std::int8_t>(kafka_client::SettingsOf::kTopic), next->first, std::nullopt});
       now.troubles[next->first].reason = "The source does not tell the settings of the topic.";
     }
     const auto response = co_await work_.source.client().ask_any(request);
@@ -230,7 +230,7 @@ Task<> TopicKeeper::read_settings(Round& now) {
           check(result.error_code, fmt::format("read the settings of '{}' at the source", wanted->first),
                 result.error_message);
       if (read) {
-        wanted->second.settings = remote::copied_settings(result.configs);
+        wanted->second.settings = kafka_client::copied_settings(result.configs);
         now.troubles.erase(wanted->first);
       } else {
         now.troubles[wanted->first] = work_.source.trouble_of(read.error());

@@ -38,8 +38,8 @@ bool is_chosen_by(const metadata::Mirror& mirror, const std::string& topic);
 std::string setting_of(const Followed& topic, std::string_view name);
 
 // The changes that give `present` the values of `wanted`, except for those that were refused. Pure.
-remote::SettingChanges changes_towards(const SettingValues& wanted, const SettingValues& present,
-                                       const SettingValues& refused);
+kafka_client::SettingChanges changes_towards(const SettingValues& wanted, const SettingValues& present,
+                                             const SettingValues& refused);
 
 class TopicKeeper {
  public:

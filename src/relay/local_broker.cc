@@ -16,7 +16,7 @@ LocalBroker::LocalBroker(const Loop& loop, env::Network& peers)
     : loop_(loop),
       peers_(peers),
       gone_watch_(loop, {.every_us = 100 * kMillisecondUs},
-                  [this](const remote::Destinations&) { return find_gone(); }) {}
+                  [this](const kafka_client::Destinations&) { return find_gone(); }) {}
 
 std::uint64_t LocalBroker::metadata_changes() const {
   return broker_->metadata_changes().count();
@@ -105,18 +105,19 @@ Task<std::unique_ptr<env::Connection>> LocalBroker::dial(std::int32_t node, cons
       [set = made.setter()](Result<std::unique_ptr<env::Connection>, env::NetworkError> connection) {
         set(connection ? std::move(*connection) : nullptr);
       });
-  const remote::Destination to{node};
-  const remote::GoneWatch::Waiting watched(gone_watch_, to, 0, [set = made.setter()] { set(nullptr); });
+  const kafka_client::Destination to{node};
+  const kafka_client::GoneWatch::Waiting watched(gone_watch_, to, 0, [set = made.setter()] { set(nullptr); });
   const Task<std::unique_ptr<env::Connection>> connecting = wait_for(std::move(made));
   co_return co_await connecting;
 }
 
-Task<remote::Destinations> LocalBroker::find_gone() {
-  return ask<remote::Destinations>([](broker::Broker& broker, const Setter<remote::Destinations>& set) {
-    remote::Destinations gone;
-    for (const NodeId other : broker.link_watch().gone()) gone.insert({other.value});
-    set(std::move(gone));
-  });
+Task<kafka_client::Destinations> LocalBroker::find_gone() {
+  return ask<kafka_client::Destinations>(
+      [](broker::Broker& broker, const Setter<kafka_client::Destinations>& set) {
+        kafka_client::Destinations gone;
+        for (const NodeId other : broker.link_watch().gone()) gone.insert({other.value});
+        set(std::move(gone));
+      });
 }
 
 Task<std::unique_ptr<env::Connection>> LocalBroker::connect(std::int32_t node, const Identity& client) {
@@ -128,11 +129,11 @@ Task<std::unique_ptr<env::Connection>> LocalBroker::connect(std::int32_t node, c
   co_return connection;
 }
 
-Task<std::unique_ptr<remote::Link>> LocalBroker::link_to(std::int32_t node, const Identity& client,
-                                                         const char* client_id, std::size_t& links) {
+Task<std::unique_ptr<kafka_client::Link>> LocalBroker::link_to(std::int32_t node, const Identity& client,
+                                                               const char* client_id, std::size_t& links) {
   auto connection = co_await connect(node, client);
-  if (connection == nullptr) co_await remote::unanswered(node);
-  auto link = std::make_unique<remote::Link>(loop_, node, std::move(connection), client_id, links);
+  if (connection == nullptr) co_await kafka_client::unanswered(node);
+  auto link = std::make_unique<kafka_client::Link>(loop_, node, std::move(connection), client_id, links);
   if (node != id()) link->watch_by(gone_watch_, {node});
   co_return link;
 }

@@ -3,9 +3,9 @@
 #pragma once
 
 #include "env/network.h"
+#include "kafka_client/gone_watch.h"
+#include "kafka_client/link.h"
 #include "model/scram_credential.h"
-#include "remote/gone_watch.h"
-#include "remote/link.h"
 #include "tasks/names.h"
 
 #include <cstdint>
@@ -63,8 +63,8 @@ class LocalBroker {
   // Empty if no user has this name.
   Task<ScramCredentials> credentials_of(const std::string& user);
   // A Kafka connection to any broker, on which `client` is logged in. `links` counts it.
-  Task<std::unique_ptr<remote::Link>> link_to(std::int32_t node, const Identity& client,
-                                              const char* client_id, std::size_t& links);
+  Task<std::unique_ptr<kafka_client::Link>> link_to(std::int32_t node, const Identity& client,
+                                                    const char* client_id, std::size_t& links);
 
  private:
   struct Route {
@@ -79,14 +79,14 @@ class LocalBroker {
   Task<bool> are_shards_open();
   Task<bool> is_metadata_current();
   Task<> refuse_for_now();
-  Task<remote::Destinations> find_gone();
+  Task<kafka_client::Destinations> find_gone();
 
   const Loop& loop_;
   env::Network& peers_;
   broker::Broker* broker_ = nullptr;
   std::size_t next_shard_ = 0;
   bool has_started_ = false;
-  remote::GoneWatch gone_watch_;
+  kafka_client::GoneWatch gone_watch_;
 };
 
 }  // namespace kontiki::relay

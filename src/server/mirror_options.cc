@@ -9,14 +9,14 @@
 namespace kontiki::server {
 namespace {
 
-Result<std::string, std::string> ask_provider_for_mirror(const remote::ProviderLogin& login) {
+Result<std::string, std::string> ask_provider_for_mirror(const kafka_client::ProviderLogin& login) {
   const auto answer = posix::send_web_request({.url = login.url,
-                                               .form = remote::token_form(login.scope, login.audience),
+                                               .form = kafka_client::token_form(login.scope, login.audience),
                                                .user = login.client_id,
                                                .password = login.client_secret,
                                                .authorities_pem = login.authorities_pem});
   if (!answer) return unexpected("cannot get a token: " + answer.error());
-  return remote::token_in_answer(login.url, answer->status, answer->body);
+  return kafka_client::token_in_answer(login.url, answer->status, answer->body);
 }
 
 }  // namespace

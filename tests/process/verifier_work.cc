@@ -1,7 +1,7 @@
 // The verifier as a member of a share group. It accepts every record, and logs what it took and what was confirmed.
 #include "cli/command.h"
 #include "client/connection/session.h"
-#include "remote/jobs/job_source.h"
+#include "kafka_client/jobs/job_source.h"
 #include "verifier.h"
 
 #include <fmt/format.h>
@@ -22,35 +22,35 @@ std::int64_t steady_ns() {
   return std::chrono::nanoseconds(std::chrono::steady_clock::now().time_since_epoch()).count();
 }
 
-void log_job(const char* event, const remote::Job& job, std::int64_t when_ns) {
+void log_job(const char* event, const kafka_client::Job& job, std::int64_t when_ns) {
   fmt::print("{} {} {} {} {} {}\n", event, job.record.partition, job.record.offset,
              id_in(job.record.value.value_or("")), job.receipt.deliveries, when_ns);
 }
 
-tasks::Task<> work_once(remote::Client& client, remote::JobSource& source) {
+tasks::Task<> work_once(kafka_client::Client& client, kafka_client::JobSource& source) {
   const std::int64_t asked_ns = steady_ns();
-  const remote::Jobs taken = co_await source.take(kTakenAtOnce);
+  const kafka_client::Jobs taken = co_await source.take(kTakenAtOnce);
   if (taken.jobs.empty()) co_return;
-  for (const remote::Job& job : taken.jobs) log_job("taken", job, asked_ns);
+  for (const kafka_client::Job& job : taken.jobs) log_job("taken", job, asked_ns);
   std::fflush(stdout);
   co_await client.loop().pause(kWorkOfBatchUs);
-  std::vector<remote::Verdict> verdicts;
-  for (const remote::Job& job : taken.jobs) verdicts.push_back({job.receipt});
+  std::vector<kafka_client::Verdict> verdicts;
+  for (const kafka_client::Job& job : taken.jobs) verdicts.push_back({job.receipt});
   const auto rulings = co_await source.settle(taken.queue, verdicts, kPatienceUs);
   // Another ruling means that a fault took longer than the lock.
   tasks::Outcome<> rest;
   for (std::size_t i = 0; i < rulings.size(); ++i) {
-    if (rulings[i] == remote::Ruling::kDone) log_job("confirmed", taken.jobs[i], steady_ns());
+    if (rulings[i] == kafka_client::Ruling::kDone) log_job("confirmed", taken.jobs[i], steady_ns());
     if (!rulings[i]) rest = unexpected(rulings[i].error());
   }
   std::fflush(stdout);
   co_await std::move(rest);
 }
 
-tasks::Task<> work_in_sessions(remote::ClientRef client, remote::QueueName queue) {
-  remote::Wanted wanted;
+tasks::Task<> work_in_sessions(kafka_client::ClientRef client, kafka_client::QueueName queue) {
+  kafka_client::Wanted wanted;
   wanted.queues.push_back({std::move(queue)});
-  remote::JobSource source(client, std::move(wanted));
+  kafka_client::JobSource source(client, std::move(wanted));
   co_await source.open(true);
   while (!cli::interrupted()) {
     const tasks::Task<> working = work_once(*client, source);

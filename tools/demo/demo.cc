@@ -9,9 +9,9 @@
 #include "client/commands/cluster_command.h"
 #include "client/connection/session.h"
 #include "healing.h"
+#include "kafka_client/settings.h"
 #include "packages.h"
 #include "receiving.h"
-#include "remote/settings.h"
 #include "sending.h"
 
 #include <fmt/format.h>
@@ -101,7 +101,8 @@ class Demo {
     auto client = client::Session::connect(addresses_);
     if (!client) return unexpected(client.error());
     client_ = std::move(*client);
-    if (auto created = client_->run(remote::create_topic(client_->client(), {kTopic, kPartitions, kBrokers}));
+    if (auto created =
+            client_->run(kafka_client::create_topic(client_->client(), {kTopic, kPartitions, kBrokers}));
         !created)
       return unexpected(created.error());
     fmt::print("Topic {}: {} partitions, {} replicas each\n", kTopic, kPartitions, kBrokers);

@@ -3,8 +3,8 @@
 #include "brokers.h"
 #include "client/commands/cluster_command.h"
 #include "client/connection/session.h"
+#include "kafka_client/settings.h"
 #include "receiving.h"
-#include "remote/settings.h"
 #include "sending.h"
 
 #include <fmt/format.h>
@@ -93,7 +93,7 @@ class Healing {
     auto session = client::Session::connect(addresses());
     if (!session) return unexpected(session.error());
     const auto created = (*session)->run(
-        remote::create_topic((*session)->client(), {kOrdersTopic, kOrdersPartitions, kOrdersReplicas}));
+        kafka_client::create_topic((*session)->client(), {kOrdersTopic, kOrdersPartitions, kOrdersReplicas}));
     if (!created) return unexpected(created.error());
     fmt::print("Five brokers run with --heal-after 5s. Brokers 1 to 3 are the seeds.\n");
     fmt::print("Topic {}: {} partitions, {} replicas each\n", kOrdersTopic, kOrdersPartitions,

@@ -5,7 +5,7 @@
 #include "client/commands/common_flags.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
-#include "remote/access.h"
+#include "kafka_client/access.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -28,20 +28,20 @@ int add_rules(Io& io, const AclOptions& options, std::int8_t permission) {
                       printable(options.user), metadata::kGroupPrefix,
                       printable(options.user.substr(length)));
   return run_in_session(io, [&](Session& session) {
-    auto created = session.run(remote::create_rules(session.client(), *rules), "add the rule",
+    auto created = session.run(kafka_client::create_rules(session.client(), *rules), "add the rule",
                                "`kontiki acl list` shows which rules were added");
     if (created) fmt::print(io.out, "{} for {}\n", count_of(rules->size(), "rule"), options.user);
     return created;
   });
 }
 
-std::string resource_name_of(const remote::AccessRule& rule) {
+std::string resource_name_of(const kafka_client::AccessRule& rule) {
   return rule.resource_name + (rule.resource_pattern_type == kAclPrefixed ? "*" : "");
 }
 
-Table rule_table(const std::vector<remote::AccessRule>& rules) {
+Table rule_table(const std::vector<kafka_client::AccessRule>& rules) {
   Table table({"user", "may", "what", "from"});
-  for (const remote::AccessRule& rule : rules)
+  for (const kafka_client::AccessRule& rule : rules)
     table.add({metadata::without_user_prefix(rule.principal),
                (rule.permission_type == kAclAllow ? "" : "not ") + acl_operation_name(rule.operation),
                acl_resource_name(rule.resource_type) + " " + resource_name_of(rule), rule.host});
@@ -51,7 +51,7 @@ Table rule_table(const std::vector<remote::AccessRule>& rules) {
 Outcome<void> remove_rules(Io& io, Session& session, const AclOptions& options) {
   if (auto confirmed = confirm(io, "remove rules of " + options.user); !confirmed) return confirmed;
   const auto filters = acl_filters(options);
-  const auto removed = session.run(remote::delete_rules(session.client(), filters), "remove the rule",
+  const auto removed = session.run(kafka_client::delete_rules(session.client(), filters), "remove the rule",
                                    "`kontiki acl list` shows which rules are left");
   if (!removed) return unexpected(removed.error());
   if (removed->empty())
@@ -63,11 +63,11 @@ Outcome<void> remove_rules(Io& io, Session& session, const AclOptions& options) 
 }
 
 Outcome<void> print_rules(Io& io, Session& session, const AclOptions& options) {
-  const auto listed = session.run(remote::list_rules(session.client()), "list the rules");
+  const auto listed = session.run(kafka_client::list_rules(session.client()), "list the rules");
   if (!listed) return unexpected(listed.error());
   if (!listed->why_off.empty()) cli::print_notice(io.err, "kontiki: {}\n", listed->why_off);
   json::array rules;
-  for (const remote::AccessRule& rule : listed->rules)
+  for (const kafka_client::AccessRule& rule : listed->rules)
     rules.push_back({{"user", metadata::without_user_prefix(rule.principal)},
                      {"allows", rule.permission_type == kAclAllow},
                      {"operation", acl_operation_name(rule.operation)},

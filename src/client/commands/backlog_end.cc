@@ -1,9 +1,9 @@
 #include "client/commands/backlog_end.h"
 
 #include "cli/notice.h"
-#include "remote/jobs/new_group.h"
-#include "remote/jobs/share_records.h"
-#include "remote/offsets.h"
+#include "kafka_client/jobs/new_group.h"
+#include "kafka_client/jobs/share_records.h"
+#include "kafka_client/offsets.h"
 
 #include <fmt/format.h>
 
@@ -17,11 +17,12 @@ constexpr std::int64_t kLongIdleUs = 15 * tasks::kSecondUs;
 
 }  // namespace
 
-tasks::Task<> BacklogEnd::add(const remote::QueueName& queue) {
-  const remote::TopicRef topic = co_await client_.topic(queue.topic);
-  const auto partitions = remote::partitions_of(*topic);
-  const remote::Offsets starts = co_await remote::offsets_at(client_, partitions, remote::kBeginning);
-  remote::Offsets ends = co_await remote::offsets_at(client_, partitions, remote::kEnd);
+tasks::Task<> BacklogEnd::add(const kafka_client::QueueName& queue) {
+  const kafka_client::TopicRef topic = co_await client_.topic(queue.topic);
+  const auto partitions = kafka_client::partitions_of(*topic);
+  const kafka_client::Offsets starts =
+      co_await kafka_client::offsets_at(client_, partitions, kafka_client::kBeginning);
+  kafka_client::Offsets ends = co_await kafka_client::offsets_at(client_, partitions, kafka_client::kEnd);
   std::erase_if(ends, [&](const auto& one) { return starts.at(one.first) >= one.second; });
   backlogs_.push_back({queue, std::move(ends)});
 }
@@ -29,7 +30,7 @@ tasks::Task<> BacklogEnd::add(const remote::QueueName& queue) {
 tasks::Task<bool> BacklogEnd::is_reached(std::int64_t idle_us) {
   for (Backlog& backlog : backlogs_) {
     if (backlog.ends.empty()) continue;
-    const auto positions = co_await remote::offsets_of_group(client_, backlog.queue.group, true);
+    const auto positions = co_await kafka_client::offsets_of_group(client_, backlog.queue.group, true);
     std::erase_if(backlog.ends, [&](const auto& one) {
       const auto position = positions.find(one.first);
       return position != positions.end() && position->second.offset >= one.second;
@@ -45,10 +46,10 @@ tasks::Task<bool> BacklogEnd::is_reached(std::int64_t idle_us) {
 tasks::Task<> BacklogEnd::pass_long_delays(Backlog& backlog) {
   const bool can_ask = co_await client_.has_own_apis();
   if (!can_ask) co_return;
-  std::vector<remote::TopicPartition> partitions;
+  std::vector<kafka_client::TopicPartition> partitions;
   for (const auto& one : backlog.ends) partitions.push_back(one.first);
-  const remote::ShareRecords found =
-      co_await remote::describe_share_records(client_, backlog.queue.group, partitions, 0);
+  const kafka_client::ShareRecords found =
+      co_await kafka_client::describe_share_records(client_, backlog.queue.group, partitions, 0);
   std::int64_t left = 0;
   for (const auto& [partition, shown] : found) {
     const auto end = backlog.ends.find(partition);
@@ -68,7 +69,7 @@ tasks::Task<> BacklogEnd::explain(Backlog& backlog, std::int64_t idle_us) {
   if (backlog.has_named_letters || idle_us < kExplainEveryUs || now_us < explained_us_ + kExplainEveryUs)
     co_return;
   explained_us_ = now_us;
-  const auto asking = remote::missing_dead_letter_topic(client_, backlog.queue);
+  const auto asking = kafka_client::missing_dead_letter_topic(client_, backlog.queue);
   const auto missing =
       co_await attempt(asking);  // a user who may not read the setting gets the second sentence
   backlog.has_named_letters = missing && !missing->empty();

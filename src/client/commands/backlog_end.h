@@ -2,7 +2,7 @@
 // those stay unfinished and the worker gets none, it says why. On the loop of the command's Session.
 #pragma once
 
-#include "remote/jobs/jobs.h"
+#include "kafka_client/jobs/jobs.h"
 
 #include <cstdint>
 #include <cstdio>
@@ -12,23 +12,23 @@ namespace kontiki::client {
 
 class BacklogEnd {
  public:
-  BacklogEnd(remote::Client& client, std::FILE* err) : client_(client), err_(err) {}
+  BacklogEnd(kafka_client::Client& client, std::FILE* err) : client_(client), err_(err) {}
 
-  tasks::Task<> add(const remote::QueueName& queue);
+  tasks::Task<> add(const kafka_client::QueueName& queue);
   // `idle_us`: the time since the worker last had a job.
   tasks::Task<bool> is_reached(std::int64_t idle_us);
 
  private:
   struct Backlog {
-    remote::QueueName queue = {};
-    remote::Offsets ends = {};  // of the partitions that are not finished
+    kafka_client::QueueName queue = {};
+    kafka_client::Offsets ends = {};  // of the partitions that are not finished
     bool has_named_letters = false;
     bool has_named_jobs = false;
   };
   tasks::Task<> pass_long_delays(Backlog& backlog);  // a worker does not wait for those
   tasks::Task<> explain(Backlog& backlog, std::int64_t idle_us);
 
-  remote::Client& client_;
+  kafka_client::Client& client_;
   std::FILE* err_;
   std::vector<Backlog> backlogs_;
   std::int64_t explained_us_ = 0;

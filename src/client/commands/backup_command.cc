@@ -9,11 +9,11 @@
 #include "client/records/saved_topics.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
+#include "kafka_client/jobs/schedules.h"
+#include "kafka_client/quotas.h"
+#include "kafka_client/schemas/requests.h"
 #include "metadata/levels.h"
 #include "metadata/names.h"
-#include "remote/jobs/schedules.h"
-#include "remote/quotas.h"
-#include "remote/schemas/requests.h"
 
 #include <fmt/format.h>
 
@@ -38,18 +38,18 @@ struct BackupOptions {
 };
 
 Outcome<void> save_access(Session& session, Manifest& manifest) {
-  auto rules = session.run(remote::list_rules(session.client()), "list the rules");
+  auto rules = session.run(kafka_client::list_rules(session.client()), "list the rules");
   if (!rules) return unexpected(rules.error());
   manifest.rules = std::move(rules->rules);
-  const auto users = session.run(remote::list_users(session.client()), "list the users");
+  const auto users = session.run(kafka_client::list_users(session.client()), "list the users");
   if (!users) return unexpected(users.error());
-  for (const remote::ScramUser& user : *users) manifest.users.push_back(user.user);
+  for (const kafka_client::ScramUser& user : *users) manifest.users.push_back(user.user);
   return {};
 }
 
 // A backup goes on without the right that quotas take. An old cluster has no quotas to list.
 Outcome<void> save_quotas(Io& io, Session& session, Manifest& manifest) {
-  auto listed = session.wait(remote::list_quotas(session.client()), "list the quotas");
+  auto listed = session.wait(kafka_client::list_quotas(session.client()), "list the quotas");
   if (!listed) {
     const Failure failure = session.failure(listed.error(), "list the quotas");
     if (listed.error().code != tasks::Code::kForbidden &&
@@ -76,7 +76,8 @@ Outcome<void> save_schedules(Session& session, Manifest& manifest) {
   if (!has_schedules) return unexpected(has_schedules.error());
   if (!*has_schedules) return {};
   const std::string all_queues;
-  const auto listed = session.run(remote::list_schedules(session.client(), all_queues), "list the schedules");
+  const auto listed =
+      session.run(kafka_client::list_schedules(session.client(), all_queues), "list the schedules");
   if (!listed) return unexpected(listed.error());
   std::set<std::string> saved, unreadable;
   for (const SavedTopic& topic : manifest.topics) saved.insert(topic.name);
@@ -98,13 +99,13 @@ void note_partition_ends(Session& session, Manifest& manifest, bool with_records
   std::vector<TopicPartition> unread;
   for (const SavedTopic& topic : manifest.topics)
     if (!with_records) std::ranges::move(topic.all_partitions(), std::back_inserter(unread));
-  remote::Offsets ends;
+  kafka_client::Offsets ends;
   if (!unread.empty())
-    ends = session.wait(remote::known_offsets_at(session.client(), unread, remote::kEnd))
-               .value_or(remote::Offsets());
+    ends = session.wait(kafka_client::known_offsets_at(session.client(), unread, kafka_client::kEnd))
+               .value_or(kafka_client::Offsets());
   for (SavedTopic& topic : manifest.topics)
     for (const TopicPartition& at : topic.all_partitions())
-      topic.ends.push_back(std::max(topic.read[at.partition].end, remote::offset_in(ends, at)));
+      topic.ends.push_back(std::max(topic.read[at.partition].end, kafka_client::offset_in(ends, at)));
 }
 
 // Writes all files, and returns the number of schemas.
@@ -121,9 +122,9 @@ Outcome<std::size_t> save_cluster(Io& io, BackupJob& job, bool with_records) {
   }
   RecordSaver records(job);
   auto saved = update_saved_topics(session, job.chosen, manifest);
-  std::optional<remote::SchemaSet> first_schemas;
+  std::optional<kafka_client::SchemaSet> first_schemas;
   if (saved && with_records) {
-    auto read = session.run(remote::read_registry(session.client()), "read the schemas");
+    auto read = session.run(kafka_client::read_registry(session.client()), "read the schemas");
     if (!read) return unexpected(read.error());
     first_schemas = std::move(*read);
     saved = records.begin();

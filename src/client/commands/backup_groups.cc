@@ -1,11 +1,11 @@
 #include "client/commands/backup_groups.h"
 
+#include "kafka_client/jobs/share_records.h"
+#include "kafka_client/mirrors/copied_state.h"
+#include "kafka_client/mirrors/queue_state.h"
 #include "metadata/acl_advice.h"
 #include "metadata/levels.h"
 #include "metadata/queues.h"
-#include "remote/jobs/share_records.h"
-#include "remote/mirrors/copied_state.h"
-#include "remote/mirrors/queue_state.h"
 
 #include <fmt/format.h>
 
@@ -31,15 +31,15 @@ class GroupSaver {
 
   Outcome<void> run(bool has_all_topics) {
     if (auto read = read_ties(); !read) return read;
-    auto configured =
-        session_.run(remote::groups_with_settings(session_.client()), "list the groups that have settings");
+    auto configured = session_.run(kafka_client::groups_with_settings(session_.client()),
+                                   "list the groups that have settings");
     // That list takes a permission on the cluster. A backup of some topics can ask their groups one by one instead.
     const bool asks_each = !configured && !has_all_topics && is_denied(configured.error());
     if (!asks_each && !may_go_on(configured)) return unexpected(configured.error());
     configured_ = std::move(configured).value_or(std::set<std::string>{});
-    const auto listed = session_.run(remote::list_every_group(session_.client()), "list the groups");
+    const auto listed = session_.run(kafka_client::list_every_group(session_.client()), "list the groups");
     if (!listed) return unexpected(listed.error());
-    for (const remote::Group& group : *listed)
+    for (const kafka_client::Group& group : *listed)
       if (auto added = add_listed(group); !added) return added;
     // The coordinators know neither a group that has only settings, nor every group of a queue or a redrive.
     for (const std::string& name : configured_)
@@ -48,7 +48,7 @@ class GroupSaver {
       std::vector<TopicPartition> own;
       add_partitions(topic, own);
       const bool is_queue = metadata::is_queue(topic.settings);
-      auto added = add_unlisted(remote::own_share_group(topic.name, topic.settings), own);
+      auto added = add_unlisted(kafka_client::own_share_group(topic.name, topic.settings), own);
       if (!added && (is_queue || !is_denied(added.error()))) return added;
     }
     for (const auto& [name, group] : found_)
@@ -83,8 +83,8 @@ class GroupSaver {
     if (!*is_served) return {};
     std::vector<std::string> names;
     for (const SavedTopic& topic : manifest_.topics) names.push_back(topic.name);
-    auto ties =
-        session_.run(remote::describe_ties(session_.client(), names), "find the share groups of the topics");
+    auto ties = session_.run(kafka_client::describe_ties(session_.client(), names),
+                             "find the share groups of the topics");
     if (!ties) return unexpected(ties.error());
     for (SavedTopic& topic : manifest_.topics) {
       topic.earlier_ids = (*ties)[topic.name].earlier_ids;
@@ -100,21 +100,21 @@ class GroupSaver {
   }
 
   // Kontiki's DescribeShareGroupOffsets passes over a partition without a leader, unless the request names it.
-  Outcome<remote::GroupOffsets> ask_leaders(const std::string& group,
-                                            const std::vector<TopicPartition>& partitions) {
-    const auto starts =
-        session_.run(remote::share_starts(session_.client(), group, partitions), reading_offsets(group));
+  Outcome<kafka_client::GroupOffsets> ask_leaders(const std::string& group,
+                                                  const std::vector<TopicPartition>& partitions) {
+    const auto starts = session_.run(kafka_client::share_starts(session_.client(), group, partitions),
+                                     reading_offsets(group));
     if (!starts) return unexpected(starts.error());
-    remote::GroupOffsets offsets;
+    kafka_client::GroupOffsets offsets;
     for (const auto& [at, start] : *starts) offsets[at].offset = start;
     return offsets;
   }
 
-  Outcome<void> add_listed(const remote::Group& group) {
+  Outcome<void> add_listed(const kafka_client::Group& group) {
     auto offsets =
         group.is_share() && asks_leaders_
             ? ask_leaders(group.name, partitions_for(group.name))
-            : session_.run(remote::offsets_of_group(session_.client(), group.name, group.is_share()),
+            : session_.run(kafka_client::offsets_of_group(session_.client(), group.name, group.is_share()),
                            reading_offsets(group.name));
     if (!offsets) return unexpected(offsets.error());
     std::erase_if(*offsets, [&](const auto& one) {
@@ -129,7 +129,7 @@ class GroupSaver {
 
   Outcome<void> add_unlisted(const std::string& name, const std::vector<TopicPartition>& partitions) {
     if (found_.contains(name)) return {};
-    auto offsets = asks_leaders_ ? ask_leaders(name, partitions) : remote::GroupOffsets{};
+    auto offsets = asks_leaders_ ? ask_leaders(name, partitions) : kafka_client::GroupOffsets{};
     if (!offsets) return unexpected(offsets.error());
     found_[name] = {name, true, {}, std::move(*offsets)};
     return configured_.contains(name) ? add_settings(name) : Outcome<void>{};
@@ -137,10 +137,10 @@ class GroupSaver {
 
   Outcome<void> add_settings(const std::string& name) {
     const auto settings =
-        session_.run(remote::read_settings(session_.client(), remote::SettingsOf::kGroup, name),
+        session_.run(kafka_client::read_settings(session_.client(), kafka_client::SettingsOf::kGroup, name),
                      fmt::format("read the settings of group '{}'", name));
     if (!settings) return unexpected(settings.error());
-    found_[name].settings = remote::own_values_of(*settings);
+    found_[name].settings = kafka_client::own_values_of(*settings);
     return {};
   }
 

@@ -10,7 +10,7 @@
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
 #include "client/terminal/times.h"
-#include "remote/settings.h"
+#include "kafka_client/settings.h"
 
 #include <fmt/format.h>
 
@@ -58,9 +58,10 @@ class Bench {
 
   Outcome<void> run() {
     const auto& [setting, value] = options_.topic.configs.front();
-    if (auto known = session_.run(
-            remote::await_setting(session_.client(), remote::SettingsOf::kTopic, topic_, setting, value),
-            fmt::format("confirm {} of topic '{}'", setting, topic_));
+    if (auto known =
+            session_.run(kafka_client::await_setting(session_.client(), kafka_client::SettingsOf::kTopic,
+                                                     topic_, setting, value),
+                         fmt::format("confirm {} of topic '{}'", setting, topic_));
         !known)
       return known;
     const auto topic = session_.topic(topic_);

@@ -4,7 +4,7 @@
 #include "client/commands/client_commands.h"
 #include "client/commands/common_flags.h"
 #include "client/terminal/json.h"
-#include "remote/connected_clients.h"
+#include "kafka_client/connected_clients.h"
 
 #include <fmt/format.h>
 
@@ -23,20 +23,20 @@ std::string rate_and_quota(double rate, double quota) {
   return byte_rate_text(rate) + (quota > 0 ? " of " + byte_rate_text(quota) : "");
 }
 
-std::string throttling_text(const remote::ClientAtBroker& one) {
+std::string throttling_text(const kafka_client::ClientAtBroker& one) {
   if (one.is_throttled) return "now";
   return one.throttled_ms > 0 ? "earlier" : "-";
 }
 
 Outcome<void> run_client_list(Io& io, Session& session, const ClientListOptions& options) {
-  const auto listed = session.run(remote::list_connected_clients(session.client()), "list the clients");
+  const auto listed = session.run(kafka_client::list_connected_clients(session.client()), "list the clients");
   if (!listed) return unexpected(listed.error());
   Table table({"user", "client id", "host", "software", "broker", "connections", "requests/s", "in", "out",
                "throttled"});
   json::array all;
-  for (const remote::ClientAtBroker& one : listed->clients) {
+  for (const kafka_client::ClientAtBroker& one : listed->clients) {
     if (!one.has_text(options.text)) continue;
-    all.push_back(remote::client_json(one));
+    all.push_back(kafka_client::client_json(one));
     table.add({or_dash(one.user), or_dash(one.client_id), one.host,
                or_dash(one.software_name) + (one.software_version.empty() ? "" : " " + one.software_version),
                std::to_string(one.broker), std::to_string(one.connections),

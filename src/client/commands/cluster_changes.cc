@@ -12,7 +12,7 @@
 namespace kontiki::client {
 namespace {
 
-constexpr remote::Wait kClusterChange(30'000);  // as long as a broker tries to get a majority to agree
+constexpr kafka_client::Wait kClusterChange(30'000);  // as long as a broker tries to get a majority to agree
 
 struct RemoveOptions {
   std::int32_t id = 0;

@@ -26,8 +26,8 @@
 namespace kontiki::client {
 namespace {
 
-constexpr remote::Wait kSpreadWait(30'000);      // as long as a broker tries to get a majority to agree
-constexpr std::size_t kPartitionsAtOnce = 1000;  // in one request
+constexpr kafka_client::Wait kSpreadWait(30'000);  // as long as a broker tries to get a majority to agree
+constexpr std::size_t kPartitionsAtOnce = 1000;    // in one request
 
 struct SpreadOptions {
   bool json = false;
@@ -81,8 +81,9 @@ Outcome<BrokerDisk> read_disk(Session& session, std::int32_t broker) {
   const auto answer = session.run(session.client().call(broker, request, kSpreadWait), what);
   if (!answer) return unexpected(answer.error());
   if (answer->error_code != kafka::ErrorCode::kNone)
-    return unexpected(refused(what, answer->error_code,
-                              denial_of(answer->error_code, remote::Need(remote::AclOperation::kDescribe))));
+    return unexpected(
+        refused(what, answer->error_code,
+                denial_of(answer->error_code, kafka_client::Need(kafka_client::AclOperation::kDescribe))));
   BrokerDisk disk;
   for (const auto& folder : answer->results) {
     if (folder.usable_bytes >= 0)

@@ -60,7 +60,7 @@ Descriptions describe_all(Session& session, Survey& survey, AnswerDelays& delays
     const std::int32_t id = next->first;
     auto answer = next->second.outcome();
     asking.erase(next);
-    if (!answer && remote::is_unanswered(answer.error())) {
+    if (!answer && kafka_client::is_unanswered(answer.error())) {
       survey.down.insert(id);
       survey.silences[id] = session.dialer().trouble_with(id).value_or(Trouble{.text = "Timed out"}).text;
       continue;
@@ -180,8 +180,9 @@ Outcome<PartitionInfo> ask_metadata_log(Session& session, std::int32_t broker) {
   const auto answer = session.run(session.client().call(broker, request), what);
   if (!answer) return unexpected(answer.error());
   if (answer->error_code != ErrorCode::kNone)
-    return unexpected(refused(what, answer->error_code,
-                              denial_of(answer->error_code, remote::Need(remote::AclOperation::kDescribe))));
+    return unexpected(
+        refused(what, answer->error_code,
+                denial_of(answer->error_code, kafka_client::Need(kafka_client::AclOperation::kDescribe))));
   PartitionInfo quorum{0, -1, {}, {}};
   for (const auto& topic : answer->topics)
     for (const auto& log : topic.partitions) {
@@ -201,7 +202,7 @@ Outcome<Survey> survey_cluster(Session& session) {
   Survey survey{std::move(*cluster), {}, {0, -1, {}, {}}, {}};
   AnswerDelays delays;
   const Descriptions all = describe_all(session, survey, delays);
-  if (all.empty()) return unexpected(session.failure(remote::unanswered(-1).error()));
+  if (all.empty()) return unexpected(session.failure(kafka_client::unanswered(-1).error()));
   // The brokers need some seconds to find one of them slow. Its late answer shows that at once.
   const auto rank = [&](const auto& one) {
     return std::tuple(reach_of(all, one.first), one.second.reached_brokers >= 0, -delays.at(one.first));

@@ -96,7 +96,9 @@ class Reading {
   }
 
  private:
-  remote::Need need() const { return remote::Need(remote::AclOperation::kRead, options_.topic); }
+  kafka_client::Need need() const {
+    return kafka_client::Need(kafka_client::AclOperation::kRead, options_.topic);
+  }
 
   Outcome<void> read(TopicWatch& watch) {
     Progress progress(io_.err, "consumed");

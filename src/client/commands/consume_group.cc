@@ -80,8 +80,8 @@ class Member {
   }
 
  private:
-  remote::Need need() const {
-    return remote::Need(remote::AclOperation::kRead, options_.topic, options_.group);
+  kafka_client::Need need() const {
+    return kafka_client::Need(kafka_client::AclOperation::kRead, options_.topic, options_.group);
   }
 
   Outcome<void> read() {

@@ -9,8 +9,8 @@
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
 #include "client/terminal/times.h"
-#include "remote/jobs/error_counts.h"
-#include "remote/jobs/letters.h"
+#include "kafka_client/jobs/error_counts.h"
+#include "kafka_client/jobs/letters.h"
 
 #include <fmt/format.h>
 
@@ -30,26 +30,26 @@ namespace kontiki::client {
 namespace {
 
 using kafka::DeadLetter;
-using remote::Letters;
+using kafka_client::Letters;
 using LetterVisitor = std::function<Outcome<void>(const RecordView&, const DeadLetter&)>;
 
 struct DlqOptions {
   std::string topic;
-  std::vector<std::int32_t> partitions;      // empty: all
-  std::vector<remote::LetterRange> offsets;  // empty: all; their partition is not set
+  std::vector<std::int32_t> partitions;            // empty: all
+  std::vector<kafka_client::LetterRange> offsets;  // empty: all; their partition is not set
   std::int64_t count = INT64_MAX;
   std::string reason;
-  remote::TextFilter text;
+  kafka_client::TextFilter text;
   bool is_grouped = false;
-  remote::LetterMove move;
+  kafka_client::LetterMove move;
   std::int64_t rate = 100;  // letters a second
   bool json = false;
 };
 
-Outcome<remote::LetterChoice> letters_chosen(Session& session, const DlqOptions& options) {
+Outcome<kafka_client::LetterChoice> letters_chosen(Session& session, const DlqOptions& options) {
   const auto topic = session.topic(options.topic);
   if (!topic) return unexpected(topic.error());
-  remote::LetterChoice choice{.ranges = options.offsets, .words = options.reason, .text = options.text};
+  kafka_client::LetterChoice choice{.ranges = options.offsets, .words = options.reason, .text = options.text};
   if (options.offsets.empty()) {
     for (const std::int32_t partition : options.partitions) choice.ranges.push_back({.partition = partition});
     return choice;
@@ -58,7 +58,7 @@ Outcome<remote::LetterChoice> letters_chosen(Session& session, const DlqOptions&
     return failed(
         ExitCode::kUsage,
         fmt::format("topic '{}' has several partitions, so --offset needs one --partition", options.topic));
-  for (remote::LetterRange& range : choice.ranges)
+  for (kafka_client::LetterRange& range : choice.ranges)
     range.partition = options.partitions.empty() ? 0 : options.partitions.back();
   return choice;
 }
@@ -88,7 +88,7 @@ Outcome<void> visit_letters(Io& io, Session& session, const DlqOptions& options,
 
 Outcome<void> list_letters(Io& io, Session& session, const DlqOptions& options) {
   constexpr std::size_t kReasonsMax = 1000;
-  using remote::ErrorCounts;
+  using kafka_client::ErrorCounts;
   ErrorCounts counts(options.is_grouped || !options.json ? ErrorCounts::By::kPattern
                                                          : ErrorCounts::By::kError);
   std::int64_t others = 0;
@@ -116,7 +116,7 @@ Outcome<void> show_letters(Io& io, Session& session, const DlqOptions& options) 
   const auto topics = session.run(session.client().all_topics());
   if (!topics) return unexpected(topics.error());
   std::map<std::string, Uuid> ids;
-  for (const remote::TopicRef& topic : *topics) ids[topic->name.value_or("")] = topic->topic_id;
+  for (const kafka_client::TopicRef& topic : *topics) ids[topic->name.value_or("")] = topic->topic_id;
   return visit_letters(io, session, options, [&](const RecordView& record, const DeadLetter& letter) {
     if (options.json) return writer.write(record);
     fmt::print(io.out, "partition {} offset {}, from {} [{}] offset {}: {}\n", record.partition,
@@ -171,7 +171,7 @@ Outcome<void> move_at_rate(Session& session, const DlqOptions& options, Letters&
 }
 
 Outcome<void> move_letters(Io& io, Session& session, const DlqOptions& options) {
-  const remote::LetterMove& how = options.move;
+  const kafka_client::LetterMove& how = options.move;
   const auto choice = letters_chosen(session, options);
   if (!choice) return unexpected(choice.error());
   if (how.drops && !how.is_dry_run)
@@ -193,10 +193,10 @@ Outcome<void> move_letters(Io& io, Session& session, const DlqOptions& options) 
   return moved;
 }
 
-Syntax::Take take_letter_offsets(std::vector<remote::LetterRange>& into) {
+Syntax::Take take_letter_offsets(std::vector<kafka_client::LetterRange>& into) {
   return [&into](const std::string& text) -> Syntax::Taken {
     const char* const end = text.data() + text.size();
-    remote::LetterRange range;
+    kafka_client::LetterRange range;
     auto read = std::from_chars(text.data(), end, range.first);
     range.last = range.first;
     if (read.ec == std::errc{} && read.ptr != end && *read.ptr == '-')

@@ -2,7 +2,7 @@
 #include "client/commands/client_commands.h"
 #include "client/commands/common_flags.h"
 #include "client/commands/idle_warnings.h"
-#include "remote/settings.h"
+#include "kafka_client/settings.h"
 
 #include <fmt/format.h>
 
@@ -20,23 +20,24 @@ struct GroupAlterOptions {
 };
 
 Outcome<void> alter_group(Io& io, Session& session, const GroupAlterOptions& options) {
-  remote::SettingChanges changes(options.set.begin(), options.set.end());
+  kafka_client::SettingChanges changes(options.set.begin(), options.set.end());
   for (const std::string& name : options.unset) changes[name] = std::nullopt;
   if (changes.empty())
     return failed(ExitCode::kUsage, "nothing to change; give --set NAME=VALUE or --unset NAME");
   if (changes.size() != options.set.size() + options.unset.size())
     return failed(ExitCode::kUsage, "a setting is given more than once");
-  const remote::SettingChanges named = changes;
+  const kafka_client::SettingChanges named = changes;
   // By the default of Kafka and of older brokers, a dead letter only points to its record, which retention may delete.
   if (const auto topic = changes.find("errors.deadletterqueue.topic.name");
       topic != changes.end() && topic->second)
     changes.try_emplace("errors.deadletterqueue.copy.record.enable", "true");
-  auto changed = session.run(
-      remote::change_settings(session.client(), remote::SettingsOf::kGroup, options.group, changes),
-      fmt::format("alter group '{}'", options.group),
-      fmt::format("the settings of group '{}' may or may not have changed", options.group));
+  auto changed =
+      session.run(kafka_client::change_settings(session.client(), kafka_client::SettingsOf::kGroup,
+                                                options.group, changes),
+                  fmt::format("alter group '{}'", options.group),
+                  fmt::format("the settings of group '{}' may or may not have changed", options.group));
   if (!changed) return changed;
-  warn_of_idle_settings(io, session, remote::SettingsOf::kGroup, options.group, named);
+  warn_of_idle_settings(io, session, kafka_client::SettingsOf::kGroup, options.group, named);
   fmt::print(io.out, "altered group {}\n", options.group);
   for (const auto& [name, value] : changes)
     fmt::print(io.out, "  {}{}\n", name, value ? "=" + *value : " has its default again");

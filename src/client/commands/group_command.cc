@@ -28,10 +28,10 @@ struct GroupOptions {
 };
 
 struct DescribedGroup {
-  remote::Group info;
+  kafka_client::Group info;
   std::string coordinator_address;
   std::vector<GroupPosition> positions;
-  remote::ShareRecords records = {};  // empty unless it is a share group, and the cluster tells them
+  kafka_client::ShareRecords records = {};  // empty unless it is a share group, and the cluster tells them
 };
 
 std::map<std::string, std::vector<std::int32_t>> by_topic(std::vector<TopicPartition> partitions) {
@@ -42,7 +42,7 @@ std::map<std::string, std::vector<std::int32_t>> by_topic(std::vector<TopicParti
 }
 
 void print_text(Io& io, const DescribedGroup& group) {
-  const remote::Group& info = group.info;
+  const kafka_client::Group& info = group.info;
   fmt::print(io.out, "{}: {}{}, {}, coordinator {} ({})\n", info.name, info.state,
              info.is_share()         ? ", share group"
              : info.protocol.empty() ? ""
@@ -50,7 +50,7 @@ void print_text(Io& io, const DescribedGroup& group) {
              count_of(info.members.size(), "member"), info.coordinator, group.coordinator_address);
   if (!info.members.empty()) {
     Table members({"member", "instance", "client", "host", "partitions"});
-    for (const remote::Group::Member& member : info.members)
+    for (const kafka_client::Group::Member& member : info.members)
       members.add({member.id, or_dash(member.instance_id.value_or("")), or_dash(member.client_id),
                    or_dash(member.host), text_of(by_topic(member.partitions))});
     members.print(io.out, "  ");
@@ -71,9 +71,9 @@ void print_text(Io& io, const DescribedGroup& group) {
   if (!group.records.empty()) print_share_records(io.out, group.records);
 }
 
-json::value members_json(const remote::Group& info) {
+json::value members_json(const kafka_client::Group& info) {
   json::array members;
-  for (const remote::Group::Member& member : info.members) {
+  for (const kafka_client::Group::Member& member : info.members) {
     members.push_back(
         {{"member", member.id},
          {"instance", member.instance_id ? json::value(*member.instance_id) : json::value(nullptr)},
@@ -84,7 +84,7 @@ json::value members_json(const remote::Group& info) {
   return members;
 }
 
-json::object summary_json(const remote::Group& info) {
+json::object summary_json(const kafka_client::Group& info) {
   return {{"group", info.name},
           {"state", info.state},
           {"protocol_type", info.protocol_type},
@@ -92,9 +92,9 @@ json::object summary_json(const remote::Group& info) {
           {"coordinator", info.coordinator}};
 }
 
-std::set<TopicPartition> assigned_to(const remote::Group& group) {
+std::set<TopicPartition> assigned_to(const kafka_client::Group& group) {
   std::set<TopicPartition> assigned;
-  for (const remote::Group::Member& member : group.members)
+  for (const kafka_client::Group::Member& member : group.members)
     assigned.insert(member.partitions.begin(), member.partitions.end());
   return assigned;
 }
@@ -142,15 +142,15 @@ json::object partitions_json(const std::map<std::string, std::vector<std::int32_
 namespace {
 
 Outcome<void> list_groups(Io& io, Session& session, const GroupOptions& options) {
-  const auto groups = session.run(remote::list_groups(session.client(), "", false), "list the groups");
+  const auto groups = session.run(kafka_client::list_groups(session.client(), "", false), "list the groups");
   if (!groups) return unexpected(groups.error());
   if (options.names_only) {
-    for (const remote::Group& group : *groups) fmt::print(io.out, "{}\n", printable(group.name));
+    for (const kafka_client::Group& group : *groups) fmt::print(io.out, "{}\n", printable(group.name));
     return {};
   }
   json::array all;
   Table table({"group", "state", "protocol type", "members", "coordinator"});
-  for (const remote::Group& group : *groups) {
+  for (const kafka_client::Group& group : *groups) {
     json::object one = summary_json(group);
     one["members"] = group.members.size();
     all.push_back(std::move(one));
@@ -161,23 +161,24 @@ Outcome<void> list_groups(Io& io, Session& session, const GroupOptions& options)
   return {};
 }
 
-tasks::Task<> add_records(remote::Client& client, DescribedGroup& group, std::int32_t ranges_max) {
+tasks::Task<> add_records(kafka_client::Client& client, DescribedGroup& group, std::int32_t ranges_max) {
   if (!group.info.is_share()) co_return;
   const bool tells_records = co_await client.has_own_apis();
   if (!tells_records) co_return;
   std::vector<TopicPartition> partitions;
   for (const GroupPosition& position : group.positions)
     partitions.push_back({position.topic, position.partition});
-  group.records = co_await remote::describe_share_records(client, group.info.name, partitions, ranges_max);
+  group.records =
+      co_await kafka_client::describe_share_records(client, group.info.name, partitions, ranges_max);
 }
 
 Outcome<void> describe_groups(Io& io, Session& session, const GroupOptions& options) {
   json::array all;
   for (const std::string& name : options.names) {
     const std::string what = fmt::format("describe group '{}'", name);
-    auto info = session.run(remote::describe_group(session.client(), name), what);
+    auto info = session.run(kafka_client::describe_group(session.client(), name), what);
     if (!info) return unexpected(info.error());
-    auto positions = session.run(remote::look_up_positions(session.client(), *info), what);
+    auto positions = session.run(kafka_client::look_up_positions(session.client(), *info), what);
     if (!positions) return unexpected(positions.error());
     // An unread partition gets a row if a member has it, or if it adds to the lag.
     const std::set<TopicPartition> assigned = assigned_to(*info);
@@ -201,7 +202,7 @@ Outcome<void> describe_groups(Io& io, Session& session, const GroupOptions& opti
 // The group of a redrive is the only record of which letters are done.
 Outcome<void> warn_of_returning_letters(Io& io, Session& session, const std::string& group) {
   const auto warning =
-      session.wait(remote::group_warning(session.client(), group, remote::GroupChange::kDelete));
+      session.wait(kafka_client::group_warning(session.client(), group, kafka_client::GroupChange::kDelete));
   if (!print_warning(io, warning) || !may_ask(io)) return {};
   cli::print_notice(io.err, "delete it? [y/N] ");
   return await_yes(io);
@@ -213,8 +214,8 @@ Outcome<void> delete_groups(Io& io, Session& session, const GroupOptions& option
   Outcome<void> outcome = confirm(io, fmt::format("delete group {}", fmt::join(options.names, ", ")));
   if (!outcome) return outcome;
   for (const std::string& name : options.names) {
-    if (const auto removed =
-            session.run(remote::delete_group(session.client(), name), fmt::format("delete group '{}'", name));
+    if (const auto removed = session.run(kafka_client::delete_group(session.client(), name),
+                                         fmt::format("delete group '{}'", name));
         !removed) {
       fail(io, removed.error());
       outcome = failed(removed.error().code, "");

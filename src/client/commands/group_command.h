@@ -2,7 +2,7 @@
 #pragma once
 
 #include "client/terminal/shared.h"
-#include "remote/lag.h"
+#include "kafka_client/lag.h"
 
 #include <boost/json/value.hpp>
 
@@ -13,7 +13,7 @@
 
 namespace kontiki::client {
 
-using remote::GroupPosition;
+using kafka_client::GroupPosition;
 
 // "orders:0,1,2 bills:7"; "none".
 std::string text_of(const std::map<std::string, std::vector<std::int32_t>>& partitions);

@@ -31,24 +31,26 @@ struct Lag {
 };
 
 Outcome<std::vector<Lag>> measure_lags(Session& session, const LagOptions& options) {
-  remote::Client& client = session.client();
-  Outcome<std::vector<remote::Group>> groups;
-  if (options.groups.empty()) groups = session.run(remote::list_groups(client, "", false), "list the groups");
+  kafka_client::Client& client = session.client();
+  Outcome<std::vector<kafka_client::Group>> groups;
+  if (options.groups.empty())
+    groups = session.run(kafka_client::list_groups(client, "", false), "list the groups");
   if (!groups) return unexpected(groups.error());
-  for (remote::Group& group : *groups) {
-    auto offsets = session.run(remote::offsets_of_group(client, group.name, group.is_share()),
+  for (kafka_client::Group& group : *groups) {
+    auto offsets = session.run(kafka_client::offsets_of_group(client, group.name, group.is_share()),
                                fmt::format("read the offsets of group '{}'", group.name));
     if (!offsets) return unexpected(offsets.error());
     group.offsets = std::move(*offsets);
   }
   for (const std::string& name : std::set(options.groups.begin(), options.groups.end())) {
-    auto group = session.run(remote::describe_group(client, name), fmt::format("describe group '{}'", name));
+    auto group =
+        session.run(kafka_client::describe_group(client, name), fmt::format("describe group '{}'", name));
     if (!group) return unexpected(group.error());
     groups->push_back(std::move(*group));
   }
   std::vector<Lag> lags;
-  for (const remote::Group& group : *groups) {
-    const auto positions = session.run(remote::look_up_positions(client, group), "list the topics");
+  for (const kafka_client::Group& group : *groups) {
+    const auto positions = session.run(kafka_client::look_up_positions(client, group), "list the topics");
     if (!positions) return unexpected(positions.error());
     for (const GroupPosition& position : *positions) {
       if (!position.has_topic) continue;

@@ -18,9 +18,9 @@ const char* share_state_text(std::int8_t state) {
 
 }  // namespace
 
-void print_share_records(std::FILE* out, const remote::ShareRecords& records) {
+void print_share_records(std::FILE* out, const kafka_client::ShareRecords& records) {
   Table table({"topic", "partition", "offsets", "state", "deliveries", "ends in", "member"});
-  remote::ShareRecords::mapped_type sum;
+  kafka_client::ShareRecords::mapped_type sum;
   bool has_ranges = false;
   for (const auto& [at, one] : records) {
     if (one.error_code != kafka::ErrorCode::kNone)
@@ -47,7 +47,7 @@ void print_share_records(std::FILE* out, const remote::ShareRecords& records) {
   if (sum.has_more) fmt::print(out, "  --ranges shows more\n");
 }
 
-void add_share_records(json::object& partition, const remote::ShareRecords::mapped_type& records) {
+void add_share_records(json::object& partition, const kafka_client::ShareRecords::mapped_type& records) {
   const bool is_known = records.error_code == kafka::ErrorCode::kNone;
   partition["locked"] = number_json(is_known ? records.locked : -1);
   partition["backing_off"] = number_json(is_known ? records.backing_off : -1);

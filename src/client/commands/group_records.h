@@ -2,14 +2,14 @@
 #pragma once
 
 #include "client/terminal/json.h"
-#include "remote/jobs/share_records.h"
+#include "kafka_client/jobs/share_records.h"
 
 #include <cstdio>
 
 namespace kontiki::client {
 
-void print_share_records(std::FILE* out, const remote::ShareRecords& records);
+void print_share_records(std::FILE* out, const kafka_client::ShareRecords& records);
 // Adds the counts and ranges to the JSON of a partition.
-void add_share_records(json::object& partition, const remote::ShareRecords::mapped_type& records);
+void add_share_records(json::object& partition, const kafka_client::ShareRecords::mapped_type& records);
 
 }  // namespace kontiki::client

@@ -2,11 +2,11 @@
 
 #include "cli/notice.h"
 #include "client/terminal/table.h"
+#include "kafka_client/groups.h"
 #include "metadata/group_configs.h"
 #include "metadata/idle_settings.h"
 #include "metadata/queues.h"
 #include "metadata/topic_configs.h"
-#include "remote/groups.h"
 
 #include <fmt/format.h>
 
@@ -18,9 +18,10 @@ namespace {
 
 // A group that does not exist yet may become one of any type.
 void warn_of_other_type(Io& io, Session& session, const std::string& name, const metadata::Configs& set) {
-  const auto groups = session.run(remote::list_groups(session.client(), name, false), "list the groups");
+  const auto groups =
+      session.run(kafka_client::list_groups(session.client(), name, false), "list the groups");
   if (!groups) return;
-  const auto group = std::ranges::find(*groups, name, &remote::Group::name);
+  const auto group = std::ranges::find(*groups, name, &kafka_client::Group::name);
   if (group == groups->end()) return;
   for (const auto& [setting, value] : set) {
     // A classic group can change to the consumer protocol, and only that protocol obeys consumer.*.
@@ -33,19 +34,20 @@ void warn_of_other_type(Io& io, Session& session, const std::string& name, const
 
 }  // namespace
 
-void warn_of_idle_settings(Io& io, Session& session, remote::SettingsOf kind, const std::string& name,
-                           const remote::SettingChanges& changes) {
-  const bool is_topic = kind == remote::SettingsOf::kTopic;
+void warn_of_idle_settings(Io& io, Session& session, kafka_client::SettingsOf kind, const std::string& name,
+                           const kafka_client::SettingChanges& changes) {
+  const bool is_topic = kind == kafka_client::SettingsOf::kTopic;
   const auto find = is_topic ? &metadata::find_topic_config : &metadata::find_group_config;
   metadata::Configs set;
   for (const auto& [setting, value] : changes)
     if (value) set[setting] = metadata::tidy_value(find(setting), *value);
   if (set.empty()) return;
-  const auto read = session.run(remote::read_settings(session.client(), kind, name), "read the settings");
+  const auto read =
+      session.run(kafka_client::read_settings(session.client(), kind, name), "read the settings");
   // The right to change settings includes the right to read them. The right to create a topic does not, and a new topic
   // has the defaults.
   if (!read && read.error().code != ExitCode::kRefused) return;
-  metadata::Configs all = read ? remote::values_of(*read) : metadata::Configs();
+  metadata::Configs all = read ? kafka_client::values_of(*read) : metadata::Configs();
   const bool is_of_kafka =
       read && !all.contains(std::string(is_topic ? metadata::kQueueEnable : metadata::kShareOrdered));
   if (is_of_kafka) return;

@@ -3,14 +3,14 @@
 
 #include "client/connection/session.h"
 #include "client/terminal/shared.h"
-#include "remote/settings.h"
+#include "kafka_client/settings.h"
 
 #include <string>
 
 namespace kontiki::client {
 
 // Call it when the cluster has accepted `changes` for the topic or group. It prints to standard error, and never fails.
-void warn_of_idle_settings(Io& io, Session& session, remote::SettingsOf kind, const std::string& name,
-                           const remote::SettingChanges& changes);
+void warn_of_idle_settings(Io& io, Session& session, kafka_client::SettingsOf kind, const std::string& name,
+                           const kafka_client::SettingChanges& changes);
 
 }  // namespace kontiki::client

@@ -2,7 +2,7 @@
 
 #include "base/utf8.h"
 #include "client/terminal/job_process.h"
-#include "remote/jobs/traces.h"
+#include "kafka_client/jobs/traces.h"
 
 #include <fmt/format.h>
 
@@ -17,7 +17,7 @@
 namespace kontiki::client {
 namespace {
 
-using JobVerdict = remote::Verdict::Kind;
+using JobVerdict = kafka_client::Verdict::Kind;
 
 constexpr int kExitReject = 65;  // EX_DATAERR of sysexits.h
 constexpr int kExitNotExecutable = 126, kExitNoSuchCommand = 127;
@@ -28,7 +28,7 @@ constexpr std::int64_t kRenewalUsMax = 4 * tasks::kSecondUs;   // only a renewal
 constexpr std::size_t kStoredOutputBytesMax = kafka::SettleJobsRequest::kResultBytesMax;
 constexpr int kRenewalsBeforeStartMax = 3;  // on a very slow link, each one is old when its answer comes
 
-std::vector<std::string> variables_of(const remote::Job& job) {
+std::vector<std::string> variables_of(const kafka_client::Job& job) {
   std::string_view key = job.record.key.value_or("");
   if (key.size() > kKeyVariableBytesMax || key.contains('\0')) key = "";
   return {fmt::format("KONTIKI_TOPIC={}", job.record.topic),
@@ -42,13 +42,14 @@ std::int32_t renewed_lock_ms(const HeldJob& held) {
 }
 
 // An outage does not end it: a late renewal counts if nobody has got the job meanwhile.
-tasks::Task<remote::Rulings> renew_lock(remote::JobSource& source, const HeldJob& held) {
+tasks::Task<kafka_client::Rulings> renew_lock(kafka_client::JobSource& source, const HeldJob& held) {
   const std::int32_t lock_ms = renewed_lock_ms(held);
   return source.settle(held.queue, {{held.job.receipt, JobVerdict::kExtend, lock_ms}}, patience_us(lock_ms));
 }
 
 // It succeeds if the job is cancelled, and fails if another worker may have the job.
-tasks::Task<> renew_until_refused(const tasks::Loop& loop, remote::JobSource& source, const HeldJob& held) {
+tasks::Task<> renew_until_refused(const tasks::Loop& loop, kafka_client::JobSource& source,
+                                  const HeldJob& held) {
   const std::int64_t lock_us = renewed_lock_ms(held) * tasks::kMillisecondUs;
   const std::int64_t every_us = std::min(lock_us / 3, kRenewalUsMax);
   for (std::int64_t wait_us = std::max<std::int64_t>(every_us - held.age.us(), 0);; wait_us = every_us) {
@@ -58,19 +59,20 @@ tasks::Task<> renew_until_refused(const tasks::Loop& loop, remote::JobSource& so
       co_await loop.pause(lock_us - wait_us);  // the lock cannot be renewed, but it still lasts
       co_await unexpected(rulings.front().error());
     }
-    if (*rulings.front() == remote::Ruling::kClosed) co_return;
-    co_await remote::check(*rulings.front());
+    if (*rulings.front() == kafka_client::Ruling::kClosed) co_return;
+    co_await kafka_client::check(*rulings.front());
   }
 }
 
 JobResult given_back(const HeldJob& held, std::string cause, bool was_started) {
-  return {remote::Verdict{.receipt = held.job.receipt, .kind = JobVerdict::kGiveBack, .keeps_place = true},
-          std::move(cause), was_started};
+  return {
+      kafka_client::Verdict{.receipt = held.job.receipt, .kind = JobVerdict::kGiveBack, .keeps_place = true},
+      std::move(cause), was_started};
 }
 
 // The answer of a take may have waited while the worker was frozen, and another worker may have done the job since.
 // None: the command may start.
-tasks::Task<std::optional<JobResult>> check_start(const tasks::Loop& loop, remote::JobSource& source,
+tasks::Task<std::optional<JobResult>> check_start(const tasks::Loop& loop, kafka_client::JobSource& source,
                                                   const RunControl& control, HeldJob& held) {
   const std::int64_t lock_us = renewed_lock_ms(held) * tasks::kMillisecondUs;
   for (int round = 0; round < kRenewalsBeforeStartMax && held.age.us() >= lock_us * 2 / 3; ++round) {
@@ -81,7 +83,7 @@ tasks::Task<std::optional<JobResult>> check_start(const tasks::Loop& loop, remot
     const auto rulings = co_await renewing;
     if (!rulings.front() && held.age.us() < lock_us) break;  // the group does not renew locks
     if (!rulings.front()) co_return given_back(held, "its lock may have ended", false);
-    if (const auto kept = remote::check(*rulings.front()); !kept) {
+    if (const auto kept = kafka_client::check(*rulings.front()); !kept) {
       JobResult lost{std::nullopt, kept.error().message, false};
       co_return lost;
     }
@@ -104,7 +106,7 @@ class CommandEnder {
     co_await terminate();
   }
   // A command gets no time to clean up if another worker may have its job.
-  tasks::Task<> end_with_lock(remote::JobSource& source) {
+  tasks::Task<> end_with_lock(kafka_client::JobSource& source) {
     const tasks::Task<> renewing = renew_until_refused(loop_, source, held_);
     const tasks::Outcome<> renewed = co_await attempt(renewing);
     lost_ = JobResult{.cause = renewed ? "the job is cancelled, or this try is over in another way"
@@ -165,8 +167,8 @@ bool has_lost_output(const JobProcess::End& end) {
 }
 
 // The work is done, so an output that cannot be stored does not make the job run again.
-JobResult accepted_with(const remote::Receipt& receipt, const std::string& output) {
-  remote::Verdict verdict{receipt, JobVerdict::kAccept};
+JobResult accepted_with(const kafka_client::Receipt& receipt, const std::string& output) {
+  kafka_client::Verdict verdict{receipt, JobVerdict::kAccept};
   if (output.size() > kStoredOutputBytesMax)
     verdict.result_error =
         fmt::format("the command's output has more than {} bytes, and is not stored", kStoredOutputBytesMax);
@@ -177,10 +179,11 @@ JobResult accepted_with(const remote::Receipt& receipt, const std::string& outpu
   return {verdict, verdict.result_error};
 }
 
-JobResult result_of(const remote::Receipt& receipt, const JobProcess::End& end, std::string_view command) {
-  if (end.code == 0) return {remote::Verdict{receipt, JobVerdict::kAccept}};
+JobResult result_of(const kafka_client::Receipt& receipt, const JobProcess::End& end,
+                    std::string_view command) {
+  if (end.code == 0) return {kafka_client::Verdict{receipt, JobVerdict::kAccept}};
   std::string cause = fmt::format("the command exited with {}", end.code);
-  std::string reason = remote::short_error_line(remote::error_line_of_output(end.tail));
+  std::string reason = kafka_client::short_error_line(kafka_client::error_line_of_output(end.tail));
   if (reason.empty()) reason = end.last_line;
   if (const char* name = end.crash != 0 ? ::sigabbrev_np(end.crash) : nullptr) {
     cause += fmt::format(" (SIG{})", name);
@@ -188,13 +191,13 @@ JobResult result_of(const remote::Receipt& receipt, const JobProcess::End& end, 
   }
   if (reason.empty()) reason = cause;
   if (end.code == kExitNotExecutable || end.code == kExitNoSuchCommand)
-    return {
-        .verdict = remote::Verdict{receipt, JobVerdict::kRelease, std::nullopt, std::move(reason), end.tail},
-        .cause = cause,
-        .cannot_run = true,
-        .is_command_missing = names_first_word(end.last_line, command)};
-  return {remote::Verdict{receipt, end.code == kExitReject ? JobVerdict::kReject : JobVerdict::kRelease,
-                          std::nullopt, std::move(reason), end.tail},
+    return {.verdict = kafka_client::Verdict{receipt, JobVerdict::kRelease, std::nullopt, std::move(reason),
+                                             end.tail},
+            .cause = cause,
+            .cannot_run = true,
+            .is_command_missing = names_first_word(end.last_line, command)};
+  return {kafka_client::Verdict{receipt, end.code == kExitReject ? JobVerdict::kReject : JobVerdict::kRelease,
+                                std::nullopt, std::move(reason), end.tail},
           cause};
 }
 
@@ -209,18 +212,19 @@ std::int64_t patience_us(std::int32_t lock_ms) {
   return std::clamp(lock_ms * tasks::kMillisecondUs / 8, 250 * tasks::kMillisecondUs, 2 * tasks::kSecondUs);
 }
 
-tasks::Task<JobResult> run_job(const tasks::Loop& loop, remote::JobSource& source, RunControl& control,
+tasks::Task<JobResult> run_job(const tasks::Loop& loop, kafka_client::JobSource& source, RunControl& control,
                                HeldJob& held, JobCommand command) {
   std::optional<JobResult> refused = co_await check_start(loop, source, control, held);
   if (refused) co_return std::move(*refused);
-  const remote::Receipt& receipt = held.job.receipt;
+  const kafka_client::Receipt& receipt = held.job.receipt;
   tasks::Future<JobProcess::End> ended(loop.executor);
   const auto process =
       JobProcess::start({command.command, command.input, variables_of(held.job), command.error_output,
                          command.stores_result ? kStoredOutputBytesMax + 1 : 0},
                         ended.setter());
   if (!process) {
-    JobResult result{remote::Verdict{receipt, JobVerdict::kGiveBack}, process.error().message, false, true};
+    JobResult result{kafka_client::Verdict{receipt, JobVerdict::kGiveBack}, process.error().message, false,
+                     true};
     co_return result;
   }
   CommandEnder ender(loop, control, held, **process);
@@ -236,7 +240,7 @@ tasks::Task<JobResult> run_job(const tasks::Loop& loop, remote::JobSource& sourc
     result = *lost;
   } else if (ender.is_late()) {
     const std::string cause = "the command ran longer than --job-timeout";
-    result = {remote::Verdict{receipt, JobVerdict::kRelease, std::nullopt, cause, end.tail}, cause};
+    result = {kafka_client::Verdict{receipt, JobVerdict::kRelease, std::nullopt, cause, end.tail}, cause};
   } else if (aborting.is_done() && end.crash == SIGKILL) {
     result = given_back(held, "a second signal has killed the command", true);
   } else if (!command.stores_result && has_lost_output(end)) {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "client/terminal/shared.h"
-#include "remote/jobs/job_source.h"
+#include "kafka_client/jobs/job_source.h"
 
 #include <cstddef>
 #include <cstdint>
@@ -28,7 +28,7 @@ class LockAge {
 };
 
 struct HeldJob {
-  remote::Job job = {};
+  kafka_client::Job job = {};
   std::size_t queue = 0;
   std::int32_t lock_ms = 0;
   LockAge age;  // from the sending of the request that has got the lock
@@ -46,8 +46,8 @@ struct JobCommand {
 };
 
 struct JobResult {
-  std::optional<remote::Verdict> verdict = {};  // none: the lock is lost
-  std::string cause = {};                       // such as "the command exited with 3"; empty after a success
+  std::optional<kafka_client::Verdict> verdict = {};  // none: the lock is lost
+  std::string cause = {};  // such as "the command exited with 3"; empty after a success
   bool was_started = true;
   // The shell cannot run a program, or this machine has no room for a further process.
   bool cannot_run = false;
@@ -64,7 +64,7 @@ struct RunControl {
   std::size_t stuck = 0;  // commands that SIGKILL has not ended
 };
 
-tasks::Task<JobResult> run_job(const tasks::Loop& loop, remote::JobSource& source, RunControl& control,
+tasks::Task<JobResult> run_job(const tasks::Loop& loop, kafka_client::JobSource& source, RunControl& control,
                                HeldJob& held, JobCommand command);
 
 }  // namespace kontiki::client

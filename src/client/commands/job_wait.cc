@@ -4,7 +4,7 @@
 #include "cli/units.h"
 #include "client/terminal/json.h"
 #include "client/terminal/times.h"
-#include "remote/jobs/job_json.h"
+#include "kafka_client/jobs/job_json.h"
 
 #include <fmt/format.h>
 
@@ -16,23 +16,23 @@
 namespace kontiki::client {
 namespace {
 
-using SeenJob = std::optional<remote::QueueJob>;
+using SeenJob = std::optional<kafka_client::QueueJob>;
 
-bool has_job_ended(const remote::QueueJob& job) {
+bool has_job_ended(const kafka_client::QueueJob& job) {
   return job.facts.state >= kafka::ListJobsRequest::kDead;
 }
 
 // It reads the rules each time, because the queue may begin to keep results meanwhile.
-tasks::Task<remote::QueueJob> look_at_job(remote::Client& client, const std::string& topic,
-                                          const remote::JobName& name) {
-  const remote::Queue queue = co_await remote::find_queue(client, topic);
-  co_return co_await remote::find_job(client, queue, name);
+tasks::Task<kafka_client::QueueJob> look_at_job(kafka_client::Client& client, const std::string& topic,
+                                                const kafka_client::JobName& name) {
+  const kafka_client::Queue queue = co_await kafka_client::find_queue(client, topic);
+  co_return co_await kafka_client::find_job(client, queue, name);
 }
 
 // It outlasts an outage, and stays with the first job that it has found.
-tasks::Task<> follow_job(remote::Client& client, const std::string& topic, const remote::JobName& name,
-                         SeenJob& seen) {
-  remote::JobName wanted = name;
+tasks::Task<> follow_job(kafka_client::Client& client, const std::string& topic,
+                         const kafka_client::JobName& name, SeenJob& seen) {
+  kafka_client::JobName wanted = name;
   for (const std::int64_t since_us = client.loop().now_us();;) {
     const auto looking = look_at_job(client, topic, wanted);
     auto found = co_await attempt(looking);
@@ -42,7 +42,7 @@ tasks::Task<> follow_job(remote::Client& client, const std::string& topic, const
       co_await tasks::refuse(tasks::Code::kNotFound,
                              fmt::format("The queue '{}' was recreated, and no longer has the job.", topic));
     if (found) {
-      const remote::QueueJob& job = seen.emplace(std::move(*found));
+      const kafka_client::QueueJob& job = seen.emplace(std::move(*found));
       if (has_job_ended(job)) co_return;
       wanted = {.place = job.place};
     }
@@ -52,7 +52,7 @@ tasks::Task<> follow_job(remote::Client& client, const std::string& topic, const
   }
 }
 
-tasks::Task<> follow_job_in_time(remote::Client& client, const std::string& topic, const JobWait& wait,
+tasks::Task<> follow_job_in_time(kafka_client::Client& client, const std::string& topic, const JobWait& wait,
                                  SeenJob& seen) {
   tasks::Signal ended(client.loop());
   tasks::Task<> following = follow_job(client, topic, wait.name, seen);
@@ -65,7 +65,7 @@ tasks::Task<> follow_job_in_time(remote::Client& client, const std::string& topi
 }
 
 // Empty for an accepted job that has its result.
-std::string failure_of_job(const remote::QueueJob& job) {
+std::string failure_of_job(const kafka_client::QueueJob& job) {
   const auto& facts = job.facts;
   if (facts.outcome == kafka::ListJobsResponse::Job::kAccepted)
     return facts.result_error.empty() ? ""
@@ -86,21 +86,21 @@ void print_job_result(std::FILE* out, std::string_view result) {
 
 }  // namespace
 
-Outcome<void> wait_for_job(Io& io, Session& session, const remote::Queue& queue, const JobWait& wait) {
+Outcome<void> wait_for_job(Io& io, Session& session, const kafka_client::Queue& queue, const JobWait& wait) {
   SeenJob job;
   if (auto followed =
           session.run(follow_job_in_time(session.client(), queue.name, wait, job), "see the end of the job");
       !followed)
     return followed;
-  const std::string name = remote::job_name_text(wait.name);
+  const std::string name = kafka_client::job_name_text(wait.name);
   if (!job || !has_job_ended(*job))
     return failed(ExitCode::kUnreachable,
                   fmt::format("--timeout {} is over; the last known state of the job {} is {}",
                               cli::duration_text(wait.timeout_ms), name,
-                              job ? remote::kJobStates.at(static_cast<std::size_t>(job->facts.state))
+                              job ? kafka_client::kJobStates.at(static_cast<std::size_t>(job->facts.state))
                                   : "none, because no leader has answered"));
   if (wait.json)
-    print_json(io.out, remote::job_json(queue, *job, wall_clock_ms()));
+    print_json(io.out, kafka_client::job_json(queue, *job, wall_clock_ms()));
   else
     print_job_result(io.out, job->facts.result.value_or(Slice()).text());
   const std::string failure = failure_of_job(*job);

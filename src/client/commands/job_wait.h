@@ -3,19 +3,19 @@
 
 #include "client/connection/session.h"
 #include "client/terminal/shared.h"
-#include "remote/jobs/queue_jobs.h"
+#include "kafka_client/jobs/queue_jobs.h"
 
 #include <cstdint>
 
 namespace kontiki::client {
 
 struct JobWait {
-  remote::JobName name = {};
+  kafka_client::JobName name = {};
   std::int64_t timeout_ms = 0;  // 0: none
   bool json = false;
 };
 
 // kNotFound for an unknown job, kRefused for a job that has ended without its result, and kUnreachable after the timeout.
-Outcome<void> wait_for_job(Io& io, Session& session, const remote::Queue& queue, const JobWait& wait);
+Outcome<void> wait_for_job(Io& io, Session& session, const kafka_client::Queue& queue, const JobWait& wait);
 
 }  // namespace kontiki::client

@@ -9,8 +9,8 @@
 #include "client/records/message_decoder.h"
 #include "client/records/message_writer.h"
 #include "client/terminal/stop_signals.h"
-#include "remote/jobs/job_source.h"
-#include "remote/jobs/new_group.h"
+#include "kafka_client/jobs/job_source.h"
+#include "kafka_client/jobs/new_group.h"
 
 #include <fmt/format.h>
 
@@ -56,8 +56,8 @@ bool is_pipe(std::FILE* file) {
 
 class JobWorker {
  public:
-  JobWorker(Io& io, const remote::ClientRef& client, const remote::Wanted& wanted, const WorkOptions& options,
-            RulesOfQueues rules)
+  JobWorker(Io& io, const kafka_client::ClientRef& client, const kafka_client::Wanted& wanted,
+            const WorkOptions& options, RulesOfQueues rules)
       : io_(io),
         loop_(client->loop()),
         wanted_(wanted),
@@ -75,7 +75,7 @@ class JobWorker {
 
   tasks::Task<> run() {
     if (options_.exit_at_end)
-      for (const remote::Wanted::Queue& queue : wanted_.queues) co_await end_.add(queue.name);
+      for (const kafka_client::Wanted::Queue& queue : wanted_.queues) co_await end_.add(queue.name);
     co_await source_.open(std::getenv("KONTIKI_SHARE_SESSIONS") != nullptr);
     catch_stop_signals(options_.exec.empty() ? 1 : 2);
     log_.started();
@@ -154,7 +154,7 @@ class JobWorker {
         has_named_outage_ = false;
         continue;
       }
-      if (!remote::is_worth_waiting(stepped.error())) co_await unexpected(stepped.error());
+      if (!kafka_client::is_worth_waiting(stepped.error())) co_await unexpected(stepped.error());
       paused_until_us_ = std::max(paused_until_us_, loop_.now_us() + kInterruptCheckUs);
       if (loop_.now_us() - served_us_ >= kQuietOutageUs && !std::exchange(has_named_outage_, true))
         log_.waiting(stepped.error().message);
@@ -165,12 +165,12 @@ class JobWorker {
     const auto is_ending = [this] { return is_stopping(); };
     const std::int32_t jobs_max = room();
     const LockAge age(loop_);
-    tasks::Task<remote::Jobs> taking = source_.take(jobs_max);
+    tasks::Task<kafka_client::Jobs> taking = source_.take(jobs_max);
     asked_ += static_cast<std::size_t>(jobs_max);
     const bool has_answer = co_await outlast(taking, kLastTakeUs, is_ending);
     asked_ -= static_cast<std::size_t>(jobs_max);
     if (!has_answer) co_return;
-    const remote::Jobs taken = co_await taking;
+    const kafka_client::Jobs taken = co_await taking;
     taken_ += taken.jobs.size();
     if (!taken.jobs.empty()) co_await handle(taken, age);
 
@@ -182,26 +182,26 @@ class JobWorker {
     if (has_checked) is_stopped_ = co_await checking;
   }
 
-  tasks::Task<> handle(const remote::Jobs& taken, LockAge age) {
-    using Kind = remote::Verdict::Kind;
+  tasks::Task<> handle(const kafka_client::Jobs& taken, LockAge age) {
+    using Kind = kafka_client::Verdict::Kind;
     busy_us_ = loop_.now_us();
     std::vector<records::Decoded> decoded(taken.jobs.size());
     if (options_.decodes) co_await decode(taken, decoded);
     auto next = decoded.begin();
     const bool is_late = is_stopping() && source_.gives_back();
     if (!is_late && !options_.exec.empty()) {
-      for (const remote::Job& job : taken.jobs)
+      for (const kafka_client::Job& job : taken.jobs)
         jobs_.push_back(execute({job, taken.queue, taken.lock_ms, age}, std::move(*next++)));
       co_return;
     }
-    std::vector<remote::Verdict> verdicts;
-    for (const remote::Job& job : taken.jobs) {
+    std::vector<kafka_client::Verdict> verdicts;
+    for (const kafka_client::Job& job : taken.jobs) {
       if (!is_late && local_outcome_) local_outcome_ = writer_.write(job.record, *next++);
       verdicts.push_back({job.receipt, Kind::kAccept});
     }
     if (local_outcome_) local_outcome_ = writer_.flush();
     if (is_late || !local_outcome_)
-      for (remote::Verdict& verdict : verdicts) {
+      for (kafka_client::Verdict& verdict : verdicts) {
         verdict.kind = Kind::kGiveBack;
         verdict.keeps_place = true;
       }
@@ -209,7 +209,7 @@ class JobWorker {
   }
 
   // Without the registry the jobs go back, so that no command gets bytes in place of JSON.
-  tasks::Task<> decode(const remote::Jobs& taken, std::vector<records::Decoded>& decoded) {
+  tasks::Task<> decode(const kafka_client::Jobs& taken, std::vector<records::Decoded>& decoded) {
     for (std::size_t i = 0; i < decoded.size(); ++i) {
       const tasks::Task<records::Decoded> decoding = decoder_.decode(taken.jobs[i].record);
       auto one = co_await attempt(decoding);
@@ -217,9 +217,9 @@ class JobWorker {
         decoded[i] = std::move(*one);
         continue;
       }
-      std::vector<remote::Verdict> verdicts;
-      for (const remote::Job& job : taken.jobs) {
-        verdicts.push_back({job.receipt, remote::Verdict::Kind::kGiveBack});
+      std::vector<kafka_client::Verdict> verdicts;
+      for (const kafka_client::Job& job : taken.jobs) {
+        verdicts.push_back({job.receipt, kafka_client::Verdict::Kind::kGiveBack});
         verdicts.back().keeps_place = true;
       }
       taken_ -= verdicts.size();
@@ -244,7 +244,7 @@ class JobWorker {
       local_outcome_ = failed(ExitCode::kInputOutput,
                               "nobody reads standard output; send it to a file, and start the worker again");
     if (result.verdict) {
-      const std::vector<remote::Verdict> verdicts{*result.verdict};
+      const std::vector<kafka_client::Verdict> verdicts{*result.verdict};
       if (may_take_next())
         co_await settle_and_take(held, verdicts);
       else
@@ -258,7 +258,8 @@ class JobWorker {
   // A cancelled job holds its key and its place under a limit until its lock ends. That also happens without this verdict.
   tasks::Task<> unlock_cancelled(const HeldJob& held) {
     const auto always = [] { return true; };
-    const std::vector<remote::Verdict> verdicts{{held.job.receipt, remote::Verdict::Kind::kGiveBack}};
+    const std::vector<kafka_client::Verdict> verdicts{
+        {held.job.receipt, kafka_client::Verdict::Kind::kGiveBack}};
     auto settling = source_.settle(held.queue, verdicts, patience_us(held.lock_ms));
     co_await outlast(settling, kAbortUs, always);
   }
@@ -271,11 +272,11 @@ class JobWorker {
   }
 
   // One commit ends the job and gives its command the next one. settle() helps if that is slow, or fails.
-  tasks::Task<> settle_and_take(const HeldJob& held, const std::vector<remote::Verdict>& verdicts) {
+  tasks::Task<> settle_and_take(const HeldJob& held, const std::vector<kafka_client::Verdict>& verdicts) {
     const auto always = [] { return true; };
     const auto is_ending = [this] { return is_stopping(); };
     const auto is_ruled = [](const auto& ruling) { return ruling.has_value(); };
-    tasks::Task<remote::Rulings> asking = take_next(held.queue, verdicts);
+    tasks::Task<kafka_client::Rulings> asking = take_next(held.queue, verdicts);
     const bool is_quick = co_await outlast(asking, patience_us(held.lock_ms), always);
     if (is_quick) {
       const auto rulings = asking.outcome();
@@ -286,11 +287,12 @@ class JobWorker {
     co_await outlast(asking, kLastTakeUs, is_ending);
   }
 
-  tasks::Task<remote::Rulings> take_next(std::size_t queue, const std::vector<remote::Verdict>& verdicts) {
+  tasks::Task<kafka_client::Rulings> take_next(std::size_t queue,
+                                               const std::vector<kafka_client::Verdict>& verdicts) {
     std::optional<tasks::Counted> asked(std::in_place, asked_);
     const LockAge age(loop_);
-    const tasks::Task<remote::JobSource::Next> asking = source_.settle_and_take(queue, verdicts, 1);
-    remote::JobSource::Next next = co_await asking;
+    const tasks::Task<kafka_client::JobSource::Next> asking = source_.settle_and_take(queue, verdicts, 1);
+    kafka_client::JobSource::Next next = co_await asking;
     asked.reset();
     taken_ += next.jobs.jobs.size();
     if (!next.jobs.jobs.empty()) co_await handle(next.jobs, age);
@@ -305,8 +307,8 @@ class JobWorker {
       result.cause += ", and --missing-command-wait is over";
       return;
     }
-    remote::Verdict& verdict =
-        result.verdict.emplace(remote::Verdict{held.job.receipt, remote::Verdict::Kind::kGiveBack});
+    kafka_client::Verdict& verdict = result.verdict.emplace(
+        kafka_client::Verdict{held.job.receipt, kafka_client::Verdict::Kind::kGiveBack});
     if (may_work && source_.gives_back()) {
       --taken_;
       paused_until_us_ = loop_.now_us() + kMissingCommandWaitMs * kMillisecondUs;
@@ -320,11 +322,11 @@ class JobWorker {
   }
 
   tasks::Task<> settle(std::size_t queue, std::int32_t lock_ms,
-                       const std::vector<remote::Verdict>& verdicts) {
+                       const std::vector<kafka_client::Verdict>& verdicts) {
     const auto is_ending = [this] { return is_stopping() || has_count(); };
     auto settling = source_.settle(queue, verdicts, patience_us(lock_ms));
     const bool has_answer = co_await outlast(settling, kLastVerdictUs, is_ending);
-    std::vector<tasks::Outcome<remote::Ruling>> rulings{
+    std::vector<tasks::Outcome<kafka_client::Ruling>> rulings{
         tasks::refuse(tasks::Code::kUnavailable, "No leader answers.")};
     if (has_answer) rulings = co_await settling;
     log_.ruled(queue, verdicts, rulings);
@@ -332,9 +334,9 @@ class JobWorker {
 
   Io& io_;
   const tasks::Loop& loop_;
-  const remote::Wanted& wanted_;
+  const kafka_client::Wanted& wanted_;
   const WorkOptions& options_;
-  remote::JobSource source_;
+  kafka_client::JobSource source_;
   BacklogEnd end_;
   MessageWriter writer_;
   MessageDecoder decoder_;
@@ -378,7 +380,7 @@ void add_job_flags(Syntax command, cli::Flag exec, WorkOptions& options) {
   const auto take_lock = [&options](const std::string& text) -> Syntax::Taken {
     const auto ms = cli::parse_duration_ms(text, 1000);
     if (!ms) return unexpected(ms.error());
-    if (*ms < kJobLockMsMin || *ms > remote::kLockMsMax)
+    if (*ms < kJobLockMsMin || *ms > kafka_client::kLockMsMax)
       return unexpected(fmt::format("must be from 1s to 12h, not '{}'", text));
     options.lock_ms = static_cast<std::int32_t>(*ms);
     return {};
@@ -390,14 +392,15 @@ void add_job_flags(Syntax command, cli::Flag exec, WorkOptions& options) {
       .needs(exec);
 }
 
-Outcome<void> work_on_queues(Io& io, Session& session, std::vector<remote::Wanted::Queue> queues,
+Outcome<void> work_on_queues(Io& io, Session& session, std::vector<kafka_client::Wanted::Queue> queues,
                              const WorkOptions& options) {
-  remote::Wanted wanted;
+  kafka_client::Wanted wanted;
   wanted.queues = std::move(queues);
   wanted.lock_ms = options.lock_ms;
   RulesOfQueues rules(wanted.queues.size());
   for (std::size_t i = 0; i < rules.size() && !options.exec.empty(); ++i) {
-    const auto read = session.run(remote::rules_of_topic(session.client(), wanted.queues[i].name.topic));
+    const auto read =
+        session.run(kafka_client::rules_of_topic(session.client(), wanted.queues[i].name.topic));
     if (!read) return unexpected(read.error());
     rules[i] = *read;
     // SQS allows a lock of 0. Such a lock would end before its first renewal.

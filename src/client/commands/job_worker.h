@@ -5,7 +5,7 @@
 #include "client/commands/work_options.h"
 #include "client/connection/session.h"
 #include "client/terminal/shared.h"
-#include "remote/jobs/jobs.h"
+#include "kafka_client/jobs/jobs.h"
 
 #include <vector>
 
@@ -15,7 +15,7 @@ namespace kontiki::client {
 void add_job_flags(Syntax command, cli::Flag exec, WorkOptions& options);
 
 // The groups are prepared, and `options.format` has been checked.
-Outcome<void> work_on_queues(Io& io, Session& session, std::vector<remote::Wanted::Queue> queues,
+Outcome<void> work_on_queues(Io& io, Session& session, std::vector<kafka_client::Wanted::Queue> queues,
                              const WorkOptions& options);
 
 }  // namespace kontiki::client

@@ -7,9 +7,9 @@
 #include "client/terminal/json.h"
 #include "client/terminal/progress.h"
 #include "client/terminal/table.h"
+#include "kafka_client/mirrors/mirror_checks.h"
+#include "kafka_client/mirrors/mirrors.h"
 #include "metadata/levels.h"
-#include "remote/mirrors/mirror_checks.h"
-#include "remote/mirrors/mirrors.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -24,11 +24,11 @@
 namespace kontiki::client {
 namespace {
 
-using remote::MirrorStatus;
+using kafka_client::MirrorStatus;
 
 struct MirrorOptions {
   std::string name;
-  remote::MirrorChange change;
+  kafka_client::MirrorChange change;
   std::string from_config;
   std::string only;
   bool is_forced = false;
@@ -42,9 +42,9 @@ std::string mirror_time_text(std::int64_t ms) {
 }
 
 void print_mirror_json(Io& io, const MirrorStatus& status) {
-  json::object shown = remote::mirror_json(status);
+  json::object shown = kafka_client::mirror_json(status);
   json::array& topics = shown["topics"].emplace_array();
-  for (const auto& topic : status.topics) topics.push_back(remote::mirror_topic_json(topic));
+  for (const auto& topic : status.topics) topics.push_back(kafka_client::mirror_topic_json(topic));
   print_json(io.out, shown);
 }
 
@@ -86,46 +86,46 @@ void print_mirror_remarks(Io& io, const MirrorStatus& status) {
 
 Outcome<MirrorStatus> status_of_mirror(Session& session, const std::string& name) {
   const std::string what = fmt::format("show mirror '{}'", name);
-  auto status = session.run(remote::describe_mirror(session.client(), name), what);
+  auto status = session.run(kafka_client::describe_mirror(session.client(), name), what);
   if (!status) return status;
-  if (const auto added = session.run(remote::add_cuts(session.client(), *status), what); !added)
+  if (const auto added = session.run(kafka_client::add_cuts(session.client(), *status), what); !added)
     return unexpected(added.error());
   return status;
 }
 
-Outcome<void> print_inspection(Io& io, const remote::Inspection& found, bool as_json,
+Outcome<void> print_inspection(Io& io, const kafka_client::Inspection& found, bool as_json,
                                std::string_view summary) {
   if (as_json) {
-    print_json(io.out, remote::inspection_json(found));
+    print_json(io.out, kafka_client::inspection_json(found));
   } else {
     for (const auto& line : found.lines)
-      fmt::print(io.out, "{:8} {}\n", remote::verdict_of(line), printable(line.message));
+      fmt::print(io.out, "{:8} {}\n", kafka_client::verdict_of(line), printable(line.message));
     if (found.omitted_lines > 0) fmt::print(io.out, "{} more lines are left out\n", found.omitted_lines);
     fmt::print(io.out, "{}\n", summary);
   }
-  if (remote::is_blocked(found)) return failed(ExitCode::kDegraded, "");
+  if (kafka_client::is_blocked(found)) return failed(ExitCode::kDegraded, "");
   return {};
 }
 
 Outcome<void> run_mirror_check(Io& io, Session& session, const MirrorOptions& options) {
-  const remote::WantedPromotion wanted{options.name, options.only};
-  const auto found = session.run(remote::check_promotion(session.client(), wanted, true),
+  const kafka_client::WantedPromotion wanted{options.name, options.only};
+  const auto found = session.run(kafka_client::check_promotion(session.client(), wanted, true),
                                  fmt::format("check mirror '{}'", options.name));
   if (!found) return unexpected(found.error());
-  return print_inspection(
-      io, *found, options.json,
-      remote::is_blocked(*found) ? "a promotion would be refused" : "ready for `kontiki mirror promote`");
+  return print_inspection(io, *found, options.json,
+                          kafka_client::is_blocked(*found) ? "a promotion would be refused"
+                                                           : "ready for `kontiki mirror promote`");
 }
 
 Outcome<void> run_mirror_copy_access(Io& io, Session& session, const MirrorOptions& options) {
   const auto found =
-      session.run(remote::copy_mirror_access(session.client(), options.name, options.is_dry_run),
+      session.run(kafka_client::copy_mirror_access(session.client(), options.name, options.is_dry_run),
                   "copy rules and quotas");
   if (!found) return unexpected(found.error());
   return print_inspection(io, *found, options.json,
-                          options.is_dry_run           ? "nothing was changed"
-                          : remote::is_blocked(*found) ? "not all rules and quotas are copied"
-                                                       : "copied the rules and quotas");
+                          options.is_dry_run                 ? "nothing was changed"
+                          : kafka_client::is_blocked(*found) ? "not all rules and quotas are copied"
+                                                             : "copied the rules and quotas");
 }
 
 // Prints the check's warnings of one kind, or of all. Its problems may pass, so the promotion itself judges them.
@@ -136,14 +136,14 @@ Outcome<void> print_mirror_warnings(Io& io, Session& session, const MirrorOption
       session.run(session.client().has_level(metadata::kLevelOfTeamMoves), "check the mirror");
   if (!can_check) return unexpected(can_check.error());
   if (!*can_check) return {};
-  const remote::WantedPromotion wanted{options.name, options.only};
+  const kafka_client::WantedPromotion wanted{options.name, options.only};
   const auto found =
-      session.run(remote::check_promotion(session.client(), wanted, false), "check the mirror");
+      session.run(kafka_client::check_promotion(session.client(), wanted, false), "check the mirror");
   if (!found) return unexpected(found.error());
   auto& stream = options.json ? io.err : io.out;
   std::map<std::string, std::size_t> counts;
   for (const auto& line : found->lines)
-    if (line.verdict == remote::Inspection::Line::kWarns && (kind.empty() || line.kind == kind) &&
+    if (line.verdict == kafka_client::Inspection::Line::kWarns && (kind.empty() || line.kind == kind) &&
         ++counts[line.kind] <= kShownOfKindMax)
       cli::print_notice(stream, "warning: {}\n", printable(line.message));
   for (const auto& [subject, count] : counts)
@@ -153,8 +153,8 @@ Outcome<void> print_mirror_warnings(Io& io, Session& session, const MirrorOption
   return {};
 }
 
-Outcome<remote::MirrorChange> wanted_mirror_change(const MirrorOptions& options, bool needs_source) {
-  remote::MirrorChange change = options.change;
+Outcome<kafka_client::MirrorChange> wanted_mirror_change(const MirrorOptions& options, bool needs_source) {
+  kafka_client::MirrorChange change = options.change;
   if (!options.from_config.empty()) {
     auto config = read_source_config(options.from_config);
     if (!config) return unexpected(config.error());
@@ -170,7 +170,7 @@ Outcome<remote::MirrorChange> wanted_mirror_change(const MirrorOptions& options,
 Outcome<void> run_mirror_create(Io& io, Session& session, const MirrorOptions& options) {
   const auto change = wanted_mirror_change(options, true);
   if (!change) return unexpected(change.error());
-  const auto status = session.run(remote::create_mirror(session.client(), options.name, *change),
+  const auto status = session.run(kafka_client::create_mirror(session.client(), options.name, *change),
                                   fmt::format("create mirror '{}'", options.name),
                                   "`kontiki mirror list` shows whether the mirror exists");
   if (!status) return unexpected(status.error());
@@ -193,7 +193,7 @@ Outcome<void> run_mirror_alter(Io& io, Session& session, const MirrorOptions& op
   if (!change->from && !change->topics && !change->exclude && !change->access &&
       change->bytes_per_second < 0 && !change->copies_schemas)
     return failed(ExitCode::kUsage, "give --from, --from-config, --topics, --exclude, --schemas or --rate");
-  if (auto changed = session.run(remote::alter_mirror(session.client(), options.name, *change),
+  if (auto changed = session.run(kafka_client::alter_mirror(session.client(), options.name, *change),
                                  fmt::format("alter mirror '{}'", options.name));
       !changed)
     return changed;
@@ -209,7 +209,7 @@ void print_mirror_status(Io& io, const MirrorStatus& status) {
   const auto& stored = status.stored;
   fmt::print(io.out, "mirror {} of {}: {}\n", stored.name, stored.from, status.state);
   if (!status.reason.empty()) fmt::print(io.out, "{}\n", printable(status.reason));
-  if (status.troubled_topics > 0 && !remote::is_mirror_trouble(status.state))
+  if (status.troubled_topics > 0 && !kafka_client::is_mirror_trouble(status.state))
     fmt::print(io.out, "with trouble: {} of {}\n", status.troubled_topics,
                stored.hides_topics ? "its topics" : count_of(status.topics.size(), "topic"));
   if (!stored.topics.empty()) fmt::print(io.out, "topics: {}\n", printable(stored.topics));
@@ -231,13 +231,13 @@ Outcome<void> run_mirror_status(Io& io, Session& session, const MirrorOptions& o
   const auto status = status_of_mirror(session, options.name);
   if (!status) return unexpected(status.error());
   options.json ? print_mirror_json(io, *status) : print_mirror_status(io, *status);
-  if (remote::is_mirror_trouble(status->state) || status->troubled_topics > 0)
+  if (kafka_client::is_mirror_trouble(status->state) || status->troubled_topics > 0)
     return failed(ExitCode::kDegraded, "");
   return {};
 }
 
 Outcome<void> run_mirror_list(Io& io, Session& session, const MirrorOptions& options) {
-  const auto all = session.run(remote::list_mirrors(session.client()), "list the mirrors");
+  const auto all = session.run(kafka_client::list_mirrors(session.client()), "list the mirrors");
   if (!all) return unexpected(all.error());
   Table table({"mirror", "from", "state", "topics", "with trouble", "lag", "behind", "last contact"});
   json::array rows;
@@ -245,29 +245,29 @@ Outcome<void> run_mirror_list(Io& io, Session& session, const MirrorOptions& opt
     table.add({one.stored.name, one.stored.from, one.state, std::to_string(one.topics.size()),
                std::to_string(one.troubled_topics), number_text(one.lag), mirror_time_text(one.lag_ms),
                mirror_time_text(one.contact_ms)});
-    rows.push_back(remote::mirror_json(one));
+    rows.push_back(kafka_client::mirror_json(one));
   }
   print_rows(io.out, options.json, rows, table, "no mirrors");
   return {};
 }
 
-Outcome<void> await_mirror_promotion(Io& io, Session& session, const remote::WantedPromotion& wanted,
+Outcome<void> await_mirror_promotion(Io& io, Session& session, const kafka_client::WantedPromotion& wanted,
                                      std::int64_t promotion) {
   Progress progress(io.err, "promoting:");
   while (true) {
     const auto is_done =
-        session.run(remote::await_promotion(session.client(), wanted, promotion, 2 * tasks::kSecondUs), {},
-                    "`kontiki mirror status` shows whether the mirror is promoted");
+        session.run(kafka_client::await_promotion(session.client(), wanted, promotion, 2 * tasks::kSecondUs),
+                    {}, "`kontiki mirror status` shows whether the mirror is promoted");
     if (!is_done) return unexpected(is_done.error());
     if (*is_done) return {};
-    const auto status = session.wait(remote::describe_mirror(session.client(), wanted.name));
+    const auto status = session.wait(kafka_client::describe_mirror(session.client(), wanted.name));
     if (status && status->lag >= 0 && wanted.only.empty())
       progress.say(fmt::format("{} messages are left", status->lag));
   }
 }
 
 Outcome<void> run_mirror_promote(Io& io, Session& session, const MirrorOptions& options) {
-  const remote::WantedPromotion wanted{options.name, options.only, options.is_forced};
+  const kafka_client::WantedPromotion wanted{options.name, options.only, options.is_forced};
   const std::string part =
       options.only.empty() ? "" : fmt::format("the topics '{}' of ", printable(options.only));
   const std::string what = fmt::format("promote {}mirror '{}'", part, options.name);
@@ -279,7 +279,7 @@ Outcome<void> run_mirror_promote(Io& io, Session& session, const MirrorOptions& 
       if (auto warned = print_mirror_warnings(io, session, options, ""); !warned) return warned;
   }
   if (auto confirmed = confirm(io, what); !confirmed) return confirmed;
-  const auto promotion = session.run(remote::begin_promotion(session.client(), wanted), what,
+  const auto promotion = session.run(kafka_client::begin_promotion(session.client(), wanted), what,
                                      "`kontiki mirror status` shows whether the mirror is promoted");
   if (!promotion) return unexpected(promotion.error());
   if (auto awaited = await_mirror_promotion(io, session, wanted, *promotion); !awaited) return awaited;
@@ -289,7 +289,8 @@ Outcome<void> run_mirror_promote(Io& io, Session& session, const MirrorOptions& 
     print_mirror_json(io, *status);
     return {};
   }
-  const auto copies = session.run(remote::copies_of(session.client(), wanted), "list the promoted topics");
+  const auto copies =
+      session.run(kafka_client::copies_of(session.client(), wanted), "list the promoted topics");
   if (!copies) return unexpected(copies.error());
   fmt::print(io.out,
              "promoted {}mirror {}: {} can be written to; start producers and consumers on this cluster\n",
@@ -308,7 +309,7 @@ Outcome<void> run_mirror_promote(Io& io, Session& session, const MirrorOptions& 
 Outcome<void> run_mirror_delete(Io& io, Session& session, const MirrorOptions& options) {
   const std::string what = fmt::format("delete mirror '{}'", options.name);
   if (auto confirmed = confirm(io, what); !confirmed) return confirmed;
-  if (auto deleted = session.run(remote::delete_mirror(session.client(), options.name), what); !deleted)
+  if (auto deleted = session.run(kafka_client::delete_mirror(session.client(), options.name), what); !deleted)
     return deleted;
   if (options.json)
     print_json(io.out, {{"name", options.name}, {"deleted", true}});

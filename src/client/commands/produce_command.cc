@@ -15,8 +15,8 @@
 #include "client/terminal/line_reader.h"
 #include "client/terminal/table.h"
 #include "kafka/job_headers.h"
+#include "kafka_client/jobs/queues.h"
 #include "records/json_record.h"
-#include "remote/jobs/queues.h"
 
 #include <fmt/format.h>
 
@@ -136,7 +136,7 @@ Outcome<metadata::QueueRules> rules_for_flag(Io& io, const ProduceOptions& optio
   const auto connected = Session::connect(options.brokers, io.err);
   if (!connected) return unexpected(connected.error());
   Session& session = **connected;
-  const auto queue = session.wait(remote::find_queue(session.client(), options.topic));
+  const auto queue = session.wait(kafka_client::find_queue(session.client(), options.topic));
   if (!queue && queue.error().code != tasks::Code::kNoTopic)
     return unexpected(session.failure(queue.error()));
   if (!queue)

@@ -3,10 +3,10 @@
 #include "cli/notice.h"
 #include "cli/units.h"
 #include "client/connection/session.h"
+#include "kafka_client/jobs/queues.h"
+#include "kafka_client/settings.h"
 #include "metadata/topic_configs.h"
 #include "model/time_headers.h"
-#include "remote/jobs/queues.h"
-#include "remote/settings.h"
 
 #include <fmt/format.h>
 
@@ -31,10 +31,10 @@ Outcome<void> check_topic_delays(Io& io, const ProduceOptions& options) {
   const auto connected = Session::connect(options.brokers, io.err);
   if (!connected) return unexpected(connected.error());
   Session& session = **connected;
-  remote::Client& client = session.client();
-  if (session.wait(remote::find_queue(client, options.topic))) return {};
-  const auto settings =
-      session.wait(remote::read_settings(client, client.home(), remote::SettingsOf::kTopic, options.topic));
+  kafka_client::Client& client = session.client();
+  if (session.wait(kafka_client::find_queue(client, options.topic))) return {};
+  const auto settings = session.wait(
+      kafka_client::read_settings(client, client.home(), kafka_client::SettingsOf::kTopic, options.topic));
   if (!settings && settings.error().code == tasks::Code::kForbidden) {
     cli::print_notice(
         io.err, "kontiki: topic '{}' is not a queue, so --delay works only if it has a delivery.topic\n",
@@ -42,7 +42,7 @@ Outcome<void> check_topic_delays(Io& io, const ProduceOptions& options) {
     return {};
   }
   if (!settings) return unexpected(session.failure(settings.error(), "read the settings of the topic"));
-  const bool delays = std::ranges::any_of(*settings, [](const remote::Setting& setting) {
+  const bool delays = std::ranges::any_of(*settings, [](const kafka_client::Setting& setting) {
     return (setting.name == metadata::kDeliveryTopic && !setting.value.value_or("").empty()) ||
            (setting.name == metadata::kQueueEnable && setting.value == "true");
   });

@@ -7,9 +7,9 @@
 #include "client/connection/session.h"
 #include "client/terminal/table.h"
 #include "kafka/job_headers.h"
+#include "kafka_client/jobs/queues.h"
+#include "kafka_client/settings.h"
 #include "model/time_headers.h"
-#include "remote/jobs/queues.h"
-#include "remote/settings.h"
 
 #include <fmt/format.h>
 
@@ -95,15 +95,15 @@ const IdleInputs::Topic& IdleInputs::topic() {
   const auto connected = Session::connect(options_.brokers, io_.err);
   if (!connected) return found;
   Session& session = **connected;
-  remote::Client& client = session.client();
+  kafka_client::Client& client = session.client();
   // The rules of a queue take fewer rights than the other settings.
-  if (const auto queue = session.wait(remote::find_queue(client, options_.topic)))
+  if (const auto queue = session.wait(kafka_client::find_queue(client, options_.topic)))
     return found = {.settings = {.rules = queue->rules}};
-  const auto settings =
-      session.wait(remote::read_settings(client, client.home(), remote::SettingsOf::kTopic, options_.topic));
+  const auto settings = session.wait(
+      kafka_client::read_settings(client, client.home(), kafka_client::SettingsOf::kTopic, options_.topic));
   if (!settings) return found;
   metadata::Configs configs;
-  for (const remote::Setting& setting : *settings)
+  for (const kafka_client::Setting& setting : *settings)
     if (setting.value) configs[setting.name] = *setting.value;
   return found = {.settings = metadata::topic_settings(configs).queue};
 }

@@ -11,9 +11,9 @@
 #include "client/commands/warn.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
-#include "remote/jobs/key_order.h"
-#include "remote/jobs/queue_json.h"
-#include "remote/jobs/schedules.h"
+#include "kafka_client/jobs/key_order.h"
+#include "kafka_client/jobs/queue_json.h"
+#include "kafka_client/jobs/schedules.h"
 
 #include <fmt/format.h>
 
@@ -41,11 +41,11 @@ Outcome<T> run_on_queue(Session& session, const tasks::Task<T>& task, std::strin
   return outcome;
 }
 
-std::string age_of_jobs(const remote::JobCounts& counts) {
+std::string age_of_jobs(const kafka_client::JobCounts& counts) {
   return counts.ready > 0 ? cli::duration_text(counts.oldest_ready_ms / 1000 * 1000) : "-";
 }
 
-void print_rules(Io& io, const remote::Queue& queue) {
+void print_rules(Io& io, const kafka_client::Queue& queue) {
   const auto line = [&](std::string_view name, const std::string& value) {
     fmt::print(io.out, "  {:<13} {}\n", name, value);
   };
@@ -54,10 +54,11 @@ void print_rules(Io& io, const remote::Queue& queue) {
     if (is_worth_showing(rule, queue.rules)) line(rule_label(rule), rule_text(rule, queue));
 }
 
-Outcome<void> print_change(Io& io, const Outcome<remote::Queue>& queue, std::string_view verb, bool as_json) {
+Outcome<void> print_change(Io& io, const Outcome<kafka_client::Queue>& queue, std::string_view verb,
+                           bool as_json) {
   if (!queue) return unexpected(queue.error());
   if (as_json) {
-    print_json(io.out, remote::queue_json(*queue));
+    print_json(io.out, kafka_client::queue_json(*queue));
     return {};
   }
   fmt::print(io.out, "{} queue {}\n", verb, queue->name);
@@ -66,19 +67,20 @@ Outcome<void> print_change(Io& io, const Outcome<remote::Queue>& queue, std::str
 }
 
 void warn_of_idle_rules(Io& io, Session& session, const std::string& name,
-                        const remote::QueueChange& change) {
-  auto settings = remote::settings_of(change);
+                        const kafka_client::QueueChange& change) {
+  auto settings = kafka_client::settings_of(change);
   if (!settings) return;
   settings->emplace(metadata::kQueueEnable, "true");
-  warn_of_idle_settings(io, session, remote::SettingsOf::kTopic, name, *settings);
+  warn_of_idle_settings(io, session, kafka_client::SettingsOf::kTopic, name, *settings);
 }
 
 Outcome<void> run_queue_create(Io& io, Session& session, const QueueOptions& options) {
   const auto change = options.flags.change();
   if (!change) return unexpected(change.error());
-  const remote::NewQueue wanted{options.name, *change, options.replication_factor, options.adopts};
-  const auto warning = session.wait(remote::new_queue_warning(session.client(), wanted));
-  const auto queue = run_on_queue(session, remote::create_queue(session.client(), wanted), "create", options);
+  const kafka_client::NewQueue wanted{options.name, *change, options.replication_factor, options.adopts};
+  const auto warning = session.wait(kafka_client::new_queue_warning(session.client(), wanted));
+  const auto queue =
+      run_on_queue(session, kafka_client::create_queue(session.client(), wanted), "create", options);
   if (queue) print_warning(io, warning);
   if (queue) warn_of_idle_rules(io, session, options.name, *change);
   return print_change(io, queue, "created", options.json);
@@ -87,25 +89,25 @@ Outcome<void> run_queue_create(Io& io, Session& session, const QueueOptions& opt
 Outcome<void> run_queue_alter(Io& io, Session& session, const QueueOptions& options) {
   const auto change = options.flags.change();
   if (!change) return unexpected(change.error());
-  const auto settings = remote::settings_of(*change);
+  const auto settings = kafka_client::settings_of(*change);
   if (settings && settings->empty() && !change->partitions)
     return failed(ExitCode::kUsage, "nothing to change; see `kontiki queue alter --help`");
-  const remote::SettingChanges rules = settings.value_or(change->settings);
-  const auto warning = session.run(remote::guard_key_order(session.client(), options.name, rules),
+  const kafka_client::SettingChanges rules = settings.value_or(change->settings);
+  const auto warning = session.run(kafka_client::guard_key_order(session.client(), options.name, rules),
                                    fmt::format("alter queue '{}'", options.name));
   if (!warning) return unexpected(warning.error());
   print_warning(io, *warning);
   if (settings)
-    print_warning(io, session.wait(remote::fifo_warning(session.client(), options.name, *settings)));
-  const auto queue =
-      run_on_queue(session, remote::alter_queue(session.client(), options.name, *change), "alter", options);
+    print_warning(io, session.wait(kafka_client::fifo_warning(session.client(), options.name, *settings)));
+  const auto queue = run_on_queue(session, kafka_client::alter_queue(session.client(), options.name, *change),
+                                  "alter", options);
   if (queue) warn_of_idle_rules(io, session, options.name, *change);
   return print_change(io, queue, "altered", options.json);
 }
 
 template <bool kPauses>
 Outcome<void> run_queue_pause(Io& io, Session& session, const QueueOptions& options) {
-  const auto queue = run_on_queue(session, remote::set_paused(session.client(), options.name, kPauses),
+  const auto queue = run_on_queue(session, kafka_client::set_paused(session.client(), options.name, kPauses),
                                   kPauses ? "pause" : "resume", options);
   if (!queue || options.json) return print_change(io, queue, "", true);
   fmt::print(io.out, "{} queue {}\n", kPauses ? "paused" : "resumed", options.name);
@@ -113,20 +115,20 @@ Outcome<void> run_queue_pause(Io& io, Session& session, const QueueOptions& opti
 }
 
 Outcome<void> run_queue_list(Io& io, Session& session, const QueueOptions& options) {
-  const auto queues = session.run(remote::find_queues(session.client()), "list the queues");
+  const auto queues = session.run(kafka_client::find_queues(session.client()), "list the queues");
   if (!queues) return unexpected(queues.error());
   if (options.names_only) {
-    for (const remote::Queue& queue : *queues) fmt::print(io.out, "{}\n", queue.name);
+    for (const kafka_client::Queue& queue : *queues) fmt::print(io.out, "{}\n", queue.name);
     return {};
   }
-  const auto counts = session.run(remote::count_jobs(session.client(), *queues), "count the jobs");
+  const auto counts = session.run(kafka_client::count_jobs(session.client(), *queues), "count the jobs");
   if (!counts) return unexpected(counts.error());
   Table table({"queue", "ready", "locked", "waiting", "dead", "oldest ready", "state"});
   json::array rows;
   for (std::size_t i = 0; i < queues->size(); ++i) {
-    const remote::Queue& queue = (*queues)[i];
-    const remote::JobCounts& jobs = (*counts)[i];
-    rows.push_back(remote::queue_json(queue, jobs));
+    const kafka_client::Queue& queue = (*queues)[i];
+    const kafka_client::JobCounts& jobs = (*counts)[i];
+    rows.push_back(kafka_client::queue_json(queue, jobs));
     table.add({queue.name, number_text(jobs.ready), number_text(jobs.locked), number_text(jobs.waiting),
                number_text(jobs.dead), age_of_jobs(jobs),
                jobs.is_copy                             ? "copy"
@@ -139,14 +141,14 @@ Outcome<void> run_queue_list(Io& io, Session& session, const QueueOptions& optio
 }
 
 Outcome<void> run_queue_describe(Io& io, Session& session, const QueueOptions& options) {
-  const auto report =
-      run_on_queue(session, remote::describe_queue(session.client(), options.name), "describe", options);
+  const auto report = run_on_queue(session, kafka_client::describe_queue(session.client(), options.name),
+                                   "describe", options);
   if (!report) return unexpected(report.error());
   if (options.json) {
-    print_json(io.out, remote::queue_json(*report));
+    print_json(io.out, kafka_client::queue_json(*report));
     return {};
   }
-  const remote::JobCounts& jobs = report->counts;
+  const kafka_client::JobCounts& jobs = report->counts;
   fmt::print(io.out, "{}: {} ready, {} locked, {} waiting ({} of them delayed), {} dead\n", options.name,
              jobs.ready, jobs.locked, jobs.waiting, jobs.delayed, number_text(jobs.dead));
   if (jobs.retrying() > 0)
@@ -179,7 +181,7 @@ Outcome<void> run_queue_describe(Io& io, Session& session, const QueueOptions& o
 Outcome<void> run_queue_purge(Io& io, Session& session, const QueueOptions& options) {
   if (auto confirmed = confirm(io, "delete all jobs of queue " + options.name); !confirmed) return confirmed;
   const auto jobs =
-      run_on_queue(session, remote::purge_queue(session.client(), options.name), "purge", options);
+      run_on_queue(session, kafka_client::purge_queue(session.client(), options.name), "purge", options);
   if (!jobs) return unexpected(jobs.error());
   if (options.json)
     print_json(io.out, {{"name", options.name}, {"purged", *jobs}});
@@ -190,10 +192,11 @@ Outcome<void> run_queue_purge(Io& io, Session& session, const QueueOptions& opti
 }
 
 Outcome<void> run_queue_delete(Io& io, Session& session, const QueueOptions& options) {
-  print_warning(io, session.wait(remote::schedules_warning(session.client(), options.name)));
+  print_warning(io, session.wait(kafka_client::schedules_warning(session.client(), options.name)));
   if (auto confirmed = confirm(io, "delete queue " + options.name); !confirmed) return confirmed;
-  auto deleted = run_on_queue(
-      session, remote::delete_queue(session.client(), options.name, options.is_forced), "delete", options);
+  auto deleted =
+      run_on_queue(session, kafka_client::delete_queue(session.client(), options.name, options.is_forced),
+                   "delete", options);
   if (!deleted) return deleted;
   if (options.json)
     print_json(io.out, json::object{{"name", options.name}});

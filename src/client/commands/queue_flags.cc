@@ -10,7 +10,7 @@
 namespace kontiki::client {
 namespace {
 
-void add_rule_flags(Syntax command, const metadata::QueueRule& rule, remote::SettingChanges& into) {
+void add_rule_flags(Syntax command, const metadata::QueueRule& rule, kafka_client::SettingChanges& into) {
   const bool is_switch = rule.form == metadata::QueueRule::Form::kSwitch;
   const auto set = [&rule, &into](bool is_on) {
     into[std::string(rule.config.name)] = is_on ? "true" : "false";
@@ -36,8 +36,8 @@ void add_rule_flags(Syntax command, const metadata::QueueRule& rule, remote::Set
 
 }  // namespace
 
-Outcome<remote::QueueChange> QueueFlags::change() const {
-  remote::QueueChange whole = chosen;
+Outcome<kafka_client::QueueChange> QueueFlags::change() const {
+  kafka_client::QueueChange whole = chosen;
   whole.settings.insert(settings.begin(), settings.end());
   if (whole.settings.size() != settings.size())
     return failed(ExitCode::kUsage, "a setting is given more than once");

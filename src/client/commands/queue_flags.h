@@ -2,15 +2,15 @@
 #pragma once
 
 #include "client/commands/common_flags.h"
-#include "remote/jobs/queues.h"
+#include "kafka_client/jobs/queues.h"
 
 namespace kontiki::client {
 
 struct QueueFlags {
-  remote::QueueChange chosen = {};
+  kafka_client::QueueChange chosen = {};
   NamedValues settings = {};
 
-  Outcome<remote::QueueChange> change() const;
+  Outcome<kafka_client::QueueChange> change() const;
 };
 
 // `into` lives as long as the command line.

@@ -10,7 +10,7 @@
 #include "client/terminal/table.h"
 #include "client/terminal/times.h"
 #include "kafka/dead_letter.h"
-#include "remote/jobs/job_json.h"
+#include "kafka_client/jobs/job_json.h"
 
 #include <fmt/format.h>
 
@@ -30,26 +30,27 @@ struct JobOptions {
   std::vector<std::string> ids;
   std::int32_t partition = -1;
   std::vector<std::int64_t> offsets;
-  remote::JobSelection selection;
+  kafka_client::JobSelection selection;
   std::int64_t count = 100;
   std::string cursor;
   std::int64_t timeout_ms = 0;
   bool json = false;
 };
 
-Outcome<remote::Queue> queue_of_jobs(Session& session, const JobOptions& options) {
-  return session.run(remote::find_queue(session.client(), options.queue),
+Outcome<kafka_client::Queue> queue_of_jobs(Session& session, const JobOptions& options) {
+  return session.run(kafka_client::find_queue(session.client(), options.queue),
                      fmt::format("find the queue '{}'", options.queue));
 }
 
-Outcome<std::vector<remote::JobName>> names_of_jobs(const JobOptions& options, const remote::Queue& queue) {
+Outcome<std::vector<kafka_client::JobName>> names_of_jobs(const JobOptions& options,
+                                                          const kafka_client::Queue& queue) {
   if (!options.ids.empty() && !options.offsets.empty())
     return failed(ExitCode::kUsage, "name the jobs by their IDs or by --offset, but not by both");
   if (options.ids.empty() && options.offsets.empty())
     return failed(ExitCode::kUsage, "name the job by its ID, or else by --partition and --offset");
   if (!options.offsets.empty() && options.partition < 0 && queue.partitions > 1)
     return failed(ExitCode::kUsage, "the queue has several partitions, so --offset needs --partition");
-  std::vector<remote::JobName> names;
+  std::vector<kafka_client::JobName> names;
   names.reserve(options.ids.size() + options.offsets.size());
   for (const std::string& id : options.ids) names.push_back({.id = id});
   for (const std::int64_t offset : options.offsets)
@@ -72,9 +73,9 @@ std::string job_cell(const std::optional<Slice>& field) {
 }
 
 // Such as "backoff for 12s", or the worker; empty if there is nothing to add to the state.
-std::string job_detail(const remote::QueueJob& job, std::int64_t now_ms) {
+std::string job_detail(const kafka_client::QueueJob& job, std::int64_t now_ms) {
   const auto& facts = job.facts;
-  std::string detail(facts.why != 0 ? remote::why_text(job) : remote::outcome_text(job));
+  std::string detail(facts.why != 0 ? kafka_client::why_text(job) : kafka_client::outcome_text(job));
   if (facts.due_ms >= 0) detail += " for " + rounded_duration(facts.due_ms - now_ms);
   if (!facts.worker.empty())
     detail += fmt::format("{}held by {} for {}", detail.empty() ? "" : ", ", printable(facts.worker),
@@ -82,7 +83,7 @@ std::string job_detail(const remote::QueueJob& job, std::int64_t now_ms) {
   return detail;
 }
 
-std::string job_age(const remote::QueueJob& job, std::int64_t now_ms) {
+std::string job_age(const kafka_client::QueueJob& job, std::int64_t now_ms) {
   return job.facts.timestamp_ms < 0 ? "-" : rounded_duration(now_ms - job.facts.timestamp_ms);
 }
 
@@ -98,25 +99,25 @@ Outcome<void> run_job_list(Io& io, Session& session, const JobOptions& options) 
   json::array jobs;
   auto stored = with_stored_error(io, session, *queue, options.selection);
   if (!stored) return unexpected(stored.error());
-  remote::JobSelection& selection = *stored;
+  kafka_client::JobSelection& selection = *stored;
   if (selection.is_empty()) selection.state = "ready";
   std::string cursor = options.cursor;
   std::int64_t left = options.count;
   do {
-    auto page = session.run(remote::list_selected_jobs(session.client(), *queue, selection,
-                                                       static_cast<std::int32_t>(left), cursor),
+    auto page = session.run(kafka_client::list_selected_jobs(session.client(), *queue, selection,
+                                                             static_cast<std::int32_t>(left), cursor),
                             fmt::format("list the jobs of the queue '{}'", options.queue));
     if (!page) return unexpected(page.error());
     const std::int64_t now_ms = wall_clock_ms();
-    for (const remote::QueueJob& job : page->jobs) {
+    for (const kafka_client::QueueJob& job : page->jobs) {
       const auto& facts = job.facts;
       if (options.json)
-        jobs.push_back(remote::job_json(*queue, job, now_ms));
+        jobs.push_back(kafka_client::job_json(*queue, job, now_ms));
       else
         table.add(with_level(
-            remote::priority_text(*queue, job),
+            kafka_client::priority_text(*queue, job),
             {number_text(job.place.partition), number_text(job.place.offset),
-             facts.id ? printable(remote::text_or_hex(facts.id->text())) : "-", job_cell(facts.key),
+             facts.id ? printable(kafka_client::text_or_hex(facts.id->text())) : "-", job_cell(facts.key),
              job_age(job, now_ms), number_text(facts.delivery_count),
              or_dash(job_detail(job, now_ms)) + (facts.progress ? ", at " + job_cell(facts.progress) : ""),
              or_dash(job_cell(facts.last_error)), job_cell(facts.value)}));
@@ -138,18 +139,18 @@ Outcome<void> run_job_list(Io& io, Session& session, const JobOptions& options) 
   return {};
 }
 
-void print_job(Io& io, const remote::Queue& queue, const remote::QueueJob& job) {
+void print_job(Io& io, const kafka_client::Queue& queue, const kafka_client::QueueJob& job) {
   const auto& facts = job.facts;
   const std::int64_t now_ms = wall_clock_ms();
   const auto line = [&](std::string_view name, const std::string& value) {
     if (!value.empty()) fmt::print(io.out, "{:<11} {}\n", name, printable(value));
   };
   const std::string detail = job_detail(job, now_ms);
-  if (facts.id) line("id", remote::text_or_hex(facts.id->text()));
-  line("state", fmt::format("{}{}", remote::kJobStates.at(static_cast<std::size_t>(facts.state)),
+  if (facts.id) line("id", kafka_client::text_or_hex(facts.id->text()));
+  line("state", fmt::format("{}{}", kafka_client::kJobStates.at(static_cast<std::size_t>(facts.state)),
                             detail.empty() ? "" : " (" + detail + ")"));
   if (facts.due_ms >= 0) line("due", time_text(facts.due_ms));
-  line("priority", std::string(remote::priority_text(queue, job)));
+  line("priority", std::string(kafka_client::priority_text(queue, job)));
   line("tries", number_text(facts.delivery_count));
   line("last error", facts.last_error);
   if (facts.progress) line("progress", std::string(facts.progress->text()));
@@ -162,12 +163,12 @@ void print_job(Io& io, const remote::Queue& queue, const remote::QueueJob& job) 
   if (job.letter)
     line("letter", fmt::format("{} --partition {} --offset {}", queue.rules.dead_letter_topic,
                                job.letter->partition, job.letter->offset));
-  if (facts.key) line("key", remote::text_or_hex(facts.key->text()));
+  if (facts.key) line("key", kafka_client::text_or_hex(facts.key->text()));
   for (const auto& header : facts.headers)
     if (facts.trace.empty() || header.name.text() != kafka::kLetterOutputHeader)
-      line("header", fmt::format("{}={}", remote::text_or_hex(header.name.text()),
-                                 header.value ? remote::text_or_hex(header.value->text()) : ""));
-  if (facts.value) line("value", remote::text_or_hex(facts.value->text()));
+      line("header", fmt::format("{}={}", kafka_client::text_or_hex(header.name.text()),
+                                 header.value ? kafka_client::text_or_hex(header.value->text()) : ""));
+  if (facts.value) line("value", kafka_client::text_or_hex(facts.value->text()));
   if (!facts.trace.empty()) fmt::print(io.out, "trace\n");
   for (const auto part : std::views::split(facts.trace, '\n')) {
     std::string text(part.begin(), part.end());
@@ -182,10 +183,11 @@ Outcome<void> run_job_show(Io& io, Session& session, const JobOptions& options) 
   const auto names = names_of_jobs(options, *queue);
   if (!names) return unexpected(names.error());
   if (names->size() > 1) return failed(ExitCode::kUsage, "name one job");
-  const auto job = session.run(remote::find_job(session.client(), *queue, names->front()), "find the job");
+  const auto job =
+      session.run(kafka_client::find_job(session.client(), *queue, names->front()), "find the job");
   if (!job) return unexpected(job.error());
   if (options.json)
-    print_json(io.out, remote::job_json(*queue, *job, wall_clock_ms()));
+    print_json(io.out, kafka_client::job_json(*queue, *job, wall_clock_ms()));
   else
     print_job(io, *queue, *job);
   return {};
@@ -200,15 +202,15 @@ Outcome<void> run_job_wait(Io& io, Session& session, const JobOptions& options) 
   return wait_for_job(io, session, *queue, {names->front(), options.timeout_ms, options.json});
 }
 
-template <remote::Steer kHow>
+template <kafka_client::Steer kHow>
 Outcome<void> run_job_steering(Io& io, Session& session, const JobOptions& options) {
-  constexpr bool kCancels = kHow == remote::Steer::kCancel;
-  constexpr bool kReleases = kHow == remote::Steer::kRelease;
+  constexpr bool kCancels = kHow == kafka_client::Steer::kCancel;
+  constexpr bool kReleases = kHow == kafka_client::Steer::kRelease;
   const auto queue = queue_of_jobs(session, options);
   if (!queue) return unexpected(queue.error());
   const auto names = names_of_jobs(options, *queue);
   if (!names) return unexpected(names.error());
-  const auto steered = session.run(remote::steer_jobs(session.client(), *queue, kHow, *names),
+  const auto steered = session.run(kafka_client::steer_jobs(session.client(), *queue, kHow, *names),
                                    kCancels    ? "cancel the job"
                                    : kReleases ? "release the job"
                                                : "run the job",
@@ -216,18 +218,18 @@ Outcome<void> run_job_steering(Io& io, Session& session, const JobOptions& optio
   if (!steered) return unexpected(steered.error());
   const std::string jobs = count_of(static_cast<std::size_t>(steered->changed), "job");
   if (options.json)
-    print_json(io.out, remote::steered_json(*steered));
+    print_json(io.out, kafka_client::steered_json(*steered));
   else
     fmt::print(io.out, "{}\n",
                kCancels    ? "cancelled " + jobs
                : kReleases ? "released " + jobs
                            : "made " + jobs + " due now");
   if (!steered->unknown.empty())
-    return failed(ExitCode::kNotFound, remote::unknown_jobs_text(*queue, steered->unknown));
+    return failed(ExitCode::kNotFound, kafka_client::unknown_jobs_text(*queue, steered->unknown));
   return {};
 }
 
-void print_queue_stats(Io& io, const remote::QueueStats& stats, const remote::QueueKeys& keys) {
+void print_queue_stats(Io& io, const kafka_client::QueueStats& stats, const kafka_client::QueueKeys& keys) {
   fmt::print(io.out, "in the last {}: {} succeeded ({:.1f}/s), {} failed ({:.1f}/s)\n",
              rounded_duration(stats.span_ms), stats.succeeded, stats.succeeded_per_second, stats.failed,
              stats.failed_per_second);
@@ -236,12 +238,12 @@ void print_queue_stats(Io& io, const remote::QueueStats& stats, const remote::Qu
                rounded_duration(waits[waits.size() / 2]), rounded_duration(waits.back()));
   fmt::print(io.out, "finished and kept: {}\n", stats.finished);
   Table workers({"worker", "client", "host", "locked"});
-  for (const remote::QueueStats::Worker& one : stats.workers)
+  for (const kafka_client::QueueStats::Worker& one : stats.workers)
     workers.add(
         {printable(one.id), or_dash(printable(one.client_id)), or_dash(one.host), number_text(one.locked)});
   if (!stats.workers.empty()) workers.print(io.out);
   Table top({"key", keys.is_estimate ? "unfinished jobs, about" : "unfinished jobs"});
-  const json::object shown = remote::keys_json(keys);
+  const json::object shown = kafka_client::keys_json(keys);
   for (const json::value& one : shown.at("keys").as_array())
     top.add({std::string(one.at("key").as_string()) + (one.as_object().contains("is_cut") ? "..." : ""),
              number_text(one.at("jobs").as_int64())});
@@ -252,19 +254,19 @@ Outcome<void> run_queue_stats(Io& io, Session& session, const JobOptions& option
   const auto queue = queue_of_jobs(session, options);
   if (!queue) return unexpected(queue.error());
   const std::string what = fmt::format("read the figures of the queue '{}'", options.queue);
-  const auto stats = session.run(remote::queue_stats(session.client(), *queue), what);
+  const auto stats = session.run(kafka_client::queue_stats(session.client(), *queue), what);
   if (!stats) return unexpected(stats.error());
   // A user who may not read the jobs gets the figures without the keys.
-  const auto keys = session.wait(remote::queue_keys(session.client(), *queue), what);
+  const auto keys = session.wait(kafka_client::queue_keys(session.client(), *queue), what);
   if (!keys && keys.error().code != tasks::Code::kForbidden)
     return unexpected(session.failure(keys.error(), what));
   if (!options.json) {
-    print_queue_stats(io, *stats, keys.value_or(remote::QueueKeys()));
+    print_queue_stats(io, *stats, keys.value_or(kafka_client::QueueKeys()));
     return {};
   }
-  json::object shown = remote::stats_json(*queue, *stats);
+  json::object shown = kafka_client::stats_json(*queue, *stats);
   if (keys)
-    for (const auto& field : remote::keys_json(*keys)) shown[field.key()] = field.value();
+    for (const auto& field : kafka_client::keys_json(*keys)) shown[field.key()] = field.value();
   print_json(io.out, shown);
   return {};
 }
@@ -324,14 +326,14 @@ void add_queue_job_commands(Syntax queue) {
                 "then exit with 3 (default: no limit); an unknown job gives 4, and a failed one 5");
   runs_on_named_jobs(job.command("cancel", "End unfinished jobs without a dead letter",
                                  "kontiki queue job cancel mail order-17 order-18"),
-                     run_job_steering<remote::Steer::kCancel>);
+                     run_job_steering<kafka_client::Steer::kCancel>);
   runs_on_named_jobs(job.command("run", "Make jobs due now that wait for a delay or a back-off",
                                  "kontiki queue job run mail order-17"),
-                     run_job_steering<remote::Steer::kRun>);
+                     run_job_steering<kafka_client::Steer::kRun>);
   runs_on_named_jobs(
       job.command("release", "End the locks of jobs whose worker has died, at no cost of a try",
                   "kontiki queue job release mail order-17"),
-      run_job_steering<remote::Steer::kRelease>);
+      run_job_steering<kafka_client::Steer::kRelease>);
   add_selected_job_commands(job);
   runs_on_jobs(
       queue.command("stats", "Show the workers of a queue, their results, and the keys with most jobs",

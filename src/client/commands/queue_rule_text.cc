@@ -36,7 +36,8 @@ RuleNumber rule_count(const QueueRule& rule, const std::string& text) {
                                 rule.no_limit.empty() ? "" : ", or ", rule.no_limit, text));
 }
 
-Result<remote::SettingChanges, std::string> parse_waits(const QueueRule& rule, const std::string& text) {
+Result<kafka_client::SettingChanges, std::string> parse_waits(const QueueRule& rule,
+                                                              const std::string& text) {
   const std::size_t dots = text.find("..");
   const RuleNumber first = rule_ms(rule, text.substr(0, dots));
   if (!first) return unexpected(first.error());
@@ -44,15 +45,15 @@ Result<remote::SettingChanges, std::string> parse_waits(const QueueRule& rule, c
   if (!last) return unexpected(last.error());
   if (*first > *last || (*first == 0 && *last > 0))
     return unexpected(fmt::format("must grow from a wait above 0, as in 1s..5m, not '{}'", text));
-  return remote::SettingChanges{{std::string(rule.config.name), std::to_string(*first)},
-                                {std::string(metadata::kQueueBackoffMax), std::to_string(*last)}};
+  return kafka_client::SettingChanges{{std::string(rule.config.name), std::to_string(*first)},
+                                      {std::string(metadata::kQueueBackoffMax), std::to_string(*last)}};
 }
 
 }  // namespace
 
-Result<remote::SettingChanges, std::string> parse_rule(const QueueRule& rule, const std::string& text) {
+Result<kafka_client::SettingChanges, std::string> parse_rule(const QueueRule& rule, const std::string& text) {
   const auto chosen = [&](const std::string& value) {
-    return remote::SettingChanges{{std::string(rule.config.name), value}};
+    return kafka_client::SettingChanges{{std::string(rule.config.name), value}};
   };
   if (rule.form == QueueRule::Form::kWaits) return parse_waits(rule, text);
   if (rule.form == QueueRule::Form::kTopic) {
@@ -90,7 +91,7 @@ std::string rule_label(const QueueRule& rule) {
   return label;
 }
 
-std::string rule_text(const QueueRule& rule, const remote::Queue& queue) {
+std::string rule_text(const QueueRule& rule, const kafka_client::Queue& queue) {
   std::string value = rule.value_in(queue.rules);
   std::string state = fmt::format(fmt::runtime(rule.state), queue.name);
   if (rule.form == QueueRule::Form::kSwitch) return value == "true" ? state : "off";
@@ -106,7 +107,7 @@ std::string rule_text(const QueueRule& rule, const remote::Queue& queue) {
 }
 
 std::string initial_text(const QueueRule& rule) {
-  return rule.initial.empty() ? rule_text(rule, remote::Queue()) : std::string(rule.initial);
+  return rule.initial.empty() ? rule_text(rule, kafka_client::Queue()) : std::string(rule.initial);
 }
 
 }  // namespace kontiki::client

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "base/result.h"
+#include "kafka_client/jobs/queues.h"
 #include "metadata/queue_configs.h"
-#include "remote/jobs/queues.h"
 
 #include <string>
 
@@ -11,14 +11,14 @@ namespace kontiki::client {
 
 // The settings that the flag of `rule` chooses with the value `text`. The error is the end of a sentence that begins with the
 // flag. Requires a rule that is not a switch.
-Result<remote::SettingChanges, std::string> parse_rule(const metadata::QueueRule& rule,
-                                                       const std::string& text);
+Result<kafka_client::SettingChanges, std::string> parse_rule(const metadata::QueueRule& rule,
+                                                             const std::string& text);
 
 // False for a rule that is off, as it is by default, and for one that the line of another rule includes.
 bool is_worth_showing(const metadata::QueueRule& rule, const metadata::QueueRules& rules);
 std::string rule_label(const metadata::QueueRule& rule);  // "unique for"
 // Requires rule.has_field().
-std::string rule_text(const metadata::QueueRule& rule, const remote::Queue& queue);
+std::string rule_text(const metadata::QueueRule& rule, const kafka_client::Queue& queue);
 // The rule of a new queue.
 std::string initial_text(const metadata::QueueRule& rule);
 

@@ -4,7 +4,7 @@
 #include "client/commands/common_flags.h"
 #include "client/commands/job_worker.h"
 #include "client/records/record_format.h"
-#include "remote/jobs/queues.h"
+#include "kafka_client/jobs/queues.h"
 
 #include <fmt/format.h>
 
@@ -17,12 +17,12 @@ namespace {
 constexpr std::int32_t kQueueWeightMax = 1000;
 
 struct QueueWorkOptions {
-  std::vector<remote::Wanted::Queue> queues = {};
+  std::vector<kafka_client::Wanted::Queue> queues = {};
   WorkOptions work = {};
 };
 
 // NAME or NAME:WEIGHT.
-Syntax::Taken add_wanted_queue(std::vector<remote::Wanted::Queue>& queues, const std::string& text) {
+Syntax::Taken add_wanted_queue(std::vector<kafka_client::Wanted::Queue>& queues, const std::string& text) {
   const std::size_t colon = text.find(':');
   const std::string name = text.substr(0, colon);
   std::int32_t weight = 0;
@@ -39,11 +39,13 @@ Syntax::Taken add_wanted_queue(std::vector<remote::Wanted::Queue>& queues, const
 }
 
 // It runs beside the worker, and after its first takes, so that a missing leader or right holds back no job.
-tasks::Task<> name_copied_queues(Io& io, remote::Client& client, std::vector<remote::Queue> queues) {
+tasks::Task<> name_copied_queues(Io& io, kafka_client::Client& client,
+                                 std::vector<kafka_client::Queue> queues) {
   co_await client.loop().pause(2 * tasks::kSecondUs);
-  for (remote::Queue& queue : queues) queue.rules.dead_letter_topic.clear();  // a worker needs no right to it
-  const auto counting = remote::count_jobs(client, queues);
-  const std::vector<remote::JobCounts> counts = co_await counting;
+  for (kafka_client::Queue& queue : queues)
+    queue.rules.dead_letter_topic.clear();  // a worker needs no right to it
+  const auto counting = kafka_client::count_jobs(client, queues);
+  const std::vector<kafka_client::JobCounts> counts = co_await counting;
   for (std::size_t i = 0; i < counts.size(); ++i)
     if (counts[i].is_copy)
       cli::print_notice(
@@ -54,12 +56,12 @@ tasks::Task<> name_copied_queues(Io& io, remote::Client& client, std::vector<rem
 
 Outcome<void> run_queue_work(Io& io, Session& session, const QueueWorkOptions& options) {
   if (auto checked = check_format(options.work.format); !checked) return checked;
-  std::vector<remote::Wanted::Queue> queues = options.queues;
+  std::vector<kafka_client::Wanted::Queue> queues = options.queues;
   const bool has_weights = std::ranges::any_of(queues, [](const auto& one) { return one.weight > 0; });
-  std::vector<remote::Queue> found;
-  for (remote::Wanted::Queue& one : queues) {
+  std::vector<kafka_client::Queue> found;
+  for (kafka_client::Wanted::Queue& one : queues) {
     if (has_weights) one.weight = std::max(one.weight, 1);
-    const auto queue = session.run(remote::find_queue(session.client(), one.name.topic));
+    const auto queue = session.run(kafka_client::find_queue(session.client(), one.name.topic));
     if (!queue) return unexpected(queue.error());
     if (options.work.stores_result && queue->rules.results_ms == 0)
       return failed(

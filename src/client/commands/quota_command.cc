@@ -4,9 +4,9 @@
 #include "client/commands/client_commands.h"
 #include "client/commands/common_flags.h"
 #include "client/terminal/json.h"
+#include "kafka_client/quotas.h"
 #include "metadata/acl_words.h"
 #include "metadata/command.h"
-#include "remote/quotas.h"
 
 #include <fmt/format.h>
 
@@ -41,7 +41,7 @@ Outcome<void> require_entity(const metadata::QuotaEntity& entity) {
 }
 
 Outcome<void> run_quota_list(Io& io, Session& session, const QuotaOptions& options) {
-  const auto listed = session.run(remote::list_quotas(session.client()), "list the quotas");
+  const auto listed = session.run(kafka_client::list_quotas(session.client()), "list the quotas");
   if (!listed) return unexpected(listed.error());
   const auto name_text = [](const metadata::QuotaEntity::Name& name) -> std::string {
     return name == "" ? "(default)" : name.value_or("-");
@@ -54,7 +54,7 @@ Outcome<void> run_quota_list(Io& io, Session& session, const QuotaOptions& optio
                values[metadata::kConsumerBytes].transform(byte_rate_text).value_or("-"),
                time ? fmt::format("{} %", *time) : "-"});
   }
-  print_rows(io.out, options.json, remote::quotas_json(listed->quotas), table, "no quotas");
+  print_rows(io.out, options.json, kafka_client::quotas_json(listed->quotas), table, "no quotas");
   if (listed->others > 0)
     cli::print_notice(io.err, "kontiki: this list leaves out {} that only Kafka has\n",
                       count_of(listed->others, "quota"));
@@ -70,7 +70,7 @@ Outcome<void> run_quota_set(Io& io, Session& session, const QuotaOptions& option
     return failed(ExitCode::kUsage, "give a quota with --produce, --consume or --request-time");
   const std::string what = "set the quota of " + entity_text(options.entity);
   const metadata::Quotas changes{{options.entity, options.values}};
-  auto changed = session.run(remote::change_quotas(session.client(), changes), what, kQuotaDoubt);
+  auto changed = session.run(kafka_client::change_quotas(session.client(), changes), what, kQuotaDoubt);
   if (changed) fmt::print(io.out, "{}; it applies on each broker separately\n", what);
   return changed;
 }
@@ -80,14 +80,14 @@ Outcome<void> run_quota_delete(Io& io, Session& session, const QuotaOptions& opt
   const std::string whose = entity_text(options.entity);
   const std::string what = "delete the quota of " + whose;
   if (auto confirmed = confirm(io, what); !confirmed) return confirmed;
-  const auto listed = session.run(remote::list_quotas(session.client()), what);
+  const auto listed = session.run(kafka_client::list_quotas(session.client()), what);
   if (!listed) return unexpected(listed.error());
   if (!listed->quotas.contains(options.entity))
     return failed(ExitCode::kNotFound,
                   fmt::format("there is no quota for {}; see `kontiki quota list`", whose));
   metadata::Quotas changes;
   changes[options.entity].fill(metadata::SetQuotas::kRemove);
-  auto changed = session.run(remote::change_quotas(session.client(), changes), what, kQuotaDoubt);
+  auto changed = session.run(kafka_client::change_quotas(session.client(), changes), what, kQuotaDoubt);
   if (changed) fmt::print(io.out, "deleted the quota of {}\n", whose);
   return changed;
 }

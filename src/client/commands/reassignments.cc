@@ -11,7 +11,7 @@
 namespace kontiki::client {
 namespace {
 
-constexpr remote::Wait kReassigning(13'000);  // a majority of the metadata's brokers has to agree
+constexpr kafka_client::Wait kReassigning(13'000);  // a majority of the metadata's brokers has to agree
 
 // How many the partition has; 0: not known.
 std::size_t replicas_of(Session& session, const ReassignOptions& options) {

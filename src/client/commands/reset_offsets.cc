@@ -6,8 +6,8 @@
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
 #include "client/terminal/times.h"
-#include "remote/groups.h"
-#include "remote/jobs/queues.h"
+#include "kafka_client/groups.h"
+#include "kafka_client/jobs/queues.h"
 
 #include <fmt/format.h>
 
@@ -41,17 +41,18 @@ Outcome<std::vector<std::int32_t>> choose(const TopicInfo& topic, const TopicPar
 }
 
 Outcome<std::vector<Reset>> plan_topic(Session& session, const ResetOptions& options,
-                                       const TopicPartitions& wanted, const remote::GroupOffsets& committed) {
+                                       const TopicPartitions& wanted,
+                                       const kafka_client::GroupOffsets& committed) {
   const auto topic = session.topic(wanted.topic);
   if (!topic) return unexpected(topic.error());
   const auto partitions = choose(*topic, wanted);
   if (!partitions) return unexpected(partitions.error());
-  auto ranges = log_ranges(session, topic->name, *partitions, remote::Isolation::kCommitted);
+  auto ranges = log_ranges(session, topic->name, *partitions, kafka_client::Isolation::kCommitted);
   if (!ranges) return unexpected(ranges.error());
-  Outcome<remote::Offsets> at_time;
+  Outcome<kafka_client::Offsets> at_time;
   if (options.to.kind == ResetTo::Kind::kTime)
     at_time = session.run(
-        remote::offsets_at(session.client(), partitions_in(topic->name, *partitions), options.to.value),
+        kafka_client::offsets_at(session.client(), partitions_in(topic->name, *partitions), options.to.value),
         fmt::format("look up offsets of topic '{}'", topic->name));
   if (!at_time) return unexpected(at_time.error());
   std::map<std::int32_t, std::int64_t> before;
@@ -77,14 +78,14 @@ Outcome<std::vector<Reset>> plan_topic(Session& session, const ResetOptions& opt
   return resets;
 }
 
-Outcome<remote::Group> idle_group(Session& session, const std::string& group) {
-  auto info =
-      session.run(remote::describe_group(session.client(), group), fmt::format("describe group '{}'", group));
+Outcome<kafka_client::Group> idle_group(Session& session, const std::string& group) {
+  auto info = session.run(kafka_client::describe_group(session.client(), group),
+                          fmt::format("describe group '{}'", group));
   // One that does not exist yet is made by its first offsets.
   if (!info && info.error().code == ExitCode::kNotFound) {
     // No coordinator knows the group of a mirrored queue before its first member.
-    remote::Group made{group, "", ""};
-    if (session.wait(remote::find_queue(session.client(), group))) made.type = "share";
+    kafka_client::Group made{group, "", ""};
+    if (session.wait(kafka_client::find_queue(session.client(), group))) made.type = "share";
     return made;
   }
   if (!info || info->members.empty()) return info;
@@ -126,15 +127,15 @@ Outcome<void> run_reset_offsets(Io& io, Session& session, const ResetOptions& op
     for (Reset& reset : *planned) resets.push_back(std::move(reset));
   }
   if (group->is_share())
-    print_warning(
-        io, session.wait(remote::group_warning(session.client(), options.group, remote::GroupChange::kMove)));
+    print_warning(io, session.wait(kafka_client::group_warning(session.client(), options.group,
+                                                               kafka_client::GroupChange::kMove)));
   if (!options.dry_run) {
-    remote::GroupOffsets offsets;
+    kafka_client::GroupOffsets offsets;
     for (const Reset& reset : resets) offsets[{reset.topic, reset.partition}].offset = reset.after;
     if (auto confirmed = confirm(io, "reset the offsets of group " + options.group); !confirmed)
       return confirmed;
     auto moved =
-        session.run(remote::move_offsets(session.client(), options.group, group->is_share(), offsets),
+        session.run(kafka_client::move_offsets(session.client(), options.group, group->is_share(), offsets),
                     fmt::format("set the offsets of group '{}'", options.group));
     if (!moved) return moved;
   }

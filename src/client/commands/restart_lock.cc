@@ -19,7 +19,8 @@ using kafka::ErrorCode;
 
 constexpr std::int32_t kLockSessionMs = 45'000;  // the default of Kafka's clients, which every cluster allows
 constexpr std::int32_t kLockRebalanceMs = 10'000;
-constexpr remote::Wait kLockJoin(55'000);  // the coordinator first waits for group.initial.rebalance.delay.ms
+constexpr kafka_client::Wait kLockJoin(
+    55'000);  // the coordinator first waits for group.initial.rebalance.delay.ms
 constexpr std::chrono::seconds kLockRenewal{3};
 
 }  // namespace
@@ -36,7 +37,7 @@ tasks::Task<> RestartLock::join() {
   request.group_instance_id = name_;
   request.protocol_type = "lock";
   request.protocols.push_back({name_, {}});
-  remote::Client& client = session_.client();
+  kafka_client::Client& client = session_.client();
   const std::int32_t coordinator = co_await client.coordinator_of(request.group_id);
   const auto joined = co_await client.call(coordinator, request, kLockJoin);
   co_await tasks::check(joined.error_code, "join the group");

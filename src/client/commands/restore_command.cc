@@ -12,14 +12,14 @@
 #include "client/records/unfinished_file.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
+#include "kafka_client/groups.h"
+#include "kafka_client/jobs/schedules.h"
+#include "kafka_client/quotas.h"
 #include "metadata/levels.h"
 #include "metadata/queue_restoring.h"
 #include "metadata/queue_rules.h"
 #include "metadata/result_topics.h"
 #include "metadata/topic_configs.h"
-#include "remote/groups.h"
-#include "remote/jobs/schedules.h"
-#include "remote/quotas.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -35,7 +35,7 @@
 namespace kontiki::client {
 namespace {
 
-using remote::SettingChanges;
+using kafka_client::SettingChanges;
 
 class Restore {
  public:
@@ -76,13 +76,13 @@ class Restore {
     restore_schedules();
     // Quotas would slow the restore down, and the ACLs may lock its user out. So these two come last.
     if (goes_on() && !manifest_.quotas.empty() &&
-        succeeded(session_.run(remote::change_quotas(session_.client(), manifest_.quotas), "set the quotas",
-                               "`kontiki quota list` shows which quotas were set")))
+        succeeded(session_.run(kafka_client::change_quotas(session_.client(), manifest_.quotas),
+                               "set the quotas", "`kontiki quota list` shows which quotas were set")))
       quotas_ = manifest_.quotas.size();
     if (!goes_on()) return incomplete(*stop_);
     const std::vector<std::string> users = users_without_password();
     if (!manifest_.rules.empty() &&
-        succeeded(session_.run(remote::create_rules(session_.client(), manifest_.rules), "add the rule",
+        succeeded(session_.run(kafka_client::create_rules(session_.client(), manifest_.rules), "add the rule",
                                "`kontiki acl list` shows which rules were added")))
       rules_ = manifest_.rules.size();
     if (!stop_) remove_mark();
@@ -114,9 +114,10 @@ class Restore {
         return created;
     }
     for (const SavedTopic& topic : manifest_.topics)
-      if (auto known = session_.run(remote::await_setting(session_.client(), remote::SettingsOf::kTopic,
-                                                          topic.name, "retention.ms", "-1"),
-                                    fmt::format("confirm retention.ms of topic '{}'", topic.name));
+      if (auto known =
+              session_.run(kafka_client::await_setting(session_.client(), kafka_client::SettingsOf::kTopic,
+                                                       topic.name, "retention.ms", "-1"),
+                           fmt::format("confirm retention.ms of topic '{}'", topic.name));
           !known)
         return known;
     const auto cluster = session_.cluster();
@@ -128,7 +129,7 @@ class Restore {
   }
 
   Outcome<void> load_records(const SavedTopic& topic, const TopicIds& ids) {
-    remote::Offsets bases, starts;
+    kafka_client::Offsets bases, starts;
     OffsetRanges present = plan_.begun[topic.name];
     for (const TopicPartition& at : topic.all_partitions()) {
       bases[at] = plan_.offsets.base(at);
@@ -179,11 +180,11 @@ class Restore {
                 topic.name));
     if (starts.empty()) return {};
     const std::string what = fmt::format("trim topic '{}'", topic.name);
-    return session_.run(remote::delete_records(session_.client(), starts, what), what);
+    return session_.run(kafka_client::delete_records(session_.client(), starts, what), what);
   }
 
-  remote::GroupOffsets translated_offsets(const SavedGroup& group) const {
-    remote::GroupOffsets offsets;
+  kafka_client::GroupOffsets translated_offsets(const SavedGroup& group) const {
+    kafka_client::GroupOffsets offsets;
     for (const auto& [at, one] : group.offsets) {
       // A share group would begin at the end of a partition that it had not read yet, such as an added one, and skip its backlog.
       if (group.is_share && !offsets.contains({at.topic, 0}))
@@ -201,9 +202,9 @@ class Restore {
     if (!restored)
       restored.error().message = fmt::format("group '{}': {}", group.name, restored.error().message);
     if (restored)
-      restored = session_.run(
-          remote::move_offsets(session_.client(), group.name, group.is_share, translated_offsets(group)),
-          fmt::format("set the offsets of group '{}'", group.name));
+      restored = session_.run(kafka_client::move_offsets(session_.client(), group.name, group.is_share,
+                                                         translated_offsets(group)),
+                              fmt::format("set the offsets of group '{}'", group.name));
     if (!succeeded(restored)) failed_groups_.insert(group.name);
   }
 
@@ -221,7 +222,7 @@ class Restore {
       SettingChanges changes = holding_settings();
       for (const auto& [name, value] : topic.settings)
         if (name.starts_with("queue.") && name != metadata::kQueueResults) changes.emplace(name, value);
-      if (auto changed = change_some(remote::SettingsOf::kTopic, topic.name, changes); !changed)
+      if (auto changed = change_some(kafka_client::SettingsOf::kTopic, topic.name, changes); !changed)
         return changed;
     }
     return {};
@@ -235,7 +236,7 @@ class Restore {
       if (failed_groups_.contains(page.group_id) || page.from_offset == page.end_offset) return {};
       const std::string what = fmt::format("set the unfinished messages of group '{}'", page.group_id);
       const auto set = session_.run(session_.client().ask_leader({page.topic, page.partition}, page, what,
-                                                                 remote::Wait(page.timeout_ms)),
+                                                                 kafka_client::Wait(page.timeout_ms)),
                                     what);
       if (!set) return unexpected(set.error());
       return {};
@@ -248,7 +249,7 @@ class Restore {
           "the outcomes, errors and ids of jobs, and the order of delayed ones, because they need feature level {}",
           metadata::kLevelOfQueueState));
     if (!plan_.takes_facts) return {};
-    remote::Offsets next_reserved;
+    kafka_client::Offsets next_reserved;
     return read_facts(options_.folder, manifest_, [&](const kafka::SetFactsRequest& saved) -> Outcome<void> {
       const TopicPartition at{saved.topic, saved.partition};
       const std::string what = fmt::format("set the state of queue '{}' ({})", saved.topic, saved.page.kind);
@@ -257,7 +258,7 @@ class Restore {
            {translated(saved, plan_.offsets), ids_without_jobs(saved, plan_.offsets, next_reserved[at])}) {
         if (request.page.from_offset == request.page.end_offset) continue;
         const auto set = session_.run(
-            session_.client().ask_leader(at, request, what, remote::Wait(request.timeout_ms)), what);
+            session_.client().ask_leader(at, request, what, kafka_client::Wait(request.timeout_ms)), what);
         if (!set) return unexpected(set.error());
       }
       return {};
@@ -268,16 +269,16 @@ class Restore {
     SettingChanges changes(group.settings.begin(), group.settings.end());
     // The group may be at work on other topics of this cluster.
     if (!options_.topics.empty() && !changes.empty()) {
-      const auto present =
-          session_.run(remote::read_settings(session_.client(), remote::SettingsOf::kGroup, group.name),
-                       fmt::format("read the settings of group '{}'", group.name));
+      const auto present = session_.run(
+          kafka_client::read_settings(session_.client(), kafka_client::SettingsOf::kGroup, group.name),
+          fmt::format("read the settings of group '{}'", group.name));
       if (!present) {
         succeeded(unexpected(present.error()));
         return;
       }
-      for (const auto& [name, value] : remote::own_values_of(*present)) changes.erase(name);
+      for (const auto& [name, value] : kafka_client::own_values_of(*present)) changes.erase(name);
     }
-    if (!apply(remote::SettingsOf::kGroup, group.name, changes) && group.offsets.empty())
+    if (!apply(kafka_client::SettingsOf::kGroup, group.name, changes) && group.offsets.empty())
       failed_groups_.insert(group.name);
   }
 
@@ -286,10 +287,10 @@ class Restore {
   void restore_schedules() {
     constexpr std::size_t kAtOnce = 16;
     for (std::size_t next = 0; next < manifest_.schedules.size() && goes_on();) {
-      std::vector<tasks::Task<remote::ChangedSchedule>> creations;
+      std::vector<tasks::Task<kafka_client::ChangedSchedule>> creations;
       for (; next < manifest_.schedules.size() && creations.size() < kAtOnce; ++next)
-        creations.push_back(remote::change_schedule(session_.client(), kafka::ChangeScheduleRequest::kCreate,
-                                                    manifest_.schedules[next]));
+        creations.push_back(kafka_client::change_schedule(
+            session_.client(), kafka::ChangeScheduleRequest::kCreate, manifest_.schedules[next]));
       for (const auto& creation : creations) {
         const auto created = session_.run(creation);
         if (created)
@@ -306,12 +307,13 @@ class Restore {
         manifest_.topics, [&](const SavedTopic& one) { return !plan_.finished.contains(one.name); });
     if (!marked_.empty() || loading == manifest_.topics.end()) return {};
     marked_ = loading->name;
-    return change_some(remote::SettingsOf::kTopic, marked_, {{kRestoreMarkSetting, restore_mark(manifest_)}});
+    return change_some(kafka_client::SettingsOf::kTopic, marked_,
+                       {{kRestoreMarkSetting, restore_mark(manifest_)}});
   }
 
   void remove_mark() {
     if (unmarking_.empty()) return;
-    const auto removed = change_some(remote::SettingsOf::kTopic, marked_, unmarking_);
+    const auto removed = change_some(kafka_client::SettingsOf::kTopic, marked_, unmarking_);
     if (removed || rules_ == 0 || removed.error().code != ExitCode::kRefused) return void(succeeded(removed));
     cli::print_notice(
         io_.err,
@@ -342,7 +344,7 @@ class Restore {
       unmarking_[kRestoreMarkSetting] = changes[kRestoreMarkSetting];
       changes.erase(kRestoreMarkSetting);
     }
-    if (goes_on()) apply(remote::SettingsOf::kTopic, topic.name, changes);
+    if (goes_on()) apply(kafka_client::SettingsOf::kTopic, topic.name, changes);
   }
 
   SettingChanges final_settings(const SavedTopic& topic) {
@@ -369,15 +371,17 @@ class Restore {
     return changes;
   }
 
-  Outcome<void> change_some(remote::SettingsOf kind, const std::string& name, const SettingChanges& changes) {
+  Outcome<void> change_some(kafka_client::SettingsOf kind, const std::string& name,
+                            const SettingChanges& changes) {
     const std::string owner =
-        fmt::format("{} '{}'", kind == remote::SettingsOf::kTopic ? "topic" : "group", name);
-    return session_.run(remote::change_settings(session_.client(), kind, name, changes), "alter " + owner,
+        fmt::format("{} '{}'", kind == kafka_client::SettingsOf::kTopic ? "topic" : "group", name);
+    return session_.run(kafka_client::change_settings(session_.client(), kind, name, changes),
+                        "alter " + owner,
                         fmt::format("the settings of {} may or may not have changed", owner));
   }
 
   // A backup of Kafka may have settings that Kontiki refuses. Then the others are set one by one. False if one is not set.
-  bool apply(remote::SettingsOf kind, const std::string& name, const SettingChanges& changes) {
+  bool apply(kafka_client::SettingsOf kind, const std::string& name, const SettingChanges& changes) {
     if (changes.empty()) return true;
     const auto all = change_some(kind, name, changes);
     if (all || all.error().code == ExitCode::kUnreachable) return succeeded(all);
@@ -405,8 +409,8 @@ class Restore {
     std::vector<std::string> missing = manifest_.users;
     if (missing.empty()) return missing;
     // All saved users are listed if the cluster does not show its own.
-    if (const auto present = session_.wait(remote::list_users(session_.client())))
-      for (const remote::ScramUser& user : *present) std::erase(missing, user.user);
+    if (const auto present = session_.wait(kafka_client::list_users(session_.client())))
+      for (const kafka_client::ScramUser& user : *present) std::erase(missing, user.user);
     return missing;
   }
 

@@ -8,11 +8,11 @@
 #include "client/records/unfinished_file.h"
 #include "client/terminal/table.h"
 #include "client/terminal/times.h"
+#include "kafka_client/connected_clients.h"
+#include "kafka_client/jobs/schedules.h"
 #include "metadata/levels.h"
 #include "metadata/queue_rules.h"
 #include "metadata/topic_configs.h"
-#include "remote/connected_clients.h"
-#include "remote/jobs/schedules.h"
 
 #include <fmt/format.h>
 
@@ -25,15 +25,15 @@ namespace {
 
 // A quota may still hold up a batch of the killed run, which the broker writes later. A user who may not list the clients
 // gets no wait. The loading then notices such a batch by its count.
-tasks::Task<> await_throttled_batches(remote::Client& client, std::FILE* err) {
+tasks::Task<> await_throttled_batches(kafka_client::Client& client, std::FILE* err) {
   constexpr std::int64_t kPatienceUs = 5 * tasks::kMinuteUs;
   const std::string user = client_config().login.user;
-  const auto may_be_killed_run = [&](const remote::ClientAtBroker& one) {
+  const auto may_be_killed_run = [&](const kafka_client::ClientAtBroker& one) {
     return one.is_throttled && one.producer_byte_rate > 0 && (user.empty() || one.user == user);
   };
   const std::int64_t since_us = client.loop().now_us();
   for (bool is_first = true; client.loop().now_us() - since_us < kPatienceUs; is_first = false) {
-    const auto listing = remote::list_connected_clients(client);
+    const auto listing = kafka_client::list_connected_clients(client);
     const auto listed = co_await attempt(listing);
     if (!listed || std::ranges::none_of(listed->clients, may_be_killed_run)) co_return;
     if (is_first)
@@ -235,7 +235,7 @@ class RestorePlanner {
     };
     const std::string all_queues;
     const auto present =
-        session_.run(remote::list_schedules(session_.client(), all_queues), "list the schedules");
+        session_.run(kafka_client::list_schedules(session_.client(), all_queues), "list the schedules");
     if (!present) return nothing_restored(present.error());
     std::set<std::string> zones;
     for (const kafka::Schedule& saved : plan_.manifest.schedules) {
@@ -247,7 +247,7 @@ class RestorePlanner {
                         "with `kontiki schedule delete {0}`, or choose other topics with --topic",
                         saved.name, taken->queue));
       if (plan_.begun.contains(saved.queue) || !zones.insert(saved.zone).second) continue;
-      const auto checked = session_.run(remote::check_schedule_fields(session_.client(), saved),
+      const auto checked = session_.run(kafka_client::check_schedule_fields(session_.client(), saved),
                                         fmt::format("create schedule '{}'", saved.name));
       if (!checked) return nothing_restored(checked.error());
     }
@@ -255,7 +255,7 @@ class RestorePlanner {
   }
 
   Outcome<void> learn_defaults(const std::string& name) {
-    auto defaults = session_.run(remote::default_topic_settings(session_.client(), name),
+    auto defaults = session_.run(kafka_client::default_topic_settings(session_.client(), name),
                                  fmt::format("create topic '{}'", name));
     if (!defaults) return unexpected(defaults.error());
     plan_.defaults = std::move(*defaults);
@@ -266,10 +266,10 @@ class RestorePlanner {
     const std::string mark = restore_mark(plan_.manifest);
     for (auto& [name, ranges] : plan_.begun) {
       const auto settings =
-          session_.run(remote::read_settings(session_.client(), remote::SettingsOf::kTopic, name),
+          session_.run(kafka_client::read_settings(session_.client(), kafka_client::SettingsOf::kTopic, name),
                        fmt::format("read the settings of topic '{}'", name));
       if (!settings) return unexpected(settings.error());
-      SettingValues values = remote::values_of(*settings);
+      SettingValues values = kafka_client::values_of(*settings);
       if (!std::ranges::all_of(loading_settings(),
                                [&](const auto& one) { return values[one.first] == one.second; }))
         plan_.finished.insert(name);

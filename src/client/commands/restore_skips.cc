@@ -12,17 +12,17 @@
 namespace kontiki::client {
 namespace {
 
-tasks::Task<> skip_in_one(remote::Client& client, const TopicPartition& at, std::int64_t end) {
+tasks::Task<> skip_in_one(kafka_client::Client& client, const TopicPartition& at, std::int64_t end) {
   const kafka::SkipOffsetsRequest request{at.topic, at.partition, end};
   const std::string what =
       fmt::format("skip to offset {} in partition {} of topic '{}'", end, at.partition, at.topic);
-  const remote::Wait wait(request.timeout_ms);
+  const kafka_client::Wait wait(request.timeout_ms);
   co_await client.ask_leader(at, request, what, wait);
 }
 
 }  // namespace
 
-Outcome<void> skip_offsets(Session& session, const remote::Offsets& ends) {
+Outcome<void> skip_offsets(Session& session, const kafka_client::Offsets& ends) {
   constexpr std::size_t kAtOnce = 16;
   for (auto next = ends.begin(); next != ends.end();) {
     std::vector<tasks::Task<>> skips;
@@ -37,7 +37,7 @@ Outcome<void> skip_offsets(Session& session, const remote::Offsets& ends) {
 Outcome<void> skip_lost_offsets(Session& session, RestorePlan& plan) {
   if (!plan.skips_offsets) return {};
   const std::int64_t skipped = offsets_skipped_in(term_of_restore(wall_clock_ms()));
-  remote::Offsets ends;
+  kafka_client::Offsets ends;
   for (const SavedTopic& topic : plan.manifest.topics)
     for (const TopicPartition& at : topic.all_partitions()) {
       const std::int64_t used = plan.offsets.used_end(at);

@@ -3,12 +3,12 @@
 
 #include "client/commands/restore_plan.h"
 #include "client/connection/session.h"
-#include "remote/offsets.h"
+#include "kafka_client/offsets.h"
 
 namespace kontiki::client {
 
 // Raises each partition to its end, unless it has reached that. It blocks the command's thread.
-Outcome<void> skip_offsets(Session& session, const remote::Offsets& ends);
+Outcome<void> skip_offsets(Session& session, const kafka_client::Offsets& ends);
 
 // After the loading. Clients may remember offsets that the old cluster has used since the backup.
 Outcome<void> skip_lost_offsets(Session& session, RestorePlan& plan);

@@ -8,7 +8,7 @@
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
 #include "client/terminal/times.h"
-#include "remote/jobs/schedules.h"
+#include "kafka_client/jobs/schedules.h"
 
 #include <fmt/format.h>
 
@@ -37,7 +37,7 @@ std::string schedule_time_text(calendar::Zones& zones, const kafka::Schedule& sc
   return zone ? zone->text_at(ms) : time_text(ms);
 }
 
-std::string next_time_of_schedule(calendar::Zones& zones, const remote::Schedule& schedule) {
+std::string next_time_of_schedule(calendar::Zones& zones, const kafka_client::Schedule& schedule) {
   if (schedule.paused) return "paused";
   std::string time = schedule_time_text(zones, schedule, schedule.next_ms);
   if (schedule.problem == nullptr) return time;
@@ -45,9 +45,9 @@ std::string next_time_of_schedule(calendar::Zones& zones, const remote::Schedule
 }
 
 // Each advice comes once, with the first schedule that needs it.
-void print_schedule_problems(Io& io, const std::vector<remote::Schedule>& schedules) {
-  std::map<std::string_view, std::vector<const remote::Schedule*>> by_advice;
-  for (const remote::Schedule& one : schedules)
+void print_schedule_problems(Io& io, const std::vector<kafka_client::Schedule>& schedules) {
+  std::map<std::string_view, std::vector<const kafka_client::Schedule*>> by_advice;
+  for (const kafka_client::Schedule& one : schedules)
     if (one.problem != nullptr) by_advice[one.problem->advice].push_back(&one);
   for (const auto& [advice, its] : by_advice)
     cli::print_notice(io.err, "kontiki: schedule {}{}: {}\n", its.front()->name,
@@ -56,27 +56,27 @@ void print_schedule_problems(Io& io, const std::vector<remote::Schedule>& schedu
 
 Outcome<void> run_schedule_list(Io& io, Session& session, const ScheduleOptions& options) {
   constexpr std::string_view kWhat = "list the schedules";
-  auto schedules = session.run(remote::list_schedules(session.client(), options.schedule.queue), kWhat);
+  auto schedules = session.run(kafka_client::list_schedules(session.client(), options.schedule.queue), kWhat);
   if (!schedules) return unexpected(schedules.error());
-  if (auto timed = session.run(remote::add_schedule_times(session.client(), *schedules), kWhat); !timed)
+  if (auto timed = session.run(kafka_client::add_schedule_times(session.client(), *schedules), kWhat); !timed)
     return timed;
   calendar::Zones zones;
   Table table({"schedule", "queue", "when", "zone", "next", "last"});
   json::array all;
-  for (const remote::Schedule& one : *schedules) {
+  for (const kafka_client::Schedule& one : *schedules) {
     table.add({one.name, one.queue, one.cron.empty() ? "every " + cli::duration_text(one.every_ms) : one.cron,
                one.zone, next_time_of_schedule(zones, one),
                schedule_time_text(zones, one, one.last_ms) +
                    (one.skipped_ms > one.last_ms ? " (skipped since)" : "")});
-    all.push_back(remote::schedule_json(one));
+    all.push_back(kafka_client::schedule_json(one));
   }
   print_rows(io.out, options.json, all, table, "no schedules; `kontiki schedule create` makes one");
   if (!options.json) print_schedule_problems(io, *schedules);
   return {};
 }
 
-std::string schedule_change_text(std::string_view action, const remote::ChangedSchedule& changed) {
-  const remote::Schedule& schedule = changed.schedule;
+std::string schedule_change_text(std::string_view action, const kafka_client::ChangedSchedule& changed) {
+  const kafka_client::Schedule& schedule = changed.schedule;
   const std::string subject = fmt::format("schedule {} of queue {}", schedule.name, schedule.queue);
   if (action == ScheduleRequest::kReplace)
     return (changed.is_changed ? "saved " + subject : subject + " is unchanged") +
@@ -93,12 +93,12 @@ Outcome<void> run_schedule_change(Io& io, Session& session, const ScheduleOption
   if (options.action == ScheduleRequest::kDelete)
     if (auto confirmed = confirm(io, "delete schedule " + wanted.name); !confirmed) return confirmed;
   const std::string_view action = options.replaces ? ScheduleRequest::kReplace : options.action;
-  const auto changed = session.run(remote::change_schedule(session.client(), action, wanted),
+  const auto changed = session.run(kafka_client::change_schedule(session.client(), action, wanted),
                                    fmt::format("{} schedule '{}'", action, wanted.name),
                                    "`kontiki schedule list` shows whether the change was made");
   if (!changed) return unexpected(changed.error());
   if (options.json) {
-    print_json(io.out, remote::schedule_json(*changed));
+    print_json(io.out, kafka_client::schedule_json(*changed));
     return {};
   }
   fmt::print(io.out, "{}{}\n", schedule_change_text(action, *changed),
@@ -113,11 +113,11 @@ Outcome<void> run_schedule_change(Io& io, Session& session, const ScheduleOption
 Outcome<void> run_schedule_now(Io& io, Session& session, const ScheduleOptions& options) {
   const std::string& name = options.schedule.name;
   const auto schedule =
-      session.run(remote::run_schedule(session.client(), name), fmt::format("run schedule '{}'", name),
+      session.run(kafka_client::run_schedule(session.client(), name), fmt::format("run schedule '{}'", name),
                   "`kontiki queue job list` shows whether the job was added");
   if (!schedule) return unexpected(schedule.error());
   if (options.json)
-    print_json(io.out, remote::schedule_json(*schedule));
+    print_json(io.out, kafka_client::schedule_json(*schedule));
   else
     fmt::print(io.out, "added a job of schedule {} to queue {}\n", name, schedule->queue);
   return {};

@@ -5,7 +5,7 @@
 #include "client/commands/common_flags.h"
 #include "client/connection/foreign_registry.h"
 #include "client/terminal/json.h"
-#include "remote/schemas/schema_json.h"
+#include "kafka_client/schemas/schema_json.h"
 
 #include <boost/json/parse.hpp>
 #include <fmt/format.h>
@@ -21,7 +21,7 @@ namespace kontiki::client {
 namespace {
 
 struct SchemaOptions {
-  remote::SchemaOffer offer;
+  kafka_client::SchemaOffer offer;
   std::string file;
   std::int32_t version = SchemaVersion::kAll;
   std::int32_t id = StoredSchema::kNoId;
@@ -45,9 +45,9 @@ Outcome<T> run_on_registry(Session& session, const tasks::Task<T>& task, std::st
 }
 
 Outcome<void> run_schema_list(Io& io, Session& session, const SchemaOptions& options) {
-  const remote::SchemaQuery query;
+  const kafka_client::SchemaQuery query;
   const auto all =
-      run_on_registry(session, remote::read_schemas(session.client(), query), "list the schemas");
+      run_on_registry(session, kafka_client::read_schemas(session.client(), query), "list the schemas");
   if (!all) return unexpected(all.error());
   std::map<std::string, std::vector<SchemaVersion>> subjects;
   for (const SchemaVersion& one : all->listed(options.with_deleted))
@@ -74,13 +74,15 @@ Outcome<void> run_schema_list(Io& io, Session& session, const SchemaOptions& opt
   return {};
 }
 
-tasks::Task<remote::FoundSchema> schema_to_show(remote::Client& client, const SchemaOptions& options) {
+tasks::Task<kafka_client::FoundSchema> schema_to_show(kafka_client::Client& client,
+                                                      const SchemaOptions& options) {
   const std::int32_t version = options.version > 0 ? options.version : SchemaVersion::kLatest;
   if (options.id < 0)
-    co_return co_await remote::find_version(client, options.offer.subject, version, options.with_deleted);
-  const remote::SchemaQuery query{.of = remote::SchemaQuery::kUses, .id = options.id};
-  const remote::SchemaSet uses = co_await remote::find_schema(client, query);
-  remote::FoundSchema found{.stored = uses.schemas.begin()->second};
+    co_return co_await kafka_client::find_version(client, options.offer.subject, version,
+                                                  options.with_deleted);
+  const kafka_client::SchemaQuery query{.of = kafka_client::SchemaQuery::kUses, .id = options.id};
+  const kafka_client::SchemaSet uses = co_await kafka_client::find_schema(client, query);
+  kafka_client::FoundSchema found{.stored = uses.schemas.begin()->second};
   if (!uses.versions.empty()) found.version = uses.versions.begin()->second;
   co_return found;
 }
@@ -91,10 +93,10 @@ Outcome<void> run_schema_show(Io& io, Session& session, const SchemaOptions& opt
     return failed(ExitCode::kUsage, "give a subject or --id");
   const auto found = run_on_registry(session, schema_to_show(session.client(), options), "read the schema");
   if (!found) return unexpected(found.error());
-  auto text = remote::schema_text(found->stored);
+  auto text = kafka_client::schema_text(found->stored);
   if (!text) return unexpected(session.failure(text.error()));
   if (options.json) {
-    print_json(io.out, remote::schema_json(*found, *text));
+    print_json(io.out, kafka_client::schema_json(*found, *text));
     return {};
   }
   const SchemaVersion& version = found->version;
@@ -126,7 +128,7 @@ Outcome<void> check_is_json_schema(const std::string& file, const std::string& t
   return {};
 }
 
-Outcome<remote::SchemaOffer> offer_in_file(const SchemaOptions& options) {
+Outcome<kafka_client::SchemaOffer> offer_in_file(const SchemaOptions& options) {
   const std::filesystem::path path(options.file);
   std::error_code unknown;
   if (std::filesystem::is_character_file(path, unknown) ||
@@ -135,7 +137,7 @@ Outcome<remote::SchemaOffer> offer_in_file(const SchemaOptions& options) {
                   fmt::format("{} is not a schema, which is a file of at most 1 MiB", options.file));
   auto text = cli::read_text(options.file, "a schema");
   if (!text) return failed(ExitCode::kNotFound, fmt::format("{}: {}", options.file, text.error()));
-  remote::SchemaOffer offer = options.offer;
+  kafka_client::SchemaOffer offer = options.offer;
   offer.text = std::move(*text);
   if (offer.subject.empty()) offer.subject = path.stem();
   // Any other name would be a new subject, with which every schema is compatible.
@@ -158,9 +160,9 @@ Outcome<remote::SchemaOffer> offer_in_file(const SchemaOptions& options) {
 
 // A topic's name in place of its subject would pass every check.
 Outcome<void> check_is_no_topic(Session& session, const std::string& name) {
-  const remote::SchemaQuery by_prefix{.subject = name, .with_schemas = false};
+  const kafka_client::SchemaQuery by_prefix{.subject = name, .with_schemas = false};
   const auto similar =
-      run_on_registry(session, remote::read_schemas(session.client(), by_prefix), "list the schemas");
+      run_on_registry(session, kafka_client::read_schemas(session.client(), by_prefix), "list the schemas");
   if (!similar) return unexpected(similar.error());
   std::string meant;  // -value comes after -key
   for (const SchemaVersion& one : similar->listed(false))
@@ -174,9 +176,9 @@ Outcome<void> check_is_no_topic(Session& session, const std::string& name) {
 Outcome<void> run_schema_register(Io& io, Session& session, const SchemaOptions& options) {
   const auto offer = offer_in_file(options);
   if (!offer) return unexpected(offer.error());
-  remote::SchemaResolver resolver(session.client());
+  kafka_client::SchemaResolver resolver(session.client());
   const auto found =
-      run_on_registry(session, remote::register_schema(resolver, *offer), "register the schema");
+      run_on_registry(session, kafka_client::register_schema(resolver, *offer), "register the schema");
   if (!found) return unexpected(found.error());
   const SchemaVersion& version = found->version;
   if (options.json)
@@ -194,14 +196,14 @@ Outcome<void> run_schema_register(Io& io, Session& session, const SchemaOptions&
 Outcome<void> run_schema_check(Io& io, Session& session, const SchemaOptions& options) {
   const auto offer = offer_in_file(options);
   if (!offer) return unexpected(offer.error());
-  remote::SchemaResolver resolver(session.client());
-  const auto reasons =
-      run_on_registry(session, remote::check_schema(resolver, *offer, options.version), "check the schema");
+  kafka_client::SchemaResolver resolver(session.client());
+  const auto reasons = run_on_registry(session, kafka_client::check_schema(resolver, *offer, options.version),
+                                       "check the schema");
   if (!reasons) return unexpected(reasons.error());
-  const remote::SchemaQuery query{
-      .of = remote::SchemaQuery::kSubject, .subject = offer->subject, .with_schemas = false};
+  const kafka_client::SchemaQuery query{
+      .of = kafka_client::SchemaQuery::kSubject, .subject = offer->subject, .with_schemas = false};
   const auto subject =
-      run_on_registry(session, remote::read_schemas(session.client(), query), "read the subject");
+      run_on_registry(session, kafka_client::read_schemas(session.client(), query), "read the subject");
   if (!subject) return unexpected(subject.error());
   const std::string level = subject->settings_for(offer->subject).level;
   const bool is_first = subject->listed(false).empty();
@@ -226,13 +228,13 @@ Outcome<void> run_schema_check(Io& io, Session& session, const SchemaOptions& op
 }
 
 // The API takes a permanent deletion only after a soft one.
-tasks::Task<std::vector<std::int32_t>> delete_schemas_of(remote::Client& client,
+tasks::Task<std::vector<std::int32_t>> delete_schemas_of(kafka_client::Client& client,
                                                          const SchemaOptions& options) {
-  const auto deleting = remote::delete_versions(client, options.offer.subject, options.version, false);
+  const auto deleting = kafka_client::delete_versions(client, options.offer.subject, options.version, false);
   auto deleted = co_await attempt(deleting);
   if (!options.is_permanent || (!deleted && deleted.error().status() != 404))
     co_return co_await std::move(deleted);
-  co_return co_await remote::delete_versions(client, options.offer.subject, options.version, true);
+  co_return co_await kafka_client::delete_versions(client, options.offer.subject, options.version, true);
 }
 
 Outcome<void> run_schema_delete(Io& io, Session& session, const SchemaOptions& options) {
@@ -270,8 +272,8 @@ Outcome<posix::WebRequest> access_to_registry(const SchemaOptions& options) {
 }
 
 // The source may have deleted these live versions permanently since an earlier import.
-json::array warn_of_versions_only_here(Io& io, const remote::SchemaSet& own,
-                                       const remote::ImportChoice& source) {
+json::array warn_of_versions_only_here(Io& io, const kafka_client::SchemaSet& own,
+                                       const kafka_client::ImportChoice& source) {
   constexpr std::size_t kNamedMax = 20;
   json::array all;
   for (const auto& [place, one] : own.versions) {
@@ -293,13 +295,14 @@ json::array warn_of_versions_only_here(Io& io, const remote::SchemaSet& own,
 Outcome<void> run_schema_import(Io& io, Session& session, const SchemaOptions& options) {
   const auto access = access_to_registry(options);
   if (!access) return unexpected(access.error());
-  const remote::SchemaQuery everything;
-  const auto own = session.run(remote::read_schemas(session.client(), everything), "read the schemas");
+  const kafka_client::SchemaQuery everything;
+  const auto own = session.run(kafka_client::read_schemas(session.client(), everything), "read the schemas");
   if (!own) return unexpected(own.error());
   auto choice = read_foreign_registry(*access, io.err);
   if (!choice) return unexpected(choice.error());
-  if (auto narrowed = session.run(
-          remote::narrow_import(session.client(), *own, !options.is_unchecked, *choice), "check the schemas");
+  if (auto narrowed =
+          session.run(kafka_client::narrow_import(session.client(), *own, !options.is_unchecked, *choice),
+                      "check the schemas");
       !narrowed)
     return narrowed;
   json::array left_out;
@@ -308,11 +311,11 @@ Outcome<void> run_schema_import(Io& io, Session& session, const SchemaOptions& o
                       printable(reason));
     left_out.push_back(json::object{{"subject", subject}, {"reason", reason}});
   }
-  const remote::SchemaSet& wanted = choice->taken;
-  const auto missing = remote::missing_schemas(wanted, *own, remote::SchemaImport::kOfRegistry);
+  const kafka_client::SchemaSet& wanted = choice->taken;
+  const auto missing = kafka_client::missing_schemas(wanted, *own, kafka_client::SchemaImport::kOfRegistry);
   if (!missing)
     return failed(ExitCode::kRefused, "nothing was imported: " + session.failure(missing.error()).message);
-  if (auto imported = session.run(remote::import_schemas(session.client(), *missing, Uuid()),
+  if (auto imported = session.run(kafka_client::import_schemas(session.client(), *missing, Uuid()),
                                   "import the schemas", "run the import again");
       !imported)
     return imported;
@@ -350,7 +353,7 @@ Syntax::Taken take_schema_reference(const std::string& text, std::vector<SchemaR
 }
 
 void add_schema_file_flags(Syntax command, SchemaOptions& options) {
-  remote::SchemaOffer& offer = options.offer;
+  kafka_client::SchemaOffer& offer = options.offer;
   command.path("FILE", options.file, "the schema: .avsc for Avro, .proto for Protobuf, .json for JSON Schema")
       .required();
   command.name("--subject SUBJECT", offer.subject,

@@ -6,7 +6,7 @@
 #include "client/connection/client_config.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
-#include "remote/jobs/job_json.h"
+#include "kafka_client/jobs/job_json.h"
 
 #include <fmt/format.h>
 
@@ -20,25 +20,25 @@ constexpr std::size_t kHintedErrorsMax = 5;
 
 struct SelectionOptions {
   std::string queue;
-  remote::JobSelection selection;
-  remote::Steer how = remote::Steer::kRun;
+  kafka_client::JobSelection selection;
+  kafka_client::Steer how = kafka_client::Steer::kRun;
   bool json = false;
 };
 
 struct CountedSelection {
-  remote::Queue queue;
-  remote::JobSelection selection;
-  remote::JobTally tally = {};
+  kafka_client::Queue queue;
+  kafka_client::JobSelection selection;
+  kafka_client::JobTally tally = {};
 
   std::string text() const { return count_of(static_cast<std::size_t>(tally.jobs), "job"); }
 };
 
-Outcome<CountedSelection> count_exactly(Session& session, const remote::Queue& queue,
-                                        const remote::JobSelection& selection) {
+Outcome<CountedSelection> count_exactly(Session& session, const kafka_client::Queue& queue,
+                                        const kafka_client::JobSelection& selection) {
   CountedSelection counted{queue, selection};
   do {
     const auto step =
-        session.run(remote::count_selected_jobs(session.client(), queue, selection, counted.tally),
+        session.run(kafka_client::count_selected_jobs(session.client(), queue, selection, counted.tally),
                     fmt::format("count the jobs of the queue '{}'", queue.name));
     if (!step) return unexpected(step.error());
   } while (!counted.tally.cursor.empty());
@@ -46,7 +46,7 @@ Outcome<CountedSelection> count_exactly(Session& session, const remote::Queue& q
 }
 
 Outcome<CountedSelection> count_selection(Io& io, Session& session, const SelectionOptions& options) {
-  const auto queue = session.run(remote::find_queue(session.client(), options.queue),
+  const auto queue = session.run(kafka_client::find_queue(session.client(), options.queue),
                                  fmt::format("count the jobs of the queue '{}'", options.queue));
   if (!queue) return unexpected(queue.error());
   const auto selection = with_stored_error(io, session, *queue, options.selection);
@@ -88,14 +88,14 @@ Outcome<void> run_job_count(Io& io, Session& session, const SelectionOptions& op
   if (!counted) return unexpected(counted.error());
   warn_of_unknown_errors(io, counted->tally.without_error);
   if (options.json) {
-    print_json(io.out, remote::tally_json(counted->tally));
+    print_json(io.out, kafka_client::tally_json(counted->tally));
     return {};
   }
   fmt::print(io.out, "{}\n", counted->text());
   Table table({"jobs", "last error"});
   std::int64_t others = counted->tally.jobs;
   bool lacks_errors = false;
-  for (const auto& row : counted->tally.by_pattern.most_frequent(remote::kShownErrorsMax)) {
+  for (const auto& row : counted->tally.by_pattern.most_frequent(kafka_client::kShownErrorsMax)) {
     table.add({number_text(row.count), row.text.empty() ? "(none known)" : printable(row.text)});
     others -= row.count;
     lacks_errors |= row.text.empty();
@@ -121,20 +121,20 @@ Outcome<void> confirm_sweep(Io& io, const std::string& action) {
 Outcome<void> run_job_sweep(Io& io, Session& session, const SelectionOptions& options) {
   if (options.selection.is_empty())
     return failed(ExitCode::kUsage, "choose the jobs by --state, --why, --key, --name or --error-contains");
-  const bool cancels = options.how == remote::Steer::kCancel;
+  const bool cancels = options.how == kafka_client::Steer::kCancel;
   if (const auto& why = options.selection.why; !cancels && why && why != "delay" && why != "backoff")
     return failed(ExitCode::kUsage, "only a job that waits for a delay or a back-off can be run now");
   const auto counted = count_selection(io, session, options);
   if (!counted) return unexpected(counted.error());
   const std::string action =
       fmt::format("{} {} of queue {}", cancels ? "cancel" : "run", counted->text(), options.queue);
-  remote::JobSweep sweep;
+  kafka_client::JobSweep sweep;
   bool has_more = counted->tally.jobs > 0;
   if (!has_more) sweep.without_error = counted->tally.without_error;
   if (auto confirmed = has_more ? confirm_sweep(io, action) : Outcome<void>{}; !confirmed) return confirmed;
   while (has_more) {
-    auto step = session.run(remote::steer_selected_jobs(session.client(), counted->queue, options.how,
-                                                        counted->selection, kJobsBetweenReports, sweep),
+    auto step = session.run(kafka_client::steer_selected_jobs(session.client(), counted->queue, options.how,
+                                                              counted->selection, kJobsBetweenReports, sweep),
                             action, "`kontiki queue job count` shows how many are left");
     has_more = !sweep.cursor.empty();
     if (has_more || !step)
@@ -147,7 +147,7 @@ Outcome<void> run_job_sweep(Io& io, Session& session, const SelectionOptions& op
                       cancels ? "had ended meanwhile" : "did not wait for a delay or a back-off");
   const std::string jobs = count_of(static_cast<std::size_t>(sweep.steered.changed), "job");
   if (options.json)
-    print_json(io.out, remote::sweep_json(sweep));
+    print_json(io.out, kafka_client::sweep_json(sweep));
   else
     fmt::print(io.out, "{}\n", cancels ? "cancelled " + jobs : "made " + jobs + " due now");
   return {};
@@ -172,8 +172,8 @@ Syntax::Take take_optional(std::optional<std::string>& into) {
   };
 }
 
-void add_text_filter_flags(Syntax command, remote::TextFilter& into) {
-  for (const remote::TextFilterField& field : remote::kTextFilterFields) {
+void add_text_filter_flags(Syntax command, kafka_client::TextFilter& into) {
+  for (const kafka_client::TextFilterField& field : kafka_client::kTextFilterFields) {
     const auto take = [given = &(into.*field.text)](const std::string& text) -> Syntax::Taken {
       if (text.empty()) return unexpected("must not be empty");
       *given = text;
@@ -183,13 +183,13 @@ void add_text_filter_flags(Syntax command, remote::TextFilter& into) {
   }
 }
 
-void add_selection_flags(Syntax command, remote::JobSelection& into, const std::vector<std::string>& states,
-                         std::string_view state_help) {
+void add_selection_flags(Syntax command, kafka_client::JobSelection& into,
+                         const std::vector<std::string>& states, std::string_view state_help) {
   command.on_value("--state STATE", take_optional(into.state), state_help).one_of(states);
   command
       .on_value("--why REASON", take_optional(into.why),
                 "only jobs that wait for this: delay, backoff, key, key-limit or transaction")
-      .one_of({remote::kJobWaits.begin() + 1, remote::kJobWaits.end()});
+      .one_of({kafka_client::kJobWaits.begin() + 1, kafka_client::kJobWaits.end()});
   const auto key =
       command.on_value("--key KEY", take_optional(into.key), "only unfinished jobs with this key");
   command
@@ -201,12 +201,13 @@ void add_selection_flags(Syntax command, remote::JobSelection& into, const std::
   add_text_filter_flags(command, into.text);
 }
 
-Outcome<remote::JobSelection> with_stored_error(Io& io, Session& session, const remote::Queue& queue,
-                                                remote::JobSelection selection) {
+Outcome<kafka_client::JobSelection> with_stored_error(Io& io, Session& session,
+                                                      const kafka_client::Queue& queue,
+                                                      kafka_client::JobSelection selection) {
   const std::string given = visible_error(selection.error.value_or(""));
   if (given.empty()) return selection;
-  const auto exact =
-      session.run(remote::list_selected_jobs(session.client(), queue, selection, 1, ""), "find the error");
+  const auto exact = session.run(kafka_client::list_selected_jobs(session.client(), queue, selection, 1, ""),
+                                 "find the error");
   if (!exact) return unexpected(exact.error());
   if (!exact->jobs.empty()) return selection;
   const auto all =
@@ -249,7 +250,7 @@ void add_selected_job_commands(Syntax job) {
   add_yes_flag(run);
   const Syntax cancel = job.command("cancel-all", "End all unfinished jobs that pass a filter",
                                     "kontiki queue job cancel-all mail --key acme");
-  runs_on_selection(cancel, run_job_sweep).how = remote::Steer::kCancel;
+  runs_on_selection(cancel, run_job_sweep).how = kafka_client::Steer::kCancel;
   add_yes_flag(cancel);
 }
 

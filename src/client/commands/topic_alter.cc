@@ -6,9 +6,9 @@
 #include "client/commands/warn.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
+#include "kafka_client/jobs/key_order.h"
+#include "kafka_client/removal.h"
 #include "metadata/key_partitioner.h"
-#include "remote/jobs/key_order.h"
-#include "remote/removal.h"
 
 #include <fmt/format.h>
 
@@ -17,7 +17,7 @@
 namespace kontiki::client {
 namespace {
 
-using remote::SettingChanges;
+using kafka_client::SettingChanges;
 
 SettingChanges changes_in(const AlterOptions& options) {
   SettingChanges changes(options.set.begin(), options.set.end());
@@ -34,10 +34,10 @@ metadata::Removal warn_of_effects(Io& io, Session& session, const AlterOptions& 
         io.err,
         "kontiki: with another {}, new messages of a key can go to another partition than its old ones\n",
         rule->first);
-  print_warning(io, session.wait(remote::fifo_warning(session.client(), options.topic, changes)));
+  print_warning(io, session.wait(kafka_client::fifo_warning(session.client(), options.topic, changes)));
   if (!metadata::RemovalPreview::is_needed(changes)) return {-1, -1};
-  const auto counted =
-      session.run(remote::preview_removal(session.client(), options.topic, changes), "count the messages");
+  const auto counted = session.run(kafka_client::preview_removal(session.client(), options.topic, changes),
+                                   "count the messages");
   const metadata::Removal removal = counted.value_or(metadata::Removal{-1, -1});
   const auto messages = [](std::int64_t count) {
     return count_of(static_cast<std::size_t>(count), "message");
@@ -59,8 +59,8 @@ metadata::Removal warn_of_effects(Io& io, Session& session, const AlterOptions& 
 
 Outcome<void> alter_configs(Session& session, const AlterOptions& options) {
   const auto changed =
-      session.run(remote::change_settings(session.client(), remote::SettingsOf::kTopic, options.topic,
-                                          changes_in(options), options.dry_run),
+      session.run(kafka_client::change_settings(session.client(), kafka_client::SettingsOf::kTopic,
+                                                options.topic, changes_in(options), options.dry_run),
                   fmt::format("alter topic '{}'", options.topic),
                   fmt::format("the settings of topic '{}' may or may not have changed", options.topic));
   if (changed) return {};
@@ -70,9 +70,10 @@ Outcome<void> alter_configs(Session& session, const AlterOptions& options) {
 }
 
 Outcome<void> add_partitions(Session& session, const AlterOptions& options, bool validate_only) {
-  return session.run(remote::grow_topic(session.client(), options.topic, *options.partitions, validate_only),
-                     fmt::format("alter topic '{}'", options.topic),
-                     "`kontiki topic describe` shows whether the partitions were added");
+  return session.run(
+      kafka_client::grow_topic(session.client(), options.topic, *options.partitions, validate_only),
+      fmt::format("alter topic '{}'", options.topic),
+      "`kontiki topic describe` shows whether the partitions were added");
 }
 
 // Partitions that will be refused are noticed before the settings are changed: all or nothing, as far as it
@@ -130,14 +131,14 @@ int run_topic_alter(Io& io, const AlterOptions& options) {
   if (auto checked = check(options); !checked) return fail(io, checked.error());
   return run_in_session(io, [&](Session& session) -> Outcome<void> {
     const SettingChanges changes = changes_in(options);
-    const auto warning = session.run(remote::guard_key_order(session.client(), options.topic, changes),
+    const auto warning = session.run(kafka_client::guard_key_order(session.client(), options.topic, changes),
                                      fmt::format("alter topic '{}'", options.topic));
     if (!warning) return unexpected(warning.error());
     print_warning(io, *warning);
     const metadata::Removal removal = warn_of_effects(io, session, options);
     auto altered = options.dry_run ? Outcome<void>{} : confirm(io, "alter topic " + options.topic);
     if (altered) altered = alter(session, options);
-    if (altered) warn_of_idle_settings(io, session, remote::SettingsOf::kTopic, options.topic, changes);
+    if (altered) warn_of_idle_settings(io, session, kafka_client::SettingsOf::kTopic, options.topic, changes);
     if (altered) print(io, options, removal);
     return altered;
   });

@@ -10,8 +10,8 @@
 #include "client/commands/warn.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
-#include "remote/offsets.h"
-#include "remote/settings.h"
+#include "kafka_client/offsets.h"
+#include "kafka_client/settings.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -27,9 +27,9 @@ namespace {
 
 struct DescribedTopic {
   TopicInfo info;
-  remote::Offsets starts = {};
-  remote::Offsets ends = {};
-  std::optional<remote::SettingValues> configs = {};  // its own; none if the cluster does not say
+  kafka_client::Offsets starts = {};
+  kafka_client::Offsets ends = {};
+  std::optional<kafka_client::SettingValues> configs = {};  // its own; none if the cluster does not say
 
   // -1 if it is not known.
   std::int64_t earliest(std::int32_t partition) const { return offset_in(starts, {info.name, partition}); }
@@ -43,16 +43,17 @@ std::string offset_text(std::int64_t offset) {
 DescribedTopic describe_topic(Session& session, TopicInfo info) {
   const auto offsets = [&, partitions = partitions_in(info)](std::int64_t which) {
     return session
-        .wait(remote::known_offsets_at(session.client(), partitions, which, remote::Isolation::kUncommitted))
-        .value_or(remote::Offsets());
+        .wait(kafka_client::known_offsets_at(session.client(), partitions, which,
+                                             kafka_client::Isolation::kUncommitted))
+        .value_or(kafka_client::Offsets());
   };
-  DescribedTopic described{std::move(info), offsets(remote::kBeginning), offsets(remote::kEnd)};
+  DescribedTopic described{std::move(info), offsets(kafka_client::kBeginning), offsets(kafka_client::kEnd)};
   // A leader may have changed while its answer was awaited. The client has the newest that it knows at hand.
   if (const auto now = session.wait(session.client().topic(described.info.name)))
     described.info = info_of(**now);
-  if (const auto settings = session.wait(
-          remote::read_settings(session.client(), remote::SettingsOf::kTopic, described.info.name)))
-    described.configs = remote::own_values_of(*settings);
+  if (const auto settings = session.wait(kafka_client::read_settings(
+          session.client(), kafka_client::SettingsOf::kTopic, described.info.name)))
+    described.configs = kafka_client::own_values_of(*settings);
   return described;
 }
 
@@ -116,11 +117,11 @@ Outcome<TopicInfo> wait_for_leaders(Session& session, const std::string& name) {
 // The broker that has shown the new topic answers this too.
 void print_retention(Io& io, Session& session, const std::string& topic) {
   const auto settings =
-      session.run(remote::read_settings(session.client(), remote::SettingsOf::kTopic, topic),
+      session.run(kafka_client::read_settings(session.client(), kafka_client::SettingsOf::kTopic, topic),
                   fmt::format("read the settings of topic '{}'", topic));
   if (!settings)
     return cli::print_notice(io.err, "kontiki: its retention is not known: {}\n", settings.error().message);
-  remote::SettingValues values = remote::values_of(*settings);
+  kafka_client::SettingValues values = kafka_client::values_of(*settings);
   constexpr std::int64_t kDayMs = 86'400'000;
   const std::int64_t ms = cli::parse_duration_ms(values["retention.ms"]).value_or(-1);
   if (ms < 0 || !values["cleanup.policy"].contains("delete")) return;
@@ -140,7 +141,7 @@ Outcome<void> run_topic_create(Io& io, Session& session, const TopicOptions& opt
   const TopicToCreate& topic = options.created;
   if (auto created = create_topic(session, topic); !created)
     return unexpected(with_setting_hint(created.error(), topic.configs));
-  warn_of_idle_settings(io, session, remote::SettingsOf::kTopic, topic.name,
+  warn_of_idle_settings(io, session, kafka_client::SettingsOf::kTopic, topic.name,
                         {topic.configs.begin(), topic.configs.end()});
   const auto info = wait_for_leaders(session, topic.name);
   // The right to create a topic does not include the right to describe it.
@@ -167,8 +168,8 @@ Outcome<void> run_topic_create(Io& io, Session& session, const TopicOptions& opt
 
 Outcome<void> run_topic_delete(Io& io, Session& session, const TopicOptions& options) {
   for (const std::string& name : options.names)
-    print_warning(io,
-                  session.wait(remote::topic_warning(session.client(), name, remote::TopicChange::kDelete)));
+    print_warning(io, session.wait(kafka_client::topic_warning(session.client(), name,
+                                                               kafka_client::TopicChange::kDelete)));
   Outcome<void> outcome = confirm(io, fmt::format("delete topic {}", fmt::join(options.names, ", ")));
   if (!outcome) return outcome;
   for (const std::string& name : options.names) {
@@ -193,18 +194,20 @@ Outcome<void> create_topic(Session& session, const TopicToCreate& topic) {
     return failed(ExitCode::kUsage,
                   fmt::format("cannot {}: no topic has more than {} partitions or {} replicas", what,
                               kPartitionsMax, kReplicasMax));
-  remote::NewTopic wanted{topic.name, topic.partitions, static_cast<std::int16_t>(topic.replication_factor)};
+  kafka_client::NewTopic wanted{topic.name, topic.partitions,
+                                static_cast<std::int16_t>(topic.replication_factor)};
   for (const auto& [name, value] : topic.configs)
     if (!wanted.settings.emplace(name, value).second)
       return unexpected(refused(what, kafka::ErrorCode::kInvalidRequest, name + " is given more than once"));
-  const auto made = session.run(remote::create_topic(session.client(), wanted), what,
+  const auto made = session.run(kafka_client::create_topic(session.client(), wanted), what,
                                 "`kontiki topic list` shows whether the topic was created");
   if (!made) return unexpected(made.error());
   return {};
 }
 
 Outcome<void> delete_topic(Session& session, const std::string& name) {
-  return session.run(remote::delete_topic(session.client(), name), fmt::format("delete topic '{}'", name),
+  return session.run(kafka_client::delete_topic(session.client(), name),
+                     fmt::format("delete topic '{}'", name),
                      "`kontiki topic list` shows which topics are left");
 }
 

@@ -121,7 +121,7 @@ Outcome<std::size_t> cancel_in_partition(Session& session, const DelayedOptions&
   for (std::int32_t cancelled = kDelayedPerRequest; cancelled == kDelayedPerRequest;) {
     request.token = std::uniform_int_distribution<std::int64_t>(1)(random);
     const auto answer = session.run(session.client().ask_leader({options.topic, partition}, request, what,
-                                                                remote::Wait(request.timeout_ms)),
+                                                                kafka_client::Wait(request.timeout_ms)),
                                     what);
     if (!answer) return unexpected(answer.error());
     cancelled = answer->cancelled;

@@ -3,8 +3,8 @@
 #include "client/commands/topic_command.h"
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
+#include "kafka_client/offsets.h"
 #include "metadata/names.h"
-#include "remote/offsets.h"
 
 #include <fmt/format.h>
 
@@ -22,18 +22,18 @@ struct TopicSize {
 };
 
 // The size of the largest replica. Brokers that do not answer, or refuse, add nothing.
-remote::Offsets replica_sizes(Session& session, const ClusterInfo& cluster) {
+kafka_client::Offsets replica_sizes(Session& session, const ClusterInfo& cluster) {
   std::map<std::int32_t, std::vector<TopicPartition>> held;
   for (const TopicInfo& topic : cluster.topics)
     for (const PartitionInfo& partition : topic.partitions)
       for (const std::int32_t node : partition.replicas) held[node].push_back({topic.name, partition.id});
-  std::vector<tasks::Task<remote::Offsets>> asked;
+  std::vector<tasks::Task<kafka_client::Offsets>> asked;
   for (const BrokerInfo& broker : cluster.brokers)
     if (held.contains(broker.id))
-      asked.push_back(remote::sizes_on(session.client(), broker.id, held[broker.id]));
-  remote::Offsets sizes;
+      asked.push_back(kafka_client::sizes_on(session.client(), broker.id, held[broker.id]));
+  kafka_client::Offsets sizes;
   for (const auto& one : asked)
-    for (const auto& [partition, size] : session.wait(one).value_or(remote::Offsets()))
+    for (const auto& [partition, size] : session.wait(one).value_or(kafka_client::Offsets()))
       sizes[partition] = std::max(sizes[partition], size);
   return sizes;
 }
@@ -42,13 +42,13 @@ std::map<std::string, TopicSize> topic_sizes(Session& session, const ClusterInfo
   std::vector<TopicPartition> all;
   for (const TopicInfo& topic : cluster.topics)
     std::ranges::move(partitions_in(topic), std::back_inserter(all));
-  const auto isolation = remote::Isolation::kUncommitted;
+  const auto isolation = kafka_client::Isolation::kUncommitted;
   const auto begins =
-      session.wait(remote::known_offsets_at(session.client(), all, remote::kBeginning, isolation))
-          .value_or(remote::Offsets());
-  const auto ends =
-      session.wait(remote::known_ends(session.client(), all, isolation)).value_or(remote::LogEnds());
-  const remote::Offsets bytes = replica_sizes(session, cluster);
+      session.wait(kafka_client::known_offsets_at(session.client(), all, kafka_client::kBeginning, isolation))
+          .value_or(kafka_client::Offsets());
+  const auto ends = session.wait(kafka_client::known_ends(session.client(), all, isolation))
+                        .value_or(kafka_client::LogEnds());
+  const kafka_client::Offsets bytes = replica_sizes(session, cluster);
   std::map<std::string, TopicSize> sizes;
   for (const TopicPartition& one : all) {
     TopicSize& size = sizes[one.topic];

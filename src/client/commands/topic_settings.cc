@@ -5,9 +5,9 @@
 #include "client/terminal/json.h"
 #include "client/terminal/setting_units.h"
 #include "client/terminal/table.h"
+#include "kafka_client/settings.h"
 #include "metadata/schemas/id_checks.h"
 #include "metadata/topic_configs.h"
-#include "remote/settings.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -93,13 +93,13 @@ int run_topic_settings(Io& io, const SettingsOptions& options) {
   if (!options.topic.empty())
     return run_in_session(io, [&](Session& session) -> Outcome<void> {
       if (const auto exists = session.topic(options.topic); !exists) return unexpected(exists.error());
-      const auto settings =
-          session.run(remote::read_settings(session.client(), remote::SettingsOf::kTopic, options.topic),
-                      fmt::format("read the settings of topic '{}'", options.topic));
+      const auto settings = session.run(
+          kafka_client::read_settings(session.client(), kafka_client::SettingsOf::kTopic, options.topic),
+          fmt::format("read the settings of topic '{}'", options.topic));
       if (!settings) return unexpected(settings.error());
       ShownSettings shown;
-      for (const remote::Setting& one : *settings)
-        shown[one.name] = {one.value.value_or(""), remote::is_own(one), one.documentation.value_or("")};
+      for (const kafka_client::Setting& one : *settings)
+        shown[one.name] = {one.value.value_or(""), kafka_client::is_own(one), one.documentation.value_or("")};
       print_settings(io, options, shown);
       return {};
     });

@@ -38,11 +38,11 @@ Outcome<OffsetRanges> plan_trim(Session& session, const TrimOptions& options) {
   if (!ranges || options.all) return ranges;
   std::vector<TopicPartition> partitions;
   for (const auto& [partition, range] : *ranges) partitions.push_back({options.topic, partition});
-  Outcome<remote::Offsets> kept;
+  Outcome<kafka_client::Offsets> kept;
   if (options.before_ms)
-    kept = session.run(
-        remote::offsets_at(session.client(), partitions, *options.before_ms, remote::Isolation::kUncommitted),
-        fmt::format("look up offsets of topic '{}'", options.topic));
+    kept = session.run(kafka_client::offsets_at(session.client(), partitions, *options.before_ms,
+                                                kafka_client::Isolation::kUncommitted),
+                       fmt::format("look up offsets of topic '{}'", options.topic));
   if (!kept) return unexpected(kept.error());
   for (const TopicPartition& one : partitions) {
     OffsetRange& range = (*ranges)[one.partition];
@@ -61,7 +61,7 @@ Outcome<OffsetRanges> plan_trim(Session& session, const TrimOptions& options) {
 Outcome<std::size_t> messages_among(Session& session, const std::string& topic, const OffsetRanges& ranges) {
   std::vector<TopicPartition> partitions;
   for (const auto& [partition, range] : ranges) partitions.push_back({topic, partition});
-  const auto ends = session.run(remote::known_ends(session.client(), partitions),
+  const auto ends = session.run(kafka_client::known_ends(session.client(), partitions),
                                 fmt::format("count the messages of topic '{}'", topic));
   if (!ends) return unexpected(ends.error());
   std::int64_t messages = 0;
@@ -90,10 +90,10 @@ Outcome<std::size_t> waiting_among(Session& session, const std::string& topic, c
 
 Outcome<void> delete_ranges(Session& session, const std::string& topic, const OffsetRanges& ranges,
                             const std::string& what) {
-  remote::Offsets ends;
+  kafka_client::Offsets ends;
   for (const auto& [partition, range] : ranges)
     if (range.begin < range.end) ends[{topic, partition}] = range.end;
-  const auto deleted = session.wait(remote::delete_records(session.client(), ends, what), what);
+  const auto deleted = session.wait(kafka_client::delete_records(session.client(), ends, what), what);
   if (deleted) return {};
   return unexpected(session.failure(deleted.error(), what));
 }
@@ -115,8 +115,8 @@ Outcome<void> run_trim(Io& io, Session& session, const TrimOptions& options) {
   if (!waiting) return unexpected(waiting.error());
   if (*waiting > 0) messages += fmt::format(", up to {} of them not yet due", *waiting);
   if (total > 0)
-    print_warning(
-        io, session.wait(remote::topic_warning(session.client(), options.topic, remote::TopicChange::kTrim)));
+    print_warning(io, session.wait(kafka_client::topic_warning(session.client(), options.topic,
+                                                               kafka_client::TopicChange::kTrim)));
   if (!options.dry_run) {
     if (auto confirmed = confirm(io, "delete " + messages); !confirmed) return confirmed;
     if (auto done = delete_ranges(session, options.topic, *ranges, "delete " + messages); !done) return done;

@@ -6,7 +6,7 @@
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
 #include "client/terminal/times.h"
-#include "remote/transactions.h"
+#include "kafka_client/transactions.h"
 
 #include <fmt/format.h>
 
@@ -27,18 +27,19 @@ struct TransactionOptions {
 };
 
 // -1 if it is not open.
-std::int64_t open_ms(const remote::Transaction& transaction, std::int64_t now_ms) {
-  if (!remote::is_unfinished(transaction.transaction_state) || transaction.transaction_start_time_ms < 0)
+std::int64_t open_ms(const kafka_client::Transaction& transaction, std::int64_t now_ms) {
+  if (!kafka_client::is_unfinished(transaction.transaction_state) ||
+      transaction.transaction_start_time_ms < 0)
     return -1;
   return std::max<std::int64_t>(0, now_ms - transaction.transaction_start_time_ms);
 }
 
 Outcome<void> list_transactions(Io& io, Session& session, const TransactionOptions& options) {
   const auto by_id =
-      session.run(remote::list_transactions(session.client(), options.all), "list the transactions");
+      session.run(kafka_client::list_transactions(session.client(), options.all), "list the transactions");
   if (!by_id) return unexpected(by_id.error());
   const std::int64_t now_ms = wall_clock_ms();
-  std::multimap<std::int64_t, const remote::Transaction*, std::greater<>> oldest_first;
+  std::multimap<std::int64_t, const kafka_client::Transaction*, std::greater<>> oldest_first;
   for (const auto& [id, one] : *by_id) oldest_first.emplace(open_ms(one, now_ms), &one);
   Table table({"transactional id", "state", "open for", "timeout", "producer", "partitions"});
   json::array all;
@@ -63,12 +64,12 @@ Outcome<void> list_transactions(Io& io, Session& session, const TransactionOptio
 Outcome<void> abort_transaction(Io& io, Session& session, const TransactionOptions& options) {
   const std::string what = fmt::format("abort the transaction of '{}'", options.id);
   if (auto confirmed = confirm(io, what); !confirmed) return confirmed;
-  const auto found = session.run(remote::describe_transaction(session.client(), options.id), what);
+  const auto found = session.run(kafka_client::describe_transaction(session.client(), options.id), what);
   if (!found) return unexpected(found.error());
   if (found->transaction_state != "Ongoing")
     return failed(ExitCode::kRefused,
                   fmt::format("cannot {}: its state is {}, not Ongoing", what, found->transaction_state));
-  if (auto fenced = session.run(remote::fence_producer(session.client(), *found), what); !fenced)
+  if (auto fenced = session.run(kafka_client::fence_producer(session.client(), *found), what); !fenced)
     return fenced;
   fmt::print(io.out, "aborted the transaction of {}; its producer is fenced and must restart\n", options.id);
   return {};

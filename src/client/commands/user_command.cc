@@ -5,8 +5,8 @@
 #include "client/terminal/json.h"
 #include "client/terminal/line_reader.h"
 #include "client/terminal/table.h"
+#include "kafka_client/access.h"
 #include "metadata/acl_words.h"
-#include "remote/access.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -28,12 +28,12 @@ struct UserOptions {
 constexpr std::string_view kUserDoubt = "`kontiki user list` shows whether the user was changed";
 
 Outcome<void> print_users(Io& io, Session& session, const UserOptions& options) {
-  const auto users = session.run(remote::list_users(session.client()), "list the users");
+  const auto users = session.run(kafka_client::list_users(session.client()), "list the users");
   if (!users) return unexpected(users.error());
   json::array all;
   Table table({"user", "mechanisms"});
   for (const auto& user : *users) {
-    const auto names = remote::mechanisms_of(user);
+    const auto names = kafka_client::mechanisms_of(user);
     all.push_back({{"user", user.user}, {"mechanisms", json::array(names.begin(), names.end())}});
     table.add({user.user, fmt::format("{}", fmt::join(names, ", "))});
   }
@@ -76,7 +76,7 @@ int run_add(Io& io, const UserOptions& options) {
   if (!line || line->empty())
     return fail(io, {ExitCode::kUsage, "the password must be the first line of the standard input"});
   return run_in_session(io, [&](Session& session) {
-    auto added = session.run(remote::store_password(session.client(), options.name, *line),
+    auto added = session.run(kafka_client::store_password(session.client(), options.name, *line),
                              "change user " + options.name, kUserDoubt);
     if (added) fmt::print(io.out, "user {} can log in\n", options.name);
     return added;
@@ -84,12 +84,13 @@ int run_add(Io& io, const UserOptions& options) {
 }
 
 Outcome<void> remove_user(Io& io, Session& session, const UserOptions& options) {
-  const auto users = session.run(remote::list_users(session.client()), "list the users");
+  const auto users = session.run(kafka_client::list_users(session.client()), "list the users");
   if (!users) return unexpected(users.error());
   // The exact name wins, because a user may really be called "User:bob".
-  auto user = std::ranges::find(*users, options.name, &remote::ScramUser::user);
+  auto user = std::ranges::find(*users, options.name, &kafka_client::ScramUser::user);
   if (user == users->end())
-    user = std::ranges::find(*users, metadata::without_user_prefix(options.name), &remote::ScramUser::user);
+    user = std::ranges::find(*users, metadata::without_user_prefix(options.name),
+                             &kafka_client::ScramUser::user);
   if (user == users->end())
     return failed(
         ExitCode::kNotFound,
@@ -97,8 +98,8 @@ Outcome<void> remove_user(Io& io, Session& session, const UserOptions& options) 
             "user {} does not exist in the cluster; see `kontiki user list`. To delete a user of --users, take it out of that file",
             options.name));
   if (auto confirmed = confirm(io, "delete user " + user->user); !confirmed) return confirmed;
-  auto deleted =
-      session.run(remote::delete_user(session.client(), *user), "change user " + user->user, kUserDoubt);
+  auto deleted = session.run(kafka_client::delete_user(session.client(), *user), "change user " + user->user,
+                             kUserDoubt);
   if (deleted) fmt::print(io.out, "deleted user {}\n", user->user);
   return deleted;
 }

@@ -6,7 +6,7 @@
 #include "client/terminal/json.h"
 #include "client/terminal/table.h"
 #include "client/terminal/times.h"
-#include "remote/access_keys.h"
+#include "kafka_client/access_keys.h"
 
 #include <fmt/format.h>
 
@@ -24,7 +24,7 @@ struct KeyOptions {
 
 Outcome<void> run_key_add(Io& io, Session& session, const KeyOptions& options) {
   const auto key =
-      session.run(remote::add_access_key(session.client(), options.user), "add a key",
+      session.run(kafka_client::add_access_key(session.client(), options.user), "add a key",
                   "`kontiki user key list` shows whether there is a new key, which you can delete");
   if (!key) return unexpected(key.error());
   if (options.json)
@@ -36,7 +36,8 @@ Outcome<void> run_key_add(Io& io, Session& session, const KeyOptions& options) {
 }
 
 Outcome<void> run_key_list(Io& io, Session& session, const KeyOptions& options) {
-  const auto keys = session.run(remote::list_access_keys(session.client(), options.user), "list the keys");
+  const auto keys =
+      session.run(kafka_client::list_access_keys(session.client(), options.user), "list the keys");
   if (!keys) return unexpected(keys.error());
   json::array all;
   Table table({"id", "user", "created"});
@@ -53,7 +54,7 @@ Outcome<void> run_key_list(Io& io, Session& session, const KeyOptions& options) 
 
 Outcome<void> run_key_delete(Io& io, Session& session, const KeyOptions& options) {
   if (auto confirmed = confirm(io, "delete key " + options.id); !confirmed) return confirmed;
-  auto deleted = session.run(remote::delete_access_key(session.client(), options.id), "delete the key",
+  auto deleted = session.run(kafka_client::delete_access_key(session.client(), options.id), "delete the key",
                              "`kontiki user key list` shows whether it is left");
   if (deleted) fmt::print(io.out, "deleted key {}\n", options.id);
   return deleted;

@@ -1,10 +1,10 @@
-// Prints a sentence of remote/warnings.h.
+// Prints a sentence of kafka_client/warnings.h.
 #pragma once
 
 #include "base/printable.h"
 #include "cli/notice.h"
 #include "client/connection/session.h"
-#include "remote/warnings.h"
+#include "kafka_client/warnings.h"
 
 #include <fmt/format.h>
 

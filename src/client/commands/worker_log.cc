@@ -5,8 +5,8 @@
 #include "cli/notice.h"
 #include "client/terminal/job_process.h"
 #include "kafka/job_headers.h"
+#include "kafka_client/jobs/new_group.h"
 #include "model/time_headers.h"
-#include "remote/jobs/new_group.h"
 
 #include <fmt/format.h>
 
@@ -17,7 +17,7 @@ namespace kontiki::client {
 namespace {
 
 // Such as " (job 'order-17')". A job without a delivery id goes by its unique id.
-std::string logged_id_of(const remote::Job& job) {
+std::string logged_id_of(const kafka_client::Job& job) {
   constexpr std::size_t kShownBytesMax = 256;
   std::optional<std::string_view> id;
   for (const std::string_view wanted : {kafka::kUniqueIdHeader, kDeliveryIdHeader})
@@ -26,8 +26,8 @@ std::string logged_id_of(const remote::Job& job) {
   return id ? fmt::format(" (job '{}')", printable(short_text(*id, kShownBytesMax))) : "";
 }
 
-std::string_view logged_verb_of(remote::Verdict::Kind kind) {
-  using enum remote::Verdict::Kind;
+std::string_view logged_verb_of(kafka_client::Verdict::Kind kind) {
+  using enum kafka_client::Verdict::Kind;
   if (kind == kAccept) return "accepted";
   if (kind == kGiveBack) return "gave back";
   return kind == kReject ? "rejected" : "released";
@@ -35,16 +35,16 @@ std::string_view logged_verb_of(remote::Verdict::Kind kind) {
 
 }  // namespace
 
-WorkerLog::WorkerLog(std::FILE* err, const remote::Wanted& wanted, const WorkOptions& options,
+WorkerLog::WorkerLog(std::FILE* err, const kafka_client::Wanted& wanted, const WorkOptions& options,
                      RulesOfQueues rules)
     : err_(err), wanted_(wanted), options_(options), rules_(std::move(rules)) {}
 
-tasks::Task<> WorkerLog::follow_rules(remote::Client& client) {
+tasks::Task<> WorkerLog::follow_rules(kafka_client::Client& client) {
   while (true) {
     co_await client.loop().pause(tasks::kMinuteUs);
     for (std::size_t i = 0; i < rules_.size(); ++i) {
       if (!rules_[i]) continue;
-      const auto reading = remote::rules_of_topic(client, wanted_.queues[i].name.topic);
+      const auto reading = kafka_client::rules_of_topic(client, wanted_.queues[i].name.topic);
       const auto rules = co_await attempt(reading);
       if (rules) rules_[i] = *rules;  // the takes report an outage
     }
@@ -59,7 +59,8 @@ bool WorkerLog::is_service() const {
 void WorkerLog::started() const {
   if (!is_service()) return;
   std::string names;
-  for (const remote::Wanted::Queue& queue : wanted_.queues) names += fmt::format("'{}', ", queue.name.topic);
+  for (const kafka_client::Wanted::Queue& queue : wanted_.queues)
+    names += fmt::format("'{}', ", queue.name.topic);
   print(fmt::format("the worker has started on {}with --jobs {}", names, options_.jobs));
 }
 
@@ -78,7 +79,7 @@ void WorkerLog::waiting(std::string_view cause) const {
 }
 
 void WorkerLog::ended(const HeldJob& held, const JobResult& result) const {
-  using Kind = remote::Verdict::Kind;
+  using Kind = kafka_client::Verdict::Kind;
   if (result.cause.empty()) return;
   if (result.is_cancelled) return print_job("ended the command of", held, result.cause);
   if (!result.verdict)
@@ -105,10 +106,11 @@ void WorkerLog::print_job(std::string_view done, const HeldJob& held, std::strin
                     held.job.receipt.partition, of_queue, logged_id_of(held.job), cause));
 }
 
-void WorkerLog::ruled(std::size_t queue, const std::vector<remote::Verdict>& verdicts,
-                      const remote::Rulings& rulings) const {
+void WorkerLog::ruled(std::size_t queue, const std::vector<kafka_client::Verdict>& verdicts,
+                      const kafka_client::Rulings& rulings) const {
   for (std::size_t i = 0; i < rulings.size(); ++i) {
-    const tasks::Outcome<> done = rulings[i] ? remote::check(*rulings[i]) : unexpected(rulings[i].error());
+    const tasks::Outcome<> done =
+        rulings[i] ? kafka_client::check(*rulings[i]) : unexpected(rulings[i].error());
     if (done) continue;
     print(fmt::format(
         "cannot acknowledge offset {} in partition {} of topic '{}', so the message may be delivered again. {}",

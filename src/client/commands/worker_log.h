@@ -18,10 +18,11 @@ using RulesOfQueues = std::vector<std::optional<metadata::QueueRules>>;
 
 class WorkerLog {
  public:
-  WorkerLog(std::FILE* err, const remote::Wanted& wanted, const WorkOptions& options, RulesOfQueues rules);
+  WorkerLog(std::FILE* err, const kafka_client::Wanted& wanted, const WorkOptions& options,
+            RulesOfQueues rules);
 
   // Reads the rules again once a minute, until it is cancelled.
-  tasks::Task<> follow_rules(remote::Client& client);
+  tasks::Task<> follow_rules(kafka_client::Client& client);
 
   void started() const;
   void stopping(std::uint64_t running) const;
@@ -30,8 +31,8 @@ class WorkerLog {
   void ended(const HeldJob& held, const JobResult& result) const;
   void stuck(const HeldJob& held) const;
   // Names the first verdict that has not counted.
-  void ruled(std::size_t queue, const std::vector<remote::Verdict>& verdicts,
-             const remote::Rulings& rulings) const;
+  void ruled(std::size_t queue, const std::vector<kafka_client::Verdict>& verdicts,
+             const kafka_client::Rulings& rulings) const;
 
  private:
   bool is_service() const;
@@ -39,7 +40,7 @@ class WorkerLog {
   void print_job(std::string_view done, const HeldJob& held, std::string_view cause) const;
 
   std::FILE* const err_;
-  const remote::Wanted& wanted_;
+  const kafka_client::Wanted& wanted_;
   const WorkOptions& options_;
   RulesOfQueues rules_;
 };

@@ -127,7 +127,7 @@ Outcome<std::unique_ptr<Client>> Client::connect(rd_kafka_type_t type, const std
   Conf conf(rd_kafka_conf_new());
   Settings all{{"client.id", "kontiki"},
                {"reconnect.backoff.max.ms", "1000"},
-               {"receive.message.max.bytes", std::to_string(remote::kAnswerBytesMax)}};
+               {"receive.message.max.bytes", std::to_string(kafka_client::kAnswerBytesMax)}};
   // Else a fast reader waits up to a second each time that it has emptied the queue.
   if (type == RD_KAFKA_CONSUMER) all.emplace_back("queued.min.messages", "1000000");
   // Else a member of a group finds added partitions after five minutes.
@@ -234,13 +234,14 @@ Outcome<TopicInfo> Client::topic(const std::string& name) {
     if (!may_change || SteadyClock::now() >= deadline) {
       if (is_unknown) return unexpected(session_->unknown_topic(name));
       return unexpected(failure(answer.err, fmt::format("use topic '{}'", name),
-                                remote::Need(remote::AclOperation::kDescribe, name)));
+                                kafka_client::Need(kafka_client::AclOperation::kDescribe, name)));
     }
     std::this_thread::sleep_for(kRetryPause);
   }
 }
 
-Failure Client::failure(rd_kafka_resp_err_t error, std::string_view what, const remote::Need& need) const {
+Failure Client::failure(rd_kafka_resp_err_t error, std::string_view what,
+                        const kafka_client::Need& need) const {
   const ExitCode code = exit_code_of(error);
   if (code != ExitCode::kUnreachable)
     return {code, fmt::format("cannot {}: {}", what, describe(error, need))};
@@ -274,7 +275,7 @@ ExitCode exit_code_of(rd_kafka_resp_err_t error) {
   }
 }
 
-std::string describe(rd_kafka_resp_err_t error, const remote::Need& need) {
+std::string describe(rd_kafka_resp_err_t error, const kafka_client::Need& need) {
   std::string_view text = rd_kafka_err2str(error);
   for (const std::string_view prefix : {"Local: ", "Broker: "}) {
     if (text.starts_with(prefix)) text.remove_prefix(prefix.size());

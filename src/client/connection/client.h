@@ -6,7 +6,7 @@
 #include "client/connection/rdkafka.h"
 #include "client/connection/session.h"
 #include "client/terminal/shared.h"
-#include "remote/needs.h"
+#include "kafka_client/needs.h"
 
 #include <chrono>
 #include <cstdint>
@@ -50,8 +50,9 @@ class Client {
   Outcome<TopicInfo> topic(const std::string& name);
 
   // The failure of having tried `what`, with the cause that librdkafka knows best.
-  Failure failure(rd_kafka_resp_err_t error, std::string_view what,
-                  const remote::Need& need = remote::Need(remote::AclOperation::kDescribe)) const;
+  Failure failure(
+      rd_kafka_resp_err_t error, std::string_view what,
+      const kafka_client::Need& need = kafka_client::Need(kafka_client::AclOperation::kDescribe)) const;
   // Which brokers this machine cannot connect to where the cluster says that they are; empty: all can be reached.
   std::string out_of_reach() const;
   // librdkafka's words, if its latest failure was a refused login; else empty. It goes on trying.
@@ -74,6 +75,6 @@ class Client {
 ExitCode exit_code_of(rd_kafka_resp_err_t error);
 
 // What an error says, without librdkafka's prefix.
-std::string describe(rd_kafka_resp_err_t error, const remote::Need& need);
+std::string describe(rd_kafka_resp_err_t error, const kafka_client::Need& need);
 
 }  // namespace kontiki::client

@@ -6,8 +6,8 @@
 #include "base/result.h"
 #include "client/connection/java_properties.h"
 #include "client/connection/token_settings.h"
+#include "kafka_client/login.h"
 #include "posix/tls_client.h"
-#include "remote/login.h"
 
 #include <string>
 #include <utility>
@@ -26,7 +26,7 @@ struct ClientConfig {
   posix::TlsClientOptions tls;
   bool logs_in = false;
   bool names_mechanism = false;
-  remote::Credentials login;
+  kafka_client::Credentials login;
   TokenSettings token;
 
   bool needs_token() const { return logs_in && login.mechanism == sasl::Mechanism::kOauthBearer; }

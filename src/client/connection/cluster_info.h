@@ -3,8 +3,8 @@
 
 #include "base/uuid.h"
 #include "client/terminal/shared.h"
-#include "remote/client.h"
-#include "remote/network_dialer.h"
+#include "kafka_client/client.h"
+#include "kafka_client/network_dialer.h"
 
 #include <cstdint>
 #include <map>
@@ -14,8 +14,8 @@
 
 namespace kontiki::client {
 
-using remote::BrokerInfo;
-using remote::TopicPartition;
+using kafka_client::BrokerInfo;
+using kafka_client::TopicPartition;
 
 struct PartitionInfo {
   std::int32_t id = 0;

@@ -3,8 +3,8 @@
 #include "base/utf8.h"
 #include "cli/notice.h"
 #include "client/terminal/json.h"
+#include "kafka_client/schemas/schema_json.h"
 #include "metadata/schemas/registry.h"
-#include "remote/schemas/schema_json.h"
 
 #include <fmt/format.h>
 
@@ -20,7 +20,7 @@ class ForeignRegistry {
  public:
   ForeignRegistry(posix::WebRequest access, std::FILE* err) : access_(std::move(access)), err_(err) {}
 
-  Outcome<remote::ImportChoice> read() && {
+  Outcome<kafka_client::ImportChoice> read() && {
     const json::array subjects = list("/subjects?deleted=true", false);
     for (const json::value& context : list("/contexts", true))
       if (context.is_string() && context != ".")
@@ -37,7 +37,7 @@ class ForeignRegistry {
     if (with_metadata_ > 0)
       cli::print_notice(err_, "kontiki: the field \"metadata\" of {} is left out\n",
                         count_of(with_metadata_, "version"));
-    return remote::ImportChoice{std::move(all_), std::move(left_out_)};
+    return kafka_client::ImportChoice{std::move(all_), std::move(left_out_)};
   }
 
  private:
@@ -95,10 +95,10 @@ class ForeignRegistry {
     SubjectHead head{subject};
     std::string error;
     if (const json::value config = get("/config" + end, true); !config.is_null())
-      head.settings = remote::schema_config_in({config, error}, "compatibilityLevel");
+      head.settings = kafka_client::schema_config_in({config, error}, "compatibilityLevel");
     reject(error);
     if (const json::value mode = get("/mode" + end, true); !mode.is_null())
-      head.settings.mode = remote::schema_word_in({mode, error}, "mode");
+      head.settings.mode = kafka_client::schema_word_in({mode, error}, "mode");
     reject(error);
     if (head.settings.mode == "READONLY_OVERRIDE") head.settings.mode = "READONLY";
     // Some registries answer for each subject with the global mode.
@@ -133,7 +133,7 @@ class ForeignRegistry {
         id != nullptr && std::in_range<std::int32_t>(*id))
       all_.add({.highest_id = static_cast<std::int32_t>(*id)});
     const std::size_t schemas_before = all_.schemas.size();
-    if (const auto added = remote::add_schema_json(version, all_); !added)
+    if (const auto added = kafka_client::add_schema_json(version, all_); !added)
       return reject(fmt::format("version {}: {}", number, added.error().message));
     const StoredSchema& stored =
         all_.schemas.at(all_.versions.at({subject, static_cast<std::int32_t>(number)}).id);
@@ -156,7 +156,7 @@ class ForeignRegistry {
 
   const posix::WebRequest access_;
   std::FILE* const err_;
-  remote::SchemaSet all_;
+  kafka_client::SchemaSet all_;
   std::map<std::string, std::string> left_out_;
   std::optional<std::string> subject_;  // that is being read
   std::size_t bytes_ = 0;
@@ -167,7 +167,7 @@ class ForeignRegistry {
 
 }  // namespace
 
-Outcome<remote::ImportChoice> read_foreign_registry(posix::WebRequest access, std::FILE* err) {
+Outcome<kafka_client::ImportChoice> read_foreign_registry(posix::WebRequest access, std::FILE* err) {
   while (access.url.ends_with('/')) access.url.pop_back();
   access.is_for_registry = true;
   return ForeignRegistry(std::move(access), err).read();

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "client/terminal/shared.h"
+#include "kafka_client/schemas/import_choice.h"
 #include "posix/web_request.h"
-#include "remote/schemas/import_choice.h"
 
 #include <cstdio>
 
@@ -11,6 +11,6 @@ namespace kontiki::client {
 
 // `access` has the registry's URL and login. A context, and a subject with rules or a wrong answer, is left out.
 // `err` gets a warning of fields that are not copied.
-Outcome<remote::ImportChoice> read_foreign_registry(posix::WebRequest access, std::FILE* err);
+Outcome<kafka_client::ImportChoice> read_foreign_registry(posix::WebRequest access, std::FILE* err);
 
 }  // namespace kontiki::client

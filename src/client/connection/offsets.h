@@ -2,7 +2,7 @@
 #pragma once
 
 #include "client/connection/client.h"
-#include "remote/offsets.h"
+#include "kafka_client/offsets.h"
 
 #include <cstdint>
 #include <map>
@@ -20,11 +20,11 @@ using OffsetRanges = std::map<std::int32_t, OffsetRange>;  // by partition
 // The offsets that each of `partitions` (empty: all) has now. It waits for elections.
 Outcome<OffsetRanges> log_ranges(Session& session, const std::string& topic,
                                  const std::vector<std::int32_t>& partitions = {},
-                                 remote::Isolation isolation = remote::Isolation::kUncommitted);
+                                 kafka_client::Isolation isolation = kafka_client::Isolation::kUncommitted);
 std::vector<TopicPartition> partitions_in(const std::string& topic, const std::vector<std::int32_t>& numbers);
 
 // For a consumer of librdkafka, by its isolation.level. These wait for kReachTimeout at most.
-remote::Isolation isolation_of(Client& client);
+kafka_client::Isolation isolation_of(Client& client);
 enum class OffsetKind : std::uint8_t { kEarliest, kLatest };
 // The offset of each of `partitions`, in their order; -1 where it could not be learnt.
 std::vector<std::int64_t> query_offsets(Client& client, const std::string& topic,

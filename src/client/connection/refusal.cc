@@ -1,8 +1,8 @@
 #include "client/connection/refusal.h"
 
 #include "client/connection/client_config.h"
+#include "kafka_client/link.h"
 #include "metadata/acl_advice.h"
-#include "remote/link.h"
 
 #include <fmt/format.h>
 
@@ -55,7 +55,7 @@ ExitCode exit_code_for(tasks::Code code) {
 
 }  // namespace
 
-std::optional<std::string> denial_of(kafka::ErrorCode error, const remote::Need& need) {
+std::optional<std::string> denial_of(kafka::ErrorCode error, const kafka_client::Need& need) {
   return need.reason_for(error, client_config().login.user);
 }
 
@@ -67,7 +67,7 @@ Failure refused(std::string_view what, kafka::ErrorCode error, const std::option
 
 Failure failure_of(const tasks::Problem& problem, std::string_view what) {
   if (what.empty()) what = problem.action;
-  if (remote::is_unanswered(problem))
+  if (kafka_client::is_unanswered(problem))
     return {ExitCode::kUnreachable,
             what.empty() ? "no broker answered" : fmt::format("cannot {}: no broker answered", what)};
   if (!problem.action.empty()) {

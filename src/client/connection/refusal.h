@@ -2,7 +2,7 @@
 #pragma once
 
 #include "client/terminal/shared.h"
-#include "remote/needs.h"
+#include "kafka_client/needs.h"
 #include "tasks/problem.h"
 
 #include <optional>
@@ -12,7 +12,7 @@
 namespace kontiki::client {
 
 // Names the permission and the user of the client file. None for an error that is not about ACLs.
-std::optional<std::string> denial_of(kafka::ErrorCode error, const remote::Need& need);
+std::optional<std::string> denial_of(kafka::ErrorCode error, const kafka_client::Need& need);
 
 // "cannot <what>: <reason> (<error>)", with the exit code that fits the error.
 Failure refused(std::string_view what, kafka::ErrorCode error, const std::optional<std::string>& reason = {});

@@ -16,9 +16,9 @@ namespace {
 constexpr std::int64_t kSessionPatienceUs = 15 * tasks::kSecondUs;  // longer than an election
 
 // None if the client does not log in.
-Outcome<std::optional<remote::Credentials>> login_of(const ClientConfig& config) {
+Outcome<std::optional<kafka_client::Credentials>> login_of(const ClientConfig& config) {
   if (!config.logs_in) return std::nullopt;
-  remote::Credentials login = config.login;
+  kafka_client::Credentials login = config.login;
   if (config.needs_token()) {
     const auto source = TokenSource::open(config.token);
     if (!source) return unexpected(source.error());
@@ -48,7 +48,7 @@ Outcome<std::unique_ptr<Session>> Session::open(const std::string& named, std::F
   // A file with a mistake fails every command, not only those that give it to librdkafka.
   if (const auto checked = library_settings(config); !checked)
     return failed(ExitCode::kUsage, checked.error());
-  NetworkDialer::Options options{.first = remote::parse_brokers(session->brokers_)};
+  NetworkDialer::Options options{.first = kafka_client::parse_brokers(session->brokers_)};
   if (options.first.empty())
     return failed(ExitCode::kUsage, fmt::format("--brokers must be HOST:PORT,..., not '{}'",
                                                 without_password(session->brokers_)));
@@ -64,8 +64,8 @@ Outcome<std::unique_ptr<Session>> Session::open(const std::string& named, std::F
   options.login = std::move(*login);
   auto dialer = std::make_unique<NetworkDialer>(session->loop_, session->network_, std::move(options));
   session->dialer_ = dialer.get();
-  session->client_ = std::make_shared<remote::Client>(session->loop_, std::move(dialer), session->answers_,
-                                                      kSessionPatienceUs);
+  session->client_ = std::make_shared<kafka_client::Client>(session->loop_, std::move(dialer),
+                                                            session->answers_, kSessionPatienceUs);
   return session;
 }
 
@@ -117,7 +117,7 @@ Outcome<TopicInfo> Session::topic(const std::string& name) {
 Failure Session::unknown_topic(const std::string& name) {
   std::vector<std::string> names;
   if (const auto all = wait(client_->all_topics()))
-    for (const remote::TopicRef& one : *all) names.push_back(one->name.value_or(""));
+    for (const kafka_client::TopicRef& one : *all) names.push_back(one->name.value_or(""));
   return {ExitCode::kNotFound,
           fmt::format("topic '{0}' does not exist{1}; see `kontiki topic list`, or create it with "
                       "`kontiki topic create {0}`",
@@ -129,7 +129,7 @@ Failure Session::unknown_topic(const std::string& name) {
 Failure Session::failure(const tasks::Problem& problem, std::string_view what, std::string_view doubt,
                          std::int64_t spent_us) {
   Failure told = failure_of(problem, what);
-  if (!remote::is_unanswered(problem)) return told;
+  if (!kafka_client::is_unanswered(problem)) return told;
   if (!doubt.empty())
     told.message = fmt::format("no broker answered; {}", doubt);
   else if (!what.empty() && spent_us >= kSessionPatienceUs)
@@ -145,7 +145,7 @@ Failure Session::failure(const tasks::Problem& problem, std::string_view what, s
 }
 
 Failure Session::without_metadata(const tasks::Problem& problem, std::string_view what) {
-  if (!remote::is_unanswered(problem)) return failure_of(problem, what);
+  if (!kafka_client::is_unanswered(problem)) return failure_of(problem, what);
   return unreachable(what, "Timed out", dialer_->brokers());
 }
 

@@ -1,7 +1,7 @@
 // Session: the Kafka client of a command, with its event loop. A command is a plain function that blocks: it starts a Task
-// of src/remote on client(), and run() turns the loop until that Task ends.
+// of src/kafka_client on client(), and run() turns the loop until that Task ends.
 //
-//   const auto users = session.run(remote::list_users(session.client()), "list the users");
+//   const auto users = session.run(kafka_client::list_users(session.client()), "list the users");
 //
 // Tasks advance only inside run() and wait(), and Ctrl-C does not end them. The functions that block must not be called by
 // a Task. Owned by one command; it outlives its Tasks and Links.
@@ -10,11 +10,11 @@
 #include "client/connection/cluster_info.h"
 #include "client/connection/refusal.h"
 #include "client/terminal/shared.h"
+#include "kafka_client/client.h"
+#include "kafka_client/network_dialer.h"
 #include "posix/asio_executor.h"
 #include "posix/asio_network.h"
 #include "posix/posix_clock.h"
-#include "remote/client.h"
-#include "remote/network_dialer.h"
 
 #include <chrono>
 #include <cstdio>
@@ -26,8 +26,8 @@
 
 namespace kontiki::client {
 
-using remote::NetworkDialer;
-using remote::Trouble;
+using kafka_client::NetworkDialer;
+using kafka_client::Trouble;
 
 inline constexpr std::chrono::milliseconds kReachTimeout{5000};  // until a cluster counts as not reachable
 inline constexpr std::int64_t kReachUs = std::chrono::microseconds(kReachTimeout).count();
@@ -40,8 +40,8 @@ class Session {
   // Also waits until a broker has answered, at most kReachTimeout; a second where nobody listens.
   static Outcome<std::unique_ptr<Session>> connect(const std::string& brokers, std::FILE* err = stderr);
 
-  remote::Client& client() { return *client_; }
-  const remote::ClientRef& shared_client() { return client_; }
+  kafka_client::Client& client() { return *client_; }
+  const kafka_client::ClientRef& shared_client() { return client_; }
   const tasks::Loop& loop() const { return loop_; }
   NetworkDialer& dialer() { return *dialer_; }
   const std::string& brokers() const { return brokers_; }
@@ -91,7 +91,7 @@ class Session {
   const tasks::Loop loop_{executor_, clock_};
   tasks::Budget answers_{loop_, SIZE_MAX / 2};  // a command reads whatever a broker has stored
   NetworkDialer* dialer_ = nullptr;             // the client owns it
-  remote::ClientRef client_;
+  kafka_client::ClientRef client_;
 };
 
 }  // namespace kontiki::client

@@ -37,7 +37,7 @@ Outcome<SourceConfig> read_source_config(const std::string& path) {
     return failed(ExitCode::kUsage, checked.error());
   if (config->logs_in && !config->names_mechanism)
     return failed(ExitCode::kUsage, fmt::format("{}: a login needs sasl.mechanism", path));
-  remote::SourceAccess access;
+  kafka_client::SourceAccess access;
   if (config->is_encrypted) {
     auto tls = with_contents(config->tls);
     if (!tls) return unexpected(tls.error());
@@ -55,7 +55,7 @@ Outcome<SourceConfig> read_source_config(const std::string& path) {
     if (const auto read = read_in_place(access.provider->authorities_pem); !read)
       return unexpected(read.error());
   }
-  return SourceConfig{config->brokers, remote::settings_of(access)};
+  return SourceConfig{config->brokers, kafka_client::settings_of(access)};
 }
 
 }  // namespace kontiki::client

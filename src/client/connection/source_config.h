@@ -2,7 +2,7 @@
 #pragma once
 
 #include "client/terminal/shared.h"
-#include "remote/mirrors/source_access.h"
+#include "kafka_client/mirrors/source_access.h"
 
 #include <string>
 
@@ -10,7 +10,7 @@ namespace kontiki::client {
 
 struct SourceConfig {
   std::string brokers = {};  // its bootstrap.servers
-  remote::AccessSettings access = {};
+  kafka_client::AccessSettings access = {};
 };
 
 // kUsage if the file, or one that it names, is wrong.

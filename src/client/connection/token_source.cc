@@ -3,9 +3,9 @@
 #include "cli/notice.h"
 #include "cli/text_file.h"
 #include "cli/times.h"
+#include "kafka_client/provider_login.h"
 #include "posix/side_thread.h"
 #include "posix/web_request.h"
-#include "remote/provider_login.h"
 #include "sasl/jwt.h"
 
 #include <fmt/format.h>
@@ -89,12 +89,12 @@ Outcome<std::string> TokenSource::read_file() const {
 Outcome<std::string> TokenSource::ask_provider(const std::stop_token& stop) const {
   const posix::WebRequest request{.url = settings_.url,
                                   .authorities = settings_.authorities,
-                                  .form = remote::token_form(settings_.scope, settings_.audience),
+                                  .form = kafka_client::token_form(settings_.scope, settings_.audience),
                                   .user = settings_.client_id,
                                   .password = settings_.client_secret};
   const auto answer = posix::send_web_request(request, stop);
   if (!answer) return failed(ExitCode::kUnreachable, "cannot get a token: " + answer.error());
-  auto issued = remote::token_in_answer(settings_.url, answer->status, answer->body);
+  auto issued = kafka_client::token_in_answer(settings_.url, answer->status, answer->body);
   if (issued) return std::move(*issued);
   return failed(answer->status >= 500 ? ExitCode::kUnreachable : ExitCode::kRefused, issued.error());
 }

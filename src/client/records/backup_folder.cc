@@ -5,13 +5,13 @@
 #include "client/terminal/files.h"
 #include "client/terminal/json.h"
 #include "client/terminal/line_reader.h"
+#include "kafka_client/jobs/schedules.h"
+#include "kafka_client/quotas.h"
 #include "metadata/group_configs.h"
 #include "metadata/names.h"
 #include "metadata/queues.h"
 #include "metadata/topic_configs.h"
 #include "records/json_record.h"
-#include "remote/jobs/schedules.h"
-#include "remote/quotas.h"
 
 #include <boost/json/serialize.hpp>
 #include <fmt/format.h>
@@ -97,7 +97,7 @@ BackupLack saved_lack(const JsonFields& fields) {
           std::string(fields.text("message"))};
 }
 
-remote::AccessRule saved_rule(const JsonFields& fields) {
+kafka_client::AccessRule saved_rule(const JsonFields& fields) {
   const auto code = [&](std::string_view name) {
     return static_cast<std::int8_t>(fields.number(name, 0, 127));
   };
@@ -201,7 +201,7 @@ Outcome<void> write_manifest(const std::string& folder, const Manifest& manifest
                       {"settings", settings_json(group.settings)},
                       {"offsets", offsets}});
   }
-  for (const remote::AccessRule& rule : manifest.rules)
+  for (const kafka_client::AccessRule& rule : manifest.rules)
     rules.push_back({{"resource_type", rule.resource_type},
                      {"name", rule.resource_name},
                      {"pattern_type", rule.resource_pattern_type},
@@ -211,7 +211,7 @@ Outcome<void> write_manifest(const std::string& folder, const Manifest& manifest
                      {"permission", rule.permission_type}});
   for (const std::string& user : manifest.users) users.push_back(settings_json({{"user", user}}));
   for (const kafka::Schedule& schedule : manifest.schedules)
-    schedules.push_back(remote::schedule_json(remote::Schedule{schedule}));
+    schedules.push_back(kafka_client::schedule_json(kafka_client::Schedule{schedule}));
   const std::int64_t version = manifest.has_job_details || manifest.schemas.count > 0 ? kBackupVersion
                                : !schedules.empty()                                   ? kScheduleBackupVersion
                                : manifest.unfinished.count > 0 ? kUnfinishedBackupVersion
@@ -221,7 +221,7 @@ Outcome<void> write_manifest(const std::string& folder, const Manifest& manifest
                         {"groups", groups},
                         {"rules", rules},
                         {"users", users},
-                        {"quotas", remote::quotas_json(manifest.quotas)},
+                        {"quotas", kafka_client::quotas_json(manifest.quotas)},
                         {"schedules", schedules},
                         {"unfinished", tally_json(manifest.unfinished)},
                         {"schemas", tally_json(manifest.schemas)},
@@ -250,10 +250,10 @@ Outcome<Manifest> read_manifest(const std::string& folder) {
   for (const json::value& one : fields.array("rules")) manifest.rules.push_back(saved_rule({one, error}));
   for (const json::value& one : fields.array("users"))
     manifest.users.emplace_back(JsonFields(one, error).text("user"));
-  if (fields.has("quotas")) manifest.quotas = remote::quotas_in(fields.array("quotas"), error);
+  if (fields.has("quotas")) manifest.quotas = kafka_client::quotas_in(fields.array("quotas"), error);
   if (fields.has("schedules"))
     for (const json::value& one : fields.array("schedules"))
-      manifest.schedules.push_back(remote::saved_schedule({one, error}));
+      manifest.schedules.push_back(kafka_client::saved_schedule({one, error}));
   if (fields.has("lacks"))
     for (const json::value& one : fields.array("lacks")) manifest.lacks.push_back(saved_lack({one, error}));
   if (fields.has("facts")) manifest.facts = saved_tally({fields.field("facts"), error});

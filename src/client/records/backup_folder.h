@@ -6,10 +6,10 @@
 #include "client/terminal/json.h"
 #include "client/terminal/shared.h"
 #include "kafka/messages/schedules.h"
+#include "kafka_client/access.h"
+#include "kafka_client/offsets.h"
+#include "kafka_client/settings.h"
 #include "metadata/quotas.h"
-#include "remote/access.h"
-#include "remote/offsets.h"
-#include "remote/settings.h"
 
 #include <cstdint>
 #include <functional>
@@ -20,7 +20,7 @@
 
 namespace kontiki::client {
 
-using remote::SettingValues;
+using kafka_client::SettingValues;
 
 // Describes the lines of a file of records, so that a restore notices damage.
 struct RecordTally {
@@ -56,7 +56,7 @@ struct SavedGroup {
   std::string name;
   bool is_share = false;
   SettingValues settings;
-  remote::GroupOffsets offsets;
+  kafka_client::GroupOffsets offsets;
 };
 
 // Something that a backup should have, and has not.
@@ -72,7 +72,7 @@ json::array lacks_json(const std::vector<BackupLack>& lacks);
 struct Manifest {
   std::vector<SavedTopic> topics;
   std::vector<SavedGroup> groups;
-  std::vector<remote::AccessRule> rules;
+  std::vector<kafka_client::AccessRule> rules;
   std::vector<std::string> users;
   metadata::Quotas quotas = {};
   RecordTally unfinished = {};                  // the pages of unfinished_file.h

@@ -2,9 +2,9 @@
 
 #include "client/terminal/files.h"
 #include "client/terminal/json.h"
+#include "kafka_client/mirrors/queue_state.h"
 #include "metadata/levels.h"
 #include "metadata/queues.h"
-#include "remote/mirrors/queue_state.h"
 
 #include <boost/json/serialize.hpp>
 
@@ -69,9 +69,9 @@ Result<kafka::SetFactsRequest, std::string> facts_in_line(std::string_view line)
 Outcome<void> for_each_fact_page(
     Session& session, const TopicPartition& at, std::int64_t end,
     const std::function<Outcome<void>(const TopicPartition&, const kafka::FactPage&)>& visit) {
-  for (const std::string& kind : remote::fact_kinds())
+  for (const std::string& kind : kafka_client::fact_kinds())
     for (kafka::ListFactsRequest request{at.topic, at.partition, kind, 0, end}; request.from_offset < end;) {
-      const auto listed = session.run(remote::list_facts(session.client(), request),
+      const auto listed = session.run(kafka_client::list_facts(session.client(), request),
                                       "read the state of queue '" + at.topic + "'");
       if (!listed) return unexpected(listed.error());
       if (auto visited = visit(at, listed->page); !visited) return visited;

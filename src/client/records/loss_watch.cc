@@ -1,8 +1,8 @@
 #include "client/records/loss_watch.h"
 
 #include "kafka/messages/describe_cluster.h"
+#include "kafka_client/reader.h"
 #include "model/finding.h"
-#include "remote/reader.h"
 
 #include <fmt/format.h>
 
@@ -15,8 +15,8 @@ Outcome<void> LossWatch::note(const rd_kafka_message_t& event) {
     answered_.insert(event.partition);
   if (event.err != RD_KAFKA_RESP_ERR_INVALID_MSG) return {};
   // librdkafka drops the end of the loss from the broker's answer.
-  const remote::TopicPartition from{topic_, event.partition};
-  const auto fetched = session_.run(remote::fetch_once(session_.client(), from, event.offset));
+  const kafka_client::TopicPartition from{topic_, event.partition};
+  const auto fetched = session_.run(kafka_client::fetch_once(session_.client(), from, event.offset));
   if (fetched) return {};
   // The health of a stranded partition has the whole command.
   if (!session_.client().check_not_stranded({from}))

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "client/connection/session.h"
-#include "remote/schemas/record_decoder.h"
+#include "kafka_client/schemas/record_decoder.h"
 
 #include <cstdio>
 #include <set>
@@ -12,8 +12,8 @@ namespace kontiki::client {
 class MessageDecoder {
  public:
   // Unless `is_on`, all results are empty.
-  MessageDecoder(remote::Client& client, std::FILE* err, bool is_on)
-      : decoder_(client, remote::RecordDecoder::OnOutage::kFail), err_(err), is_on_(is_on) {}
+  MessageDecoder(kafka_client::Client& client, std::FILE* err, bool is_on)
+      : decoder_(client, kafka_client::RecordDecoder::OnOutage::kFail), err_(err), is_on_(is_on) {}
 
   // Fails only while the registry does not answer.
   tasks::Task<records::Decoded> decode(const records::RecordView& record);
@@ -23,7 +23,7 @@ class MessageDecoder {
  private:
   void report(const records::RecordView& record, std::string_view part, const std::string& reason);
 
-  remote::RecordDecoder decoder_;
+  kafka_client::RecordDecoder decoder_;
   std::FILE* const err_;
   const bool is_on_;
   std::set<std::string> reported_;  // emptied at 1000 reasons

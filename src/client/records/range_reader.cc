@@ -2,7 +2,7 @@
 
 #include "client/connection/rdkafka.h"
 #include "client/terminal/times.h"
-#include "remote/reader.h"
+#include "kafka_client/reader.h"
 
 #include <fmt/format.h>
 
@@ -46,32 +46,32 @@ RecordView view_of(const rd_kafka_message_t& message) {
 }
 
 Outcome<std::size_t> read_ranges(Session& session, const std::string& topic, const OffsetRanges& ranges,
-                                 const RecordVisitor& visit, remote::Isolation isolation,
+                                 const RecordVisitor& visit, kafka_client::Isolation isolation,
                                  const RangeWatch* watch) {
   constexpr std::int32_t kRangeFetchBytes = 1 << 20;
   const std::string what = fmt::format("read topic '{}'", topic);
-  remote::Reader reader(session.shared_client(), remote::kBeginning, isolation, kRangeFetchBytes);
+  kafka_client::Reader reader(session.shared_client(), kafka_client::kBeginning, isolation, kRangeFetchBytes);
   if (watch != nullptr) {
     reader.pass_losses(watch->lost);
     reader.watch_batches([&](const TopicPartition& at, Bytes batches, std::int64_t from, std::int64_t to) {
       watch->on_batches(batches, {from, std::min(to, ranges.at(at.partition).end)});
     });
   }
-  remote::Offsets& positions = reader.positions();
+  kafka_client::Offsets& positions = reader.positions();
   for (const auto& [partition, range] : ranges)
     if (range.begin < range.end) positions[{topic, partition}] = range.begin;
   std::size_t deleted = 0;
   auto heard_at = SteadyClock::now();
   int empty_reads = 0;  // since then
   while (!positions.empty()) {
-    const remote::Offsets before = positions;
+    const kafka_client::Offsets before = positions;
     const auto fetched = session.wait(reader.read(tasks::kSecondUs));
     if (!fetched) return unexpected(session.failure(fetched.error(), what));
     if (positions.empty())
       return failed(ExitCode::kNotFound, fmt::format("cannot {}: it was deleted and created again", what));
     for (const auto& [at, offset] : before)
       if (positions[at] < offset) return unexpected(refused(what, kafka::ErrorCode::kOffsetOutOfRange));
-    for (const remote::TopicPartition& at : reader.reset_partitions()) {
+    for (const kafka_client::TopicPartition& at : reader.reset_partitions()) {
       const OffsetRange gone{before.at(at), std::min(positions[at], ranges.at(at.partition).end)};
       deleted += static_cast<std::size_t>(gone.end - gone.begin);
       if (watch != nullptr) watch->on_deleted(at.partition, gone);
@@ -89,7 +89,7 @@ Outcome<std::size_t> read_ranges(Session& session, const std::string& topic, con
                !exists && exists.error().code == ExitCode::kNotFound) {
       return unexpected(exists.error());
     } else if (++empty_reads >= kEmptyReadsMin && SteadyClock::now() - heard_at > kRangeSilenceMax) {
-      return unexpected(session.failure(remote::unanswered(remote::kAnyBroker).error(), what));
+      return unexpected(session.failure(kafka_client::unanswered(kafka_client::kAnyBroker).error(), what));
     }
     std::erase_if(positions,
                   [&](const auto& one) { return one.second >= ranges.at(one.first.partition).end; });

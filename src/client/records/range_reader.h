@@ -5,7 +5,7 @@
 #include "client/connection/offsets.h"
 #include "client/records/record_format.h"
 #include "client/terminal/shared.h"
-#include "remote/lost_offsets.h"
+#include "kafka_client/lost_offsets.h"
 
 #include <cstdint>
 #include <functional>
@@ -22,7 +22,7 @@ RecordView view_of(const rd_kafka_message_t& message);
 using RecordVisitor = std::function<Outcome<bool>(const RecordView&)>;
 // Learns what a reading finds beside the records. Each range lies within those that are read.
 struct RangeWatch {
-  remote::LostOffsets& lost;
+  kafka_client::LostOffsets& lost;
   std::function<void(std::int32_t partition, OffsetRange)> on_deleted;  // by retention or a trim
   std::function<void(Bytes batches, OffsetRange)> on_batches;
 };
@@ -31,7 +31,7 @@ struct RangeWatch {
 // `watch` takes it.
 Outcome<std::size_t> read_ranges(Session& session, const std::string& topic, const OffsetRanges& ranges,
                                  const RecordVisitor& visit,
-                                 remote::Isolation isolation = remote::Isolation::kCommitted,
+                                 kafka_client::Isolation isolation = kafka_client::Isolation::kCommitted,
                                  const RangeWatch* watch = nullptr);
 
 // The offset in each partition from which it has `count` messages, or all that it has. Transactions and compaction leave

@@ -6,7 +6,7 @@
 #include "client/records/backup_folder.h"
 #include "client/records/record_format.h"
 #include "client/terminal/progress.h"
-#include "remote/produce/producer.h"
+#include "kafka_client/produce/producer.h"
 
 #include <cstddef>
 #include <cstdint>
@@ -35,7 +35,7 @@ class RecordLoader {
   Session& session_;
   const std::string topic_;
   Progress progress_;
-  std::optional<remote::Outbox> outbox_;
+  std::optional<kafka_client::Outbox> outbox_;
   std::size_t outbox_bytes_ = 0;
   std::uint64_t loaded_ = 0;
   std::int32_t throttle_ms_ = 0;

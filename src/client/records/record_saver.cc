@@ -6,11 +6,11 @@
 #include "client/terminal/table.h"
 #include "client/terminal/times.h"
 #include "kafka/dead_letter.h"
+#include "kafka_client/jobs/share_records.h"
 #include "metadata/levels.h"
 #include "metadata/queue_rules.h"
 #include "metadata/queues.h"
 #include "metadata/topic_configs.h"
-#include "remote/jobs/share_records.h"
 
 #include <fmt/format.h>
 
@@ -25,18 +25,18 @@ constexpr std::string_view kListingFeatures = "list the features of the cluster"
 
 // Retention deletes the oldest records of a busy topic all the time. So a backup owes only those that have used less than
 // half of it at the start. It owes all records of a partition whose leader does not tell.
-void begin_topic(Session& session, TopicSaver& saver, const remote::Offsets& starts,
-                 const remote::Offsets& ends) {
+void begin_topic(Session& session, TopicSaver& saver, const kafka_client::Offsets& starts,
+                 const kafka_client::Offsets& ends) {
   const SavedTopic& topic = saver.topic();
   const std::vector<TopicPartition> partitions = topic.all_partitions();
   const std::int64_t retention_ms = topic.retention("retention.ms");
   const std::int64_t half_ms = wall_clock_ms() - retention_ms / 2;
-  remote::Offsets young;
+  kafka_client::Offsets young;
   if (retention_ms >= 0 && half_ms >= 0 && !topic.frees_finished())
     young = session
-                .wait(remote::known_offsets_at(session.client(), partitions, half_ms,
-                                               remote::Isolation::kUncommitted))
-                .value_or(remote::Offsets());
+                .wait(kafka_client::known_offsets_at(session.client(), partitions, half_ms,
+                                                     kafka_client::Isolation::kUncommitted))
+                .value_or(kafka_client::Offsets());
   for (const TopicPartition& at : partitions) {
     const std::int64_t start = starts.at(at), end = ends.at(at);
     const std::int64_t by_size = topic.retention("retention.bytes") < 0 ? start : start + (end - start) / 2;
@@ -47,11 +47,12 @@ void begin_topic(Session& session, TopicSaver& saver, const remote::Offsets& sta
 
 // The letters behind `since` whose jobs the saver has missed. A letter that is deleted already counts, too.
 Outcome<std::size_t> count_missed_letters(Session& session, const TopicSaver& queue,
-                                          const std::string& letters, const remote::Offsets& since) {
-  auto ranges = log_ranges(session, letters, {}, remote::Isolation::kCommitted);
+                                          const std::string& letters, const kafka_client::Offsets& since) {
+  auto ranges = log_ranges(session, letters, {}, kafka_client::Isolation::kCommitted);
   if (!ranges) return unexpected(ranges.error());
   for (auto& [partition, range] : *ranges)
-    if (const std::int64_t end = remote::offset_in(since, {letters, partition}); end >= 0) range.begin = end;
+    if (const std::int64_t end = kafka_client::offset_in(since, {letters, partition}); end >= 0)
+      range.begin = end;
   std::size_t missed = 0;
   const auto deleted = read_ranges(session, letters, *ranges, [&](const RecordView& record) {
     const kafka::DeadLetter letter = kafka::read_dead_letter(record.headers, true);
@@ -67,8 +68,9 @@ Outcome<void> RecordSaver::begin() {
   if (auto added = add_savers(); !added) return added;
   Savers all;
   for (TopicSaver& saver : savers_) all.push_back(&saver);
-  const auto starts = offsets_of(all, remote::kBeginning, remote::Isolation::kUncommitted);
-  const auto ends = starts ? offsets_of(all, remote::kEnd, remote::Isolation::kUncommitted) : starts;
+  const auto starts = offsets_of(all, kafka_client::kBeginning, kafka_client::Isolation::kUncommitted);
+  const auto ends =
+      starts ? offsets_of(all, kafka_client::kEnd, kafka_client::Isolation::kUncommitted) : starts;
   if (!ends) return unexpected(ends.error());
   for (TopicSaver& saver : savers_) begin_topic(session_, saver, *starts, *ends);
   note_unsaved_letters();
@@ -97,15 +99,15 @@ Outcome<void> RecordSaver::add_savers() {
   return {};
 }
 
-Outcome<remote::Offsets> RecordSaver::offsets_of(const Savers& savers, std::int64_t which,
-                                                 remote::Isolation isolation) {
+Outcome<kafka_client::Offsets> RecordSaver::offsets_of(const Savers& savers, std::int64_t which,
+                                                       kafka_client::Isolation isolation) {
   constexpr std::size_t kPartitionsOfLookup = 200;
-  remote::Offsets all;
+  kafka_client::Offsets all;
   for (auto next = savers.begin(); next != savers.end();) {
     std::vector<TopicPartition> partitions;
     for (; next != savers.end() && partitions.size() < kPartitionsOfLookup; ++next)
       std::ranges::move((*next)->topic().all_partitions(), std::back_inserter(partitions));
-    auto found = session_.run(remote::offsets_at(session_.client(), partitions, which, isolation),
+    auto found = session_.run(kafka_client::offsets_at(session_.client(), partitions, which, isolation),
                               "look up the offsets of the topics");
     if (!found) return found;
     all.merge(*found);
@@ -120,10 +122,12 @@ void RecordSaver::note_unsaved_letters() {
   for (const SavedTopic& topic : job_.manifest.topics) {
     const std::string letters = topic.value_of(metadata::kQueueDeadLetters);
     if (letters.empty() || saved.contains(letters) || unsaved_letters_.contains(letters)) continue;
-    remote::Offsets& ends = unsaved_letters_[letters];
+    kafka_client::Offsets& ends = unsaved_letters_[letters];
     if (const auto info = session_.topic(letters))
-      ends = session_.wait(remote::known_offsets_at(session_.client(), partitions_in(*info), remote::kEnd))
-                 .value_or(remote::Offsets());
+      ends = session_
+                 .wait(kafka_client::known_offsets_at(session_.client(), partitions_in(*info),
+                                                      kafka_client::kEnd))
+                 .value_or(kafka_client::Offsets());
   }
 }
 
@@ -158,8 +162,9 @@ Outcome<void> RecordSaver::save_in_rounds(const std::function<Outcome<Savers>()>
     const auto savers = prepare();
     if (!savers) return unexpected(savers.error());
     session_.client().forget_topics();  // they may have more partitions now
-    const auto ends = offsets_of(*savers, remote::kEnd, remote::Isolation::kUncommitted);
-    const auto stable = ends ? offsets_of(*savers, remote::kEnd, remote::Isolation::kCommitted) : ends;
+    const auto ends = offsets_of(*savers, kafka_client::kEnd, kafka_client::Isolation::kUncommitted);
+    const auto stable =
+        ends ? offsets_of(*savers, kafka_client::kEnd, kafka_client::Isolation::kCommitted) : ends;
     if (!stable) return unexpected(stable.error());
     std::int64_t offsets = 0;
     std::set<std::string> late;
@@ -212,8 +217,8 @@ Outcome<void> RecordSaver::await_redrive(const TopicSaver& letters) {
   };
   for (const std::int64_t since_us = session_.loop().now_us();;) {
     const auto found =
-        session_.run(remote::describe_share_records(session_.client(), kafka::redrive_group(topic.name),
-                                                    topic.all_partitions(), 0),
+        session_.run(kafka_client::describe_share_records(session_.client(), kafka::redrive_group(topic.name),
+                                                          topic.all_partitions(), 0),
                      fmt::format("look for a redrive from topic '{}'", topic.name));
     if (!found) return unexpected(found.error());
     if (std::ranges::none_of(*found, is_missing)) return {};

@@ -26,7 +26,8 @@ class RecordSaver {
   using Savers = std::vector<TopicSaver*>;
 
   Outcome<void> add_savers();
-  Outcome<remote::Offsets> offsets_of(const Savers& savers, std::int64_t which, remote::Isolation isolation);
+  Outcome<kafka_client::Offsets> offsets_of(const Savers& savers, std::int64_t which,
+                                            kafka_client::Isolation isolation);
   void note_unsaved_letters();
   Outcome<void> save_job_states();
   bool has_jobs(const SavedTopic& topic) const;
@@ -43,7 +44,7 @@ class RecordSaver {
   std::set<std::string> shared_;       // the topics that share groups read
   std::set<std::string> with_missed_;  // the topics in which a round has missed a record
   // The dead-letter topics of saved queues that the backup leaves out, with their ends at its start if those are known.
-  std::map<std::string, remote::Offsets> unsaved_letters_;
+  std::map<std::string, kafka_client::Offsets> unsaved_letters_;
 };
 
 }  // namespace kontiki::client

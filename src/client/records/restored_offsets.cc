@@ -54,7 +54,7 @@ void RestoredOffsets::add(const RecordView& record) {
 }
 
 void RestoredOffsets::avoid_old_offsets(const Manifest& manifest) {
-  remote::Offsets of_groups;  // an older backup has no ends
+  kafka_client::Offsets of_groups;  // an older backup has no ends
   for (const SavedGroup& group : manifest.groups)
     for (const auto& [at, one] : group.offsets)
       if (one.offset < kSkippedOffsetMax / 2) of_groups[at] = std::max(of_groups[at], one.offset);

@@ -3,7 +3,7 @@
 
 #include "client/connection/session.h"
 #include "client/records/backup_folder.h"
-#include "remote/schemas/schema_set.h"
+#include "kafka_client/schemas/schema_set.h"
 
 #include <cstddef>
 #include <functional>
@@ -30,7 +30,7 @@ class SchemaMarks {
 // result is the number of schemas.
 Outcome<std::size_t> save_schemas(Session& session, const std::string& folder,
                                   const std::vector<std::string>& topics, const SchemaMarks& marks,
-                                  const std::optional<remote::SchemaSet>& earlier, Manifest& manifest);
+                                  const std::optional<kafka_client::SchemaSet>& earlier, Manifest& manifest);
 // Changes nothing if the file is damaged, or if an id names another schema in the cluster. It may be repeated.
 Outcome<std::size_t> restore_schemas(Session& session, const std::string& folder,
                                      const std::vector<std::string>& topics, const SchemaMarks& marks,

@@ -1,6 +1,6 @@
 #include "client/records/saved_topics.h"
 
-#include "remote/mirrors/copied_state.h"
+#include "kafka_client/mirrors/copied_state.h"
 
 #include <fmt/format.h>
 
@@ -17,7 +17,7 @@ Outcome<void> update_saved_topics(Session& session, const std::vector<std::strin
   std::map<std::string, std::size_t> places;
   for (const SavedTopic& topic : manifest.topics) places.emplace(topic.name, places.size());
   for (const TopicInfo& topic : cluster->topics) {
-    if (remote::is_internal_at_any_cluster(topic.name) ||
+    if (kafka_client::is_internal_at_any_cluster(topic.name) ||
         (!chosen.empty() && std::ranges::count(chosen, topic.name) == 0))
       continue;
     if (topic.partitions.empty())
@@ -29,15 +29,15 @@ Outcome<void> update_saved_topics(Session& session, const std::vector<std::strin
       known.partitions = std::max(known.partitions, partitions);
       continue;
     }
-    const auto settings =
-        session.run(remote::read_settings(session.client(), remote::SettingsOf::kTopic, topic.name),
-                    fmt::format("read the settings of topic '{}'", topic.name));
+    const auto settings = session.run(
+        kafka_client::read_settings(session.client(), kafka_client::SettingsOf::kTopic, topic.name),
+        fmt::format("read the settings of topic '{}'", topic.name));
     if (!settings) return unexpected(settings.error());
     manifest.topics.push_back({topic.name,
                                partitions,
                                static_cast<std::int32_t>(topic.replication_factor()),
-                               remote::own_values_of(*settings),
-                               remote::inherited_values_of(*settings),
+                               kafka_client::own_values_of(*settings),
+                               kafka_client::inherited_values_of(*settings),
                                {},
                                topic.id});
   }

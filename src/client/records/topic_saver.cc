@@ -19,7 +19,7 @@ Outcome<std::int64_t> await_stable_offset(Session& session, const TopicPartition
                                           std::int64_t wait_ms) {
   const std::vector<TopicPartition> one(1, at);
   for (const std::int64_t since_us = session.loop().now_us();;) {
-    const auto stable = session.run(remote::offsets_at(session.client(), one, remote::kEnd),
+    const auto stable = session.run(kafka_client::offsets_at(session.client(), one, kafka_client::kEnd),
                                     fmt::format("look up the offsets of topic '{}'", at.topic));
     if (!stable) return unexpected(stable.error());
     if (stable->at(at) >= end || (session.loop().now_us() - since_us) / tasks::kMillisecondUs >= wait_ms)
@@ -30,13 +30,13 @@ Outcome<std::int64_t> await_stable_offset(Session& session, const TopicPartition
 
 Outcome<std::int64_t> count_committed(Session& session, const TopicPartition& at, OffsetRange range) {
   CommittedCount committed;
-  remote::LostOffsets lost;
+  kafka_client::LostOffsets lost;
   std::int64_t deleted = 0;
   const RangeWatch watch{lost, [&](std::int32_t, OffsetRange gone) { deleted += gone.end - gone.begin; },
                          [&](Bytes batches, OffsetRange read) { committed.add(batches, read.end); }};
   const auto read = read_ranges(
       session, at.topic, {{at.partition, range}}, [](const RecordView&) { return true; },
-      remote::Isolation::kUncommitted, &watch);
+      kafka_client::Isolation::kUncommitted, &watch);
   if (!read) return unexpected(read.error());
   return committed.records() + lost.count() + deleted;
 }
@@ -55,7 +55,8 @@ Outcome<void> TopicSaver::list_waiting() {
   return {};
 }
 
-Outcome<std::int64_t> TopicSaver::save_round(const remote::Offsets& ends, const remote::Offsets& stable) {
+Outcome<std::int64_t> TopicSaver::save_round(const kafka_client::Offsets& ends,
+                                             const kafka_client::Offsets& stable) {
   OffsetRanges ranges;
   std::int64_t offsets = 0;
   for (const TopicPartition& at : topic().all_partitions()) {
@@ -119,7 +120,7 @@ Outcome<void> TopicSaver::save_ranges(const OffsetRanges& ranges) {
   };
   const RangeWatch watch{lost_, on_deleted, on_batches};
   const auto read =
-      read_ranges(job_.session, saved.name, ranges, visit, remote::Isolation::kCommitted, &watch);
+      read_ranges(job_.session, saved.name, ranges, visit, kafka_client::Isolation::kCommitted, &watch);
   if (!read) return unexpected(read.error());
   return file->finish();
 }

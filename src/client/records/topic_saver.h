@@ -40,7 +40,7 @@ class TopicSaver {
 
   // Saves the records before `ends`, and returns the number of offsets that it has passed. `stable` has the last stable
   // offsets. Both have all partitions of the topic.
-  Outcome<std::int64_t> save_round(const remote::Offsets& ends, const remote::Offsets& stable);
+  Outcome<std::int64_t> save_round(const kafka_client::Offsets& ends, const kafka_client::Offsets& stable);
   // Whether the latest round came too late for a record that may have left a job, a letter or a newer value behind.
   bool has_missed() const { return has_missed_; }
   // Whether the rounds have passed the offset and found no record. Requires that the topic frees finished records.
@@ -65,7 +65,7 @@ class TopicSaver {
   std::map<std::int32_t, Partition> partitions_;
   WaitingMessages waiting_;
   CarriedJobs carried_;
-  remote::LostOffsets lost_;
+  kafka_client::LostOffsets lost_;
   std::int64_t deleted_ = 0;  // offsets that the backup owes
   bool has_missed_ = false;
   bool has_file_ = false;  // it is closed between rounds, since a cluster may have 10,000 queues

@@ -12,13 +12,13 @@ constexpr std::chrono::milliseconds kAwaitedWatchPeriod(100);
 constexpr std::int64_t kWatchWaitUs = 3000;
 constexpr std::int64_t kWatchStepUs = 200;
 
-tasks::Task<> until_answered(const tasks::Loop& loop, const tasks::Task<remote::TopicRef>& asking,
+tasks::Task<> until_answered(const tasks::Loop& loop, const tasks::Task<kafka_client::TopicRef>& asking,
                              std::int64_t patience_us) {
   const std::int64_t until_us = loop.now_us() + patience_us;
   while (!asking.is_done() && loop.now_us() < until_us) co_await loop.pause(kWatchStepUs);
 }
 
-tasks::Task<remote::TopicRef> insist_on_topic(remote::Client& client, const std::string& topic) {
+tasks::Task<kafka_client::TopicRef> insist_on_topic(kafka_client::Client& client, const std::string& topic) {
   auto step = [&] { return client.current_topic(topic); };
   co_return co_await client.insist(step);
 }

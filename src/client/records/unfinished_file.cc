@@ -95,7 +95,7 @@ class UnfinishedSaver {
         .group_id = group, .topic = at.topic, .partition = at.partition, .from_offset = start};
     do {
       auto answer = session_.run(
-          session_.client().ask_leader(at, request, what, remote::Wait(request.timeout_ms)), what);
+          session_.client().ask_leader(at, request, what, kafka_client::Wait(request.timeout_ms)), what);
       if (!answer) return unexpected(answer.error());
       if (answer->has_jobs_aside) with_jobs_aside.insert(at.topic);
       if (answer->end_offset <= request.from_offset) break;
@@ -112,8 +112,8 @@ class UnfinishedSaver {
     const std::string what = fmt::format("list the unfinished jobs of queue '{}'", queue);
     const kafka::ListUnfinishedRequest request{
         .group_id = queue, .topic = at.topic, .partition = at.partition};
-    const auto answer =
-        session_.run(session_.client().ask_leader(at, request, what, remote::Wait(request.timeout_ms)), what);
+    const auto answer = session_.run(
+        session_.client().ask_leader(at, request, what, kafka_client::Wait(request.timeout_ms)), what);
     if (!answer) return unexpected(answer.error());
     if (!answer->runs.empty()) start = std::min(start, answer->runs.front().first_offset);
     return {};

@@ -16,7 +16,8 @@ std::string listing_waiting(const std::string& topic) {
 }  // namespace
 
 Outcome<kafka::ListDelayedResponse> next_delayed_page(Session& session, kafka::ListDelayedRequest& request) {
-  return session.run(remote::next_delayed_page(session.client(), request), listing_waiting(request.topic));
+  return session.run(kafka_client::next_delayed_page(session.client(), request),
+                     listing_waiting(request.topic));
 }
 
 Outcome<WaitingMessages> WaitingMessages::list(Session& session, const std::string& topic) {
@@ -25,9 +26,9 @@ Outcome<WaitingMessages> WaitingMessages::list(Session& session, const std::stri
   WaitingMessages all;
   for (const TopicPartition& at : partitions_in(*info)) {
     const auto scheduled_end =
-        session.run(remote::scheduled_end_of(session.client(), at), listing_waiting(topic));
+        session.run(kafka_client::scheduled_end_of(session.client(), at), listing_waiting(topic));
     if (!scheduled_end) return unexpected(scheduled_end.error());
-    auto due = session.run(remote::list_due_times(session.client(), at), listing_waiting(topic));
+    auto due = session.run(kafka_client::list_due_times(session.client(), at), listing_waiting(topic));
     if (!due) return unexpected(due.error());
     all.partitions_[at.partition] = {*scheduled_end, std::move(*due)};
   }

@@ -5,7 +5,7 @@
 #include "client/connection/session.h"
 #include "client/records/record_format.h"
 #include "client/terminal/shared.h"
-#include "remote/mirrors/copied_state.h"
+#include "kafka_client/mirrors/copied_state.h"
 
 #include <cstdint>
 #include <map>
@@ -31,7 +31,7 @@ class WaitingMessages {
  private:
   struct Partition {
     std::int64_t scheduled_end = 0;  // all messages from here on wait
-    remote::DueTimes due;
+    kafka_client::DueTimes due;
   };
 
   std::map<std::int32_t, Partition> partitions_;

@@ -71,8 +71,8 @@ tasks::Task<> BatchStream::send_until(const std::stop_token& stop) {
 // ---- leaders and the producer id ------------------------------------------------------------------------
 
 tasks::Task<> BatchStream::follow_leaders() {
-  remote::Client& client = session_.client();
-  const tasks::Problem passing = remote::unanswered(remote::kAnyBroker).error();
+  kafka_client::Client& client = session_.client();
+  const tasks::Problem passing = kafka_client::unanswered(kafka_client::kAnyBroker).error();
   std::int64_t since_us = client.loop().now_us();
   while (true) {
     if (!has_stuck_route()) {
@@ -116,7 +116,7 @@ bool BatchStream::ensure_producer(const Route& route) {
 }
 
 tasks::Task<> BatchStream::fetch_producer() {
-  remote::Client& client = session_.client();
+  kafka_client::Client& client = session_.client();
   auto step = [&]() -> tasks::Task<ProducerStamp> {
     const kafka::InitProducerIdRequest request;
     const auto response = co_await client.ask_any(request);

@@ -36,7 +36,7 @@ tasks::Task<> KeyRouter::read_rule() {
 }
 
 tasks::Task<> KeyRouter::refresh() {
-  const remote::TopicRef topic = co_await session_.client().current_topic(topic_.name);
+  const kafka_client::TopicRef topic = co_await session_.client().current_topic(topic_.name);
   topic_ = info_of(*topic);
   co_await read_rule();
 }

@@ -2,9 +2,9 @@
 
 #include "client/sending/batch_buffer.h"
 #include "client/sending/batch_stream.h"
+#include "kafka_client/settings.h"
 #include "metadata/names.h"
 #include "posix/side_thread.h"
-#include "remote/settings.h"
 
 #include <fmt/format.h>
 
@@ -19,10 +19,10 @@ namespace {
 // has the right to read that setting.
 std::size_t batch_bytes_max(Session& session, const SendOptions& options) {
   if (options.is_idempotent) return kPackedBytesMax;
-  const auto settings =
-      session.wait(remote::read_settings(session.client(), remote::SettingsOf::kTopic, options.topic));
+  const auto settings = session.wait(
+      kafka_client::read_settings(session.client(), kafka_client::SettingsOf::kTopic, options.topic));
   if (!settings) return kPackedBytesMax;
-  const std::string text = remote::values_of(*settings)["max.message.bytes"];
+  const std::string text = kafka_client::values_of(*settings)["max.message.bytes"];
   std::size_t limit = 0;
   if (std::from_chars(text.data(), text.data() + text.size(), limit).ec != std::errc())
     return kPackedBytesMax;
@@ -78,7 +78,8 @@ class OwnSender final : public Sender {
 };
 
 // A topic that was created a moment ago may still be unknown to the broker that answers.
-tasks::Task<remote::TopicRef> await_topic_to_write(remote::Client& client, const std::string& name) {
+tasks::Task<kafka_client::TopicRef> await_topic_to_write(kafka_client::Client& client,
+                                                         const std::string& name) {
   const std::int64_t until_us = client.loop().now_us() + kReachUs;
   while (true) {
     const auto finding = client.topic_or_new(name);

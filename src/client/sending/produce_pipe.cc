@@ -10,12 +10,12 @@ namespace {
 
 constexpr std::size_t kPipedRequestsMax = 5;  // add() may begin one more
 constexpr std::int32_t kPipedRequestMs = 30'000;
-constexpr remote::Wait kPipedAnswerWait(
+constexpr kafka_client::Wait kPipedAnswerWait(
     55'000);  // a quota may hold the request back before its timeout begins
 
 }  // namespace
 
-ProducePipe::ProducePipe(remote::Client& client, std::int32_t node, const SendOptions& options,
+ProducePipe::ProducePipe(kafka_client::Client& client, std::int32_t node, const SendOptions& options,
                          tasks::Signal& changed, Answered answered)
     : options_(options),
       changed_(changed),
@@ -57,7 +57,7 @@ void ProducePipe::abandon() {
   while (!in_flight_.empty()) answer_oldest({}, kafka::ErrorCode::kNetworkException);
 }
 
-tasks::Task<> ProducePipe::run(remote::Client& client, std::int32_t node) {
+tasks::Task<> ProducePipe::run(kafka_client::Client& client, std::int32_t node) {
   link_ = co_await client.take_link(node);
   version_ = co_await link_->version_of(kafka::ApiKey::kProduce);
   // Without idempotence, a batch that is sent again may be written twice.

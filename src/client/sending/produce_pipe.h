@@ -4,7 +4,7 @@
 
 #include "client/sending/sender.h"
 #include "kafka/messages/produce.h"
-#include "remote/client.h"
+#include "kafka_client/client.h"
 
 #include <cstdint>
 #include <deque>
@@ -19,8 +19,8 @@ class ProducePipe {
   // Runs once for each batch, in the order of their sending. It must not destroy the pipe.
   using Answered = std::function<void(const kafka::ProduceResponse::Partition&, bool is_throttled)>;
   // `changed` is notified when has_room() or is_over() may have another result.
-  ProducePipe(remote::Client& client, std::int32_t node, const SendOptions& options, tasks::Signal& changed,
-              Answered answered);
+  ProducePipe(kafka_client::Client& client, std::int32_t node, const SendOptions& options,
+              tasks::Signal& changed, Answered answered);
 
   bool has_room() const;
   bool has_failed() const { return running_.is_done(); }
@@ -35,14 +35,14 @@ class ProducePipe {
   tasks::Problem take_problem() { return running_.outcome().error(); }
 
  private:
-  tasks::Task<> run(remote::Client& client, std::int32_t node);
+  tasks::Task<> run(kafka_client::Client& client, std::int32_t node);
   // A batch that the response leaves out gets the error `otherwise`.
   void answer_oldest(kafka::ProduceResponse response, kafka::ErrorCode otherwise);
 
   const SendOptions& options_;
   tasks::Signal& changed_;
   const Answered answered_;
-  std::unique_ptr<remote::Link> link_;  // null while it connects
+  std::unique_ptr<kafka_client::Link> link_;  // null while it connects
   std::int16_t version_ = 0;
   std::vector<kafka::ProduceRequest::Partition> unsent_;
   std::size_t unsent_bytes_ = 0;

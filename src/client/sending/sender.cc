@@ -80,7 +80,7 @@ Failure Sender::not_delivered() const {
     const bool is_denied = error == RD_KAFKA_RESP_ERR_CLUSTER_AUTHORIZATION_FAILED ||
                            error == RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED;
     const std::string cause = describe(is_denied ? RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED : error,
-                                       remote::Need(remote::AclOperation::kWrite, topic_.name));
+                                       kafka_client::Need(kafka_client::AclOperation::kWrite, topic_.name));
     parts.push_back(fmt::format("{} for {}", cause, count_of(of_error.count, "message")));
     if (!is_denied && !of_error.reasons.empty())
       parts.back() += fmt::format(" ({})", fmt::join(of_error.reasons, "; "));

@@ -1,7 +1,7 @@
 // The clients that are connected to the brokers.
 #include "gateway/admin/handlers.h"
 #include "gateway/admin/sorting.h"
-#include "remote/connected_clients.h"
+#include "kafka_client/connected_clients.h"
 
 #include <utility>
 
@@ -13,11 +13,11 @@ Task<Answer> show_clients(Call& call) {
   const Sorting sorting = co_await Sorting::of(
       call,
       "user client_id host software broker connections requests_per_second bytes_in_per_second bytes_out_per_second");
-  const remote::ConnectedClients listed = co_await remote::list_connected_clients(*call.client);
+  const kafka_client::ConnectedClients listed = co_await kafka_client::list_connected_clients(*call.client);
   Page page = sorting.needed_for(wanted);
   json::array shown;
-  for (const remote::ClientAtBroker& one : listed.clients)
-    if (one.has_text(wanted.filter) && page.takes_next()) shown.push_back(remote::client_json(one));
+  for (const kafka_client::ClientAtBroker& one : listed.clients)
+    if (one.has_text(wanted.filter) && page.takes_next()) shown.push_back(kafka_client::client_json(one));
   co_return Answer(json::object{{"total", page.total},
                                 {"clients", sorting.cut(std::move(shown), wanted)},
                                 {"left_out", listed.left_out},

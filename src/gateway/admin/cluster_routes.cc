@@ -3,7 +3,7 @@
 #include "gateway/admin/history.h"
 #include "gateway/admin/survey.h"
 #include "kafka/messages/list_partition_reassignments.h"
-#include "remote/offsets.h"
+#include "kafka_client/offsets.h"
 
 #include <algorithm>
 #include <cctype>
@@ -113,7 +113,7 @@ Task<Answer> show_history(Call& call, History& history) {
   if (!survey.may_describe)
     co_await call.client->check_needing(kafka::ErrorCode::kClusterAuthorizationFailed,
                                         "show the load of the brokers",
-                                        remote::Need(remote::AclOperation::kDescribe));
+                                        kafka_client::Need(kafka_client::AclOperation::kDescribe));
   auto reports = co_await reports_of(history, survey, since_ms);
   json::array brokers;
   for (std::size_t i = 0; i < reports.size(); ++i)

@@ -6,7 +6,7 @@
 #include "gateway/admin/survey.h"
 #include "gateway/admin/warned.h"
 #include "gateway/messages/span.h"
-#include "remote/groups.h"
+#include "kafka_client/groups.h"
 
 #include <fmt/format.h>
 
@@ -130,7 +130,7 @@ Task<Answer> show_group(Call& call, History& history) {
 Task<Answer> remove_group(Call& call) {
   const std::string name = co_await call.required("name");
   const std::string warning =
-      co_await remote::group_warning(*call.client, name, remote::GroupChange::kDelete);
+      co_await kafka_client::group_warning(*call.client, name, kafka_client::GroupChange::kDelete);
   co_await delete_group(*call.client, name);
   co_return Answer(warned(json::object(), warning));
 }
@@ -160,7 +160,7 @@ Task<Answer> rewind_group(Call& call) {
   }
   std::string warning;
   if (group.is_share())
-    warning = co_await remote::group_warning(*call.client, name, remote::GroupChange::kMove);
+    warning = co_await kafka_client::group_warning(*call.client, name, kafka_client::GroupChange::kMove);
   if (!call.is_dry_run) {
     if (!group.members.empty())
       co_await check(kafka::ErrorCode::kNonEmptyGroup, "move the offsets of the group");

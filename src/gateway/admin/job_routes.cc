@@ -1,7 +1,7 @@
 // The single jobs of a queue, and its figures.
 #include "gateway/admin/handlers.h"
 #include "gateway/admin/text_filters.h"
-#include "remote/jobs/job_json.h"
+#include "kafka_client/jobs/job_json.h"
 #include "sasl/crypto.h"
 
 #include <fmt/format.h>
@@ -17,8 +17,8 @@ constexpr std::size_t kJobsAnswerBytes = 4u << 20;
 constexpr std::size_t kSteeredIdsMax = 100;
 constexpr std::size_t kSteeredPlacesMax = 1000;
 
-Outcome<remote::JobSelection> with_encoded_key(remote::JobSelection selection,
-                                               const std::optional<std::string>& base64) {
+Outcome<kafka_client::JobSelection> with_encoded_key(kafka_client::JobSelection selection,
+                                                     const std::optional<std::string>& base64) {
   if (!base64) return selection;
   if (selection.key) return refuse(Code::kBadRequest, "Give either key or key_base64.");
   selection.key = sasl::from_base64(*base64);
@@ -27,7 +27,7 @@ Outcome<remote::JobSelection> with_encoded_key(remote::JobSelection selection,
   return selection;
 }
 
-Outcome<remote::JobSelection> selection_in_query(const Call& call) {
+Outcome<kafka_client::JobSelection> selection_in_query(const Call& call) {
   // An empty key or error is a filter, too.
   const auto exactly = [&call](std::string_view name) {
     const auto found = call.parameters().find(name);
@@ -38,8 +38,8 @@ Outcome<remote::JobSelection> selection_in_query(const Call& call) {
                           exactly("key_base64"));
 }
 
-Outcome<remote::JobSelection> selection_in_body(const json::value& where) {
-  remote::JobSelection selection;
+Outcome<kafka_client::JobSelection> selection_in_body(const json::value& where) {
+  kafka_client::JobSelection selection;
   std::optional<std::string> base64;
   std::size_t known = 0;
   const auto read = [&](const char* name, std::optional<std::string>& into) {
@@ -53,7 +53,7 @@ Outcome<remote::JobSelection> selection_in_body(const json::value& where) {
   read("key", selection.key);
   read("key_base64", base64);
   read("error", selection.error);
-  for (const remote::TextFilterField& one : remote::kTextFilterFields)
+  for (const kafka_client::TextFilterField& one : kafka_client::kTextFilterFields)
     read(one.json, selection.text.*one.text);
   // A field that is misspelled or null must not widen the selection.
   if (known > 0 && known == where.get_object().size()) return with_encoded_key(std::move(selection), base64);
@@ -64,51 +64,53 @@ Outcome<remote::JobSelection> selection_in_body(const json::value& where) {
 }
 
 Task<Answer> count_queue_jobs(Call& call) {
-  const remote::JobSelection selection = co_await selection_in_query(call);
-  remote::JobTally tally{.cursor = call.parameter("cursor").value_or("")};
-  const remote::Queue queue = co_await remote::find_queue(*call.client, call.arguments[0]);
+  const kafka_client::JobSelection selection = co_await selection_in_query(call);
+  kafka_client::JobTally tally{.cursor = call.parameter("cursor").value_or("")};
+  const kafka_client::Queue queue = co_await kafka_client::find_queue(*call.client, call.arguments[0]);
   co_await call.hold_for_answer(kJobsAnswerBytes);
-  co_await remote::count_selected_jobs(*call.client, queue, selection, tally);
-  co_return Answer(remote::tally_json(tally));
+  co_await kafka_client::count_selected_jobs(*call.client, queue, selection, tally);
+  co_return Answer(kafka_client::tally_json(tally));
 }
 
-Task<Answer> steer_all_queue_jobs(Call& call, remote::Steer how) {
+Task<Answer> steer_all_queue_jobs(Call& call, kafka_client::Steer how) {
   const json::value body = co_await call.json_body("where limit cursor");
   std::string error;
   const JsonFields fields(body, error);
-  const remote::JobSelection selection = co_await selection_in_body(fields.field("where"));
+  const kafka_client::JobSelection selection = co_await selection_in_body(fields.field("where"));
   const std::int64_t limit = fields.has("limit") ? fields.number("limit", 1, INT64_MAX) : INT64_MAX;
-  remote::JobSweep sweep;
+  kafka_client::JobSweep sweep;
   if (fields.has("cursor")) sweep.cursor = fields.text("cursor");
   co_await check_body(error);
   call.change = json_text(body);
-  const remote::Queue queue = co_await remote::find_queue(*call.client, call.arguments[0]);
-  const Task<> steering = remote::steer_selected_jobs(*call.client, queue, how, selection, limit, sweep);
+  const kafka_client::Queue queue = co_await kafka_client::find_queue(*call.client, call.arguments[0]);
+  const Task<> steering =
+      kafka_client::steer_selected_jobs(*call.client, queue, how, selection, limit, sweep);
   Outcome<> steered = co_await attempt(steering);
   if (!steered && sweep.steered.changed > 0)
     steered.error().message += fmt::format(" Jobs that were changed before that: {}.", sweep.steered.changed);
   co_await std::move(steered);
-  co_return Answer(remote::sweep_json(sweep));
+  co_return Answer(kafka_client::sweep_json(sweep));
 }
 
 Task<Answer> list_queue_jobs(Call& call) {
-  const remote::JobSelection selection = co_await selection_in_query(call);
+  const kafka_client::JobSelection selection = co_await selection_in_query(call);
   if (selection.is_empty()) co_await call.required("state");
   const std::int64_t limit = co_await call.number("limit", 50, 1, kafka::ListJobsRequest::kJobsMax);
   const std::string cursor = call.parameter("cursor").value_or("");
-  const remote::Queue queue = co_await remote::find_queue(*call.client, call.arguments[0]);
+  const kafka_client::Queue queue = co_await kafka_client::find_queue(*call.client, call.arguments[0]);
   co_await call.hold_for_answer(kJobsAnswerBytes);
-  const remote::JobPage page = co_await remote::list_selected_jobs(*call.client, queue, selection,
-                                                                   static_cast<std::int32_t>(limit), cursor);
+  const kafka_client::JobPage page = co_await kafka_client::list_selected_jobs(
+      *call.client, queue, selection, static_cast<std::int32_t>(limit), cursor);
   json::array jobs;
   const std::int64_t now_ms = call.services.loop.clock.wall_ms();
-  for (const remote::QueueJob& job : page.jobs) jobs.push_back(remote::job_json(queue, job, now_ms));
+  for (const kafka_client::QueueJob& job : page.jobs)
+    jobs.push_back(kafka_client::job_json(queue, job, now_ms));
   co_return Answer(json::object{{"jobs", std::move(jobs)},
                                 {"cursor", page.cursor.empty() ? json::value() : json::value(page.cursor)}});
 }
 
 Task<Answer> show_queue_job(Call& call) {
-  remote::JobName name;
+  kafka_client::JobName name;
   name.id = call.parameter("id");
   const std::int64_t partition = co_await call.number("partition", 0, 0, INT32_MAX);
   const std::int64_t offset = co_await call.number("offset", 0, 0, INT64_MAX);
@@ -116,20 +118,20 @@ Task<Answer> show_queue_job(Call& call) {
   if (name.id.has_value() == has_offset || call.parameter("partition").has_value() != has_offset)
     co_await refuse(Code::kBadRequest, "Give the parameter id, or else both partition and offset.");
   name.place = {static_cast<std::int32_t>(partition), offset};
-  const remote::Queue queue = co_await remote::find_queue(*call.client, call.arguments[0]);
+  const kafka_client::Queue queue = co_await kafka_client::find_queue(*call.client, call.arguments[0]);
   co_await call.hold_for_answer(kJobsAnswerBytes);
-  const remote::QueueJob job = co_await remote::find_job(*call.client, queue, name);
-  co_return Answer(remote::job_json(queue, job, call.services.loop.clock.wall_ms()));
+  const kafka_client::QueueJob job = co_await kafka_client::find_job(*call.client, queue, name);
+  co_return Answer(kafka_client::job_json(queue, job, call.services.loop.clock.wall_ms()));
 }
 
-std::vector<remote::JobName> job_names_in(const JsonFields& fields, std::string& error) {
+std::vector<kafka_client::JobName> job_names_in(const JsonFields& fields, std::string& error) {
   static const json::array kNoNames;
   const json::array& ids = fields.has("ids") ? fields.array("ids") : kNoNames;
   const json::array& places = fields.has("jobs") ? fields.array("jobs") : kNoNames;
   if (ids.size() > kSteeredIdsMax) fields.reject("ids", fmt::format("at most {} ids", kSteeredIdsMax));
   if (places.size() > kSteeredPlacesMax)
     fields.reject("jobs", fmt::format("at most {} jobs", kSteeredPlacesMax));
-  std::vector<remote::JobName> names;
+  std::vector<kafka_client::JobName> names;
   for (const json::value& id : ids) {
     if (id.is_string())
       names.push_back({.id = std::string(id.get_string())});
@@ -144,27 +146,28 @@ std::vector<remote::JobName> job_names_in(const JsonFields& fields, std::string&
   return names;
 }
 
-Task<Answer> steer_queue_jobs(Call& call, remote::Steer how) {
+Task<Answer> steer_queue_jobs(Call& call, kafka_client::Steer how) {
   const json::value body = co_await call.json_body("ids jobs");
   std::string error;
-  const std::vector<remote::JobName> names = job_names_in(JsonFields(body, error), error);
+  const std::vector<kafka_client::JobName> names = job_names_in(JsonFields(body, error), error);
   co_await check_body(error);
   call.change = json_text(body);
-  const remote::Queue queue = co_await remote::find_queue(*call.client, call.arguments[0]);
-  const remote::SteeredJobs steered = co_await remote::steer_jobs(*call.client, queue, how, names);
-  co_return Answer(remote::steered_json(steered));
+  const kafka_client::Queue queue = co_await kafka_client::find_queue(*call.client, call.arguments[0]);
+  const kafka_client::SteeredJobs steered =
+      co_await kafka_client::steer_jobs(*call.client, queue, how, names);
+  co_return Answer(kafka_client::steered_json(steered));
 }
 
 Task<Answer> show_queue_stats(Call& call) {
-  const remote::Queue queue = co_await remote::find_queue(*call.client, call.arguments[0]);
-  const remote::QueueStats stats = co_await remote::queue_stats(*call.client, queue);
-  co_return Answer(remote::stats_json(queue, stats));
+  const kafka_client::Queue queue = co_await kafka_client::find_queue(*call.client, call.arguments[0]);
+  const kafka_client::QueueStats stats = co_await kafka_client::queue_stats(*call.client, queue);
+  co_return Answer(kafka_client::stats_json(queue, stats));
 }
 
 Task<Answer> show_queue_keys(Call& call) {
-  const remote::Queue queue = co_await remote::find_queue(*call.client, call.arguments[0]);
-  const remote::QueueKeys keys = co_await remote::queue_keys(*call.client, queue);
-  co_return Answer(remote::keys_json(keys));
+  const kafka_client::Queue queue = co_await kafka_client::find_queue(*call.client, call.arguments[0]);
+  const kafka_client::QueueKeys keys = co_await kafka_client::queue_keys(*call.client, queue);
+  co_return Answer(kafka_client::keys_json(keys));
 }
 
 }  // namespace
@@ -176,16 +179,16 @@ void add_job_routes(Routes& routes) {
   routes.add({"GET", "/api/queues/{}/jobs/count", Effect::kReads,
               "state why key key_base64 name error error_contains error_like cursor", count_queue_jobs});
   routes.add({"POST", "/api/queues/{}/jobs/cancel-all", Effect::kChanges, "",
-              [](Call& call) { return steer_all_queue_jobs(call, remote::Steer::kCancel); }});
+              [](Call& call) { return steer_all_queue_jobs(call, kafka_client::Steer::kCancel); }});
   routes.add({"POST", "/api/queues/{}/jobs/run-all", Effect::kChanges, "",
-              [](Call& call) { return steer_all_queue_jobs(call, remote::Steer::kRun); }});
+              [](Call& call) { return steer_all_queue_jobs(call, kafka_client::Steer::kRun); }});
   routes.add({"GET", "/api/queues/{}/job", Effect::kReads, "id partition offset", show_queue_job});
   routes.add({"POST", "/api/queues/{}/jobs/cancel", Effect::kChanges, "",
-              [](Call& call) { return steer_queue_jobs(call, remote::Steer::kCancel); }});
+              [](Call& call) { return steer_queue_jobs(call, kafka_client::Steer::kCancel); }});
   routes.add({"POST", "/api/queues/{}/jobs/run", Effect::kChanges, "",
-              [](Call& call) { return steer_queue_jobs(call, remote::Steer::kRun); }});
+              [](Call& call) { return steer_queue_jobs(call, kafka_client::Steer::kRun); }});
   routes.add({"POST", "/api/queues/{}/jobs/release", Effect::kChanges, "",
-              [](Call& call) { return steer_queue_jobs(call, remote::Steer::kRelease); }});
+              [](Call& call) { return steer_queue_jobs(call, kafka_client::Steer::kRelease); }});
   routes.add({"GET", "/api/queues/{}/stats", Effect::kReads, "", show_queue_stats});
   routes.add({"GET", "/api/queues/{}/keys", Effect::kReads, "", show_queue_keys});
 }

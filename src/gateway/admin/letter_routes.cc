@@ -2,10 +2,10 @@
 #include "gateway/admin/handlers.h"
 #include "gateway/admin/text_filters.h"
 #include "gateway/messages/search.h"
+#include "kafka_client/jobs/error_counts.h"
+#include "kafka_client/jobs/error_pattern.h"
+#include "kafka_client/jobs/letters.h"
 #include "model/topic_name.h"
-#include "remote/jobs/error_counts.h"
-#include "remote/jobs/error_pattern.h"
-#include "remote/jobs/letters.h"
 
 #include <fmt/format.h>
 
@@ -21,24 +21,24 @@ constexpr std::int64_t kLettersUs = 2 * kSecondUs;  // for which one request rea
 constexpr std::size_t kReasonsMax = 50;
 constexpr std::size_t kExamplesBytesMax = 4u << 20;  // of all; further letters are only counted
 
-using ReasonRows = std::vector<remote::ErrorCounts::Row>;
-using LetterExamples = std::map<remote::JobPlace, json::value>;
+using ReasonRows = std::vector<kafka_client::ErrorCounts::Row>;
+using LetterExamples = std::map<kafka_client::JobPlace, json::value>;
 
 // The frequent reasons are known only after the count, so their examples need a second read.
 Task<LetterExamples> read_letter_examples(Call& call, const ReasonRows& rows) {
   LetterExamples examples;
   if (rows.empty()) co_return examples;
-  remote::LetterChoice choice;
-  for (const remote::ErrorCounts::Row& row : rows)
-    for (const remote::JobPlace& place : row.examples)
+  kafka_client::LetterChoice choice;
+  for (const kafka_client::ErrorCounts::Row& row : rows)
+    for (const kafka_client::JobPlace& place : row.examples)
       choice.ranges.push_back({place.partition, place.offset, place.offset});
-  remote::Letters letters(*call.client, call.arguments[0], std::move(choice));
+  kafka_client::Letters letters(*call.client, call.arguments[0], std::move(choice));
   co_await letters.open();
   const std::int64_t deadline_us = call.services.loop.now_us() + kLettersUs;
   for (std::size_t bytes = 0;
        !letters.is_over() && bytes < kExamplesBytesMax && call.services.loop.now_us() <= deadline_us;) {
     const auto some = co_await letters.read(1);
-    for (const remote::Letters::Letter& letter : some) {
+    for (const kafka_client::Letters::Letter& letter : some) {
       bytes += shown_bytes(*letter.record, false);
       examples[{letter.record->partition, letter.record->offset}] = shown_message(*letter.record, false);
     }
@@ -46,13 +46,13 @@ Task<LetterExamples> read_letter_examples(Call& call, const ReasonRows& rows) {
   co_return examples;
 }
 
-json::object letter_reason_json(const remote::ErrorCounts::Row& row, LetterExamples& examples) {
+json::object letter_reason_json(const kafka_client::ErrorCounts::Row& row, LetterExamples& examples) {
   json::array shown;
-  for (const remote::JobPlace& place : row.examples)
+  for (const kafka_client::JobPlace& place : row.examples)
     if (const auto found = examples.find(place); found != examples.end())
       shown.push_back(std::move(found->second));
   return {{"reason", row.text},
-          {"pattern", remote::error_pattern(row.first_error)},
+          {"pattern", kafka_client::error_pattern(row.first_error)},
           {"is_rest", row.examples.empty()},
           {"topic", row.origin.empty() ? json::value() : json::value(row.origin)},
           {"count", row.count},
@@ -66,7 +66,7 @@ class LetterOrigins {
     counts_[counts_.size() < kReasonsMax || counts_.contains(origin) ? origin : ""] += count;
   }
   void append_rest(ReasonRows& rows) {
-    for (const remote::ErrorCounts::Row& row : rows) add(row.origin, -row.count);
+    for (const kafka_client::ErrorCounts::Row& row : rows) add(row.origin, -row.count);
     for (const auto& [origin, count] : counts_)
       if (count > 0) rows.push_back({.origin = origin, .text = "(further reasons)", .count = count});
   }
@@ -77,21 +77,22 @@ class LetterOrigins {
 
 Task<Answer> show_dead_letters(Call& call) {
   const bool is_grouped = co_await call.flag("grouped");
-  const remote::LetterChoice choice{.origin = call.parameter("origin"), .text = text_filter_in_query(call)};
-  remote::Letters letters(*call.client, call.arguments[0], choice);
+  const kafka_client::LetterChoice choice{.origin = call.parameter("origin"),
+                                          .text = text_filter_in_query(call)};
+  kafka_client::Letters letters(*call.client, call.arguments[0], choice);
   co_await letters.open();
   co_await call.hold_for_answer(kExamplesBytesMax);
   const std::int64_t deadline_us = call.services.loop.now_us() + kLettersUs;
-  remote::ErrorCounts counts(is_grouped ? remote::ErrorCounts::By::kPattern
-                                        : remote::ErrorCounts::By::kError);
+  kafka_client::ErrorCounts counts(is_grouped ? kafka_client::ErrorCounts::By::kPattern
+                                              : kafka_client::ErrorCounts::By::kError);
   LetterOrigins origins;
   std::size_t messages = 0, bytes = 0;
   while (!letters.is_over() && call.services.loop.now_us() <= deadline_us) {
     const auto some = co_await letters.read();
     messages += some.size();
-    for (const remote::Letters::Letter& letter : some) {
+    for (const kafka_client::Letters::Letter& letter : some) {
       counts.add(letter.facts.reason, 1, letter.facts.topic,
-                 remote::JobPlace{letter.record->partition, letter.record->offset});
+                 kafka_client::JobPlace{letter.record->partition, letter.record->offset});
       origins.add(letter.facts.topic, 1);
       bytes += size_of(*letter.record);
     }
@@ -100,7 +101,7 @@ Task<Answer> show_dead_letters(Call& call) {
   LetterExamples examples = co_await read_letter_examples(call, rows);
   origins.append_rest(rows);
   json::array reasons;
-  for (const remote::ErrorCounts::Row& row : rows) reasons.push_back(letter_reason_json(row, examples));
+  for (const kafka_client::ErrorCounts::Row& row : rows) reasons.push_back(letter_reason_json(row, examples));
   json::object shown{{"reasons", std::move(reasons)},
                      {"read", json::object{{"messages", messages}, {"bytes", bytes}}},
                      {"is_complete", letters.is_over()}};
@@ -109,20 +110,22 @@ Task<Answer> show_dead_letters(Call& call) {
   co_return Answer(std::move(shown));
 }
 
-remote::LetterChoice letter_choice_in(const json::value& body, const JsonFields& fields, std::string& error) {
-  remote::LetterChoice choice;
+kafka_client::LetterChoice letter_choice_in(const json::value& body, const JsonFields& fields,
+                                            std::string& error) {
+  kafka_client::LetterChoice choice;
   if (fields.has("reason")) choice.reason = fields.text("reason");
   if (fields.has("topic")) choice.origin = fields.text("topic");
   // A null must not widen the choice.
-  for (const remote::TextFilterField& field : remote::kTextFilterFields)
+  for (const kafka_client::TextFilterField& field : kafka_client::kTextFilterFields)
     if (body.is_object() && body.get_object().contains(field.json))
       choice.text.*field.text = fields.text(field.json);
   if (!fields.has("ranges")) return choice;
   for (const json::value& one : fields.array("ranges")) {
     const JsonFields range(one, error);
     const auto partition = static_cast<std::int32_t>(range.number("partition", 0, INT32_MAX));
-    const std::int64_t first = range.number("first", 0, remote::LetterRange::kLastMax);
-    choice.ranges.push_back({partition, first, range.number("last", first, remote::LetterRange::kLastMax)});
+    const std::int64_t first = range.number("first", 0, kafka_client::LetterRange::kLastMax);
+    choice.ranges.push_back(
+        {partition, first, range.number("last", first, kafka_client::LetterRange::kLastMax)});
   }
   if (choice.ranges.empty()) fields.reject("ranges", "at least one range, or left out");
   return choice;
@@ -134,10 +137,10 @@ Task<Answer> finish_dead_letters(Call& call, bool drops) {
   const json::value body = co_await call.json_body(names);
   std::string error;
   const JsonFields fields(body, error);
-  const remote::LetterMove how{.drops = drops,
-                               .target = fields.has("to") ? std::string(fields.text("to")) : ""};
+  const kafka_client::LetterMove how{.drops = drops,
+                                     .target = fields.has("to") ? std::string(fields.text("to")) : ""};
   if (fields.has("to") && !is_valid_topic_name(how.target)) fields.reject("to", "the name of a topic");
-  remote::Letters letters(*call.client, call.arguments[0], letter_choice_in(body, fields, error));
+  kafka_client::Letters letters(*call.client, call.arguments[0], letter_choice_in(body, fields, error));
   co_await check_body(error);
   co_await letters.open();
   const std::int64_t deadline_us = call.services.loop.now_us() + kLettersUs;
@@ -148,7 +151,7 @@ Task<Answer> finish_dead_letters(Call& call, bool drops) {
   json::object answer{{"count", letters.moved()}, {"is_complete", letters.is_over()}};
   if (letters.without_value() > 0) answer["without_value"] = letters.without_value();
   json::array rest;
-  for (const remote::LetterRange& range : letters.rest())
+  for (const kafka_client::LetterRange& range : letters.rest())
     rest.push_back(
         json::object{{"partition", range.partition}, {"first", range.first}, {"last", range.last}});
   if (!rest.empty()) answer["rest"] = std::move(rest);

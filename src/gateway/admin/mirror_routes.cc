@@ -1,8 +1,8 @@
 // Mirrors: their list and state; making, changing, promoting and deleting them.
 #include "gateway/admin/handlers.h"
 #include "gateway/admin/sorting.h"
-#include "remote/mirrors/mirror_checks.h"
-#include "remote/mirrors/mirrors.h"
+#include "kafka_client/mirrors/mirror_checks.h"
+#include "kafka_client/mirrors/mirrors.h"
 
 #include <string>
 #include <utility>
@@ -12,9 +12,9 @@ namespace {
 
 constexpr std::int64_t kPromotionAnswerUs = 20 * kSecondUs;  // proxies and browsers end longer requests
 
-remote::MirrorChange mirror_change_in(const json::value& body, const JsonFields& fields) {
+kafka_client::MirrorChange mirror_change_in(const json::value& body, const JsonFields& fields) {
   const auto is_given = [&body](std::string_view name) { return body.get_object().contains(name); };
-  remote::MirrorChange change;
+  kafka_client::MirrorChange change;
   if (is_given("from")) change.from = fields.text("from");
   if (is_given("topic_pattern"))
     change.topics = fields.has("topic_pattern") ? fields.text("topic_pattern") : "";
@@ -22,7 +22,7 @@ remote::MirrorChange mirror_change_in(const json::value& body, const JsonFields&
     change.exclude = fields.has("exclude_pattern") ? fields.text("exclude_pattern") : "";
   change.is_forced = fields.flag("force");
   if (is_given("config"))
-    change.access = fields.has("config") ? fields.texts("config") : remote::AccessSettings();
+    change.access = fields.has("config") ? fields.texts("config") : kafka_client::AccessSettings();
   if (is_given("bytes_per_second"))
     change.bytes_per_second =
         fields.has("bytes_per_second") ? fields.number("bytes_per_second", 1, INT64_MAX) : 0;
@@ -37,23 +37,24 @@ std::string without_mirror_config(json::value body) {
 
 Task<Answer> show_mirrors(Call& call) {
   Page page = co_await Page::of(call);
-  const std::vector<remote::MirrorStatus> all = co_await remote::list_mirrors(*call.client);
+  const std::vector<kafka_client::MirrorStatus> all = co_await kafka_client::list_mirrors(*call.client);
   json::array shown;
-  for (const remote::MirrorStatus& one : all)
-    if (page.matches(one.stored.name) && page.takes_next()) shown.push_back(remote::mirror_json(one));
+  for (const kafka_client::MirrorStatus& one : all)
+    if (page.matches(one.stored.name) && page.takes_next()) shown.push_back(kafka_client::mirror_json(one));
   co_return Answer(json::object{{"total", page.total}, {"mirrors", std::move(shown)}});
 }
 
 Task<Answer> show_mirror(Call& call) {
   const Page wanted = co_await Page::of(call);
   const Sorting sorting = co_await Sorting::of(call, "name state lag lag_ms last_contact_ms");
-  remote::MirrorStatus status = co_await remote::describe_mirror(*call.client, call.arguments[0]);
-  co_await remote::add_cuts(*call.client, status);
+  kafka_client::MirrorStatus status = co_await kafka_client::describe_mirror(*call.client, call.arguments[0]);
+  co_await kafka_client::add_cuts(*call.client, status);
   Page page = sorting.needed_for(wanted);
   json::array topics;
   for (const auto& topic : status.topics)
-    if (page.matches(topic.name) && page.takes_next()) topics.push_back(remote::mirror_topic_json(topic));
-  json::object shown = remote::mirror_json(status);
+    if (page.matches(topic.name) && page.takes_next())
+      topics.push_back(kafka_client::mirror_topic_json(topic));
+  json::object shown = kafka_client::mirror_json(status);
   shown["total"] = page.total;
   shown["topics"] = sorting.cut(std::move(topics), wanted);
   co_return Answer(shown);
@@ -65,31 +66,32 @@ Task<Answer> make_mirror(Call& call) {
   std::string error;
   const JsonFields fields(body, error);
   const std::string name(fields.text("name"));
-  remote::MirrorChange change = mirror_change_in(body, fields);
+  kafka_client::MirrorChange change = mirror_change_in(body, fields);
   change.from = fields.text("from");
   co_await check_body(error);
   call.change = without_mirror_config(body);
-  const remote::MirrorStatus status = co_await remote::create_mirror(*call.client, name, change);
-  co_return Answer(remote::mirror_json(status));
+  const kafka_client::MirrorStatus status = co_await kafka_client::create_mirror(*call.client, name, change);
+  co_return Answer(kafka_client::mirror_json(status));
 }
 
 Task<Answer> change_mirror(Call& call) {
   const json::value body =
       co_await call.json_body("from topic_pattern exclude_pattern force config bytes_per_second schemas");
   std::string error;
-  const remote::MirrorChange change = mirror_change_in(body, JsonFields(body, error));
+  const kafka_client::MirrorChange change = mirror_change_in(body, JsonFields(body, error));
   co_await check_body(error);
   call.change = without_mirror_config(body);
-  co_await remote::alter_mirror(*call.client, call.arguments[0], change);
-  const remote::MirrorStatus status = co_await remote::describe_mirror(*call.client, call.arguments[0]);
-  co_return Answer(remote::mirror_json(status));
+  co_await kafka_client::alter_mirror(*call.client, call.arguments[0], change);
+  const kafka_client::MirrorStatus status =
+      co_await kafka_client::describe_mirror(*call.client, call.arguments[0]);
+  co_return Answer(kafka_client::mirror_json(status));
 }
 
 Task<Answer> promote_mirror(Call& call) {
   const json::value body = co_await call.json_body("force topic_pattern");
   std::string error;
   const JsonFields fields(body, error);
-  remote::WantedPromotion wanted{.name = call.arguments[0], .is_forced = fields.flag("force")};
+  kafka_client::WantedPromotion wanted{.name = call.arguments[0], .is_forced = fields.flag("force")};
   if (fields.has("topic_pattern")) {
     wanted.only = fields.text("topic_pattern");
     if (wanted.only.empty()) fields.reject("topic_pattern", "an expression that is not empty");
@@ -97,16 +99,16 @@ Task<Answer> promote_mirror(Call& call) {
   co_await check_body(error);
   call.change = json_text(body);
   const std::string& name = call.arguments[0];
-  const std::int64_t promotion = co_await remote::begin_promotion(*call.client, wanted);
-  co_await remote::await_promotion(*call.client, wanted, promotion, kPromotionAnswerUs);
-  const remote::MirrorStatus status = co_await remote::describe_mirror(*call.client, name);
-  co_return Answer(remote::mirror_json(status));
+  const std::int64_t promotion = co_await kafka_client::begin_promotion(*call.client, wanted);
+  co_await kafka_client::await_promotion(*call.client, wanted, promotion, kPromotionAnswerUs);
+  const kafka_client::MirrorStatus status = co_await kafka_client::describe_mirror(*call.client, name);
+  co_return Answer(kafka_client::mirror_json(status));
 }
 
 Task<Answer> check_mirror(Call& call) {
-  const remote::WantedPromotion wanted{call.arguments[0], call.parameter("topic_pattern").value_or("")};
-  const remote::Inspection found = co_await remote::check_promotion(*call.client, wanted, true);
-  co_return Answer(remote::inspection_json(found));
+  const kafka_client::WantedPromotion wanted{call.arguments[0], call.parameter("topic_pattern").value_or("")};
+  const kafka_client::Inspection found = co_await kafka_client::check_promotion(*call.client, wanted, true);
+  co_return Answer(kafka_client::inspection_json(found));
 }
 
 Task<Answer> copy_access_of_source(Call& call) {
@@ -115,13 +117,13 @@ Task<Answer> copy_access_of_source(Call& call) {
   const bool is_dry_run = JsonFields(body, error).flag("dry_run");
   co_await check_body(error);
   call.change = json_text(body);
-  const remote::Inspection found =
-      co_await remote::copy_mirror_access(*call.client, call.arguments[0], is_dry_run);
-  co_return Answer(remote::inspection_json(found));
+  const kafka_client::Inspection found =
+      co_await kafka_client::copy_mirror_access(*call.client, call.arguments[0], is_dry_run);
+  co_return Answer(kafka_client::inspection_json(found));
 }
 
 Task<Answer> remove_mirror(Call& call) {
-  co_await remote::delete_mirror(*call.client, call.arguments[0]);
+  co_await kafka_client::delete_mirror(*call.client, call.arguments[0]);
   co_return Answer(json::object());
 }
 

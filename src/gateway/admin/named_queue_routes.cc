@@ -2,8 +2,8 @@
 #include "gateway/admin/handlers.h"
 #include "gateway/admin/sorting.h"
 #include "gateway/admin/warned.h"
-#include "remote/jobs/key_order.h"
-#include "remote/jobs/queue_json.h"
+#include "kafka_client/jobs/key_order.h"
+#include "kafka_client/jobs/queue_json.h"
 
 #include <fmt/format.h>
 
@@ -14,11 +14,11 @@ namespace kontiki::gateway {
 namespace {
 
 std::string queue_change_fields() {
-  return remote::queue_rule_fields() + " partitions settings";
+  return kafka_client::queue_rule_fields() + " partitions settings";
 }
 
-remote::QueueChange queue_change_in(const json::value& body, const JsonFields& fields) {
-  remote::QueueChange change{.rules = remote::queue_rules_in(body.get_object(), fields)};
+kafka_client::QueueChange queue_change_in(const json::value& body, const JsonFields& fields) {
+  kafka_client::QueueChange change{.rules = kafka_client::queue_rules_in(body.get_object(), fields)};
   if (body.get_object().contains("partitions"))
     change.partitions = static_cast<std::int32_t>(fields.number("partitions", 1, INT32_MAX));
   if (fields.has("settings")) change.settings = settings_in(fields);
@@ -30,19 +30,22 @@ Task<Answer> list_queues(Call& call) {
   const Sorting sorting =
       co_await Sorting::of(call, "name ready locked waiting retrying dead failed oldest_ready_ms");
   Page page = sorting.needed_for(wanted);
-  std::vector<remote::Queue> queues = co_await remote::find_queues(*call.client);
-  std::vector<remote::Queue> on_page;
-  for (remote::Queue& queue : queues)
+  std::vector<kafka_client::Queue> queues = co_await kafka_client::find_queues(*call.client);
+  std::vector<kafka_client::Queue> on_page;
+  for (kafka_client::Queue& queue : queues)
     if (page.matches(queue.name) && page.takes_next()) on_page.push_back(std::move(queue));
-  const std::vector<remote::JobCounts> counts = co_await remote::count_jobs(*call.client, on_page);
+  const std::vector<kafka_client::JobCounts> counts =
+      co_await kafka_client::count_jobs(*call.client, on_page);
   json::array shown;
-  for (std::size_t i = 0; i < on_page.size(); ++i) shown.push_back(remote::queue_json(on_page[i], counts[i]));
+  for (std::size_t i = 0; i < on_page.size(); ++i)
+    shown.push_back(kafka_client::queue_json(on_page[i], counts[i]));
   co_return Answer(json::object{{"total", page.total}, {"queues", sorting.cut(std::move(shown), wanted)}});
 }
 
 Task<Answer> show_queue(Call& call) {
-  const remote::QueueReport report = co_await remote::describe_queue(*call.client, call.arguments[0]);
-  co_return Answer(remote::queue_json(report));
+  const kafka_client::QueueReport report =
+      co_await kafka_client::describe_queue(*call.client, call.arguments[0]);
+  co_return Answer(kafka_client::queue_json(report));
 }
 
 Task<Answer> make_queue(Call& call) {
@@ -50,7 +53,7 @@ Task<Answer> make_queue(Call& call) {
   const json::value body = co_await call.json_body(known);
   std::string error;
   const JsonFields fields(body, error);
-  remote::NewQueue wanted;
+  kafka_client::NewQueue wanted;
   wanted.name = fields.text("name");
   wanted.adopts = fields.flag("adopt");
   wanted.change = queue_change_in(body, fields);
@@ -58,42 +61,44 @@ Task<Answer> make_queue(Call& call) {
     wanted.replication_factor = static_cast<std::int16_t>(fields.number("replication_factor", 1, INT16_MAX));
   co_await check_body(error);
   call.change = json_text(body);
-  const std::string warning = co_await remote::new_queue_warning(*call.client, wanted);
-  const remote::Queue queue = co_await remote::create_queue(*call.client, wanted);
-  co_return Answer(warned(remote::queue_json(queue), warning));
+  const std::string warning = co_await kafka_client::new_queue_warning(*call.client, wanted);
+  const kafka_client::Queue queue = co_await kafka_client::create_queue(*call.client, wanted);
+  co_return Answer(warned(kafka_client::queue_json(queue), warning));
 }
 
 Task<Answer> change_queue(Call& call) {
   const std::string known = queue_change_fields();
   const json::value body = co_await call.json_body(known);
   std::string error;
-  const remote::QueueChange change = queue_change_in(body, JsonFields(body, error));
+  const kafka_client::QueueChange change = queue_change_in(body, JsonFields(body, error));
   co_await check_body(error);
   call.change = json_text(body);
-  const SettingChanges settings = co_await remote::settings_of(change);
-  std::string warning = co_await remote::guard_key_order(*call.client, call.arguments[0], settings);
-  const std::string of_fifo = co_await remote::fifo_warning(*call.client, call.arguments[0], settings);
+  const SettingChanges settings = co_await kafka_client::settings_of(change);
+  std::string warning = co_await kafka_client::guard_key_order(*call.client, call.arguments[0], settings);
+  const std::string of_fifo = co_await kafka_client::fifo_warning(*call.client, call.arguments[0], settings);
   warning += (warning.empty() || of_fifo.empty() ? "" : " ") + of_fifo;
-  const remote::Queue queue = co_await remote::alter_queue(*call.client, call.arguments[0], change);
-  co_return Answer(warned(remote::queue_json(queue), warning));
+  const kafka_client::Queue queue =
+      co_await kafka_client::alter_queue(*call.client, call.arguments[0], change);
+  co_return Answer(warned(kafka_client::queue_json(queue), warning));
 }
 
 Task<Answer> pause_queue(Call& call, bool is_paused) {
   co_await call.json_body("");
-  const remote::Queue queue = co_await remote::set_paused(*call.client, call.arguments[0], is_paused);
-  co_return Answer(remote::queue_json(queue));
+  const kafka_client::Queue queue =
+      co_await kafka_client::set_paused(*call.client, call.arguments[0], is_paused);
+  co_return Answer(kafka_client::queue_json(queue));
 }
 
 Task<Answer> empty_queue(Call& call) {
   co_await call.json_body("");
-  const std::int64_t jobs = co_await remote::purge_queue(*call.client, call.arguments[0]);
+  const std::int64_t jobs = co_await kafka_client::purge_queue(*call.client, call.arguments[0]);
   call.change = fmt::format("{} jobs", jobs);
   co_return Answer(json::object{{"name", call.arguments[0]}, {"purged", jobs}});
 }
 
 Task<Answer> remove_queue(Call& call) {
   const bool is_forced = co_await call.flag("force");
-  co_await remote::delete_queue(*call.client, call.arguments[0], is_forced);
+  co_await kafka_client::delete_queue(*call.client, call.arguments[0], is_forced);
   co_return Answer(json::object());
 }
 

@@ -2,7 +2,7 @@
 #include "gateway/admin/handlers.h"
 #include "gateway/admin/history.h"
 #include "gateway/admin/survey.h"
-#include "remote/jobs/queues.h"
+#include "kafka_client/jobs/queues.h"
 
 #include <array>
 #include <map>
@@ -26,10 +26,11 @@ void add_minutes(const json::value& minutes, MinuteSums& sums) {
 }
 
 Task<Answer> show_queue_history(Call& call, History& history) {
-  std::vector<remote::Queue> queues(1);
-  queues[0] = co_await remote::find_queue(*call.client, call.arguments[0]);
+  std::vector<kafka_client::Queue> queues(1);
+  queues[0] = co_await kafka_client::find_queue(*call.client, call.arguments[0]);
   // The user gets the past of the counts that the user may see now.
-  const auto now = co_await remote::count_jobs(*call.client, std::span<const remote::Queue>(queues));
+  const auto now =
+      co_await kafka_client::count_jobs(*call.client, std::span<const kafka_client::Queue>(queues));
   const ClusterSurvey survey = co_await survey_cluster(call);
   std::vector<Task<std::optional<json::object>>> asked;
   for (const auto& broker : survey.brokers)

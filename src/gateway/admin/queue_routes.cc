@@ -2,8 +2,8 @@
 #include "gateway/admin/handlers.h"
 #include "kafka/messages/cancel_delayed.h"
 #include "kafka/messages/list_delayed.h"
-#include "remote/jobs/letters.h"
-#include "remote/jobs/share_records.h"
+#include "kafka_client/jobs/letters.h"
+#include "kafka_client/jobs/share_records.h"
 
 #include <fmt/format.h>
 
@@ -19,10 +19,10 @@ Task<ShareRecords::Partition> share_records(Client& client, const std::string& g
                                             const TopicPartition& partition, std::int32_t ranges_max) {
   const std::vector<TopicPartition> partitions{partition};
   auto step = [&]() -> Task<ShareRecords::Partition> {
-    auto found = co_await remote::describe_share_records(client, group, partitions, ranges_max);
-    co_await client.check_needing(found[partition].error_code,
-                                  fmt::format("describe the records of the group '{}'", group),
-                                  remote::Need(remote::AclOperation::kDescribe, partition.topic, group));
+    auto found = co_await kafka_client::describe_share_records(client, group, partitions, ranges_max);
+    co_await client.check_needing(
+        found[partition].error_code, fmt::format("describe the records of the group '{}'", group),
+        kafka_client::Need(kafka_client::AclOperation::kDescribe, partition.topic, group));
     co_return std::move(found[partition]);
   };
   co_return co_await client.insist(step);
@@ -115,10 +115,10 @@ Task<std::int64_t> count_open(Client& client, bool is_delayed, const std::string
           .topic = topic, .partition = end->first.partition, .records_max = 0};
       const auto response = co_await client.call_leader(end->first, request, Wait(request.timeout_ms));
       co_await client.check_needing(response.error_code, "count the waiting messages",
-                                    remote::Need(remote::AclOperation::kRead, topic));
+                                    kafka_client::Need(kafka_client::AclOperation::kRead, topic));
       open += response.waiting;
     } else {
-      open += co_await remote::count_letters(client, end->first, start, end->second);
+      open += co_await kafka_client::count_letters(client, end->first, start, end->second);
     }
   }
   co_return open;

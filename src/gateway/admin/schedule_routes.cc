@@ -2,7 +2,7 @@
 #include "cli/interval.h"
 #include "gateway/admin/handlers.h"
 #include "gateway/admin/sorting.h"
-#include "remote/jobs/schedules.h"
+#include "kafka_client/jobs/schedules.h"
 
 #include <fmt/format.h>
 
@@ -20,19 +20,21 @@ Task<Answer> list_all_schedules(Call& call) {
   const Sorting sorting = co_await Sorting::of(call, "name queue next_ms last_ms");
   const std::string queue = call.parameter("queue").value_or("");
   Page page = sorting.needed_for(wanted);
-  std::vector<remote::Schedule> all = co_await remote::list_schedules(*call.client, queue);
-  std::vector<remote::Schedule> on_page;
-  for (remote::Schedule& schedule : all)
+  std::vector<kafka_client::Schedule> all = co_await kafka_client::list_schedules(*call.client, queue);
+  std::vector<kafka_client::Schedule> on_page;
+  for (kafka_client::Schedule& schedule : all)
     if (page.matches(schedule.name) && page.takes_next()) on_page.push_back(std::move(schedule));
-  co_await remote::add_schedule_times(*call.client, on_page);
+  co_await kafka_client::add_schedule_times(*call.client, on_page);
   json::array shown;
-  for (const remote::Schedule& schedule : on_page) shown.push_back(remote::schedule_json(schedule));
+  for (const kafka_client::Schedule& schedule : on_page)
+    shown.push_back(kafka_client::schedule_json(schedule));
   co_return Answer(json::object{{"total", page.total}, {"schedules", sorting.cut(std::move(shown), wanted)}});
 }
 
 Task<Answer> show_one_schedule(Call& call) {
-  const remote::Schedule schedule = co_await remote::find_schedule(*call.client, call.arguments[0]);
-  co_return Answer(remote::schedule_json(schedule));
+  const kafka_client::Schedule schedule =
+      co_await kafka_client::find_schedule(*call.client, call.arguments[0]);
+  co_return Answer(kafka_client::schedule_json(schedule));
 }
 
 Outcome<kafka::Schedule> schedule_in_body(const json::value& body) {
@@ -71,21 +73,22 @@ Task<Answer> define_one_schedule(Call& call, std::string_view action) {
   json::value without_value = body;  // the log has no contents of jobs
   without_value.get_object().erase("value");
   call.change = json_text(without_value);
-  const auto created = co_await remote::change_schedule(*call.client, action, wanted);
-  co_return Answer(remote::schedule_json(created));
+  const auto created = co_await kafka_client::change_schedule(*call.client, action, wanted);
+  co_return Answer(kafka_client::schedule_json(created));
 }
 
 Task<Answer> change_one_schedule(Call& call, std::string_view action) {
   if (action != ScheduleChange::kDelete) co_await call.json_body("");
   const kafka::Schedule named{.name = call.arguments[0]};
-  const auto changed = co_await remote::change_schedule(*call.client, action, named);
-  co_return Answer(remote::schedule_json(changed));
+  const auto changed = co_await kafka_client::change_schedule(*call.client, action, named);
+  co_return Answer(kafka_client::schedule_json(changed));
 }
 
 Task<Answer> run_one_schedule(Call& call) {
   co_await call.json_body("");
-  const remote::Schedule schedule = co_await remote::run_schedule(*call.client, call.arguments[0]);
-  co_return Answer(remote::schedule_json(schedule));
+  const kafka_client::Schedule schedule =
+      co_await kafka_client::run_schedule(*call.client, call.arguments[0]);
+  co_return Answer(kafka_client::schedule_json(schedule));
 }
 
 }  // namespace

@@ -1,8 +1,8 @@
 // Users and access rules.
 #include "gateway/admin/handlers.h"
 #include "gateway/admin/survey.h"
+#include "kafka_client/access.h"
 #include "metadata/acl_words.h"
-#include "remote/access.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -10,15 +10,15 @@
 namespace kontiki::gateway {
 namespace {
 
-using Rule = remote::AccessRule;
+using Rule = kafka_client::AccessRule;
 
 Task<Answer> show_users(Call& call) {
-  const auto listing = remote::list_users(*call.client);
+  const auto listing = kafka_client::list_users(*call.client);
   const auto stored = co_await listing;
   const ClusterSurvey survey = co_await survey_cluster(call);
   json::array users;
   for (const auto& user : stored) {
-    const auto names = remote::mechanisms_of(user);
+    const auto names = kafka_client::mechanisms_of(user);
     users.push_back(
         json::object{{"name", user.user}, {"mechanisms", json::array(names.begin(), names.end())}});
   }
@@ -42,17 +42,17 @@ Task<Answer> set_password(Call& call) {
   const std::string_view password = fields.text("password");
   if (password.empty()) fields.reject("password", "a text that is not empty");
   co_await check_body(error);
-  co_await remote::store_password(*call.client, name, password);
+  co_await kafka_client::store_password(*call.client, name, password);
   co_return Answer(json::object());
 }
 
 Task<Answer> remove_user(Call& call) {
   const std::string name = co_await user_in_query(call);
-  const auto listing = remote::list_users(*call.client, name);
+  const auto listing = kafka_client::list_users(*call.client, name);
   const auto known = co_await listing;
   const auto& user = *co_await only_entry(known);
   co_await check(user.error_code, "delete the user", user.error_message);
-  co_await remote::delete_user(*call.client, user);
+  co_await kafka_client::delete_user(*call.client, user);
   co_return Answer(json::object());
 }
 
@@ -109,7 +109,7 @@ Task<Rule> rule_in_body(Call& call, bool is_new) {
 
 // A broker without --acls has no rules that apply, which /api/users says.
 Task<Answer> show_rules(Call& call) {
-  const remote::AccessRules listed = co_await remote::list_rules(*call.client);
+  const kafka_client::AccessRules listed = co_await kafka_client::list_rules(*call.client);
   json::array rules;
   for (const Rule& rule : listed.rules) rules.push_back(rule_json(rule));
   co_return Answer(json::object{{"rules", std::move(rules)}});
@@ -118,16 +118,16 @@ Task<Answer> show_rules(Call& call) {
 Task<Answer> add_rule(Call& call) {
   const Rule rule = co_await rule_in_body(call, true);
   const std::vector<Rule> rules{rule};
-  co_await remote::create_rules(*call.client, rules);
+  co_await kafka_client::create_rules(*call.client, rules);
   co_return Answer(rule_json(rule));
 }
 
 // False: the cluster has no such rule.
 Task<bool> delete_rule(Client& client, const Rule& rule) {
-  std::vector<remote::RuleFilter> filters;
+  std::vector<kafka_client::RuleFilter> filters;
   filters.push_back({rule.resource_type, rule.resource_name, rule.resource_pattern_type, rule.principal,
                      rule.host, rule.operation, rule.permission_type});
-  const auto deleted = co_await remote::delete_rules(client, filters);
+  const auto deleted = co_await kafka_client::delete_rules(client, filters);
   co_return !deleted.empty();
 }
 

@@ -6,7 +6,7 @@
 #include "broker/cluster/reported_finding.h"
 #include "gateway/calls/call.h"
 #include "kafka/messages/describe_cluster.h"
-#include "remote/groups.h"
+#include "kafka_client/groups.h"
 
 #include <cstddef>
 #include <cstdint>

@@ -2,14 +2,14 @@
 #pragma once
 
 #include "gateway/calls/call.h"
-#include "remote/jobs/text_filter.h"
+#include "kafka_client/jobs/text_filter.h"
 
 namespace kontiki::gateway {
 
 // An empty parameter is kept, so that it is refused and does not widen the filter.
-inline remote::TextFilter text_filter_in_query(const Call& call) {
-  remote::TextFilter filter;
-  for (const remote::TextFilterField& field : remote::kTextFilterFields)
+inline kafka_client::TextFilter text_filter_in_query(const Call& call) {
+  kafka_client::TextFilter filter;
+  for (const kafka_client::TextFilterField& field : kafka_client::kTextFilterFields)
     if (const auto given = call.parameters().find(field.json); given != call.parameters().end())
       filter.*field.text = given->second;
   return filter;

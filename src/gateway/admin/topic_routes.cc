@@ -5,10 +5,10 @@
 #include "gateway/admin/sorting.h"
 #include "gateway/admin/survey.h"
 #include "gateway/admin/warned.h"
-#include "remote/jobs/key_order.h"
-#include "remote/offsets.h"
-#include "remote/removal.h"
-#include "remote/settings.h"
+#include "kafka_client/jobs/key_order.h"
+#include "kafka_client/offsets.h"
+#include "kafka_client/removal.h"
+#include "kafka_client/settings.h"
 
 #include <fmt/format.h>
 
@@ -29,7 +29,7 @@ struct Extents {
 Task<Extents> extents_of(Client& client, const std::vector<TopicPartition>& partitions) {
   Extents extents;
   extents.starts = co_await known_offsets_at(client, partitions, kBeginning);
-  const remote::LogEnds ends = co_await remote::known_ends(client, partitions);
+  const kafka_client::LogEnds ends = co_await kafka_client::known_ends(client, partitions);
   extents.ends = ends.offsets;
   for (const auto& [one, end] : ends.offsets) {
     extents.written[one] = ends.messages_from(one, 0);
@@ -147,8 +147,8 @@ Task<Answer> make_topic(Call& call) {
 }
 
 Task<Answer> remove_topic(Call& call) {
-  const std::string warning =
-      co_await remote::topic_warning(*call.client, call.arguments[0], remote::TopicChange::kDelete);
+  const std::string warning = co_await kafka_client::topic_warning(*call.client, call.arguments[0],
+                                                                   kafka_client::TopicChange::kDelete);
   co_await delete_topic(*call.client, call.arguments[0]);
   co_return Answer(warned(json::object(), warning));
 }
@@ -176,7 +176,8 @@ Task<Answer> alter_settings(Call& call) {
   call.is_dry_run = fields.flag("dry_run");
   co_await check_body(error);
   call.change = text_of(changes);
-  const std::string warning = co_await remote::guard_key_order(*call.client, call.arguments[0], changes);
+  const std::string warning =
+      co_await kafka_client::guard_key_order(*call.client, call.arguments[0], changes);
   const bool affects_retention = metadata::RemovalPreview::is_needed(changes);
   metadata::Removal removal{-1, -1};
   if (affects_retention) {

@@ -1,8 +1,8 @@
-// Adds a sentence of remote/warnings.h to an answer.
+// Adds a sentence of kafka_client/warnings.h to an answer.
 #pragma once
 
 #include "gateway/admin/handlers.h"
-#include "remote/warnings.h"
+#include "kafka_client/warnings.h"
 
 #include <string>
 

@@ -42,8 +42,8 @@ class Clients::LocalDialer : public Dialer {
 };
 
 Client::Client(Clients& clients, const Identity& identity)
-    : remote::Client(clients.loop_, std::make_unique<Clients::LocalDialer>(clients, identity),
-                     clients.answers_),
+    : kafka_client::Client(clients.loop_, std::make_unique<Clients::LocalDialer>(clients, identity),
+                           clients.answers_),
       broker_(clients.broker_),
       applied_topics_(clients.applied_topics_),
       identity_(identity) {}

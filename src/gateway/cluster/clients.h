@@ -4,8 +4,8 @@
 
 #include "gateway/cluster/applied_topics.h"
 #include "gateway/cluster/imports.h"
+#include "kafka_client/client.h"
 #include "metadata/topic_configs.h"
-#include "remote/client.h"
 
 #include <map>
 #include <memory>
@@ -16,7 +16,7 @@ namespace kontiki::gateway {
 
 class Clients;
 
-class Client : public remote::Client {
+class Client : public kafka_client::Client {
  public:
   Client(Clients& clients, const Identity& identity);
 

@@ -1,46 +1,46 @@
-// The names of src/tasks, src/remote and src/relay that the gateway uses, as names of this module.
+// The names of src/tasks, src/kafka_client and src/relay that the gateway uses, as names of this module.
 #pragma once
 
+#include "kafka_client/groups.h"
+#include "kafka_client/produce/producer.h"
+#include "kafka_client/reader.h"
+#include "kafka_client/settings.h"
 #include "relay/local_broker.h"
-#include "remote/groups.h"
-#include "remote/produce/producer.h"
-#include "remote/reader.h"
-#include "remote/settings.h"
 #include "tasks/names.h"
 
 namespace kontiki::gateway {
 
 KONTIKI_USE_TASK_NAMES;
 
+using kafka_client::Committed;
+using kafka_client::Dialer;
+using kafka_client::entry_for;
+using kafka_client::Group;
+using kafka_client::GroupOffsets;
+using kafka_client::is_own;
+using kafka_client::Isolation;
+using kafka_client::kBeginning;
+using kafka_client::kEnd;
+using kafka_client::Link;
+using kafka_client::Member;
+using kafka_client::NewTopic;
+using kafka_client::offset_in;
+using kafka_client::Offsets;
+using kafka_client::only_entry;
+using kafka_client::Outbox;
+using kafka_client::partition_in;
+using kafka_client::partitions_of;
+using kafka_client::problem_of;
+using kafka_client::Reader;
+using kafka_client::ResponseTo;
+using kafka_client::Setting;
+using kafka_client::SettingChanges;
+using kafka_client::SettingsOf;
+using kafka_client::TopicPartition;
+using kafka_client::TopicRef;
+using kafka_client::unanswered;
+using kafka_client::Wait;
 using relay::Identity;
 using relay::LocalBroker;
-using remote::Committed;
-using remote::Dialer;
-using remote::entry_for;
-using remote::Group;
-using remote::GroupOffsets;
-using remote::is_own;
-using remote::Isolation;
-using remote::kBeginning;
-using remote::kEnd;
-using remote::Link;
-using remote::Member;
-using remote::NewTopic;
-using remote::offset_in;
-using remote::Offsets;
-using remote::only_entry;
-using remote::Outbox;
-using remote::partition_in;
-using remote::partitions_of;
-using remote::problem_of;
-using remote::Reader;
-using remote::ResponseTo;
-using remote::Setting;
-using remote::SettingChanges;
-using remote::SettingsOf;
-using remote::TopicPartition;
-using remote::TopicRef;
-using remote::unanswered;
-using remote::Wait;
 
 }  // namespace kontiki::gateway

@@ -8,11 +8,11 @@
 #include "gateway/messages/v2_records.h"
 #include "kafka/job_headers.h"
 #include "kafka/partitioner.h"
+#include "kafka_client/jobs/queues.h"
 #include "metadata/key_partitioner.h"
 #include "metadata/levels.h"
 #include "model/priority.h"
 #include "model/time_headers.h"
-#include "remote/jobs/queues.h"
 
 #include <boost/json/monotonic_resource.hpp>
 #include <fmt/format.h>
@@ -206,7 +206,7 @@ Outcome<> list_tokens(std::string_view body, std::vector<std::string>& tokens) {
 Task<QueueToWrite> queue_to_write(Client& client, const std::string& name) {
   AppliedTopic applied = co_await applied_topic(client, name);
   if (!applied.settings || !applied.settings->queue.rules) {
-    co_await remote::find_queue(client, name);  // it tells a missing queue from a missing right
+    co_await kafka_client::find_queue(client, name);  // it tells a missing queue from a missing right
     applied = co_await applied_topic(client, name);
   }
   TopicRef topic = co_await client.topic(name);

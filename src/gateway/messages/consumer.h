@@ -9,7 +9,7 @@
 #include "gateway/messages/embedded.h"
 #include "gateway/messages/unsent_polls.h"
 #include "http/exchange.h"
-#include "remote/reader.h"
+#include "kafka_client/reader.h"
 
 #include <cstdint>
 #include <memory>

@@ -5,7 +5,7 @@
 #include "gateway/messages/consumer_settings.h"
 #include "gateway/messages/handlers.h"
 #include "gateway/messages/proxy_routes.h"
-#include "remote/jobs/jobs.h"
+#include "kafka_client/jobs/jobs.h"
 
 #include <fmt/format.h>
 
@@ -177,7 +177,7 @@ class Consumers {
   Task<Answer> create(Call& call) {
     const json::value body = co_await call.json_body(kAnyNames);
     Consumer::Settings settings = co_await consumer_settings(call, body);
-    if (is_stopped_) co_await remote::stopping();
+    if (is_stopped_) co_await kafka_client::stopping();
     const std::string name = consumer_name(body);
     const Key key = key_of(call, name);
     if (all_.contains(key))

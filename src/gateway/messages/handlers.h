@@ -3,7 +3,7 @@
 #pragma once
 
 #include "gateway/calls/routes.h"
-#include "remote/jobs/jobs.h"
+#include "kafka_client/jobs/jobs.h"
 
 namespace kontiki::gateway {
 
@@ -16,6 +16,6 @@ void add_proxy_topic_routes(Routes& routes);
 StopConsumers add_consumer_routes(Routes& routes, Services& services);
 void add_stream_route(Routes& routes, Services& services);
 void add_search_route(Routes& routes);
-void add_queue_routes(Routes& routes, remote::Takers& takers);
+void add_queue_routes(Routes& routes, kafka_client::Takers& takers);
 
 }  // namespace kontiki::gateway

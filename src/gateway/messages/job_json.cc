@@ -52,7 +52,7 @@ void append_number_field(std::string& text, std::string_view start, std::int64_t
 
 }  // namespace
 
-void append_job_json(std::string& text, const remote::Job& job) {
+void append_job_json(std::string& text, const kafka_client::Job& job) {
   const records::RecordView& record = job.record;
   append_bytes_field(text.append(1, '{'), "topic", record.topic);
   append_number_field(text, ",\"partition\":", record.partition);

@@ -5,9 +5,9 @@
 #include "gateway/messages/proxy_routes.h"
 #include "gateway/messages/v2_records.h"
 #include "kafka/job_headers.h"
+#include "kafka_client/produce/producer.h"
+#include "kafka_client/settings.h"
 #include "records/json_record.h"
-#include "remote/produce/producer.h"
-#include "remote/settings.h"
 
 #include <fmt/format.h>
 

@@ -7,8 +7,8 @@
 #include "gateway/messages/handlers.h"
 #include "gateway/messages/proxy_routes.h"
 #include "gateway/messages/screening.h"
-#include "remote/produce/producer.h"
-#include "remote/settings.h"
+#include "kafka_client/produce/producer.h"
+#include "kafka_client/settings.h"
 
 #include <fmt/format.h>
 
@@ -91,7 +91,7 @@ Task<std::string> write_v3_records(Call& call, const std::vector<std::string>& t
   });
   co_await filling;
   const auto outcomes = co_await outbox.send(*call.client);
-  if (const Problem* denial = remote::quota_refusal_in(outcomes)) co_await unexpected(*denial);
+  if (const Problem* denial = kafka_client::quota_refusal_in(outcomes)) co_await unexpected(*denial);
   std::string lines;
   auto next = outcomes.begin();
   for (const auto& parts : added) {

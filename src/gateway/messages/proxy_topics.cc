@@ -2,8 +2,8 @@
 #include "gateway/messages/embedded.h"
 #include "gateway/messages/handlers.h"
 #include "gateway/messages/proxy_routes.h"
-#include "remote/offsets.h"
-#include "remote/settings.h"
+#include "kafka_client/offsets.h"
+#include "kafka_client/settings.h"
 
 #include <fmt/format.h>
 

@@ -1,12 +1,12 @@
-// Work queues under /queues, on top of remote/jobs/jobs.h. The gateway keeps nothing about a message that is taken, so any
+// Work queues under /queues, on top of kafka_client/jobs/jobs.h. The gateway keeps nothing about a message that is taken, so any
 // broker takes its receipt.
 #include "gateway/messages/handlers.h"
 #include "gateway/messages/job_json.h"
 #include "gateway/messages/verdicts.h"
+#include "kafka_client/jobs/jobs.h"
+#include "kafka_client/jobs/taken.h"
 #include "metadata/levels.h"
 #include "model/worker_name.h"
-#include "remote/jobs/jobs.h"
-#include "remote/jobs/taken.h"
 
 #include <fmt/format.h>
 
@@ -18,7 +18,7 @@
 namespace kontiki::gateway {
 namespace {
 
-using remote::Verdict;
+using kafka_client::Verdict;
 
 constexpr std::int32_t kTakeWaitMsMax = 30'000;
 constexpr std::size_t kTakeBytes = 4u << 20;  // as they are stored
@@ -31,8 +31,8 @@ constexpr std::int32_t kWeightMax = 1'000'000;
 // ---- taking ---------------------------------------------------------------------------------------------
 
 // "urgent,bulk", or with weights "urgent:3,bulk:1".
-Outcome<std::vector<remote::Wanted::Queue>> queues_in(std::string_view text) {
-  std::vector<remote::Wanted::Queue> queues;
+Outcome<std::vector<kafka_client::Wanted::Queue>> queues_in(std::string_view text) {
+  std::vector<kafka_client::Wanted::Queue> queues;
   std::set<std::string> names;
   bool is_sound = true;
   for_each_part(text, ',', [&](std::string_view part) {
@@ -56,9 +56,9 @@ Outcome<std::vector<remote::Wanted::Queue>> queues_in(std::string_view text) {
 }
 
 // Sends a long list of messages piece by piece.
-Task<Answer> hand_out(Call& call, remote::Takers& takers, remote::Taken& taken,
+Task<Answer> hand_out(Call& call, kafka_client::Takers& takers, kafka_client::Taken& taken,
                       std::string_view further_fields) {
-  remote::UnsentJobs unsent = takers.pass_on(call.client, taken);
+  kafka_client::UnsentJobs unsent = takers.pass_on(call.client, taken);
   const std::int64_t patience_us = std::min(taken.lock_ms(), kTakeWaitMsMax) * kMillisecondUs;
   std::string text = R"({"messages":[)";
   const char* separator = "";
@@ -70,9 +70,10 @@ Task<Answer> hand_out(Call& call, remote::Takers& takers, remote::Taken& taken,
       co_await call.services.loop.pause(0);  // other requests have their turn
     }
     if (taken.is_compressed()) co_await call.services.answers.wait_while_overdrawn(patience_us);
-    const std::vector<remote::Job> jobs = taken.unpack_next(call.services.answers.bytes_max());
+    const std::vector<kafka_client::Job> jobs = taken.unpack_next(call.services.answers.bytes_max());
     text.reserve(text.size() + jobs.size() * kUsualJobBytes);
-    for (const remote::Job& job : jobs) append_job_json(text.append(std::exchange(separator, ",")), job);
+    for (const kafka_client::Job& job : jobs)
+      append_job_json(text.append(std::exchange(separator, ",")), job);
   }
   call.count_answer(text.size());
   if (taken.has_leftovers()) co_await taken.settle_leftovers(*call.client);
@@ -102,8 +103,8 @@ Task<> check_worker_name(Call& call, const std::string& name, std::uint32_t& lev
 }
 
 // Returns when the budget of answers has room for a take.
-Task<remote::Wanted> wanted_by(Call& call, std::uint32_t& level) {
-  remote::Wanted wanted;
+Task<kafka_client::Wanted> wanted_by(Call& call, std::uint32_t& level) {
+  kafka_client::Wanted wanted;
   if (call.arguments.empty()) {
     const std::string from = co_await call.required("from");
     wanted.queues = co_await queues_in(from);
@@ -120,17 +121,17 @@ Task<remote::Wanted> wanted_by(Call& call, std::uint32_t& level) {
   const std::optional<std::int32_t> wait_ms = co_await duration_parameter(call, "wait", kTakeWaitMsMax);
   wanted.jobs_max = static_cast<std::int32_t>(jobs_max);
   wanted.wait_ms = wait_ms.value_or(0);
-  wanted.lock_ms = co_await duration_parameter(call, "lock", remote::kLockMsMax);
+  wanted.lock_ms = co_await duration_parameter(call, "lock", kafka_client::kLockMsMax);
   wanted.bytes_max = std::min(kTakeBytes, call.services.answers.bytes_max() / kTakesInMemory);
   co_await call.hold_for_answer(kTakeBytes);
   call.count_answer(0);  // most of a take is waiting
   co_return wanted;
 }
 
-Task<Answer> take(Call& call, remote::Takers& takers, std::uint32_t& level) {
-  const remote::Wanted wanted = co_await wanted_by(call, level);
-  const Task<remote::Taken> taking = takers.take_packed(call.client, wanted);
-  remote::Taken taken = co_await taking;
+Task<Answer> take(Call& call, kafka_client::Takers& takers, std::uint32_t& level) {
+  const kafka_client::Wanted wanted = co_await wanted_by(call, level);
+  const Task<kafka_client::Taken> taking = takers.take_packed(call.client, wanted);
+  kafka_client::Taken taken = co_await taking;
   const Task<Answer> answering = hand_out(call, takers, taken, "");
   co_return co_await answering;
 }
@@ -159,24 +160,25 @@ Task<> check_progress(Call& call, std::uint32_t& level) {
   co_await check_level(call, "The field \"progress\" needs", metadata::kLevelOfResults, level);
 }
 
-Task<Answer> settle_receipts(Call& call, remote::Takers& takers, Verdict::Kind kind, std::uint32_t& level) {
+Task<Answer> settle_receipts(Call& call, kafka_client::Takers& takers, Verdict::Kind kind,
+                             std::uint32_t& level) {
   const std::vector<Verdict> verdicts = co_await verdicts_of(call, kind);
   if (has_progress(verdicts)) co_await check_progress(call, level);
-  const remote::QueueName queue{call.arguments[0], call.arguments[1]};
-  const Task<remote::Rulings> settling = takers.settle(call.client, queue, verdicts);
-  const remote::Rulings rulings = co_await settling;
+  const kafka_client::QueueName queue{call.arguments[0], call.arguments[1]};
+  const Task<kafka_client::Rulings> settling = takers.settle(call.client, queue, verdicts);
+  const kafka_client::Rulings rulings = co_await settling;
   const VerdictReport report(verdicts, rulings);
   co_return answer_with(report, report.worst);
 }
 
 // Messages that are locked must reach the worker, so an answer with messages has the status 200.
-Task<Answer> settle_and_take(Call& call, remote::Takers& takers, std::uint32_t& level) {
+Task<Answer> settle_and_take(Call& call, kafka_client::Takers& takers, std::uint32_t& level) {
   const std::vector<Verdict> verdicts = co_await named_verdicts_of(call);
   if (has_progress(verdicts)) co_await check_progress(call, level);
-  const remote::Wanted wanted = co_await wanted_by(call, level);
-  const Task<remote::Settled> settling =
+  const kafka_client::Wanted wanted = co_await wanted_by(call, level);
+  const Task<kafka_client::Settled> settling =
       takers.settle_and_take(call.client, wanted.queues.front().name, verdicts, wanted);
-  remote::Settled settled = co_await settling;
+  kafka_client::Settled settled = co_await settling;
   const VerdictReport report(verdicts, settled.rulings);
   if (!settled.taken) co_return answer_with(report, settled.taken.error());
   if (!settled.taken->has_more() && report.worst && report.worst->passes())
@@ -187,7 +189,7 @@ Task<Answer> settle_and_take(Call& call, remote::Takers& takers, std::uint32_t& 
 
 }  // namespace
 
-void add_queue_routes(Routes& routes, remote::Takers& takers) {
+void add_queue_routes(Routes& routes, kafka_client::Takers& takers) {
   const auto level = std::make_shared<std::uint32_t>(0);
   const auto taking = [&takers, level](Call& call) { return take(call, takers, *level); };
   routes.add({"POST", "/queues/{}/{}/take", Effect::kMessages, "max wait lock worker spare", taking, true});

@@ -4,10 +4,10 @@
 
 #include "gateway/messages/handlers.h"
 #include "gateway/messages/span.h"
+#include "kafka_client/reader.h"
+#include "kafka_client/schemas/record_decoder.h"
 #include "records/json_escapes.h"
 #include "records/json_record.h"
-#include "remote/reader.h"
-#include "remote/schemas/record_decoder.h"
 
 #include <algorithm>
 #include <deque>
@@ -204,8 +204,8 @@ class Search {
   const bool is_whole_;
   const bool decodes_;
   const std::int64_t deadline_us_ = call_.services.loop.now_us() + kSearchUs;
-  remote::RecordDecoder decoder_{*call_.client, remote::RecordDecoder::OnOutage::kNote,
-                                 call_.services.options.run_aside};
+  kafka_client::RecordDecoder decoder_{*call_.client, kafka_client::RecordDecoder::OnOutage::kNote,
+                                       call_.services.options.run_aside};
   const std::string key_ = call_.parameter("key").value_or("");
   const std::string value_ = call_.parameter("value").value_or("");
   const std::string text_ = call_.parameter("text").value_or("");

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "gateway/calls/call.h"
-#include "remote/offsets.h"
+#include "kafka_client/offsets.h"
 
 #include <cstdint>
 #include <optional>

@@ -4,10 +4,10 @@
 // up cost one fetch and one text. A slow one falls out of step, reads by itself, and joins again at the end.
 #include "gateway/messages/handlers.h"
 #include "gateway/messages/span.h"
+#include "kafka_client/reader.h"
+#include "kafka_client/schemas/record_decoder.h"
+#include "kafka_client/topic_mark.h"
 #include "records/json_record.h"
-#include "remote/reader.h"
-#include "remote/schemas/record_decoder.h"
-#include "remote/topic_mark.h"
 
 #include <fmt/format.h>
 
@@ -40,7 +40,7 @@ struct Place {
   Times times;
   std::int64_t mark = 0;  // of the topic
   std::string key = {};
-  std::shared_ptr<remote::RecordDecoder> decoder = {};  // null: the stream does not decode
+  std::shared_ptr<kafka_client::RecordDecoder> decoder = {};  // null: the stream does not decode
 
   bool is_finished() const { return ends && positions.empty(); }
   void settle() {
@@ -104,7 +104,7 @@ struct Step {
 };
 
 // One result for each record.
-Task<std::deque<records::Decoded>> decode_step(remote::RecordDecoder& decoder,
+Task<std::deque<records::Decoded>> decode_step(kafka_client::RecordDecoder& decoder,
                                                std::span<const records::RecordView> views) {
   std::deque<records::Decoded> all;
   for (std::size_t bytes = 0; all.size() < views.size() && bytes < kStepDecodedBytesMax;) {
@@ -170,11 +170,11 @@ class Streams {
                 std::move(span.starts),
                 std::move(span.ends),
                 span.times};
-    first.mark = remote::mark_of(topic->topic_id);
+    first.mark = kafka_client::mark_of(topic->topic_id);
     const bool decodes = co_await call.flag("decode");
     if (decodes)
-      first.decoder = std::make_shared<remote::RecordDecoder>(
-          *call.client, remote::RecordDecoder::OnOutage::kNote, services_.options.run_aside);
+      first.decoder = std::make_shared<kafka_client::RecordDecoder>(
+          *call.client, kafka_client::RecordDecoder::OnOutage::kNote, services_.options.run_aside);
     if (follows) first.ends.reset();
     if (const auto id = call.request.field("last-event-id"); id && (follows || first.is_events))
       co_await resume(*id, first);

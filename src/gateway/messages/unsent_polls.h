@@ -4,7 +4,7 @@
 
 #include "gateway/cluster/clients.h"
 #include "http/exchange.h"
-#include "remote/reader.h"
+#include "kafka_client/reader.h"
 
 #include <memory>
 #include <vector>

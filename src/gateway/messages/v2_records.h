@@ -3,8 +3,8 @@
 
 #include "gateway/calls/call.h"
 #include "gateway/messages/embedded.h"
+#include "kafka_client/produce/producer.h"
 #include "metadata/topic_configs.h"
-#include "remote/produce/producer.h"
 
 #include <cstddef>
 #include <optional>

@@ -3,7 +3,7 @@
 #include "base/utf8.h"
 #include "cli/units.h"
 #include "kafka/messages/settle_jobs.h"
-#include "remote/jobs/traces.h"
+#include "kafka_client/jobs/traces.h"
 
 #include <fmt/format.h>
 
@@ -14,8 +14,8 @@
 namespace kontiki::gateway {
 namespace {
 
-using remote::Receipt;
-using remote::Verdict;
+using kafka_client::Receipt;
+using kafka_client::Verdict;
 
 struct VerdictName {
   std::string_view name;
@@ -43,12 +43,12 @@ Outcome<std::optional<std::int32_t>> duration_in(std::string_view name, std::str
 
 // A letter's reason is one line of 200 bytes. A longer text, such as a stack trace, also becomes its output.
 void set_reason(Verdict& verdict, std::string_view reason) {
-  const std::string trace = remote::short_trace(reason, kafka::SettleJobsRequest::kLongOutputBytesMax);
-  const std::string_view line = remote::error_line_of_reason(trace);
-  verdict.reason = line.size() < trace.size() ? remote::short_error_line(line)
+  const std::string trace = kafka_client::short_trace(reason, kafka::SettleJobsRequest::kLongOutputBytesMax);
+  const std::string_view line = kafka_client::error_line_of_reason(trace);
+  verdict.reason = line.size() < trace.size() ? kafka_client::short_error_line(line)
                                               : short_text(line, kafka::SettleJobsRequest::kReasonBytesMax);
   verdict.output =
-      trace.size() > remote::kErrorLineBytesMax || trace != verdict.reason ? trace : std::string();
+      trace.size() > kafka_client::kErrorLineBytesMax || trace != verdict.reason ? trace : std::string();
 }
 
 bool has_entry_field(const VerdictName& named, std::string_view name) {
@@ -117,7 +117,7 @@ Outcome<> add_entry(std::vector<Verdict>& verdicts, const VerdictName& named, Ve
   const std::string_view time = has_time ? fields.text(named.time) : "";
   if (!error.empty()) return check_body(error);
   if (has_time) {
-    const auto ms = duration_in(named.time, time, remote::kLockMsMax);
+    const auto ms = duration_in(named.time, time, kafka_client::kLockMsMax);
     if (!ms) return unexpected(ms.error());
     like.ms = *ms;
   }
@@ -127,7 +127,7 @@ Outcome<> add_entry(std::vector<Verdict>& verdicts, const VerdictName& named, Ve
 Outcome<> add_named(std::vector<Verdict>& verdicts, const VerdictName& named, const Call& call) {
   Verdict usual{.kind = named.kind};
   if (named.kind == Verdict::Kind::kExtend) {
-    const auto lock_ms = duration_parameter(call, "lock", remote::kLockMsMax);
+    const auto lock_ms = duration_parameter(call, "lock", kafka_client::kLockMsMax);
     if (!lock_ms) return unexpected(lock_ms.error());
     usual.ms = *lock_ms;
   }
@@ -191,7 +191,7 @@ Task<std::vector<Verdict>> verdicts_of(Call& call, Verdict::Kind kind) {
     co_await refuse(Code::kBadRequest,
                     "Give ?receipt=, or a body {\"receipts\":[...]} with up to 1000 of them.");
   const std::string_view time = kind == Verdict::Kind::kExtend ? "lock" : "wait";
-  like.ms = co_await duration_parameter(call, time, remote::kLockMsMax);
+  like.ms = co_await duration_parameter(call, time, kafka_client::kLockMsMax);
   std::vector<Verdict> verdicts;
   verdicts.reserve(count);
   const VerdictName& named = *std::ranges::find(kVerdictNames, kind, &VerdictName::kind);
@@ -217,10 +217,10 @@ Outcome<std::vector<Verdict>> named_verdicts_of(const Call& call) {
   return verdicts;
 }
 
-VerdictReport::VerdictReport(const std::vector<Verdict>& verdicts, const remote::Rulings& rulings) {
+VerdictReport::VerdictReport(const std::vector<Verdict>& verdicts, const kafka_client::Rulings& rulings) {
   json::array failed, problems;
   for (std::size_t i = 0; i < verdicts.size(); ++i) {
-    const Outcome<> outcome = rulings[i] ? remote::check(*rulings[i]) : unexpected(rulings[i].error());
+    const Outcome<> outcome = rulings[i] ? kafka_client::check(*rulings[i]) : unexpected(rulings[i].error());
     if (outcome) continue;
     if (!worst || (outcome.error().passes() && !worst->passes())) worst = outcome.error();
     failed.emplace_back(verdicts[i].receipt.text());

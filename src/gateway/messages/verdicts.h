@@ -2,7 +2,7 @@
 #pragma once
 
 #include "gateway/calls/call.h"
-#include "remote/jobs/settle.h"
+#include "kafka_client/jobs/settle.h"
 
 #include <cstddef>
 #include <cstdint>
@@ -20,12 +20,12 @@ Outcome<std::optional<std::int32_t>> duration_parameter(const Call& call, std::s
                                                         std::int32_t ms_max);
 
 // Of a route for one kind. It reads the body. Both functions give each receipt once.
-Task<std::vector<remote::Verdict>> verdicts_of(Call& call, remote::Verdict::Kind kind);
+Task<std::vector<kafka_client::Verdict>> verdicts_of(Call& call, kafka_client::Verdict::Kind kind);
 // Of `next`: those in its query and in Call::fields.
-Outcome<std::vector<remote::Verdict>> named_verdicts_of(const Call& call);
+Outcome<std::vector<kafka_client::Verdict>> named_verdicts_of(const Call& call);
 
 struct VerdictReport {
-  VerdictReport(const std::vector<remote::Verdict>& verdicts, const remote::Rulings& rulings);
+  VerdictReport(const std::vector<kafka_client::Verdict>& verdicts, const kafka_client::Rulings& rulings);
   // `done`, `failed`, and `problems` if there are any, without braces around them.
   std::string fields;
   std::optional<Problem> worst;  // one that passes, if a repeat can help any receipt

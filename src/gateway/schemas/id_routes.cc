@@ -24,16 +24,16 @@ struct ServedSchemas {
       {};  // by path and query
 };
 
-Task<remote::SchemaSet> schema_in_path(Call& call, std::int8_t of) {
+Task<kafka_client::SchemaSet> schema_in_path(Call& call, std::int8_t of) {
   const std::string& name = call.arguments[0];
-  remote::SchemaQuery query{.of = of, .id = StoredSchema::kNoId};
+  kafka_client::SchemaQuery query{.of = of, .id = StoredSchema::kNoId};
   if (call.request.path.starts_with("/schemas/guids/"))
-    query.guid = remote::parse_schema_guid(name).value_or(Uuid());
+    query.guid = kafka_client::parse_schema_guid(name).value_or(Uuid());
   else if (std::from_chars(name.data(), name.data() + name.size(), query.id).ptr != name.data() + name.size())
     query.id = StoredSchema::kNoId;
   if (query.id < 0 && query.guid.is_zero())
-    co_await remote::refuse_schema(SchemaFault::kNoSchema, fmt::format("Schema '{}' not found.", name));
-  co_return co_await remote::find_schema(*call.client, query);
+    co_await kafka_client::refuse_schema(SchemaFault::kNoSchema, fmt::format("Schema '{}' not found.", name));
+  co_return co_await kafka_client::find_schema(*call.client, query);
 }
 
 Task<Answer> show_schema_by_id(Call& call, ServedSchemas& served) {
@@ -44,10 +44,10 @@ Task<Answer> show_schema_by_id(Call& call, ServedSchemas& served) {
   const auto key = std::tie(call.request.path, call.request.query, call.client->identity());
   if (const auto known = served.texts.find(key); known != served.texts.end())
     co_return Answer::of_text(known->second);
-  const remote::SchemaSet found = co_await schema_in_path(call, remote::SchemaQuery::kSchema);
+  const kafka_client::SchemaSet found = co_await schema_in_path(call, kafka_client::SchemaQuery::kSchema);
   const StoredSchema& stored = found.schemas.begin()->second;
   const std::string text = co_await served_text(call, stored);
-  json::object shown = remote::schema_json(stored, text);
+  json::object shown = kafka_client::schema_json(stored, text);
   if (registry_flag(call, "fetchMaxId")) shown["maxId"] = found.highest_id;
   std::string body = json_text(shown);
   if (served.metadata_changes == changes && served.bytes <= ServedSchemas::kBytesMax &&
@@ -58,18 +58,18 @@ Task<Answer> show_schema_by_id(Call& call, ServedSchemas& served) {
 }
 
 Task<Answer> show_text_by_id(Call& call) {
-  const remote::SchemaSet found = co_await schema_in_path(call, remote::SchemaQuery::kSchema);
+  const kafka_client::SchemaSet found = co_await schema_in_path(call, kafka_client::SchemaQuery::kSchema);
   std::string text = co_await served_text(call, found.schemas.begin()->second);
   co_return bare_schema(std::move(text));
 }
 
 Task<Answer> list_subjects_of_id(Call& call) {
-  const remote::SchemaSet found = co_await schema_in_path(call, remote::SchemaQuery::kUses);
+  const kafka_client::SchemaSet found = co_await schema_in_path(call, kafka_client::SchemaQuery::kUses);
   co_return registry_list(call, subjects_json(found.listed(registry_flag(call, "deleted"))));
 }
 
 Task<Answer> list_versions_of_id(Call& call) {
-  const remote::SchemaSet found = co_await schema_in_path(call, remote::SchemaQuery::kUses);
+  const kafka_client::SchemaSet found = co_await schema_in_path(call, kafka_client::SchemaQuery::kUses);
   json::array all;
   for (const SchemaVersion& one : found.listed(registry_flag(call, "deleted")))
     all.push_back(json::object{{"subject", one.subject}, {"version", one.version}});
@@ -79,8 +79,8 @@ Task<Answer> list_versions_of_id(Call& call) {
 // All texts together may be far larger than the memory, so a long answer leaves in pieces.
 Task<Answer> list_all_schemas(Call& call) {
   constexpr std::size_t kPieceBytes = 256u << 10;
-  remote::SchemaQuery query{.subject = subject_prefix(call), .with_schemas = false};
-  const remote::SchemaSet all = co_await remote::read_schemas(*call.client, query);
+  kafka_client::SchemaQuery query{.subject = subject_prefix(call), .with_schemas = false};
+  const kafka_client::SchemaSet all = co_await kafka_client::read_schemas(*call.client, query);
   const bool is_latest_only = registry_flag(call, "latestOnly");
   std::vector<SchemaVersion> listed;
   for (SchemaVersion& one : all.listed(registry_flag(call, "deleted"))) {
@@ -91,12 +91,12 @@ Task<Answer> list_all_schemas(Call& call) {
   std::string piece = "[";
   std::string_view comma;
   for (std::size_t next = range.first; next < range.second; ++next) {
-    query = {.of = remote::SchemaQuery::kSchema, .id = listed[next].id};
-    const remote::SchemaSet its = co_await remote::read_schemas(*call.client, query);
+    query = {.of = kafka_client::SchemaQuery::kSchema, .id = listed[next].id};
+    const kafka_client::SchemaSet its = co_await kafka_client::read_schemas(*call.client, query);
     if (its.schemas.empty()) continue;  // it was deleted meanwhile
-    const remote::FoundSchema found{listed[next], its.schemas.begin()->second};
+    const kafka_client::FoundSchema found{listed[next], its.schemas.begin()->second};
     const std::string text = co_await served_text(call, found.stored);
-    piece.append(std::exchange(comma, ",")).append(json_text(remote::schema_json(found, text)));
+    piece.append(std::exchange(comma, ",")).append(json_text(kafka_client::schema_json(found, text)));
     if (piece.size() < kPieceBytes) continue;
     if (call.request.is_head()) break;
     if (!call.is_streaming()) call.begin_stream("application/json");

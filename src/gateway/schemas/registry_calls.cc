@@ -73,8 +73,8 @@ std::string subject_prefix(const Call& call) {
   return prefix.substr(prefix.starts_with(":*:") || prefix.starts_with(":.:") ? 3 : 0);
 }
 
-remote::SchemaResolver resolver_for(Call& call) {
-  return remote::SchemaResolver(*call.client, call.services.options.run_aside);
+kafka_client::SchemaResolver resolver_for(Call& call) {
+  return kafka_client::SchemaResolver(*call.client, call.services.options.run_aside);
 }
 
 // As at Confluent, a format of one type means nothing for the others. Clients ask before they know the type.
@@ -83,14 +83,14 @@ Task<std::string> served_text(Call& call, const StoredSchema& stored) {
   if (format == "resolved" && stored.type == "AVRO" && !stored.references.empty())
     co_await refuse(Code::kBadRequest,
                     "Kontiki does not write references out. Ask without format=resolved, and follow them.");
-  std::string text = co_await remote::schema_text(stored);
+  std::string text = co_await kafka_client::schema_text(stored);
   if (stored.type != "PROTOBUF") co_return text;
   if (format != "serialized") co_return schema::portable_proto_text(text);
-  const remote::SchemaResolver::Use print = [&text](const schema::Parsed& parsed) -> Outcome<> {
+  const kafka_client::SchemaResolver::Use print = [&text](const schema::Parsed& parsed) -> Outcome<> {
     text = parsed->serialized();
     return {};
   };
-  remote::SchemaResolver resolver = resolver_for(call);
+  kafka_client::SchemaResolver resolver = resolver_for(call);
   co_await resolver.parse(stored, print);
   co_return text;
 }

@@ -3,7 +3,7 @@
 
 #include "gateway/calls/names.h"
 #include "gateway/calls/routes.h"
-#include "remote/schemas/schema_json.h"
+#include "kafka_client/schemas/schema_json.h"
 
 #include <cstdint>
 #include <functional>
@@ -27,7 +27,7 @@ Answer registry_list(const Call& call, const json::array& all);
 json::array subjects_json(std::span<const SchemaVersion> versions);
 std::string subject_prefix(const Call& call);
 
-remote::SchemaResolver resolver_for(Call& call);
+kafka_client::SchemaResolver resolver_for(Call& call);
 Task<std::string> served_text(Call& call, const StoredSchema& stored);  // in the `format` that is asked for
 Answer bare_schema(std::string text);
 

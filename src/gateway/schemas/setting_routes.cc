@@ -16,24 +16,24 @@ std::string subject_of_settings(const Call& call) {
 
 json::object registry_settings_json(const Call& call, const SchemaSettings& settings) {
   if (!is_about_mode(call))
-    return remote::schema_config_json(settings,
-                                      call.request.method == "PUT" ? "compatibility" : "compatibilityLevel");
+    return kafka_client::schema_config_json(
+        settings, call.request.method == "PUT" ? "compatibility" : "compatibilityLevel");
   json::object shown;
   if (!settings.mode.empty()) shown["mode"] = settings.mode;
   return shown;
 }
 
 Task<Answer> show_registry_settings(Call& call) {
-  const remote::SchemaQuery query{
-      .of = remote::SchemaQuery::kSubject, .subject = subject_of_settings(call), .with_schemas = false};
-  const remote::SchemaSet read = co_await remote::read_schemas(*call.client, query);
+  const kafka_client::SchemaQuery query{
+      .of = kafka_client::SchemaQuery::kSubject, .subject = subject_of_settings(call), .with_schemas = false};
+  const kafka_client::SchemaSet read = co_await kafka_client::read_schemas(*call.client, query);
   if (query.subject.empty() || registry_flag(call, "defaultToGlobal"))
     co_return Answer(registry_settings_json(call, read.settings_for(query.subject)));
   const json::object own = registry_settings_json(call, read.own_settings(query.subject));
   const SchemaFault fault = is_about_mode(call) ? SchemaFault::kNoMode : SchemaFault::kNoLevel;
   if (own.empty())
-    co_await remote::refuse_schema(fault,
-                                   fmt::format("Subject '{}' follows the global setting.", query.subject));
+    co_await kafka_client::refuse_schema(
+        fault, fmt::format("Subject '{}' follows the global setting.", query.subject));
   co_return Answer(own);
 }
 
@@ -46,8 +46,8 @@ Outcome<SchemaSettings> registry_settings_in(Call& call, const json::value& body
   const JsonFields fields = fields_named(call, body, is_mode ? kOfMode : kOfConfig, error);
   // Some clients send the name that GET has.
   const std::string_view level_name = fields.has("compatibility") ? "compatibility" : "compatibilityLevel";
-  SchemaSettings given = is_mode ? SchemaSettings{.mode = remote::schema_word_in(fields, "mode")}
-                                 : remote::schema_config_in(fields, level_name);
+  SchemaSettings given = is_mode ? SchemaSettings{.mode = kafka_client::schema_word_in(fields, "mode")}
+                                 : kafka_client::schema_config_in(fields, level_name);
   if (error.empty() && given == SchemaSettings())
     error = fmt::format("it needs the field \"{}\"", is_mode ? "mode" : "compatibility");
   if (auto checked =
@@ -67,7 +67,7 @@ Task<Answer> put_registry_settings(Call& call) {
   };
   const std::string subject = subject_of_settings(call);
   call.change = json_text(registry_settings_json(call, given));
-  co_await remote::edit_schema_settings(*call.client, subject, edit, registry_flag(call, "force"));
+  co_await kafka_client::edit_schema_settings(*call.client, subject, edit, registry_flag(call, "force"));
   co_return Answer::of_text(call.change);
 }
 
@@ -79,12 +79,12 @@ Task<Answer> delete_registry_settings(Call& call) {
       settings = {.mode = settings.mode};
   };
   const std::string subject = subject_of_settings(call);
-  SchemaSettings before = co_await remote::edit_schema_settings(*call.client, subject, edit);
+  SchemaSettings before = co_await kafka_client::edit_schema_settings(*call.client, subject, edit);
   if (subject.empty()) before = before.over(SchemaSettings());
   const json::object shown = registry_settings_json(call, before);
   if (shown.empty())
-    co_await remote::refuse_schema(SchemaFault::kNoSubject,
-                                   fmt::format("Subject '{}' has no such setting of its own.", subject));
+    co_await kafka_client::refuse_schema(
+        SchemaFault::kNoSubject, fmt::format("Subject '{}' has no such setting of its own.", subject));
   co_return Answer(shown);
 }
 

@@ -18,12 +18,12 @@ Outcome<std::int32_t> version_in_path(const Call& call) {
   if (std::from_chars(text.data(), text.data() + text.size(), number).ptr == text.data() + text.size() &&
       number > 0)
     return number;
-  return remote::refuse_schema(
+  return kafka_client::refuse_schema(
       SchemaFault::kBadVersion,
       fmt::format("The version must be \"latest\" or a number from 1 to {}, not '{}'.", INT32_MAX, text));
 }
 
-Task<remote::SchemaOffer> offer_in_body(Call& call) {
+Task<kafka_client::SchemaOffer> offer_in_body(Call& call) {
   constexpr std::size_t kSchemaBodyBytesMax = 4 * kSchemaBytesMax;  // JSON escapes the text
   static constexpr Names kNames{
       .obeyed = "schema schemaType references id version",
@@ -33,13 +33,14 @@ Task<remote::SchemaOffer> offer_in_body(Call& call) {
   const auto reading = call.body(kSchemaBodyBytesMax);
   auto read = co_await attempt(reading);
   if (!read && read.error().code == Code::kTooLarge)
-    co_await remote::refuse_schema(SchemaFault::kTooLarge,
-                                   "A schema may have 1 MiB. " + read.error().message);
+    co_await kafka_client::refuse_schema(SchemaFault::kTooLarge,
+                                         "A schema may have 1 MiB. " + read.error().message);
   const std::string text = co_await std::move(read);
   const auto body = records::parse_json(text);
   if (!body) co_await check_body(body.error());
   std::string error;
-  remote::SchemaOffer offer = remote::schema_offer_in(fields_named(call, *body, kNames, error), error);
+  kafka_client::SchemaOffer offer =
+      kafka_client::schema_offer_in(fields_named(call, *body, kNames, error), error);
   co_await check_body(error, static_cast<Code>(SchemaFault::kBadSchema));
   if (offer.id == 0) offer.id = StoredSchema::kNoId;  // Go's clients write it for none
   offer.subject = call.arguments[0];
@@ -47,62 +48,62 @@ Task<remote::SchemaOffer> offer_in_body(Call& call) {
   co_return offer;
 }
 
-Task<Answer> version_answer(Call& call, const remote::FoundSchema& found) {
+Task<Answer> version_answer(Call& call, const kafka_client::FoundSchema& found) {
   const std::string text = co_await served_text(call, found.stored);
-  co_return Answer(remote::schema_json(found, text));
+  co_return Answer(kafka_client::schema_json(found, text));
 }
 
 Task<Answer> register_version(Call& call) {
-  const remote::SchemaOffer offer = co_await offer_in_body(call);
-  remote::SchemaResolver resolver = resolver_for(call);
-  const remote::FoundSchema found = co_await remote::register_schema(resolver, offer);
+  const kafka_client::SchemaOffer offer = co_await offer_in_body(call);
+  kafka_client::SchemaResolver resolver = resolver_for(call);
+  const kafka_client::FoundSchema found = co_await kafka_client::register_schema(resolver, offer);
   call.is_dry_run = !found.is_new;  // each producer asks at its start
   call.change = fmt::format("version {} with id {}", found.version.version, found.version.id);
   co_return co_await version_answer(call, found);
 }
 
 Task<Answer> look_up_version(Call& call) {
-  const remote::SchemaOffer offer = co_await offer_in_body(call);
-  remote::SchemaResolver resolver = resolver_for(call);
-  const remote::FoundSchema found =
-      co_await remote::look_up_schema(resolver, offer, registry_flag(call, "deleted"));
+  const kafka_client::SchemaOffer offer = co_await offer_in_body(call);
+  kafka_client::SchemaResolver resolver = resolver_for(call);
+  const kafka_client::FoundSchema found =
+      co_await kafka_client::look_up_schema(resolver, offer, registry_flag(call, "deleted"));
   co_return co_await version_answer(call, found);
 }
 
 Task<Answer> check_compatibility(Call& call) {
   const std::int32_t version = co_await version_in_path(call);
-  const remote::SchemaOffer offer = co_await offer_in_body(call);
-  remote::SchemaResolver resolver = resolver_for(call);
-  const auto reasons = co_await remote::check_schema(resolver, offer, version);
+  const kafka_client::SchemaOffer offer = co_await offer_in_body(call);
+  kafka_client::SchemaResolver resolver = resolver_for(call);
+  const auto reasons = co_await kafka_client::check_schema(resolver, offer, version);
   json::object shown;
   shown["is_compatible"] = reasons.empty();
   if (registry_flag(call, "verbose")) shown["messages"] = json::array(reasons.begin(), reasons.end());
   co_return Answer(shown);
 }
 
-Task<remote::FoundSchema> version_of_call(Call& call, bool with_deleted) {
+Task<kafka_client::FoundSchema> version_of_call(Call& call, bool with_deleted) {
   const std::int32_t version = co_await version_in_path(call);
-  co_return co_await remote::find_version(*call.client, call.arguments[0], version, with_deleted);
+  co_return co_await kafka_client::find_version(*call.client, call.arguments[0], version, with_deleted);
 }
 
 Task<Answer> show_subject_version(Call& call) {
-  const remote::FoundSchema found = co_await version_of_call(call, registry_flag(call, "deleted"));
+  const kafka_client::FoundSchema found = co_await version_of_call(call, registry_flag(call, "deleted"));
   co_return co_await version_answer(call, found);
 }
 
 Task<Answer> show_text_of_version(Call& call) {
-  const remote::FoundSchema found = co_await version_of_call(call, registry_flag(call, "deleted"));
+  const kafka_client::FoundSchema found = co_await version_of_call(call, registry_flag(call, "deleted"));
   std::string text = co_await served_text(call, found.stored);
   co_return bare_schema(std::move(text));
 }
 
 Task<Answer> list_referrers(Call& call) {
-  const remote::FoundSchema found = co_await version_of_call(call, true);
-  const remote::SchemaQuery query{.of = remote::SchemaQuery::kReferrers,
-                                  .subject = call.arguments[0],
-                                  .version = found.version.version,
-                                  .with_schemas = false};
-  const remote::SchemaSet referrers = co_await remote::read_schemas(*call.client, query);
+  const kafka_client::FoundSchema found = co_await version_of_call(call, true);
+  const kafka_client::SchemaQuery query{.of = kafka_client::SchemaQuery::kReferrers,
+                                        .subject = call.arguments[0],
+                                        .version = found.version.version,
+                                        .with_schemas = false};
+  const kafka_client::SchemaSet referrers = co_await kafka_client::read_schemas(*call.client, query);
   std::set<std::int32_t> ids;
   for (const SchemaVersion& one : referrers.listed(registry_flag(call, "deleted"))) ids.insert(one.id);
   co_return registry_list(call, json::array(ids.begin(), ids.end()));
@@ -114,8 +115,8 @@ bool wants_deleted_only(const Call& call) {
 }
 
 Task<Answer> list_all_subjects(Call& call) {
-  const remote::SchemaQuery query{.subject = subject_prefix(call), .with_schemas = false};
-  const remote::SchemaSet all = co_await remote::read_schemas(*call.client, query);
+  const kafka_client::SchemaQuery query{.subject = subject_prefix(call), .with_schemas = false};
+  const kafka_client::SchemaSet all = co_await kafka_client::read_schemas(*call.client, query);
   const bool is_deleted_only = wants_deleted_only(call);
   std::set<std::string> left_out;
   if (is_deleted_only)
@@ -131,8 +132,8 @@ Task<Answer> list_all_subjects(Call& call) {
 Task<Answer> list_subject_versions(Call& call) {
   const bool is_deleted_only = wants_deleted_only(call);
   const bool with_deleted = is_deleted_only || registry_flag(call, "deleted");
-  const remote::SchemaSet subject =
-      co_await remote::find_subject(*call.client, call.arguments[0], with_deleted);
+  const kafka_client::SchemaSet subject =
+      co_await kafka_client::find_subject(*call.client, call.arguments[0], with_deleted);
   json::array numbers;
   for (const SchemaVersion& one : subject.listed(with_deleted))
     if (one.is_deleted || !is_deleted_only) numbers.emplace_back(one.version);
@@ -141,8 +142,8 @@ Task<Answer> list_subject_versions(Call& call) {
 
 Task<Answer> delete_subject_versions(Call& call) {
   const std::int32_t version = co_await version_in_path(call);
-  const auto numbers = co_await remote::delete_versions(*call.client, call.arguments[0], version,
-                                                        registry_flag(call, "permanent"));
+  const auto numbers = co_await kafka_client::delete_versions(*call.client, call.arguments[0], version,
+                                                              registry_flag(call, "permanent"));
   if (version != SchemaVersion::kAll) co_return Answer(json::value(numbers.front()));
   co_return Answer(json::array(numbers.begin(), numbers.end()));
 }

@@ -19,7 +19,7 @@ Answer refusal(const Call& call, const Problem& problem);
 
 class Front {
  public:
-  Front(Services& services, Access& access, remote::Takers& takers)
+  Front(Services& services, Access& access, kafka_client::Takers& takers)
       : services_(services), access_(access), takers_(takers), unenforced_(services) {}
 
   void begin() { unenforced_.begin(); }  // once the broker is open
@@ -35,7 +35,7 @@ class Front {
 
   Services& services_;
   Access& access_;
-  remote::Takers& takers_;
+  kafka_client::Takers& takers_;
   MoveTasks move_tasks_;
   Unenforced unenforced_;
 };

@@ -1,8 +1,8 @@
 // The calls that send, receive and settle messages.
 #include "gateway/sqs/actions.h"
 #include "gateway/sqs/message.h"
+#include "kafka_client/jobs/jobs.h"
 #include "metadata/sqs_configs.h"
-#include "remote/jobs/jobs.h"
 
 #include <fmt/format.h>
 
@@ -103,7 +103,7 @@ Task<Results> send_entries(Request& request, const Entries& entries) {
   Results results = co_await fill_outbox(outbox, entries, queue, request);
   const auto all_written = co_await outbox.send(request.client());
   // Amazon's clients repeat a refused call, but no failed entry of a batch.
-  if (const Problem* denial = remote::quota_refusal_in(all_written)) co_await unexpected(*denial);
+  if (const Problem* denial = kafka_client::quota_refusal_in(all_written)) co_await unexpected(*denial);
   auto next = all_written.begin();
   for (Outcome<json::object>& result : results) {
     if (!result) continue;
@@ -118,33 +118,33 @@ Task<Results> send_entries(Request& request, const Entries& entries) {
 
 // ---- settling -------------------------------------------------------------------------------------------
 
-Outcome<remote::Verdict> verdict_in(const json::object& entry) {
+Outcome<kafka_client::Verdict> verdict_in(const json::object& entry) {
   const std::string_view handle = text_in(entry, "ReceiptHandle").value_or("");
-  const auto receipt = remote::Receipt::parse(handle);
+  const auto receipt = kafka_client::Receipt::parse(handle);
   if (!receipt)
     return fault(Fault::kReceiptHandleIsInvalid,
                  fmt::format("{} is not the ReceiptHandle of a received message.", quoted_text(handle)));
   const auto seconds = number_in(entry, "VisibilityTimeout", 0, kVisibilitySecondsMax);
   if (!seconds) return unexpected(seconds.error());
-  remote::Verdict verdict{.receipt = *receipt};
+  kafka_client::Verdict verdict{.receipt = *receipt};
   // Also for 0: a release would spend the receipt, and SQS lets a delete follow.
-  if (*seconds) verdict.kind = remote::Verdict::Kind::kExtend;
+  if (*seconds) verdict.kind = kafka_client::Verdict::Kind::kExtend;
   verdict.ms = seconds->transform([](std::int32_t count) { return 1000 * count; });
   return verdict;
 }
 
-Outcome<json::object> result_of(const Outcome<remote::Ruling>& ruling, const remote::Verdict& verdict,
-                                const Queue& queue) {
+Outcome<json::object> result_of(const Outcome<kafka_client::Ruling>& ruling,
+                                const kafka_client::Verdict& verdict, const Queue& queue) {
   if (!ruling) {
     const bool is_foreign = fault_of(ruling.error()) == Fault::kInvalidParameterValue;
     return is_foreign ? fault(Fault::kReceiptHandleIsInvalid, ruling.error().message)
                       : unexpected(ruling.error());
   }
-  const bool deletes = verdict.kind == remote::Verdict::Kind::kAccept;
-  if (*ruling == remote::Ruling::kOvertaken && (!deletes || queue.is_fifo()))
+  const bool deletes = verdict.kind == kafka_client::Verdict::Kind::kAccept;
+  if (*ruling == kafka_client::Ruling::kOvertaken && (!deletes || queue.is_fifo()))
     return fault(deletes ? Fault::kInvalidParameterValue : Fault::kMessageNotInflight,
                  "The receipt handle has expired: another receive has got the message since.");
-  if (*ruling == remote::Ruling::kClosed && !deletes)
+  if (*ruling == kafka_client::Ruling::kClosed && !deletes)
     return invalid("Message does not exist or is not available for visibility timeout change.");
   return json::object();
 }
@@ -152,9 +152,9 @@ Outcome<json::object> result_of(const Outcome<remote::Ruling>& ruling, const rem
 Task<Results> settle_entries(Request& request, const Entries& entries) {
   const Queue queue = co_await queue_of(request);
   Results results;
-  std::vector<remote::Verdict> verdicts;
+  std::vector<kafka_client::Verdict> verdicts;
   for (const json::object* entry : entries) {
-    const Outcome<remote::Verdict> verdict = verdict_in(*entry);
+    const Outcome<kafka_client::Verdict> verdict = verdict_in(*entry);
     if (verdict) {
       verdicts.push_back(*verdict);
       results.emplace_back(json::object());
@@ -162,9 +162,9 @@ Task<Results> settle_entries(Request& request, const Entries& entries) {
       results.emplace_back(unexpected(verdict.error()));
     }
   }
-  const remote::QueueName name{queue.name, queue.name};
-  const Task<remote::Rulings> settling = request.takers.settle(request.call.client, name, verdicts);
-  const remote::Rulings rulings = co_await settling;
+  const kafka_client::QueueName name{queue.name, queue.name};
+  const Task<kafka_client::Rulings> settling = request.takers.settle(request.call.client, name, verdicts);
+  const kafka_client::Rulings rulings = co_await settling;
   std::size_t next = 0;
   for (Outcome<json::object>& result : results) {
     if (!result) continue;
@@ -176,13 +176,13 @@ Task<Results> settle_entries(Request& request, const Entries& entries) {
 
 // ---- receiving ------------------------------------------------------------------------------------------
 
-Outcome<remote::Wanted> wanted_by(const json::object& arguments, const Queue& queue) {
+Outcome<kafka_client::Wanted> wanted_by(const json::object& arguments, const Queue& queue) {
   const auto count = number_in(arguments, "MaxNumberOfMessages", 1, kBatchEntriesMax);
   const auto wait_s = number_in(arguments, "WaitTimeSeconds", 0, 20);
   const auto lock_s = number_in(arguments, "VisibilityTimeout", 0, kVisibilitySecondsMax);
   for (const auto* number : {&count, &wait_s, &lock_s})
     if (!*number) return unexpected(number->error());
-  remote::Wanted wanted;
+  kafka_client::Wanted wanted;
   wanted.queues.push_back({{queue.name, queue.name}});
   wanted.jobs_max = count->value_or(1);
   wanted.wait_ms = 1000 * (*wait_s ? **wait_s : queue.number(metadata::kSqsWait));
@@ -220,17 +220,18 @@ Task<json::object> settle_batch(Request& request) {
 
 Task<json::object> receive_messages(Request& request) {
   const Queue queue = co_await queue_of(request);
-  const remote::Wanted wanted = co_await wanted_by(request.arguments, queue);
+  const kafka_client::Wanted wanted = co_await wanted_by(request.arguments, queue);
   co_await request.call.hold_for_answer(wanted.bytes_max);
   request.call.count_answer(0);  // most of a receive is waiting
-  const Task<remote::Taken> taking = request.takers.take_packed(request.call.client, wanted);
-  remote::Taken packed = co_await taking;
-  remote::UnsentJobs unsent = request.takers.pass_on(request.call.client, packed);
-  const Task<remote::Jobs> unpacking = remote::unpack_jobs(*request.call.client, std::move(packed));
-  const remote::Jobs taken = co_await unpacking;
+  const Task<kafka_client::Taken> taking = request.takers.take_packed(request.call.client, wanted);
+  kafka_client::Taken packed = co_await taking;
+  kafka_client::UnsentJobs unsent = request.takers.pass_on(request.call.client, packed);
+  const Task<kafka_client::Jobs> unpacking =
+      kafka_client::unpack_jobs(*request.call.client, std::move(packed));
+  const kafka_client::Jobs taken = co_await unpacking;
   const Reception reception{queue, request.arguments, request.region, request.now_ms()};
   json::array messages;
-  for (const remote::Job& job : taken.jobs) {
+  for (const kafka_client::Job& job : taken.jobs) {
     json::object message = message_json(job.record, job.receipt.deliveries, reception);
     message["ReceiptHandle"] = job.receipt.text();
     messages.emplace_back(std::move(message));

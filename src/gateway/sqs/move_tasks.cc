@@ -6,8 +6,8 @@
 #include "broker/api/hidden_topics.h"
 #include "gateway/sqs/actions.h"
 #include "gateway/sqs/message.h"
+#include "kafka_client/jobs/letters.h"
 #include "metadata/sqs_configs.h"
-#include "remote/jobs/letters.h"
 
 #include <fmt/format.h>
 
@@ -75,7 +75,7 @@ MoveReport newest_report(const Queue& queue, std::int64_t now_ms) {
 Task<> store_setting(Client& client, const std::string& queue, std::string_view name,
                      const std::string& value) {
   const SettingChanges changes{{std::string(name), value}};
-  auto step = [&] { return remote::change_settings(client, SettingsOf::kTopic, queue, changes); };
+  auto step = [&] { return kafka_client::change_settings(client, SettingsOf::kTopic, queue, changes); };
   co_await client.insist(step);
 }
 
@@ -83,8 +83,8 @@ struct Move {
   ClientRef client = {};
   LoginRef login = {};
   std::string source = {};
-  std::unique_ptr<remote::Letters> letters = {};
-  remote::LetterMove how = {};
+  std::unique_ptr<kafka_client::Letters> letters = {};
+  kafka_client::LetterMove how = {};
   MoveReport report = {};
   std::int64_t moved_before = 0;  // by earlier `letters`
   std::int64_t skipped = 0;
@@ -125,24 +125,25 @@ Task<> store_first_report(Move& move) {
 
 // False once no letter is left. A message without an origin that exists stays, and holds up no other.
 Task<bool> move_some(Move& move, std::int64_t count) {
-  const std::vector<remote::LetterRange> ahead =
+  const std::vector<kafka_client::LetterRange> ahead =
       move.letters->rest();  // a step that fails still passes its letters
   const Task<> moving = move.letters->move(move.how, count);
   const Outcome<> moved = co_await attempt(moving);
   if (moved) co_return !move.letters->is_over();
-  const remote::Letters::Refusal refused = move.letters->refusal().value_or(remote::Letters::Refusal());
+  const kafka_client::Letters::Refusal refused =
+      move.letters->refusal().value_or(kafka_client::Letters::Refusal());
   const bool lacks_origin = refused.error == kafka::ErrorCode::kInvalidTopicException ||
                             refused.error == kafka::ErrorCode::kUnknownTopicOrPartition;
   if (!lacks_origin || !move.how.target.empty()) co_await unexpected(moved.error());
   ++move.skipped;
-  remote::LetterChoice rest{.takes_jobs = true};
-  for (remote::LetterRange range : ahead) {
+  kafka_client::LetterChoice rest{.takes_jobs = true};
+  for (kafka_client::LetterRange range : ahead) {
     if (range.partition == refused.partition) range.first = std::max(range.first, refused.offset + 1);
     if (range.first <= range.last) rest.ranges.push_back(range);
   }
   if (rest.ranges.empty()) co_return false;
   move.moved_before += move.letters->moved();
-  move.letters = std::make_unique<remote::Letters>(*move.client, move.source, std::move(rest));
+  move.letters = std::make_unique<kafka_client::Letters>(*move.client, move.source, std::move(rest));
   co_await move.letters->open();
   co_return !move.letters->is_over();
 }
@@ -150,7 +151,7 @@ Task<bool> move_some(Move& move, std::int64_t count) {
 // Ends early if the task is cancelled, or if another task has taken its place.
 Task<> move_all(Move& move) {
   const Loop& loop = move.client->loop();
-  const std::int64_t count = move.report.rate > 0 ? move.report.rate : remote::Letters::kStepMax;
+  const std::int64_t count = move.report.rate > 0 ? move.report.rate : kafka_client::Letters::kStepMax;
   while (!move.letters->is_over()) {
     if (move.login != nullptr && move.login->is_ended) co_await unexpected(login_ended());
     const std::int64_t since_us = loop.now_us();
@@ -241,8 +242,8 @@ Task<json::object> start_move_task(Request& request) {
       co_await invalid("The destination must be another queue, and FIFO only if the source is.");
     move->report.destination = move->how.target = destination.name;
   }
-  move->letters = std::make_unique<remote::Letters>(request.client(), source.name,
-                                                    remote::LetterChoice{.takes_jobs = true});
+  move->letters = std::make_unique<kafka_client::Letters>(request.client(), source.name,
+                                                          kafka_client::LetterChoice{.takes_jobs = true});
   co_await move->letters->open();
   co_await move->letters->prepare(move->how);
   move->report.handle = fmt::format("{}/{}", source.name, new_uuid(request.now_ms()));

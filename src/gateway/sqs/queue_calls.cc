@@ -4,9 +4,9 @@
 #include "gateway/sqs/attributes.h"
 #include "gateway/sqs/policies.h"
 #include "gateway/sqs/unenforced.h"
+#include "kafka_client/jobs/queues.h"
 #include "metadata/names.h"
 #include "metadata/sqs_configs.h"
-#include "remote/jobs/queues.h"
 
 #include <fmt/format.h>
 
@@ -112,7 +112,7 @@ json::object object_with(std::string_view name, json::value value) {
 }  // namespace
 
 Task<json::object> create_queue(Request& request) {
-  remote::NewQueue wanted;
+  kafka_client::NewQueue wanted;
   wanted.name = request.text("QueueName");
   const bool is_fifo = wanted.name.ends_with(kFifoEnding);
   const Terms terms = co_await terms_of(request);
@@ -131,8 +131,8 @@ Task<json::object> create_queue(Request& request) {
   Outcome<Queue> existing = co_await attempt(finding);
   if (!existing) {
     co_await check_dead_letter_queue(request.client(), given, is_fifo);
-    const Task<remote::Queue> creating = remote::create_queue(request.client(), wanted);
-    const Outcome<remote::Queue> created = co_await attempt(creating);
+    const Task<kafka_client::Queue> creating = kafka_client::create_queue(request.client(), wanted);
+    const Outcome<kafka_client::Queue> created = co_await attempt(creating);
     if (terms.accepts_unenforced) request.unenforced.look_soon();
     if (created) co_return object_with("QueueUrl", json::string(request.url_of(wanted.name)));
     if (created.error().code != Code::kTopicExists) co_await unexpected(created.error());
@@ -149,14 +149,14 @@ Task<json::object> create_queue(Request& request) {
 Task<json::object> delete_queue(Request& request) {
   const Queue queue = co_await queue_of(request);
   request.call.change += " " + queue.name;
-  co_await remote::delete_queue(request.client(), queue.name, true);
+  co_await kafka_client::delete_queue(request.client(), queue.name, true);
   co_return json::object();
 }
 
 Task<json::object> purge_queue(Request& request) {
   const Queue queue = co_await queue_of(request);
   request.call.change += " " + queue.name;
-  co_await remote::purge_queue(request.client(), queue.name);
+  co_await kafka_client::purge_queue(request.client(), queue.name);
   co_return json::object();
 }
 
@@ -199,7 +199,7 @@ Task<json::object> get_attributes(Request& request) {
   const Queue seen = co_await as_shown(request.client(), queue);
   json::object all = attributes_of(seen, request.region);
   if (wants_counts) {
-    const remote::JobCounts counts = co_await count_messages(request.client(), queue);
+    const kafka_client::JobCounts counts = co_await count_messages(request.client(), queue);
     all["ApproximateNumberOfMessages"] = std::to_string(counts.ready + counts.behind_key);
     all["ApproximateNumberOfMessagesNotVisible"] =
         std::to_string(counts.locked + counts.waiting - counts.delayed - counts.behind_key + counts.leaving);
@@ -223,9 +223,9 @@ Task<json::object> set_attributes(Request& request) {
     settings.erase(std::string(metadata::kQueueOrdered));  // FifoQueue ends no order
   settings[std::string(metadata::kSqsModified)] = std::to_string(request.now_ms() / 1000);
   request.call.change += " " + queue.name;
-  remote::QueueChange change;
+  kafka_client::QueueChange change;
   change.settings = std::move(settings);
-  co_await remote::alter_queue(request.client(), queue.name, change);
+  co_await kafka_client::alter_queue(request.client(), queue.name, change);
   if (terms.accepts_unenforced) request.unenforced.look_soon();
   co_return json::object();
 }

@@ -118,10 +118,10 @@ Task<std::vector<std::string>> queue_names(Client& client, std::string dead_lett
   co_return names;
 }
 
-Task<remote::JobCounts> count_messages(Client& client, const Queue& queue) {
-  const remote::Queue counted{queue.name, static_cast<std::int32_t>(queue.topic->partitions.size()),
-                              queue.rules};
-  co_return co_await remote::count_jobs(client, counted);
+Task<kafka_client::JobCounts> count_messages(Client& client, const Queue& queue) {
+  const kafka_client::Queue counted{queue.name, static_cast<std::int32_t>(queue.topic->partitions.size()),
+                                    queue.rules};
+  co_return co_await kafka_client::count_jobs(client, counted);
 }
 
 Task<Terms> terms_of(const Request& request) {
@@ -143,10 +143,11 @@ Task<> edit_setting(Client& client, const std::string& queue_name, const std::st
     const std::string after = co_await edit(queue);
     if (level < metadata::kLevelOfExpectedConfigs) {
       const SettingChanges changes{{setting, after}};
-      co_await remote::change_settings(client, SettingsOf::kTopic, queue_name, changes);
+      co_await kafka_client::change_settings(client, SettingsOf::kTopic, queue_name, changes);
       co_return;
     }
-    const bool is_replaced = co_await remote::replace_setting(client, queue_name, setting, before, after);
+    const bool is_replaced =
+        co_await kafka_client::replace_setting(client, queue_name, setting, before, after);
     if (is_replaced) co_return;
     co_await client.loop().pause(kMillisecondUs);
   }

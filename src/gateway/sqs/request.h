@@ -3,8 +3,8 @@
 
 #include "gateway/calls/call.h"
 #include "gateway/sqs/queue.h"
-#include "remote/jobs/jobs.h"
-#include "remote/jobs/queues.h"
+#include "kafka_client/jobs/jobs.h"
+#include "kafka_client/jobs/queues.h"
 
 #include <functional>
 #include <string>
@@ -19,7 +19,7 @@ class Unenforced;
 
 struct Request {
   Call& call;
-  remote::Takers& takers;
+  kafka_client::Takers& takers;
   MoveTasks& move_tasks;
   Unenforced& unenforced;
   const Action* action = nullptr;
@@ -43,7 +43,7 @@ Task<Queue> queue_of(const Request& request);  // by its QueueUrl
 Task<Queue> as_shown(Client& client, const Queue& queue);
 // In their order. With `dead_letter_topic`, only the queues whose letters go there.
 Task<std::vector<std::string>> queue_names(Client& client, std::string dead_letter_topic);
-Task<remote::JobCounts> count_messages(Client& client, const Queue& queue);
+Task<kafka_client::JobCounts> count_messages(Client& client, const Queue& queue);
 Task<Terms> terms_of(const Request& request);
 
 // Gives a setting the value that `edit` derives from the queue. If another call changes the setting in between, at any

@@ -75,7 +75,7 @@ TEST(NewOffset, StaysWithinTheLog) {
 }
 
 TEST(GroupPositions, JoinWhatIsCommittedWithWhoReadsIt) {
-  remote::Group group;
+  kafka_client::Group group;
   group.members.resize(2);
   group.members[0].id = "a";
   group.members[0].partitions = {{"orders", 0}, {"orders", 2}};
@@ -103,7 +103,7 @@ TEST(GroupPositions, JoinWhatIsCommittedWithWhoReadsIt) {
   EXPECT_EQ(positions[2].lag(), 0);
   EXPECT_EQ(positions[3].lag(), 0);
   EXPECT_EQ(total_lag(positions), 18);
-  EXPECT_EQ(remote::total_lag({}), std::nullopt) << "no partition is known";
+  EXPECT_EQ(kafka_client::total_lag({}), std::nullopt) << "no partition is known";
   positions[1].end = -1;
   EXPECT_EQ(total_lag(positions), std::nullopt) << "nobody may take it for 0";
   EXPECT_EQ(text_of({{"orders", {0, 2}}}), "orders:0,2");

@@ -1,7 +1,7 @@
 // One row of a queue's rule yields the values of its flag, its line in `queue describe`, and its field in JSON.
 #include "client/commands/queue_rule_text.h"
 
-#include "remote/jobs/queue_json.h"
+#include "kafka_client/jobs/queue_json.h"
 
 #include <boost/json/parse.hpp>
 #include <fmt/format.h>
@@ -13,7 +13,7 @@
 namespace kontiki::client {
 namespace {
 
-std::string settings_text(const remote::SettingChanges& settings) {
+std::string settings_text(const kafka_client::SettingChanges& settings) {
   std::string text;
   for (const auto& [name, value] : settings) text += fmt::format("{}={};", name, value.value_or("?"));
   return text;
@@ -27,7 +27,7 @@ std::string by_flag(const metadata::QueueRule& rule, const std::string& text) {
 std::string by_json(std::string_view text) {
   const auto body = boost::json::parse(text);
   std::string error;
-  const auto chosen = remote::queue_rules_in(body.get_object(), records::JsonFields(body, error));
+  const auto chosen = kafka_client::queue_rules_in(body.get_object(), records::JsonFields(body, error));
   return error.empty() ? settings_text(chosen) : error;
 }
 
@@ -91,7 +91,7 @@ TEST(QueueRuleText, DescribeLeavesOutRulesThatAreOff) {
 
 TEST(QueueRuleText, JsonHasNullForNoLimitAndNoTopic) {
   EXPECT_EQ(
-      boost::json::value(remote::queue_json(remote::Queue{"q", 2, {.tries = -1}})),
+      boost::json::value(kafka_client::queue_json(kafka_client::Queue{"q", 2, {.tries = -1}})),
       boost::json::parse(R"({"name": "q", "partitions": 2, "paused": false, "tries": null, "backoff_ms": 1000,
               "results_ms": 0,
               "backoff_max_ms": 300000, "lock_ms": 30000, "ordered": false, "unique_ms": 0, "dead_letters": null,

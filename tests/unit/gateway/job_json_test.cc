@@ -26,7 +26,7 @@ TEST(JobJson, IsTheTextOfTheRecordsObjectForAnyBytes) {
   };
   const auto bytes_or_null = [&] { return prng.chance(1, 5) ? std::nullopt : std::optional(bytes()); };
   for (int round = 0; round < 2000; ++round) {
-    remote::Job job;
+    kafka_client::Job job;
     job.record.topic = "jobs";
     job.record.partition = round;
     job.record.offset = std::int64_t{round} << 40;

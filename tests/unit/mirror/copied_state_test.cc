@@ -1,7 +1,7 @@
 #include "base/prng.h"
+#include "kafka_client/mirrors/source_access.h"
 #include "mirror/group_keeper.h"
 #include "mirror/job_pages.h"
-#include "remote/mirrors/source_access.h"
 
 #include <gtest/gtest.h>
 
@@ -12,7 +12,7 @@ namespace {
 
 TEST(CopiedOffsets, NoneLiesBeyondTheEndOfTheCopy) {
   const TopicPartition at{"t", 0};
-  const remote::GroupOffsets wanted{{at, {50, "note"}}};
+  const kafka_client::GroupOffsets wanted{{at, {50, "note"}}};
   EXPECT_EQ(offsets_to_commit(wanted, {}, {{at, 20}}).at(at).offset, 20);
   EXPECT_EQ(offsets_to_commit(wanted, {}, {{at, 20}}).at(at).metadata, "note");
   EXPECT_TRUE(offsets_to_commit(wanted, {{at, {20, "note"}}}, {{at, 20}}).empty());
@@ -28,7 +28,7 @@ TEST(CopiedSettings, ARefusedValueIsSentOnlyOnce) {
   const SettingValues present{{"gone", "1"}, {"same", "1"}};
   const SettingValues refused{{"bad", "1"}, {"mended", "1"}};
   EXPECT_EQ(changes_towards({{"bad", "1"}, {"mended", "2"}, {"same", "1"}}, present, refused),
-            (remote::SettingChanges{{"gone", std::nullopt}, {"mended", "2"}}));
+            (kafka_client::SettingChanges{{"gone", std::nullopt}, {"mended", "2"}}));
 }
 
 TEST(CopiedJobs, PagesHaveExactlyTheListedJobsAndThoseAside) {
@@ -36,7 +36,7 @@ TEST(CopiedJobs, PagesHaveExactlyTheListedJobsAndThoseAside) {
     Prng prng(seed);
     kafka::ListUnfinishedResponse listed;
     listed.end_offset = 12'000;
-    remote::DueTimes aside;
+    kafka_client::DueTimes aside;
     std::set<std::int64_t> wanted;
     for (std::int64_t offset = 100; offset < listed.end_offset; offset += 3) {
       if (prng.below(3) == 0) listed.runs.push_back({offset, offset + 1});
@@ -77,19 +77,19 @@ TEST(CopiedJobs, AMovingRecordWaitsOnItsOwnPage) {
 }
 
 TEST(SourceSecret, ADamagedOneIsRefusedWithoutItsValuesOrReadWhole) {
-  const remote::AccessSettings settings{{"security.protocol", "SASL_SSL"},
-                                        {"sasl.mechanism", "PLAIN"},
-                                        {"sasl.username", "user"},
-                                        {"sasl.password", "pa55\"word"},
-                                        {"ssl.endpoint.identification.algorithm", "none"},
-                                        {"ssl.ca.pem", "text\n"}};
-  const std::string secret = remote::secret_of(settings).value();
-  EXPECT_EQ(remote::settings_of(remote::source_access_in(secret).value()), settings);
+  const kafka_client::AccessSettings settings{{"security.protocol", "SASL_SSL"},
+                                              {"sasl.mechanism", "PLAIN"},
+                                              {"sasl.username", "user"},
+                                              {"sasl.password", "pa55\"word"},
+                                              {"ssl.endpoint.identification.algorithm", "none"},
+                                              {"ssl.ca.pem", "text\n"}};
+  const std::string secret = kafka_client::secret_of(settings).value();
+  EXPECT_EQ(kafka_client::settings_of(kafka_client::source_access_in(secret).value()), settings);
   Prng prng(1);
   for (int round = 0; round < 3000; ++round) {
     std::string damaged = secret;
     damaged[prng.below(damaged.size())] = static_cast<char>(prng.below(256));
-    const auto access = remote::source_access_in(damaged);
+    const auto access = kafka_client::source_access_in(damaged);
     if (access)
       EXPECT_TRUE(access->tls && access->tls->has_contents && access->login) << damaged;
     else

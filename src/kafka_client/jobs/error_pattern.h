@@ -1,0 +1,13 @@
+// The pattern of an error: its text with a * for each part that changes from job to job. Pure.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+namespace kontiki::kafka_client {
+
+// "status 503 from /invoices/5001/pay" becomes "status 503 from /invoices/*/pay". Numbers, ids, times, IP and e-mail
+// addresses and the queries of URLs change. Status codes and the names of exceptions stay. The time is linear.
+std::string error_pattern(std::string_view error);
+
+}  // namespace kontiki::kafka_client

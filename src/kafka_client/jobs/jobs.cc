@@ -1,0 +1,435 @@
+// Takers of jobs.h. A take asks the leaders of its queues one after the other, so that it never gets too much. If none has a
+// job, it waits at the queues' watches, and asks only the leader to which one of them sends it. A take that has only one
+// leader to ask first waits there for a moment, where it gets a job in the job's own commit.
+
+#include "kafka_client/jobs/jobs.h"
+
+#include "base/prng.h"
+#include "kafka/messages/api_versions.h"
+#include "kafka_client/jobs/job_errors.h"
+#include "kafka_client/jobs/job_protocol.h"
+#include "kafka_client/jobs/job_watch.h"
+#include "kafka_client/jobs/joined_calls.h"
+#include "kafka_client/jobs/lost_takes.h"
+#include "kafka_client/jobs/new_group.h"
+#include "kafka_client/jobs/riding_verdicts.h"
+#include "kafka_client/jobs/taken.h"
+#include "kafka_client/jobs/tether.h"
+#include "metadata/types.h"
+#include "model/worker_name.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <numeric>
+#include <set>
+#include <utility>
+
+namespace kontiki::kafka_client {
+namespace {
+
+// A take asks a leader that has jobs and gives none for so long. A queue with priorities may hold it for 2 s.
+constexpr std::int64_t kBacklogUs = 2'200 * kMillisecondUs;
+constexpr std::int64_t kGapsUs = 10 * kSecondUs;  // for which a take passes over compacted offsets
+constexpr std::int64_t kSessionTurnMs = 50;       // without a watch, a take waits at one leader at a time
+constexpr std::int64_t kJoiningWaitMsMin = 1000;  // a shorter wait could end before a watch has told of a job
+constexpr std::int64_t kAtLeaderMs =
+    50;  // short, because the leader checks the rights only when a take comes
+constexpr std::int64_t kHeldBackMsMin = 250;  // for which jobs wait for the verdicts of their call
+constexpr std::size_t kTurnsMax = 10'000;
+
+Outcome<> check_wanted(const Wanted& wanted) {
+  const auto weighed =
+      std::ranges::count_if(wanted.queues, [](const Wanted::Queue& one) { return one.weight > 0; });
+  if (wanted.queues.empty()) return refuse(Code::kBadRequest, "Name a queue to take from.");
+  if (weighed != 0 && weighed != std::ssize(wanted.queues))
+    return refuse(Code::kBadRequest, "Give a weight to all queues, or to none.");
+  if (wanted.jobs_max < 1 || wanted.jobs_max > kJobsAtOnceMax)
+    return refuse(Code::kBadRequest, fmt::format("Take 1 to {} jobs at once.", kJobsAtOnceMax));
+  if (wanted.lock_ms && (*wanted.lock_ms < 0 || *wanted.lock_ms > kLockMsMax))
+    return refuse(Code::kBadRequest, "A lock lasts 12 hours at most.");
+  return {};
+}
+
+// The places of the queues. With weights, each comes next with a chance that is proportional to its weight.
+std::vector<std::size_t> order_of(const std::vector<Wanted::Queue>& queues, Prng& prng) {
+  std::vector<std::size_t> order(queues.size());
+  std::iota(order.begin(), order.end(), std::size_t{0});
+  const auto weight = [&](std::size_t at) {
+    return static_cast<std::uint64_t>(std::max(queues[order[at]].weight, 0));
+  };
+  std::uint64_t total = 0;
+  for (std::size_t at = 0; at < order.size(); ++at) total += weight(at);
+  for (std::size_t next = 0; total > 0; total -= weight(next++)) {
+    std::size_t chosen = next;
+    for (std::uint64_t lot = prng.below(total); lot >= weight(chosen); ++chosen) lot -= weight(chosen);
+    std::swap(order[next], order[chosen]);
+  }
+  return order;
+}
+
+// The leaders with their partitions, in the order in which they come from the partition `turn` on.
+using Led = std::vector<std::pair<std::int32_t, std::vector<std::int32_t>>>;
+Led leaders_in_turn(const kafka::MetadataResponse::Topic& topic, std::size_t turn) {
+  Led led;
+  for (std::size_t i = 0; i < topic.partitions.size(); ++i) {
+    const auto& partition = topic.partitions[(turn + i) % topic.partitions.size()];
+    if (partition.leader_id < 0) continue;
+    auto at = std::ranges::find(led, partition.leader_id, &Led::value_type::first);
+    if (at == led.end()) at = led.insert(at, {partition.leader_id, {}});
+    at->second.push_back(partition.partition_index);
+  }
+  return led;
+}
+
+// Of several places that a take asks: the search ends at jobs or at a lasting Problem, and fails only if none answers.
+class Search {
+ public:
+  bool ends_with(Outcome<Taken> taken) {
+    const bool is_final = taken ? taken->has_more() : !taken.error().passes();
+    if (is_final || !best_) best_ = std::move(taken);
+    return is_final;
+  }
+  Outcome<Taken> result() && { return std::move(best_); }
+
+ private:
+  Outcome<Taken> best_ = unexpected(check(kafka::ErrorCode::kLeaderNotAvailable, "take jobs").error());
+};
+
+}  // namespace
+
+Task<bool> serves_jobs(Client& client) {
+  const kafka::ApiVersionsRequest request{"kontiki", "1"};
+  const auto response = co_await client.call(client.home(), request);
+  co_await check(response.error_code, "ask the broker for its features");
+  const auto is_own = [](const auto& feature) { return feature.name == kafka::kOwnApisFeature; };
+  co_return std::ranges::any_of(response.finalized_features, is_own) &&
+      response.finalized_features_epoch >= metadata::kLevelOfQueues;
+}
+
+unexpected<Problem> stopping() {
+  return refuse(Code::kUnavailable, "This broker is stopping. Try again, or use another broker.");
+}
+
+class Takers::State {
+ public:
+  explicit State(const Loop& loop)
+      : loop_(loop),
+        prng_(static_cast<std::uint64_t>(loop.now_us())),
+        joined_(loop, [this](const ClientRef& client, const JobCall& call) { return send(client, call); }) {}
+
+  Task<Rulings> settle_joined(ClientRef client, const QueueName& queue,
+                              const std::vector<Verdict>& verdicts) {
+    const JobCall call{queue, verdicts};
+    const Task<Settled> settling = joined_.run(client, call);
+    Settled settled = co_await settling;
+    co_return std::move(settled.rulings);
+  }
+
+  Task<Settled> settle_and_take(ClientRef client, const QueueName& queue,
+                                const std::vector<Verdict>& verdicts, const Wanted& wanted) {
+    co_await check_wanted(wanted);
+    const std::int64_t deadline_us = loop_.now_us() + wanted.wait_ms * kMillisecondUs;
+    Settled settled;
+    if (!verdicts.empty()) {
+      // The verdicts go first if the take may fail, or would wait behind others.
+      bool takes = protocol_for(wanted).can_watch() && !lock_while_idle(*client, wanted);
+      for (std::size_t i = 1; takes && i < wanted.queues.size(); ++i) {
+        const Task<TopicRef> finding = client->topic(wanted.queues[i].name.topic);
+        const Outcome<TopicRef> found = co_await attempt(finding);
+        takes = found.has_value();
+      }
+      const JobCall call{queue, verdicts, takes ? &wanted : nullptr};
+      const Task<Settled> settling = joined_.run(client, call);
+      settled = co_await settling;
+      const auto is_open = [](const Outcome<Ruling>& one) { return !one && one.error().passes(); };
+      if (!settled.taken || settled.taken->has_more() || std::ranges::any_of(settled.rulings, is_open))
+        co_return settled;
+    }
+    const Task<Taken> taking = take(client, wanted, deadline_us);
+    settled.taken = co_await attempt(taking);
+    co_return settled;
+  }
+
+  Task<Taken> take(ClientRef client, const Wanted& wanted, std::optional<std::int64_t> until_us = {}) {
+    co_await check_wanted(wanted);
+    const std::int64_t deadline_us = until_us.value_or(loop_.now_us() + wanted.wait_ms * kMillisecondUs);
+    // A queue behind one with a backlog would not be looked at.
+    for (std::size_t i = 0; i < wanted.queues.size() && (wanted.queues.size() > 1 || !is_served_); ++i) {
+      auto find = [&] { return client->topic(wanted.queues[i].name.topic); };
+      co_await client->insist(find);
+    }
+    if (wanted.protocol == nullptr && !is_served_) {
+      auto ask = [&] { return serves_jobs(*client); };
+      const bool is_served = co_await client->insist(ask);
+      is_served_ = is_served_ || is_served;
+    }
+    JobProtocol& protocol = protocol_for(wanted);
+    co_await protocol.prepare(*client, wanted);
+    if (!protocol.can_watch()) co_return co_await take_in_turns(client, wanted, deadline_us);
+
+    // A named worker also asks an idle queue, so that the leaders list it.
+    const std::optional<std::int32_t> idle_lock_ms =
+        wanted.worker.empty() ? lock_while_idle(*client, wanted) : std::nullopt;
+    Taken taken(idle_lock_ms.value_or(0));
+    if (!idle_lock_ms) {
+      const JobCall call{wanted.queues.front().name, no_verdicts_, &wanted, deadline_us};
+      const Task<Settled> asking = joined_.run(client, call);
+      Settled first = co_await asking;
+      taken = co_await std::move(first.taken);
+    }
+    while (!taken.has_more() && loop_.now_us() < deadline_us) {
+      if (is_stopped_) co_await stopping();
+      const auto watches = watches_of(*client, wanted);
+      JobWatch::Woken woken = co_await JobWatch::wait(client, watches, deadline_us);
+      if (woken.summons == nullptr) break;
+      const Task<Taken> taking = take_from(client, wanted, woken.watch, woken.summons->leader, 0);
+      Outcome<Taken> outcome = co_await attempt(taking);
+      if (outcome && outcome->has_more()) ++woken.summons->served;
+      woken.summons.reset();
+      if (outcome || !outcome.error().passes()) taken = co_await std::move(outcome);
+    }
+    co_return taken;
+  }
+
+  void stop() {
+    is_stopped_ = true;
+    for (const auto& [key, watch] : watches_) watch->fail_all(stopping().error());
+  }
+  bool has_lost_takes() const { return !lost_.is_empty(); }
+  LostTakes& lost_takes() { return lost_; }
+
+ private:
+  using WatchKey = std::pair<const Client*, QueueName>;
+
+  JobProtocol& protocol_for(const Wanted& wanted) const {
+    if (wanted.protocol != nullptr) return *wanted.protocol;
+    return is_served_ ? own_requests() : short_sessions();
+  }
+
+  // The first round of a take, or a settlement, or both.
+  Task<Settled> send(const ClientRef& client, const JobCall& call) {
+    Settled settled;
+    if (call.wanted == nullptr) {
+      settled.rulings = co_await kafka_client::settle(*client, call.queue, call.verdicts);
+      co_return settled;
+    }
+    RidingVerdicts riding(*client, call.queue, call.verdicts);
+    Wanted wanted = *call.wanted;
+    if (!call.verdicts.empty()) wanted.riding = &riding;
+    auto round = [&] { return take_first(client, wanted, call.deadline_us); };
+    const Task<Taken> taking = client->insist(round);
+    settled.taken = co_await attempt(taking);
+    if (call.verdicts.empty()) co_return settled;
+    std::optional<std::int64_t> patience_us;
+    if (settled.taken && settled.taken->has_more())
+      patience_us = std::max<std::int64_t>(settled.taken->lock_ms() / 4, kHeldBackMsMin) * kMillisecondUs;
+    const Task<Rulings> ruling = riding.rulings(patience_us);
+    settled.rulings = co_await ruling;
+    co_return settled;
+  }
+
+  // One take of a client and queue waits at the leader, and only if it passes no take that came before it.
+  Task<Taken> take_first(const ClientRef& client, const Wanted& wanted, std::int64_t deadline_us) {
+    const WatchKey key(client.get(), wanted.queues.front().name);
+    const TopicRef topic = co_await client->topic(key.second.topic);
+    const std::int64_t wait_ms = std::min((deadline_us - loop_.now_us()) / kMillisecondUs, kAtLeaderMs);
+    const auto watch = watches_.find(key);
+    const bool waits = wait_ms > 0 && wanted.queues.size() == 1 && leaders_in_turn(*topic, 0).size() == 1 &&
+                       (watch == watches_.end() || !watch->second->has_waiters()) &&
+                       !at_leader_.contains(key);
+    std::optional<AtLeader> place;
+    if (waits) place.emplace(at_leader_, key);
+    const Task<Taken> taking = take_from_any(client, wanted, waits ? wait_ms : 0);
+    co_return co_await taking;
+  }
+
+  class AtLeader {
+   public:
+    AtLeader(std::set<WatchKey>& all, const WatchKey& key) : all_(all), at_(all.insert(key).first) {}
+    ~AtLeader() { all_.erase(at_); }
+    AtLeader(const AtLeader&) = delete;
+    AtLeader& operator=(const AtLeader&) = delete;
+
+   private:
+    std::set<WatchKey>& all_;
+    const std::set<WatchKey>::iterator at_;
+  };
+
+  // The lock time of the take, if other takes wait at all its queues. Then it joins them without asking the leaders.
+  std::optional<std::int32_t> lock_while_idle(const Client& client, const Wanted& wanted) const {
+    if (wanted.wait_ms < kJoiningWaitMsMin) return std::nullopt;
+    std::optional<std::int32_t> lock_ms;
+    for (const Wanted::Queue& queue : wanted.queues) {
+      const auto watch = watches_.find({&client, queue.name});
+      if (watch == watches_.end() || !watch->second->is_idle(loop_.now_us())) return std::nullopt;
+      lock_ms = wanted.lock_ms.value_or(watch->second->lock_ms());
+    }
+    return lock_ms;
+  }
+
+  std::vector<std::shared_ptr<JobWatch>> watches_of(const Client& client, const Wanted& wanted) {
+    std::vector<std::shared_ptr<JobWatch>> all;
+    for (const Wanted::Queue& queue : wanted.queues) {
+      const WatchKey key(&client, queue.name);
+      if (!watches_.contains(key)) {
+        std::erase_if(watches_, [](const auto& one) {
+          return !one.second->is_running() && one.second.use_count() == 1;
+        });
+        watches_[key] = std::make_shared<JobWatch>(loop_, queue.name);
+      }
+      all.push_back(watches_[key]);
+    }
+    return all;
+  }
+
+  Task<Taken> take_in_turns(const ClientRef& client, const Wanted& wanted, std::int64_t deadline_us) {
+    std::int64_t wait_ms = 0;
+    auto round = [&] { return take_from_any(client, wanted, wait_ms); };
+    while (true) {
+      Taken taken = co_await client->insist(round);
+      wait_ms = std::min((deadline_us - loop_.now_us()) / kMillisecondUs, kSessionTurnMs);
+      if (taken.has_more() || wait_ms <= 0) co_return taken;
+    }
+  }
+
+  Task<Taken> take_from_any(const ClientRef& client, const Wanted& wanted, std::int64_t wait_ms) {
+    const std::vector<std::size_t> order = order_of(wanted.queues, prng_);
+    Search search;
+    for (const std::size_t queue : order) {
+      const Task<Taken> taking = take_from(client, wanted, queue, -1, wait_ms);
+      Outcome<Taken> taken = co_await attempt(taking);
+      if (search.ends_with(std::move(taken))) break;
+    }
+    Outcome<Taken> result = std::move(search).result();
+    co_return co_await std::move(result);
+  }
+
+  // `only_leader`: -1 for all of them.
+  Task<Taken> take_from(const ClientRef& client, const Wanted& wanted, std::size_t queue,
+                        std::int32_t only_leader, std::int64_t wait_ms) {
+    const QueueName& name = wanted.queues[queue].name;
+    const TopicRef topic = co_await client->topic(name.topic);
+    if (turns_.size() >= kTurnsMax) turns_.clear();
+    const Led led = leaders_in_turn(*topic, turns_.try_emplace(name, prng_.below(kTurnsMax)).first->second++);
+    Search search;
+    for (const auto& one : led) {
+      if (only_leader >= 0 && one.first != only_leader) continue;
+      const kafka::TakeJobsRequest request{
+          .group_id = name.group,
+          .topic_id = topic->topic_id,
+          .partitions = one.second,
+          .may_begin = false,
+          .max_wait_ms = static_cast<std::int32_t>(wait_ms),
+          .max_records = wanted.jobs_max,
+          .max_bytes = static_cast<std::int32_t>(std::clamp<std::size_t>(wanted.bytes_max, 1, INT32_MAX)),
+          .lock_ms = wanted.lock_ms.value_or(-1),
+          .several_of_a_key = wanted.takes_several_of_a_key,
+          .isolates_suspects = wanted.isolates_suspects};
+      const Task<Taken> taking = take_at(client, wanted, queue, *topic, one.first, request);
+      Outcome<Taken> taken = co_await attempt(taking);
+      if (!taken) client->forget_topics();
+      if (search.ends_with(std::move(taken))) break;
+    }
+    Outcome<Taken> result = std::move(search).result();
+    co_return co_await std::move(result);
+  }
+
+  Task<Taken> take_at(const ClientRef& client, const Wanted& wanted, std::size_t queue,
+                      const kafka::MetadataResponse::Topic& topic, std::int32_t leader,
+                      const kafka::TakeJobsRequest& first) {
+    const QueueName& name = wanted.queues[queue].name;
+    const std::int64_t since_us = loop_.now_us();
+    kafka::TakeJobsRequest request = first;
+    while (true) {
+      co_await client->answers().wait_while_overdrawn();
+      if (is_stopped_) co_await stopping();
+      JobProtocol& protocol = protocol_for(wanted);
+      kafka::TakeJobsRequest sent = request;
+      const std::string_view prefix = wanted.has_spare_try ? kSparedTakerPrefix : "http-";
+      sent.member_id = marked(wanted.tether != nullptr ? wanted.tether->next_taker() : new_taker(prefix),
+                              name.group, topic.topic_id);
+      sent.member_id = with_worker_name(std::move(sent.member_id), wanted.worker);
+      if (wanted.riding != nullptr) wanted.riding->board(topic, leader, sent);
+      std::optional<LostTakes::Open> open;
+      if (protocol.gives_back()) open.emplace(lost_, client, name, sent);
+      const Task<JobProtocol::Answer> asking = protocol.take(*client, leader, wanted, std::move(sent));
+      const JobProtocol::Answer answer = co_await asking;
+      const kafka::TakeJobsResponse& response = answer.response;
+      if (open) open->answered(response);
+      if (wanted.riding != nullptr) wanted.riding->alight(response);
+      if (response.error_code == kafka::ErrorCode::kGroupIdNotFound && !request.may_begin) {
+        co_await prepare_group(*client, name);
+        request.may_begin = true;
+        continue;
+      }
+      Taken taken(queue, name, protocol, answer);
+      if (taken.has_more()) co_return taken;
+      const bool had_gaps = taken.has_leftovers();
+      co_await taken.settle_leftovers(*client);
+      co_await check_take(*client, name, first_error(response),
+                          fmt::format("take jobs of the topic '{}'", name.topic));
+      const std::int64_t spent_us = loop_.now_us() - since_us;
+      if (spent_us >= (had_gaps ? kGapsUs : response.has_jobs ? kBacklogUs : 0)) co_return taken;
+      if (!had_gaps) co_await loop_.pause(std::min(spent_us / 4, 50 * kMillisecondUs));
+    }
+  }
+
+  const Loop& loop_;
+  Prng prng_;
+  bool is_stopped_ = false;
+  bool is_served_ = false;                  // a cluster's level never falls
+  std::map<QueueName, std::size_t> turns_;  // bounded by kTurnsMax
+  // A watch that runs keeps its client. Those that have ended go when a new one is made.
+  std::map<WatchKey, std::shared_ptr<JobWatch>> watches_;
+  std::set<WatchKey> at_leader_;  // of the takes that wait at a leader
+  const std::vector<Verdict> no_verdicts_;
+  LostTakes lost_;
+  JoinedCalls joined_;
+};
+
+Takers::Takers(const Loop& loop) : state_(std::make_unique<State>(loop)) {}
+
+Takers::~Takers() = default;
+
+Task<Taken> Takers::take_packed(ClientRef client, const Wanted& wanted) {
+  return state_->take(std::move(client), wanted);
+}
+
+Task<Jobs> Takers::take(ClientRef client, const Wanted& wanted) {
+  const Task<Taken> taking = take_packed(client, wanted);
+  Taken taken = co_await taking;
+  const Task<Jobs> unpacking = unpack_jobs(*client, std::move(taken));
+  co_return co_await unpacking;
+}
+
+Task<Rulings> Takers::settle(ClientRef client, const QueueName& queue, const std::vector<Verdict>& verdicts) {
+  return state_->settle_joined(std::move(client), queue, verdicts);
+}
+
+Task<Settled> Takers::settle_and_take(ClientRef client, const QueueName& queue,
+                                      const std::vector<Verdict>& verdicts, const Wanted& wanted) {
+  return state_->settle_and_take(std::move(client), queue, verdicts, wanted);
+}
+
+UnsentJobs Takers::pass_on(ClientRef client, const Taken& taken) {
+  return state_->lost_takes().pass_on(std::move(client), taken);
+}
+
+void Takers::stop() {
+  state_->stop();
+}
+
+bool Takers::has_lost_takes() const {
+  return state_->has_lost_takes();
+}
+
+Task<Jobs> unpack_jobs(Client& client, Taken taken) {
+  Jobs jobs{taken.queue(), taken.lock_ms()};
+  while (taken.has_more())
+    for (Job& job : taken.unpack_next(client.answers().bytes_max())) jobs.jobs.push_back(std::move(job));
+  co_await taken.settle_leftovers(client);
+  co_return jobs;
+}
+
+}  // namespace kontiki::kafka_client

@@ -1,0 +1,76 @@
+// own_requests() of job_protocol.h: TakeJobs and SettleJobs.
+#include "base/utf8.h"
+#include "kafka/messages/settle_jobs.h"
+#include "kafka_client/jobs/job_errors.h"
+#include "kafka_client/jobs/job_protocol.h"
+#include "kafka_client/jobs/jobs.h"
+#include "kafka_client/jobs/traces.h"
+
+#include <optional>
+#include <string>
+
+namespace kontiki::kafka_client {
+namespace {
+
+static_assert(kJobsAtOnceMax == kafka::SettleJobsRequest::kVerdictsMax);
+
+Outcome<Ruling> ruling_in(const kafka::SettleJobsResponse::Result& result) {
+  if (result.error_code == kafka::ErrorCode::kNone) return static_cast<Ruling>(result.ruling);
+  std::optional<std::string> reason;
+  if (result.error_code == kafka::ErrorCode::kInvalidRecordState)
+    reason = "this share group does not renew locks (share.renew.acknowledge.enable=false)";
+  return unexpected(check(result.error_code, kSettleAction, reason).error());
+}
+
+class OwnRequests final : public JobProtocol {
+ public:
+  bool can_watch() const override { return true; }
+  bool gives_back() const override { return true; }
+
+  Task<Answer> take(Client& client, std::int32_t leader, const Wanted& wanted,
+                    kafka::TakeJobsRequest request) override {
+    if (wanted.tether != nullptr) co_await wanted.tether->tie(leader, request);
+    Answer answer;
+    answer.take.member = request.member_id;
+    answer.response = co_await client.call(leader, request, Wait(request.max_wait_ms));
+    co_return answer;
+  }
+
+  Task<> settle(Client& client, std::int32_t leader, const Verdicts& verdicts) override {
+    kafka::SettleJobsRequest request{verdicts.queue.group, verdicts.topic_id};
+    request.verdicts.reserve(verdicts.open.size());
+    for (const OpenVerdict& open : verdicts.open) request.verdicts.push_back(as_sent(*open.verdict));
+    const auto response = co_await client.call(leader, request);
+    co_await check_jobs(client, verdicts.queue, response.error_code, kSettleAction);
+    if (response.results.size() != verdicts.open.size()) co_await unanswered(leader);
+    for (std::size_t i = 0; i < verdicts.open.size(); ++i)
+      *verdicts.open[i].outcome = ruling_in(response.results[i]);
+  }
+};
+
+}  // namespace
+
+kafka::SettleJobsRequest::Verdict as_sent(const Verdict& one) {
+  return {one.receipt.partition,
+          one.receipt.offset,
+          one.receipt.deliveries,
+          one.receipt.member,
+          static_cast<std::int8_t>(one.kind),
+          one.ms.value_or(-1),
+          short_text(one.reason, kafka::SettleJobsRequest::kReasonBytesMax),
+          short_trace(one.output, kafka::SettleJobsRequest::kOutputBytesMax),
+          one.keeps_place,
+          one.output.size() > kafka::SettleJobsRequest::kOutputBytesMax
+              ? short_trace(one.output, kafka::SettleJobsRequest::kLongOutputBytesMax)
+              : std::string(),
+          one.result,
+          short_text(one.result_error, kafka::SettleJobsRequest::kReasonBytesMax),
+          one.progress};
+}
+
+JobProtocol& own_requests() {
+  static OwnRequests protocol;
+  return protocol;
+}
+
+}  // namespace kontiki::kafka_client

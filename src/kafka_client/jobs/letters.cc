@@ -1,0 +1,292 @@
+#include "kafka_client/jobs/letters.h"
+
+#include "kafka/messages/describe_share_records.h"
+#include "kafka_client/jobs/new_group.h"
+#include "kafka_client/offsets.h"
+#include "kafka_client/reader.h"
+#include "metadata/levels.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+namespace kontiki::kafka_client {
+namespace {
+
+using LetterWindow = kafka::DescribeShareRecordsResponse::Partition;
+
+Task<LetterWindow> letter_window(Client& client, const TopicPartition& partition, std::int64_t open_from) {
+  constexpr std::int32_t kRunsAtOnce = 10'000;
+  kafka::DescribeShareRecordsRequest request;
+  request.group_id = kafka::redrive_group(partition.topic);
+  request.topics.push_back({partition.topic, {partition.partition}});
+  request.ranges_max = open_from < 0 ? 0 : kRunsAtOnce;
+  request.open_from = open_from;
+  const std::string action = fmt::format("read the offsets of group '{}'", request.group_id);
+  const auto response = co_await client.call_leader(partition, request);
+  co_await client.check_needing(response.error_code, action,
+                                Need(AclOperation::kDescribe, partition.topic, request.group_id));
+  const auto* of_topic = co_await only_entry(response.topics);
+  const LetterWindow& answer = *co_await only_entry(of_topic->partitions);
+  co_await client.check_needing(answer.error_code, action,
+                                Need(AclOperation::kDescribe, partition.topic, request.group_id));
+  co_return answer;
+}
+
+// They rise then, and do not overlap.
+std::vector<LetterRange> within_logs(std::vector<LetterRange> ranges, const std::string& topic,
+                                     Offsets& starts, Offsets& ends) {
+  std::ranges::sort(ranges);
+  std::vector<LetterRange> within;
+  for (LetterRange range : ranges) {
+    range.first = std::max(range.first, starts[{topic, range.partition}]);
+    range.last = std::min(range.last, ends[{topic, range.partition}] - 1);
+    if (!within.empty() && within.back().partition == range.partition)
+      range.first = std::max(range.first, within.back().last + 1);
+    if (range.first <= range.last) within.push_back(range);
+  }
+  return within;
+}
+
+}  // namespace
+
+bool LetterChoice::takes(const kafka::DeadLetter& letter) const {
+  return (letter.reason.contains(words) || letter.cause.contains(words)) &&
+         (!reason || letter.reason == *reason) && (!origin || letter.topic == *origin) &&
+         text.takes_error(letter.reason);
+}
+
+Letters::Letters(Client& client, std::string topic, LetterChoice choice)
+    : client_(client), choice_(std::move(choice)), in_{std::move(topic), -1} {}
+
+Task<> Letters::open() {
+  co_await choice_.text.validate();
+  const TopicRef topic = co_await client_.current_topic(in_.topic);
+  if (choice_.ranges.empty())
+    for (const TopicPartition& one : partitions_of(*topic))
+      choice_.ranges.push_back({.partition = one.partition});
+  std::set<TopicPartition> named;
+  for (const LetterRange& range : choice_.ranges) {
+    const TopicPartition one = co_await partition_in(*topic, range.partition);
+    named.insert(one);
+  }
+  const std::vector<TopicPartition> partitions(named.begin(), named.end());
+  Offsets starts = co_await offsets_at(client_, partitions, kBeginning);
+  Offsets ends = co_await offsets_at(client_, partitions, kEnd);
+  choice_.ranges = within_logs(std::move(choice_.ranges), in_.topic, starts, ends);
+  leaves_gaps_ = choice_.looks_at_headers();
+  const bool asks_leaders = co_await client_.has_own_apis();
+  if (!asks_leaders) co_return co_await skip_done_by_coordinator();
+  co_await check_queue();
+  for (const TopicPartition& one : partitions) {
+    const auto wanted = std::ranges::equal_range(choice_.ranges, one.partition, {}, &LetterRange::partition);
+    const std::vector<LetterRange> ranges(wanted.begin(), wanted.end());
+    if (!ranges.empty()) co_await add_open(one, ranges, starts[one]);
+  }
+}
+
+// The broker knows whether a queue takes letters. A user who may not ask that cannot move letters either.
+Task<> Letters::check_queue() {
+  const auto rules = co_await rules_of_topic(client_, in_.topic);
+  if (!rules) co_return;
+  skips_jobs_ = !choice_.takes_jobs;
+  kafka::RedriveDeadLettersRequest request;
+  request.topic = in_.topic;
+  request.count_max = 0;
+  request.validate_only = true;
+  const TopicPartition first{in_.topic, 0};
+  const std::string action = fmt::format("look for dead letters in topic '{}'", in_.topic);
+  auto step = [&]() -> Task<> {
+    const auto response = co_await client_.call_leader(first, request, Wait(request.timeout_ms));
+    const std::optional<std::string> reason = response.error_message;
+    co_await check(response.error_code, action, reason);
+  };
+  const Task<> asking = client_.insist(step);
+  Outcome<> asked = co_await attempt(asking);
+  if (!asked && asked.error().code != Code::kForbidden) co_await std::move(asked);
+}
+
+Task<> Letters::add_open(const TopicPartition& partition, const std::vector<LetterRange>& wanted,
+                         std::int64_t start) {
+  auto next = wanted.begin();
+  const auto add = [&](std::int64_t first, std::int64_t last) {
+    while (next != wanted.end() && next->last < first) ++next;
+    for (auto at = next; at != wanted.end() && at->first <= last; ++at)
+      open_.push_back({partition.partition, std::max(first, at->first), std::min(last, at->last)});
+  };
+  for (std::int64_t from = wanted.front().first; from <= wanted.back().last;) {
+    auto step = [&] { return letter_window(client_, partition, from); };
+    const LetterWindow window = co_await client_.insist(step);
+    if (window.open_end < 0) {
+      takes_gaps_ = false;
+      leaves_gaps_ |= wanted.size() > 1 || wanted.front().first > std::max(start, window.start_offset);
+      add(std::max(from, window.start_offset), LetterRange::kLastMax);
+      break;
+    }
+    for (const auto& run : window.open) add(run.first_offset, run.last_offset);
+    if (window.open_end <= from) break;  // the topic was made anew
+    from = window.open_end;
+  }
+}
+
+// For Kafka, and for a cluster that still has older brokers.
+Task<> Letters::skip_done_by_coordinator() {
+  takes_gaps_ = false;
+  GroupOffsets done;
+  const bool has_share_groups = co_await client_.serves(kafka::ApiKey::kDescribeShareGroupOffsets);
+  if (has_share_groups) {
+    const std::string group = kafka::redrive_group(in_.topic);
+    const Task<GroupOffsets> asking = offsets_of_group(client_, group, true);
+    Outcome<GroupOffsets> found = co_await attempt(asking);
+    if (found || found.error().code != Code::kNoGroup) done = co_await std::move(found);
+  }
+  for (LetterRange range : choice_.ranges) {
+    range.first = std::max(range.first, done[{in_.topic, range.partition}].offset);
+    if (range.first <= range.last) open_.push_back(range);
+  }
+}
+
+std::int64_t Letters::offsets_left() const {
+  std::int64_t count = 0;
+  for (const LetterRange& range : open_) count += range.last - range.first + 1;
+  return count;
+}
+
+std::vector<LetterRange> Letters::rest() const {
+  std::vector<LetterRange> rest;
+  if (open_.empty()) return rest;
+  const LetterRange& next = open_.front();
+  for (LetterRange range : choice_.ranges) {
+    if (range.partition == next.partition) range.first = std::max(range.first, next.first);
+    if (range.partition >= next.partition && range.first <= range.last) rest.push_back(range);
+  }
+  return rest;
+}
+
+void Letters::pass(std::int64_t end) {
+  const auto is_here = [&] { return !open_.empty() && open_.front().partition == in_.partition; };
+  while (is_here() && open_.front().last < end) open_.pop_front();
+  if (is_here()) open_.front().first = std::max(open_.front().first, end);
+}
+
+Task<std::vector<Letters::Letter>> Letters::read(std::int64_t count_max) {
+  std::vector<Letter> letters;
+  if (open_.empty()) co_return letters;
+  if (place_ == fetched_.records.size() || in_.partition != open_.front().partition) {
+    in_.partition = open_.front().partition;
+    const std::int64_t from = open_.front().first;
+    fetched_ = {};
+    place_ = 0;
+    fetched_ = co_await fetch_once(client_, in_, from, &lost_);
+    if (fetched_.next_offset <= from) fetched_.next_offset = INT64_MAX;
+  }
+  for (; place_ < fetched_.records.size() && std::ssize(letters) < count_max; ++place_) {
+    const records::RecordView& record = fetched_.records[place_];
+    pass(record.offset);
+    if (open_.empty() || open_.front().partition != in_.partition) co_return letters;
+    if (record.offset < open_.front().first) continue;
+    pass(record.offset + 1);
+    kafka::DeadLetter facts = kafka::read_dead_letter(record.headers, record.key || record.value);
+    if (skips_jobs_ && facts.topic.empty()) continue;
+    if (!choice_.takes(facts)) continue;
+    if (choice_.text.name && facts.is_pointer) ++without_value_;
+    if (choice_.text.takes_value(record.value.value_or(""))) letters.push_back({&record, std::move(facts)});
+  }
+  if (place_ == fetched_.records.size()) pass(fetched_.next_offset);
+  co_return letters;
+}
+
+// Without a look at the letters. An offset may have no record.
+std::vector<std::int64_t> Letters::next_offsets(std::int64_t count_max) {
+  std::vector<std::int64_t> offsets;
+  in_.partition = open_.front().partition;
+  while (!open_.empty() && open_.front().partition == in_.partition && std::ssize(offsets) < count_max) {
+    offsets.push_back(open_.front().first);
+    pass(offsets.back() + 1);
+  }
+  return offsets;
+}
+
+Task<> Letters::prepare(const LetterMove& how) {
+  const bool is_offered = co_await client_.has_own_apis();
+  if (!is_offered)
+    co_await refuse(Code::kConflict,
+                    metadata::level_refusal("Sending dead letters back or dropping them needs",
+                                            metadata::kLevelOfRedrive));
+  if (leaves_gaps_ && !takes_gaps_)
+    co_await refuse(
+        Code::kConflict,
+        metadata::level_refusal("Choosing dead letters by reason or offset needs", metadata::kLevelOfQueues));
+  // This makes the group known to `kontiki group`, and fails while somebody consumes with it.
+  const std::string group = kafka::redrive_group(in_.topic);
+  const GroupOffsets none;
+  if (!how.is_dry_run) co_await set_share_offsets(client_, group, none);
+  is_prepared_ = true;
+}
+
+Task<> Letters::move(const LetterMove& how, std::int64_t count_max) {
+  if (!is_prepared_) co_await prepare(how);
+  if (open_.empty()) co_return;
+  count_max = std::min(count_max, kStepMax);
+  std::vector<std::int64_t> offsets;
+  if (skips_jobs_ || choice_.looks_at_headers()) {
+    const std::vector<Letter> letters = co_await read(count_max);
+    for (const Letter& letter : letters) offsets.push_back(letter.record->offset);
+  } else {
+    offsets = next_offsets(count_max);
+  }
+  if (!offsets.empty()) co_await ask_to_move(how, offsets);
+}
+
+// A request names its letters, so repeating it after a change of leaders takes no others.
+Task<> Letters::ask_to_move(const LetterMove& how, const std::vector<std::int64_t>& offsets) {
+  kafka::RedriveDeadLettersRequest request;
+  request.topic = in_.topic;
+  request.partition = in_.partition;
+  request.end_offset = offsets.back() + 1;
+  request.drops = how.drops;
+  request.target_topic = how.target;
+  request.validate_only = how.is_dry_run;
+  request.validate_from = offsets.front();
+  if (takes_gaps_) request.offsets = offsets;
+  const std::string action =
+      fmt::format("{} dead letters of topic '{}'", how.drops ? "drop" : "redrive", in_.topic);
+  const std::int64_t moved_before = moved_;
+  bool is_repeated = false;
+  auto step = [&]() -> Task<> {
+    const bool may_lack_counts = std::exchange(is_repeated, true);
+    const auto response = co_await client_.call_leader(in_, request, Wait(request.timeout_ms));
+    request.validate_from = std::max(request.validate_from, response.next_offset);
+    moved_ = moved_before + (may_lack_counts
+                                 ? std::ranges::lower_bound(offsets, request.validate_from) - offsets.begin()
+                                 : response.count);
+    if (response.refused_offset >= 0) co_await refuse_letter(response);
+    const std::optional<std::string> reason = response.error_message;
+    co_await check(response.error_code, action, reason);
+  };
+  co_await client_.insist(step);
+  pass(request.validate_from);  // the leader finishes a gap as a whole
+}
+
+Outcome<> Letters::refuse_letter(const kafka::RedriveDeadLettersResponse& response) {
+  const bool is_named = takes_gaps_ && response.error_code != kafka::ErrorCode::kPolicyViolation;
+  refusal_ = Refusal{in_.partition, response.refused_offset, response.error_code, response.error_message,
+                     fmt::format("kontiki dlq drop {} -p {} {}", in_.topic, in_.partition,
+                                 is_named ? fmt::format("--offset {}", response.refused_offset) : "-n 1")};
+  return refuse(
+      response.error_code == kafka::ErrorCode::kTopicAuthorizationFailed ? Code::kForbidden : Code::kConflict,
+      fmt::format(
+          "The letter at offset {} of partition {} cannot be put back: {}. The letters before it are done. `{}` skips it.",
+          refusal_->offset, refusal_->partition, refusal_->why, refusal_->skip_command));
+}
+
+Task<std::int64_t> count_letters(Client& client, const TopicPartition& partition, std::int64_t start,
+                                 std::int64_t end) {
+  const LetterWindow window = co_await letter_window(client, partition, -1);
+  if (window.start_offset >= 0) co_return window.lag;
+  co_return window.gap_offsets > 0 ? window.ready : end - start;
+}
+
+}  // namespace kontiki::kafka_client

@@ -1,0 +1,117 @@
+// Letters: the open letters of a dead-letter topic, which are neither sent back nor dropped. It reads them, sends them back
+// or drops them, a step at a time, partition after partition. Letters that arrive after open() are left alone, so a job
+// that fails again at once does not keep it going. The commands, the HTTP API and SQS's move tasks use it.
+//
+// One step runs at a time. The client outlives it, and it outlives its Tasks.
+#pragma once
+
+#include "kafka/dead_letter.h"
+#include "kafka/messages/redrive_dead_letters.h"
+#include "kafka_client/client.h"
+#include "kafka_client/jobs/text_filter.h"
+#include "kafka_client/lost_offsets.h"
+#include "records/fetched_records.h"
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace kontiki::kafka_client {
+
+struct LetterRange {
+  static constexpr std::int64_t kLastMax = INT64_MAX - 1;
+  std::int32_t partition = 0;
+  std::int64_t first = 0;
+  std::int64_t last = kLastMax;
+  friend auto operator<=>(const LetterRange&, const LetterRange&) = default;
+};
+
+struct LetterChoice {
+  std::vector<LetterRange> ranges = {};    // empty: all partitions
+  std::string words = {};                  // that the reason or the cause contains
+  std::optional<std::string> reason = {};  // the whole reason
+  std::optional<std::string> origin = {};  // the topic
+  bool takes_jobs = false;  // also the records of a queue that are no letters, as a move task of SQS does
+  TextFilter text = {};
+
+  bool looks_at_headers() const { return !words.empty() || reason || origin || !text.is_empty(); }
+  bool takes(const kafka::DeadLetter& letter) const;
+};
+
+struct LetterMove {
+  bool drops = false;
+  std::string target = {};  // empty: the topic that each letter names
+  bool is_dry_run = false;
+};
+
+class Letters {
+ public:
+  static constexpr std::int64_t kStepMax = 500;
+  struct Letter {
+    const records::RecordView* record = nullptr;  // valid until the next step
+    kafka::DeadLetter facts = {};
+  };
+  // A letter that cannot go. The chosen letters before it are done.
+  struct Refusal {
+    std::int32_t partition = 0;
+    std::int64_t offset = 0;
+    kafka::ErrorCode error = kafka::ErrorCode::kNone;
+    std::string why = {};
+    std::string skip_command = {};  // that drops it
+  };
+
+  Letters(Client& client, std::string topic, LetterChoice choice = {});
+  Letters(const Letters&) = delete;
+  Letters& operator=(const Letters&) = delete;
+
+  Task<> open();  // comes first; fails for a queue that takes no letters
+  bool is_over() const { return open_.empty(); }
+  std::int64_t offsets_left() const;  // the letters that no step has passed yet, chosen or not
+  // The ranges with which another Letters goes on from here. Empty if it is over.
+  std::vector<LetterRange> rest() const;
+
+  // The next chosen letters, at most `count_max`. There may be none, although it is not over.
+  Task<std::vector<Letter>> read(std::int64_t count_max = kStepMax);
+  // Sends the same letters back, each exactly once, or drops them. It also fails if a letter is refused.
+  Task<> move(const LetterMove& how, std::int64_t count_max = kStepMax);
+  Task<> prepare(
+      const LetterMove& how);  // fails if no letter can be moved; the first move() does it otherwise
+  std::int64_t moved() const { return moved_; }  // by all steps, also by one that failed
+  const std::optional<Refusal>& refusal() const { return refusal_; }
+  const LostOffsets& lost() const { return lost_; }  // that reads have passed
+  // The letters that a filter by name has left out, because they have no copy of their job.
+  std::int64_t without_value() const { return without_value_; }
+
+ private:
+  Task<> add_open(const TopicPartition& partition, const std::vector<LetterRange>& wanted,
+                  std::int64_t start);
+  Task<> check_queue();
+  Task<> skip_done_by_coordinator();
+  Task<> ask_to_move(const LetterMove& how, const std::vector<std::int64_t>& offsets);
+  Outcome<> refuse_letter(const kafka::RedriveDeadLettersResponse& response);
+  std::vector<std::int64_t> next_offsets(std::int64_t count_max);
+  void pass(std::int64_t end);  // the offsets before it, in the partition `in_`
+
+  Client& client_;
+  LetterChoice choice_;              // after open(), its ranges rise, and lie within the partitions
+  TopicPartition in_;                // of the current step
+  std::deque<LetterRange> open_;     // rising; bounded by the ranges of a share group in each partition
+  records::FetchedRecords fetched_;  // of `in_`
+  std::size_t place_ = 0;            // in it
+  bool takes_gaps_ = true;           // the cluster can finish letters out of their order
+  bool leaves_gaps_ = false;         // the choice may pass over open letters
+  bool skips_jobs_ = false;          // the topic is a queue, and may have jobs between the letters
+  bool is_prepared_ = false;
+  std::int64_t moved_ = 0;
+  std::int64_t without_value_ = 0;
+  std::optional<Refusal> refusal_;
+  LostOffsets lost_;
+};
+
+// How many letters of the partition are not done. `start` and `end` are those of its log. It asks once.
+Task<std::int64_t> count_letters(Client& client, const TopicPartition& partition, std::int64_t start,
+                                 std::int64_t end);
+
+}  // namespace kontiki::kafka_client

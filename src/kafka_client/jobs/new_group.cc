@@ -1,0 +1,161 @@
+#include "kafka_client/jobs/new_group.h"
+
+#include "kafka_client/jobs/queues.h"
+#include "kafka_client/offsets.h"
+#include "kafka_client/settings.h"
+#include "metadata/group_configs.h"
+#include "metadata/topic_configs.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cctype>
+#include <utility>
+
+namespace kontiki::kafka_client {
+namespace {
+
+constexpr std::string_view kShareStart = "share.auto.offset.reset";
+constexpr std::string_view kShareIsolation = "share.isolation.level";
+constexpr std::string_view kCopiesRecords = "errors.deadletterqueue.copy.record.enable";
+constexpr std::size_t kLetterGroupBytesMax = 200;
+
+const Setting* setting_named(const std::vector<Setting>& all, std::string_view name) {
+  const auto found = std::ranges::find(all, name, &Setting::name);
+  return found == all.end() ? nullptr : &*found;
+}
+
+std::string value_named(const std::vector<Setting>& all, std::string_view name) {
+  const Setting* setting = setting_named(all, name);
+  return setting == nullptr ? "" : setting->value.value_or("");
+}
+
+// Kafka lacks some of the settings.
+bool is_unset(const std::vector<Setting>& all, std::string_view name) {
+  const Setting* setting = setting_named(all, name);
+  return setting != nullptr && !is_own(*setting);
+}
+
+// The name of a group may hold characters that a topic's may not.
+std::string letter_topic_for(const QueueName& queue) {
+  const bool fits =
+      queue.group.size() <= kLetterGroupBytesMax && std::ranges::all_of(queue.group, [](char one) {
+        return std::isalnum(static_cast<unsigned char>(one)) != 0 || one == '.' || one == '_' || one == '-';
+      });
+  return "dlq." + (fits ? queue.group : queue.topic);
+}
+
+// Each leader goes by its own copy of the settings.
+Task<> change_everywhere(Client& client, const std::string& group, SettingChanges changes) {
+  auto step = [&] { return change_settings(client, SettingsOf::kGroup, group, changes); };
+  co_await client.insist(step);
+  for (const auto& change : changes)
+    co_await await_setting(client, SettingsOf::kGroup, group, change.first, change.second.value_or(""));
+}
+
+Task<> change_one(Client& client, const std::string& group, std::string_view name, const std::string& value) {
+  return change_everywhere(client, group, {{std::string(name), value}});
+}
+
+Task<> give_dead_letters(Client& client, const std::string& group, const std::string& name,
+                         bool sets_copies) {
+  SettingChanges changes;
+  if (sets_copies) changes[std::string(kCopiesRecords)] = "true";
+  // A user who may not change the group leaves no topic behind.
+  co_await change_settings(client, SettingsOf::kGroup, group, changes, true);
+  NewTopic topic;
+  topic.name = name;
+  topic.partitions = 1;
+  topic.settings[std::string(metadata::kTakesDeadLetters)] = "true";
+  const Task<NewTopic> creating = create_topic(client, topic);
+  const auto created = co_await attempt(creating);
+  if (!created && created.error().code != Code::kTopicExists) co_await unexpected(created.error());
+  changes[std::string(metadata::kDeadLetterTopic)] = name;
+  co_await change_everywhere(client, group, changes);
+}
+
+}  // namespace
+
+Task<NewGroup> set_up_group(Client& client, const QueueName& queue, std::optional<std::string> start) {
+  NewGroup made;
+  auto step = [&] { return read_settings(client, client.home(), SettingsOf::kGroup, queue.group); };
+  const auto reading = client.insist(step);
+  const auto stored = co_await attempt(reading);
+  if (!stored && stored.error().code != Code::kForbidden) co_await unexpected(stored.error());
+  if (!stored) {
+    made.start_refusal = stored.error();
+    co_return made;
+  }
+  // An outage ends the whole, so that the next attempt finds a group that is still new.
+  const auto warn = [&](const Problem& problem, std::string_view effect) -> Outcome<> {
+    if (problem.passes()) return unexpected(problem);
+    made.warnings.push_back(fmt::format("share group '{}' {}. {}", queue.group, effect, problem.message));
+    return {};
+  };
+
+  made.start = value_named(*stored, kShareStart);
+  const std::string wanted = start.value_or(is_unset(*stored, kShareStart) ? "earliest" : made.start);
+  if (wanted != made.start) {
+    const Task<> starting = change_one(client, queue.group, kShareStart, wanted);
+    const auto started = co_await attempt(starting);
+    if (!started && started.error().code != Code::kForbidden) co_await unexpected(started.error());
+    if (started) made.start = wanted;
+    if (!started) made.start_refusal = started.error();
+  }
+  if (is_unset(*stored, kShareIsolation)) {
+    const Task<> isolating = change_one(client, queue.group, kShareIsolation, "read_committed");
+    const auto isolated = co_await attempt(isolating);
+    if (!isolated) co_await warn(isolated.error(), "also gets the messages of aborted transactions");
+  }
+  made.dead_letter_topic = value_named(*stored, metadata::kDeadLetterTopic);
+  if (is_unset(*stored, metadata::kDeadLetterTopic) && made.dead_letter_topic.empty()) {
+    const std::string name = letter_topic_for(queue);
+    const Task<> giving = give_dead_letters(client, queue.group, name, is_unset(*stored, kCopiesRecords));
+    const auto given = co_await attempt(giving);
+    if (given) made.dead_letter_topic = name;
+    if (!given) co_await warn(given.error(), "has no dead letters, so it drops a message after the last try");
+  }
+  co_return made;
+}
+
+Task<> prepare_group(Client& client, const QueueName& queue) {
+  const Task<GroupOffsets> asking = offsets_of_group(client, queue.group, true);
+  const auto begun = co_await attempt(asking);
+  if (!begun && begun.error().code != Code::kNoGroup) co_await unexpected(begun.error());
+  // The coordinator then lists the group, and refuses a name that another kind of group has.
+  const GroupOffsets none;
+  const Task<> making = set_share_offsets(client, queue.group, none);
+  const auto made = co_await attempt(making);
+  if (!made && made.error().error != kafka::ErrorCode::kNonEmptyGroup) co_await unexpected(made.error());
+  if (!made || (begun && !begun->empty())) co_return;
+  const auto rules = co_await rules_of_topic(client, queue.topic);
+  if (!rules) co_await set_up_group(client, queue, std::nullopt);
+}
+
+Task<std::string> start_of_group(Client& client, const std::string& group) {
+  const auto stored = co_await read_settings(client, client.home(), SettingsOf::kGroup, group);
+  co_return value_named(stored, kShareStart);
+}
+
+Task<std::optional<metadata::QueueRules>> rules_of_topic(Client& client, const std::string& topic) {
+  const Task<Queue> finding = find_queue(client, topic);
+  const auto found = co_await attempt(finding);
+  if (found) co_return found->rules;
+  if (found.error().passes()) co_await unexpected(found.error());
+  co_return std::nullopt;
+}
+
+Task<std::string> missing_dead_letter_topic(Client& client, const QueueName& queue) {
+  const auto rules = co_await rules_of_topic(client, queue.topic);
+  std::string name = rules ? rules->dead_letter_topic : "";
+  if (!rules) {
+    const auto of_group = co_await read_settings(client, client.home(), SettingsOf::kGroup, queue.group);
+    name = value_named(of_group, metadata::kDeadLetterTopic);
+  }
+  if (name.empty()) co_return "";
+  const Task<TopicRef> finding = client.current_topic(name);
+  const auto found = co_await attempt(finding);
+  co_return !found && found.error().code == Code::kNoTopic ? name : "";
+}
+
+}  // namespace kontiki::kafka_client

@@ -1,0 +1,37 @@
+// The settings that our own workers give to a share group that they create on an ordinary topic. Kafka's defaults skip the
+// jobs that are already there, run those of aborted transactions, and drop a job after its last try. Arguments outlive the Tasks.
+#pragma once
+
+#include "kafka_client/client.h"
+#include "kafka_client/jobs/receipt.h"
+#include "metadata/queue_rules.h"
+
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace kontiki::kafka_client {
+
+struct NewGroup {
+  std::string start = {};              // its share.auto.offset.reset; empty if the user may not read it
+  std::string dead_letter_topic = {};  // empty: none
+  std::optional<Problem> start_refusal = {};  // the group does not start where it should
+  std::vector<std::string> warnings = {};     // a sentence for each other setting that was refused
+};
+
+// Call it before the group's first take. Settings that the name already has stay, unless `start` is given. Without
+// either, the group starts at "earliest". It returns once all brokers know the settings.
+Task<NewGroup> set_up_group(Client& client, const QueueName& queue, std::optional<std::string> start);
+
+// The same for a worker that is no member. It also creates the group, and does nothing to one that has begun to read. A
+// group of a queue needs no settings.
+Task<> prepare_group(Client& client, const QueueName& queue);
+
+Task<std::string> start_of_group(Client& client, const std::string& group);
+// None for an ordinary topic.
+Task<std::optional<metadata::QueueRules>> rules_of_topic(Client& client, const std::string& topic);
+
+// The topic that should get the dead letters of the group, if it does not exist. Else empty.
+Task<std::string> missing_dead_letter_topic(Client& client, const QueueName& queue);
+
+}  // namespace kontiki::kafka_client

@@ -1,0 +1,100 @@
+// Lists, shows, cancels and runs the single jobs of a queue, and reads its figures, for the commands and the HTTP API alike.
+// All of it needs level 8. Arguments outlive the Tasks.
+#pragma once
+
+#include "kafka/messages/list_jobs.h"
+#include "kafka_client/jobs/queues.h"
+#include "kafka_client/jobs/text_filter.h"
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace kontiki::kafka_client {
+
+// By the values of ListJobsRequest::state.
+inline constexpr std::array<std::string_view, 5> kJobStates{"ready", "locked", "waiting", "dead", "finished"};
+inline constexpr std::size_t kJobIdBytesMax = 32'767;
+
+struct JobPlace {
+  std::int32_t partition = 0;
+  std::int64_t offset = 0;
+  friend auto operator<=>(const JobPlace&, const JobPlace&) = default;
+};
+
+struct QueueJob {
+  // A further value of facts.outcome. The mark of a letter does not say how it was handled.
+  static constexpr std::int8_t kRedrivenOrDropped = 4;
+
+  JobPlace place = {};  // in the queue; -1 if a letter does not say
+  kafka::ListJobsResponse::Job facts = {};
+  std::optional<JobPlace> letter = {};  // of a dead job, in the queue's dead-letter topic
+};
+
+// An id, or else a place.
+struct JobName {
+  std::optional<std::string> id = {};
+  JobPlace place = {};
+};
+
+std::string job_name_text(const JobName& name);  // "with the id 'a'"
+// "The queue 'q' has no job with the id 'a'.", and the likely reason. `names` is not empty.
+std::string unknown_jobs_text(const Queue& queue, const std::vector<JobName>& names);
+Outcome<> check_job_name(const Queue& queue, const JobName& name);
+
+struct JobPage {
+  std::vector<QueueJob> jobs = {};  // about 2 MiB at most, with the start of each value
+  std::string cursor = {};          // for the next page; empty: this is the last one
+};
+// Partition after partition. A page that has a cursor may be short. `cursor` is empty for the first page.
+Task<JobPage> list_jobs(Client& client, const Queue& queue, std::string_view state, std::int32_t limit,
+                        const std::string& cursor, const TextFilter& filter);
+// The newest job of that name, with its whole value and its result. Code::kNotFound if there is none.
+Task<QueueJob> find_job(Client& client, const Queue& queue, const JobName& name);
+
+enum class Steer : std::uint8_t { kCancel, kRun, kRelease };
+struct SteeredJobs {
+  std::int64_t found = 0;
+  std::int64_t changed = 0;
+  // An offset among known ones of its partition is here only if the user may read the queue.
+  std::vector<JobName> unknown = {};
+};
+// An id stands for all its jobs. If no job has changed, it fails: with Code::kNotFound if a name is unknown, and else with
+// Code::kConflict.
+Task<SteeredJobs> steer_jobs(Client& client, const Queue& queue, Steer how,
+                             const std::vector<JobName>& names);
+// Up to 1,000 jobs of one partition. It also succeeds if none has changed, and leaves `unknown` empty.
+Task<SteeredJobs> steer_offsets(Client& client, const Queue& queue, Steer how, std::int32_t partition,
+                                const std::vector<std::int64_t>& offsets);
+
+struct QueueStats {
+  struct Worker {
+    std::string id = {};
+    std::string client_id = {};  // this and the next are empty unless it is a member of the group
+    std::string host = {};
+    std::int64_t locked = 0;
+  };
+  std::int64_t finished = 0;
+  std::int64_t span_ms = 0;  // that the next five cover
+  std::int64_t succeeded = 0;
+  std::int64_t failed = 0;
+  double succeeded_per_second = 0;
+  double failed_per_second = 0;
+  std::vector<std::int64_t> waits_ms = {};  // rising
+  std::vector<Worker> workers = {};         // by id
+};
+Task<QueueStats> queue_stats(Client& client, const Queue& queue);
+
+struct QueueKeys {
+  std::vector<std::pair<std::string, std::int64_t>> keys =
+      {};  // up to ten, with the most unfinished jobs first
+  bool is_estimate = false;
+};
+Task<QueueKeys> queue_keys(Client& client, const Queue& queue);
+
+}  // namespace kontiki::kafka_client

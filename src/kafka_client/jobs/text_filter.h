@@ -1,0 +1,50 @@
+// TextFilter: chooses jobs and dead letters by their name and their error. A plain value. The client applies it to the
+// answers of brokers, so it works for jobs of every state.
+#pragma once
+
+#include "kafka/messages/list_jobs.h"
+#include "kafka_client/client.h"
+
+#include <array>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace kontiki::kafka_client {
+
+// The field "name" if the value is a JSON object that begins with it, or has only "data" beside it. Otherwise empty.
+// In the first case the start of the value is enough.
+std::string job_name_in(std::string_view value);
+
+struct TextFilter {
+  std::optional<std::string> name = {};
+  std::optional<std::string> error_contains = {};
+  std::optional<std::string> error_like = {};  // a pattern, or any error that has the pattern
+
+  bool looks_at_error() const { return error_contains || error_like; }
+  bool is_empty() const { return !name && !looks_at_error(); }
+  bool takes_value(std::string_view value) const { return !name || job_name_in(value) == *name; }
+  bool takes_error(std::string_view error) const;
+  Outcome<> validate() const;  // Code::kBadRequest for a text that is empty or not UTF-8
+};
+
+struct TextFilterField {
+  const char* json;
+  const char* flag;
+  const char* help;
+  std::optional<std::string> TextFilter::* text;
+};
+inline constexpr std::array<TextFilterField, 3> kTextFilterFields{{
+    {"name", "--name NAME", "only jobs with this name", &TextFilter::name},
+    {"error_contains", "--error-contains TEXT", "only jobs whose error contains this text",
+     &TextFilter::error_contains},
+    {"error_like", "--error-like TEXT", "only jobs with this error, apart from its ids, addresses and times",
+     &TextFilter::error_like},
+}};
+
+// Sends the request. With a filter, the answer has as many jobs as possible, and enough of each value for the name. The
+// caller applies the filter. Arguments outlive the Task.
+Task<kafka::ListJobsResponse> ask_for_candidates(Client& client, const kafka::ListJobsRequest& request,
+                                                 const TextFilter& filter, std::string_view action);
+
+}  // namespace kontiki::kafka_client

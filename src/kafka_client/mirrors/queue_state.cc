@@ -1,0 +1,74 @@
+#include "kafka_client/mirrors/queue_state.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+namespace kontiki::kafka_client {
+namespace {
+
+constexpr QueueState kQueueStates[] = {
+    {"records", Carrier::kTopic, "Partition.high_watermark Partition.log_start Partition.rare Rare.gaps"},
+    {"settings", Carrier::kTopic, "Topic.name Topic.configs Topic.partitions"},
+    {"groups and earlier ids", Carrier::kTies, "Topic.id Topic.copy Partition.share_groups Groups.windows"},
+    {"unfinished jobs", Carrier::kUnfinished, "Window.start Window.ranges Window.parked JobNotes.revoked"},
+    {"order", Carrier::kUnfinished, "Window.ranks Window.last_rank"},
+    {"jobs and letters on their way", Carrier::kUnfinished,
+     "Partition.moves Moves.scheduled_end Moves.waiting Moves.plans"},
+    {kafka::kCancelledFacts, Carrier::kFacts, "Moves.cancelled_jobs"},
+    {kafka::kOutcomeFacts, Carrier::kFacts,
+     "Partition.job_notes JobNotes.group JobNotes.endings JobNotes.known_from"},
+    {kafka::kErrorFacts, Carrier::kFacts, "JobNotes.errors"},
+    {kafka::kIdFacts, Carrier::kFacts,
+     "Partition.uniqueness Uniqueness.applied Uniqueness.until Uniqueness.tokens"},
+    {"schedules", Carrier::kSchedules,
+     "Schedule.name Schedule.partition Schedule.cron Schedule.zone Schedule.every_ms Schedule.value "
+     "Schedule.created_ms Schedule.is_paused Schedule.skips_unfinished Moves.arrived"},
+    {"the log's own numbers", Carrier::kNone,
+     "Partition.applied Partition.started_term Partition.epochs Rare.copy Moves.last_number "
+     "Moves.keeps_jobs_in_place Uniqueness.announced Schedule.id Schedule.since_ms"},
+    {"requests of running clients", Carrier::kNone,
+     "Partition.producers Partition.transactions Moves.cancelled JobNotes.tokens"},
+    {"spent rates", Carrier::kNone, "Window.spent Rare.spent_keys"},
+    {"changes of the partitioner", Carrier::kNone, "Topic.partitioner_changes"},
+    {"hints for the next leader", Carrier::kNone, "Window.plain Window.is_plain_keyless"},
+};
+
+}  // namespace
+
+std::span<const QueueState> queue_states() {
+  return kQueueStates;
+}
+
+std::vector<std::string> fact_kinds() {
+  std::vector<std::string> kinds;
+  for (const QueueState& state : kQueueStates)
+    if (state.carrier == Carrier::kFacts) kinds.emplace_back(state.name);
+  return kinds;
+}
+
+Task<kafka::ListFactsResponse> list_facts(Client& client, const kafka::ListFactsRequest& request) {
+  const std::string action =
+      fmt::format("read the state of the queue '{}' ({})", request.topic, request.kind);
+  const TopicPartition at{request.topic, request.partition};
+  auto response = co_await client.ask_leader(at, request, action, Wait(request.timeout_ms));
+  if (response.page.end_offset <= request.from_offset)
+    co_await check(kafka::ErrorCode::kCorruptMessage, action);
+  co_return response;
+}
+
+Task<TiesByTopic> describe_ties(Client& client, const std::vector<std::string>& topics) {
+  TiesByTopic all;
+  for (std::size_t next = 0; next < topics.size();) {
+    kafka::DescribeTiesRequest request;
+    while (next < topics.size() && request.topics.size() < kafka::DescribeTiesRequest::kTopicsMax)
+      request.topics.push_back(topics[next++]);
+    auto step = [&] { return client.ask_any(request); };
+    const kafka::DescribeTiesResponse response = co_await client.insist(step);
+    co_await check(response.error_code, "find the share groups of the topics");
+    for (const kafka::TopicTies& ties : response.topics) all[ties.topic] = ties;
+  }
+  co_return all;
+}
+
+}  // namespace kontiki::kafka_client

@@ -1,0 +1,46 @@
+#include "kafka_client/produce/outgoing_batch.h"
+
+#include "env/pipe.h"
+#include "kafka/compression.h"
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+namespace kontiki::kafka_client {
+
+RecordBatchBuilder OutgoingBatch::builder_for(std::size_t bytes_expected) {
+  constexpr std::size_t kMarginBytes = 512;
+  return RecordBatchBuilder(bytes_expected, bytes_expected >= env::kHandedOverBytesMin ? kMarginBytes : 0);
+}
+
+OutgoingBatch::Attempt OutgoingBatch::next() {
+  if (!std::exchange(is_first_, false))
+    return {kafka::compressed(records_.split(records_.count()).front().finish(producer_), codec_)};
+  const Slice batch = kafka::compressed(records_.finish(producer_), codec_);
+  // A broker counts only the bytes of a batch that it keeps in memory.
+  const Slice memory = records_.memory();
+  const bool is_nearly_full = batch.size() >= memory.size() - memory.size() / 8;
+  return {batch, is_nearly_full ? memory : Slice()};
+}
+
+std::vector<Slice> joined_in(const Slice& memory, std::vector<Slice> frame) {
+  const std::less<> is_before;
+  const auto inside = std::ranges::find_if(frame, [&](const Slice& piece) {
+    return !is_before(piece.data(), memory.data()) && is_before(piece.data(), memory.data() + memory.size());
+  });
+  if (inside == frame.end()) return frame;
+  std::size_t before = 0;
+  std::size_t all = 0;
+  for (auto piece = frame.begin(); piece != frame.end(); all += piece->size(), ++piece)
+    if (piece == inside) before = all;
+  const auto at = static_cast<std::size_t>(inside->data() - memory.data());
+  if (before > at || at - before + all > memory.size()) return frame;
+  const Slice whole = memory.sub(at - before, all);
+  std::byte* out = whole.writable().data();
+  for (auto piece = frame.begin(); piece != frame.end(); out += piece->size(), ++piece)
+    if (piece != inside) std::ranges::copy(piece->bytes(), out);
+  return {whole};
+}
+
+}  // namespace kontiki::kafka_client

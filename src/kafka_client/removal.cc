@@ -1,0 +1,72 @@
+#include "kafka_client/removal.h"
+
+#include "kafka_client/groups.h"
+#include "kafka_client/offsets.h"
+
+#include <utility>
+#include <vector>
+
+namespace kontiki::kafka_client {
+namespace {
+
+using ByPartition = metadata::RemovalFacts::ByPartition;
+
+ByPartition by_number(const Offsets& offsets) {
+  ByPartition numbered;
+  for (const auto& [one, offset] : offsets) numbered[one.partition] = offset;
+  return numbered;
+}
+
+Task<std::vector<ByPartition>> share_starts_in(Client& client, const std::string& topic) {
+  const std::string any;
+  const std::vector<Group> groups = co_await list_groups(client, any);
+  std::vector<ByPartition> all;
+  for (const Group& group : groups) {
+    ByPartition starts;
+    for (const auto& [one, committed] : group.offsets)
+      if (one.topic == topic) starts[one.partition] = committed.offset;
+    if (group.is_share() && !starts.empty()) all.push_back(std::move(starts));
+  }
+  co_return all;
+}
+
+}  // namespace
+
+Task<metadata::Removal> preview_removal(Client& client, const std::string& name,
+                                        const SettingChanges& changes) {
+  const auto settings = co_await read_settings(client, SettingsOf::kTopic, name);
+  metadata::Configs values;
+  metadata::Configs defaults;
+  for (const Setting& setting : settings) {
+    values[setting.name] = setting.value.value_or("");
+    if (const auto usual = default_of(setting)) defaults[setting.name] = *usual;
+  }
+  const metadata::RemovalPreview preview(std::move(values), defaults, changes, client.loop().clock.wall_ms());
+  const TopicRef topic = co_await client.topic(name);
+  const auto partitions = partitions_of(*topic);
+  metadata::RemovalFacts facts;
+  facts.partitions = static_cast<std::int32_t>(partitions.size());
+  Offsets found = co_await known_offsets_at(client, partitions, kBeginning, Isolation::kUncommitted);
+  facts.starts = by_number(found);
+  const LogEnds ends = co_await known_ends(client, partitions, Isolation::kUncommitted);
+  facts.ends = by_number(ends.offsets);
+  for (const auto& [one, gaps] : ends.gaps) facts.gaps[one.partition] = gaps;
+  const std::vector<std::int64_t> times_ms = preview.times_ms();
+  for (const std::int64_t time_ms : times_ms) {
+    found = co_await known_offsets_at(client, partitions, time_ms, Isolation::kUncommitted);
+    facts.offsets_at[time_ms] = by_number(found);
+    for (auto& [number, offset] : facts.offsets_at[time_ms])
+      if (offset < 0 && facts.ends.contains(number)) offset = facts.ends[number];
+  }
+  if (preview.needs_sizes()) {
+    const auto led = co_await client.by_leader(partitions);
+    for (const auto& one : led) {
+      found = co_await sizes_on(client, one.first, one.second);
+      facts.sizes.merge(by_number(found));
+    }
+  }
+  if (preview.needs_share_starts()) facts.share_starts = co_await share_starts_in(client, name);
+  co_return preview.count(facts);
+}
+
+}  // namespace kontiki::kafka_client

@@ -1,0 +1,109 @@
+#include "kafka_client/warnings.h"
+
+#include "kafka/dead_letter.h"
+#include "kafka_client/jobs/letters.h"
+#include "kafka_client/jobs/schedules.h"
+#include "metadata/topic_configs.h"
+
+#include <fmt/format.h>
+
+namespace kontiki::kafka_client {
+namespace {
+
+Task<bool> is_known_queue(Client& client, const std::string& name) {
+  const Task<Queue> finding = find_queue(client, name);
+  const Outcome<Queue> found = co_await attempt(finding);
+  co_return found.has_value();
+}
+
+Task<bool> is_known_topic(Client& client, const std::string& name) {
+  const Task<TopicRef> finding = client.current_topic(name);
+  const Outcome<TopicRef> found = co_await attempt(finding);
+  co_return found.has_value();
+}
+
+Task<std::string> warning_of_contents(Client& client, const std::string& topic, TopicChange change) {
+  const bool is_queue = co_await is_known_queue(client, topic);
+  if (is_queue && change == TopicChange::kTrim)
+    co_return fmt::format("{} is a queue. The unfinished jobs among these messages are deleted, too.", topic);
+  if (is_queue)
+    co_return fmt::format(
+        "{} is a queue. Its unfinished jobs are deleted, and its group and dead letters stay. "
+        "`kontiki queue delete` checks the jobs, and deletes all three parts.",
+        topic);
+  const auto reading = read_settings(client, client.home(), SettingsOf::kTopic, topic);
+  const auto settings = co_await attempt(reading);
+  if (!settings || values_of(*settings)[std::string(metadata::kTakesDeadLetters)] != "true") co_return "";
+  co_return fmt::format(
+      "{0} is a dead-letter topic. Letters that nobody has sent back or dropped are deleted, too. "
+      "`kontiki dlq list {0}` counts them.",
+      topic);
+}
+
+}  // namespace
+
+Task<std::string> topic_warning(Client& client, const std::string& topic, TopicChange change) {
+  std::string contents = co_await warning_of_contents(client, topic, change);
+  if (change != TopicChange::kDelete) co_return contents;
+  const std::string schedules = co_await schedules_warning(client, topic);
+  co_return fmt::format("{}{}{}", contents, contents.empty() || schedules.empty() ? "" : " ", schedules);
+}
+
+Task<std::string> group_warning(Client& client, const std::string& group, GroupChange change) {
+  if (group.starts_with(kafka::kRedriveGroupPrefix)) {
+    const std::string topic = group.substr(kafka::kRedriveGroupPrefix.size());
+    const bool exists = co_await is_known_topic(client, topic);
+    if (!exists) co_return "";
+    if (change == GroupChange::kMove)
+      co_return fmt::format(
+          "{} remembers which dead letters of topic '{}' are done. A move forward drops letters, and a move "
+          "back lets them be sent again.",
+          group, topic);
+    co_return fmt::format(
+        "without the group {}, all dead letters of topic '{}' that were sent back or dropped wait again, and "
+        "the next `kontiki dlq redrive` sends them a second time",
+        group, topic);
+  }
+  if (change == GroupChange::kDelete) co_return "";  // the brokers refuse to delete the group of a queue
+  const bool is_queue = co_await is_known_queue(client, group);
+  if (!is_queue) co_return "";
+  co_return fmt::format(
+      "{} is the group of a queue. A move forward finishes jobs that no worker has done, and a move back "
+      "repeats jobs.",
+      group);
+}
+
+Task<std::string> fifo_warning(Client& client, const std::string& topic, const SettingChanges& changes) {
+  const auto ordered = changes.find(std::string(metadata::kQueueOrdered));
+  if (!topic.ends_with(".fifo") || ordered == changes.end() ||
+      metadata::tidy_topic_config(ordered->first, ordered->second.value_or("")) == "true")
+    co_return "";
+  const Task<Queue> finding = find_queue(client, topic);
+  const Outcome<Queue> queue = co_await attempt(finding);
+  if (!queue || !queue->rules.is_ordered) co_return "";
+  co_return fmt::format(
+      "without its order, {0} is no FIFO queue for SQS any more, and workers get the messages of one group at "
+      "the same time. `kontiki queue alter {0} --ordered` makes it one again.",
+      topic);
+}
+
+Task<std::string> new_queue_warning(Client& client, const NewQueue& wanted) {
+  const SettingChanges settings = co_await settings_of(wanted.change);
+  const auto named = settings.find(std::string(metadata::kQueueDeadLetters));
+  std::string topic = metadata::own_dead_letter_topic(wanted.name);
+  if (named != settings.end() && named->second) topic = *named->second;
+  if (wanted.adopts || topic.empty()) co_return "";
+  const bool exists = co_await is_known_topic(client, topic);
+  if (!exists) co_return "";
+  Letters letters(client, topic);
+  const Task<> opening = letters.open();
+  const Outcome<> opened = co_await attempt(opening);
+  if (!opened || letters.is_over()) co_return "";
+  co_return fmt::format(
+      "{0} already has dead letters ({1}), which count as those of the new queue. A redrive sends the letters "
+      "of an earlier topic named {2} into this queue. `kontiki dlq list {0}` shows their origins, and "
+      "`kontiki dlq drop {0}` drops them.",
+      topic, letters.offsets_left(), wanted.name);
+}
+
+}  // namespace kontiki::kafka_client

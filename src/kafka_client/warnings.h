@@ -1,0 +1,25 @@
+// What a change does beyond its name, because its topic or group is a part of a queue or has dead letters. The commands
+// print the sentences before they ask, and the HTTP API answers with them. A warning never stops a change: it is empty
+// if there is nothing to say, or if the user may not read the facts. Arguments outlive the Tasks.
+#pragma once
+
+#include "kafka_client/jobs/queues.h"
+
+#include <cstdint>
+#include <string>
+
+namespace kontiki::kafka_client {
+
+enum class TopicChange : std::uint8_t { kDelete, kTrim };
+Task<std::string> topic_warning(Client& client, const std::string& topic, TopicChange change);
+
+enum class GroupChange : std::uint8_t { kDelete, kMove };
+Task<std::string> group_warning(Client& client, const std::string& group, GroupChange change);
+
+// Before the settings of a topic change: it is a FIFO queue of SQS, and the change ends its order.
+Task<std::string> fifo_warning(Client& client, const std::string& topic, const SettingChanges& changes);
+
+// Before the queue is created: its dead-letter topic has open letters already.
+Task<std::string> new_queue_warning(Client& client, const NewQueue& wanted);
+
+}  // namespace kontiki::kafka_client
