@@ -6,7 +6,7 @@ function(kontiki_load_generator target folder)
   cmake_parse_arguments(PARSE_ARGV 2 arg "" "" "DRIVERS;LIBS")
   list(TRANSFORM arg_LIBS PREPEND kontiki_lib_)
   file(GLOB sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/${folder}/*.cc)
-  if(NOT sources OR NOT TARGET kontiki_client)
+  if(NOT sources OR NOT TARGET kontiki_commands)
     return()
   endif()
   foreach(driver IN LISTS arg_DRIVERS)
@@ -26,7 +26,7 @@ function(kontiki_load_generator target folder)
   kontiki_batches(sources ${target} ${sources})
   add_executable(${target} ${sources} ${alone})
   target_compile_options(${target} PRIVATE -O2)  # it must not be the limit of a load
-  kontiki_link(${target} PRIVATE kontiki_flags kontiki_client ${arg_LIBS} kontiki_lib_jemalloc)
+  kontiki_link(${target} PRIVATE kontiki_flags kontiki_commands ${arg_LIBS} kontiki_lib_jemalloc)
 endfunction()
 
 # kontiki_micro_benchmarks(<target> <folder>): an executable of folder/*.cc, left out without Google Benchmark

@@ -143,17 +143,17 @@ function(kontiki_module name)
 endfunction()
 
 # kontiki_program(<target> <folder> LIBS <external libs...>): an executable of folder/*.cc that may use the client code of
-# src/client.
+# src/commands.
 function(kontiki_program target folder)
   cmake_parse_arguments(PARSE_ARGV 2 arg "" "" "LIBS")
   list(TRANSFORM arg_LIBS PREPEND kontiki_lib_)
   file(GLOB sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/${folder}/*.cc)
-  if(NOT sources OR NOT TARGET kontiki_client)
+  if(NOT sources OR NOT TARGET kontiki_commands)
     return()
   endif()
   kontiki_batches(sources ${target} ${sources})
   add_executable(${target} ${sources})
-  kontiki_link(${target} PRIVATE kontiki_flags kontiki_client ${arg_LIBS})
+  kontiki_link(${target} PRIVATE kontiki_flags kontiki_commands ${arg_LIBS})
 endfunction()
 
 # kontiki_test(<name> DEPS <targets...>)

@@ -6,7 +6,7 @@ import tidy
 
 class Notices(unittest.TestCase):
     def problems(self, call):
-        return list(tidy.check_file("src/client/a.cc", f"\n{call}\n"))
+        return list(tidy.check_file("src/commands/a.cc", f"\n{call}\n"))
 
     def test_a_print_that_can_throw_is_named(self):
         for stream in "stderr", "io.err", "io_->err", "err_", "\n    io_.err":

@@ -24,7 +24,7 @@ TEXT_NAMES = ("Makefile", "run", ".clang-format", ".clang-tidy", ".editorconfig"
 SKIPPED_FOLDERS = {".git", ".cache", "build", "kontiki-data", "__pycache__", "node_modules", "dist"}
 
 # Where our code meets the machine: threads, clocks and exceptions of libraries.
-MACHINE = ("src/posix/", "src/cli/", "src/client/", "src/server/", "src/main/")
+MACHINE = ("src/posix/", "src/cli/", "src/commands/", "src/server/", "src/main/")
 
 
 @dataclass
@@ -51,7 +51,7 @@ RULES = [
     Rule("shared state", r"\b(CommonCount|Guarded)\b", "only the threads of the HTTP port share state",
          only_in=("src/",), not_in=("src/base/across_threads.h", "src/tasks/budget.", "src/http/", "src/gateway/")),
     Rule("coroutine", r"\bco_(await|return|yield)\b", "a function of domain code runs to its end; only clients wait",
-         not_in=(*MACHINE, "src/tasks/", "src/kafka_client/", "src/client/", "src/gateway/", "src/relay/",
+         not_in=(*MACHINE, "src/tasks/", "src/kafka_client/", "src/commands/", "src/gateway/", "src/relay/",
                  "src/mirror/", "tests/", "bench/",
                  "tools/demo/")),
     Rule("clock",

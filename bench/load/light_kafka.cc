@@ -1,6 +1,6 @@
 // The light client's Kafka protocol: Produce with acks=all and without idempotence, and Fetch without sessions.
-#include "client/connection/client_config.h"
 #include "clock.h"
+#include "commands/connection/client_config.h"
 #include "kafka/messages/fetch.h"
 #include "kafka/messages/list_offsets.h"
 #include "kafka/messages/metadata.h"
@@ -206,7 +206,7 @@ class LightFetch : public Conversation {
 }  // namespace
 
 std::vector<LightConnection> connect_light_kafka(const LoadOptions& options) {
-  if (client::client_config().is_encrypted && (options.consumers > 0 || options.queue.window > 1))
+  if (commands::client_config().is_encrypted && (options.consumers > 0 || options.queue.window > 1))
     fail("with TLS the light client takes no --consumers, and only --window 1");
   if (options.creates)
     make_driver("kafka", options.queue)->create_topic(options.topic, options.partitions, options.replicas);

@@ -1,8 +1,8 @@
 // kontiki_bench: the load generator and the measure of the machine's limits. Prints one JSON object;
 // bench/run.py calls it, and a person can.
 #include "cli/command.h"
-#include "client/connection/client_config.h"
 #include "clock.h"
+#include "commands/connection/client_config.h"
 #include "driver.h"
 #include "light.h"
 #include "limits.h"
@@ -179,9 +179,9 @@ int main(int argc, char** argv) {
   CLI11_PARSE(app, argc, argv);
   // As the client commands do, for brokers that want TLS or a login.
   if (const char* path = std::getenv("KONTIKI_CLIENT_CONFIG")) {
-    auto config = kontiki::client::read_client_config(path);
+    auto config = kontiki::commands::read_client_config(path);
     if (!config) kontiki::bench::fail(config.error());
-    kontiki::client::set_client_config(std::move(*config));
+    kontiki::commands::set_client_config(std::move(*config));
   }
   if (loading->parsed()) return load.run(kontiki::bench::run_load);
   if (light->parsed()) return load.run(kontiki::bench::run_light);

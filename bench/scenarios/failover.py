@@ -27,7 +27,7 @@ WORKERS = 8
 WORK_SECONDS = 0.005
 BACKLOG = 24_000  # more than the workers finish
 
-# The load generator changes some of librdkafka's defaults, as in client/connection/client.cc. These undo that.
+# The load generator changes some of librdkafka's defaults, as in commands/connection/client.cc. These undo that.
 LIBRDKAFKA = ["linger.ms=5", "reconnect.backoff.max.ms=10000", "socket.timeout.ms=60000", "batch.num.messages=10000"]
 PLAIN = [*LIBRDKAFKA, "enable.idempotence=false"]
 IDEMPOTENT = [*LIBRDKAFKA, "enable.idempotence=true", "max.in.flight.requests.per.connection=5"]

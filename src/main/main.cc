@@ -1,7 +1,7 @@
 // The `kontiki` binary: parses the command line and runs the one command that it names.
 #include "cli/suggestion.h"
 #include "cli/version.h"
-#include "client/commands/client_commands.h"
+#include "commands/commands/client_commands.h"
 #include "main/commit.h"
 #include "posix/crash_report.h"
 #include "server/server_commands.h"
@@ -104,11 +104,11 @@ int main(int argc, char** argv) {
   app.set_version_flag("--version", "kontiki " + version());
   Command selected;
   server::add_server_command(app, selected);
-  client::add_client_commands({app, selected});
+  commands::add_client_commands({app, selected});
   server::add_log_commands(app, selected);
   server::add_recover_command(app, selected);
   server::add_metrics_commands(app, selected);
-  client::add_version_command({app, selected}, version());
+  commands::add_version_command({app, selected}, version());
   try {
     app.parse(argc, argv);
   } catch (const CLI::CallForHelp&) {

@@ -1,6 +1,6 @@
 // The verifier as a member of a share group. It accepts every record, and logs what it took and what was confirmed.
 #include "cli/command.h"
-#include "client/connection/session.h"
+#include "commands/connection/session.h"
 #include "kafka_client/jobs/job_source.h"
 #include "verifier.h"
 
@@ -59,8 +59,8 @@ tasks::Task<> work_in_sessions(kafka_client::ClientRef client, kafka_client::Que
   }
 }
 
-client::Outcome<void> work_until_interrupted(const WorkOptions& options) {
-  const auto session = client::Session::connect(options.brokers);
+commands::Outcome<void> work_until_interrupted(const WorkOptions& options) {
+  const auto session = commands::Session::connect(options.brokers);
   if (!session) return unexpected(session.error());
   return (*session)->run(work_in_sessions((*session)->shared_client(), {options.topic, options.group}));
 }

@@ -6,8 +6,8 @@
 // The exit code is 0 only if nothing was lost, duplicated, reordered or altered. healing.h describes the other demo.
 #include "brokers.h"
 #include "cli/command.h"
-#include "client/commands/cluster_command.h"
-#include "client/connection/session.h"
+#include "commands/commands/cluster_command.h"
+#include "commands/connection/session.h"
 #include "healing.h"
 #include "kafka_client/settings.h"
 #include "packages.h"
@@ -92,13 +92,13 @@ class Demo {
       if (!broker->start()) return failure("cannot start a process");
     }
     if (auto up =
-            wait_for([](const client::ClusterInfo& cluster) { return cluster.brokers.size() == kBrokers; },
+            wait_for([](const commands::ClusterInfo& cluster) { return cluster.brokers.size() == kBrokers; },
                      "three brokers form a cluster");
         !up) {
       return up;
     }
     fmt::print("Three brokers are a cluster after {:.0f} ms: {}\n", to_ms(Clock::now() - begin), addresses_);
-    auto client = client::Session::connect(addresses_);
+    auto client = commands::Session::connect(addresses_);
     if (!client) return unexpected(client.error());
     client_ = std::move(*client);
     if (auto created =
@@ -107,17 +107,17 @@ class Demo {
       return unexpected(created.error());
     fmt::print("Topic {}: {} partitions, {} replicas each\n", kTopic, kPartitions, kBrokers);
     return wait_for(
-        [](const client::ClusterInfo& cluster) {
-          const auto summary = client::summarize(cluster);
+        [](const commands::ClusterInfo& cluster) {
+          const auto summary = commands::summarize(cluster);
           return summary.partitions == kPartitions && summary.leaderless == 0 && summary.behind == 0;
         },
         "every partition has a leader and all its replicas");
   }
 
-  cli::Outcome<void> wait_for(const std::function<bool(const client::ClusterInfo&)>& holds,
+  cli::Outcome<void> wait_for(const std::function<bool(const commands::ClusterInfo&)>& holds,
                               const std::string& what) {
     const auto deadline = Clock::now() + kPatience;
-    std::unique_ptr<client::Session> client;
+    std::unique_ptr<commands::Session> client;
     while (!cli::interrupted()) {
       for (auto& broker : brokers_) {
         if (!broker->is_running())
@@ -127,7 +127,7 @@ class Demo {
       const bool is_ready = client || std::all_of(brokers_.begin(), brokers_.end(),
                                                   [](const auto& broker) { return broker->is_ready(); });
       if (is_ready && !client) {
-        if (auto made = client::Session::connect(addresses_)) client = std::move(*made);
+        if (auto made = commands::Session::connect(addresses_)) client = std::move(*made);
       }
       if (client) {
         if (const auto cluster = client->cluster(); cluster && holds(*cluster)) return {};
@@ -143,7 +143,7 @@ class Demo {
   void kill_busiest() {
     const auto cluster = client_->cluster();
     if (!cluster) return;
-    const auto summary = client::summarize(*cluster);
+    const auto summary = commands::summarize(*cluster);
     const auto busiest = std::max_element(summary.brokers.begin(), summary.brokers.end(),
                                           [](const auto& a, const auto& b) { return a.leaders < b.leaders; });
     if (busiest == summary.brokers.end()) return;
@@ -161,8 +161,8 @@ class Demo {
     const auto begin = Clock::now();
     if (!victim_->start()) return failure("cannot start a process");
     auto back = wait_for(
-        [](const client::ClusterInfo& cluster) {
-          return cluster.brokers.size() == kBrokers && client::summarize(cluster).behind == 0;
+        [](const commands::ClusterInfo& cluster) {
+          return cluster.brokers.size() == kBrokers && commands::summarize(cluster).behind == 0;
         },
         "the restarted broker has caught up");
     if (!back) return back;
@@ -193,7 +193,7 @@ class Demo {
 
   std::string addresses_;  // of all brokers, for clients
   std::vector<std::unique_ptr<BrokerProcess>> brokers_;
-  std::unique_ptr<client::Session>
+  std::unique_ptr<commands::Session>
       client_;  // connected before the kill, so that finding the victim takes no time
   BrokerProcess* victim_ = nullptr;
 };

@@ -1,8 +1,8 @@
 #include "healing.h"
 
 #include "brokers.h"
-#include "client/commands/cluster_command.h"
-#include "client/connection/session.h"
+#include "commands/commands/cluster_command.h"
+#include "commands/connection/session.h"
 #include "kafka_client/settings.h"
 #include "receiving.h"
 #include "sending.h"
@@ -90,7 +90,7 @@ class Healing {
       return std::ranges::all_of(brokers_, [](const auto& broker) { return broker->is_ready(); });
     };
     if (auto ready = wait_for(are_ready, "five brokers form a cluster"); !ready) return ready;
-    auto session = client::Session::connect(addresses());
+    auto session = commands::Session::connect(addresses());
     if (!session) return unexpected(session.error());
     const auto created = (*session)->run(
         kafka_client::create_topic((*session)->client(), {kOrdersTopic, kOrdersPartitions, kOrdersReplicas}));
@@ -146,10 +146,10 @@ class Healing {
 
   // No partition names this broker or an older one.
   bool is_without(int dead) const {
-    auto session = client::Session::connect(addresses());
+    auto session = commands::Session::connect(addresses());
     if (!session) return false;
     const auto cluster = (*session)->cluster();
-    return cluster && std::ranges::none_of(client::summarize(*cluster).brokers,
+    return cluster && std::ranges::none_of(commands::summarize(*cluster).brokers,
                                            [dead](const auto& one) { return one.info.id <= dead; });
   }
 

@@ -2,7 +2,7 @@
 // thread.
 #pragma once
 
-#include "client/connection/client.h"
+#include "commands/connection/client.h"
 #include "packages.h"
 
 #include <cstddef>

@@ -3,7 +3,7 @@
 // poll().
 #pragma once
 
-#include "client/connection/client.h"
+#include "commands/connection/client.h"
 #include "packages.h"
 #include "pauses.h"
 

@@ -1,0 +1,108 @@
+// The folder that `kontiki backup` writes and `kontiki restore` reads (docs/format/backup.md).
+#pragma once
+
+#include "base/uuid.h"
+#include "commands/records/range_reader.h"
+#include "commands/terminal/json.h"
+#include "commands/terminal/shared.h"
+#include "kafka/messages/schedules.h"
+#include "kafka_client/access.h"
+#include "kafka_client/offsets.h"
+#include "kafka_client/settings.h"
+#include "metadata/quotas.h"
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace kontiki::commands {
+
+using kafka_client::SettingValues;
+
+// Describes the lines of a file of records, so that a restore notices damage.
+struct RecordTally {
+  std::int64_t count = 0;
+  std::uint32_t crc = 0;
+
+  void add(std::string_view line);  // without its line end
+  friend bool operator==(const RecordTally&, const RecordTally&) = default;
+};
+
+struct SavedTopic {
+  std::string name;
+  std::int32_t partitions = 0;
+  std::int32_t replication_factor = 0;
+  SettingValues settings;
+  SettingValues inherited;  // defaults of the old cluster that decide which records are kept
+  RecordTally records;
+  std::optional<Uuid> id = {};    // none in format 1, and for an old Kafka
+  bool has_only_waiting = false;  // it has a delivery.topic, and no delivered or cancelled message was saved
+  std::vector<Uuid> earlier_ids = {};   // of the topics from which mirrors had copied it
+  std::vector<std::int64_t> ends = {};  // of its partitions; 0 or missing where one is not known
+  OffsetRanges read = {};               // while a backup runs: the offsets whose records it has saved
+
+  std::vector<TopicPartition> all_partitions() const;
+  std::string value_of(std::string_view setting) const;  // its own or the inherited one; else empty
+  // The limit of retention.ms or retention.bytes. -1 if that setting deletes none of the saved records.
+  std::int64_t retention(std::string_view setting) const;
+  // Whether brokers remove its records because they are finished, delivered or sent back.
+  bool frees_finished() const;
+};
+
+struct SavedGroup {
+  std::string name;
+  bool is_share = false;
+  SettingValues settings;
+  kafka_client::GroupOffsets offsets;
+};
+
+// Something that a backup should have, and has not.
+struct BackupLack {
+  std::string kind;   // one of those in docs/run/backup.md
+  std::string topic;  // empty: it is not about one topic
+  std::string message;
+
+  friend bool operator==(const BackupLack&, const BackupLack&) = default;
+};
+json::array lacks_json(const std::vector<BackupLack>& lacks);
+
+struct Manifest {
+  std::vector<SavedTopic> topics;
+  std::vector<SavedGroup> groups;
+  std::vector<kafka_client::AccessRule> rules;
+  std::vector<std::string> users;
+  metadata::Quotas quotas = {};
+  RecordTally unfinished = {};                  // the pages of unfinished_file.h
+  std::vector<kafka::Schedule> schedules = {};  // each has its value
+  RecordTally schemas = {};                     // the lines of saved_schemas.h
+
+  RecordTally facts = {};        // the pages of facts_file.h
+  bool has_job_details = false;  // a fact or a rank, which only level 9 takes
+  std::vector<BackupLack> lacks = {};
+
+  std::size_t messages() const;
+  // Keeps these topics, their schedules, and the groups that have offsets or their dead letters in them. Drops rules, users and quotas.
+  void keep_only(const std::vector<std::string>& names);
+};
+
+// The manifest is written last. A folder without one is an unfinished backup.
+Outcome<void> write_manifest(const std::string& folder, const Manifest& manifest);
+Outcome<Manifest> read_manifest(const std::string& folder);
+
+Failure interruption();  // by SIGINT or SIGTERM
+
+// Visits the lines of a file with their numbers, until `visit` returns false. kDamaged if they do not match the tally. It fails
+// once interrupted().
+Outcome<void> read_saved_lines(const std::string& path, const RecordTally& saved,
+                               const std::function<Outcome<bool>(std::string_view, std::int64_t)>& visit);
+unexpected<Failure> damaged_line(const std::string& path, std::int64_t number, std::string_view why);
+
+std::string records_path(const std::string& folder, const std::string& topic);
+// Visits the saved records of a topic.
+Outcome<void> read_saved_records(const std::string& folder, const SavedTopic& topic,
+                                 const RecordVisitor& visit);
+
+}  // namespace kontiki::commands
