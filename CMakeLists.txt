@@ -46,7 +46,7 @@ kontiki_module(http LIBS spdlog prometheus)
 kontiki_module(posix LIBS spdlog asio openssl curl uring)
 kontiki_module(cli LIBS cli11 fmt COLD *.cc)
 kontiki_module(records LIBS json)
-kontiki_module(tasks)
+kontiki_module(coro)
 kontiki_module(kafka_client COLD *.cc
   HOT client.cc link.cc produce/producer.cc topic_mark.cc jobs/jobs.cc jobs/jobs_by_request.cc jobs/joined_calls.cc
     jobs/lost_takes.cc jobs/queue_counts.cc jobs/receipt.cc jobs/riding_verdicts.cc jobs/settle.cc jobs/taken.cc)
@@ -69,7 +69,7 @@ kontiki_profile_program(kontiki)
 kontiki_console(kontiki_gateway)
 if(KONTIKI_SANITIZE AND NOT KONTIKI_FUZZ)
   # No simulation runs these, so optimising them would take longer than their tests.
-  foreach(module http posix records tasks lib_json)
+  foreach(module http posix records coro lib_json)
     target_compile_options(kontiki_${module} PRIVATE -O0)
   endforeach()
 endif()

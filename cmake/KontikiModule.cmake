@@ -128,7 +128,7 @@ function(kontiki_module name)
       target_compile_options(kontiki_${name} PRIVATE -Wconversion -Wno-sign-conversion)
       # A coroutine is resumed in the middle of its loops. There GCC 12 may build a vector of two values before it has
       # loaded them. At -O2 count_jobs() of kafka_client/jobs/queue_counts.cc shows this, so that file is HOT: `queue list` would crash.
-      if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND (name STREQUAL "tasks" OR "tasks" IN_LIST kontiki_deps_${name}))
+      if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND (name STREQUAL "coro" OR "coro" IN_LIST kontiki_deps_${name}))
         target_compile_options(kontiki_${name} PRIVATE -fno-tree-slp-vectorize)
       endif()
     endif()
@@ -201,7 +201,7 @@ function(kontiki_simulator)
   set(folder ${PROJECT_SOURCE_DIR}/tests/sim)
   kontiki_library(sim ${folder} FLAT LINK kontiki_model kontiki_env)
   kontiki_library(simulator ${folder} FOLDERS LINK kontiki_sim kontiki_broker kontiki_multiraft kontiki_storage
-    kontiki_raft kontiki_kafka kontiki_tasks kontiki_mirror kontiki_lib_xxhash
+    kontiki_raft kontiki_kafka kontiki_coro kontiki_mirror kontiki_lib_xxhash
     COLD mirroring/*.cc)
   if(TARGET kontiki_sim)
     get_target_property(type kontiki_sim TYPE)

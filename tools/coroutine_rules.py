@@ -1,4 +1,4 @@
-"""The rule of src/tasks/task.h, for tidy.py: GCC 12 destroys some temporaries of a co_await expression twice.
+"""The rule of src/coro/task.h, for tidy.py: GCC 12 destroys some temporaries of a co_await expression twice.
 
 Clang's builds cannot show that fault. An aggregate that is made with round brackets is not seen.
 The functions take C++ without its comments and strings.

@@ -71,7 +71,7 @@ class ShareMember : public Consumer {
       heartbeat_due_ns_ = now_ns() + to_ns(answer->heartbeat_interval_ms / 1000.0);
       if (answer->assignment && !answer->assignment->topic_partitions.empty())
         topic_id_ = answer->assignment->topic_partitions.front().topic_id;
-    } while (topic_id_ == Uuid() && session_->wait(session_->loop().pause(100 * tasks::kMillisecondUs)));
+    } while (topic_id_ == Uuid() && session_->wait(session_->loop().pause(100 * coro::kMillisecondUs)));
   }
 
   void fetch() {

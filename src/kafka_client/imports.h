@@ -1,7 +1,7 @@
-// The names of src/tasks, as names of this module.
+// The names of src/coro, as names of this module.
 #pragma once
 
-#include "tasks/names.h"
+#include "coro/names.h"
 
 namespace kontiki::kafka_client {
 

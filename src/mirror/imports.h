@@ -1,10 +1,10 @@
-// The names of src/tasks, src/kafka_client and src/kafka that a puller uses, as names of this module.
+// The names of src/coro, src/kafka_client and src/kafka that a puller uses, as names of this module.
 #pragma once
 
+#include "coro/names.h"
 #include "kafka/messages/mirror_progress.h"
 #include "kafka_client/groups.h"
 #include "kafka_client/settings.h"
-#include "tasks/names.h"
 
 #include <map>
 #include <string>

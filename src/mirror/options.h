@@ -2,9 +2,9 @@
 #pragma once
 
 #include "base/result.h"
+#include "coro/aside.h"
 #include "env/encryption.h"
 #include "kafka_client/provider_login.h"
-#include "tasks/aside.h"
 
 #include <cstddef>
 #include <cstdint>
@@ -20,7 +20,7 @@ struct Options {
   std::function<Result<env::Encrypt, std::string>(const env::TlsClientOptions&)> open_encryption = {};
   std::function<Result<std::string, std::string>(const kafka_client::ProviderLogin&)> ask_provider =
       {};  // it blocks
-  tasks::RunAside run_aside = {};
+  coro::RunAside run_aside = {};
 };
 
 }  // namespace kontiki::mirror

@@ -113,7 +113,7 @@ Task<> ScheduleKeeper::change(const FollowedTopics& topics, std::string_view act
   const kafka::ChangeScheduleResponse response = co_await asking;
   if (action == ScheduleChange::kDelete && response.error_code == ErrorCode::kResourceNotFound) co_return;
   const std::optional<std::string> reason = response.error_message;
-  co_await tasks::check(response.error_code, fmt::format("copy the schedule '{}'", schedule.name), reason);
+  co_await coro::check(response.error_code, fmt::format("copy the schedule '{}'", schedule.name), reason);
 }
 
 Task<> ScheduleKeeper::check(const FollowedTopics& topics, Checklist& into) {

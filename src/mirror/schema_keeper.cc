@@ -87,7 +87,7 @@ class SchemaKeeper final : public Companion {
     std::vector<std::string> names;
     for (const auto& one : topics) names.push_back(one.first);
     return work_.home.broker().ask<SchemasAtHome>(
-        [id = work_.id, asked = std::move(names)](broker::Broker& broker, tasks::Setter<SchemasAtHome> set) {
+        [id = work_.id, asked = std::move(names)](broker::Broker& broker, coro::Setter<SchemasAtHome> set) {
           set(schemas_at_home(broker.shard(0).cluster(), id, asked));
         });
   }

@@ -80,7 +80,7 @@ Task<> Source::keep_token(kafka_client::ProviderLogin provider) {
     return {};
   };
   while (true) {
-    const Task<> asking = tasks::aside(home_.loop.executor, home_.options.run_aside, ask);
+    const Task<> asking = coro::aside(home_.loop.executor, home_.options.run_aside, ask);
     const Outcome<> asked = co_await attempt(asking);
     if (asked) token_ = fresh;
     const std::int64_t rest_ms = sasl::unchecked_expiry_ms(token_).value_or(0) - home_.loop.clock.wall_ms();

@@ -2,11 +2,11 @@
 // each own one.
 #pragma once
 
+#include "coro/names.h"
 #include "env/network.h"
 #include "kafka_client/gone_watch.h"
 #include "kafka_client/link.h"
 #include "model/scram_credential.h"
-#include "tasks/names.h"
 
 #include <cstdint>
 #include <functional>

@@ -15,8 +15,8 @@ namespace {
 
 constexpr std::int32_t kTakenAtOnce = 100;
 constexpr std::int64_t kWorkOfBatchUs =
-    20 * tasks::kMillisecondUs;  // so that a fault mostly meets locked records
-constexpr std::int64_t kPatienceUs = 2 * tasks::kSecondUs;
+    20 * coro::kMillisecondUs;  // so that a fault mostly meets locked records
+constexpr std::int64_t kPatienceUs = 2 * coro::kSecondUs;
 
 std::int64_t steady_ns() {
   return std::chrono::nanoseconds(std::chrono::steady_clock::now().time_since_epoch()).count();
@@ -27,7 +27,7 @@ void log_job(const char* event, const kafka_client::Job& job, std::int64_t when_
              id_in(job.record.value.value_or("")), job.receipt.deliveries, when_ns);
 }
 
-tasks::Task<> work_once(kafka_client::Client& client, kafka_client::JobSource& source) {
+coro::Task<> work_once(kafka_client::Client& client, kafka_client::JobSource& source) {
   const std::int64_t asked_ns = steady_ns();
   const kafka_client::Jobs taken = co_await source.take(kTakenAtOnce);
   if (taken.jobs.empty()) co_return;
@@ -38,7 +38,7 @@ tasks::Task<> work_once(kafka_client::Client& client, kafka_client::JobSource& s
   for (const kafka_client::Job& job : taken.jobs) verdicts.push_back({job.receipt});
   const auto rulings = co_await source.settle(taken.queue, verdicts, kPatienceUs);
   // Another ruling means that a fault took longer than the lock.
-  tasks::Outcome<> rest;
+  coro::Outcome<> rest;
   for (std::size_t i = 0; i < rulings.size(); ++i) {
     if (rulings[i] == kafka_client::Ruling::kDone) log_job("confirmed", taken.jobs[i], steady_ns());
     if (!rulings[i]) rest = unexpected(rulings[i].error());
@@ -47,13 +47,13 @@ tasks::Task<> work_once(kafka_client::Client& client, kafka_client::JobSource& s
   co_await std::move(rest);
 }
 
-tasks::Task<> work_in_sessions(kafka_client::ClientRef client, kafka_client::QueueName queue) {
+coro::Task<> work_in_sessions(kafka_client::ClientRef client, kafka_client::QueueName queue) {
   kafka_client::Wanted wanted;
   wanted.queues.push_back({std::move(queue)});
   kafka_client::JobSource source(client, std::move(wanted));
   co_await source.open(true);
   while (!cli::interrupted()) {
-    const tasks::Task<> working = work_once(*client, source);
+    const coro::Task<> working = work_once(*client, source);
     const auto worked = co_await attempt(working);
     if (!worked) co_await client->before_next_try(worked.error(), client->loop().now_us());
   }

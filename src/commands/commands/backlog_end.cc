@@ -12,12 +12,12 @@
 namespace kontiki::commands {
 namespace {
 
-constexpr std::int64_t kExplainEveryUs = 2 * tasks::kSecondUs;
-constexpr std::int64_t kLongIdleUs = 15 * tasks::kSecondUs;
+constexpr std::int64_t kExplainEveryUs = 2 * coro::kSecondUs;
+constexpr std::int64_t kLongIdleUs = 15 * coro::kSecondUs;
 
 }  // namespace
 
-tasks::Task<> BacklogEnd::add(const kafka_client::QueueName& queue) {
+coro::Task<> BacklogEnd::add(const kafka_client::QueueName& queue) {
   const kafka_client::TopicRef topic = co_await client_.topic(queue.topic);
   const auto partitions = kafka_client::partitions_of(*topic);
   const kafka_client::Offsets starts =
@@ -27,7 +27,7 @@ tasks::Task<> BacklogEnd::add(const kafka_client::QueueName& queue) {
   backlogs_.push_back({queue, std::move(ends)});
 }
 
-tasks::Task<bool> BacklogEnd::is_reached(std::int64_t idle_us) {
+coro::Task<bool> BacklogEnd::is_reached(std::int64_t idle_us) {
   for (Backlog& backlog : backlogs_) {
     if (backlog.ends.empty()) continue;
     const auto positions = co_await kafka_client::offsets_of_group(client_, backlog.queue.group, true);
@@ -43,7 +43,7 @@ tasks::Task<bool> BacklogEnd::is_reached(std::int64_t idle_us) {
   co_return true;
 }
 
-tasks::Task<> BacklogEnd::pass_long_delays(Backlog& backlog) {
+coro::Task<> BacklogEnd::pass_long_delays(Backlog& backlog) {
   const bool can_ask = co_await client_.has_own_apis();
   if (!can_ask) co_return;
   std::vector<kafka_client::TopicPartition> partitions;
@@ -64,7 +64,7 @@ tasks::Task<> BacklogEnd::pass_long_delays(Backlog& backlog) {
         left, left == 1 ? "" : "s", backlog.queue.topic, backlog.queue.topic, left == 1 ? "it" : "them");
 }
 
-tasks::Task<> BacklogEnd::explain(Backlog& backlog, std::int64_t idle_us) {
+coro::Task<> BacklogEnd::explain(Backlog& backlog, std::int64_t idle_us) {
   const std::int64_t now_us = client_.loop().now_us();
   if (backlog.has_named_letters || idle_us < kExplainEveryUs || now_us < explained_us_ + kExplainEveryUs)
     co_return;

@@ -14,9 +14,9 @@ class BacklogEnd {
  public:
   BacklogEnd(kafka_client::Client& client, std::FILE* err) : client_(client), err_(err) {}
 
-  tasks::Task<> add(const kafka_client::QueueName& queue);
+  coro::Task<> add(const kafka_client::QueueName& queue);
   // `idle_us`: the time since the worker last had a job.
-  tasks::Task<bool> is_reached(std::int64_t idle_us);
+  coro::Task<bool> is_reached(std::int64_t idle_us);
 
  private:
   struct Backlog {
@@ -25,8 +25,8 @@ class BacklogEnd {
     bool has_named_letters = false;
     bool has_named_jobs = false;
   };
-  tasks::Task<> pass_long_delays(Backlog& backlog);  // a worker does not wait for those
-  tasks::Task<> explain(Backlog& backlog, std::int64_t idle_us);
+  coro::Task<> pass_long_delays(Backlog& backlog);  // a worker does not wait for those
+  coro::Task<> explain(Backlog& backlog, std::int64_t idle_us);
 
   kafka_client::Client& client_;
   std::FILE* err_;

@@ -52,11 +52,11 @@ Outcome<void> save_quotas(Io& io, Session& session, Manifest& manifest) {
   auto listed = session.wait(kafka_client::list_quotas(session.client()), "list the quotas");
   if (!listed) {
     const Failure failure = session.failure(listed.error(), "list the quotas");
-    if (listed.error().code != tasks::Code::kForbidden &&
+    if (listed.error().code != coro::Code::kForbidden &&
         listed.error().error != kafka::ErrorCode::kUnsupportedVersion)
       return unexpected(failure);
     const std::string message = "the backup has no quotas: " + failure.message;
-    if (listed.error().code == tasks::Code::kForbidden)
+    if (listed.error().code == coro::Code::kForbidden)
       manifest.lacks.push_back({"permission", "", message});
     else
       cli::print_notice(io.err, "kontiki: {}\n", message);

@@ -21,7 +21,7 @@ using Descriptions =
 using FindingScope = kafka::DescribeClusterRequest::Scope;
 using AnswerDelays = std::map<std::int32_t, std::int64_t>;  // by broker, in steps of kAnswerDelayStepUs
 
-constexpr std::int64_t kAnswerDelayStepUs = 250 * tasks::kMillisecondUs;
+constexpr std::int64_t kAnswerDelayStepUs = 250 * coro::kMillisecondUs;
 
 // The number of brokers that have such a finding about broker `id`.
 std::int64_t finders_of(const Descriptions& all, FindingKind kind, std::int32_t id) {
@@ -42,9 +42,9 @@ Descriptions describe_all(Session& session, Survey& survey, AnswerDelays& delays
   const kafka::DescribeClusterRequest request{
       .include_fenced_brokers = true, .include_feature_level = true, .findings = FindingScope::kOwnFindings};
   Descriptions all;
-  tasks::Signal ended(session.loop());
+  coro::Signal ended(session.loop());
   std::map<std::int32_t, std::int64_t> asked_us;
-  std::map<std::int32_t, tasks::Task<kafka::DescribeClusterResponse>> asking;
+  std::map<std::int32_t, coro::Task<kafka::DescribeClusterResponse>> asking;
   const auto ask = [&](std::int32_t id) {
     asked_us[id] = session.loop().now_us();
     asking[id] = session.client().call(id, request);
@@ -109,7 +109,7 @@ void narrow_in_sync(const kafka::MetadataResponse& view, ClusterInfo& cluster) {
 // They are asked after the wait for silent brokers, which takes seconds. The others have elected new leaders meanwhile.
 void add_views(Session& session, const Descriptions& all, Survey& survey) {
   const kafka::MetadataRequest request{std::nullopt};
-  std::map<std::int32_t, tasks::Task<kafka::MetadataResponse>> views;
+  std::map<std::int32_t, coro::Task<kafka::MetadataResponse>> views;
   for (const auto& [id, described] : all)
     if (reach_of(all, id) == reach_of(all, survey.witness)) views[id] = session.client().call(id, request);
   if (const auto view = session.wait(views.extract(survey.witness).mapped()))
@@ -239,7 +239,7 @@ Outcome<std::vector<HealthFinding>> ask_redial(Session& session, const Survey& s
   std::vector<HealthFinding> failures;
   if (!survey.level || survey.down.contains(broker)) return failures;
   const kafka::DescribeClusterRequest request{.redialled_broker = broker};
-  std::vector<tasks::Task<kafka::DescribeClusterResponse>> asking;
+  std::vector<coro::Task<kafka::DescribeClusterResponse>> asking;
   for (const BrokerInfo& one : survey.cluster.brokers)
     if (!survey.down.contains(one.id)) asking.push_back(session.client().call(one.id, request));
   for (const auto& task : asking) {

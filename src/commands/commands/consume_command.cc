@@ -91,7 +91,7 @@ class Reading {
   Outcome<void> run(TopicWatch& watch) {
     auto done = read(watch);
     if (interrupted()) return done;
-    if (const auto seen = watch.look_now(tasks::kSecondUs); !seen) return unexpected(seen.error());
+    if (const auto seen = watch.look_now(coro::kSecondUs); !seen) return unexpected(seen.error());
     return done;
   }
 

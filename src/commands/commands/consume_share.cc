@@ -16,15 +16,15 @@
 namespace kontiki::commands {
 namespace {
 
-tasks::Task<bool> has_read_topic(kafka_client::Client& client, const kafka_client::QueueName& queue) {
+coro::Task<bool> has_read_topic(kafka_client::Client& client, const kafka_client::QueueName& queue) {
   const auto positions = co_await kafka_client::offsets_of_group(client, queue.group, true);
   co_return std::ranges::any_of(
       positions, [&](const auto& one) { return one.first.topic == queue.topic && one.second.offset >= 0; });
 }
 
 // A group's setting names its start in all topics. So --from for a further topic of the group sets offsets.
-tasks::Task<> start_further_topic(kafka_client::Client& client, const kafka_client::QueueName& queue,
-                                  const std::string& start) {
+coro::Task<> start_further_topic(kafka_client::Client& client, const kafka_client::QueueName& queue,
+                                 const std::string& start) {
   const bool has_read = co_await has_read_topic(client, queue);
   if (has_read) co_return;
   const std::string stored = co_await kafka_client::start_of_group(client, queue.group);
@@ -35,26 +35,25 @@ tasks::Task<> start_further_topic(kafka_client::Client& client, const kafka_clie
   const kafka_client::Offsets starts = co_await kafka_client::offsets_at(client, partitions, moment);
   kafka_client::GroupOffsets offsets;
   for (const auto& one : starts) offsets[one.first].offset = one.second;
-  const tasks::Task<> setting = kafka_client::set_share_offsets(client, queue.group, offsets);
+  const coro::Task<> setting = kafka_client::set_share_offsets(client, queue.group, offsets);
   const auto set = co_await attempt(setting);
   if (set) co_return;
   const bool has_begun_meanwhile = co_await has_read_topic(client, queue);
   if (has_begun_meanwhile) co_return;
-  co_await tasks::refuse(
+  co_await coro::refuse(
       set.error().code,
       fmt::format("Share group '{}' starts in a further topic at {}, and --from cannot move it. {}",
                   queue.group, stored, set.error().message));
 }
 
-tasks::Task<> prepare_share_group(std::FILE* err, kafka_client::Client& client,
-                                  const kafka_client::QueueName& queue, std::optional<std::string> start) {
+coro::Task<> prepare_share_group(std::FILE* err, kafka_client::Client& client,
+                                 const kafka_client::QueueName& queue, std::optional<std::string> start) {
   const auto describing = kafka_client::describe_group(client, queue.group);
   const auto existing = co_await attempt(describing);
-  if (!existing && existing.error().code != tasks::Code::kNoGroup) co_await unexpected(existing.error());
+  if (!existing && existing.error().code != coro::Code::kNoGroup) co_await unexpected(existing.error());
   if (existing && !existing->is_share())
-    co_await tasks::refuse(
-        tasks::Code::kConflict,
-        fmt::format("'{}' is a consumer group; use --group, or another name", queue.group));
+    co_await coro::refuse(coro::Code::kConflict,
+                          fmt::format("'{}' is a consumer group; use --group, or another name", queue.group));
   const auto rules = co_await kafka_client::rules_of_topic(client, queue.topic);
   if (rules) {
     if (start == "latest")

@@ -161,7 +161,7 @@ Outcome<void> list_groups(Io& io, Session& session, const GroupOptions& options)
   return {};
 }
 
-tasks::Task<> add_records(kafka_client::Client& client, DescribedGroup& group, std::int32_t ranges_max) {
+coro::Task<> add_records(kafka_client::Client& client, DescribedGroup& group, std::int32_t ranges_max) {
   if (!group.info.is_share()) co_return;
   const bool tells_records = co_await client.has_own_apis();
   if (!tells_records) co_return;

@@ -21,10 +21,10 @@ using JobVerdict = kafka_client::Verdict::Kind;
 
 constexpr int kExitReject = 65;  // EX_DATAERR of sysexits.h
 constexpr int kExitNotExecutable = 126, kExitNoSuchCommand = 127;
-constexpr std::size_t kKeyVariableBytesMax = 64u << 10;        // Linux limits a variable to 128 KiB
-constexpr std::int64_t kTerminationUs = 5 * tasks::kSecondUs;  // from SIGTERM to SIGKILL
-constexpr std::int64_t kStuckUs = 5 * tasks::kSecondUs;        // after SIGKILL
-constexpr std::int64_t kRenewalUsMax = 4 * tasks::kSecondUs;   // only a renewal tells of a cancellation
+constexpr std::size_t kKeyVariableBytesMax = 64u << 10;       // Linux limits a variable to 128 KiB
+constexpr std::int64_t kTerminationUs = 5 * coro::kSecondUs;  // from SIGTERM to SIGKILL
+constexpr std::int64_t kStuckUs = 5 * coro::kSecondUs;        // after SIGKILL
+constexpr std::int64_t kRenewalUsMax = 4 * coro::kSecondUs;   // only a renewal tells of a cancellation
 constexpr std::size_t kStoredOutputBytesMax = kafka::SettleJobsRequest::kResultBytesMax;
 constexpr int kRenewalsBeforeStartMax = 3;  // on a very slow link, each one is old when its answer comes
 
@@ -42,15 +42,15 @@ std::int32_t renewed_lock_ms(const HeldJob& held) {
 }
 
 // An outage does not end it: a late renewal counts if nobody has got the job meanwhile.
-tasks::Task<kafka_client::Rulings> renew_lock(kafka_client::JobSource& source, const HeldJob& held) {
+coro::Task<kafka_client::Rulings> renew_lock(kafka_client::JobSource& source, const HeldJob& held) {
   const std::int32_t lock_ms = renewed_lock_ms(held);
   return source.settle(held.queue, {{held.job.receipt, JobVerdict::kExtend, lock_ms}}, patience_us(lock_ms));
 }
 
 // It succeeds if the job is cancelled, and fails if another worker may have the job.
-tasks::Task<> renew_until_refused(const tasks::Loop& loop, kafka_client::JobSource& source,
-                                  const HeldJob& held) {
-  const std::int64_t lock_us = renewed_lock_ms(held) * tasks::kMillisecondUs;
+coro::Task<> renew_until_refused(const coro::Loop& loop, kafka_client::JobSource& source,
+                                 const HeldJob& held) {
+  const std::int64_t lock_us = renewed_lock_ms(held) * coro::kMillisecondUs;
   const std::int64_t every_us = std::min(lock_us / 3, kRenewalUsMax);
   for (std::int64_t wait_us = std::max<std::int64_t>(every_us - held.age.us(), 0);; wait_us = every_us) {
     co_await loop.pause(wait_us);
@@ -72,13 +72,13 @@ JobResult given_back(const HeldJob& held, std::string cause, bool was_started) {
 
 // The answer of a take may have waited while the worker was frozen, and another worker may have done the job since.
 // None: the command may start.
-tasks::Task<std::optional<JobResult>> check_start(const tasks::Loop& loop, kafka_client::JobSource& source,
-                                                  const RunControl& control, HeldJob& held) {
-  const std::int64_t lock_us = renewed_lock_ms(held) * tasks::kMillisecondUs;
+coro::Task<std::optional<JobResult>> check_start(const coro::Loop& loop, kafka_client::JobSource& source,
+                                                 const RunControl& control, HeldJob& held) {
+  const std::int64_t lock_us = renewed_lock_ms(held) * coro::kMillisecondUs;
   for (int round = 0; round < kRenewalsBeforeStartMax && held.age.us() >= lock_us * 2 / 3; ++round) {
     const LockAge age(loop);
     const auto renewing = renew_lock(source, held);
-    while (!renewing.is_done() && !control.is_stopping()) co_await loop.pause(10 * tasks::kMillisecondUs);
+    while (!renewing.is_done() && !control.is_stopping()) co_await loop.pause(10 * coro::kMillisecondUs);
     if (!renewing.is_done()) co_return given_back(held, "", false);
     const auto rulings = co_await renewing;
     if (!rulings.front() && held.age.us() < lock_us) break;  // the group does not renew locks
@@ -96,31 +96,31 @@ tasks::Task<std::optional<JobResult>> check_start(const tasks::Loop& loop, kafka
 // Ends a command before its time, and notices one that does not end.
 class CommandEnder {
  public:
-  CommandEnder(const tasks::Loop& loop, RunControl& control, const HeldJob& held, JobProcess& process)
+  CommandEnder(const coro::Loop& loop, RunControl& control, const HeldJob& held, JobProcess& process)
       : loop_(loop), control_(control), held_(held), process_(process) {}
 
-  tasks::Task<> end_after(std::int64_t timeout_ms) {
+  coro::Task<> end_after(std::int64_t timeout_ms) {
     if (timeout_ms == 0) co_return;
-    co_await loop_.pause(timeout_ms * tasks::kMillisecondUs);
+    co_await loop_.pause(timeout_ms * coro::kMillisecondUs);
     is_late_ = true;
     co_await terminate();
   }
   // A command gets no time to clean up if another worker may have its job.
-  tasks::Task<> end_with_lock(kafka_client::JobSource& source) {
-    const tasks::Task<> renewing = renew_until_refused(loop_, source, held_);
-    const tasks::Outcome<> renewed = co_await attempt(renewing);
+  coro::Task<> end_with_lock(kafka_client::JobSource& source) {
+    const coro::Task<> renewing = renew_until_refused(loop_, source, held_);
+    const coro::Outcome<> renewed = co_await attempt(renewing);
     lost_ = JobResult{.cause = renewed ? "the job is cancelled, or this try is over in another way"
                                        : renewed.error().message,
                       .is_cancelled = renewed.has_value()};
     if (renewed) co_await terminate();
     kill();
   }
-  tasks::Task<> terminate() {
+  coro::Task<> terminate() {
     process_.terminate();
     co_await loop_.pause(kTerminationUs);
     kill();
   }
-  tasks::Task<> kill_at_abort() {
+  coro::Task<> kill_at_abort() {
     co_await control_.abort.wait();
     kill();
   }
@@ -132,21 +132,21 @@ class CommandEnder {
   const std::optional<JobResult>& lost() const { return lost_; }  // none: the worker still has the lock
 
  private:
-  tasks::Task<> watch() {
+  coro::Task<> watch() {
     co_await loop_.pause(kStuckUs);
     if (!process_.is_alive()) co_return;
     stuck_.emplace(control_.stuck);
     control_.on_stuck(held_);
   }
 
-  const tasks::Loop& loop_;
+  const coro::Loop& loop_;
   RunControl& control_;
   const HeldJob& held_;
   JobProcess& process_;
   bool is_late_ = false;
   std::optional<JobResult> lost_;
-  std::optional<tasks::Counted> stuck_;
-  std::optional<tasks::Task<>> watching_;
+  std::optional<coro::Counted> stuck_;
+  std::optional<coro::Task<>> watching_;
 };
 
 // A shell says "sh: 1: NAME: not found", or the like.
@@ -204,20 +204,19 @@ JobResult result_of(const kafka_client::Receipt& receipt, const JobProcess::End&
 }  // namespace
 
 std::int64_t LockAge::us() const {
-  return std::max(clock_->monotonic_us() - steady_us_,
-                  (clock_->wall_ms() - wall_ms_) * tasks::kMillisecondUs);
+  return std::max(clock_->monotonic_us() - steady_us_, (clock_->wall_ms() - wall_ms_) * coro::kMillisecondUs);
 }
 
 std::int64_t patience_us(std::int32_t lock_ms) {
-  return std::clamp(lock_ms * tasks::kMillisecondUs / 8, 250 * tasks::kMillisecondUs, 2 * tasks::kSecondUs);
+  return std::clamp(lock_ms * coro::kMillisecondUs / 8, 250 * coro::kMillisecondUs, 2 * coro::kSecondUs);
 }
 
-tasks::Task<JobResult> run_job(const tasks::Loop& loop, kafka_client::JobSource& source, RunControl& control,
-                               HeldJob& held, JobCommand command) {
+coro::Task<JobResult> run_job(const coro::Loop& loop, kafka_client::JobSource& source, RunControl& control,
+                              HeldJob& held, JobCommand command) {
   std::optional<JobResult> refused = co_await check_start(loop, source, control, held);
   if (refused) co_return std::move(*refused);
   const kafka_client::Receipt& receipt = held.job.receipt;
-  tasks::Future<JobProcess::End> ended(loop.executor);
+  coro::Future<JobProcess::End> ended(loop.executor);
   const auto process =
       JobProcess::start({command.command, command.input, variables_of(held.job), command.error_output,
                          command.stores_result ? kStoredOutputBytesMax + 1 : 0},
@@ -228,10 +227,10 @@ tasks::Task<JobResult> run_job(const tasks::Loop& loop, kafka_client::JobSource&
     co_return result;
   }
   CommandEnder ender(loop, control, held, **process);
-  const tasks::Task<> timing = ender.end_after(command.timeout_ms);
-  const tasks::Task<> aborting = ender.kill_at_abort();
-  const tasks::Task<> renewing = ender.end_with_lock(source);
-  const auto waiting = tasks::wait_for(std::move(ended));
+  const coro::Task<> timing = ender.end_after(command.timeout_ms);
+  const coro::Task<> aborting = ender.kill_at_abort();
+  const coro::Task<> renewing = ender.end_with_lock(source);
+  const auto waiting = coro::wait_for(std::move(ended));
   const JobProcess::End end = co_await waiting;
 
   JobResult result = result_of(receipt, end, command.command);

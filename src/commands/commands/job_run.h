@@ -17,7 +17,7 @@ inline constexpr std::int32_t kJobLockMsMin = 1000;
 // It also reads the wall clock, because the steady one stands still while the machine sleeps.
 class LockAge {
  public:
-  explicit LockAge(const tasks::Loop& loop)
+  explicit LockAge(const coro::Loop& loop)
       : clock_(&loop.clock), steady_us_(loop.now_us()), wall_ms_(loop.clock.wall_ms()) {}
   std::int64_t us() const;
 
@@ -60,11 +60,11 @@ struct JobResult {
 struct RunControl {
   std::function<bool()> is_stopping;
   std::function<void(const HeldJob&)> on_stuck;
-  tasks::Signal abort;    // kills the commands, and gives their jobs back
+  coro::Signal abort;     // kills the commands, and gives their jobs back
   std::size_t stuck = 0;  // commands that SIGKILL has not ended
 };
 
-tasks::Task<JobResult> run_job(const tasks::Loop& loop, kafka_client::JobSource& source, RunControl& control,
-                               HeldJob& held, JobCommand command);
+coro::Task<JobResult> run_job(const coro::Loop& loop, kafka_client::JobSource& source, RunControl& control,
+                              HeldJob& held, JobCommand command);
 
 }  // namespace kontiki::commands

@@ -23,15 +23,15 @@ bool has_job_ended(const kafka_client::QueueJob& job) {
 }
 
 // It reads the rules each time, because the queue may begin to keep results meanwhile.
-tasks::Task<kafka_client::QueueJob> look_at_job(kafka_client::Client& client, const std::string& topic,
-                                                const kafka_client::JobName& name) {
+coro::Task<kafka_client::QueueJob> look_at_job(kafka_client::Client& client, const std::string& topic,
+                                               const kafka_client::JobName& name) {
   const kafka_client::Queue queue = co_await kafka_client::find_queue(client, topic);
   co_return co_await kafka_client::find_job(client, queue, name);
 }
 
 // It outlasts an outage, and stays with the first job that it has found.
-tasks::Task<> follow_job(kafka_client::Client& client, const std::string& topic,
-                         const kafka_client::JobName& name, SeenJob& seen) {
+coro::Task<> follow_job(kafka_client::Client& client, const std::string& topic,
+                        const kafka_client::JobName& name, SeenJob& seen) {
   kafka_client::JobName wanted = name;
   for (const std::int64_t since_us = client.loop().now_us();;) {
     const auto looking = look_at_job(client, topic, wanted);
@@ -39,26 +39,26 @@ tasks::Task<> follow_job(kafka_client::Client& client, const std::string& topic,
     if (!found && !found.error().passes()) co_await unexpected(found.error());
     // A recreated queue has another job at the same place.
     if (found && seen && found->facts.id && found->facts.id != seen->facts.id)
-      co_await tasks::refuse(tasks::Code::kNotFound,
-                             fmt::format("The queue '{}' was recreated, and no longer has the job.", topic));
+      co_await coro::refuse(coro::Code::kNotFound,
+                            fmt::format("The queue '{}' was recreated, and no longer has the job.", topic));
     if (found) {
       const kafka_client::QueueJob& job = seen.emplace(std::move(*found));
       if (has_job_ended(job)) co_return;
       wanted = {.place = job.place};
     }
     const std::int64_t pause_us =
-        std::clamp((client.loop().now_us() - since_us) / 4, 20 * tasks::kMillisecondUs, tasks::kSecondUs);
+        std::clamp((client.loop().now_us() - since_us) / 4, 20 * coro::kMillisecondUs, coro::kSecondUs);
     co_await client.loop().pause(pause_us);
   }
 }
 
-tasks::Task<> follow_job_in_time(kafka_client::Client& client, const std::string& topic, const JobWait& wait,
-                                 SeenJob& seen) {
-  tasks::Signal ended(client.loop());
-  tasks::Task<> following = follow_job(client, topic, wait.name, seen);
+coro::Task<> follow_job_in_time(kafka_client::Client& client, const std::string& topic, const JobWait& wait,
+                                SeenJob& seen) {
+  coro::Signal ended(client.loop());
+  coro::Task<> following = follow_job(client, topic, wait.name, seen);
   if (wait.timeout_ms > 0 && !following.is_done()) {
     following.when_done([&ended] { ended.notify(); });
-    co_await ended.wait_until(client.loop().now_us() + wait.timeout_ms * tasks::kMillisecondUs);
+    co_await ended.wait_until(client.loop().now_us() + wait.timeout_ms * coro::kMillisecondUs);
     if (!following.is_done()) co_return;
   }
   co_await following;

@@ -26,8 +26,8 @@
 namespace kontiki::commands {
 namespace {
 
-using tasks::kMillisecondUs;
-using tasks::kSecondUs;
+using coro::kMillisecondUs;
+using coro::kSecondUs;
 
 constexpr std::int32_t kCommandsAtOnceMax = 1000;
 constexpr std::int32_t kWrittenAtOnceMax = 500;
@@ -70,17 +70,17 @@ class JobWorker {
         log_(io.err, wanted, options, std::move(rules)),
         missing_(options.missing_command_wait_ms),
         control_{[this] { return is_stopping(); }, [this](const HeldJob& held) { note_stuck(held); },
-                 tasks::Signal(loop_)},
+                 coro::Signal(loop_)},
         following_rules_(log_.follow_rules(*client)) {}
 
-  tasks::Task<> run() {
+  coro::Task<> run() {
     if (options_.exit_at_end)
       for (const kafka_client::Wanted::Queue& queue : wanted_.queues) co_await end_.add(queue.name);
     co_await source_.open(std::getenv("KONTIKI_SHARE_SESSIONS") != nullptr);
     catch_stop_signals(options_.exec.empty() ? 1 : 2);
     log_.started();
-    const tasks::Task<> aborting = abort_at_second_signal();
-    const tasks::Task<> taking = take_until_stopped();
+    const coro::Task<> aborting = abort_at_second_signal();
+    const coro::Task<> taking = take_until_stopped();
     const auto taken = co_await attempt(taking);
     is_stopped_ = true;
     // A settled job counts for a moment beside the next job of its command.
@@ -108,7 +108,7 @@ class JobWorker {
     return options_.count == 0 ? UINT64_MAX : options_.count - std::min(options_.count, taken_ + asked_);
   }
 
-  tasks::Task<> abort_at_second_signal() {
+  coro::Task<> abort_at_second_signal() {
     while (stop_signals() < 2) co_await loop_.pause(kInterruptCheckUs);
     control_.abort.notify();
     co_await loop_.pause(kAbortUs);
@@ -128,7 +128,7 @@ class JobWorker {
 
   // Waits for `task`, but only for `grace_us` more once `is_ending` holds. Returns whether the task is done.
   template <class T, class Ending>
-  tasks::Task<bool> outlast(tasks::Task<T>& task, std::int64_t grace_us, Ending is_ending) {
+  coro::Task<bool> outlast(coro::Task<T>& task, std::int64_t grace_us, Ending is_ending) {
     task.when_done([this] { changed_.notify(); });
     for (std::int64_t deadline_us = INT64_MAX;
          !task.is_done() && !is_out_of_time_ && loop_.now_us() < deadline_us;) {
@@ -138,16 +138,16 @@ class JobWorker {
     co_return task.is_done();
   }
 
-  tasks::Task<> take_until_stopped() {
+  coro::Task<> take_until_stopped() {
     served_us_ = busy_us_ = checked_us_ = loop_.now_us();
     while (!is_stopping() && (!has_count() || running_ > control_.stuck)) {
-      std::erase_if(jobs_, [](const tasks::Task<>& one) { return one.is_done(); });
+      std::erase_if(jobs_, [](const coro::Task<>& one) { return one.is_done(); });
       if (running_ > 0) busy_us_ = served_us_ = loop_.now_us();
       if (room() == 0 || loop_.now_us() < paused_until_us_) {
         co_await changed_.wait_until(loop_.now_us() + kInterruptCheckUs);
         continue;
       }
-      const tasks::Task<> step = take_once();
+      const coro::Task<> step = take_once();
       const auto stepped = co_await attempt(step);
       if (stepped) {
         served_us_ = loop_.now_us();
@@ -161,11 +161,11 @@ class JobWorker {
     }
   }
 
-  tasks::Task<> take_once() {
+  coro::Task<> take_once() {
     const auto is_ending = [this] { return is_stopping(); };
     const std::int32_t jobs_max = room();
     const LockAge age(loop_);
-    tasks::Task<kafka_client::Jobs> taking = source_.take(jobs_max);
+    coro::Task<kafka_client::Jobs> taking = source_.take(jobs_max);
     asked_ += static_cast<std::size_t>(jobs_max);
     const bool has_answer = co_await outlast(taking, kLastTakeUs, is_ending);
     asked_ -= static_cast<std::size_t>(jobs_max);
@@ -177,12 +177,12 @@ class JobWorker {
     const bool is_check_due = taken.jobs.empty() || loop_.now_us() - checked_us_ >= kSecondUs;
     if (!options_.exit_at_end || !is_check_due) co_return;
     checked_us_ = loop_.now_us();
-    tasks::Task<bool> checking = end_.is_reached(checked_us_ - busy_us_);
+    coro::Task<bool> checking = end_.is_reached(checked_us_ - busy_us_);
     const bool has_checked = co_await outlast(checking, 0, is_ending);
     if (has_checked) is_stopped_ = co_await checking;
   }
 
-  tasks::Task<> handle(const kafka_client::Jobs& taken, LockAge age) {
+  coro::Task<> handle(const kafka_client::Jobs& taken, LockAge age) {
     using Kind = kafka_client::Verdict::Kind;
     busy_us_ = loop_.now_us();
     std::vector<records::Decoded> decoded(taken.jobs.size());
@@ -209,9 +209,9 @@ class JobWorker {
   }
 
   // Without the registry the jobs go back, so that no command gets bytes in place of JSON.
-  tasks::Task<> decode(const kafka_client::Jobs& taken, std::vector<records::Decoded>& decoded) {
+  coro::Task<> decode(const kafka_client::Jobs& taken, std::vector<records::Decoded>& decoded) {
     for (std::size_t i = 0; i < decoded.size(); ++i) {
-      const tasks::Task<records::Decoded> decoding = decoder_.decode(taken.jobs[i].record);
+      const coro::Task<records::Decoded> decoding = decoder_.decode(taken.jobs[i].record);
       auto one = co_await attempt(decoding);
       if (one) {
         decoded[i] = std::move(*one);
@@ -228,7 +228,7 @@ class JobWorker {
     }
   }
 
-  tasks::Task<> execute(HeldJob held, records::Decoded decoded) {
+  coro::Task<> execute(HeldJob held, records::Decoded decoded) {
     ++running_;
     const JobCommand command{options_.exec, std::string(writer_.formatted(held.job.record, decoded)),
                              options_.job_timeout_ms, fileno(io_.err), options_.stores_result};
@@ -256,7 +256,7 @@ class JobWorker {
   }
 
   // A cancelled job holds its key and its place under a limit until its lock ends. That also happens without this verdict.
-  tasks::Task<> unlock_cancelled(const HeldJob& held) {
+  coro::Task<> unlock_cancelled(const HeldJob& held) {
     const auto always = [] { return true; };
     const std::vector<kafka_client::Verdict> verdicts{
         {held.job.receipt, kafka_client::Verdict::Kind::kGiveBack}};
@@ -272,11 +272,11 @@ class JobWorker {
   }
 
   // One commit ends the job and gives its command the next one. settle() helps if that is slow, or fails.
-  tasks::Task<> settle_and_take(const HeldJob& held, const std::vector<kafka_client::Verdict>& verdicts) {
+  coro::Task<> settle_and_take(const HeldJob& held, const std::vector<kafka_client::Verdict>& verdicts) {
     const auto always = [] { return true; };
     const auto is_ending = [this] { return is_stopping(); };
     const auto is_ruled = [](const auto& ruling) { return ruling.has_value(); };
-    tasks::Task<kafka_client::Rulings> asking = take_next(held.queue, verdicts);
+    coro::Task<kafka_client::Rulings> asking = take_next(held.queue, verdicts);
     const bool is_quick = co_await outlast(asking, patience_us(held.lock_ms), always);
     if (is_quick) {
       const auto rulings = asking.outcome();
@@ -287,11 +287,11 @@ class JobWorker {
     co_await outlast(asking, kLastTakeUs, is_ending);
   }
 
-  tasks::Task<kafka_client::Rulings> take_next(std::size_t queue,
-                                               const std::vector<kafka_client::Verdict>& verdicts) {
-    std::optional<tasks::Counted> asked(std::in_place, asked_);
+  coro::Task<kafka_client::Rulings> take_next(std::size_t queue,
+                                              const std::vector<kafka_client::Verdict>& verdicts) {
+    std::optional<coro::Counted> asked(std::in_place, asked_);
     const LockAge age(loop_);
-    const tasks::Task<kafka_client::JobSource::Next> asking = source_.settle_and_take(queue, verdicts, 1);
+    const coro::Task<kafka_client::JobSource::Next> asking = source_.settle_and_take(queue, verdicts, 1);
     kafka_client::JobSource::Next next = co_await asking;
     asked.reset();
     taken_ += next.jobs.jobs.size();
@@ -321,30 +321,30 @@ class JobWorker {
     }
   }
 
-  tasks::Task<> settle(std::size_t queue, std::int32_t lock_ms,
-                       const std::vector<kafka_client::Verdict>& verdicts) {
+  coro::Task<> settle(std::size_t queue, std::int32_t lock_ms,
+                      const std::vector<kafka_client::Verdict>& verdicts) {
     const auto is_ending = [this] { return is_stopping() || has_count(); };
     auto settling = source_.settle(queue, verdicts, patience_us(lock_ms));
     const bool has_answer = co_await outlast(settling, kLastVerdictUs, is_ending);
-    std::vector<tasks::Outcome<kafka_client::Ruling>> rulings{
-        tasks::refuse(tasks::Code::kUnavailable, "No leader answers.")};
+    std::vector<coro::Outcome<kafka_client::Ruling>> rulings{
+        coro::refuse(coro::Code::kUnavailable, "No leader answers.")};
     if (has_answer) rulings = co_await settling;
     log_.ruled(queue, verdicts, rulings);
   }
 
   Io& io_;
-  const tasks::Loop& loop_;
+  const coro::Loop& loop_;
   const kafka_client::Wanted& wanted_;
   const WorkOptions& options_;
   kafka_client::JobSource source_;
   BacklogEnd end_;
   MessageWriter writer_;
   MessageDecoder decoder_;
-  tasks::Signal changed_;
+  coro::Signal changed_;
   WorkerLog log_;
   MissingCommands missing_;
   RunControl control_;
-  const tasks::Task<> following_rules_;
+  const coro::Task<> following_rules_;
 
   std::uint64_t taken_ = 0;
   std::size_t asked_ = 0;      // jobs that the takes under way may bring
@@ -358,7 +358,7 @@ class JobWorker {
   bool is_stopped_ = false;
   bool is_out_of_time_ = false;  // it waits for no broker and no command any more
   Outcome<void> local_outcome_;
-  std::list<tasks::Task<>> jobs_;  // the running ones, and those that have ended since the last take
+  std::list<coro::Task<>> jobs_;  // the running ones, and those that have ended since the last take
 };
 
 }  // namespace

@@ -256,7 +256,7 @@ Outcome<void> await_mirror_promotion(Io& io, Session& session, const kafka_clien
   Progress progress(io.err, "promoting:");
   while (true) {
     const auto is_done =
-        session.run(kafka_client::await_promotion(session.client(), wanted, promotion, 2 * tasks::kSecondUs),
+        session.run(kafka_client::await_promotion(session.client(), wanted, promotion, 2 * coro::kSecondUs),
                     {}, "`kontiki mirror status` shows whether the mirror is promoted");
     if (!is_done) return unexpected(is_done.error());
     if (*is_done) return {};

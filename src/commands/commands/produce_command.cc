@@ -137,8 +137,7 @@ Outcome<metadata::QueueRules> rules_for_flag(Io& io, const ProduceOptions& optio
   if (!connected) return unexpected(connected.error());
   Session& session = **connected;
   const auto queue = session.wait(kafka_client::find_queue(session.client(), options.topic));
-  if (!queue && queue.error().code != tasks::Code::kNoTopic)
-    return unexpected(session.failure(queue.error()));
+  if (!queue && queue.error().code != coro::Code::kNoTopic) return unexpected(session.failure(queue.error()));
   if (!queue)
     return failed(ExitCode::kUsage,
                   fmt::format("{1} needs a queue, and '{0}' is none; see `kontiki queue create {0} --adopt`",

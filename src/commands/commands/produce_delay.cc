@@ -35,7 +35,7 @@ Outcome<void> check_topic_delays(Io& io, const ProduceOptions& options) {
   if (session.wait(kafka_client::find_queue(client, options.topic))) return {};
   const auto settings = session.wait(
       kafka_client::read_settings(client, client.home(), kafka_client::SettingsOf::kTopic, options.topic));
-  if (!settings && settings.error().code == tasks::Code::kForbidden) {
+  if (!settings && settings.error().code == coro::Code::kForbidden) {
     cli::print_notice(
         io.err, "kontiki: topic '{}' is not a queue, so --delay works only if it has a delivery.topic\n",
         options.topic);

@@ -34,7 +34,7 @@ struct QueueOptions {
 };
 
 template <class T>
-Outcome<T> run_on_queue(Session& session, const tasks::Task<T>& task, std::string_view verb,
+Outcome<T> run_on_queue(Session& session, const coro::Task<T>& task, std::string_view verb,
                         const QueueOptions& options) {
   auto outcome = session.run(task, fmt::format("{} queue '{}'", verb, options.name));
   if (!outcome) return unexpected(with_setting_hint(outcome.error(), options.flags.settings));

@@ -258,7 +258,7 @@ Outcome<void> run_queue_stats(Io& io, Session& session, const JobOptions& option
   if (!stats) return unexpected(stats.error());
   // A user who may not read the jobs gets the figures without the keys.
   const auto keys = session.wait(kafka_client::queue_keys(session.client(), *queue), what);
-  if (!keys && keys.error().code != tasks::Code::kForbidden)
+  if (!keys && keys.error().code != coro::Code::kForbidden)
     return unexpected(session.failure(keys.error(), what));
   if (!options.json) {
     print_queue_stats(io, *stats, keys.value_or(kafka_client::QueueKeys()));

@@ -39,9 +39,9 @@ Syntax::Taken add_wanted_queue(std::vector<kafka_client::Wanted::Queue>& queues,
 }
 
 // It runs beside the worker, and after its first takes, so that a missing leader or right holds back no job.
-tasks::Task<> name_copied_queues(Io& io, kafka_client::Client& client,
-                                 std::vector<kafka_client::Queue> queues) {
-  co_await client.loop().pause(2 * tasks::kSecondUs);
+coro::Task<> name_copied_queues(Io& io, kafka_client::Client& client,
+                                std::vector<kafka_client::Queue> queues) {
+  co_await client.loop().pause(2 * coro::kSecondUs);
   for (kafka_client::Queue& queue : queues)
     queue.rules.dead_letter_topic.clear();  // a worker needs no right to it
   const auto counting = kafka_client::count_jobs(client, queues);
@@ -74,7 +74,7 @@ Outcome<void> run_queue_work(Io& io, Session& session, const QueueWorkOptions& o
                         queue->name);
     found.push_back(*queue);
   }
-  const tasks::Task<> naming = name_copied_queues(io, session.client(), std::move(found));
+  const coro::Task<> naming = name_copied_queues(io, session.client(), std::move(found));
   return work_on_queues(io, session, std::move(queues), options.work);
 }
 

@@ -29,7 +29,7 @@ RestartLock::RestartLock(Session& session, std::int32_t broker)
     : session_(session), name_(fmt::format("broker-{}-{:08x}", broker, std::random_device()())) {}
 
 // With an instance id, a repeated request replaces the member of a request whose answer was lost.
-tasks::Task<> RestartLock::join() {
+coro::Task<> RestartLock::join() {
   kafka::JoinGroupRequest request;
   request.group_id = kGroup;
   request.session_timeout_ms = kLockSessionMs;
@@ -40,14 +40,14 @@ tasks::Task<> RestartLock::join() {
   kafka_client::Client& client = session_.client();
   const std::int32_t coordinator = co_await client.coordinator_of(request.group_id);
   const auto joined = co_await client.call(coordinator, request, kLockJoin);
-  co_await tasks::check(joined.error_code, "join the group");
+  co_await coro::check(joined.error_code, "join the group");
   kafka::SyncGroupRequest sync;
   sync.group_id = kGroup;
   sync.generation_id = generation_ = joined.generation_id;
   sync.member_id = joined.member_id;
   sync.group_instance_id = name_;
   const auto synced = co_await client.call(coordinator, sync);
-  co_await tasks::check(synced.error_code, "join the group");
+  co_await coro::check(synced.error_code, "join the group");
   member_id_ = joined.member_id;
 }
 

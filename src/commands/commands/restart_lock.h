@@ -33,7 +33,7 @@ class RestartLock {
   Outcome<void> release();
 
  private:
-  tasks::Task<> join();
+  coro::Task<> join();
 
   Session& session_;
   const std::string name_;  // of this candidate: its instance id and its protocol

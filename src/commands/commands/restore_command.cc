@@ -287,7 +287,7 @@ class Restore {
   void restore_schedules() {
     constexpr std::size_t kAtOnce = 16;
     for (std::size_t next = 0; next < manifest_.schedules.size() && goes_on();) {
-      std::vector<tasks::Task<kafka_client::ChangedSchedule>> creations;
+      std::vector<coro::Task<kafka_client::ChangedSchedule>> creations;
       for (; next < manifest_.schedules.size() && creations.size() < kAtOnce; ++next)
         creations.push_back(kafka_client::change_schedule(
             session_.client(), kafka::ChangeScheduleRequest::kCreate, manifest_.schedules[next]));

@@ -25,8 +25,8 @@ namespace {
 
 // A quota may still hold up a batch of the killed run, which the broker writes later. A user who may not list the clients
 // gets no wait. The loading then notices such a batch by its count.
-tasks::Task<> await_throttled_batches(kafka_client::Client& client, std::FILE* err) {
-  constexpr std::int64_t kPatienceUs = 5 * tasks::kMinuteUs;
+coro::Task<> await_throttled_batches(kafka_client::Client& client, std::FILE* err) {
+  constexpr std::int64_t kPatienceUs = 5 * coro::kMinuteUs;
   const std::string user = client_config().login.user;
   const auto may_be_killed_run = [&](const kafka_client::ClientAtBroker& one) {
     return one.is_throttled && one.producer_byte_rate > 0 && (user.empty() || one.user == user);
@@ -38,7 +38,7 @@ tasks::Task<> await_throttled_batches(kafka_client::Client& client, std::FILE* e
     if (!listed || std::ranges::none_of(listed->clients, may_be_killed_run)) co_return;
     if (is_first)
       cli::print_notice(err, "kontiki: waiting for a throttled producer, which may be the killed restore\n");
-    co_await client.loop().pause(tasks::kSecondUs / 2);
+    co_await client.loop().pause(coro::kSecondUs / 2);
   }
 }
 

@@ -12,7 +12,7 @@
 namespace kontiki::commands {
 namespace {
 
-tasks::Task<> skip_in_one(kafka_client::Client& client, const TopicPartition& at, std::int64_t end) {
+coro::Task<> skip_in_one(kafka_client::Client& client, const TopicPartition& at, std::int64_t end) {
   const kafka::SkipOffsetsRequest request{at.topic, at.partition, end};
   const std::string what =
       fmt::format("skip to offset {} in partition {} of topic '{}'", end, at.partition, at.topic);
@@ -25,7 +25,7 @@ tasks::Task<> skip_in_one(kafka_client::Client& client, const TopicPartition& at
 Outcome<void> skip_offsets(Session& session, const kafka_client::Offsets& ends) {
   constexpr std::size_t kAtOnce = 16;
   for (auto next = ends.begin(); next != ends.end();) {
-    std::vector<tasks::Task<>> skips;
+    std::vector<coro::Task<>> skips;
     for (; next != ends.end() && skips.size() < kAtOnce; ++next)
       if (next->second > 0) skips.push_back(skip_in_one(session.client(), next->first, next->second));
     for (const auto& skip : skips)

@@ -34,7 +34,7 @@ struct SchemaOptions {
 
 // The registry's codes have other meanings in the rest of the API.
 template <class T>
-Outcome<T> run_on_registry(Session& session, const tasks::Task<T>& task, std::string_view what) {
+Outcome<T> run_on_registry(Session& session, const coro::Task<T>& task, std::string_view what) {
   auto outcome = session.wait(task, what);
   if (outcome) return std::move(*outcome);
   Failure failure = session.failure(outcome.error(), what);
@@ -74,8 +74,8 @@ Outcome<void> run_schema_list(Io& io, Session& session, const SchemaOptions& opt
   return {};
 }
 
-tasks::Task<kafka_client::FoundSchema> schema_to_show(kafka_client::Client& client,
-                                                      const SchemaOptions& options) {
+coro::Task<kafka_client::FoundSchema> schema_to_show(kafka_client::Client& client,
+                                                     const SchemaOptions& options) {
   const std::int32_t version = options.version > 0 ? options.version : SchemaVersion::kLatest;
   if (options.id < 0)
     co_return co_await kafka_client::find_version(client, options.offer.subject, version,
@@ -228,8 +228,8 @@ Outcome<void> run_schema_check(Io& io, Session& session, const SchemaOptions& op
 }
 
 // The API takes a permanent deletion only after a soft one.
-tasks::Task<std::vector<std::int32_t>> delete_schemas_of(kafka_client::Client& client,
-                                                         const SchemaOptions& options) {
+coro::Task<std::vector<std::int32_t>> delete_schemas_of(kafka_client::Client& client,
+                                                        const SchemaOptions& options) {
   const auto deleting = kafka_client::delete_versions(client, options.offer.subject, options.version, false);
   auto deleted = co_await attempt(deleting);
   if (!options.is_permanent || (!deleted && deleted.error().status() != 404))

@@ -27,7 +27,7 @@ kafka_client::Offsets replica_sizes(Session& session, const ClusterInfo& cluster
   for (const TopicInfo& topic : cluster.topics)
     for (const PartitionInfo& partition : topic.partitions)
       for (const std::int32_t node : partition.replicas) held[node].push_back({topic.name, partition.id});
-  std::vector<tasks::Task<kafka_client::Offsets>> asked;
+  std::vector<coro::Task<kafka_client::Offsets>> asked;
   for (const BrokerInfo& broker : cluster.brokers)
     if (held.contains(broker.id))
       asked.push_back(kafka_client::sizes_on(session.client(), broker.id, held[broker.id]));

@@ -80,7 +80,7 @@ Outcome<std::size_t> waiting_among(Session& session, const std::string& topic, c
     if (!*is_offered || range.begin == range.end) continue;
     const kafka::ListDelayedRequest request{.topic = topic, .partition = partition, .records_max = 0};
     const auto page = session.wait(session.client().ask_leader({topic, partition}, request, what), what);
-    if (!page && page.error().code == tasks::Code::kForbidden) break;
+    if (!page && page.error().code == coro::Code::kForbidden) break;
     if (!page) return unexpected(session.failure(page.error(), what));
     waiting += static_cast<std::size_t>(
         std::min(page->waiting + page->unread - page->unread_gaps, range.end - range.begin));

@@ -13,7 +13,7 @@
 namespace kontiki::commands {
 
 // Returns whether there was a warning.
-inline bool print_warning(Io& io, const tasks::Outcome<std::string>& warning) {
+inline bool print_warning(Io& io, const coro::Outcome<std::string>& warning) {
   if (!warning || warning->empty()) return false;
   cli::print_notice(io.err, "kontiki: warning: {}\n", kontiki::printable(*warning));
   return true;

@@ -39,9 +39,9 @@ WorkerLog::WorkerLog(std::FILE* err, const kafka_client::Wanted& wanted, const W
                      RulesOfQueues rules)
     : err_(err), wanted_(wanted), options_(options), rules_(std::move(rules)) {}
 
-tasks::Task<> WorkerLog::follow_rules(kafka_client::Client& client) {
+coro::Task<> WorkerLog::follow_rules(kafka_client::Client& client) {
   while (true) {
-    co_await client.loop().pause(tasks::kMinuteUs);
+    co_await client.loop().pause(coro::kMinuteUs);
     for (std::size_t i = 0; i < rules_.size(); ++i) {
       if (!rules_[i]) continue;
       const auto reading = kafka_client::rules_of_topic(client, wanted_.queues[i].name.topic);
@@ -109,7 +109,7 @@ void WorkerLog::print_job(std::string_view done, const HeldJob& held, std::strin
 void WorkerLog::ruled(std::size_t queue, const std::vector<kafka_client::Verdict>& verdicts,
                       const kafka_client::Rulings& rulings) const {
   for (std::size_t i = 0; i < rulings.size(); ++i) {
-    const tasks::Outcome<> done =
+    const coro::Outcome<> done =
         rulings[i] ? kafka_client::check(*rulings[i]) : unexpected(rulings[i].error());
     if (done) continue;
     print(fmt::format(

@@ -22,7 +22,7 @@ class WorkerLog {
             RulesOfQueues rules);
 
   // Reads the rules again once a minute, until it is cancelled.
-  tasks::Task<> follow_rules(kafka_client::Client& client);
+  coro::Task<> follow_rules(kafka_client::Client& client);
 
   void started() const;
   void stopping(std::uint64_t running) const;

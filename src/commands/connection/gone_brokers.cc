@@ -23,8 +23,8 @@ namespace {
 
 constexpr std::chrono::milliseconds kGoneLookPeriod{400};
 constexpr int kLooksUntilOverdue = 4;
-constexpr std::int64_t kInformantWaitUs = 3 * tasks::kSecondUs;
-constexpr std::int64_t kInformantStepUs = 10 * tasks::kMillisecondUs;
+constexpr std::int64_t kInformantWaitUs = 3 * coro::kSecondUs;
+constexpr std::int64_t kInformantStepUs = 10 * coro::kMillisecondUs;
 
 // librdkafka reports a request only when the system has taken all of it.
 bool has_unsent_bytes(int socket) {
@@ -32,8 +32,8 @@ bool has_unsent_bytes(int socket) {
   return ::ioctl(socket, SIOCOUTQ, &bytes) == 0 && bytes > 0;
 }
 
-tasks::Task<> await_informant(const tasks::Loop& loop, const tasks::Task<kafka::MetadataResponse>& asking,
-                              const std::stop_token& stop) {
+coro::Task<> await_informant(const coro::Loop& loop, const coro::Task<kafka::MetadataResponse>& asking,
+                             const std::stop_token& stop) {
   const std::int64_t until_us = loop.now_us() + kInformantWaitUs;
   while (!asking.is_done() && loop.now_us() < until_us) {
     if (stop.stop_requested()) co_return;

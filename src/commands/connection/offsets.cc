@@ -8,8 +8,8 @@
 namespace kontiki::commands {
 namespace {
 
-tasks::Outcome<> find_offsets(Client& client, const std::vector<TopicPartition>& partitions,
-                              std::int64_t time_ms, kafka_client::Offsets& into) {
+coro::Outcome<> find_offsets(Client& client, const std::vector<TopicPartition>& partitions,
+                             std::int64_t time_ms, kafka_client::Offsets& into) {
   kafka_client::Client& kafka = client.session().client();
   kafka.forget_topics();
   auto step = [&] {

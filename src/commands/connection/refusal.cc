@@ -45,8 +45,8 @@ bool means_missing(kafka::ErrorCode error) {
          error == kafka::ErrorCode::kResourceNotFound || error == kafka::ErrorCode::kBrokerIdNotRegistered;
 }
 
-ExitCode exit_code_for(tasks::Code code) {
-  using enum tasks::Code;
+ExitCode exit_code_for(coro::Code code) {
+  using enum coro::Code;
   if (code == kNoTopic || code == kNoPartition || code == kNoGroup || code == kNotFound)
     return ExitCode::kNotFound;
   if (code == kBadRequest) return ExitCode::kUsage;
@@ -65,7 +65,7 @@ Failure refused(std::string_view what, kafka::ErrorCode error, const std::option
                       kafka::to_string(error))};
 }
 
-Failure failure_of(const tasks::Problem& problem, std::string_view what) {
+Failure failure_of(const coro::Problem& problem, std::string_view what) {
   if (what.empty()) what = problem.action;
   if (kafka_client::is_unanswered(problem))
     return {ExitCode::kUnreachable,
@@ -73,9 +73,9 @@ Failure failure_of(const tasks::Problem& problem, std::string_view what) {
   if (!problem.action.empty()) {
     // The words of the commands say what to do next.
     const bool has_advice =
-        (problem.code == tasks::Code::kForbidden && !problem.reason.contains("the right to") &&
+        (problem.code == coro::Code::kForbidden && !problem.reason.contains("the right to") &&
          !problem.reason.contains(metadata::kLacksPermission)) ||
-        problem.code == tasks::Code::kNoGroup;
+        problem.code == coro::Code::kNoGroup;
     return refused(what, problem.error, has_advice ? "" : problem.reason);
   }
   std::string message = problem.message;

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "commands/terminal/shared.h"
+#include "coro/problem.h"
 #include "kafka_client/needs.h"
-#include "tasks/problem.h"
 
 #include <optional>
 #include <string>
@@ -17,6 +17,6 @@ std::optional<std::string> denial_of(kafka::ErrorCode error, const kafka_client:
 // "cannot <what>: <reason> (<error>)", with the exit code that fits the error.
 Failure refused(std::string_view what, kafka::ErrorCode error, const std::optional<std::string>& reason = {});
 // `what` replaces the action that the Problem names. Session::failure() also says why brokers do not answer.
-Failure failure_of(const tasks::Problem& problem, std::string_view what = {});
+Failure failure_of(const coro::Problem& problem, std::string_view what = {});
 
 }  // namespace kontiki::commands

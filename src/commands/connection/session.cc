@@ -13,7 +13,7 @@
 namespace kontiki::commands {
 namespace {
 
-constexpr std::int64_t kSessionPatienceUs = 15 * tasks::kSecondUs;  // longer than an election
+constexpr std::int64_t kSessionPatienceUs = 15 * coro::kSecondUs;  // longer than an election
 
 // None if the client does not log in.
 Outcome<std::optional<kafka_client::Credentials>> login_of(const ClientConfig& config) {
@@ -31,10 +31,10 @@ Outcome<std::optional<kafka_client::Credentials>> login_of(const ClientConfig& c
   return login;
 }
 
-tasks::Task<> show_waiting(const tasks::Loop& loop, std::FILE* err, std::string_view what) {
+coro::Task<> show_waiting(const coro::Loop& loop, std::FILE* err, std::string_view what) {
   Progress progress(err, "waiting to");
   while (!what.empty()) {
-    co_await loop.pause(tasks::kSecondUs);
+    co_await loop.pause(coro::kSecondUs);
     progress.say(what);
   }
 }
@@ -70,14 +70,14 @@ Outcome<std::unique_ptr<Session>> Session::open(const std::string& named, std::F
 }
 
 // It tries for a second even where nobody listens, because a script may have started the broker just now.
-tasks::Task<> Session::reach() {
+coro::Task<> Session::reach() {
   const std::int64_t since_us = loop_.now_us();
   const kafka::MetadataRequest request;
   while (true) {
     const auto asking = client_->ask_metadata(request);
     const auto answer = co_await attempt(asking);
     if (answer) co_return;
-    const std::int64_t patience_us = dialer_->is_hopeless() ? tasks::kSecondUs : kReachUs;
+    const std::int64_t patience_us = dialer_->is_hopeless() ? coro::kSecondUs : kReachUs;
     co_await client_->before_next_try(answer.error(), since_us, patience_us);
   }
 }
@@ -91,7 +91,7 @@ Outcome<std::unique_ptr<Session>> Session::connect(const std::string& brokers, s
 }
 
 void Session::turn_until(const std::function<bool()>& is_over, std::string_view what) {
-  const tasks::Task<> showing = show_waiting(loop_, err_, what);
+  const coro::Task<> showing = show_waiting(loop_, err_, what);
   executor_.run_until(is_over);
 }
 
@@ -110,7 +110,7 @@ Outcome<TopicInfo> Session::topic(const std::string& name) {
   auto step = [&] { return client_->current_topic(name); };
   const auto found = wait(client_->insist(step, kReachUs));
   if (found) return info_of(**found);
-  if (found.error().code == tasks::Code::kNoTopic) return unexpected(unknown_topic(name));
+  if (found.error().code == coro::Code::kNoTopic) return unexpected(unknown_topic(name));
   return unexpected(without_metadata(found.error(), fmt::format("use topic '{}'", name)));
 }
 
@@ -126,7 +126,7 @@ Failure Session::unknown_topic(const std::string& name) {
 
 // ---- failures -------------------------------------------------------------------------------------------
 
-Failure Session::failure(const tasks::Problem& problem, std::string_view what, std::string_view doubt,
+Failure Session::failure(const coro::Problem& problem, std::string_view what, std::string_view doubt,
                          std::int64_t spent_us) {
   Failure told = failure_of(problem, what);
   if (!kafka_client::is_unanswered(problem)) return told;
@@ -134,7 +134,7 @@ Failure Session::failure(const tasks::Problem& problem, std::string_view what, s
     told.message = fmt::format("no broker answered; {}", doubt);
   else if (!what.empty() && spent_us >= kSessionPatienceUs)
     told.message = fmt::format("cannot {}: no broker has answered within {} s; see `kontiki cluster`", what,
-                               kSessionPatienceUs / tasks::kSecondUs);
+                               kSessionPatienceUs / coro::kSecondUs);
   const auto trouble = dialer_->trouble();
   const std::string cause =
       trouble && trouble->kind >= Trouble::Kind::kHandshake && trouble->kind != Trouble::Kind::kCloses
@@ -144,7 +144,7 @@ Failure Session::failure(const tasks::Problem& problem, std::string_view what, s
   return told;
 }
 
-Failure Session::without_metadata(const tasks::Problem& problem, std::string_view what) {
+Failure Session::without_metadata(const coro::Problem& problem, std::string_view what) {
   if (!kafka_client::is_unanswered(problem)) return failure_of(problem, what);
   return unreachable(what, "Timed out", dialer_->brokers());
 }

@@ -42,16 +42,16 @@ class Session {
 
   kafka_client::Client& client() { return *client_; }
   const kafka_client::ClientRef& shared_client() { return client_; }
-  const tasks::Loop& loop() const { return loop_; }
+  const coro::Loop& loop() const { return loop_; }
   NetworkDialer& dialer() { return *dialer_; }
   const std::string& brokers() const { return brokers_; }
 
   // `what` follows "cannot" in a failure, and "waiting to" on a terminal. `doubt` is for a change that may have been made
   // although no broker answered: "`kontiki acl list` shows which rules are left".
   template <class T>
-  Outcome<T> run(const tasks::Task<T>& task, std::string_view what = {}, std::string_view doubt = {}) {
+  Outcome<T> run(const coro::Task<T>& task, std::string_view what = {}, std::string_view doubt = {}) {
     const std::int64_t since_us = loop_.now_us();
-    tasks::Outcome<T> outcome = wait(task, what);
+    coro::Outcome<T> outcome = wait(task, what);
     if (!outcome) return unexpected(failure(outcome.error(), what, doubt, loop_.now_us() - since_us));
     if constexpr (std::is_void_v<T>)
       return {};
@@ -60,11 +60,11 @@ class Session {
   }
   // The two halves of run().
   template <class T>
-  tasks::Outcome<T> wait(const tasks::Task<T>& task, std::string_view what = {}) {
+  coro::Outcome<T> wait(const coro::Task<T>& task, std::string_view what = {}) {
     turn_until([&task] { return task.is_done(); }, what);
     return task.outcome();
   }
-  Failure failure(const tasks::Problem& problem, std::string_view what = {}, std::string_view doubt = {},
+  Failure failure(const coro::Problem& problem, std::string_view what = {}, std::string_view doubt = {},
                   std::int64_t spent_us = 0);
 
   // As they are now. kNotFound, with a suggestion, for a topic that does not exist.
@@ -74,23 +74,23 @@ class Session {
 
   // These connect anew, to say why a cluster does not answer. `cause` is the reason if they find no better one.
   Failure unreachable(std::string_view what, const std::string& cause, const std::vector<BrokerInfo>& known);
-  Failure without_metadata(const tasks::Problem& problem, std::string_view what);
+  Failure without_metadata(const coro::Problem& problem, std::string_view what);
   std::string out_of_reach(const std::vector<BrokerInfo>& known);
   bool nobody_listens();
 
  private:
   Session(std::string brokers, std::FILE* err) : brokers_(std::move(brokers)), err_(err) {}
   void turn_until(const std::function<bool()>& is_over, std::string_view what);
-  tasks::Task<> reach();
+  coro::Task<> reach();
 
   const std::string brokers_;
   std::FILE* const err_;
   posix::AsioExecutor executor_;
   const posix::PosixClock clock_{};
   posix::AsioNetwork network_;
-  const tasks::Loop loop_{executor_, clock_};
-  tasks::Budget answers_{loop_, SIZE_MAX / 2};  // a command reads whatever a broker has stored
-  NetworkDialer* dialer_ = nullptr;             // the client owns it
+  const coro::Loop loop_{executor_, clock_};
+  coro::Budget answers_{loop_, SIZE_MAX / 2};  // a command reads whatever a broker has stored
+  NetworkDialer* dialer_ = nullptr;            // the client owns it
   kafka_client::ClientRef client_;
 };
 

@@ -7,7 +7,7 @@
 
 namespace kontiki::commands {
 
-tasks::Task<records::Decoded> MessageDecoder::decode(const records::RecordView& record) {
+coro::Task<records::Decoded> MessageDecoder::decode(const records::RecordView& record) {
   records::Decoded decoded;
   if (!is_on_) co_return decoded;
   const std::span<const records::RecordView> one(&record, 1);
@@ -23,7 +23,7 @@ Outcome<records::Decoded> MessageDecoder::decode(Session& session, const records
   if (!is_on_) return {};
   constexpr std::string_view kAction = "read the schema of a message";
   for (bool is_first = true;; is_first = false) {
-    const tasks::Task<records::Decoded> decoding = decode(record);
+    const coro::Task<records::Decoded> decoding = decode(record);
     auto decoded = decoding.is_done() ? decoding.outcome() : session.wait(decoding, kAction);
     if (decoded) return std::move(*decoded);
     if (interrupted() || !decoded.error().passes())

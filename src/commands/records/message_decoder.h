@@ -16,7 +16,7 @@ class MessageDecoder {
       : decoder_(client, kafka_client::RecordDecoder::OnOutage::kFail), err_(err), is_on_(is_on) {}
 
   // Fails only while the registry does not answer.
-  tasks::Task<records::Decoded> decode(const records::RecordView& record);
+  coro::Task<records::Decoded> decode(const records::RecordView& record);
   // Blocks, and outlasts an outage unless Ctrl-C comes.
   Outcome<records::Decoded> decode(Session& session, const records::RecordView& record);
 

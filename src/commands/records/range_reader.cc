@@ -65,7 +65,7 @@ Outcome<std::size_t> read_ranges(Session& session, const std::string& topic, con
   int empty_reads = 0;  // since then
   while (!positions.empty()) {
     const kafka_client::Offsets before = positions;
-    const auto fetched = session.wait(reader.read(tasks::kSecondUs));
+    const auto fetched = session.wait(reader.read(coro::kSecondUs));
     if (!fetched) return unexpected(session.failure(fetched.error(), what));
     if (positions.empty())
       return failed(ExitCode::kNotFound, fmt::format("cannot {}: it was deleted and created again", what));

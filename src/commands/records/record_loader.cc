@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::size_t kLoaderBytesMax = 32u << 20;
 constexpr std::size_t kLoaderBytesPerRecord = 256;  // about, beside its content
-constexpr std::int64_t kLoaderPatienceUs = 5 * tasks::kMinuteUs;
+constexpr std::int64_t kLoaderPatienceUs = 5 * coro::kMinuteUs;
 
 }  // namespace
 
@@ -54,7 +54,7 @@ Outcome<void> RecordLoader::open_outbox() {
   return {};
 }
 
-unexpected<Failure> RecordLoader::not_loaded(const tasks::Problem& problem) {
+unexpected<Failure> RecordLoader::not_loaded(const coro::Problem& problem) {
   return failed(ExitCode::kNotDelivered, fmt::format("topic '{}' has not acknowledged all messages: {}",
                                                      topic_, session_.failure(problem).message));
 }

@@ -30,7 +30,7 @@ class RecordLoader {
 
  private:
   Outcome<void> open_outbox();
-  unexpected<Failure> not_loaded(const tasks::Problem& problem);
+  unexpected<Failure> not_loaded(const coro::Problem& problem);
 
   Session& session_;
   const std::string topic_;

@@ -222,7 +222,7 @@ Outcome<void> RecordSaver::await_redrive(const TopicSaver& letters) {
                      fmt::format("look for a redrive from topic '{}'", topic.name));
     if (!found) return unexpected(found.error());
     if (std::ranges::none_of(*found, is_missing)) return {};
-    if ((session_.loop().now_us() - since_us) / tasks::kMillisecondUs >= job_.wait_ms) break;
+    if ((session_.loop().now_us() - since_us) / coro::kMillisecondUs >= job_.wait_ms) break;
     std::this_thread::sleep_for(std::chrono::milliseconds(100));
     session_.client().forget_topics();
   }

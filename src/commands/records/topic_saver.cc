@@ -22,7 +22,7 @@ Outcome<std::int64_t> await_stable_offset(Session& session, const TopicPartition
     const auto stable = session.run(kafka_client::offsets_at(session.client(), one, kafka_client::kEnd),
                                     fmt::format("look up the offsets of topic '{}'", at.topic));
     if (!stable) return unexpected(stable.error());
-    if (stable->at(at) >= end || (session.loop().now_us() - since_us) / tasks::kMillisecondUs >= wait_ms)
+    if (stable->at(at) >= end || (session.loop().now_us() - since_us) / coro::kMillisecondUs >= wait_ms)
       return std::min(stable->at(at), end);
     std::this_thread::sleep_for(std::chrono::milliseconds(50));
   }

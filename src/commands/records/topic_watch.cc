@@ -12,13 +12,13 @@ constexpr std::chrono::milliseconds kAwaitedWatchPeriod(100);
 constexpr std::int64_t kWatchWaitUs = 3000;
 constexpr std::int64_t kWatchStepUs = 200;
 
-tasks::Task<> until_answered(const tasks::Loop& loop, const tasks::Task<kafka_client::TopicRef>& asking,
-                             std::int64_t patience_us) {
+coro::Task<> until_answered(const coro::Loop& loop, const coro::Task<kafka_client::TopicRef>& asking,
+                            std::int64_t patience_us) {
   const std::int64_t until_us = loop.now_us() + patience_us;
   while (!asking.is_done() && loop.now_us() < until_us) co_await loop.pause(kWatchStepUs);
 }
 
-tasks::Task<kafka_client::TopicRef> insist_on_topic(kafka_client::Client& client, const std::string& topic) {
+coro::Task<kafka_client::TopicRef> insist_on_topic(kafka_client::Client& client, const std::string& topic) {
   auto step = [&] { return client.current_topic(topic); };
   co_return co_await client.insist(step);
 }
@@ -52,7 +52,7 @@ Outcome<TopicWatch::Seen> TopicWatch::await_answer(std::int64_t patience_us) {
   if (!asking_->is_done()) return Seen::kNoAnswer;
   const auto answer = asking_->outcome();
   asking_.reset();
-  if (!answer) return answer.error().code == tasks::Code::kNoTopic ? Seen::kDeleted : Seen::kNoAnswer;
+  if (!answer) return answer.error().code == coro::Code::kNoTopic ? Seen::kDeleted : Seen::kNoAnswer;
   const std::optional<Uuid> id = info_of(**answer).id;
   if (!id_) id_ = id;
   if (!id || id == id_) return Seen::kSame;

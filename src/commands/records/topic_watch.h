@@ -37,7 +37,7 @@ class TopicWatch {
   Session& session_;
   const std::string topic_;
   std::optional<Uuid> id_;
-  std::optional<tasks::Task<kafka_client::TopicRef>> asking_;
+  std::optional<coro::Task<kafka_client::TopicRef>> asking_;
   std::chrono::steady_clock::time_point looked_at_;
 };
 

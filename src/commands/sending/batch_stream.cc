@@ -12,9 +12,9 @@
 namespace kontiki::commands {
 namespace {
 
-constexpr std::int64_t kRoutePauseUsMin = 20 * tasks::kMillisecondUs;
-constexpr std::int64_t kRoutePauseUsMax = 500 * tasks::kMillisecondUs;
-constexpr std::int64_t kLeadersLifetimeUs = 30 * tasks::kSecondUs;
+constexpr std::int64_t kRoutePauseUsMin = 20 * coro::kMillisecondUs;
+constexpr std::int64_t kRoutePauseUsMax = 500 * coro::kMillisecondUs;
+constexpr std::int64_t kLeadersLifetimeUs = 30 * coro::kSecondUs;
 
 Codec codec_of_flag(std::string_view name) {
   if (name == "gzip") return Codec::kGzip;
@@ -52,7 +52,7 @@ BatchStream::BatchStream(Session& session, BatchBuffer& buffer, const TopicInfo&
 
 void BatchStream::run(const std::stop_token& stop) {
   const std::stop_callback on_stop(stop, [this] { wake(); });
-  const tasks::Task<> following = follow_leaders();
+  const coro::Task<> following = follow_leaders();
   const auto ended = session_.wait(send_until(stop));
   CHECK(ended.has_value(), "a failure is the outcome of a batch");
 }
@@ -61,7 +61,7 @@ void BatchStream::wake() {
   session_.loop().executor.post([this] { changed_.notify(); });
 }
 
-tasks::Task<> BatchStream::send_until(const std::stop_token& stop) {
+coro::Task<> BatchStream::send_until(const std::stop_token& stop) {
   while (!stop.stop_requested()) {
     const std::int64_t next_us = advance();
     co_await changed_.wait_until(next_us);
@@ -70,9 +70,9 @@ tasks::Task<> BatchStream::send_until(const std::stop_token& stop) {
 
 // ---- leaders and the producer id ------------------------------------------------------------------------
 
-tasks::Task<> BatchStream::follow_leaders() {
+coro::Task<> BatchStream::follow_leaders() {
   kafka_client::Client& client = session_.client();
-  const tasks::Problem passing = kafka_client::unanswered(kafka_client::kAnyBroker).error();
+  const coro::Problem passing = kafka_client::unanswered(kafka_client::kAnyBroker).error();
   std::int64_t since_us = client.loop().now_us();
   while (true) {
     if (!has_stuck_route()) {
@@ -115,13 +115,13 @@ bool BatchStream::ensure_producer(const Route& route) {
   return false;
 }
 
-tasks::Task<> BatchStream::fetch_producer() {
+coro::Task<> BatchStream::fetch_producer() {
   kafka_client::Client& client = session_.client();
-  auto step = [&]() -> tasks::Task<ProducerStamp> {
+  auto step = [&]() -> coro::Task<ProducerStamp> {
     const kafka::InitProducerIdRequest request;
     const auto response = co_await client.ask_any(request);
     producer_failure_ = kafka::to_string(response.error_code);
-    co_await tasks::check(response.error_code, "get a producer id");
+    co_await coro::check(response.error_code, "get a producer id");
     co_return ProducerStamp{ProducerId(response.producer_id), response.producer_epoch, 0};
   };
   producer_failure_ = "no broker has answered";
@@ -157,7 +157,7 @@ std::int64_t BatchStream::advance() {
   const auto is_over = [](const auto& one) { return one.second.is_over(); };
   if (has_sent || has_given_up || std::ranges::any_of(pipes_, is_over)) return now_us_;
 
-  std::int64_t next_us = taken.lingers ? now_us_ + options_.linger_ms * tasks::kMillisecondUs : INT64_MAX;
+  std::int64_t next_us = taken.lingers ? now_us_ + options_.linger_ms * coro::kMillisecondUs : INT64_MAX;
   for (const auto& [partition, route] : routes_) {
     if (route.window.is_empty()) continue;
     next_us = std::min(next_us, deadline_us(route));
@@ -174,7 +174,7 @@ void BatchStream::remove_ended_pipes() {
       continue;
     }
     if (pipe.has_failed()) {
-      if (tasks::Problem problem = pipe.take_problem(); !problem.passes()) fatal_ = std::move(problem);
+      if (coro::Problem problem = pipe.take_problem(); !problem.passes()) fatal_ = std::move(problem);
       const auto trouble = session_.dialer().trouble_with(node);
       const std::string failure =
           trouble ? fmt::format("broker {}: {}", node, trouble->text) : silent_broker_text(node);
@@ -190,7 +190,7 @@ void BatchStream::remove_ended_pipes() {
 
 // A link may become slow when much is queued. A batch that only waits for its turn on that link does not time out.
 std::int64_t BatchStream::deadline_us(const Route& route) const {
-  return std::max(route.window.oldest_us(), route.advanced_us) + options_.timeout_ms * tasks::kMillisecondUs;
+  return std::max(route.window.oldest_us(), route.advanced_us) + options_.timeout_ms * coro::kMillisecondUs;
 }
 
 bool BatchStream::give_up_late_batches() {

@@ -41,9 +41,9 @@ class BatchStream {
     bool is_stuck() const { return !window.is_empty() && (leader < 0 || pause_us > 0); }
   };
 
-  tasks::Task<> send_until(const std::stop_token& stop);
-  tasks::Task<> follow_leaders();
-  tasks::Task<> fetch_producer();
+  coro::Task<> send_until(const std::stop_token& stop);
+  coro::Task<> follow_leaders();
+  coro::Task<> fetch_producer();
   void set_leaders(const TopicInfo& topic);
   bool has_stuck_route() const;
 
@@ -69,16 +69,16 @@ class BatchStream {
   std::int64_t now_us_ = 0;               // at the start of advance()
   std::map<std::int32_t, Route> routes_;  // by partition
   std::optional<ProducerStamp> producer_;
-  std::optional<tasks::Problem> fatal_;  // it fails all batches
-  std::string producer_failure_;         // of the latest request for an id
-  std::string lookup_failure_;           // of the latest request for leaders
-  std::vector<SettledBatch> outcomes_;   // until advance() reports them
-  std::set<std::int32_t> accepting_;     // the brokers that have accepted a batch since advance()
+  std::optional<coro::Problem> fatal_;  // it fails all batches
+  std::string producer_failure_;        // of the latest request for an id
+  std::string lookup_failure_;          // of the latest request for leaders
+  std::vector<SettledBatch> outcomes_;  // until advance() reports them
+  std::set<std::int32_t> accepting_;    // the brokers that have accepted a batch since advance()
   bool was_throttled_ = false;
-  tasks::Signal changed_;
-  tasks::Signal stuck_;
+  coro::Signal changed_;
+  coro::Signal stuck_;
   std::map<std::int32_t, ProducePipe> pipes_;  // by broker
-  std::optional<tasks::Task<>> fetching_producer_;
+  std::optional<coro::Task<>> fetching_producer_;
 };
 
 }  // namespace kontiki::commands

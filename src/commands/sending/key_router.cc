@@ -24,7 +24,7 @@ KeyRouter::KeyRouter(Session& session, TopicInfo topic) : session_(session), top
   }
 }
 
-tasks::Task<> KeyRouter::read_rule() {
+coro::Task<> KeyRouter::read_rule() {
   if (is_overruled_) co_return;
   const auto reading = session_.client().key_rule_of(topic_.name);
   auto rule = co_await attempt(reading);
@@ -35,7 +35,7 @@ tasks::Task<> KeyRouter::read_rule() {
   of_topic_ = co_await std::move(rule);
 }
 
-tasks::Task<> KeyRouter::refresh() {
+coro::Task<> KeyRouter::refresh() {
   const kafka_client::TopicRef topic = co_await session_.client().current_topic(topic_.name);
   topic_ = info_of(*topic);
   co_await read_rule();

@@ -21,8 +21,8 @@ class KeyRouter {
   Outcome<std::int32_t> partition_of(std::string_view key);
 
  private:
-  tasks::Task<> read_rule();
-  tasks::Task<> refresh();
+  coro::Task<> read_rule();
+  coro::Task<> refresh();
 
   Session& session_;
   TopicInfo topic_;

@@ -39,7 +39,7 @@ class OwnSender final : public Sender {
         spare_(std::move(spare)),
         brokers_(connected_->dialer().brokers()),
         buffer_(
-            connected_->loop().clock, options.linger_ms * tasks::kMillisecondUs, [this] { stream_.wake(); },
+            connected_->loop().clock, options.linger_ms * coro::kMillisecondUs, [this] { stream_.wake(); },
             batch_bytes_max(*connected_, options)),
         stream_(*connected_, buffer_, to, options),
         sending_(
@@ -78,22 +78,22 @@ class OwnSender final : public Sender {
 };
 
 // A topic that was created a moment ago may still be unknown to the broker that answers.
-tasks::Task<kafka_client::TopicRef> await_topic_to_write(kafka_client::Client& client,
-                                                         const std::string& name) {
+coro::Task<kafka_client::TopicRef> await_topic_to_write(kafka_client::Client& client,
+                                                        const std::string& name) {
   const std::int64_t until_us = client.loop().now_us() + kReachUs;
   while (true) {
     const auto finding = client.topic_or_new(name);
     auto topic = co_await attempt(finding);
-    if (topic || topic.error().code != tasks::Code::kNoTopic || client.loop().now_us() >= until_us)
+    if (topic || topic.error().code != coro::Code::kNoTopic || client.loop().now_us() >= until_us)
       co_return co_await std::move(topic);
-    co_await client.loop().pause(100 * tasks::kMillisecondUs);
+    co_await client.loop().pause(100 * coro::kMillisecondUs);
   }
 }
 
 Outcome<TopicInfo> topic_to_write(Session& session, const std::string& name) {
   const auto topic = session.wait(await_topic_to_write(session.client(), name));
   if (topic) return info_of(**topic);
-  if (topic.error().code == tasks::Code::kNoTopic) return unexpected(session.unknown_topic(name));
+  if (topic.error().code == coro::Code::kNoTopic) return unexpected(session.unknown_topic(name));
   Failure failure = session.without_metadata(topic.error(), fmt::format("use topic '{}'", name));
   if (!metadata::is_valid_topic_name(name))
     failure.message += "; a topic's name is 1 to 249 of a-z, A-Z, 0-9, '.', '_' and '-'";

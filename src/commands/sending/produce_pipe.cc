@@ -16,7 +16,7 @@ constexpr kafka_client::Wait kPipedAnswerWait(
 }  // namespace
 
 ProducePipe::ProducePipe(kafka_client::Client& client, std::int32_t node, const SendOptions& options,
-                         tasks::Signal& changed, Answered answered)
+                         coro::Signal& changed, Answered answered)
     : options_(options),
       changed_(changed),
       answered_(std::move(answered)),
@@ -57,7 +57,7 @@ void ProducePipe::abandon() {
   while (!in_flight_.empty()) answer_oldest({}, kafka::ErrorCode::kNetworkException);
 }
 
-tasks::Task<> ProducePipe::run(kafka_client::Client& client, std::int32_t node) {
+coro::Task<> ProducePipe::run(kafka_client::Client& client, std::int32_t node) {
   link_ = co_await client.take_link(node);
   version_ = co_await link_->version_of(kafka::ApiKey::kProduce);
   // Without idempotence, a batch that is sent again may be written twice.

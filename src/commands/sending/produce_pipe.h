@@ -20,7 +20,7 @@ class ProducePipe {
   using Answered = std::function<void(const kafka::ProduceResponse::Partition&, bool is_throttled)>;
   // `changed` is notified when has_room() or is_over() may have another result.
   ProducePipe(kafka_client::Client& client, std::int32_t node, const SendOptions& options,
-              tasks::Signal& changed, Answered answered);
+              coro::Signal& changed, Answered answered);
 
   bool has_room() const;
   bool has_failed() const { return running_.is_done(); }
@@ -32,23 +32,23 @@ class ProducePipe {
   // Answers all batches in flight with kNetworkException. The pipe can only be destroyed afterwards.
   void abandon();
   // Requires has_failed(). Only once.
-  tasks::Problem take_problem() { return running_.outcome().error(); }
+  coro::Problem take_problem() { return running_.outcome().error(); }
 
  private:
-  tasks::Task<> run(kafka_client::Client& client, std::int32_t node);
+  coro::Task<> run(kafka_client::Client& client, std::int32_t node);
   // A batch that the response leaves out gets the error `otherwise`.
   void answer_oldest(kafka::ProduceResponse response, kafka::ErrorCode otherwise);
 
   const SendOptions& options_;
-  tasks::Signal& changed_;
+  coro::Signal& changed_;
   const Answered answered_;
   std::unique_ptr<kafka_client::Link> link_;  // null while it connects
   std::int16_t version_ = 0;
   std::vector<kafka::ProduceRequest::Partition> unsent_;
   std::size_t unsent_bytes_ = 0;
   std::deque<std::vector<std::int32_t>> in_flight_;  // the partitions of each request; has_room() bounds it
-  tasks::Signal sent_;
-  tasks::Task<> running_;
+  coro::Signal sent_;
+  coro::Task<> running_;
 };
 
 }  // namespace kontiki::commands

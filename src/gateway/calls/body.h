@@ -5,12 +5,12 @@
 // turns, and never wait for each other.
 #pragma once
 
+#include "coro/budget.h"
 #include "gateway/calls/commons.h"
 #include "gateway/calls/inflater.h"
 #include "gateway/calls/json_spans.h"
 #include "gateway/cluster/imports.h"
 #include "http/exchange.h"
-#include "tasks/budget.h"
 
 #include <cstddef>
 #include <optional>

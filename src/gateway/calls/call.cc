@@ -244,7 +244,7 @@ Task<> Call::work_on_body(std::size_t bytes, std::function<Outcome<>()> work) {
     co_return;
   }
   names_met_aside_.emplace();
-  const Task<> working = tasks::aside(services.loop.executor, services.options.run_aside, std::move(work));
+  const Task<> working = coro::aside(services.loop.executor, services.options.run_aside, std::move(work));
   Outcome<> outcome = co_await attempt(working);
   const auto met = std::exchange(names_met_aside_, std::nullopt);
   for (const auto& [name, kind] : *met) note_unknown_name(kind, name);

@@ -1,6 +1,7 @@
 // Call: one request of the HTTP API, as its handler sees it. Owned by the Gateway; it outlives the handler's Task.
 #pragma once
 
+#include "coro/budget.h"
 #include "gateway/calls/body.h"
 #include "gateway/calls/json_text.h"
 #include "gateway/calls/logins.h"
@@ -9,7 +10,6 @@
 #include "gateway/cluster/clients.h"
 #include "http/exchange.h"
 #include "records/json_fields.h"
-#include "tasks/budget.h"
 
 #include <cstdint>
 #include <functional>

@@ -1,8 +1,8 @@
 #include "gateway/calls/guesses.h"
 
+#include "coro/loop.h"
 #include "gateway/cluster/imports.h"
 #include "sasl/crypto.h"
-#include "tasks/loop.h"
 
 namespace kontiki::gateway {
 namespace {

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "broker/shard/audit.h"
+#include "coro/aside.h"
 #include "sasl/token.h"
-#include "tasks/aside.h"
 
 #include <cstddef>
 #include <memory>
@@ -23,7 +23,7 @@ struct Options {
   sasl::CheckToken check_token = {};  // empty: no identity provider is set
   sasl::ReportKeys report_keys = {};  // likewise
   broker::Audit audit = {};           // empty: there is no audit log
-  tasks::RunAside run_aside = {};     // empty: the loop itself reads the records of large bodies
+  coro::RunAside run_aside = {};      // empty: the loop itself reads the records of large bodies
   bool needs_tls = false;
   bool is_read_only = false;
   bool sqs_accepts_unenforced = false;    // policies and encryption, which have no effect

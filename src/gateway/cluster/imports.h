@@ -1,12 +1,12 @@
-// The names of src/tasks, src/kafka_client and src/relay that the gateway uses, as names of this module.
+// The names of src/coro, src/kafka_client and src/relay that the gateway uses, as names of this module.
 #pragma once
 
+#include "coro/names.h"
 #include "kafka_client/groups.h"
 #include "kafka_client/produce/producer.h"
 #include "kafka_client/reader.h"
 #include "kafka_client/settings.h"
 #include "relay/local_broker.h"
-#include "tasks/names.h"
 
 namespace kontiki::gateway {
 

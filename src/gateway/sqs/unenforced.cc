@@ -29,7 +29,7 @@ Task<Unenforced::ByQueue> Unenforced::find() {
 Task<> Unenforced::watch() {
   const Loop& loop = services_.loop;
   ByQueue warned;
-  for (std::int64_t rest_us = kSecondUs;; rest_us = std::min(2 * rest_us, tasks::kMinuteUs)) {
+  for (std::int64_t rest_us = kSecondUs;; rest_us = std::min(2 * rest_us, coro::kMinuteUs)) {
     co_await loop.pause(kSecondUs);
     has_changed_ = false;
     ByQueue found = co_await find();

@@ -22,7 +22,7 @@ class Unenforced {
   Task<> watch();
 
   Services& services_;
-  tasks::Signal changed_;
+  coro::Signal changed_;
   bool has_changed_ = false;
   Task<> watching_;
 };

@@ -15,7 +15,7 @@ constexpr std::size_t kKeptSchemaBytesMin = 8u << 10;  // counted for each one
 constexpr std::size_t kDecodedAtOnceBytes = 1u << 20;
 constexpr std::size_t kDecodedAtOnceMax = 256;
 constexpr std::size_t kFailedDecodingBytes = 64u << 10;  // stands for its work
-constexpr std::int64_t kMissedSchemaUs = 2 * tasks::kSecondUs;
+constexpr std::int64_t kMissedSchemaUs = 2 * coro::kSecondUs;
 
 struct MarkedBytes {
   std::string_view mark;  // an id or a GUID; empty: none
@@ -164,7 +164,7 @@ Task<> RecordDecoder::work_on(const std::function<Outcome<>()>& work) {
     co_await work();
     co_return;
   }
-  const Task<> working = tasks::aside(client_.loop().executor, run_aside_, work);
+  const Task<> working = coro::aside(client_.loop().executor, run_aside_, work);
   co_await working;
 }
 

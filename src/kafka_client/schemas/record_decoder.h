@@ -2,10 +2,10 @@
 // fetched, so it belongs to one user: a command, a search or a stream. It and all arguments outlive its Tasks.
 #pragma once
 
+#include "coro/aside.h"
 #include "kafka_client/client.h"
 #include "records/decoded.h"
 #include "schema/schema.h"
-#include "tasks/aside.h"
 
 #include <deque>
 #include <map>
@@ -22,7 +22,7 @@ class RecordDecoder {
   enum class OnOutage : std::uint8_t { kFail, kNote };
 
   // Parsing and decoding use `run_aside` unless it is empty.
-  RecordDecoder(Client& client, OnOutage on_outage, tasks::RunAside run_aside = {})
+  RecordDecoder(Client& client, OnOutage on_outage, coro::RunAside run_aside = {})
       : client_(client), on_outage_(on_outage), run_aside_(std::move(run_aside)) {}
 
   // Decodes the first of `views`, and goes on until it has made about 1 MiB or needs another schema.
@@ -43,7 +43,7 @@ class RecordDecoder {
 
   Client& client_;
   const OnOutage on_outage_;
-  const tasks::RunAside run_aside_;
+  const coro::RunAside run_aside_;
   FetchedRef outage_;  // while it is fresh, other schemas fail at once
   std::map<std::string, FetchedRef, std::less<>>
       kept_;                    // by the bytes of an id or a GUID; emptied when it is full

@@ -101,7 +101,7 @@ Task<> SchemaResolver::parse(const schema::Source& source, schema::Age age, cons
                          "Invalid schema: " + parsed.error().message);
   };
   if (!run_aside_) co_return co_await work();
-  const Task<> working = tasks::aside(client_.loop().executor, run_aside_, work);
+  const Task<> working = coro::aside(client_.loop().executor, run_aside_, work);
   co_await working;
 }
 

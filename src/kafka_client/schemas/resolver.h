@@ -2,9 +2,9 @@
 // referenced version once. Arguments outlive the Tasks.
 #pragma once
 
+#include "coro/aside.h"
 #include "kafka_client/schemas/requests.h"
 #include "schema/schema.h"
-#include "tasks/aside.h"
 
 #include <functional>
 #include <map>
@@ -17,7 +17,7 @@ namespace kontiki::kafka_client {
 class SchemaResolver {
  public:
   // Without `run_aside`, the loop's own thread parses and compares.
-  explicit SchemaResolver(Client& client, tasks::RunAside run_aside = {})
+  explicit SchemaResolver(Client& client, coro::RunAside run_aside = {})
       : client_(client), run_aside_(std::move(run_aside)) {}
 
   Client& client() const { return client_; }
@@ -34,7 +34,7 @@ class SchemaResolver {
 
  private:
   Client& client_;
-  const tasks::RunAside run_aside_;
+  const coro::RunAside run_aside_;
   std::map<SchemaSet::Place, FoundSchema> targets_;  // packed; as large as the registry at most
 };
 

@@ -60,9 +60,9 @@ std::vector<SeenRecord> records_in(const Slice& batches) {
 }
 
 Task<bool> SiteClient::refresh() {
-  tasks::Future<bool> future(loop_.executor);
+  coro::Future<bool> future(loop_.executor);
   client_.refresh([set = future.setter()] { set(true); });
-  return tasks::wait_for(std::move(future));
+  return coro::wait_for(std::move(future));
 }
 
 Task<> SiteClient::recover() {

@@ -2,10 +2,10 @@
 // a request without an answer fails that task.
 #pragma once
 
+#include "coro/loop.h"
 #include "kafka/messages/fetch.h"
 #include "model/record_batch.h"
 #include "sim/clients/kafka_client.h"
-#include "tasks/loop.h"
 
 #include <cstdint>
 #include <optional>
@@ -15,7 +15,7 @@
 
 namespace kontiki::sim::mirroring {
 
-using tasks::Task;
+using coro::Task;
 
 struct Place {
   std::string topic;
@@ -61,9 +61,9 @@ class SiteClient {
     using Response = typename kafka::MessageOf<Request>::Response;
     Wire* wire = node == kAnyNode ? &client_.any_wire() : client_.wire_to(node);
     if (wire == nullptr) co_await failure();
-    tasks::Future<std::optional<Response>> future(loop_.executor);
+    coro::Future<std::optional<Response>> future(loop_.executor);
     wire->call<Request>(request, version, kAnswerUs, future.setter());
-    const auto waiting = tasks::wait_for(std::move(future));
+    const auto waiting = coro::wait_for(std::move(future));
     std::optional<Response> response = co_await waiting;
     if (!response) co_await failure();
     co_return std::move(*response);
@@ -90,17 +90,15 @@ class SiteClient {
   // Up to the last stable offset. It begins at the log's start if that is higher.
   Task<Reading> read(Place place, std::int64_t from);
 
-  static unexpected<tasks::Problem> failure() {
-    return tasks::refuse(tasks::Code::kUnavailable, "no answer");
-  }
-  static tasks::Outcome<> expect_none(kafka::ErrorCode error) { return tasks::check(error, "go on"); }
+  static unexpected<coro::Problem> failure() { return coro::refuse(coro::Code::kUnavailable, "no answer"); }
+  static coro::Outcome<> expect_none(kafka::ErrorCode error) { return coro::check(error, "go on"); }
 
  private:
   static constexpr std::int64_t kAnswerUs = 1'500'000;
   Task<bool> refresh();
 
   KafkaClient client_;
-  tasks::Loop loop_;
+  coro::Loop loop_;
 };
 
 }  // namespace kontiki::sim::mirroring

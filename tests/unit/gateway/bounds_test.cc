@@ -1,10 +1,10 @@
 // The bounds on memory and on wrong passwords.
+#include "coro/budget.h"
 #include "gateway/calls/guesses.h"
 #include "gateway/calls/json_spans.h"
 #include "gateway/cluster/imports.h"
 #include "sasl/scram.h"
 #include "sim/simulation.h"
-#include "tasks/budget.h"
 
 #include <gtest/gtest.h>
 

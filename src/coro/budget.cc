@@ -1,8 +1,8 @@
-#include "tasks/budget.h"
+#include "coro/budget.h"
 
 #include <algorithm>
 
-namespace kontiki::tasks {
+namespace kontiki::coro {
 namespace {
 
 constexpr std::size_t kSmallHoldsPerBudget = 64;
@@ -69,4 +69,4 @@ Task<> Budget::wait_for_room(std::int64_t deadline_us) {
                     "Other HTTP requests use all the memory that they may have. Try again.");
 }
 
-}  // namespace kontiki::tasks
+}  // namespace kontiki::coro

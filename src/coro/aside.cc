@@ -1,10 +1,10 @@
-#include "tasks/aside.h"
+#include "coro/aside.h"
 
-#include "tasks/future.h"
+#include "coro/future.h"
 
 #include <utility>
 
-namespace kontiki::tasks {
+namespace kontiki::coro {
 
 Task<> aside(env::Executor& executor, const RunAside& run, std::function<Outcome<>()> work) {
   Future<Outcome<>> future(executor);
@@ -14,4 +14,4 @@ Task<> aside(env::Executor& executor, const RunAside& run, std::function<Outcome
   co_await std::move(outcome);
 }
 
-}  // namespace kontiki::tasks
+}  // namespace kontiki::coro

@@ -1,12 +1,12 @@
+#include "coro/budget.h"
+#include "coro/loop.h"
 #include "sim/simulation.h"
-#include "tasks/budget.h"
-#include "tasks/loop.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 
-namespace kontiki::tasks {
+namespace kontiki::coro {
 namespace {
 
 class TaskTest : public ::testing::Test {
@@ -74,4 +74,4 @@ TEST_F(TaskTest, ABudgetLetsARequestWaitForRoomButNotForEver) {
 }
 
 }  // namespace
-}  // namespace kontiki::tasks
+}  // namespace kontiki::coro

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <utility>
 
-namespace kontiki::tasks {
+namespace kontiki::coro {
 
 // The first three digits are the HTTP status. Where Confluent's REST Proxy has a code for the case, this is the same.
 enum class Code : std::int32_t {
@@ -68,4 +68,4 @@ unexpected<Problem> refuse(Code code, std::string message);
 Outcome<> check(kafka::ErrorCode error, std::string_view action, const std::optional<std::string>& reason);
 Outcome<> check(kafka::ErrorCode error, std::string_view action);
 
-}  // namespace kontiki::tasks
+}  // namespace kontiki::coro

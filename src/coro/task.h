@@ -10,8 +10,8 @@
 // keep `co_await` out of `?:`, `&&` and `||`.
 #pragma once
 
+#include "coro/problem.h"
 #include "env/executor.h"
-#include "tasks/problem.h"
 
 #include <coroutine>
 #include <exception>
@@ -19,7 +19,7 @@
 #include <type_traits>
 #include <utility>
 
-namespace kontiki::tasks {
+namespace kontiki::coro {
 
 class Progress {
  public:
@@ -139,4 +139,4 @@ inline OutcomeAwaiter<void> operator co_await(unexpected<Problem>&& failure) {
   return OutcomeAwaiter<void>(std::move(failure));
 }
 
-}  // namespace kontiki::tasks
+}  // namespace kontiki::coro

@@ -1,9 +1,9 @@
-#include "tasks/loop.h"
+#include "coro/loop.h"
 
 #include <algorithm>
 #include <utility>
 
-namespace kontiki::tasks {
+namespace kontiki::coro {
 
 Task<bool> Loop::pause(std::int64_t duration_us) const {
   Future<bool> over(executor);
@@ -34,4 +34,4 @@ Task<bool> Signal::wait_until(std::int64_t deadline_us) {
   co_return co_await waiting;
 }
 
-}  // namespace kontiki::tasks
+}  // namespace kontiki::coro

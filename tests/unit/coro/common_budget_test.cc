@@ -1,9 +1,9 @@
+#include "coro/budget.h"
 #include "sim/simulation.h"
-#include "tasks/budget.h"
 
 #include <gtest/gtest.h>
 
-namespace kontiki::tasks {
+namespace kontiki::coro {
 namespace {
 
 TEST(CommonBudget, AHoldWaitsForTheBytesOfAnotherThread) {
@@ -25,4 +25,4 @@ TEST(CommonBudget, AHoldWaitsForTheBytesOfAnotherThread) {
 }
 
 }  // namespace
-}  // namespace kontiki::tasks
+}  // namespace kontiki::coro

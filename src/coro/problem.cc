@@ -1,8 +1,8 @@
-#include "tasks/problem.h"
+#include "coro/problem.h"
 
 #include <fmt/format.h>
 
-namespace kontiki::tasks {
+namespace kontiki::coro {
 namespace {
 
 struct Meaning {
@@ -93,4 +93,4 @@ Outcome<> check(kafka::ErrorCode error, std::string_view action) {
   return check(error, action, std::nullopt);
 }
 
-}  // namespace kontiki::tasks
+}  // namespace kontiki::coro

@@ -6,12 +6,12 @@
 #pragma once
 
 #include "base/across_threads.h"
-#include "tasks/loop.h"
+#include "coro/loop.h"
 
 #include <cstddef>
 #include <list>
 
-namespace kontiki::tasks {
+namespace kontiki::coro {
 
 class Budget {
  public:
@@ -59,4 +59,4 @@ class Budget {
   Signal freed_;
 };
 
-}  // namespace kontiki::tasks
+}  // namespace kontiki::coro

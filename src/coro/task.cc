@@ -1,6 +1,6 @@
-#include "tasks/task.h"
+#include "coro/task.h"
 
-namespace kontiki::tasks {
+namespace kontiki::coro {
 
 // A coroutine that fails stays suspended where it is, until its Task is destroyed.
 std::coroutine_handle<> Progress::finish() {
@@ -15,4 +15,4 @@ std::coroutine_handle<> Progress::fail(Problem&& why) {
   return finish();
 }
 
-}  // namespace kontiki::tasks
+}  // namespace kontiki::coro

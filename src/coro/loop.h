@@ -1,14 +1,14 @@
 // Loop: an executor and a clock, with the ways in which a Task waits for time and for other tasks.
 #pragma once
 
+#include "coro/future.h"
 #include "env/clock.h"
-#include "tasks/future.h"
 
 #include <cstdint>
 #include <list>
 #include <memory>
 
-namespace kontiki::tasks {
+namespace kontiki::coro {
 
 inline constexpr std::int64_t kMillisecondUs = 1000;
 inline constexpr std::int64_t kSecondUs = 1000 * kMillisecondUs;
@@ -53,4 +53,4 @@ class Counted {
   std::size_t& count_;
 };
 
-}  // namespace kontiki::tasks
+}  // namespace kontiki::coro

@@ -2,8 +2,8 @@
 // executor, so it may destroy the object that called back.
 #pragma once
 
+#include "coro/task.h"
 #include "env/executor.h"
-#include "tasks/task.h"
 
 #include <coroutine>
 #include <cstdint>
@@ -12,7 +12,7 @@
 #include <optional>
 #include <utility>
 
-namespace kontiki::tasks {
+namespace kontiki::coro {
 
 template <class T>
 using Setter = std::function<void(T)>;
@@ -72,4 +72,4 @@ Task<T> wait_for(Future<T> future) {
   return Future<T>::wait(std::move(future));
 }
 
-}  // namespace kontiki::tasks
+}  // namespace kontiki::coro
