@@ -50,7 +50,7 @@ kontiki_module(coro)
 kontiki_module(kafka_client COLD *.cc
   HOT client.cc link.cc produce/producer.cc topic_mark.cc jobs/jobs.cc jobs/jobs_by_request.cc jobs/joined_calls.cc
     jobs/lost_takes.cc jobs/queue_counts.cc jobs/receipt.cc jobs/riding_verdicts.cc jobs/settle.cc jobs/taken.cc)
-kontiki_module(relay COLD *.cc)
+kontiki_module(local_client COLD *.cc)
 kontiki_module(mirror LIBS re2 xxhash zlib COLD *.cc)
 kontiki_module(gateway LIBS json zlib pugixml COLD *.cc
   HOT gateway.cc calls/access.cc calls/body.cc calls/call.cc calls/json_spans.cc calls/json_text.cc calls/names.cc

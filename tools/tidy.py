@@ -51,7 +51,7 @@ RULES = [
     Rule("shared state", r"\b(CommonCount|Guarded)\b", "only the threads of the HTTP port share state",
          only_in=("src/",), not_in=("src/base/across_threads.h", "src/coro/budget.", "src/http/", "src/gateway/")),
     Rule("coroutine", r"\bco_(await|return|yield)\b", "a function of domain code runs to its end; only clients wait",
-         not_in=(*MACHINE, "src/coro/", "src/kafka_client/", "src/commands/", "src/gateway/", "src/relay/",
+         not_in=(*MACHINE, "src/coro/", "src/kafka_client/", "src/commands/", "src/gateway/", "src/local_client/",
                  "src/mirror/", "tests/", "bench/",
                  "tools/demo/")),
     Rule("clock",

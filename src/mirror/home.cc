@@ -72,7 +72,7 @@ class Home::OwnDialer : public kafka_client::Dialer {
 
  private:
   Home& home_;
-  const relay::Identity identity_{"", "localhost:mirror"};
+  const local_client::Identity identity_{"", "localhost:mirror"};
 };
 
 Home::Home(env::Executor& executor, const env::Clock& clock, env::Network& its_sources, env::Network& peers,

@@ -2,10 +2,10 @@
 // as a Kafka client that may do everything. Owned by the Puller.
 #pragma once
 
+#include "local_client/local_broker.h"
 #include "metadata/types.h"
 #include "mirror/imports.h"
 #include "mirror/options.h"
-#include "relay/local_broker.h"
 
 #include <cstdint>
 #include <map>
@@ -64,7 +64,7 @@ class Home {
   env::Network& sources;
   std::size_t feeds = 0;  // that fetch now; they share the memory
 
-  relay::LocalBroker& broker() { return broker_; }
+  local_client::LocalBroker& broker() { return broker_; }
   Client& client() { return client_; }
   // As it is now. The pointer stays the same while nothing changes.
   Task<ViewRef> view();
@@ -72,7 +72,7 @@ class Home {
  private:
   class OwnDialer;
 
-  relay::LocalBroker broker_;
+  local_client::LocalBroker broker_;
   std::size_t links_ = 0;
   Budget answers_{loop, 0};  // the client never reads records
   Client client_;

@@ -1,4 +1,4 @@
-// The names of src/coro, src/kafka_client and src/relay that the gateway uses, as names of this module.
+// The names of src/coro, src/kafka_client and src/local_client that the gateway uses, as names of this module.
 #pragma once
 
 #include "coro/names.h"
@@ -6,7 +6,7 @@
 #include "kafka_client/produce/producer.h"
 #include "kafka_client/reader.h"
 #include "kafka_client/settings.h"
-#include "relay/local_broker.h"
+#include "local_client/local_broker.h"
 
 namespace kontiki::gateway {
 
@@ -40,7 +40,7 @@ using kafka_client::TopicPartition;
 using kafka_client::TopicRef;
 using kafka_client::unanswered;
 using kafka_client::Wait;
-using relay::Identity;
-using relay::LocalBroker;
+using local_client::Identity;
+using local_client::LocalBroker;
 
 }  // namespace kontiki::gateway

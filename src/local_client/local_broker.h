@@ -19,7 +19,7 @@ namespace kontiki::broker {
 class Broker;
 }
 
-namespace kontiki::relay {
+namespace kontiki::local_client {
 
 KONTIKI_USE_TASK_NAMES;
 
@@ -89,4 +89,4 @@ class LocalBroker {
   kafka_client::GoneWatch gone_watch_;
 };
 
-}  // namespace kontiki::relay
+}  // namespace kontiki::local_client

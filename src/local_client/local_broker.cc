@@ -1,4 +1,4 @@
-#include "relay/local_broker.h"
+#include "local_client/local_broker.h"
 
 #include "broker/broker.h"
 #include "broker/cluster/cluster_view.h"
@@ -10,7 +10,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace kontiki::relay {
+namespace kontiki::local_client {
 
 LocalBroker::LocalBroker(const Loop& loop, env::Network& peers)
     : loop_(loop),
@@ -138,4 +138,4 @@ Task<std::unique_ptr<kafka_client::Link>> LocalBroker::link_to(std::int32_t node
   co_return link;
 }
 
-}  // namespace kontiki::relay
+}  // namespace kontiki::local_client
