@@ -60,7 +60,7 @@ kontiki_module(gateway LIBS json zlib pugixml COLD *.cc
     sqs/shapes.cc sqs/signature.cc sqs/xml.cc)
 kontiki_module(commands LIBS cli11 rdkafka json
   COLD *.cc HOT records/message_writer.cc records/record_format.cc
-    commands/produce_command.cc sending/batch_buffer.cc sending/key_router.cc sending/library_sender.cc sending/own_sender.cc
+    messages/produce_command.cc sending/batch_buffer.cc sending/key_router.cc sending/library_sender.cc sending/own_sender.cc
     sending/sender.cc terminal/line_reader.cc)
 kontiki_module(server LIBS spdlog cli11 yaml json COLD *.cc)
 kontiki_module(main LIBS cli11 EXECUTABLE kontiki)

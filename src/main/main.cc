@@ -1,7 +1,7 @@
 // The `kontiki` binary: parses the command line and runs the one command that it names.
 #include "cli/suggestion.h"
 #include "cli/version.h"
-#include "commands/commands/client_commands.h"
+#include "commands/common/client_commands.h"
 #include "main/commit.h"
 #include "posix/crash_report.h"
 #include "server/server_commands.h"

@@ -6,7 +6,7 @@
 // The exit code is 0 only if nothing was lost, duplicated, reordered or altered. healing.h describes the other demo.
 #include "brokers.h"
 #include "cli/command.h"
-#include "commands/commands/cluster_command.h"
+#include "commands/cluster/cluster_command.h"
 #include "commands/connection/session.h"
 #include "healing.h"
 #include "kafka_client/settings.h"

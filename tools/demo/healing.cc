@@ -1,7 +1,7 @@
 #include "healing.h"
 
 #include "brokers.h"
-#include "commands/commands/cluster_command.h"
+#include "commands/cluster/cluster_command.h"
 #include "commands/connection/session.h"
 #include "kafka_client/settings.h"
 #include "receiving.h"

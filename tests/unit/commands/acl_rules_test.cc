@@ -1,5 +1,5 @@
 // A rule that is made has an effect: nobody takes for locked what it leaves open.
-#include "commands/commands/acl_rules.h"
+#include "commands/security/acl_rules.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,7 +1,7 @@
 // A backup notices each record that was removed before it was read, and reads on until none is.
-#include "commands/records/backup_rounds.h"
+#include "commands/backup/backup_rounds.h"
 
-#include "commands/records/batch_census.h"
+#include "commands/backup/batch_census.h"
 #include "model/record_batch.h"
 #include "model/record_batch_builder.h"
 #include "model/transaction.h"

@@ -1,8 +1,8 @@
 // The client commands against librdkafka's own mock brokers: what they write, and how they fail.
-#include "commands/commands/cluster_command.h"
-#include "commands/commands/consume_command.h"
-#include "commands/commands/produce_command.h"
-#include "commands/commands/topic_command.h"
+#include "commands/cluster/cluster_command.h"
+#include "commands/messages/consume_command.h"
+#include "commands/messages/produce_command.h"
+#include "commands/topics/topic_command.h"
 #include "unit/commands/mock_cluster.h"
 
 #include <boost/json/parse.hpp>

@@ -1,8 +1,8 @@
 // Which cluster a command reaches, and what its file of settings says.
 #include "commands/connection/client_config.h"
 
-#include "commands/commands/common_flags.h"
-#include "commands/commands/topic_command.h"
+#include "commands/common/common_flags.h"
+#include "commands/topics/topic_command.h"
 #include "unit/commands/mock_cluster.h"
 
 #include <CLI/CLI.hpp>

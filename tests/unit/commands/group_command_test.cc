@@ -1,8 +1,8 @@
 // What the group commands make of what they are told and what they ask: times, partitions, new offsets, lag.
-#include "commands/commands/group_command.h"
+#include "commands/groups/group_command.h"
 
-#include "commands/commands/consume_group.h"
-#include "commands/commands/reset_offsets.h"
+#include "commands/groups/reset_offsets.h"
+#include "commands/messages/consume_group.h"
 #include "commands/terminal/times.h"
 #include "unit/commands/mock_cluster.h"
 

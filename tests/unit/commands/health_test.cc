@@ -1,4 +1,4 @@
-#include "commands/commands/health.h"
+#include "commands/cluster/health.h"
 
 #include <gtest/gtest.h>
 

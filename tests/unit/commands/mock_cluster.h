@@ -2,7 +2,7 @@
 // client commands against. Owned by one test.
 #pragma once
 
-#include "commands/commands/common_flags.h"
+#include "commands/common/common_flags.h"
 #include "commands/connection/rdkafka.h"
 #include "commands/terminal/shared.h"
 

@@ -1,5 +1,5 @@
 // The manual and openapi.json say what the table of the rules of queues says. KONTIKI_REWRITE=1 writes their parts anew.
-#include "commands/commands/queue_rule_text.h"
+#include "commands/queues/queue_rule_text.h"
 #include "support/source_dir.h"
 
 #include <fmt/format.h>

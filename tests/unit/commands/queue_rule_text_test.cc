@@ -1,5 +1,5 @@
 // One row of a queue's rule yields the values of its flag, its line in `queue describe`, and its field in JSON.
-#include "commands/commands/queue_rule_text.h"
+#include "commands/queues/queue_rule_text.h"
 
 #include "kafka_client/jobs/queue_json.h"
 

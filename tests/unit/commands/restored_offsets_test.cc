@@ -1,5 +1,5 @@
 // After a restore, the offsets of groups and of dead letters name the records that they named before.
-#include "commands/records/restored_offsets.h"
+#include "commands/backup/restored_offsets.h"
 
 #include <gtest/gtest.h>
 

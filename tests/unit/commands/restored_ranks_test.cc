@@ -1,5 +1,5 @@
 // The closing of gaps changes no key's order.
-#include "commands/records/restored_ranks.h"
+#include "commands/backup/restored_ranks.h"
 
 #include <gtest/gtest.h>
 

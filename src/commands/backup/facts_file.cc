@@ -1,0 +1,155 @@
+#include "commands/backup/facts_file.h"
+
+#include "commands/terminal/files.h"
+#include "commands/terminal/json.h"
+#include "kafka_client/mirrors/queue_state.h"
+#include "metadata/levels.h"
+#include "metadata/queues.h"
+
+#include <boost/json/serialize.hpp>
+
+#include <optional>
+#include <set>
+#include <utility>
+
+namespace kontiki::commands {
+namespace {
+
+constexpr const char* kFactsFile = "/facts.jsonl";
+constexpr char kBeforeTrace = '\xff';  // in the text of a row. JSON cannot hold it
+
+std::string line_of_facts(const TopicPartition& at, const kafka::FactPage& page) {
+  json::array rows;
+  for (const kafka::JobFact& row : page.rows) {
+    json::object one{{"first", row.first_offset}, {"last", row.last_offset}};
+    if (!row.numbers.empty()) one["numbers"] = json::array(row.numbers.begin(), row.numbers.end());
+    const std::string_view text = row.text.text();
+    const std::size_t cut = text.find(kBeforeTrace);
+    if (!text.empty()) one["text"] = text.substr(0, cut);
+    if (cut != std::string_view::npos) one["trace"] = text.substr(cut + 1);
+    rows.push_back(std::move(one));
+  }
+  return json::serialize(json::object{{"topic", at.topic},
+                                      {"partition", at.partition},
+                                      {"kind", page.kind},
+                                      {"from", page.from_offset},
+                                      {"end", page.end_offset},
+                                      {"rows", std::move(rows)}});
+}
+
+kafka::JobFact saved_fact(const JsonFields& fields) {
+  kafka::JobFact row{fields.number("first", 0, Syntax::kLongMax),
+                     fields.number("last", 0, Syntax::kLongMax - 1)};
+  std::string text(fields.has("text") ? fields.text("text") : std::string_view());
+  if (fields.has("trace")) text.append(1, kBeforeTrace).append(fields.text("trace"));
+  if (!text.empty()) row.text = Slice::copy_of(as_bytes(text));
+  if (fields.has("numbers"))
+    for (const json::value& one : fields.array("numbers"))
+      one.is_int64() ? row.numbers.push_back(one.get_int64())
+                     : fields.reject("numbers", "a list of whole numbers");
+  return row;
+}
+
+Result<kafka::SetFactsRequest, std::string> facts_in_line(std::string_view line) {
+  const auto parsed = parse_json(line);
+  if (!parsed) return unexpected(parsed.error());
+  std::string error;
+  const JsonFields fields(*parsed, error);
+  kafka::SetFactsRequest saved;
+  saved.topic = fields.text("topic");
+  saved.partition = static_cast<std::int32_t>(fields.number("partition", 0, Syntax::kIntMax));
+  saved.page.kind = fields.text("kind");
+  saved.page.from_offset = fields.number("from", 0, Syntax::kLongMax);
+  saved.page.end_offset = fields.number("end", 0, Syntax::kLongMax);
+  for (const json::value& one : fields.array("rows")) saved.page.rows.push_back(saved_fact({one, error}));
+  if (!error.empty()) return unexpected(error);
+  return saved;
+}
+
+Outcome<void> for_each_fact_page(
+    Session& session, const TopicPartition& at, std::int64_t end,
+    const std::function<Outcome<void>(const TopicPartition&, const kafka::FactPage&)>& visit) {
+  for (const std::string& kind : kafka_client::fact_kinds())
+    for (kafka::ListFactsRequest request{at.topic, at.partition, kind, 0, end}; request.from_offset < end;) {
+      const auto listed = session.run(kafka_client::list_facts(session.client(), request),
+                                      "read the state of queue '" + at.topic + "'");
+      if (!listed) return unexpected(listed.error());
+      if (auto visited = visit(at, listed->page); !visited) return visited;
+      request.from_offset = listed->page.end_offset;
+    }
+  return {};
+}
+
+}  // namespace
+
+Outcome<void> save_facts(Session& session, const std::string& folder, Manifest& manifest) {
+  const auto is_served = session.run(session.client().has_level(metadata::kLevelOfQueueState),
+                                     "list the features of the cluster");
+  if (!is_served) return unexpected(is_served.error());
+  std::optional<NewFile> file;
+  const auto save = [&](const TopicPartition& at, const kafka::FactPage& page) -> Outcome<void> {
+    // Outcomes without a row say that each finished job was accepted.
+    if (page.rows.empty() && page.kind != kafka::kOutcomeFacts) return {};
+    manifest.has_job_details |= !page.rows.empty();
+    if (!file) {
+      auto created = NewFile::create(folder + kFactsFile);
+      if (!created) return unexpected(created.error());
+      file.emplace(std::move(*created));
+    }
+    const std::string line = line_of_facts(at, page);
+    manifest.facts.add(line);
+    return file->write(line + "\n");
+  };
+  for (const SavedTopic& topic : manifest.topics) {
+    if (!*is_served || !metadata::is_queue(topic.settings)) continue;
+    for (const auto& [partition, range] : topic.read)
+      if (auto saved = for_each_fact_page(session, {topic.name, partition}, range.end, save); !saved)
+        return saved;
+  }
+  return file ? file->finish() : Outcome<void>{};
+}
+
+Outcome<void> read_facts(const std::string& folder, const Manifest& manifest,
+                         const std::function<Outcome<void>(const kafka::SetFactsRequest&)>& visit) {
+  std::set<std::string> wanted;
+  for (const SavedTopic& topic : manifest.topics) wanted.insert(topic.name);
+  const std::string path = folder + kFactsFile;
+  return read_saved_lines(path, manifest.facts,
+                          [&](std::string_view line, std::int64_t number) -> Outcome<bool> {
+                            const auto saved = facts_in_line(line);
+                            if (!saved) return damaged_line(path, number, saved.error());
+                            if (!wanted.contains(saved->topic)) return true;
+                            if (const auto visited = visit(*saved); !visited)
+                              return unexpected(visited.error());
+                            return true;
+                          });
+}
+
+kafka::SetFactsRequest ids_without_jobs(kafka::SetFactsRequest saved, const RestoredOffsets& offsets,
+                                        std::int64_t& next) {
+  const TopicPartition at{saved.topic, saved.partition};
+  kafka::FactPage& page = saved.page;
+  std::erase_if(page.rows, [&](const kafka::JobFact& row) {
+    return page.kind != kafka::kIdFacts ||
+           offsets.translate(at, row.first_offset) < offsets.translate(at, row.last_offset + 1);
+  });
+  page.from_offset = next;
+  for (kafka::JobFact& row : page.rows) row.first_offset = row.last_offset = next++;
+  page.end_offset = next;
+  return saved;
+}
+
+kafka::SetFactsRequest translated(kafka::SetFactsRequest saved, const RestoredOffsets& offsets) {
+  const TopicPartition at{saved.topic, saved.partition};
+  kafka::FactPage& page = saved.page;
+  if (page.from_offset > 0) page.from_offset = offsets.translate(at, page.from_offset);
+  page.end_offset = offsets.translate(at, page.end_offset);
+  for (kafka::JobFact& row : page.rows) {
+    row.first_offset = offsets.translate(at, row.first_offset);
+    row.last_offset = offsets.translate(at, row.last_offset + 1) - 1;
+  }
+  std::erase_if(page.rows, [](const kafka::JobFact& row) { return row.last_offset < row.first_offset; });
+  return saved;
+}
+
+}  // namespace kontiki::commands

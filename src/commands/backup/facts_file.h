@@ -1,0 +1,28 @@
+// The file of a backup with the facts about single jobs (docs/format/backup.md). Each line is one page.
+#pragma once
+
+#include "commands/backup/backup_folder.h"
+#include "commands/backup/restored_offsets.h"
+#include "commands/connection/session.h"
+#include "kafka/messages/job_facts.h"
+
+#include <functional>
+#include <string>
+
+namespace kontiki::commands {
+
+// Saves the pages of the manifest's queues, and enters their tally. A cluster below level 9 has none.
+Outcome<void> save_facts(Session& session, const std::string& folder, Manifest& manifest);
+
+// Visits the pages of the manifest's topics. kDamaged if the file is not what the manifest describes.
+Outcome<void> read_facts(const std::string& folder, const Manifest& manifest,
+                         const std::function<Outcome<void>(const kafka::SetFactsRequest&)>& visit);
+
+// An id may outlast its job's record. This gives such ids of a page the reserved offsets from `next` on, and moves `next`.
+kafka::SetFactsRequest ids_without_jobs(kafka::SetFactsRequest saved, const RestoredOffsets& offsets,
+                                        std::int64_t& next);
+
+// The page with the offsets of the restored partition, and without the jobs that it lacks.
+kafka::SetFactsRequest translated(kafka::SetFactsRequest saved, const RestoredOffsets& offsets);
+
+}  // namespace kontiki::commands

@@ -1,0 +1,76 @@
+#include "commands/backup/record_loader.h"
+
+#include "kafka/dead_letter.h"
+#include "metadata/queue_rules.h"
+#include "model/time_headers.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace kontiki::commands {
+namespace {
+
+constexpr std::size_t kLoaderBytesMax = 32u << 20;
+constexpr std::size_t kLoaderBytesPerRecord = 256;  // about, beside its content
+constexpr std::int64_t kLoaderPatienceUs = 5 * coro::kMinuteUs;
+
+}  // namespace
+
+Outcome<void> RecordLoader::add(const RecordView& record) {
+  if (!outbox_)
+    if (auto opened = open_outbox(); !opened) return opened;
+  const std::int64_t timestamp_ms =
+      record.timestamp_ms >= 0 ? record.timestamp_ms : session_.loop().clock.wall_ms();
+  const auto added = outbox_->add(record.partition, timestamp_ms, record.key, record.value);
+  if (!added) return not_loaded(added.error());
+  for (const auto& [name, value] : record.headers) (*added)->add({name, value.transform(as_bytes)});
+  outbox_bytes_ += (*added)->size() + kLoaderBytesPerRecord;
+  return outbox_bytes_ < kLoaderBytesMax ? Outcome<void>() : flush();
+}
+
+Outcome<void> RecordLoader::flush() {
+  if (!outbox_) return {};
+  const auto outcomes = session_.wait(outbox_->send(session_.client()), "write the messages");
+  outbox_.reset();
+  outbox_bytes_ = 0;
+  if (!outcomes) return not_loaded(outcomes.error());
+  for (const auto& outcome : *outcomes)
+    if (!outcome) return not_loaded(outcome.error());
+  loaded_ += outcomes->size();
+  progress_.show(loaded_);
+  return {};
+}
+
+Outcome<void> RecordLoader::open_outbox() {
+  auto find = [&] { return session_.client().topic(topic_); };
+  const auto topic = session_.wait(session_.client().insist(find, kLoaderPatienceUs), "find the topic");
+  if (!topic) return not_loaded(topic.error());
+  outbox_.emplace(session_.client(), *topic, 0);
+  outbox_->set_options({.codec = Codec::kLz4,
+                        .patience_us = kLoaderPatienceUs,
+                        .leaves_no_gap = true,
+                        .throttle_ms = &throttle_ms_});
+  return {};
+}
+
+unexpected<Failure> RecordLoader::not_loaded(const coro::Problem& problem) {
+  return failed(ExitCode::kNotDelivered, fmt::format("topic '{}' has not acknowledged all messages: {}",
+                                                     topic_, session_.failure(problem).message));
+}
+
+void drop_times_of_letter(RecordView& record, const SavedTopic& topic) {
+  const auto is_on = [&](std::string_view setting) {
+    return std::ranges::any_of(topic.settings,
+                               [&](const auto& one) { return one.first == setting && one.second == "true"; });
+  };
+  const auto marks_letter = [](const auto& header) { return header.first == kafka::kLetterOffsetHeader; };
+  if (std::ranges::none_of(record.headers, marks_letter)) return;
+  const bool is_queue = is_on(metadata::kQueueEnable);
+  if (!is_queue && !is_on("record.ttl.enable")) return;
+  std::erase_if(record.headers, [&](const auto& header) {
+    return header.first == kTtlHeader || (is_queue && header.first == kDeliveryDelayHeader);
+  });
+}
+
+}  // namespace kontiki::commands

@@ -1,0 +1,415 @@
+#include "commands/backup/restore_plan.h"
+
+#include "base/limits.h"
+#include "cli/notice.h"
+#include "cli/units.h"
+#include "commands/backup/facts_file.h"
+#include "commands/backup/unfinished_file.h"
+#include "commands/connection/client_config.h"
+#include "commands/terminal/table.h"
+#include "commands/terminal/times.h"
+#include "kafka_client/connected_clients.h"
+#include "kafka_client/jobs/schedules.h"
+#include "metadata/levels.h"
+#include "metadata/queue_rules.h"
+#include "metadata/topic_configs.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+namespace kontiki::commands {
+namespace {
+
+// A quota may still hold up a batch of the killed run, which the broker writes later. A user who may not list the clients
+// gets no wait. The loading then notices such a batch by its count.
+coro::Task<> await_throttled_batches(kafka_client::Client& client, std::FILE* err) {
+  constexpr std::int64_t kPatienceUs = 5 * coro::kMinuteUs;
+  const std::string user = client_config().login.user;
+  const auto may_be_killed_run = [&](const kafka_client::ClientAtBroker& one) {
+    return one.is_throttled && one.producer_byte_rate > 0 && (user.empty() || one.user == user);
+  };
+  const std::int64_t since_us = client.loop().now_us();
+  for (bool is_first = true; client.loop().now_us() - since_us < kPatienceUs; is_first = false) {
+    const auto listing = kafka_client::list_connected_clients(client);
+    const auto listed = co_await attempt(listing);
+    if (!listed || std::ranges::none_of(listed->clients, may_be_killed_run)) co_return;
+    if (is_first)
+      cli::print_notice(err, "kontiki: waiting for a throttled producer, which may be the killed restore\n");
+    co_await client.loop().pause(coro::kSecondUs / 2);
+  }
+}
+
+// After a redrive from a queue, brokers show the queue's own offsets under the name of the redrive's group too. Restored, that
+// group would never go on, and so keep every job on the disk.
+void drop_redrives_of_queues(Manifest& manifest) {
+  std::set<std::string> aliases;
+  for (const SavedTopic& topic : manifest.topics)
+    if (topic.value_of(metadata::kQueueEnable) == "true") aliases.insert(kafka::redrive_group(topic.name));
+  std::erase_if(manifest.groups, [&](const SavedGroup& group) { return aliases.contains(group.name); });
+}
+
+unexpected<Failure> exists_already(const std::string& topic) {
+  return failed(
+      ExitCode::kRefused,
+      fmt::format(
+          "topic '{}' exists already, so nothing was restored; restore into an empty cluster, or choose "
+          "other topics with --topic. A connected producer creates its topics, even while idle: stop it, or "
+          "start the brokers with --auto-create-topics false",
+          topic));
+}
+
+unexpected<Failure> holds_other_messages(const std::string& topic) {
+  return failed(
+      ExitCode::kRefused,
+      fmt::format(
+          "topic '{0}' is left from an incomplete restore, but differs from this backup; delete it with "
+          "`kontiki topic delete {0}`, and run the restore again",
+          topic));
+}
+
+// A restore changes headers, and gives a record without a timestamp the current time.
+// Earlier versions did that for a timestamp of 0, too, and their restores may be continued.
+struct RecordPrint {
+  std::int64_t timestamp_ms = 0;
+  std::optional<std::size_t> key;
+  std::optional<std::size_t> value;
+
+  static RecordPrint of(const RecordView& record) {
+    const std::hash<std::string_view> hash;
+    return {record.timestamp_ms, record.key.transform(hash), record.value.transform(hash)};
+  }
+  bool is_copy_of(const RecordPrint& saved) const {
+    return key == saved.key && value == saved.value &&
+           (saved.timestamp_ms <= 0 || timestamp_ms == saved.timestamp_ms);
+  }
+};
+
+class RestorePlanner {
+ public:
+  RestorePlanner(Io& io, Session& session, const RestoreOptions& options, RestorePlan& plan)
+      : io_(io), session_(session), options_(options), plan_(plan), topics_(plan.manifest.topics) {}
+
+  Outcome<void> run() {
+    if (auto checked = check_cluster(); !checked) return checked;
+    if (auto checked = check_facts(); !checked) return checked;
+    if (auto looked = look_at_existing(); !looked) return looked;
+    if (auto checked = check_unfinished(); !checked) return checked;
+    if (auto checked = check_schedules(); !checked) return checked;
+    for (SavedTopic& topic : topics_)
+      if (auto checked = check_records(topic); !checked) return checked;
+    if (auto placed = place_records(); !placed) return placed;
+    plan_.ranks.settle(plan_.offsets);
+    plan_.manifest.has_job_details |= !plan_.ranks.is_empty();
+    for (const SavedTopic& topic : topics_) {
+      if (auto checked = check_begun(topic); !checked) return checked;
+      if (!plan_.offsets.needs_dates(topic.name)) continue;
+      auto read = read_saved_records(options_.folder, topic, [&](const RecordView& record) {
+        plan_.offsets.date(record);
+        return true;
+      });
+      if (!read) return read;
+    }
+    return {};
+  }
+
+ private:
+  Outcome<void> check_cluster() {
+    const auto cluster = session_.cluster();
+    if (!cluster) return unexpected(cluster.error());
+    const auto brokers = std::ssize(cluster->brokers);
+    for (SavedTopic& topic : topics_) {
+      if (cluster->topic(topic.name) != nullptr) plan_.begun[topic.name];
+      if (options_.replication_factor > 0) topic.replication_factor = options_.replication_factor;
+      if (topic.replication_factor > brokers && !plan_.begun.contains(topic.name))
+        return failed(
+            ExitCode::kRefused,
+            fmt::format(
+                "topic '{}' needs {} brokers and the cluster has {}; start more, or add --replication-factor {}",
+                topic.name, topic.replication_factor, brokers, brokers));
+      if (!topic.has_only_waiting || options_.topics.empty()) continue;
+      const std::string& target = topic.settings[std::string(metadata::kDeliveryTopic)];
+      if (cluster->topic(target) == nullptr && std::ranges::count(options_.topics, target) == 0)
+        return failed(
+            ExitCode::kUsage,
+            fmt::format("topic '{0}' delivers to '{1}', which does not exist; add --topic {1}, or create it",
+                        topic.name, target));
+    }
+    if (topics_.empty()) return {};
+    // The question takes the name of a topic that does not exist, and that the user may create.
+    const auto absent = std::ranges::find_if(
+        topics_, [&](const SavedTopic& topic) { return !plan_.begun.contains(topic.name); });
+    if (absent != topics_.end()) return learn_defaults(absent->name);
+    return {};
+  }
+
+  Outcome<void> place_records() {
+    const auto can_skip = session_.run(session_.client().has_level(metadata::kLevelOfSkippedNumbers),
+                                       "list the features of the cluster");
+    if (!can_skip) return unexpected(can_skip.error());
+    plan_.skips_offsets = *can_skip;
+    if (*can_skip) plan_.offsets.avoid_old_offsets(plan_.manifest);
+    return {};
+  }
+
+  Outcome<void> check_unfinished() {
+    std::map<std::string, std::size_t> runs;  // by topic
+    auto read =
+        read_unfinished(options_.folder, plan_.manifest, [&](const UnfinishedPage& page) -> Outcome<void> {
+          runs[page.topic] += page.runs.size();
+          plan_.ranks.add(page);
+          return {};
+        });
+    if (!read || runs.empty()) return read;
+    const auto is_served = session_.run(session_.client().has_level(metadata::kLevelOfUnfinishedLists),
+                                        "list the features of the cluster");
+    if (!is_served) return unexpected(is_served.error());
+    if (*is_served) return find_deep_queues(runs);
+    return failed(
+        ExitCode::kRefused,
+        fmt::format(
+            "the backup says which jobs are finished, and only a Kontiki of feature level {} can take "
+            "that; upgrade the cluster, or choose other topics with --topic",
+            metadata::kLevelOfUnfinishedLists));
+  }
+
+  Outcome<void> check_facts() {
+    bool& has_details = plan_.manifest.has_job_details;
+    std::set<std::string> with_ids;
+    auto read = read_facts(options_.folder, plan_.manifest, [&](const kafka::SetFactsRequest& saved) {
+      has_details |= !saved.page.rows.empty();
+      if (saved.page.kind == kafka::kIdFacts) with_ids.insert(saved.topic);
+      return Outcome<void>{};
+    });
+    if (!read) return read;
+    const auto is_served = session_.run(session_.client().has_level(metadata::kLevelOfQueueState),
+                                        "list the features of the cluster");
+    if (!is_served) return unexpected(is_served.error());
+    plan_.takes_facts = *is_served;
+    return plan_.takes_facts && !with_ids.empty() ? reserve_offsets(with_ids) : Outcome<void>{};
+  }
+
+  // A queue knows an id by an offset, also if retention has deleted its job.
+  Outcome<void> reserve_offsets(const std::set<std::string>& with_ids) {
+    RestoredOffsets present(topics_);
+    const auto add = [&present](const RecordView& record) {
+      present.add(record);
+      return true;
+    };
+    for (const SavedTopic& topic : topics_)
+      if (auto read = with_ids.contains(topic.name) ? read_saved_records(options_.folder, topic, add)
+                                                    : Outcome<void>{};
+          !read)
+        return read;
+    return read_facts(options_.folder, plan_.manifest, [&](const kafka::SetFactsRequest& saved) {
+      std::int64_t next = plan_.offsets.reserved({saved.topic, saved.partition});
+      ids_without_jobs(saved, present, next);
+      plan_.offsets.reserve({saved.topic, saved.partition}, next);
+      return Outcome<void>{};
+    });
+  }
+
+  Outcome<void> find_deep_queues(const std::map<std::string, std::size_t>& runs) {
+    constexpr std::size_t kDeepRuns = 20'000;
+    const auto can_hold = session_.run(session_.client().has_level(metadata::kLevelOfQueueLimits),
+                                       "list the features of the cluster");
+    if (!can_hold) return unexpected(can_hold.error());
+    for (const SavedTopic& topic : topics_) {
+      const auto found = runs.find(topic.name);
+      if (*can_hold && found != runs.end() && found->second > kDeepRuns &&
+          metadata::topic_config_value(topic.settings, metadata::kQueueEnable) == "true")
+        plan_.deep_queues.insert(topic.name);
+    }
+    return {};
+  }
+
+  // A refusal of a schedule is found before anything is restored.
+  Outcome<void> check_schedules() {
+    if (plan_.manifest.schedules.empty()) return {};
+    const auto nothing_restored = [](const Failure& cause) {
+      if (cause.code == ExitCode::kUnreachable) return failed(cause.code, cause.message);
+      return failed(ExitCode::kRefused,
+                    cause.message + "; nothing was restored: mend that, or choose other topics with --topic");
+    };
+    const std::string all_queues;
+    const auto present =
+        session_.run(kafka_client::list_schedules(session_.client(), all_queues), "list the schedules");
+    if (!present) return nothing_restored(present.error());
+    std::set<std::string> zones;
+    for (const kafka::Schedule& saved : plan_.manifest.schedules) {
+      const auto taken = std::ranges::lower_bound(*present, saved.name, {}, &kafka::Schedule::name);
+      if (taken != present->end() && taken->name == saved.name && taken->queue != saved.queue)
+        return failed(
+            ExitCode::kRefused,
+            fmt::format("queue '{1}' has a schedule '{0}' already, so nothing was restored; delete it "
+                        "with `kontiki schedule delete {0}`, or choose other topics with --topic",
+                        saved.name, taken->queue));
+      if (plan_.begun.contains(saved.queue) || !zones.insert(saved.zone).second) continue;
+      const auto checked = session_.run(kafka_client::check_schedule_fields(session_.client(), saved),
+                                        fmt::format("create schedule '{}'", saved.name));
+      if (!checked) return nothing_restored(checked.error());
+    }
+    return {};
+  }
+
+  Outcome<void> learn_defaults(const std::string& name) {
+    auto defaults = session_.run(kafka_client::default_topic_settings(session_.client(), name),
+                                 fmt::format("create topic '{}'", name));
+    if (!defaults) return unexpected(defaults.error());
+    plan_.defaults = std::move(*defaults);
+    return {};
+  }
+
+  Outcome<void> look_at_existing() {
+    const std::string mark = restore_mark(plan_.manifest);
+    for (auto& [name, ranges] : plan_.begun) {
+      const auto settings =
+          session_.run(kafka_client::read_settings(session_.client(), kafka_client::SettingsOf::kTopic, name),
+                       fmt::format("read the settings of topic '{}'", name));
+      if (!settings) return unexpected(settings.error());
+      SettingValues values = kafka_client::values_of(*settings);
+      if (!std::ranges::all_of(loading_settings(),
+                               [&](const auto& one) { return values[one.first] == one.second; }))
+        plan_.finished.insert(name);
+      if (values[kRestoreMarkSetting] != mark) continue;
+      plan_.marked = name;
+      plan_.finished.insert(name);
+    }
+    // A restore creates all its topics before it finishes one.
+    const bool is_last_step = plan_.begun.size() == topics_.size() &&
+                              (plan_.finished.size() < topics_.size() || !plan_.marked.empty());
+    if (!plan_.finished.empty() && !is_last_step) return exists_already(*plan_.finished.begin());
+    if (plan_.begun.empty()) return {};
+    if (auto waited = session_.run(await_throttled_batches(session_.client(), io_.err), "list the clients");
+        !waited)
+      return waited;
+    // If this user may not create such a topic, the defaults stay unknown, and the saved ones are set on each topic.
+    if (plan_.begun.size() == topics_.size())
+      if (auto learnt = learn_defaults(topics_.front().name.substr(0, 200) + "-defaults");
+          !learnt && learnt.error().code != ExitCode::kRefused)
+        return learnt;
+    for (auto& [name, ranges] : plan_.begun) {
+      auto found = log_ranges(session_, name);
+      if (!found) return unexpected(found.error());
+      ranges = std::move(*found);
+    }
+    return {};
+  }
+
+  Outcome<void> read_last_records(const std::string& topic, OffsetRanges ranges) {
+    for (auto& [partition, range] : ranges) {
+      if (range.begin != 0 && range.begin != plan_.offsets.first({topic, partition}))
+        return holds_other_messages(topic);
+      range.begin = std::max<std::int64_t>(range.end - 1, range.begin);
+    }
+    const auto deleted = read_ranges(session_, topic, ranges, [&](const RecordView& record) {
+      last_[{topic, record.partition}] = RecordPrint::of(record);
+      return true;
+    });
+    if (!deleted) return unexpected(deleted.error());
+    if (*deleted > 0) return holds_other_messages(topic);
+    return {};
+  }
+
+  Outcome<void> check_records(SavedTopic& topic) {
+    const std::int64_t retention_ms = topic.retention("retention.ms"), now_ms = wall_clock_ms();
+    std::size_t expired = 0;
+    auto read = read_saved_records(options_.folder, topic, [&](const RecordView& record) {
+      plan_.offsets.add(record);
+      if (!options_.topics.empty()) plan_.schema_marks.add(record);
+      if (retention_ms >= 0 && record.timestamp_ms >= 0 && now_ms - record.timestamp_ms > retention_ms)
+        ++expired;
+      return true;
+    });
+    if (!read || expired == 0) return read;
+    if (options_.keeps_expired) topic.settings["retention.ms"] = "-1";
+    cli::print_notice(io_.err, "kontiki: topic '{}' has {} older than its retention of {}; {}\n", topic.name,
+                      count_of(expired, "message"), cli::duration_text(retention_ms),
+                      options_.keeps_expired
+                          ? "it gets retention.ms=-1"
+                          : "retention applies again after the restore, unless you add --keep-expired");
+    return {};
+  }
+
+  // A record that is missing or foreign shifts all later ones. So the last one shows whether a partition begins as the backup does.
+  void compare(const std::string& topic, const RecordView& record) {
+    const TopicPartition partition{topic, record.partition};
+    const auto last = last_.find(partition);
+    if (last != last_.end() &&
+        plan_.offsets.translate(partition, record.offset) + 1 == plan_.begun[topic][record.partition].end &&
+        last->second.is_copy_of(RecordPrint::of(record)))
+      matching_.insert(partition);
+  }
+
+  Outcome<void> check_begun(const SavedTopic& topic) {
+    const auto begun = plan_.begun.find(topic.name);
+    if (begun == plan_.begun.end()) return {};
+    // The mark names the backup, and says that all records are loaded.
+    const bool is_finished = plan_.finished.contains(topic.name) || !plan_.marked.empty();
+    if (std::ssize(begun->second) != topic.partitions)
+      return is_finished ? exists_already(topic.name) : holds_other_messages(topic.name);
+    if (!is_finished) {
+      if (auto read = read_last_records(topic.name, begun->second); !read) return read;
+      auto compared = read_saved_records(options_.folder, topic, [&](const RecordView& record) {
+        compare(topic.name, record);
+        return true;
+      });
+      if (!compared) return compared;
+    }
+    for (const auto& [number, range] : begun->second) {
+      if (!plan_.finished.empty() && range.end < plan_.offsets.end({topic.name, number}))
+        return exists_already(*plan_.finished.begin());
+      const TopicPartition at{topic.name, number};
+      const bool has_records =
+          range.end > plan_.offsets.first(at) || (range.end <= plan_.offsets.base(at) && last_.contains(at));
+      if (!is_finished && has_records && !matching_.contains(at)) return holds_other_messages(topic.name);
+    }
+    return {};
+  }
+
+  Io& io_;
+  Session& session_;
+  const RestoreOptions& options_;
+  RestorePlan& plan_;
+  std::vector<SavedTopic>& topics_;
+  std::map<TopicPartition, RecordPrint>
+      last_;                           // of the partitions that an interrupted restore has written to
+  std::set<TopicPartition> matching_;  // those that end with the record that the backup has there
+};
+
+}  // namespace
+
+NamedValues loading_settings() {
+  return {{"cleanup.policy", "delete"},
+          {"retention.ms", "-1"},
+          {"retention.bytes", "-1"},
+          {"max.message.bytes", std::to_string(limits::kRequestBytesMax)},
+          {"message.timestamp.type", "CreateTime"},
+          {"message.timestamp.after.max.ms", std::to_string(Syntax::kLongMax)}};
+}
+
+std::string restore_mark(const Manifest& manifest) {
+  RecordTally all;
+  for (const SavedTopic& topic : manifest.topics)
+    all.add(fmt::format("{} {} ", topic.name, topic.records.crc));
+  return std::to_string(Syntax::kLongMax - 1 - all.crc);
+}
+
+Outcome<RestorePlan> plan_restore(Io& io, Session& session, const RestoreOptions& options,
+                                  Manifest manifest) {
+  for (const std::string& name : options.topics)
+    if (std::ranges::count(manifest.topics, name, &SavedTopic::name) == 0)
+      return failed(ExitCode::kNotFound,
+                    fmt::format("the backup {} has no topic '{}'", options.folder, name));
+  if (!options.topics.empty()) manifest.keep_only(options.topics);
+  drop_redrives_of_queues(manifest);
+  RestoredOffsets offsets(manifest.topics);
+  RestorePlan plan{std::move(manifest), std::move(offsets)};
+  if (const auto checked = RestorePlanner(io, session, options, plan).run(); !checked)
+    return unexpected(checked.error());
+  return plan;
+}
+
+}  // namespace kontiki::commands

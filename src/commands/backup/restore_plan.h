@@ -1,0 +1,56 @@
+// RestorePlan: what `kontiki restore` finds in the backup and in the cluster before it changes anything. Making it blocks
+// the command's thread.
+//
+// A topic has the loading settings from its creation until its last step. A later run knows an interrupted restore by them.
+// Schedules, rules and quotas come after that. So one topic has a mark from the end of the loading until the end of the restore.
+#pragma once
+
+#include "commands/backup/backup_folder.h"
+#include "commands/backup/restored_offsets.h"
+#include "commands/backup/restored_ranks.h"
+#include "commands/backup/saved_schemas.h"
+#include "commands/common/common_flags.h"
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace kontiki::commands {
+
+struct RestoreOptions {
+  std::string folder;
+  std::vector<std::string> topics;      // empty: all
+  std::int32_t replication_factor = 0;  // 0: as saved
+  bool keeps_expired = false;
+  bool omits_schemas = false;
+  bool json = false;
+};
+
+// While the records are loaded, a topic accepts every one of them unchanged and deletes none.
+NamedValues loading_settings();
+// The mark is a huge value of this setting, which has no effect. It differs from backup to backup.
+inline constexpr const char* kRestoreMarkSetting = "flush.ms";
+std::string restore_mark(const Manifest& manifest);
+
+struct RestorePlan {
+  Manifest manifest;  // with the options applied
+  RestoredOffsets offsets;
+  SettingValues defaults = {};             // of topics in this cluster
+  std::set<std::string> deep_queues = {};  // the state of their jobs is too large for the memory
+  RestoredRanks ranks = {};
+  SchemaMarks schema_marks = {};                   // of the records, if topics are chosen
+  bool skips_offsets = false;                      // the cluster can
+  bool takes_facts = false;                        // the cluster
+                                                   // The work of an interrupted restore.
+  std::map<std::string, OffsetRanges> begun = {};  // topics that exist, and their records
+  std::set<std::string> finished =
+      {};                   // those with their own settings; then all records and offsets are restored
+  std::string marked = {};  // the topic with the mark, which counts as finished; or empty
+};
+
+// Reads all files. Fails if one is damaged, or if a topic exists that no interrupted restore of this backup has created.
+Outcome<RestorePlan> plan_restore(Io& io, Session& session, const RestoreOptions& options, Manifest manifest);
+
+}  // namespace kontiki::commands

@@ -1,0 +1,16 @@
+// The gaps that a restore leaves before and behind the records of each partition. See docs/design/eras.md.
+#pragma once
+
+#include "commands/backup/restore_plan.h"
+#include "commands/connection/session.h"
+#include "kafka_client/offsets.h"
+
+namespace kontiki::commands {
+
+// Raises each partition to its end, unless it has reached that. It blocks the command's thread.
+Outcome<void> skip_offsets(Session& session, const kafka_client::Offsets& ends);
+
+// After the loading. Clients may remember offsets that the old cluster has used since the backup.
+Outcome<void> skip_lost_offsets(Session& session, RestorePlan& plan);
+
+}  // namespace kontiki::commands

@@ -1,0 +1,257 @@
+#include "commands/groups/group_command.h"
+
+#include "cli/notice.h"
+#include "commands/common/client_commands.h"
+#include "commands/common/common_flags.h"
+#include "commands/common/warn.h"
+#include "commands/groups/group_records.h"
+#include "commands/groups/reset_offsets.h"
+#include "commands/terminal/json.h"
+#include "commands/terminal/table.h"
+#include "commands/terminal/times.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <map>
+#include <set>
+#include <utility>
+
+namespace kontiki::commands {
+namespace {
+
+struct GroupOptions {
+  std::vector<std::string> names;
+  bool json = false;
+  bool names_only = false;
+  std::int32_t ranges = 20;
+};
+
+struct DescribedGroup {
+  kafka_client::Group info;
+  std::string coordinator_address;
+  std::vector<GroupPosition> positions;
+  kafka_client::ShareRecords records = {};  // empty unless it is a share group, and the cluster tells them
+};
+
+std::map<std::string, std::vector<std::int32_t>> by_topic(std::vector<TopicPartition> partitions) {
+  std::ranges::sort(partitions);
+  std::map<std::string, std::vector<std::int32_t>> numbers;
+  for (const TopicPartition& one : partitions) numbers[one.topic].push_back(one.partition);
+  return numbers;
+}
+
+void print_text(Io& io, const DescribedGroup& group) {
+  const kafka_client::Group& info = group.info;
+  fmt::print(io.out, "{}: {}{}, {}, coordinator {} ({})\n", info.name, info.state,
+             info.is_share()         ? ", share group"
+             : info.protocol.empty() ? ""
+                                     : ", protocol " + info.protocol,
+             count_of(info.members.size(), "member"), info.coordinator, group.coordinator_address);
+  if (!info.members.empty()) {
+    Table members({"member", "instance", "client", "host", "partitions"});
+    for (const kafka_client::Group::Member& member : info.members)
+      members.add({member.id, or_dash(member.instance_id.value_or("")), or_dash(member.client_id),
+                   or_dash(member.host), text_of(by_topic(member.partitions))});
+    members.print(io.out, "  ");
+  }
+  if (group.positions.empty()) {
+    fmt::print(io.out, "  nothing committed\n");
+    return;
+  }
+  Table table({"topic", "partition", info.is_share() ? "first unfinished" : "committed", "end", "lag",
+               "member", "metadata"});
+  for (const GroupPosition& p : group.positions)
+    table.add({p.topic, std::to_string(p.partition), number_text(p.committed), number_text(p.end),
+               number_text(p.lag()), or_dash(p.member), or_dash(p.metadata)});
+  table.print(io.out, "  ");
+  const auto lag = total_lag(group.positions);
+  fmt::print(io.out, "total lag: {}\n",
+             lag ? std::to_string(*lag) : "unknown, because a leader does not answer");
+  if (!group.records.empty()) print_share_records(io.out, group.records);
+}
+
+json::value members_json(const kafka_client::Group& info) {
+  json::array members;
+  for (const kafka_client::Group::Member& member : info.members) {
+    members.push_back(
+        {{"member", member.id},
+         {"instance", member.instance_id ? json::value(*member.instance_id) : json::value(nullptr)},
+         {"client", member.client_id},
+         {"host", member.host},
+         {"partitions", partitions_json(by_topic(member.partitions))}});
+  }
+  return members;
+}
+
+json::object summary_json(const kafka_client::Group& info) {
+  return {{"group", info.name},
+          {"state", info.state},
+          {"protocol_type", info.protocol_type},
+          {"protocol", info.protocol},
+          {"coordinator", info.coordinator}};
+}
+
+std::set<TopicPartition> assigned_to(const kafka_client::Group& group) {
+  std::set<TopicPartition> assigned;
+  for (const kafka_client::Group::Member& member : group.members)
+    assigned.insert(member.partitions.begin(), member.partitions.end());
+  return assigned;
+}
+
+// Programs expect an offset or a member in each of "partitions", so the others have a list of their own.
+json::value to_json(const DescribedGroup& group) {
+  const std::set<TopicPartition> assigned = assigned_to(group.info);
+  json::array read, unread;
+  for (const GroupPosition& p : group.positions) {
+    json::array& positions = p.committed >= 0 || assigned.contains({p.topic, p.partition}) ? read : unread;
+    positions.push_back({{"topic", p.topic},
+                         {"partition", p.partition},
+                         {"committed", number_json(p.committed)},
+                         {"end", number_json(p.end)},
+                         {"lag", number_json(p.lag())},
+                         {"member", p.member.empty() ? json::value(nullptr) : json::value(p.member)},
+                         {"metadata", p.metadata}});
+    if (const auto records = group.records.find({p.topic, p.partition}); records != group.records.end())
+      add_share_records(positions.back().as_object(), records->second);
+  }
+  json::object all = summary_json(group.info);
+  all["members"] = members_json(group.info);
+  all["partitions"] = std::move(read);
+  all["unread_partitions"] = std::move(unread);
+  const auto lag = total_lag(group.positions);
+  all["total_lag"] = lag ? json::value(*lag) : json::value(nullptr);
+  return all;
+}
+
+}  // namespace
+
+std::string text_of(const std::map<std::string, std::vector<std::int32_t>>& partitions) {
+  std::string text;
+  for (const auto& [topic, numbers] : partitions)
+    text += fmt::format("{}{}:{}", text.empty() ? "" : " ", topic, join(numbers));
+  return text.empty() ? "none" : text;
+}
+
+json::object partitions_json(const std::map<std::string, std::vector<std::int32_t>>& partitions) {
+  json::object all;
+  for (const auto& [topic, numbers] : partitions) all[topic] = json::array(numbers.begin(), numbers.end());
+  return all;
+}
+
+namespace {
+
+Outcome<void> list_groups(Io& io, Session& session, const GroupOptions& options) {
+  const auto groups = session.run(kafka_client::list_groups(session.client(), "", false), "list the groups");
+  if (!groups) return unexpected(groups.error());
+  if (options.names_only) {
+    for (const kafka_client::Group& group : *groups) fmt::print(io.out, "{}\n", printable(group.name));
+    return {};
+  }
+  json::array all;
+  Table table({"group", "state", "protocol type", "members", "coordinator"});
+  for (const kafka_client::Group& group : *groups) {
+    json::object one = summary_json(group);
+    one["members"] = group.members.size();
+    all.push_back(std::move(one));
+    table.add({group.name, group.state, or_dash(group.protocol_type), std::to_string(group.members.size()),
+               std::to_string(group.coordinator)});
+  }
+  print_rows(io.out, options.json, all, table, "no groups");
+  return {};
+}
+
+coro::Task<> add_records(kafka_client::Client& client, DescribedGroup& group, std::int32_t ranges_max) {
+  if (!group.info.is_share()) co_return;
+  const bool tells_records = co_await client.has_own_apis();
+  if (!tells_records) co_return;
+  std::vector<TopicPartition> partitions;
+  for (const GroupPosition& position : group.positions)
+    partitions.push_back({position.topic, position.partition});
+  group.records =
+      co_await kafka_client::describe_share_records(client, group.info.name, partitions, ranges_max);
+}
+
+Outcome<void> describe_groups(Io& io, Session& session, const GroupOptions& options) {
+  json::array all;
+  for (const std::string& name : options.names) {
+    const std::string what = fmt::format("describe group '{}'", name);
+    auto info = session.run(kafka_client::describe_group(session.client(), name), what);
+    if (!info) return unexpected(info.error());
+    auto positions = session.run(kafka_client::look_up_positions(session.client(), *info), what);
+    if (!positions) return unexpected(positions.error());
+    // An unread partition gets a row if a member has it, or if it adds to the lag.
+    const std::set<TopicPartition> assigned = assigned_to(*info);
+    std::erase_if(*positions, [&](const GroupPosition& one) {
+      return one.committed < 0 && one.lag() == 0 && !assigned.contains({one.topic, one.partition});
+    });
+    DescribedGroup described{std::move(*info), "", std::move(*positions)};
+    for (const BrokerInfo& broker : session.dialer().brokers())
+      if (broker.id == described.info.coordinator) described.coordinator_address = broker.address;
+    if (auto added = session.run(add_records(session.client(), described, options.ranges), what); !added)
+      return added;
+    if (options.json)
+      all.push_back(to_json(described));
+    else
+      print_text(io, described);
+  }
+  if (options.json) print_json(io.out, all);
+  return {};
+}
+
+// The group of a redrive is the only record of which letters are done.
+Outcome<void> warn_of_returning_letters(Io& io, Session& session, const std::string& group) {
+  const auto warning =
+      session.wait(kafka_client::group_warning(session.client(), group, kafka_client::GroupChange::kDelete));
+  if (!print_warning(io, warning) || !may_ask(io)) return {};
+  cli::print_notice(io.err, "delete it? [y/N] ");
+  return await_yes(io);
+}
+
+Outcome<void> delete_groups(Io& io, Session& session, const GroupOptions& options) {
+  for (const std::string& name : options.names)
+    if (auto warned = warn_of_returning_letters(io, session, name); !warned) return warned;
+  Outcome<void> outcome = confirm(io, fmt::format("delete group {}", fmt::join(options.names, ", ")));
+  if (!outcome) return outcome;
+  for (const std::string& name : options.names) {
+    if (const auto removed = session.run(kafka_client::delete_group(session.client(), name),
+                                         fmt::format("delete group '{}'", name));
+        !removed) {
+      fail(io, removed.error());
+      outcome = failed(removed.error().code, "");
+    } else {
+      fmt::print(io.out, "deleted group {}\n", name);
+    }
+  }
+  return outcome;
+}
+
+}  // namespace
+
+void add_group_commands(Syntax kontiki) {
+  const Syntax group =
+      kontiki.family("group", "List, describe, rewind and delete consumer groups and share groups");
+  const Syntax list = group.command("list", "List all groups", "kontiki group list");
+  auto& listing = runs_connected(list, list_groups);
+  list.json(listing.json);
+  list.boolean("--names", listing.names_only, "write only the names");
+
+  const Syntax show = group.command("describe", "Show members, offsets, lag and locks of groups",
+                                    "kontiki group describe billing");
+  auto& showing = runs_connected(show, describe_groups);
+  show.texts("GROUP", showing.names, "names of groups").greedy().required();
+  show.number("--ranges N", showing.ranges, 0, 65'536,
+              "share groups: show this many ranges of unfinished messages for each partition (default 20)");
+  show.json(showing.json);
+
+  const Syntax remove =
+      group.command("delete", "Delete groups and their offsets", "kontiki group delete billing");
+  remove.texts("GROUP", runs_connected(remove, delete_groups).names, "names of groups").greedy().required();
+  add_yes_flag(remove);
+
+  add_lag_command(group);
+  add_group_alter_command(group);
+  add_reset_offsets_command(group);
+}
+
+}  // namespace kontiki::commands

@@ -1,0 +1,289 @@
+#include "commands/messages/produce_command.h"
+
+#include "cli/notice.h"
+#include "commands/common/client_commands.h"
+#include "commands/common/common_flags.h"
+#include "commands/connection/client.h"
+#include "commands/connection/session.h"
+#include "commands/messages/produce_delay.h"
+#include "commands/messages/produce_effects.h"
+#include "commands/records/record_format.h"
+#include "commands/sending/key_router.h"
+#include "commands/sending/sender_choice.h"
+#include "commands/terminal/files.h"
+#include "commands/terminal/json.h"
+#include "commands/terminal/line_reader.h"
+#include "commands/terminal/table.h"
+#include "kafka/job_headers.h"
+#include "kafka_client/jobs/queues.h"
+#include "records/json_record.h"
+
+#include <fmt/format.h>
+
+#include <string_view>
+
+namespace kontiki::commands {
+namespace {
+
+// Turns the lines of the input into records.
+class LineParser {
+ public:
+  LineParser(Io& io, const ProduceOptions& options, std::int32_t partitions)
+      : io_(io),
+        options_(options),
+        partitions_(partitions),
+        is_json_(options.input == "json"),
+        detects_(options.json && options.input.empty() && options.key_delimiter.empty()),
+        idle_(io, options) {}
+
+  // None for a blank line between JSON records. The record is valid until the next call.
+  Outcome<std::optional<RecordView>> parse(std::string_view line) {
+    ++lines_;
+    if (detects_) detect_json(line);
+    has_only_returns_ = lines_ == 1 && !options_.keeps_cr && line.contains('\r');
+    const bool is_blank = line.find_first_not_of(" \t") == line.npos;
+    if (is_blank && is_json_) return std::nullopt;
+    if (is_blank) idle_.note_blank_line(lines_);
+    auto record = is_json_ ? json_.parse(line) : split(line);
+    if (!record)
+      return failed(ExitCode::kUsage,
+                    fmt::format("line {} of the input is not a record: {}", lines_, record.error()));
+    record->topic = options_.topic;
+    if (options_.partition >= 0 || options_.repartitions) record->partition = options_.partition;
+    has_folded_ |= record->partition >= partitions_;
+    if (record->partition >= 0) record->partition %= partitions_;
+    for (const auto& [name, value] : options_.headers) record->headers.emplace_back(name, value);
+    idle_.check_headers(*record);
+    has_key_ |= record->key.has_value();
+    return std::move(*record);
+  }
+
+  void print_warnings(bool drops_repeats) const {
+    if (lines_ > 0 && !has_key_ && !options_.key_delimiter.empty())
+      cli::print_notice(io_.err,
+                        "kontiki: no message has a key, because no line contains the key delimiter '{}'\n",
+                        options_.key_delimiter);
+    if (lines_ > 1 && drops_repeats)
+      cli::print_notice(io_.err,
+                        "kontiki: all {} lines have the same --id, so the queue stores one at most; "
+                        "with --input json, each line can have its own \"unique_id\"\n",
+                        lines_);
+    if (has_only_returns_)
+      cli::print_notice(
+          io_.err,
+          "kontiki: the input is one line with carriage returns in it; `tr '\\r' '\\n'` splits it\n");
+    if (has_folded_)
+      cli::print_notice(
+          io_.err,
+          "kontiki: topic '{}' has fewer partitions than the input, so partition numbers were taken modulo {}\n",
+          options_.topic, partitions_);
+  }
+
+ private:
+  // Scripts use --json for the summary while they send JSON documents as values. So only the exact output of
+  // `consume --json` switches the input format. Such output that was edited gets a warning.
+  void detect_json(std::string_view line) {
+    const bool is_record = lines_ == 1 && json_.parse(line);
+    if (!is_record && !line.contains("\"timestamp_ms\"")) return;
+    detects_ = false;
+    is_json_ = is_record && json_.has_all_fields();
+    if (!is_json_)
+      cli::print_notice(
+          io_.err,
+          "kontiki: each whole line is sent as a value; add --input json to read its fields as a record\n");
+  }
+
+  // A line without the delimiter is a message without a key.
+  RecordView split(std::string_view line) const {
+    const std::string& delimiter = options_.key_delimiter;
+    const std::size_t at = delimiter.empty() ? line.npos : line.find(delimiter);
+    if (at == line.npos) return {"", -1, -1, -1, std::nullopt, line, {}};
+    return {"", -1, -1, -1, line.substr(0, at), line.substr(at + delimiter.size()), {}};
+  }
+
+  Io& io_;
+  const ProduceOptions& options_;
+  const std::int32_t partitions_;
+  bool is_json_;
+  bool detects_;  // until the format is chosen or the warning is printed
+  IdleInputs idle_;
+  records::JsonRecord json_;
+  std::uint64_t lines_ = 0;
+  bool has_key_ = false;
+  bool has_folded_ = false;
+  bool has_only_returns_ = false;  // as line ends
+};
+
+// Fails if the input does, or if the rule for keys cannot be read.
+Outcome<void> send_lines(Sender& sender, LineReader& lines, LineParser& parser, KeyRouter& router) {
+  while (const auto line = lines.next()) {
+    auto record = parser.parse(*line);
+    if (!record) return unexpected(record.error());
+    if (*record && (*record)->key && (*record)->partition < 0) {
+      const auto partition = router.partition_of(*(*record)->key);
+      if (!partition) return unexpected(partition.error());
+      (*record)->partition = *partition;
+    }
+    if (*record) sender.send(**record);
+    if (sender.is_broken()) break;
+  }
+  if (lines.error()) return failed(ExitCode::kInputOutput, *lines.error());
+  return {};
+}
+
+// Fails if the topic is no queue.
+Outcome<metadata::QueueRules> rules_for_flag(Io& io, const ProduceOptions& options, std::string_view flag) {
+  const auto connected = Session::connect(options.brokers, io.err);
+  if (!connected) return unexpected(connected.error());
+  Session& session = **connected;
+  const auto queue = session.wait(kafka_client::find_queue(session.client(), options.topic));
+  if (!queue && queue.error().code != coro::Code::kNoTopic) return unexpected(session.failure(queue.error()));
+  if (!queue)
+    return failed(ExitCode::kUsage,
+                  fmt::format("{1} needs a queue, and '{0}' is none; see `kontiki queue create {0} --adopt`",
+                              options.topic, flag));
+  return queue->rules;
+}
+
+Outcome<void> check_topic_has_priorities(Io& io, const ProduceOptions& options) {
+  const auto rules = rules_for_flag(io, options, "--priority");
+  if (!rules) return unexpected(rules.error());
+  if (rules->has_priorities) return {};
+  return failed(
+      ExitCode::kUsage,
+      fmt::format("--priority needs a queue with priorities; see `kontiki queue alter {} --priorities`",
+                  options.topic));
+}
+
+// Whether the topic drops repeats.
+Outcome<bool> check_topic_takes_ids(Io& io, const ProduceOptions& options) {
+  const auto rules = rules_for_flag(io, options, "--id");
+  if (!rules) return unexpected(rules.error());
+  if (rules->drops_repeats()) return true;
+  cli::print_notice(io.err,
+                    "kontiki: warning: --id names the job, but '{0}' drops no repeats; "
+                    "see --unique-until and --unique-for of `kontiki queue alter {0}`\n",
+                    options.topic);
+  return false;
+}
+
+Outcome<void> produce_input(Io& io, const ProduceOptions& options) {
+  const bool is_all = options.acks == "all" || options.acks == "-1";
+  if (options.idempotent == true && !is_all)
+    return failed(ExitCode::kUsage, fmt::format("--idempotent needs --acks all, not {}", options.acks));
+  if (options.input == "json" && !options.key_delimiter.empty())
+    return failed(ExitCode::kUsage, "--key-delimiter and --input json exclude each other");
+  const auto file = options.file.empty() ? OpenFile() : open_input(options.file);
+  if (!file) return unexpected(file.error());
+  const SendOptions sending{.brokers = options.brokers,
+                            .topic = options.topic,
+                            .acks = static_cast<std::int16_t>(is_all ? -1 : std::stoi(options.acks)),
+                            .is_idempotent = options.idempotent.value_or(is_all),
+                            .compression = options.compression,
+                            .timeout_ms = options.timeout_ms};
+  warn_of_overruled_settings(io, sending);
+  // The sender creates a missing topic, so the refusals come first.
+  if (options.has_delay)
+    if (auto delays = check_topic_delays(io, options); !delays) return delays;
+  if (options.has_priority)
+    if (auto obeyed = check_topic_has_priorities(io, options); !obeyed) return obeyed;
+  const Outcome<bool> drops_repeats =
+      options.has_id ? check_topic_takes_ids(io, options) : Outcome<bool>(false);
+  if (!drops_repeats) return unexpected(drops_repeats.error());
+  const auto connected = connect_sender(sending, io.err);
+  if (!connected) return unexpected(connected.error());
+  Sender& sender = **connected;
+  const TopicInfo& topic = sender.topic();
+  if (const auto exists = choose_partitions(topic, {options.partition}); !exists)
+    return unexpected(exists.error());
+
+  catch_interrupts();  // Ctrl-C ends the input; the lines before it are still delivered
+  LineReader lines(*file ? fileno(file->get()) : io.in,
+                   options.keeps_cr ? LineReader::Bytes::kAll : LineReader::Bytes::kText,
+                   options.json || options.input == "json" ? kJsonLineBytesMax : LineReader::kLineBytesMax);
+  LineParser parser(io, options, static_cast<std::int32_t>(topic.partitions.size()));
+  KeyRouter router(sender.session(), topic);
+  const auto read = send_lines(sender, lines, parser, router);
+  auto flushed = sender.flush();
+  parser.print_warnings(*drops_repeats);
+  if (options.json) {
+    json::object reasons;
+    for (const auto& [error, of_error] : sender.failures_by_error())
+      reasons[rd_kafka_err2name(error)] = of_error.count;
+    print_json(io.out, {{"topic", options.topic},
+                        {"delivered", sender.delivered()},
+                        {"failed", sender.failures()},
+                        {"reasons", reasons}});
+  }
+  if (read) return flushed;
+  if (!flushed) return failed(flushed.error().code, flushed.error().message + "; " + read.error().message);
+  return failed(read.error().code, fmt::format("{}; {} before it {} delivered", read.error().message,
+                                               count_of(sender.delivered(), "message"),
+                                               sender.delivered() == 1 ? "was" : "were"));
+}
+
+}  // namespace
+
+int run_produce(Io& io, const ProduceOptions& options) {
+  return exit_with(io, produce_input(io, options));
+}
+
+void add_produce_command(Syntax kontiki) {
+  const Syntax command =
+      kontiki.command("produce", "Send each line of the input as a message",
+                      "echo hello | kontiki produce orders\n"
+                      "echo '{\"key\":\"k\",\"value\":\"v\"}' | kontiki produce orders --input json\n"
+                      "kontiki consume orders -e --json | kontiki produce orders-copy --json");
+  auto& options = runs_on_cluster(command, run_produce);
+  command.text("TOPIC", options.topic, "topic to send to").required();
+  command.number("-p,--partition N", options.partition, 0, Syntax::kIntMax,
+                 "partition (default: chosen by the key, or any)");
+  const auto take_delimiter = [&options](const std::string& text) -> Syntax::Taken {
+    options.key_delimiter = unescaped(text);
+    if (options.key_delimiter.contains('\n')) return unexpected("must not contain a line end");
+    return {};
+  };
+  command.on_value("-K,--key-delimiter TEXT", take_delimiter,
+                   "split each line here into key and value; \\t is a tab");
+  command
+      .text("--input FORMAT", options.input,
+            "lines (default), or json: objects with value, key, headers, timestamp_ms, partition")
+      .one_of({"lines", "json"});
+  command.boolean("--repartition", options.repartitions, "ignore the partitions that JSON input names");
+  command.boolean("--keep-cr", options.keeps_cr, "keep carriage returns at line ends, and a byte-order mark");
+  command
+      .on_value("-H,--header NAME=VALUE", take_pair(options.headers),
+                "add this header to every message; may be repeated")
+      .repeated();
+  add_delay_flag(command, options);
+  const auto take_id = [&options](const std::string& id) -> Syntax::Taken {
+    if (id.empty()) return unexpected("must not be empty");
+    options.headers.emplace_back(kafka::kUniqueIdHeader, id);
+    options.has_id = true;
+    return {};
+  };
+  command.on_value("--id ID", take_id,
+                   "the job's id; --unique-until or --unique-for of a queue drops repeats");
+  const auto take_priority = [&options](const std::string& level) -> Syntax::Taken {
+    if (!parse_priority(level)) return unexpected(fmt::format("must be {}", kPriorityForms));
+    options.headers.emplace_back(kPriorityHeader, level);
+    options.has_priority = true;
+    return {};
+  };
+  command.on_value("--priority LEVEL", take_priority,
+                   "highest, high, normal, low or lowest, in a queue with --priorities");
+  command.text("-z,--compression CODEC", options.compression, "none, gzip, snappy, lz4 or zstd")
+      .one_of({"none", "gzip", "snappy", "lz4", "zstd"});
+  command.text("-a,--acks ACKS", options.acks, "all (a majority has the message on disk), 1 or 0")
+      .one_of({"all", "-1", "1", "0"});
+  command.on_switch(
+      "--idempotent,!--no-idempotent", [&options](bool is_on) { options.idempotent = is_on; },
+      "prevent duplicates from retries (default with --acks all)");
+  command.number("-t,--timeout-ms N", options.timeout_ms, 1, Syntax::kIntMax,
+                 "time limit for each message, retries included (default 30000)");
+  command.path("-f,--file FILE", options.file, "read this file instead of standard input");
+  command.boolean("--json", options.json,
+                  "write the summary as JSON, and read the output of `consume --json` as records");
+}
+
+}  // namespace kontiki::commands

@@ -1,0 +1,264 @@
+// `kontiki dlq`: looks at dead letters, sends them back, or drops them.
+#include "cli/notice.h"
+#include "commands/common/client_commands.h"
+#include "commands/common/common_flags.h"
+#include "commands/connection/session.h"
+#include "commands/queues/selected_jobs.h"
+#include "commands/records/message_writer.h"
+#include "commands/records/record_format.h"
+#include "commands/terminal/json.h"
+#include "commands/terminal/table.h"
+#include "commands/terminal/times.h"
+#include "kafka_client/jobs/error_counts.h"
+#include "kafka_client/jobs/letters.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <ranges>
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+namespace kontiki::commands {
+namespace {
+
+using kafka::DeadLetter;
+using kafka_client::Letters;
+using LetterVisitor = std::function<Outcome<void>(const RecordView&, const DeadLetter&)>;
+
+struct DlqOptions {
+  std::string topic;
+  std::vector<std::int32_t> partitions;            // empty: all
+  std::vector<kafka_client::LetterRange> offsets;  // empty: all; their partition is not set
+  std::int64_t count = INT64_MAX;
+  std::string reason;
+  kafka_client::TextFilter text;
+  bool is_grouped = false;
+  kafka_client::LetterMove move;
+  std::int64_t rate = 100;  // letters a second
+  bool json = false;
+};
+
+Outcome<kafka_client::LetterChoice> letters_chosen(Session& session, const DlqOptions& options) {
+  const auto topic = session.topic(options.topic);
+  if (!topic) return unexpected(topic.error());
+  kafka_client::LetterChoice choice{.ranges = options.offsets, .words = options.reason, .text = options.text};
+  if (options.offsets.empty()) {
+    for (const std::int32_t partition : options.partitions) choice.ranges.push_back({.partition = partition});
+    return choice;
+  }
+  if (options.partitions.size() != 1 && topic->partitions.size() > 1)
+    return failed(
+        ExitCode::kUsage,
+        fmt::format("topic '{}' has several partitions, so --offset needs one --partition", options.topic));
+  for (kafka_client::LetterRange& range : choice.ranges)
+    range.partition = options.partitions.empty() ? 0 : options.partitions.back();
+  return choice;
+}
+
+void warn_of_lost_letters(Io& io, const Letters& letters, const std::string& topic) {
+  if (letters.lost().count() > 0) cli::print_notice(io.err, "kontiki: {}\n", letters.lost().warning(topic));
+  if (letters.without_value() > 0)
+    cli::print_notice(io.err, "kontiki: --name left out {} without a copy of the job\n",
+                      count_of(static_cast<std::size_t>(letters.without_value()), "dead letter"));
+}
+
+Outcome<void> visit_letters(Io& io, Session& session, const DlqOptions& options, const LetterVisitor& visit) {
+  const auto choice = letters_chosen(session, options);
+  if (!choice) return unexpected(choice.error());
+  Letters letters(session.client(), options.topic, *choice);
+  if (auto opened = session.run(letters.open()); !opened) return opened;
+  for (std::int64_t left = options.count; left > 0 && !letters.is_over() && !interrupted();) {
+    const auto some = session.run(letters.read(std::min(left, Letters::kStepMax)));
+    if (!some) return unexpected(some.error());
+    for (const Letters::Letter& letter : *some)
+      if (auto visited = visit(*letter.record, letter.facts); !visited) return visited;
+    left -= std::ssize(*some);
+  }
+  warn_of_lost_letters(io, letters, options.topic);
+  return {};
+}
+
+Outcome<void> list_letters(Io& io, Session& session, const DlqOptions& options) {
+  constexpr std::size_t kReasonsMax = 1000;
+  using kafka_client::ErrorCounts;
+  ErrorCounts counts(options.is_grouped || !options.json ? ErrorCounts::By::kPattern
+                                                         : ErrorCounts::By::kError);
+  std::int64_t others = 0;
+  auto read = visit_letters(io, session, options, [&](const RecordView&, const DeadLetter& letter) {
+    counts.add(letter.reason, 1, letter.topic);
+    ++others;
+    return Outcome<void>{};
+  });
+  if (!read) return read;
+  std::vector<ErrorCounts::Row> rows = counts.most_frequent(kReasonsMax);
+  for (const ErrorCounts::Row& row : rows) others -= row.count;
+  if (others > 0) rows.push_back({.text = "(other reasons)", .count = others});
+  Table table({"messages", "from topic", "reason"});
+  json::array all;
+  for (const ErrorCounts::Row& row : rows) {
+    table.add({std::to_string(row.count), or_dash(row.origin), or_dash(row.text)});
+    all.push_back({{"messages", row.count}, {"topic", row.origin}, {"reason", row.text}});
+  }
+  print_rows(io.out, options.json, all, table, "no dead letters");
+  return {};
+}
+
+Outcome<void> show_letters(Io& io, Session& session, const DlqOptions& options) {
+  MessageWriter writer(io, "", true);
+  const auto topics = session.run(session.client().all_topics());
+  if (!topics) return unexpected(topics.error());
+  std::map<std::string, Uuid> ids;
+  for (const kafka_client::TopicRef& topic : *topics) ids[topic->name.value_or("")] = topic->topic_id;
+  return visit_letters(io, session, options, [&](const RecordView& record, const DeadLetter& letter) {
+    if (options.json) return writer.write(record);
+    fmt::print(io.out, "partition {} offset {}, from {} [{}] offset {}: {}\n", record.partition,
+               record.offset, or_dash(letter.topic), number_text(letter.partition),
+               number_text(letter.offset), printable(or_dash(letter.reason)));
+    if (letter.cause != letter.reason) fmt::print(io.out, "  cause: {}\n", printable(letter.cause));
+    if (!letter.first_topic.empty()) fmt::print(io.out, "  failed first in: {}\n", letter.first_topic);
+    if (letter.redrives > 0) fmt::print(io.out, "  redrives: {}\n", letter.redrives);
+    if (record.key) fmt::print(io.out, "  key: {}\n", printable(std::string(*record.key)));
+    const auto id = ids.find(letter.topic);
+    const bool is_earlier = letter.topic_id && id != ids.end() && id->second != *letter.topic_id;
+    if (is_earlier && !letter.is_pointer) fmt::print(io.out, "  origin: an earlier topic of that name\n");
+    const char* missing = !letter.is_pointer ? "(null)"
+                          : is_earlier ? "(not copied; the original was in an earlier topic of that name)"
+                                       : "(not copied)";
+    fmt::print(io.out, "  value: {}\n", printable(std::string(record.value.value_or(missing))));
+    if (!letter.output.empty()) fmt::print(io.out, "  output:\n");
+    for (const auto line : std::views::split(letter.output, '\n'))
+      fmt::print(io.out, "    {}\n", printable(std::string(line.begin(), line.end())));
+    return Outcome<void>{};
+  });
+}
+
+Outcome<void> refused_letter(const Letters::Refusal& refusal, bool drops) {
+  using enum kafka::ErrorCode;
+  const bool lacks_target = refusal.error == kInvalidTopicException;
+  const bool is_unfit = refusal.error == kInvalidRecord || refusal.error == kMessageTooLarge;
+  return failed(lacks_target ? ExitCode::kUsage
+                : is_unfit   ? ExitCode::kNotDelivered
+                             : refused("", refusal.error).code,
+                fmt::format("cannot {} offset {} of partition {}: {}{}; `{}` skips it",
+                            drops ? "drop" : "redrive", refusal.offset, refusal.partition, refusal.why,
+                            lacks_target ? "; give one with --to" : "", refusal.skip_command));
+}
+
+Outcome<void> move_at_rate(Session& session, const DlqOptions& options, Letters& letters) {
+  constexpr std::int64_t kRequestsPerSecond = 20;
+  const bool is_paced = !options.move.drops && !options.move.is_dry_run;
+  const std::int64_t at_once =
+      is_paced ? std::max<std::int64_t>(options.rate / kRequestsPerSecond, 1) : Letters::kStepMax;
+  do {
+    const auto began = std::chrono::steady_clock::now();
+    const std::int64_t before = letters.moved();
+    auto moved = session.run(letters.move(options.move, std::min(at_once, options.count - before)));
+    if (letters.refusal()) return refused_letter(*letters.refusal(), options.move.drops);
+    if (!moved || letters.is_over() || letters.moved() >= options.count) return moved;
+    if (is_paced)
+      std::this_thread::sleep_until(
+          began + std::chrono::nanoseconds(std::chrono::seconds(letters.moved() - before)) / options.rate);
+  } while (!interrupted());
+  return {};
+}
+
+Outcome<void> move_letters(Io& io, Session& session, const DlqOptions& options) {
+  const kafka_client::LetterMove& how = options.move;
+  const auto choice = letters_chosen(session, options);
+  if (!choice) return unexpected(choice.error());
+  if (how.drops && !how.is_dry_run)
+    if (auto confirmed = confirm(io, "drop dead letters of topic " + options.topic); !confirmed)
+      return confirmed;
+  Letters letters(session.client(), options.topic, *choice);
+  if (auto opened = session.run(letters.open()); !opened) return opened;
+  if (auto prepared = session.run(letters.prepare(how)); !prepared) return prepared;
+  catch_interrupts();
+  auto moved = move_at_rate(session, options, letters);
+  warn_of_lost_letters(io, letters, options.topic);
+  const char* verb = how.drops ? (how.is_dry_run ? "would drop" : "dropped")
+                               : (how.is_dry_run ? "would send back" : "sent back");
+  if (options.json)
+    print_json(io.out,
+               {{"topic", options.topic}, {"dry_run", how.is_dry_run}, {"messages", letters.moved()}});
+  else
+    fmt::print(io.out, "{} {}\n", verb, count_of(static_cast<std::size_t>(letters.moved()), "dead letter"));
+  return moved;
+}
+
+Syntax::Take take_letter_offsets(std::vector<kafka_client::LetterRange>& into) {
+  return [&into](const std::string& text) -> Syntax::Taken {
+    const char* const end = text.data() + text.size();
+    kafka_client::LetterRange range;
+    auto read = std::from_chars(text.data(), end, range.first);
+    range.last = range.first;
+    if (read.ec == std::errc{} && read.ptr != end && *read.ptr == '-')
+      read = std::from_chars(read.ptr + 1, end, range.last);
+    if (read.ec != std::errc{} || read.ptr != end || range.first < 0 || range.last < range.first)
+      return unexpected("must be an offset, or two rising ones such as 10-19");
+    into.push_back(range);
+    return {};
+  };
+}
+
+DlqOptions& add_dlq_flags(Syntax command, Outcome<void> (*run)(Io&, Session&, const DlqOptions&)) {
+  auto& options = runs_connected(command, run);
+  command.name("TOPIC", options.topic, "the dead-letter topic").required();
+  command.ids("-p,--partition N", options.partitions, "only this partition; may be repeated");
+  command
+      .on_value("--offset N[-M]", take_letter_offsets(options.offsets),
+                "only the letters at these offsets; may be repeated")
+      .repeated();
+  const auto take_reason = [&options](const std::string& text) -> Syntax::Taken {
+    options.reason = text;
+    return {};
+  };
+  // An empty variable in a script must not choose all letters.
+  const auto take_some_reason = [take_reason](const std::string& text) -> Syntax::Taken {
+    if (text.empty()) return unexpected("must not be empty");
+    return take_reason(text);
+  };
+  command.on_value("--reason TEXT",
+                   run == move_letters ? Syntax::Take(take_some_reason) : Syntax::Take(take_reason),
+                   "only letters whose reason contains this text");
+  add_text_filter_flags(command, options.text);
+  if (run == list_letters)
+    command.boolean("--grouped", options.is_grouped,
+                    "group similar reasons in the JSON too, as the table does");
+  command.number("-n,--count N", options.count, 1, Syntax::kLongMax, "stop after this many letters");
+  if (run == move_letters)
+    command.boolean("--dry-run", options.move.is_dry_run, "count the letters and change nothing");
+  command.json(options.json);
+  return options;
+}
+
+}  // namespace
+
+void add_dlq_commands(Syntax kontiki) {
+  const Syntax dlq = kontiki.family("dlq", "List, show, send back and drop dead letters");
+  add_dlq_flags(
+      dlq.command("list", "Count the waiting dead letters by origin and reason", "kontiki dlq list dlq.jobs"),
+      list_letters);
+  add_dlq_flags(dlq.command("show", "Write the waiting dead letters",
+                            "kontiki dlq show dlq.jobs --reason timeout -n 10"),
+                show_letters);
+  const Syntax redrive = dlq.command("redrive", "Send dead letters back to their topics",
+                                     "kontiki dlq redrive dlq.jobs --rate 10\n"
+                                     "kontiki dlq redrive dlq.jobs --reason timeout");
+  auto& redriving = add_dlq_flags(redrive, move_letters);
+  redrive.name("--to TOPIC", redriving.move.target, "send them to this topic instead");
+  redrive.number("--rate N", redriving.rate, 1, 1'000'000, "send at most this many a second (default 100)");
+  const Syntax drop = dlq.command("drop", "Mark dead letters as done without sending them",
+                                  "kontiki dlq drop dlq.jobs -p 0 --offset 17");
+  add_dlq_flags(drop, move_letters).move.drops = true;
+  add_yes_flag(drop);
+}
+
+}  // namespace kontiki::commands

@@ -1,0 +1,344 @@
+// `kontiki queue job`: lists, shows, cancels and runs single jobs. `kontiki queue stats`: the figures of a queue.
+#include "commands/queues/queue_job.h"
+
+#include "base/utf8.h"
+#include "cli/units.h"
+#include "commands/common/common_flags.h"
+#include "commands/queues/job_wait.h"
+#include "commands/queues/selected_jobs.h"
+#include "commands/terminal/json.h"
+#include "commands/terminal/table.h"
+#include "commands/terminal/times.h"
+#include "kafka/dead_letter.h"
+#include "kafka_client/jobs/job_json.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <ranges>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace kontiki::commands {
+namespace {
+
+constexpr std::size_t kJobCellBytesMax = 40;
+
+struct JobOptions {
+  std::string queue;
+  std::vector<std::string> ids;
+  std::int32_t partition = -1;
+  std::vector<std::int64_t> offsets;
+  kafka_client::JobSelection selection;
+  std::int64_t count = 100;
+  std::string cursor;
+  std::int64_t timeout_ms = 0;
+  bool json = false;
+};
+
+Outcome<kafka_client::Queue> queue_of_jobs(Session& session, const JobOptions& options) {
+  return session.run(kafka_client::find_queue(session.client(), options.queue),
+                     fmt::format("find the queue '{}'", options.queue));
+}
+
+Outcome<std::vector<kafka_client::JobName>> names_of_jobs(const JobOptions& options,
+                                                          const kafka_client::Queue& queue) {
+  if (!options.ids.empty() && !options.offsets.empty())
+    return failed(ExitCode::kUsage, "name the jobs by their IDs or by --offset, but not by both");
+  if (options.ids.empty() && options.offsets.empty())
+    return failed(ExitCode::kUsage, "name the job by its ID, or else by --partition and --offset");
+  if (!options.offsets.empty() && options.partition < 0 && queue.partitions > 1)
+    return failed(ExitCode::kUsage, "the queue has several partitions, so --offset needs --partition");
+  std::vector<kafka_client::JobName> names;
+  names.reserve(options.ids.size() + options.offsets.size());
+  for (const std::string& id : options.ids) names.push_back({.id = id});
+  for (const std::int64_t offset : options.offsets)
+    names.push_back({.place = {std::max(options.partition, 0), offset}});
+  return names;
+}
+
+std::string rounded_duration(std::int64_t ms) {
+  const std::int64_t unit_ms = ms >= 3'600'000 ? 60'000 : ms >= 1000 ? 1000 : 1;
+  return cli::duration_text(std::max<std::int64_t>(ms, 0) / unit_ms * unit_ms);
+}
+
+std::string job_cell(std::string_view bytes) {
+  const std::string text = short_text(bytes, kJobCellBytesMax);
+  return printable(text) + (text.size() < bytes.size() ? "..." : "");
+}
+
+std::string job_cell(const std::optional<Slice>& field) {
+  return field ? job_cell(field->text()) : "-";
+}
+
+// Such as "backoff for 12s", or the worker; empty if there is nothing to add to the state.
+std::string job_detail(const kafka_client::QueueJob& job, std::int64_t now_ms) {
+  const auto& facts = job.facts;
+  std::string detail(facts.why != 0 ? kafka_client::why_text(job) : kafka_client::outcome_text(job));
+  if (facts.due_ms >= 0) detail += " for " + rounded_duration(facts.due_ms - now_ms);
+  if (!facts.worker.empty())
+    detail += fmt::format("{}held by {} for {}", detail.empty() ? "" : ", ", printable(facts.worker),
+                          rounded_duration(facts.lock_ends_ms - now_ms));
+  return detail;
+}
+
+std::string job_age(const kafka_client::QueueJob& job, std::int64_t now_ms) {
+  return job.facts.timestamp_ms < 0 ? "-" : rounded_duration(now_ms - job.facts.timestamp_ms);
+}
+
+Outcome<void> run_job_list(Io& io, Session& session, const JobOptions& options) {
+  const auto queue = queue_of_jobs(session, options);
+  if (!queue) return unexpected(queue.error());
+  const auto with_level = [&queue](std::string_view level, std::vector<std::string> cells) {
+    if (queue->rules.has_priorities) cells.emplace(cells.begin() + 2, level);
+    return cells;
+  };
+  Table table(with_level(
+      "priority", {"partition", "offset", "id", "key", "age", "tries", "detail", "last error", "value"}));
+  json::array jobs;
+  auto stored = with_stored_error(io, session, *queue, options.selection);
+  if (!stored) return unexpected(stored.error());
+  kafka_client::JobSelection& selection = *stored;
+  if (selection.is_empty()) selection.state = "ready";
+  std::string cursor = options.cursor;
+  std::int64_t left = options.count;
+  do {
+    auto page = session.run(kafka_client::list_selected_jobs(session.client(), *queue, selection,
+                                                             static_cast<std::int32_t>(left), cursor),
+                            fmt::format("list the jobs of the queue '{}'", options.queue));
+    if (!page) return unexpected(page.error());
+    const std::int64_t now_ms = wall_clock_ms();
+    for (const kafka_client::QueueJob& job : page->jobs) {
+      const auto& facts = job.facts;
+      if (options.json)
+        jobs.push_back(kafka_client::job_json(*queue, job, now_ms));
+      else
+        table.add(with_level(
+            kafka_client::priority_text(*queue, job),
+            {number_text(job.place.partition), number_text(job.place.offset),
+             facts.id ? printable(kafka_client::text_or_hex(facts.id->text())) : "-", job_cell(facts.key),
+             job_age(job, now_ms), number_text(facts.delivery_count),
+             or_dash(job_detail(job, now_ms)) + (facts.progress ? ", at " + job_cell(facts.progress) : ""),
+             or_dash(job_cell(facts.last_error)), job_cell(facts.value)}));
+    }
+    left -= std::ssize(page->jobs);
+    cursor = std::move(page->cursor);
+  } while (left > 0 && !cursor.empty());
+  if (options.json)
+    print_json(io.out, json::object{{"jobs", std::move(jobs)},
+                                    {"cursor", cursor.empty() ? json::value() : json::value(cursor)}});
+  else if (left == options.count)
+    fmt::print(io.out, "no {} jobs\n",
+               selection.why || selection.key || selection.error || !selection.text.is_empty()
+                   ? "such"
+                   : selection.state.value_or("such"));
+  else
+    table.print(io.out);
+  if (!options.json && !cursor.empty()) fmt::print(io.out, "--cursor {} shows the next ones\n", cursor);
+  return {};
+}
+
+void print_job(Io& io, const kafka_client::Queue& queue, const kafka_client::QueueJob& job) {
+  const auto& facts = job.facts;
+  const std::int64_t now_ms = wall_clock_ms();
+  const auto line = [&](std::string_view name, const std::string& value) {
+    if (!value.empty()) fmt::print(io.out, "{:<11} {}\n", name, printable(value));
+  };
+  const std::string detail = job_detail(job, now_ms);
+  if (facts.id) line("id", kafka_client::text_or_hex(facts.id->text()));
+  line("state", fmt::format("{}{}", kafka_client::kJobStates.at(static_cast<std::size_t>(facts.state)),
+                            detail.empty() ? "" : " (" + detail + ")"));
+  if (facts.due_ms >= 0) line("due", time_text(facts.due_ms));
+  line("priority", std::string(kafka_client::priority_text(queue, job)));
+  line("tries", number_text(facts.delivery_count));
+  line("last error", facts.last_error);
+  if (facts.progress) line("progress", std::string(facts.progress->text()));
+  if (facts.ended_ms >= 0) line("ended", time_text(facts.ended_ms));
+  if (facts.result) line("result", std::string(facts.result->text()));
+  line("no result", facts.result_error);
+  line("age", job_age(job, now_ms));
+  line("partition", number_text(job.place.partition));
+  line("offset", number_text(job.place.offset));
+  if (job.letter)
+    line("letter", fmt::format("{} --partition {} --offset {}", queue.rules.dead_letter_topic,
+                               job.letter->partition, job.letter->offset));
+  if (facts.key) line("key", kafka_client::text_or_hex(facts.key->text()));
+  for (const auto& header : facts.headers)
+    if (facts.trace.empty() || header.name.text() != kafka::kLetterOutputHeader)
+      line("header", fmt::format("{}={}", kafka_client::text_or_hex(header.name.text()),
+                                 header.value ? kafka_client::text_or_hex(header.value->text()) : ""));
+  if (facts.value) line("value", kafka_client::text_or_hex(facts.value->text()));
+  if (!facts.trace.empty()) fmt::print(io.out, "trace\n");
+  for (const auto part : std::views::split(facts.trace, '\n')) {
+    std::string text(part.begin(), part.end());
+    std::ranges::replace(text, '\t', ' ');
+    fmt::print(io.out, "  {}\n", printable(text));
+  }
+}
+
+Outcome<void> run_job_show(Io& io, Session& session, const JobOptions& options) {
+  const auto queue = queue_of_jobs(session, options);
+  if (!queue) return unexpected(queue.error());
+  const auto names = names_of_jobs(options, *queue);
+  if (!names) return unexpected(names.error());
+  if (names->size() > 1) return failed(ExitCode::kUsage, "name one job");
+  const auto job =
+      session.run(kafka_client::find_job(session.client(), *queue, names->front()), "find the job");
+  if (!job) return unexpected(job.error());
+  if (options.json)
+    print_json(io.out, kafka_client::job_json(*queue, *job, wall_clock_ms()));
+  else
+    print_job(io, *queue, *job);
+  return {};
+}
+
+Outcome<void> run_job_wait(Io& io, Session& session, const JobOptions& options) {
+  const auto queue = queue_of_jobs(session, options);
+  if (!queue) return unexpected(queue.error());
+  const auto names = names_of_jobs(options, *queue);
+  if (!names) return unexpected(names.error());
+  if (names->size() > 1) return failed(ExitCode::kUsage, "name one job");
+  return wait_for_job(io, session, *queue, {names->front(), options.timeout_ms, options.json});
+}
+
+template <kafka_client::Steer kHow>
+Outcome<void> run_job_steering(Io& io, Session& session, const JobOptions& options) {
+  constexpr bool kCancels = kHow == kafka_client::Steer::kCancel;
+  constexpr bool kReleases = kHow == kafka_client::Steer::kRelease;
+  const auto queue = queue_of_jobs(session, options);
+  if (!queue) return unexpected(queue.error());
+  const auto names = names_of_jobs(options, *queue);
+  if (!names) return unexpected(names.error());
+  const auto steered = session.run(kafka_client::steer_jobs(session.client(), *queue, kHow, *names),
+                                   kCancels    ? "cancel the job"
+                                   : kReleases ? "release the job"
+                                               : "run the job",
+                                   "`kontiki queue job show` tells the state of a job");
+  if (!steered) return unexpected(steered.error());
+  const std::string jobs = count_of(static_cast<std::size_t>(steered->changed), "job");
+  if (options.json)
+    print_json(io.out, kafka_client::steered_json(*steered));
+  else
+    fmt::print(io.out, "{}\n",
+               kCancels    ? "cancelled " + jobs
+               : kReleases ? "released " + jobs
+                           : "made " + jobs + " due now");
+  if (!steered->unknown.empty())
+    return failed(ExitCode::kNotFound, kafka_client::unknown_jobs_text(*queue, steered->unknown));
+  return {};
+}
+
+void print_queue_stats(Io& io, const kafka_client::QueueStats& stats, const kafka_client::QueueKeys& keys) {
+  fmt::print(io.out, "in the last {}: {} succeeded ({:.1f}/s), {} failed ({:.1f}/s)\n",
+             rounded_duration(stats.span_ms), stats.succeeded, stats.succeeded_per_second, stats.failed,
+             stats.failed_per_second);
+  if (const auto& waits = stats.waits_ms; !waits.empty())
+    fmt::print(io.out, "time in the queue: median {}, longest {}\n",
+               rounded_duration(waits[waits.size() / 2]), rounded_duration(waits.back()));
+  fmt::print(io.out, "finished and kept: {}\n", stats.finished);
+  Table workers({"worker", "client", "host", "locked"});
+  for (const kafka_client::QueueStats::Worker& one : stats.workers)
+    workers.add(
+        {printable(one.id), or_dash(printable(one.client_id)), or_dash(one.host), number_text(one.locked)});
+  if (!stats.workers.empty()) workers.print(io.out);
+  Table top({"key", keys.is_estimate ? "unfinished jobs, about" : "unfinished jobs"});
+  const json::object shown = kafka_client::keys_json(keys);
+  for (const json::value& one : shown.at("keys").as_array())
+    top.add({std::string(one.at("key").as_string()) + (one.as_object().contains("is_cut") ? "..." : ""),
+             number_text(one.at("jobs").as_int64())});
+  if (!keys.keys.empty()) top.print(io.out);
+}
+
+Outcome<void> run_queue_stats(Io& io, Session& session, const JobOptions& options) {
+  const auto queue = queue_of_jobs(session, options);
+  if (!queue) return unexpected(queue.error());
+  const std::string what = fmt::format("read the figures of the queue '{}'", options.queue);
+  const auto stats = session.run(kafka_client::queue_stats(session.client(), *queue), what);
+  if (!stats) return unexpected(stats.error());
+  // A user who may not read the jobs gets the figures without the keys.
+  const auto keys = session.wait(kafka_client::queue_keys(session.client(), *queue), what);
+  if (!keys && keys.error().code != coro::Code::kForbidden)
+    return unexpected(session.failure(keys.error(), what));
+  if (!options.json) {
+    print_queue_stats(io, *stats, keys.value_or(kafka_client::QueueKeys()));
+    return {};
+  }
+  json::object shown = kafka_client::stats_json(*queue, *stats);
+  if (keys)
+    for (const auto& field : kafka_client::keys_json(*keys)) shown[field.key()] = field.value();
+  print_json(io.out, shown);
+  return {};
+}
+
+JobOptions& runs_on_jobs(Syntax command, Outcome<void> (*run)(Io&, Session&, const JobOptions&)) {
+  JobOptions& options = runs_connected(command, run);
+  command.name("QUEUE", options.queue, "name of the queue").required();
+  command.json(options.json);
+  return options;
+}
+
+JobOptions& runs_on_named_jobs(Syntax command, Outcome<void> (*run)(Io&, Session&, const JobOptions&)) {
+  JobOptions& options = runs_on_jobs(command, run);
+  const auto take_id = [&options](const std::string& id) -> Syntax::Taken {
+    if (id.empty()) return unexpected("must not be empty");
+    options.ids.push_back(id);
+    return {};
+  };
+  const auto take_offset = [&options](const std::string& digits) -> Syntax::Taken {
+    options.offsets.push_back(std::stoll(digits));
+    return {};
+  };
+  command.on_value("ID", take_id, "the job's header x-opt-delivery-id, or else its unique id").greedy();
+  const cli::Flag offset =
+      command.on_value("--offset N", take_offset, "the job at this offset, in place of an id")
+          .within(0, Syntax::kLongMax)
+          .greedy();
+  command.number("-p,--partition N", options.partition, 0, Syntax::kIntMax, "the partition of --offset")
+      .needs(offset);
+  return options;
+}
+
+}  // namespace
+
+void add_queue_job_commands(Syntax queue) {
+  const Syntax job = queue.family("job", "List, show, cancel, run and release single jobs");
+  const Syntax list = job.command("list", "List the jobs of a queue that are in one state",
+                                  "kontiki queue job list mail --state waiting\n"
+                                  "kontiki queue job list mail --state retrying --key acme --sort due\n"
+                                  "kontiki queue job list mail --state dead -n 10 --json");
+  JobOptions& listing = runs_on_jobs(list, run_job_list);
+  add_selection_flags(list, listing.selection,
+                      {"ready", "locked", "waiting", "retrying", "unfinished", "dead", "finished"},
+                      "ready (default), locked, waiting, retrying, unfinished, dead or finished");
+  list.on_value("--sort ORDER", take_optional(listing.selection.sort),
+                "offset (default), or due for waiting jobs")
+      .one_of({"offset", "due"});
+  list.number("-n,--count N", listing.count, 1, 1'000'000, "list this many (default 100)");
+  list.name("--cursor TEXT", listing.cursor, "go on behind the list that ended with this cursor");
+  runs_on_named_jobs(job.command("show", "Show a job in any state; of several with one id, the newest",
+                                 "kontiki queue job show mail order-17\n"
+                                 "kontiki queue job show mail --partition 0 --offset 42"),
+                     run_job_show);
+  const Syntax wait = job.command("wait", "Wait for the end of a job, and print its result",
+                                  "kontiki queue job wait mail order-17 --timeout 1m");
+  wait.duration("--timeout DURATION", runs_on_named_jobs(wait, run_job_wait).timeout_ms,
+                "then exit with 3 (default: no limit); an unknown job gives 4, and a failed one 5");
+  runs_on_named_jobs(job.command("cancel", "End unfinished jobs without a dead letter",
+                                 "kontiki queue job cancel mail order-17 order-18"),
+                     run_job_steering<kafka_client::Steer::kCancel>);
+  runs_on_named_jobs(job.command("run", "Make jobs due now that wait for a delay or a back-off",
+                                 "kontiki queue job run mail order-17"),
+                     run_job_steering<kafka_client::Steer::kRun>);
+  runs_on_named_jobs(
+      job.command("release", "End the locks of jobs whose worker has died, at no cost of a try",
+                  "kontiki queue job release mail order-17"),
+      run_job_steering<kafka_client::Steer::kRelease>);
+  add_selected_job_commands(job);
+  runs_on_jobs(
+      queue.command("stats", "Show the workers of a queue, their results, and the keys with most jobs",
+                    "kontiki queue stats mail"),
+      run_queue_stats);
+}
+
+}  // namespace kontiki::commands

@@ -1,0 +1,32 @@
+// `kontiki topic`: create, list, describe and delete; the rest in topic_alter.h and reassignments.h.
+#pragma once
+
+#include "commands/common/common_flags.h"
+#include "commands/terminal/shared.h"
+
+#include <string>
+#include <vector>
+
+namespace kontiki::commands {
+
+struct TopicToCreate {
+  std::string name;
+  std::int32_t partitions = -1;          // -1: as many as the brokers' default says
+  std::int32_t replication_factor = -1;  // same
+  NamedValues configs;
+};
+Outcome<void> create_topic(Session& session, const TopicToCreate& topic);
+Outcome<void> delete_topic(Session& session, const std::string& name);
+
+struct TopicOptions {
+  bool json = false;
+  std::vector<std::string> names;
+  bool names_only = false;
+  bool with_sizes = false;  // in JSON
+  TopicToCreate created = {};
+};
+
+Outcome<void> list_topics(Io& io, Session& session, const TopicOptions& options);
+Outcome<void> describe_topics(Io& io, Session& session, const TopicOptions& options);
+
+}  // namespace kontiki::commands
