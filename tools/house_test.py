@@ -45,17 +45,17 @@ class LayersTest(TreeTest):
 
     def test_allowed_includes_pass(self):
         self.write("src/raft/core.h", '#include "raft/log.h"\n#include "model/entry.h"\n#include <vector>\n')
-        self.write("src/multiraft/loop.cc", '#include "raft/core.h"\n#include "storage/wal.h"\n')
+        self.write("src/multiraft/loop.cc", '#include "raft/core.h"\n#include "storage/wal/wal.h"\n')
         self.check()
 
     def test_forbidden_module(self):
-        self.write("src/raft/core.cc", '\n  #  include "storage/wal.h"\n')
-        self.check("src/raft/core.cc:2: raft includes storage/wal.h")
+        self.write("src/raft/core.cc", '\n  #  include "storage/wal/wal.h"\n')
+        self.check("src/raft/core.cc:2: raft includes storage/wal/wal.h")
 
     def test_angle_brackets_do_not_hide_a_module(self):
-        self.write("src/storage/wal.h", "")
-        self.write("src/raft/core.cc", "#include <storage/wal.h>\n")
-        self.check("src/raft/core.cc:1: raft includes storage/wal.h")
+        self.write("src/storage/wal/wal.h", "")
+        self.write("src/raft/core.cc", "#include <storage/wal/wal.h>\n")
+        self.check("src/raft/core.cc:1: raft includes storage/wal/wal.h")
 
     def test_nested_folders_are_read(self):
         self.write("src/base/deep/down.h", '#include "model/entry.h"\n')
@@ -73,7 +73,7 @@ class LayersTest(TreeTest):
     def test_only_one_module_joins_raft_and_storage(self):
         self.write("src/broker/a.cc", '#include "raft/core.h"\n')
         self.check()
-        self.write("src/broker/b.cc", '#include "storage/wal.h"\n')
+        self.write("src/broker/b.cc", '#include "storage/wal/wal.h"\n')
         self.check("src/broker/b.cc:1: broker uses raft and storage together")
 
     def test_a_room_knows_those_below_it(self):

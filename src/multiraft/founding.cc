@@ -6,7 +6,7 @@
 #include "base/log.h"
 #include "multiraft/node.h"
 #include "multiraft/shard_parts.h"
-#include "storage/recover_advice.h"
+#include "storage/repair/recover_advice.h"
 
 #include <fmt/format.h>
 

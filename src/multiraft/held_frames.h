@@ -5,7 +5,7 @@
 #include "base/bytes_io.h"
 #include "base/pieces.h"
 #include "model/ids.h"
-#include "storage/held_types.h"
+#include "storage/held/held_types.h"
 
 #include <cstdint>
 #include <optional>

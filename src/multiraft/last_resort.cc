@@ -3,7 +3,7 @@
 #include "base/log.h"
 #include "multiraft/loss_effects.h"
 #include "multiraft/recover_all_advice.h"
-#include "storage/recover_advice.h"
+#include "storage/repair/recover_advice.h"
 
 #include <fmt/format.h>
 

@@ -4,7 +4,7 @@
 #include "multiraft/log_reader.h"
 #include "multiraft/loss/contradicted_copy.h"
 #include "multiraft/shard_parts.h"
-#include "storage/mender.h"
+#include "storage/repair/mender.h"
 
 #include <algorithm>
 #include <utility>

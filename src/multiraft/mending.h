@@ -5,8 +5,8 @@
 
 #include "multiraft/entry_copies.h"
 #include "multiraft/replica.h"
-#include "storage/scrubber.h"
-#include "storage/segment_damage.h"
+#include "storage/repair/scrubber.h"
+#include "storage/segments/segment_damage.h"
 
 #include <cstdint>
 #include <map>

@@ -7,8 +7,8 @@
 #include "multiraft/mending.h"
 #include "multiraft/recover_all_advice.h"
 #include "multiraft/shard_parts.h"
-#include "storage/mender.h"
-#include "storage/recover_advice.h"
+#include "storage/repair/mender.h"
+#include "storage/repair/recover_advice.h"
 
 #include <fmt/format.h>
 

@@ -9,7 +9,7 @@
 #include "multiraft/replica_state.h"
 #include "multiraft/state_machine.h"
 #include "raft/core.h"
-#include "storage/segment_damage.h"
+#include "storage/segments/segment_damage.h"
 #include "storage/store.h"
 
 #include <algorithm>

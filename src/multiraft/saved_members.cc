@@ -2,7 +2,7 @@
 
 #include "base/log.h"
 #include "multiraft/configuration_codec.h"
-#include "storage/mender.h"
+#include "storage/repair/mender.h"
 
 #include <algorithm>
 #include <utility>

@@ -4,7 +4,7 @@
 #include "multiraft/abandonment.h"
 #include "storage/codec.h"
 #include "storage/file_swap.h"
-#include "storage/recover_advice.h"
+#include "storage/repair/recover_advice.h"
 
 #include <fmt/format.h>
 

@@ -1,7 +1,7 @@
 #include "recovery/held_files.h"
 
 #include "storage/codec.h"
-#include "storage/segments.h"
+#include "storage/segments/segments.h"
 
 #include <algorithm>
 #include <optional>

@@ -5,7 +5,7 @@
 #include "recovery/log_source.h"
 #include "recovery/report.h"
 #include "storage/file_swap.h"
-#include "storage/held_list.h"
+#include "storage/held/held_list.h"
 
 #include <string>
 #include <vector>

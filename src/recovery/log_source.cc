@@ -1,6 +1,6 @@
 #include "recovery/log_source.h"
 
-#include "storage/segments_found.h"
+#include "storage/segments/segments_found.h"
 #include "storage/snapshots.h"
 
 #include <algorithm>

@@ -5,8 +5,8 @@
 #include "env/disk.h"
 #include "multiraft/configuration_codec.h"
 #include "recovery/problem.h"
-#include "storage/salvage.h"
-#include "storage/segment_walk.h"
+#include "storage/repair/salvage.h"
+#include "storage/segments/segment_walk.h"
 
 #include <algorithm>
 #include <functional>

@@ -3,7 +3,7 @@
 #include "metadata/levels.h"
 #include "metadata/recovery.h"
 #include "metadata/seeds.h"
-#include "storage/flush_mark.h"
+#include "storage/wal/flush_mark.h"
 
 #include <string>
 #include <utility>

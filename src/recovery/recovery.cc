@@ -7,8 +7,8 @@
 #include "recovery/planner.h"
 #include "recovery/rewrite_folder.h"
 #include "storage/file_swap.h"
-#include "storage/recover_advice.h"
-#include "storage/wal_scan.h"
+#include "storage/repair/recover_advice.h"
+#include "storage/wal/wal_scan.h"
 
 #include <fmt/format.h>
 

@@ -1,8 +1,8 @@
 #include "recovery/rewrite_folder.h"
 
 #include "recovery/rewrite_partition.h"
-#include "storage/recover_advice.h"
-#include "storage/wal_image.h"
+#include "storage/repair/recover_advice.h"
+#include "storage/wal/wal_image.h"
 
 #include <fmt/format.h>
 

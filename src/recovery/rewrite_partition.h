@@ -4,7 +4,7 @@
 
 #include "recovery/plan.h"
 #include "storage/file_swap.h"
-#include "storage/salvage.h"
+#include "storage/repair/salvage.h"
 
 #include <string>
 

@@ -2,10 +2,10 @@
 
 #include "base/crc32c.h"
 #include "storage/codec.h"
-#include "storage/kept_files.h"
-#include "storage/segment_format.h"
+#include "storage/segments/segment_format.h"
 #include "storage/snapshots.h"
-#include "storage/wal_scan.h"
+#include "storage/wal/kept_files.h"
+#include "storage/wal/wal_scan.h"
 
 #include <fmt/format.h>
 

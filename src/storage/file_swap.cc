@@ -2,7 +2,7 @@
 
 #include "base/saved_state.h"
 #include "storage/codec.h"
-#include "storage/wal_scan.h"
+#include "storage/wal/wal_scan.h"
 
 #include <fmt/format.h>
 

@@ -3,11 +3,11 @@
 #pragma once
 
 #include "base/lazy.h"
-#include "storage/held_list.h"
-#include "storage/segment_format.h"
+#include "storage/held/held_list.h"
+#include "storage/segments/segment_format.h"
 #include "storage/store_types.h"
 #include "storage/tail.h"
-#include "storage/wal_format.h"
+#include "storage/wal/wal_format.h"
 
 #include <cstdint>
 #include <functional>

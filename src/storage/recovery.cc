@@ -2,7 +2,7 @@
 
 #include "base/crc32c.h"
 #include "storage/codec.h"
-#include "storage/wal_names.h"
+#include "storage/wal/wal_names.h"
 
 #include <fmt/format.h>
 

@@ -7,7 +7,7 @@
 #include "env/disk.h"
 #include "storage/log.h"
 #include "storage/store_types.h"
-#include "storage/wal_scan.h"
+#include "storage/wal/wal_scan.h"
 
 #include <map>
 #include <memory>

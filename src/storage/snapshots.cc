@@ -3,7 +3,7 @@
 #include "base/bytes_io.h"
 #include "base/crc32c.h"
 #include "storage/codec.h"
-#include "storage/wal_scan.h"
+#include "storage/wal/wal_scan.h"
 
 namespace kontiki::storage {
 namespace {

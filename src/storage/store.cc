@@ -2,9 +2,9 @@
 
 #include "base/crc32c.h"
 #include "storage/codec.h"
-#include "storage/mender.h"
-#include "storage/salvage.h"
-#include "storage/scrubber.h"
+#include "storage/repair/mender.h"
+#include "storage/repair/salvage.h"
+#include "storage/repair/scrubber.h"
 #include "storage/store_parts.h"
 
 #include <algorithm>

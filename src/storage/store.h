@@ -17,7 +17,7 @@
 #include "env/executor.h"
 #include "model/entry.h"
 #include "model/ids.h"
-#include "storage/held_types.h"
+#include "storage/held/held_types.h"
 #include "storage/pins.h"
 #include "storage/store_types.h"
 

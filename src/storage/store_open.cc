@@ -1,10 +1,10 @@
 // Store: opens a folder, recovers its logs, and sets damaged data aside.
 #include "storage/codec.h"
-#include "storage/mender.h"
-#include "storage/salvage.h"
-#include "storage/scrubber.h"
+#include "storage/repair/mender.h"
+#include "storage/repair/salvage.h"
+#include "storage/repair/scrubber.h"
 #include "storage/store_parts.h"
-#include "storage/wal_scan.h"
+#include "storage/wal/wal_scan.h"
 
 #include <fmt/format.h>
 

@@ -6,17 +6,17 @@
 #include "env/clock.h"
 #include "storage/discarded.h"
 #include "storage/file_cache.h"
-#include "storage/kept_files.h"
 #include "storage/log.h"
-#include "storage/mover.h"
 #include "storage/recovery.h"
 #include "storage/rewrite/compactor.h"
 #include "storage/rewrite/held_cleaner.h"
 #include "storage/rewrite/segment_writer.h"
-#include "storage/segments.h"
+#include "storage/segments/segments.h"
 #include "storage/snapshots.h"
 #include "storage/store_types.h"
-#include "storage/wal.h"
+#include "storage/wal/kept_files.h"
+#include "storage/wal/mover.h"
+#include "storage/wal/wal.h"
 
 #include <functional>
 #include <memory>

@@ -2,11 +2,11 @@
 // write-ahead log, without a store around them.
 #include "base/check.h"
 #include "fuzz/fuzzer.h"
-#include "storage/kept_files.h"
-#include "storage/segment_format.h"
+#include "storage/segments/segment_format.h"
 #include "storage/snapshots.h"
-#include "storage/wal_format.h"
-#include "storage/wal_scan.h"
+#include "storage/wal/kept_files.h"
+#include "storage/wal/wal_format.h"
+#include "storage/wal/wal_scan.h"
 
 using namespace kontiki;
 

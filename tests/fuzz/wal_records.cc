@@ -9,7 +9,7 @@
 #include "sim/sim_executor.h"
 #include "storage/recovery.h"
 #include "storage/store.h"
-#include "storage/wal_format.h"
+#include "storage/wal/wal_format.h"
 
 #include <memory>
 #include <string>

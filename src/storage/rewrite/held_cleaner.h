@@ -3,9 +3,9 @@
 // and never waits for the device. Owned by the Store.
 #pragma once
 
-#include "storage/held_plan.h"
-#include "storage/held_tally.h"
-#include "storage/held_types.h"
+#include "storage/held/held_plan.h"
+#include "storage/held/held_tally.h"
+#include "storage/held/held_types.h"
 #include "storage/log.h"
 #include "storage/rewrite/paced_scan.h"
 #include "storage/rewrite/segment_writer.h"

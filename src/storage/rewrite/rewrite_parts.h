@@ -5,7 +5,7 @@
 #include "env/disk.h"
 #include "env/executor.h"
 #include "storage/log.h"
-#include "storage/segments.h"
+#include "storage/segments/segments.h"
 
 #include <functional>
 

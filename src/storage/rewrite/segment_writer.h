@@ -3,7 +3,7 @@
 // removes the others. Owned by the step of the Store that fills it, and used on its shard.
 #pragma once
 
-#include "storage/held_types.h"
+#include "storage/held/held_types.h"
 #include "storage/rewrite/rewrite_parts.h"
 
 #include <cstdint>

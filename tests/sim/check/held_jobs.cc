@@ -1,7 +1,7 @@
 #include "sim/check/held_jobs.h"
 
 #include "partition/command.h"
-#include "storage/segment_format.h"
+#include "storage/segments/segment_format.h"
 
 #include <fmt/format.h>
 

@@ -4,8 +4,8 @@
 #include "multiraft/replica.h"
 #include "sim/run/faults.h"
 #include "storage/codec.h"
-#include "storage/segment_format.h"
-#include "storage/wal_scan.h"
+#include "storage/segments/segment_format.h"
+#include "storage/wal/wal_scan.h"
 
 #include <fmt/format.h>
 

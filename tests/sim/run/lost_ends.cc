@@ -1,8 +1,8 @@
 #include "sim/run/lost_ends.h"
 
 #include "sim/file_harm.h"
-#include "storage/flush_mark.h"
 #include "storage/recovery.h"
+#include "storage/wal/flush_mark.h"
 
 #include <fmt/format.h>
 

@@ -7,7 +7,7 @@
 #include "multiraft/loss/contradicted_copy.h"
 #include "multiraft/shard_parts.h"
 #include "sim/check/replay.h"
-#include "storage/wal_scan.h"
+#include "storage/wal/wal_scan.h"
 
 #include <fmt/format.h>
 #include <xxhash.h>

@@ -2,7 +2,7 @@
 #include "broker/cluster/joint_advice.h"
 
 #include "multiraft/recover_all_advice.h"
-#include "storage/recover_advice.h"
+#include "storage/repair/recover_advice.h"
 
 #include <gmock/gmock.h>
 

@@ -2,7 +2,7 @@
 // reasons.
 #include "multiraft/mending.h"
 
-#include "storage/segment_format.h"
+#include "storage/segments/segment_format.h"
 #include "unit/multiraft/world.h"
 
 #include <gmock/gmock.h>

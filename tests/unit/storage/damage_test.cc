@@ -5,10 +5,10 @@
 #include "base/bytes_io.h"
 #include "base/crc32c.h"
 #include "storage/dump.h"
-#include "storage/mender.h"
+#include "storage/repair/mender.h"
 #include "storage/snapshots.h"
-#include "storage/wal_format.h"
-#include "storage/wal_scan.h"
+#include "storage/wal/wal_format.h"
+#include "storage/wal/wal_scan.h"
 
 #include <gtest/gtest.h>
 

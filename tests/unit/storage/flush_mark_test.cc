@@ -1,8 +1,8 @@
 // The flush mark shows that the write-ahead log has lost its end, and never takes a torn write for such a loss.
-#include "storage/flush_mark.h"
+#include "storage/wal/flush_mark.h"
 
 #include "sim/file_harm.h"
-#include "storage/salvage.h"
+#include "storage/repair/salvage.h"
 #include "unit/storage/held.h"
 
 #include <gmock/gmock.h>

@@ -1,6 +1,6 @@
 // Held segments: the start passes needed entries, which stay readable, and everything else leaves the disk.
 #include "storage/dump.h"
-#include "storage/held_list.h"
+#include "storage/held/held_list.h"
 #include "unit/storage/held.h"
 
 #include <gtest/gtest.h>

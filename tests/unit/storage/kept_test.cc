@@ -1,8 +1,8 @@
 // Kept files: large payloads are written once, are read back from where they are, and the file goes when
 // nothing needs it any more.
 #include "storage/dump.h"
-#include "storage/kept_files.h"
-#include "storage/loaded.h"
+#include "storage/wal/kept_files.h"
+#include "storage/wal/loaded.h"
 #include "unit/storage/world.h"
 
 #include <gtest/gtest.h>

@@ -1,6 +1,6 @@
 // A log never comes back without needed entries at its beginning, unless it reports damage.
 #include "sim/file_harm.h"
-#include "storage/mender.h"
+#include "storage/repair/mender.h"
 #include "unit/storage/held.h"
 
 namespace kontiki::storage {

@@ -1,5 +1,5 @@
 // A log with held segments loses files or its whole folder. The store opens, and reports the damage of that log.
-#include "storage/segment_format.h"
+#include "storage/segments/segment_format.h"
 #include "unit/storage/held.h"
 
 #include <gmock/gmock.h>

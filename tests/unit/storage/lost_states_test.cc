@@ -1,6 +1,6 @@
 // The write-ahead log loses the newest states of a log whose segments are gone. The log must not begin behind needed
 // entries that it lacks.
-#include "storage/wal_format.h"
+#include "storage/wal/wal_format.h"
 #include "unit/storage/held.h"
 
 #include <map>

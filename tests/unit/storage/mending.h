@@ -1,9 +1,9 @@
 // A Store with small segments and a log that is known, for tests of the Mender and the Scrubber. Owned by a test.
 #pragma once
 
-#include "storage/mender.h"
-#include "storage/scrubber.h"
-#include "storage/segment_format.h"
+#include "storage/repair/mender.h"
+#include "storage/repair/scrubber.h"
+#include "storage/segments/segment_format.h"
 #include "unit/storage/segments.h"
 
 #include <gtest/gtest.h>

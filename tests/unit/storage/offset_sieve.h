@@ -1,7 +1,7 @@
 // OffsetSieve: keeps the data entries whose offsets a test names. Each entry has one record.
 #pragma once
 
-#include "storage/held_types.h"
+#include "storage/held/held_types.h"
 
 #include <cstdint>
 #include <iterator>

@@ -1,8 +1,8 @@
 // Damage in the write-ahead log costs only the logs that it touches, and a log that may have forgotten something is in
 // doubt.
-#include "storage/salvage.h"
+#include "storage/repair/salvage.h"
 
-#include "storage/wal_scan.h"
+#include "storage/wal/wal_scan.h"
 #include "unit/storage/world.h"
 
 #include <gmock/gmock.h>

@@ -1,5 +1,5 @@
 // The scrub reads all files from the device at an even pace, goes on after a start, and raises no false alarm.
-#include "storage/scrub_marks.h"
+#include "storage/repair/scrub_marks.h"
 #include "unit/storage/mending.h"
 
 #include <gmock/gmock.h>

@@ -1,5 +1,5 @@
 // Segments: committed entries leave the WAL for their segments, and are read back from there exactly.
-#include "storage/segment_format.h"
+#include "storage/segments/segment_format.h"
 #include "unit/storage/segments.h"
 
 #include <gtest/gtest.h>

@@ -1,6 +1,6 @@
 // The write-ahead log: what was flushed is there after any crash, and one flush is one sync for all groups.
-#include "storage/wal_names.h"
-#include "storage/wal_scan.h"
+#include "storage/wal/wal_names.h"
+#include "storage/wal/wal_scan.h"
 #include "unit/storage/world.h"
 
 #include <gtest/gtest.h>

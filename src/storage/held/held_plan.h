@@ -1,0 +1,40 @@
+// The choice of the next step in cleaning a log's held segments: to measure one, or to copy some neighbours into one
+// file. Functions of the log and of the sieve's answers, without I/O.
+#pragma once
+
+#include "storage/held/held_types.h"
+#include "storage/log.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+namespace kontiki::storage {
+
+// Retention takes the records below `expired_below` unless they are needed.
+EntrySpan span_of(const Segment& segment, Offset expired_below);
+// Much of the segment may be of no use. Only a reading tells.
+bool may_be_wasteful(const Segment& segment, const Sieve::Needed& needed);
+
+struct HeldStep {
+  std::size_t first = 0;  // in Held::segments
+  std::size_t count = 1;
+  bool copies = false;           // otherwise it only measures
+  std::uint64_t copy_bytes = 0;  // at most
+};
+
+struct HeldOutlook {
+  std::vector<Sieve::Needed> needed;  // of the first held segments; the others are left alone
+  Offset expired_below{0};
+  std::uint64_t segment_bytes = 0;  // of a joined file, at most
+  std::int64_t steady_ms = 0;
+  // A little waste may stay for so long, since workers often finish the rest of a segment soon.
+  std::int64_t patience_ms = 0;
+  bool wants_aborted_gone = false;
+};
+
+// Notes in the log's measures since when a segment waits.
+std::optional<HeldStep> plan_held_step(Log& log, const HeldOutlook& outlook);
+
+}  // namespace kontiki::storage

@@ -1,0 +1,195 @@
+// Store: moves a log's start past segments that are still needed, and removes or rewrites these held segments later.
+// The list of them is part of the log's state, so it changes together with the start. A file goes after the flush that
+// makes a state without it durable.
+#include "storage/held/held_plan.h"
+#include "storage/store_parts.h"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+namespace kontiki::storage {
+namespace {
+
+constexpr std::uint64_t kWorthHoldingBytesMin = 64u << 10;
+constexpr std::uint64_t kWastedSegmentsMax = 2;  // above the start, and as much again in the tail
+
+// On a nearly full disk, so much waste is worth a snapshot and an emptied write-ahead log.
+std::uint64_t worth_holding_bytes(const Options& options, std::uint64_t state_bytes) {
+  return std::max({kWorthHoldingBytesMin, std::uint64_t{options.wal_file_bytes / 8}, state_bytes / 4});
+}
+
+// The same retention, if no record were needed.
+Retention without_needs(const HoldRule& rule, bool is_nearly_full) {
+  Retention retention = rule.retention;
+  retention.keep_from = Offset(std::numeric_limits<std::int64_t>::max());
+  if (rule.holding.keeps_unfinished) retention.finished_below = retention.keep_from;
+  if (rule.holding.keeps_unfinished && is_nearly_full) retention.counted = Counted::kAll;
+  return retention;
+}
+
+Index last_complete(const Log& log, Index up_to) {
+  Index end = log.start.index;
+  for (const Segment& segment : log.segments) {
+    if (!segment.sealed || segment.last > std::min(up_to, log.durable.last.index)) break;
+    end = segment.last;
+  }
+  return end;
+}
+
+}  // namespace
+
+HeldCleaner::Hooks StoreParts::cleaner_hooks() {
+  return {.new_writer = [this](LogId log_id) { return new_held_writer(log_id); },
+          .replace = [this](Log& log, Index first, Index last,
+                            const Segment* made) { replace_held(log, first, last, made); },
+          .is_nearly_full = [this] { return is_nearly_full; }};
+}
+
+// Entries have to stand in complete segments before they can be held.
+void StoreParts::prepare_holding(Log& log, const HoldRule& rule) {
+  const Sieve& sieve = *rule.holding.sieve;
+  const std::uint64_t worth_bytes = worth_holding_bytes(options, rule.state_bytes);
+  if (is_nearly_full && log.is_open() && log.segments.back().bytes >= worth_bytes) {
+    const Segment& newest = log.segments.back();
+    if (newest.command_bytes >= worth_bytes || !sieve.needed_in(span_of(newest, newest.next_offset)).is_whole)
+      seal_durable(log);
+  }
+  const Index last = std::min({rule.applied, log.committed, log.last()});
+  const std::uint64_t bytes_min = is_nearly_full ? worth_bytes : kWastedSegmentsMax * segment_bytes_of(log);
+  if (log.tail.bytes() < bytes_min || !log.tail.has(last)) return;
+  const EntrySpan span{.first = log.tail.first(),
+                       .last = last,
+                       .from = log.segments_end().next_offset,
+                       .to = log.tail.at(last).entry.header.next_offset(),
+                       .has_expired = true};
+  if (log.tail.command_bytes() < bytes_min && sieve.needed_in(span).is_whole) return;
+  const auto is_pinned = [&] {
+    const Index expired = droppable(log, without_needs(rule, false), rule.wall_ms, last);
+    return log.tail.has(expired) && droppable(log, rule.retention, rule.wall_ms, last) < expired;
+  };
+  if (is_nearly_full || is_pinned()) empty_wal();
+}
+
+Index Store::holdable(LogId log_id, const HoldRule& rule) {
+  Log& log = parts_->find(log_id);
+  if (log.damage || log.cleaning || log.is_fetching()) return log.start.index;
+  parts_->prepare_holding(log, rule);
+  const bool is_full = parts_->is_nearly_full;
+  // A follower that lags gets a minute or two before it needs a snapshot.
+  const Index up_to = is_full ? rule.applied : std::min(rule.applied, std::max(rule.replicated, log.rested));
+  const Index complete = last_complete(log, up_to);
+  if (complete == log.start.index) return complete;
+  const Offset expired = expired_below(log_id, rule);
+  Index end = log.start.index;
+  std::uint64_t unneeded_bytes = 0, doubtful_bytes = 0, command_bytes = 0;
+  for (const Segment& segment : log.segments) {
+    const EntrySpan span = span_of(segment, expired);
+    if (segment.last > complete || (!span.has_expired && !is_full)) break;
+    const Sieve::Needed needed = rule.holding.sieve->needed_in(span);
+    command_bytes += segment.command_bytes;
+    if (needed.count != 0 && !may_be_wasteful(segment, needed)) continue;
+    (needed.count == 0 ? unneeded_bytes : doubtful_bytes) += segment.bytes;
+    end = segment.last;
+  }
+  const std::uint64_t wasted_bytes = unneeded_bytes + doubtful_bytes;
+  if (is_full &&
+      std::max(wasted_bytes, command_bytes) >= worth_holding_bytes(parts_->options, rule.state_bytes))
+    return complete;
+  const bool is_worth_it =
+      unneeded_bytes > 0 || wasted_bytes >= kWastedSegmentsMax * parts_->segment_bytes_of(log);
+  return is_worth_it && wasted_bytes >= rule.state_bytes ? end : log.start.index;
+}
+
+bool Store::has_many_spent_commands(LogId log_id, std::uint64_t state_bytes) const {
+  const Log& log = parts_->find(log_id);
+  const std::uint64_t bytes = log.size_bytes(Counted::kAll) - log.size_bytes(Counted::kWithoutCommands);
+  // The tail, the open segment and the complete ones may each have a share that is not worth a move.
+  return bytes >= 4 * worth_holding_bytes(parts_->options, state_bytes);
+}
+
+void Store::hold(LogId log_id, Index up_to) {
+  parts_->hold(parts_->find(log_id), up_to);
+}
+
+void StoreParts::hold(Log& log, Index up_to) {
+  const Index end = last_complete(log, up_to);
+  if (log.damage || log.cleaning || log.is_fetching() || end == log.start.index) return;
+  const auto behind = std::ranges::upper_bound(log.segments, end, {}, &Segment::last);
+  std::vector<Segment>& held = log.held.edit().segments;
+  held.insert(held.end(), log.segments.begin(), behind);
+  log.segments.erase(log.segments.begin(), behind);
+  move_start(log, {end, *log.term_at(end), held.back().next_offset});
+  flush_soon();
+}
+
+std::unique_ptr<SegmentWriter> StoreParts::new_held_writer(LogId log_id) {
+  return std::make_unique<SegmentWriter>(rewriting, find(log_id), empty_held_segment(++last_held_number));
+}
+
+void StoreParts::replace_held(Log& log, Index first, Index last, const Segment* made) {
+  const auto is_replaced = [&](const Segment& one) { return one.first() >= first && one.last <= last; };
+  std::vector<Segment> gone = log.take_held(is_replaced);
+  if (made != nullptr) {
+    std::vector<Segment>& held = log.held.edit().segments;
+    held.insert(std::ranges::lower_bound(held, made->last, {}, &Segment::last), *made);
+  }
+  held_changed(log, std::move(gone));
+}
+
+void StoreParts::held_changed(Log& log, std::vector<Segment> gone) {
+  stage_state(log);
+  after_flush([this, id = log.id, epoch = log.epoch, gone = std::move(gone), left = log.kept_ranges()] {
+    const auto it = logs.find(id);
+    if (it == logs.end() || it->second->epoch != epoch) return;  // a later step removes them all
+    for (const Segment& segment : gone) segments.remove_files(id, segment);
+    kept.release(id, left, true);
+  });
+  flush_soon();
+}
+
+bool Store::clean_held(LogId log_id, const HoldRule& rule, HeldDone done) {
+  Log& log = parts_->find(log_id);
+  if (log.damage || log.cleaning || log.held->segments.empty()) return false;
+  const bool is_full = parts_->is_nearly_full;
+  HeldOutlook outlook{.needed = {},
+                      .expired_below = expired_below(log_id, rule),
+                      // A large copy may not fit on a nearly full disk.
+                      .segment_bytes = parts_->segment_bytes_of(log) / (is_full ? 4 : 1),
+                      .steady_ms = parts_->clock.monotonic_us() / 1000,
+                      .patience_ms = is_full ? 0 : parts_->options.retention_rest_ms / 4,
+                      .wants_aborted_gone = rule.holding.wants_aborted_gone};
+  std::vector<Segment> gone = log.take_held([&](const Segment& segment) {
+    if (segment.last > rule.applied) return false;
+    const Sieve::Needed needed = rule.holding.sieve->needed_in(span_of(segment, outlook.expired_below));
+    if (needed.count != 0) outlook.needed.push_back(needed);
+    return needed.count == 0;
+  });
+  if (!gone.empty()) parts_->held_changed(log, std::move(gone));
+  const auto step = plan_held_step(log, outlook);
+  if (!step || parts_->closed) return false;
+  if (parts_->cleaner.active()) return true;
+  parts_->cleaner.start(log, *step, outlook.expired_below, rule.holding.sieve, std::move(done));
+  return false;
+}
+
+Offset Store::expired_below(LogId log_id, const HoldRule& rule) const {
+  return parts_->expired_below(parts_->find(log_id), without_needs(rule, parts_->is_nearly_full),
+                               rule.wall_ms);
+}
+
+bool Store::is_cleaning_held() const {
+  return parts_->cleaner.active();
+}
+
+bool Store::has_held(LogId log_id) const {
+  return !parts_->find(log_id).held->segments.empty();
+}
+
+LogStart Store::held_start(LogId log_id) const {
+  const Log& log = parts_->find(log_id);
+  const bool has_none = log.held->segments.empty() || log.held->segments.front().first() > log.start.index;
+  return has_none ? log.start : log.held->segments.front().prev;
+}
+
+}  // namespace kontiki::storage
