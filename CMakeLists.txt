@@ -37,9 +37,9 @@ kontiki_module(broker LIBS spdlog xxhash re2 json
     api/alter_*.cc api/delete_*.cc api/*describe*.cc api/list_*.cc api/redrive*.cc api/permit_admin.cc api/permit_groups.cc
     api/schemas/*.cc api/*_schedule*.cc api/cancel_delayed.cc api/carry_facts.cc api/jobs_by_id.cc api/open_letters.cc
     api/set_unfinished.cc api/permit_mirrors.cc api/permit_schemas.cc
-    cluster/controller_members.cc cluster/elections.cc cluster/finding_reporter.cc cluster/folder_age.cc cluster/healer.cc
-    cluster/health.cc cluster/identity.cc cluster/joint_advice.cc cluster/level_keeper.cc cluster/metadata_members.cc
-    cluster/quorum_call.cc cluster/reassigner.cc cluster/roll_call.cc cluster/stranded_logs.cc cluster/zone_risks.cc
+    cluster/controller_members.cc cluster/placement/elections.cc cluster/health/finding_reporter.cc cluster/folder_age.cc cluster/placement/healer.cc
+    cluster/health/health.cc cluster/identity.cc cluster/health/joint_advice.cc cluster/level_keeper.cc cluster/placement/metadata_members.cc
+    cluster/quorum_call.cc cluster/placement/reassigner.cc cluster/links/roll_call.cc cluster/health/stranded_logs.cc cluster/health/zone_risks.cc
   HOT api/topics/metadata.cc)
 kontiki_module(recovery COLD *.cc)
 kontiki_module(http LIBS spdlog prometheus)

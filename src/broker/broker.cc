@@ -1,10 +1,10 @@
 #include "broker/broker.h"
 
 #include "base/log.h"
+#include "broker/cluster/clocks/known_time.h"
 #include "broker/cluster/controller.h"
+#include "broker/cluster/health/stranded_logs.h"
 #include "broker/cluster/identity.h"
-#include "broker/cluster/known_time.h"
-#include "broker/cluster/stranded_logs.h"
 #include "broker/peer_calls.h"
 #include "metadata/seeds.h"
 #include "multiraft/settle_recovery.h"

@@ -1,6 +1,6 @@
 #include "broker/usage_report.h"
 
-#include "broker/cluster/group_lags.h"
+#include "broker/cluster/health/group_lags.h"
 #include "broker/queue/job_counts.h"
 #include "broker/queue/share_offsets.h"
 #include "broker/replicas/coordinator_host.h"

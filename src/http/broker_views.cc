@@ -1,7 +1,7 @@
 // The operator's pages of a real broker.
 #include "broker/broker.h"
 #include "broker/cluster/controller.h"
-#include "broker/cluster/health.h"
+#include "broker/cluster/health/health.h"
 #include "broker/usage_report.h"
 #include "http/pages.h"
 

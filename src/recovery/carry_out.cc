@@ -1,6 +1,6 @@
 // carry_out: writes the new files of all folders first, and changes none unless all have found room. See "All or nothing" in
 // docs/design/recovery.md.
-#include "broker/cluster/disk_watch.h"
+#include "broker/cluster/health/disk_watch.h"
 #include "recovery/recovery.h"
 #include "recovery/rewrite_folder.h"
 #include "storage/codec.h"

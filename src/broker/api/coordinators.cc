@@ -4,7 +4,7 @@
 #include "base/log.h"
 #include "broker/admin/topic_plan.h"
 #include "broker/cluster/cluster_view.h"
-#include "broker/cluster/leader_wait.h"
+#include "broker/cluster/placement/leader_wait.h"
 #include "broker/replicas/replicas.h"
 #include "metadata/names.h"
 

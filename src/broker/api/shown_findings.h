@@ -2,7 +2,7 @@
 #pragma once
 
 #include "broker/api/permissions.h"
-#include "broker/cluster/reported_finding.h"
+#include "broker/cluster/health/reported_finding.h"
 #include "kafka/messages/describe_cluster.h"
 
 #include <vector>

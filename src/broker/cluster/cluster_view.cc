@@ -1,6 +1,6 @@
 #include "broker/cluster/cluster_view.h"
 
-#include "broker/cluster/metadata_members.h"
+#include "broker/cluster/placement/metadata_members.h"
 #include "broker/shard/shard_context.h"
 #include "metadata/names.h"
 

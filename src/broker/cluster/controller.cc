@@ -1,10 +1,10 @@
 #include "broker/cluster/controller.h"
 
 #include "base/log.h"
-#include "broker/cluster/clock_watch.h"
+#include "broker/cluster/clocks/clock_watch.h"
 #include "broker/cluster/cluster_node.h"
 #include "broker/cluster/folder_age.h"
-#include "broker/cluster/metadata_members.h"
+#include "broker/cluster/placement/metadata_members.h"
 #include "broker/replicas/usable_state.h"
 #include "metadata/seeds.h"
 

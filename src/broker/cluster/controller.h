@@ -10,8 +10,8 @@
 
 #include "base/prng.h"
 #include "broker/cluster/confirmations.h"
-#include "broker/cluster/metadata_members.h"
 #include "broker/cluster/peer_call.h"
+#include "broker/cluster/placement/metadata_members.h"
 #include "broker/cluster/refused_topics.h"
 #include "broker/shard/submit.h"
 #include "multiraft/node.h"

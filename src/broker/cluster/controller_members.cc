@@ -3,8 +3,8 @@
 #include "broker/cluster/cluster_node.h"
 #include "broker/cluster/controller.h"
 #include "broker/cluster/folder_age.h"
-#include "broker/cluster/metadata_members.h"
-#include "broker/cluster/silences.h"
+#include "broker/cluster/links/silences.h"
+#include "broker/cluster/placement/metadata_members.h"
 #include "metadata/seeds.h"
 
 #include <fmt/format.h>

@@ -5,8 +5,8 @@
 #include "base/crc32c.h"
 #include "base/limits.h"
 #include "base/log.h"
+#include "broker/cluster/clocks/known_time.h"
 #include "broker/cluster/cluster_node.h"
-#include "broker/cluster/known_time.h"
 #include "broker/cluster/small_file.h"
 #include "broker/shard/shard_context.h"
 

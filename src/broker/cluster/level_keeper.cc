@@ -3,8 +3,8 @@
 #include "base/log.h"
 #include "broker/cluster/cluster_node.h"
 #include "broker/cluster/controller.h"
-#include "broker/cluster/metadata_members.h"
-#include "broker/cluster/silences.h"
+#include "broker/cluster/links/silences.h"
+#include "broker/cluster/placement/metadata_members.h"
 #include "broker/shard/shard_context.h"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "broker/queue/planned_times.h"
 
-#include "broker/cluster/clock_vote.h"
+#include "broker/cluster/clocks/clock_vote.h"
 #include "broker/shard/shard_context.h"
 
 #include <algorithm>

@@ -5,7 +5,7 @@
 #include "broker/api/shown_findings.h"
 #include "broker/broker.h"
 #include "broker/cluster/cluster_view.h"
-#include "broker/cluster/health.h"
+#include "broker/cluster/health/health.h"
 #include "kafka/dead_letter.h"
 #include "metadata/names.h"
 #include "metadata/queues.h"

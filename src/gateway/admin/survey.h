@@ -2,8 +2,8 @@
 // off refuses them, and the console must be able to say just that. Access rules apply as in those requests.
 #pragma once
 
-#include "broker/cluster/group_lags.h"
-#include "broker/cluster/reported_finding.h"
+#include "broker/cluster/health/group_lags.h"
+#include "broker/cluster/health/reported_finding.h"
 #include "gateway/calls/call.h"
 #include "kafka/messages/describe_cluster.h"
 #include "kafka_client/groups.h"

@@ -2,7 +2,7 @@
 // exactly if every partition takes and serves messages at full strength. A pure function.
 #pragma once
 
-#include "broker/cluster/reported_finding.h"
+#include "broker/cluster/health/reported_finding.h"
 
 #include <string>
 #include <vector>

@@ -1,7 +1,7 @@
 #include "sim/cluster/health_survey.h"
 
-#include "broker/cluster/clock_vote.h"
-#include "broker/cluster/health.h"
+#include "broker/cluster/clocks/clock_vote.h"
+#include "broker/cluster/health/health.h"
 #include "metadata/names.h"
 
 #include <fmt/format.h>

@@ -1,7 +1,7 @@
 // Run: the fault disk-stays-full. A backlog fills disks of a fixed size, and nothing but the brokers' own deletions
 // makes room. Workers reject its first record, so a dead letter has to be written before anything can be deleted.
 
-#include "broker/cluster/disk_watch.h"
+#include "broker/cluster/health/disk_watch.h"
 #include "sim/run/run.h"
 
 #include <fmt/format.h>

@@ -1,7 +1,7 @@
 // The administrative APIs that tell of partitions, replicas, producers and the metadata's voters, and those
 // that a broker without security has little to say to.
 
-#include "broker/cluster/metadata_members.h"
+#include "broker/cluster/placement/metadata_members.h"
 #include "broker/cluster/quorum_call.h"
 #include "broker/replicas/partition_host.h"
 #include "kafka/messages/create_acls.h"

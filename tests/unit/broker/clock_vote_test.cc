@@ -1,6 +1,6 @@
 // The majority's time is found from any mix of right and wrong clocks.
 
-#include "broker/cluster/clock_vote.h"
+#include "broker/cluster/clocks/clock_vote.h"
 
 #include <gtest/gtest.h>
 

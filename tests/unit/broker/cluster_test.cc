@@ -1,6 +1,6 @@
 // Three brokers: what is acknowledged survives, retries make no duplicates, and no answer is another's.
 
-#include "broker/cluster/metadata_members.h"
+#include "broker/cluster/placement/metadata_members.h"
 #include "broker/replicas/partition_host.h"
 #include "kafka/messages/create_topics.h"
 #include "kafka/messages/list_offsets.h"

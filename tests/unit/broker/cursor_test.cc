@@ -2,7 +2,7 @@
 
 #include "broker/log/cursor.h"
 
-#include "broker/cluster/backlog.h"
+#include "broker/cluster/health/backlog.h"
 #include "broker/replicas/partition_host.h"
 #include "kafka/messages/list_offsets.h"
 #include "share_fixture.h"

@@ -1,6 +1,6 @@
 // Disks that are nearly full: messages are refused in time, brokers live, and with room everything goes on.
 
-#include "broker/cluster/disk_watch.h"
+#include "broker/cluster/health/disk_watch.h"
 
 #include "broker/replicas/partition_host.h"
 #include "kafka/messages/find_coordinator.h"

@@ -1,7 +1,7 @@
 // Disks that are nearly full become free again: everything that has to be written first may use the reserve, and
 // nothing else may.
 
-#include "broker/cluster/disk_watch.h"
+#include "broker/cluster/health/disk_watch.h"
 #include "broker/replicas/partition_host.h"
 #include "model/record_headers.h"
 #include "multiraft/shard_parts.h"

@@ -1,7 +1,7 @@
 // Consumer groups in a cluster: what clients are told, and that neither a dead coordinator nor one that does
 // not know yet that it is none loses a committed offset or tells an old one.
 
-#include "broker/cluster/metadata_members.h"
+#include "broker/cluster/placement/metadata_members.h"
 #include "broker/replicas/replicas.h"
 #include "groups_fixture.h"
 

@@ -1,6 +1,6 @@
 // Waiting jobs keep no finished ones on the disks of three brokers, and every replica can lead them.
 
-#include "broker/cluster/disk_watch.h"
+#include "broker/cluster/health/disk_watch.h"
 #include "broker/queue/share_host.h"
 #include "broker/replicas/partition_host.h"
 #include "kafka/compression.h"

@@ -1,5 +1,5 @@
 // The advice of one finding never contradicts that of another.
-#include "broker/cluster/joint_advice.h"
+#include "broker/cluster/health/joint_advice.h"
 
 #include "multiraft/recover_all_advice.h"
 #include "storage/repair/recover_advice.h"

@@ -1,5 +1,5 @@
 // A slow broker stays sick while its links break and come back.
-#include "broker/cluster/link_picture.h"
+#include "broker/cluster/links/link_picture.h"
 
 #include <gtest/gtest.h>
 

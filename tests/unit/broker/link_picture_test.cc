@@ -1,9 +1,9 @@
 // What a broker concludes from its own links and from the views of the others.
-#include "broker/cluster/link_picture.h"
+#include "broker/cluster/links/link_picture.h"
 
 #include "base/prng.h"
-#include "broker/cluster/link_probe.h"
-#include "broker/cluster/link_watch.h"
+#include "broker/cluster/links/link_probe.h"
+#include "broker/cluster/links/link_watch.h"
 
 #include <gtest/gtest.h>
 

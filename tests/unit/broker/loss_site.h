@@ -2,7 +2,7 @@
 // the acknowledged messages, and the last words of a broker that ends itself. Owned by a test.
 #pragma once
 
-#include "broker/cluster/health.h"
+#include "broker/cluster/health/health.h"
 #include "broker/replicas/partition_host.h"
 #include "sim/cluster/process_exit.h"
 #include "sim/disk_copy.h"

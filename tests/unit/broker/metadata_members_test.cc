@@ -1,4 +1,4 @@
-#include "broker/cluster/metadata_members.h"
+#include "broker/cluster/placement/metadata_members.h"
 
 #include "metadata/seeds.h"
 

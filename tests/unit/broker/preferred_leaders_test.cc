@@ -1,6 +1,6 @@
 // A broker that was gone leads its partitions again after a while, without anybody asking for it.
 
-#include "broker/cluster/preferred_leaders.h"
+#include "broker/cluster/placement/preferred_leaders.h"
 
 #include "kafka/messages/find_coordinator.h"
 #include "metadata/names.h"

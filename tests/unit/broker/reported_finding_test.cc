@@ -1,4 +1,4 @@
-#include "broker/cluster/reported_finding.h"
+#include "broker/cluster/health/reported_finding.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // The health that whole brokers report agrees with the state of their replicas.
-#include "broker/cluster/health.h"
+#include "broker/cluster/health/health.h"
 #include "kafka/messages/api_versions.h"
 #include "sim/cluster/health_survey.h"
 #include "world.h"

@@ -1,5 +1,5 @@
 // The votes on the metadata outlive the loss of any one of three zones.
-#include "broker/cluster/metadata_members.h"
+#include "broker/cluster/placement/metadata_members.h"
 
 #include <gtest/gtest.h>
 

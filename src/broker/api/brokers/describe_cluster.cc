@@ -6,9 +6,9 @@
 #include "broker/api/shown_findings.h"
 #include "broker/cluster/cluster_node.h"
 #include "broker/cluster/cluster_view.h"
+#include "broker/cluster/health/status_board.h"
 #include "broker/cluster/level_keeper.h"
-#include "broker/cluster/redial.h"
-#include "broker/cluster/status_board.h"
+#include "broker/cluster/links/redial.h"
 #include "broker/shard/shard_context.h"
 
 #include <memory>

@@ -6,7 +6,7 @@
 #include "base/log.h"
 #include "broker/api/handlers.h"
 #include "broker/cluster/cluster_node.h"
-#include "broker/cluster/disk_watch.h"
+#include "broker/cluster/health/disk_watch.h"
 #include "broker/replicas/replica_host.h"
 #include "broker/replicas/replicas.h"
 #include "broker/shard/gather.h"

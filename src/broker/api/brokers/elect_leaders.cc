@@ -8,7 +8,7 @@
 #include "broker/api/handlers.h"
 #include "broker/cluster/cluster_node.h"
 #include "broker/cluster/cluster_view.h"
-#include "broker/cluster/hand_over_call.h"
+#include "broker/cluster/placement/hand_over_call.h"
 #include "broker/shard/shard_context.h"
 
 #include <fmt/format.h>

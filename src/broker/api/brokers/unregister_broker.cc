@@ -6,7 +6,7 @@
 #include "broker/admin/admin_error.h"
 #include "broker/api/handlers.h"
 #include "broker/cluster/cluster_node.h"
-#include "broker/cluster/metadata_members.h"
+#include "broker/cluster/placement/metadata_members.h"
 #include "broker/shard/shard_context.h"
 
 #include <fmt/format.h>

@@ -10,7 +10,7 @@
 #include "broker/api/coordinators.h"
 #include "broker/api/handlers.h"
 #include "broker/cluster/cluster_view.h"
-#include "broker/cluster/elections.h"
+#include "broker/cluster/placement/elections.h"
 #include "metadata/names.h"
 
 #include <algorithm>

@@ -5,7 +5,7 @@
 #include "broker/api/run_table.h"
 #include "broker/cluster/cluster_view.h"
 #include "broker/cluster/gone_topics.h"
-#include "broker/cluster/leader_wait.h"
+#include "broker/cluster/placement/leader_wait.h"
 #include "broker/shard/shard_context.h"
 
 #include <algorithm>

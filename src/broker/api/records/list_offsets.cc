@@ -3,7 +3,7 @@
 #include "kafka/messages/list_offsets.h"
 
 #include "broker/api/handlers.h"
-#include "broker/cluster/leader_wait.h"
+#include "broker/cluster/placement/leader_wait.h"
 #include "broker/replicas/command_host.h"
 #include "broker/replicas/confirm_leads.h"
 #include "broker/replicas/partition_host.h"

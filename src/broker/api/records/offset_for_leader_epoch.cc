@@ -5,7 +5,7 @@
 
 #include "broker/api/handlers.h"
 #include "broker/api/pending_response.h"
-#include "broker/cluster/leader_wait.h"
+#include "broker/cluster/placement/leader_wait.h"
 #include "broker/replicas/partition_host.h"
 
 #include <memory>

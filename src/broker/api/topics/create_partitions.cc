@@ -8,7 +8,7 @@
 #include "broker/api/handlers.h"
 #include "broker/api/pending_response.h"
 #include "broker/cluster/cluster_view.h"
-#include "broker/cluster/leader_wait.h"
+#include "broker/cluster/placement/leader_wait.h"
 
 #include <map>
 #include <memory>

@@ -14,7 +14,7 @@
 #include "broker/api/topics/sender.h"
 #include "broker/api/topics/topic_rights.h"
 #include "broker/cluster/cluster_view.h"
-#include "broker/cluster/leader_wait.h"
+#include "broker/cluster/placement/leader_wait.h"
 #include "broker/cluster/refused_topics.h"
 #include "metadata/names.h"
 #include "metadata/queues.h"

@@ -20,9 +20,9 @@
 #include "broker/cluster/cluster_node.h"
 #include "broker/cluster/cluster_view.h"
 #include "broker/cluster/controller.h"
-#include "broker/cluster/elections.h"
-#include "broker/cluster/leader_wait.h"
 #include "broker/cluster/metadata_check.h"
+#include "broker/cluster/placement/elections.h"
+#include "broker/cluster/placement/leader_wait.h"
 #include "broker/shard/shard_context.h"
 #include "metadata/names.h"
 
