@@ -9,7 +9,7 @@
 #include "base/log.h"
 #include "broker/admin/topic_plan.h"
 #include "broker/cluster/cluster_node.h"
-#include "broker/queue/scheduler.h"
+#include "broker/queue/schedules/scheduler.h"
 #include "broker/queue/share_host.h"
 #include "broker/replicas/coordinator_host.h"
 #include "broker/replicas/partition_host.h"

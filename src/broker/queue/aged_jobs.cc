@@ -2,7 +2,7 @@
 
 #include "base/limits.h"
 #include "broker/log/cursor.h"
-#include "broker/queue/moved_batch.h"
+#include "broker/queue/moves/moved_batch.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
 #include "kafka/compression.h"

@@ -1,6 +1,6 @@
 #include "broker/queue/delayed_jobs.h"
 
-#include "broker/queue/delivery_id.h"
+#include "broker/queue/moves/delivery_id.h"
 #include "broker/queue/page_walk.h"
 #include "broker/queue/share_host.h"
 #include "broker/replicas/partition_host.h"

@@ -1,8 +1,8 @@
 #include "broker/queue/job_indexes.h"
 
 #include "base/limits.h"
-#include "broker/queue/delivery_id.h"
-#include "broker/queue/moved_batch.h"
+#include "broker/queue/moves/delivery_id.h"
+#include "broker/queue/moves/moved_batch.h"
 #include "broker/queue/queues.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/replicas/replicas.h"

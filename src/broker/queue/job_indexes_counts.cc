@@ -2,7 +2,7 @@
 
 #include "base/limits.h"
 #include "broker/queue/job_indexes.h"
-#include "broker/queue/moved_batch.h"
+#include "broker/queue/moves/moved_batch.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/replicas/replicas.h"
 #include "broker/shard/shard_context.h"

@@ -1,7 +1,7 @@
 #include "broker/queue/job_search.h"
 
-#include "broker/queue/delivery_id.h"
 #include "broker/queue/job_ids.h"
+#include "broker/queue/moves/delivery_id.h"
 #include "broker/queue/page_walk.h"
 #include "broker/queue/queues.h"
 #include "broker/queue/share_host.h"

@@ -1,8 +1,8 @@
 #include "broker/queue/queues.h"
 
 #include "broker/queue/job_ids.h"
-#include "broker/queue/record_mover.h"
-#include "broker/queue/scheduler.h"
+#include "broker/queue/moves/record_mover.h"
+#include "broker/queue/schedules/scheduler.h"
 #include "broker/queue/share_host.h"
 #include "broker/queue/share_index.h"
 #include "broker/replicas/partition_host.h"

@@ -1,6 +1,6 @@
 #include "sim/check/schedule_history.h"
 
-#include "broker/queue/planned_times.h"
+#include "broker/queue/schedules/planned_times.h"
 #include "kafka/job_headers.h"
 #include "model/time_headers.h"
 #include "partition/scheduled_jobs.h"

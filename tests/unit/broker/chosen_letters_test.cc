@@ -1,6 +1,6 @@
 // Dead letters with their workers' reasons: they are chosen by offset, count their redrives, and never loop.
 
-#include "broker/queue/moved_batch.h"
+#include "broker/queue/moves/moved_batch.h"
 #include "kafka/dead_letter.h"
 #include "kafka/messages/describe_share_records.h"
 #include "kafka/messages/redrive_dead_letters.h"

@@ -21,7 +21,7 @@
 #include "broker/cluster/report_call.h"
 #include "broker/queue/known_tokens.h"
 #include "broker/queue/late_acknowledgements.h"
-#include "broker/queue/moved_batches.h"
+#include "broker/queue/moves/moved_batches.h"
 #include "broker/queue/remote_record.h"
 #include "broker/queue/share_offsets.h"
 

@@ -1,9 +1,9 @@
 // Delayed records with due times in no order: the moves read each batch a few times, and memory is bounded.
 
-#include "broker/queue/read_ahead.h"
+#include "broker/queue/moves/read_ahead.h"
 
 #include "base/prng.h"
-#include "broker/queue/read_ahead_budget.h"
+#include "broker/queue/moves/read_ahead_budget.h"
 #include "broker/replicas/partition_host.h"
 #include "kafka/compression.h"
 #include "share_fixture.h"

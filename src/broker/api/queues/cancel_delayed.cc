@@ -1,7 +1,7 @@
 // CancelDelayed (API key 32001): cancels records that wait in a partition. Asked of its leader.
 
 #include "broker/api/queues/queue_request.h"
-#include "broker/queue/delayed_records.h"
+#include "broker/queue/moves/delayed_records.h"
 
 #include <utility>
 

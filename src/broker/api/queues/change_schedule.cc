@@ -7,7 +7,7 @@
 #include "broker/api/queues/shown_schedule.h"
 #include "broker/intake/key_places.h"
 #include "broker/queue/queues.h"
-#include "broker/queue/scheduler.h"
+#include "broker/queue/schedules/scheduler.h"
 #include "broker/shard/live_settings.h"
 #include "broker/shard/shard_context.h"
 #include "kafka/partitioner.h"

@@ -1,7 +1,7 @@
 // ListDelayed (API key 32000): lists the records that wait in a partition. Asked of its leader.
 
 #include "broker/api/queues/queue_request.h"
-#include "broker/queue/delayed_records.h"
+#include "broker/queue/moves/delayed_records.h"
 
 #include <utility>
 

@@ -4,7 +4,7 @@
 #include "broker/api/hidden_topics.h"
 #include "broker/api/queues/shown_schedule.h"
 #include "broker/queue/queues.h"
-#include "broker/queue/scheduler.h"
+#include "broker/queue/schedules/scheduler.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/gather.h"
 #include "broker/shard/shard_context.h"

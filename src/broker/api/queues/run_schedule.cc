@@ -1,7 +1,7 @@
 // RunSchedule (API key 32044): adds the job of a schedule now, also if it is paused. The planned times stay as they are.
 
 #include "broker/api/queues/queue_request.h"
-#include "broker/queue/agenda.h"
+#include "broker/queue/schedules/agenda.h"
 #include "broker/replicas/log_walk.h"
 #include "kafka/messages/schedules.h"
 

@@ -4,7 +4,7 @@
 #include "broker/log/cursor.h"
 #include "broker/queue/batch_cutter.h"
 #include "broker/queue/lost_records.h"
-#include "broker/queue/moved_batch.h"
+#include "broker/queue/moves/moved_batch.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
 #include "kafka/compression.h"

@@ -1,7 +1,7 @@
 #include "broker/queue/sharing/job_journal.h"
 
 #include "base/utf8.h"
-#include "broker/queue/moved_batch.h"
+#include "broker/queue/moves/moved_batch.h"
 #include "broker/queue/queues.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"

@@ -3,7 +3,7 @@
 // that free nothing must leave the reserve to those that do.
 
 #include "base/limits.h"
-#include "broker/queue/record_mover.h"
+#include "broker/queue/moves/record_mover.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
 

@@ -1,7 +1,7 @@
-#include "broker/queue/moved_batch.h"
+#include "broker/queue/moves/moved_batch.h"
 
 #include "base/limits.h"
-#include "broker/queue/delivery_id.h"
+#include "broker/queue/moves/delivery_id.h"
 #include "kafka/compression.h"
 #include "kafka/dead_letter.h"
 #include "kafka/job_headers.h"

@@ -1,6 +1,6 @@
 // RecordMover: the plans for the results of a queue. They do not wait for the plans of its dead letters.
 
-#include "broker/queue/record_mover.h"
+#include "broker/queue/moves/record_mover.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
 #include "metadata/result_topics.h"

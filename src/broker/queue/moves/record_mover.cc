@@ -1,12 +1,12 @@
 // RecordMover: the steps of a move. It is read, planned, sent and ended.
 
-#include "broker/queue/record_mover.h"
+#include "broker/queue/moves/record_mover.h"
 
 #include "base/log.h"
 #include "broker/intake/key_places.h"
 #include "broker/queue/lost_records.h"
-#include "broker/queue/moved_batches.h"
-#include "broker/queue/read_ahead_budget.h"
+#include "broker/queue/moves/moved_batches.h"
+#include "broker/queue/moves/read_ahead_budget.h"
 #include "broker/queue/share_host.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"

@@ -6,8 +6,8 @@
 #pragma once
 
 #include "broker/log/cursor.h"
-#include "broker/queue/moved_batch.h"
-#include "broker/queue/read_ahead.h"
+#include "broker/queue/moves/moved_batch.h"
+#include "broker/queue/moves/read_ahead.h"
 #include "broker/replicas/key_rule.h"
 #include "broker/replicas/move_answer.h"
 #include "broker/shard/timer.h"

@@ -2,7 +2,7 @@
 // calls may come while a log applies, unless they say otherwise. See docs/design/schedules.md.
 #pragma once
 
-#include "broker/queue/planned_times.h"
+#include "broker/queue/schedules/planned_times.h"
 #include "broker/shard/deadlines.h"
 #include "model/ids.h"
 

@@ -1,4 +1,4 @@
-#include "broker/queue/moved_batches.h"
+#include "broker/queue/moves/moved_batches.h"
 
 #include "broker/replicas/partition_host.h"
 

@@ -1,6 +1,6 @@
 // RecordMover: the choice of records and targets.
 
-#include "broker/queue/record_mover.h"
+#include "broker/queue/moves/record_mover.h"
 #include "broker/queue/share_host.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/replicas/replicas.h"

@@ -1,8 +1,8 @@
-#include "broker/queue/agenda.h"
+#include "broker/queue/schedules/agenda.h"
 
 #include "base/log.h"
-#include "broker/queue/last_jobs.h"
-#include "broker/queue/planned_times.h"
+#include "broker/queue/schedules/last_jobs.h"
+#include "broker/queue/schedules/planned_times.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/cluster_clock.h"
 #include "broker/shard/shard_context.h"

@@ -1,4 +1,4 @@
-#include "broker/queue/planned_times.h"
+#include "broker/queue/schedules/planned_times.h"
 
 #include "broker/cluster/clocks/clock_vote.h"
 #include "broker/shard/shard_context.h"

@@ -2,7 +2,7 @@
 // finishes them, and the mover copies them to the queue's end when they are due. Level 7 ends that with one command. The
 // jobs that were set aside until then still come this way.
 
-#include "broker/queue/record_mover.h"
+#include "broker/queue/moves/record_mover.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/replicas/replicas.h"
 #include "broker/shard/shard_context.h"

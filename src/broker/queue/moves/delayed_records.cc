@@ -1,9 +1,9 @@
-#include "broker/queue/delayed_records.h"
+#include "broker/queue/moves/delayed_records.h"
 
 #include "broker/queue/delayed_jobs.h"
-#include "broker/queue/delivery_id.h"
+#include "broker/queue/moves/delivery_id.h"
+#include "broker/queue/moves/record_mover.h"
 #include "broker/queue/queues.h"
-#include "broker/queue/record_mover.h"
 #include "broker/replicas/log_walk.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"

@@ -1,4 +1,4 @@
-#include "broker/queue/read_ahead.h"
+#include "broker/queue/moves/read_ahead.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,6 +1,6 @@
-#include "broker/queue/scheduler.h"
+#include "broker/queue/schedules/scheduler.h"
 
-#include "broker/queue/agenda.h"
+#include "broker/queue/schedules/agenda.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/cluster_clock.h"
 #include "broker/shard/shard_context.h"

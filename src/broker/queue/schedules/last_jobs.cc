@@ -1,4 +1,4 @@
-#include "broker/queue/last_jobs.h"
+#include "broker/queue/schedules/last_jobs.h"
 
 #include "broker/replicas/log_walk.h"
 #include "broker/shard/shard_context.h"

@@ -1,7 +1,7 @@
 // RecordMover: where segments cannot be held, as below level 7, a record that waits for long is carried to the end of its own log, so that retention can take the records
 // behind it. A round carries all such records, the lowest offsets first. Their copies are scheduled like new records.
 
-#include "broker/queue/record_mover.h"
+#include "broker/queue/moves/record_mover.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
 

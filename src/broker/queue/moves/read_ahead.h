@@ -4,8 +4,8 @@
 // missing here. Owned by a RecordMover.
 #pragma once
 
-#include "broker/queue/moved_batch.h"
-#include "broker/queue/read_ahead_budget.h"
+#include "broker/queue/moves/moved_batch.h"
+#include "broker/queue/moves/read_ahead_budget.h"
 #include "partition/waiting_records.h"
 
 #include <cstddef>
