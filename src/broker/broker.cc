@@ -7,7 +7,7 @@
 #include "broker/cluster/identity.h"
 #include "broker/peer_calls.h"
 #include "metadata/seeds.h"
-#include "multiraft/settle_recovery.h"
+#include "multiraft/repair/settle_recovery.h"
 
 #include <fmt/format.h>
 

@@ -15,7 +15,7 @@
 #include "broker/replicas/partition_host.h"
 #include "metadata/recovery.h"
 #include "metadata/schemas/registry.h"
-#include "multiraft/mending.h"
+#include "multiraft/repair/mending.h"
 
 #include <algorithm>
 #include <functional>

@@ -5,7 +5,7 @@
 #include "broker/shard/live_settings.h"
 #include "broker/shard_broker.h"
 #include "metadata/levels.h"
-#include "multiraft/mending.h"
+#include "multiraft/repair/mending.h"
 
 namespace kontiki::broker {
 namespace {

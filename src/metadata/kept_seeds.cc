@@ -45,7 +45,7 @@ std::int32_t Cluster::take_vacant_slot(NodeId broker, std::string_view peer_addr
   return kNoSlot;
 }
 
-// The leader takes a registration only from the folder that it has admitted (multiraft/admission.h).
+// The leader takes a registration only from the folder that it has admitted (multiraft/peers/admission.h).
 Error Cluster::check_among_kept_seeds(const Node& node) const {
   if (std::ranges::count(retired_, node.incarnation, &RetiredFolder::folder) != 0)
     return Error::kFolderRetired;

@@ -1,6 +1,6 @@
 #include "multiraft/applier.h"
 
-#include "multiraft/mending.h"
+#include "multiraft/repair/mending.h"
 #include "multiraft/shard_parts.h"
 
 #include <utility>

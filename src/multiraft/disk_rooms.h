@@ -4,7 +4,7 @@
 #pragma once
 
 #include "multiraft/disk_room.h"
-#include "multiraft/frame.h"
+#include "multiraft/peers/frame.h"
 #include "multiraft/replica.h"
 
 #include <functional>

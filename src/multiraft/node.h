@@ -9,15 +9,15 @@
 #include "env/clock.h"
 #include "env/disk.h"
 #include "env/network.h"
-#include "multiraft/admission.h"
 #include "multiraft/disk_room.h"
-#include "multiraft/founding.h"
-#include "multiraft/leader_relay.h"
-#include "multiraft/leader_table.h"
-#include "multiraft/liveness.h"
-#include "multiraft/peer_server.h"
+#include "multiraft/leadership/leader_relay.h"
+#include "multiraft/leadership/leader_table.h"
+#include "multiraft/peers/admission.h"
+#include "multiraft/peers/founding.h"
+#include "multiraft/peers/liveness.h"
+#include "multiraft/peers/peer_server.h"
+#include "multiraft/peers/transport.h"
 #include "multiraft/shard.h"
-#include "multiraft/transport.h"
 
 #include <cstdint>
 #include <functional>

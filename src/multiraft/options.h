@@ -4,8 +4,8 @@
 #include "base/uuid.h"
 #include "env/network.h"
 #include "model/ids.h"
-#include "multiraft/leader_table.h"
-#include "multiraft/roster.h"
+#include "multiraft/leadership/leader_table.h"
+#include "multiraft/peers/roster.h"
 #include "storage/store.h"
 
 #include <cstdint>

@@ -2,7 +2,7 @@
 
 #include "base/log.h"
 #include "multiraft/configuration_codec.h"
-#include "multiraft/lead_moves.h"
+#include "multiraft/leadership/lead_moves.h"
 #include "multiraft/loss/contradictions.h"
 #include "multiraft/loss/reminders.h"
 #include "multiraft/node.h"

@@ -14,7 +14,7 @@
 
 #include "base/histogram.h"
 #include "multiraft/flush_pacer.h"
-#include "multiraft/frame.h"
+#include "multiraft/peers/frame.h"
 #include "multiraft/replica.h"
 
 #include <cstdint>

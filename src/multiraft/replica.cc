@@ -1,6 +1,6 @@
 #include "multiraft/replica.h"
 
-#include "multiraft/lead_moves.h"
+#include "multiraft/leadership/lead_moves.h"
 #include "multiraft/shard_parts.h"
 
 #include <algorithm>

@@ -2,7 +2,7 @@
 // called on the replica's shard.
 #pragma once
 
-#include "multiraft/frame.h"
+#include "multiraft/peers/frame.h"
 #include "multiraft/replica.h"
 
 namespace kontiki::multiraft {

@@ -2,12 +2,12 @@
 
 #include "base/log.h"
 #include "model/era.h"
-#include "multiraft/lead_moves.h"
+#include "multiraft/leadership/lead_moves.h"
 #include "multiraft/loss/contradicted_copy.h"
 #include "multiraft/loss/contradictions.h"
 #include "multiraft/loss/reminders.h"
-#include "multiraft/mending.h"
 #include "multiraft/node.h"
+#include "multiraft/repair/mending.h"
 #include "multiraft/saved_members.h"
 #include "multiraft/shard_parts.h"
 

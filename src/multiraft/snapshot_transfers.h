@@ -2,7 +2,7 @@
 // the snapshots that arrive. One of the ShardParts.
 #pragma once
 
-#include "multiraft/frame.h"
+#include "multiraft/peers/frame.h"
 #include "multiraft/replica.h"
 
 #include <cstdint>

@@ -1,7 +1,7 @@
 #include "recovery/folder.h"
 
 #include "metadata/names.h"
-#include "multiraft/abandonment.h"
+#include "multiraft/peers/abandonment.h"
 #include "recovery/held_files.h"
 #include "recovery/holes.h"
 #include "recovery/partition_copy.h"

@@ -4,7 +4,7 @@
 #include "base/check.h"
 #include "base/crc32c.h"
 #include "fuzz/fuzzer.h"
-#include "multiraft/frame.h"
+#include "multiraft/peers/frame.h"
 #include "raft/core.h"
 
 #include <vector>

@@ -5,7 +5,7 @@
 #include "broker/cluster/cluster_node.h"
 #include "broker/cluster/controller.h"
 #include "broker/cluster/small_file.h"
-#include "multiraft/abandonment.h"
+#include "multiraft/peers/abandonment.h"
 
 #include <fmt/format.h>
 

@@ -6,7 +6,7 @@
 #include "kafka/error.h"
 #include "kafka/messages/metadata.h"
 #include "metadata/cluster.h"
-#include "multiraft/leader_table.h"
+#include "multiraft/leadership/leader_table.h"
 
 #include <algorithm>
 #include <cstddef>

@@ -1,7 +1,7 @@
 #include "broker/cluster/entry_copies_call.h"
 
 #include "metadata/levels.h"
-#include "multiraft/mending.h"
+#include "multiraft/repair/mending.h"
 
 #include <algorithm>
 #include <utility>

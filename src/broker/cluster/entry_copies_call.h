@@ -1,9 +1,9 @@
 // EntryCopiesCall: a replica with damage asks another member of its log for sound copies of entries.
-// multiraft/entry_copies.h describes the fields.
+// multiraft/repair/entry_copies.h describes the fields.
 #pragma once
 
 #include "broker/cluster/peer_call.h"
-#include "multiraft/entry_copies.h"
+#include "multiraft/repair/entry_copies.h"
 
 namespace kontiki::broker {
 

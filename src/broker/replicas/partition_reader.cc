@@ -3,7 +3,7 @@
 #include "broker/replicas/held_markers.h"
 #include "broker/replicas/rack_notes.h"
 #include "broker/shard/shard_context.h"
-#include "multiraft/mending.h"
+#include "multiraft/repair/mending.h"
 #include "partition/skips.h"
 
 #include <algorithm>

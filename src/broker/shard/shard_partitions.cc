@@ -1,6 +1,6 @@
 #include "broker/shard/shard_partitions.h"
 
-#include "multiraft/leader_table.h"
+#include "multiraft/leadership/leader_table.h"
 
 #include <algorithm>
 

@@ -2,7 +2,7 @@
 
 #include "base/log.h"
 #include "multiraft/loss/contradicted_copy.h"
-#include "multiraft/mending.h"
+#include "multiraft/repair/mending.h"
 #include "multiraft/shard_parts.h"
 
 #include <algorithm>

@@ -3,7 +3,7 @@
 // more messages, until the operator gives the entries up. See docs/design/lost-data.md. One of the ShardParts.
 #pragma once
 
-#include "multiraft/raft_messages.h"
+#include "multiraft/peers/raft_messages.h"
 #include "multiraft/replica.h"
 
 #include <span>

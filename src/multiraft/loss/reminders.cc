@@ -1,7 +1,7 @@
 #include "multiraft/loss/reminders.h"
 
 #include "base/log.h"
-#include "multiraft/mending.h"
+#include "multiraft/repair/mending.h"
 #include "multiraft/shard_parts.h"
 #include "raft/quorum.h"
 

@@ -1,6 +1,6 @@
 // Faults: bits flip in the files of running brokers, on all replicas of a log at once and in neighbouring entries. No entry
 // is hit twice in a run, so each keeps a sound copy even if another replica loses its disk.
-#include "multiraft/mending.h"
+#include "multiraft/repair/mending.h"
 #include "multiraft/replica.h"
 #include "sim/run/faults.h"
 #include "storage/codec.h"

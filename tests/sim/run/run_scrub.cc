@@ -1,6 +1,6 @@
 // Run: the brokers must find and repair all damage by themselves. The audit then reads everything.
 
-#include "multiraft/mending.h"
+#include "multiraft/repair/mending.h"
 #include "sim/run/run.h"
 
 #include <fmt/format.h>

@@ -4,7 +4,7 @@
 #include "broker/cluster/cluster_view.h"
 #include "metadata/cluster.h"
 #include "metadata/command.h"
-#include "multiraft/leader_table.h"
+#include "multiraft/leadership/leader_table.h"
 
 #include <gtest/gtest.h>
 

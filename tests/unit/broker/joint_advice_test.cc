@@ -1,7 +1,7 @@
 // The advice of one finding never contradicts that of another.
 #include "broker/cluster/health/joint_advice.h"
 
-#include "multiraft/recover_all_advice.h"
+#include "multiraft/repair/recover_all_advice.h"
 #include "storage/repair/recover_advice.h"
 
 #include <gmock/gmock.h>

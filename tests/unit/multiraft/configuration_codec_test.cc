@@ -1,7 +1,7 @@
 // What stands on disk about a group's members is read back as it was, or refused.
 #include "multiraft/configuration_codec.h"
 
-#include "multiraft/frame.h"
+#include "multiraft/peers/frame.h"
 
 #include <gtest/gtest.h>
 

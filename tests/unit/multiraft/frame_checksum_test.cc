@@ -1,6 +1,6 @@
 // The checksum of a frame is joined from those of its large payloads, and gives them to the receiver's log.
 #include "base/crc32c.h"
-#include "multiraft/frame.h"
+#include "multiraft/peers/frame.h"
 
 #include <gtest/gtest.h>
 

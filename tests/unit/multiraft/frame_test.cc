@@ -1,4 +1,4 @@
-#include "multiraft/frame.h"
+#include "multiraft/peers/frame.h"
 
 #include "base/crc32c.h"
 #include "base/prng.h"

@@ -1,5 +1,5 @@
 // Messages of one log that wait for the same peer are joined where one message says the same.
-#include "multiraft/joined_messages.h"
+#include "multiraft/peers/joined_messages.h"
 
 #include <gtest/gtest.h>
 

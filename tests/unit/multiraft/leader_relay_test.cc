@@ -1,4 +1,4 @@
-#include "multiraft/leader_relay.h"
+#include "multiraft/leadership/leader_relay.h"
 
 #include "sim/simulation.h"
 

@@ -1,6 +1,6 @@
 // A shard deals with a few groups at a time, so that heartbeats run in between. What comes of it must be what
 // came of dealing with all at once.
-#include "multiraft/peer_changes.h"
+#include "multiraft/peers/peer_changes.h"
 #include "world.h"
 
 #include <gtest/gtest.h>

@@ -1,6 +1,6 @@
 // Replicas fetch their damaged entries from each other, and keep their votes meanwhile. docs/design/scrubbing.md has the
 // reasons.
-#include "multiraft/mending.h"
+#include "multiraft/repair/mending.h"
 
 #include "storage/segments/segment_format.h"
 #include "unit/multiraft/world.h"

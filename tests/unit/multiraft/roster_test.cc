@@ -1,8 +1,8 @@
 // A roster comes from the network and from the disk.
-#include "multiraft/roster.h"
+#include "multiraft/peers/roster.h"
 
 #include "base/prng.h"
-#include "multiraft/frame.h"
+#include "multiraft/peers/frame.h"
 
 #include <gtest/gtest.h>
 

@@ -2,7 +2,7 @@
 #include "kafka/job_headers.h"
 #include "kafka/messages/create_topics.h"
 #include "model/record_headers.h"
-#include "multiraft/abandonment.h"
+#include "multiraft/peers/abandonment.h"
 #include "recovery/planner.h"
 #include "sim/disk_copy.h"
 #include "unit/recovery/disaster.h"

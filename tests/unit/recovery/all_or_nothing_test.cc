@@ -1,5 +1,5 @@
 // A recovery succeeds, or it leaves its folders as they were: on a full disk, and with a kill at any step.
-#include "multiraft/settle_recovery.h"
+#include "multiraft/repair/settle_recovery.h"
 #include "sim/disk_copy.h"
 #include "unit/recovery/disaster.h"
 

@@ -10,7 +10,7 @@
 #include "metadata/names.h"
 #include "metadata/recovery.h"
 #include "multiraft/loss_effects.h"
-#include "multiraft/recover_all_advice.h"
+#include "multiraft/repair/recover_all_advice.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "model/ids.h"
-#include "multiraft/link_advice.h"
+#include "multiraft/leadership/link_advice.h"
 
 #include <cstdint>
 #include <map>

@@ -9,7 +9,7 @@
 #include "broker/cluster/links/link_picture.h"
 #include "broker/cluster/peer_call.h"
 #include "broker/shard/deadlines.h"
-#include "multiraft/link_advice.h"
+#include "multiraft/leadership/link_advice.h"
 
 #include <cstdint>
 #include <optional>
