@@ -28,8 +28,8 @@ kontiki_module(partition)
 kontiki_module(group)
 kontiki_module(transaction)
 kontiki_module(metadata COLD *.cc
-  HOT acls.cc address_range.cc cluster.cc group_configs.cc names.cc partition_index.cc queue_configs.cc queue_rule_table.cc
-    quotas.cc topic_configs.cc)
+  HOT security/acls.cc security/address_range.cc cluster.cc settings/group_configs.cc names.cc partition_index.cc settings/queue_configs.cc settings/queue_rule_table.cc
+    security/quotas.cc settings/topic_configs.cc)
 kontiki_module(multiraft)
 kontiki_module(broker LIBS spdlog xxhash re2 json
   COLD api/mirrors/mirrors.cc api/mirrors/copy_topics.cc api/mirrors/copy_jobs.cc

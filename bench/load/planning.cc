@@ -2,8 +2,8 @@
 
 #include "base/check.h"
 #include "base/prng.h"
-#include "metadata/healing.h"
-#include "metadata/placement.h"
+#include "metadata/placement/healing.h"
+#include "metadata/placement/placement.h"
 
 #include <fmt/format.h>
 

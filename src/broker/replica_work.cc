@@ -3,7 +3,7 @@
 #include "broker/shard/live_settings.h"
 #include "broker/shard/shard_context.h"
 #include "broker/shard/shard_partitions.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <algorithm>
 #include <optional>

@@ -8,7 +8,7 @@
 #include "base/queue.h"
 #include "env/executor.h"
 #include "metadata/cluster.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/topic_configs.h"
 #include "model/ids.h"
 
 #include <cstddef>

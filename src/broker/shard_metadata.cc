@@ -19,7 +19,7 @@
 #include "broker/shard_broker.h"
 #include "metadata/names.h"
 #include "metadata/result_topics.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <algorithm>
 #include <optional>

@@ -2,7 +2,7 @@
 
 #include "kafka/messages/alter_user_scram_credentials.h"
 #include "kafka/messages/describe_acls.h"
-#include "metadata/acl_words.h"
+#include "metadata/security/acl_words.h"
 #include "sasl/scram.h"
 
 #include <utility>

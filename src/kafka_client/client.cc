@@ -6,8 +6,8 @@
 #include "kafka/messages/describe_configs.h"
 #include "kafka/messages/find_coordinator.h"
 #include "metadata/levels.h"
-#include "metadata/queue_partitioners.h"
-#include "metadata/queue_rules.h"
+#include "metadata/settings/queue_partitioners.h"
+#include "metadata/settings/queue_rules.h"
 
 #include <fmt/format.h>
 

@@ -1,6 +1,6 @@
 #include "kafka_client/needs.h"
 
-#include "metadata/acl_advice.h"
+#include "metadata/security/acl_advice.h"
 
 namespace kontiki::kafka_client {
 

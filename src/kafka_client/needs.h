@@ -4,7 +4,7 @@
 
 #include "kafka/api.h"
 #include "kafka/error.h"
-#include "metadata/acls.h"
+#include "metadata/security/acls.h"
 
 #include <optional>
 #include <string>

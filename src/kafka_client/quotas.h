@@ -2,7 +2,7 @@
 #pragma once
 
 #include "kafka_client/client.h"
-#include "metadata/quotas.h"
+#include "metadata/security/quotas.h"
 #include "records/json_fields.h"
 
 #include <cstddef>

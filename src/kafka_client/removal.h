@@ -2,7 +2,7 @@
 #pragma once
 
 #include "kafka_client/settings.h"
-#include "metadata/removal_preview.h"
+#include "metadata/settings/removal_preview.h"
 
 #include <string>
 

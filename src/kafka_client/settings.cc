@@ -6,7 +6,7 @@
 #include "kafka/messages/incremental_alter_configs.h"
 #include "kafka/messages/list_config_resources.h"
 #include "kafka_client/topic_agreement.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <fmt/format.h>
 

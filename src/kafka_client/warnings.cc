@@ -3,7 +3,7 @@
 #include "kafka/dead_letter.h"
 #include "kafka_client/jobs/letters.h"
 #include "kafka_client/jobs/schedules.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <fmt/format.h>
 

@@ -3,9 +3,9 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "metadata/names.h"
-#include "metadata/queue_partitioners.h"
-#include "metadata/replica_lists.h"
+#include "metadata/placement/replica_lists.h"
 #include "metadata/seeds.h"
+#include "metadata/settings/queue_partitioners.h"
 
 #include <algorithm>
 #include <set>

@@ -7,11 +7,11 @@
 
 #include "base/result.h"
 #include "base/slice.h"
-#include "metadata/acls.h"
 #include "metadata/mirrors.h"
-#include "metadata/quotas.h"
 #include "metadata/schedules.h"
 #include "metadata/schemas/handles.h"
+#include "metadata/security/acls.h"
+#include "metadata/security/quotas.h"
 #include "metadata/types.h"
 
 #include <cstdint>

@@ -1,13 +1,13 @@
 #include "metadata/move_targets.h"
 
-#include "metadata/key_partitioner.h"
 #include "metadata/names.h"
-#include "metadata/queue_configs.h"
-#include "metadata/queue_restoring.h"
 #include "metadata/result_topics.h"
 #include "metadata/schemas/id_checks.h"
-#include "metadata/sqs_rules.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/key_partitioner.h"
+#include "metadata/settings/queue_configs.h"
+#include "metadata/settings/queue_restoring.h"
+#include "metadata/settings/sqs_rules.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <fmt/format.h>
 

@@ -4,7 +4,7 @@
 
 #include "base/result.h"
 #include "metadata/cluster.h"
-#include "metadata/group_configs.h"
+#include "metadata/settings/group_configs.h"
 
 #include <optional>
 #include <string>

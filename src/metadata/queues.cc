@@ -1,7 +1,7 @@
 #include "metadata/queues.h"
 
-#include "metadata/queue_configs.h"
-#include "metadata/queue_partitioners.h"
+#include "metadata/settings/queue_configs.h"
+#include "metadata/settings/queue_partitioners.h"
 
 #include <fmt/format.h>
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "metadata/cluster.h"
-#include "metadata/group_configs.h"
+#include "metadata/settings/group_configs.h"
 
 #include <optional>
 #include <string>

@@ -1,7 +1,7 @@
 #include "metadata/result_topics.h"
 
 #include "metadata/queues.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <fmt/format.h>
 

@@ -1,7 +1,7 @@
 // The topic results.QUEUE, which has the results of a queue's jobs. Pure functions; an error is a sentence for the user.
 #pragma once
 
-#include "metadata/queue_rules.h"
+#include "metadata/settings/queue_rules.h"
 #include "metadata/types.h"
 
 #include <cstdint>

@@ -1,9 +1,9 @@
 // Cluster: the events that a topic remembers since level 10. They are changes of its partitioner, and a forced promotion.
 #include "metadata/cluster.h"
 #include "metadata/fields.h"
-#include "metadata/key_partitioner.h"
 #include "metadata/queues.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/key_partitioner.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <algorithm>
 

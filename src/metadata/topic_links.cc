@@ -1,8 +1,8 @@
 #include "metadata/topic_links.h"
 
-#include "metadata/group_configs.h"
 #include "metadata/queues.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/group_configs.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <fmt/format.h>
 

@@ -2,7 +2,7 @@
 
 #include "kafka_client/access.h"
 #include "kafka_client/quotas.h"
-#include "metadata/acl_words.h"
+#include "metadata/security/acl_words.h"
 
 #include <fmt/format.h>
 

@@ -1,8 +1,8 @@
 // JobKeeper: the facts and ties of queues, and the letters whose jobs are on their way back.
 #include "kafka/dead_letter.h"
 #include "metadata/levels.h"
-#include "metadata/queue_rules.h"
 #include "metadata/queues.h"
+#include "metadata/settings/queue_rules.h"
 #include "mirror/job_keeper.h"
 #include "mirror/source_ends.h"
 

@@ -1,6 +1,6 @@
 #include "mirror/lane.h"
 
-#include "metadata/topic_configs.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <fmt/format.h>
 

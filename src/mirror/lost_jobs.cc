@@ -3,7 +3,7 @@
 #include "kafka/dead_letter.h"
 #include "kafka/messages/list_unfinished.h"
 #include "metadata/queues.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <fmt/format.h>
 

@@ -2,11 +2,11 @@
 
 #include "base/check.h"
 #include "kafka_client/mirrors/copied_state.h"
-#include "metadata/key_partitioner.h"
 #include "metadata/levels.h"
 #include "metadata/move_targets.h"
-#include "metadata/queue_rules.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/key_partitioner.h"
+#include "metadata/settings/queue_rules.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -3,7 +3,7 @@
 #include "kafka/dead_letter.h"
 #include "metadata/levels.h"
 #include "metadata/queues.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/topic_configs.h"
 #include "model/record_batch.h"
 #include "share/groups.h"
 #include "share/offset_set.h"

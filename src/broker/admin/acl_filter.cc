@@ -1,7 +1,7 @@
 #include "broker/admin/acl_filter.h"
 
-#include "metadata/address_range.h"
 #include "metadata/levels.h"
+#include "metadata/security/address_range.h"
 
 #include <fmt/format.h>
 
@@ -15,7 +15,7 @@ namespace {
 using kafka::ErrorCode;
 using metadata::Acl;
 
-// Of the protocol, beside those in metadata/acls.h.
+// Of the protocol, beside those in metadata/security/acls.h.
 constexpr std::int8_t kAny = 1;
 constexpr std::int8_t kMatch = 2;  // whatever concerns the resource of this name
 constexpr std::int8_t kLiteral = 3;

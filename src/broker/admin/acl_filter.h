@@ -4,7 +4,7 @@
 #include "broker/admin/admin_error.h"
 #include "kafka/messages/create_acls.h"
 #include "kafka/messages/delete_acls.h"
-#include "metadata/acls.h"
+#include "metadata/security/acls.h"
 
 #include <cstdint>
 #include <vector>

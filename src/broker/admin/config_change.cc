@@ -1,11 +1,11 @@
 #include "broker/admin/config_change.h"
 
 #include "broker/shard/live_settings.h"
-#include "metadata/group_configs.h"
-#include "metadata/key_partitioner.h"
 #include "metadata/move_targets.h"
 #include "metadata/queues.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/group_configs.h"
+#include "metadata/settings/key_partitioner.h"
+#include "metadata/settings/topic_configs.h"
 #include "metadata/topic_links.h"
 
 #include <fmt/format.h>

@@ -2,9 +2,9 @@
 
 #include "base/limits.h"
 #include "broker/shard/live_settings.h"
-#include "metadata/group_configs.h"
-#include "metadata/key_partitioner.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/group_configs.h"
+#include "metadata/settings/key_partitioner.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <algorithm>
 #include <array>

@@ -1,5 +1,5 @@
 // ConfigEntries: the settings of a topic or of this broker as DescribeConfigs and CreateTopics show them,
-// from the table of metadata/topic_configs.h and the broker's options. Pure functions.
+// from the table of metadata/settings/topic_configs.h and the broker's options. Pure functions.
 #pragma once
 
 #include "broker/shard/options.h"

@@ -1,12 +1,12 @@
 #include "broker/admin/own_settings.h"
 
 #include "base/limits.h"
-#include "metadata/group_configs.h"
-#include "metadata/key_partitioner.h"
-#include "metadata/queue_configs.h"
 #include "metadata/queues.h"
 #include "metadata/result_topics.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/group_configs.h"
+#include "metadata/settings/key_partitioner.h"
+#include "metadata/settings/queue_configs.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <algorithm>
 #include <cstddef>

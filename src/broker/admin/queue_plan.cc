@@ -5,9 +5,9 @@
 #include "metadata/levels.h"
 #include "metadata/move_targets.h"
 #include "metadata/names.h"
-#include "metadata/queue_partitioners.h"
 #include "metadata/queues.h"
 #include "metadata/result_topics.h"
+#include "metadata/settings/queue_partitioners.h"
 #include "metadata/topic_links.h"
 
 #include <fmt/format.h>

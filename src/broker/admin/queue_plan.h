@@ -4,8 +4,8 @@
 
 #include "broker/admin/admin_error.h"
 #include "broker/admin/topic_plan.h"
-#include "metadata/acls.h"
 #include "metadata/command.h"
+#include "metadata/security/acls.h"
 
 #include <functional>
 #include <string>

@@ -2,14 +2,14 @@
 
 #include "base/limits.h"
 #include "broker/admin/own_settings.h"
-#include "metadata/key_partitioner.h"
 #include "metadata/move_targets.h"
 #include "metadata/names.h"
-#include "metadata/queue_configs.h"
 #include "metadata/queues.h"
 #include "metadata/recovery.h"
 #include "metadata/result_topics.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/key_partitioner.h"
+#include "metadata/settings/queue_configs.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <fmt/format.h>
 

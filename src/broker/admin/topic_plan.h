@@ -11,7 +11,7 @@
 #include "kafka/messages/create_partitions.h"
 #include "kafka/messages/create_topics.h"
 #include "metadata/command.h"
-#include "metadata/placement.h"
+#include "metadata/placement/placement.h"
 #include "metadata/topic_links.h"
 
 #include <cstdint>

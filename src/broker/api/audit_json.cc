@@ -1,7 +1,7 @@
 #include "broker/api/audit_json.h"
 
 #include "base/utf8.h"
-#include "metadata/acl_words.h"
+#include "metadata/security/acl_words.h"
 
 #include <cctype>
 

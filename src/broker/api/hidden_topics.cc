@@ -2,10 +2,10 @@
 
 #include "kafka/dead_letter.h"
 #include "metadata/cluster.h"
-#include "metadata/group_configs.h"
 #include "metadata/queues.h"
-#include "metadata/sqs_configs.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/group_configs.h"
+#include "metadata/settings/sqs_configs.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>

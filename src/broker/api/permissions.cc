@@ -3,8 +3,8 @@
 #include "base/utf8.h"
 #include "broker/shard/remote_host.h"
 #include "broker/shard/shard_context.h"
-#include "metadata/acl_advice.h"
-#include "metadata/acl_words.h"
+#include "metadata/security/acl_advice.h"
+#include "metadata/security/acl_words.h"
 
 #include <algorithm>
 #include <utility>

@@ -6,7 +6,7 @@
 #include "base/uuid.h"
 #include "broker/shard/audit.h"
 #include "kafka/api.h"
-#include "metadata/acls.h"
+#include "metadata/security/acls.h"
 
 #include <cstdint>
 #include <functional>

@@ -1,7 +1,7 @@
 // CheckList: which rows of the table in checks.cc a topic needs. A plain value, one for each partition.
 #pragma once
 
-#include "metadata/topic_configs.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <cstdint>
 

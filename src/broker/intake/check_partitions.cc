@@ -2,7 +2,7 @@
 
 #include "broker/intake/checks.h"
 #include "broker/intake/key_places.h"
-#include "metadata/queue_partitioners.h"
+#include "metadata/settings/queue_partitioners.h"
 #include "partition/scheduled_jobs.h"
 
 #include <fmt/format.h>

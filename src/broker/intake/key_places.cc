@@ -1,8 +1,8 @@
 #include "broker/intake/key_places.h"
 
 #include "kafka/partitioner.h"
-#include "metadata/key_partitioner.h"
-#include "metadata/queue_partitioners.h"
+#include "metadata/settings/key_partitioner.h"
+#include "metadata/settings/queue_partitioners.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

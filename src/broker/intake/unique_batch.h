@@ -7,7 +7,7 @@
 #include "broker/intake/state_room.h"
 #include "kafka/messages/produce.h"
 #include "metadata/cluster.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/topic_configs.h"
 #include "multiraft/replica.h"
 #include "partition/partition.h"
 

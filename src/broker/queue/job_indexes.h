@@ -7,7 +7,7 @@
 #include "base/slice.h"
 #include "broker/log/cursor.h"
 #include "broker/queue/group_rates.h"
-#include "metadata/group_configs.h"
+#include "metadata/settings/group_configs.h"
 #include "model/record_batch.h"
 #include "partition/record_times.h"
 #include "share/job_index.h"

@@ -2,7 +2,7 @@
 
 #include "base/log.h"
 #include "broker/shard/shard_context.h"
-#include "metadata/key_partitioner.h"
+#include "metadata/settings/key_partitioner.h"
 
 #include <algorithm>
 #include <string>

@@ -3,7 +3,7 @@
 #include "broker/intake/intake.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
-#include "metadata/group_configs.h"
+#include "metadata/settings/group_configs.h"
 
 #include <algorithm>
 #include <utility>

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "kafka/error.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/topic_configs.h"
 #include "model/transaction.h"
 #include "multiraft/replica.h"
 #include "multiraft/state_machine.h"

@@ -4,7 +4,7 @@
 
 #include "broker/shard/options.h"
 #include "metadata/cluster.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <cstdint>
 #include <span>

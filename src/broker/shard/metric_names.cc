@@ -2,7 +2,7 @@
 
 #include "kafka/api.h"
 #include "kafka/error.h"
-#include "metadata/quotas.h"
+#include "metadata/security/quotas.h"
 
 namespace kontiki::broker {
 

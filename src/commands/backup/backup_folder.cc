@@ -7,10 +7,10 @@
 #include "commands/terminal/line_reader.h"
 #include "kafka_client/jobs/schedules.h"
 #include "kafka_client/quotas.h"
-#include "metadata/group_configs.h"
 #include "metadata/names.h"
 #include "metadata/queues.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/group_configs.h"
+#include "metadata/settings/topic_configs.h"
 #include "records/json_record.h"
 
 #include <boost/json/serialize.hpp>

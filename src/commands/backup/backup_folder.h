@@ -9,7 +9,7 @@
 #include "kafka_client/access.h"
 #include "kafka_client/offsets.h"
 #include "kafka_client/settings.h"
-#include "metadata/quotas.h"
+#include "metadata/security/quotas.h"
 
 #include <cstdint>
 #include <functional>

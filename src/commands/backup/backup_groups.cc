@@ -3,9 +3,9 @@
 #include "kafka_client/jobs/share_records.h"
 #include "kafka_client/mirrors/copied_state.h"
 #include "kafka_client/mirrors/queue_state.h"
-#include "metadata/acl_advice.h"
 #include "metadata/levels.h"
 #include "metadata/queues.h"
+#include "metadata/security/acl_advice.h"
 
 #include <fmt/format.h>
 

@@ -1,7 +1,7 @@
 #include "commands/backup/record_loader.h"
 
 #include "kafka/dead_letter.h"
-#include "metadata/queue_rules.h"
+#include "metadata/settings/queue_rules.h"
 #include "model/time_headers.h"
 
 #include <fmt/format.h>

@@ -8,9 +8,9 @@
 #include "kafka/dead_letter.h"
 #include "kafka_client/jobs/share_records.h"
 #include "metadata/levels.h"
-#include "metadata/queue_rules.h"
 #include "metadata/queues.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/queue_rules.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <fmt/format.h>
 

@@ -16,10 +16,10 @@
 #include "kafka_client/jobs/schedules.h"
 #include "kafka_client/quotas.h"
 #include "metadata/levels.h"
-#include "metadata/queue_restoring.h"
-#include "metadata/queue_rules.h"
 #include "metadata/result_topics.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/queue_restoring.h"
+#include "metadata/settings/queue_rules.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -11,8 +11,8 @@
 #include "kafka_client/connected_clients.h"
 #include "kafka_client/jobs/schedules.h"
 #include "metadata/levels.h"
-#include "metadata/queue_rules.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/queue_rules.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <fmt/format.h>
 

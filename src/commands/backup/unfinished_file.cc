@@ -3,7 +3,7 @@
 #include "commands/terminal/files.h"
 #include "commands/terminal/json.h"
 #include "commands/terminal/line_reader.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <boost/json/serialize.hpp>
 #include <fmt/format.h>

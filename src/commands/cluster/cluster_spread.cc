@@ -8,7 +8,7 @@
 #include "kafka/messages/alter_partition_reassignments.h"
 #include "kafka/messages/describe_log_dirs.h"
 #include "kafka/messages/metadata.h"
-#include "metadata/planner.h"
+#include "metadata/placement/planner.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

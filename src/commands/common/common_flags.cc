@@ -7,9 +7,9 @@
 #include "commands/connection/profiles.h"
 #include "commands/terminal/line_reader.h"
 #include "commands/terminal/setting_units.h"
-#include "metadata/acl_words.h"
 #include "metadata/levels.h"
-#include "metadata/topic_configs.h"
+#include "metadata/security/acl_words.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <fmt/format.h>
 

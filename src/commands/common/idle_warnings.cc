@@ -3,10 +3,10 @@
 #include "cli/notice.h"
 #include "commands/terminal/table.h"
 #include "kafka_client/groups.h"
-#include "metadata/group_configs.h"
-#include "metadata/idle_settings.h"
 #include "metadata/queues.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/group_configs.h"
+#include "metadata/settings/idle_settings.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <fmt/format.h>
 

@@ -2,7 +2,7 @@
 
 #include "commands/connection/client_config.h"
 #include "kafka_client/link.h"
-#include "metadata/acl_advice.h"
+#include "metadata/security/acl_advice.h"
 
 #include <fmt/format.h>
 

@@ -5,7 +5,7 @@
 #include "commands/connection/session.h"
 #include "kafka_client/jobs/queues.h"
 #include "kafka_client/settings.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/topic_configs.h"
 #include "model/time_headers.h"
 
 #include <fmt/format.h>

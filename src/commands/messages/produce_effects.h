@@ -6,7 +6,7 @@
 #include "commands/records/record_format.h"
 #include "commands/sending/sender.h"
 #include "commands/terminal/shared.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <cstdint>
 #include <functional>

@@ -3,7 +3,7 @@
 
 #include "base/result.h"
 #include "kafka_client/jobs/queues.h"
-#include "metadata/queue_configs.h"
+#include "metadata/settings/queue_configs.h"
 
 #include <string>
 

@@ -4,7 +4,7 @@
 #include "commands/terminal/shared.h"
 #include "kafka/messages/create_acls.h"
 #include "kafka/messages/delete_acls.h"
-#include "metadata/acl_words.h"
+#include "metadata/security/acl_words.h"
 
 #include <cstdint>
 #include <optional>

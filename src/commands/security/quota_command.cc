@@ -5,8 +5,8 @@
 #include "commands/common/common_flags.h"
 #include "commands/terminal/json.h"
 #include "kafka_client/quotas.h"
-#include "metadata/acl_words.h"
 #include "metadata/command.h"
+#include "metadata/security/acl_words.h"
 
 #include <fmt/format.h>
 

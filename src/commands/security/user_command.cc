@@ -6,7 +6,7 @@
 #include "commands/terminal/line_reader.h"
 #include "commands/terminal/table.h"
 #include "kafka_client/access.h"
-#include "metadata/acl_words.h"
+#include "metadata/security/acl_words.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -2,7 +2,7 @@
 
 #include "commands/connection/client_config.h"
 #include "commands/sending/sender_choice.h"
-#include "metadata/key_partitioner.h"
+#include "metadata/settings/key_partitioner.h"
 
 #include <fmt/format.h>
 

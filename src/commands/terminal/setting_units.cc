@@ -1,7 +1,7 @@
 #include "commands/terminal/setting_units.h"
 
 #include "cli/units.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <limits>
 

@@ -8,7 +8,7 @@
 #include "commands/terminal/table.h"
 #include "kafka_client/jobs/key_order.h"
 #include "kafka_client/removal.h"
-#include "metadata/key_partitioner.h"
+#include "metadata/settings/key_partitioner.h"
 
 #include <fmt/format.h>
 

@@ -7,7 +7,7 @@
 #include "commands/terminal/table.h"
 #include "kafka_client/settings.h"
 #include "metadata/schemas/id_checks.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

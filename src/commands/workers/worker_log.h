@@ -3,7 +3,7 @@
 
 #include "commands/workers/job_run.h"
 #include "commands/workers/work_options.h"
-#include "metadata/queue_rules.h"
+#include "metadata/settings/queue_rules.h"
 
 #include <cstdint>
 #include <cstdio>

@@ -5,7 +5,7 @@
 #include "kafka/dead_letter.h"
 #include "metadata/queues.h"
 #include "metadata/result_topics.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/topic_configs.h"
 
 namespace kontiki::gateway {
 namespace {

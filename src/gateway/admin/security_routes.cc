@@ -2,7 +2,7 @@
 #include "gateway/admin/handlers.h"
 #include "gateway/admin/survey.h"
 #include "kafka_client/access.h"
-#include "metadata/acl_words.h"
+#include "metadata/security/acl_words.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -9,7 +9,7 @@
 #include "kafka/dead_letter.h"
 #include "metadata/names.h"
 #include "metadata/queues.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <algorithm>
 #include <map>

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "gateway/cluster/imports.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <cstddef>
 #include <cstdint>

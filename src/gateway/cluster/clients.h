@@ -5,7 +5,7 @@
 #include "gateway/cluster/applied_topics.h"
 #include "gateway/cluster/imports.h"
 #include "kafka_client/client.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <map>
 #include <memory>

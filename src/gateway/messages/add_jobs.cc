@@ -9,8 +9,8 @@
 #include "kafka/job_headers.h"
 #include "kafka/partitioner.h"
 #include "kafka_client/jobs/queues.h"
-#include "metadata/key_partitioner.h"
 #include "metadata/levels.h"
+#include "metadata/settings/key_partitioner.h"
 #include "model/priority.h"
 #include "model/time_headers.h"
 

@@ -1,7 +1,7 @@
 // Finds the records that a topic can never take, before any is sent. A broker refuses a whole batch for one of them. Pure.
 #pragma once
 
-#include "metadata/topic_configs.h"
+#include "metadata/settings/topic_configs.h"
 #include "model/record_headers.h"
 
 #include <cstddef>

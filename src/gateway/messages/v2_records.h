@@ -4,7 +4,7 @@
 #include "gateway/calls/call.h"
 #include "gateway/messages/embedded.h"
 #include "kafka_client/produce/producer.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <cstddef>
 #include <optional>

@@ -1,8 +1,8 @@
 #include "gateway/sqs/attributes.h"
 
 #include "gateway/sqs/policies.h"
-#include "metadata/sqs_configs.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/sqs_configs.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <fmt/format.h>
 

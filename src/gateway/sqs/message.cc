@@ -3,7 +3,7 @@
 #include "gateway/sqs/xml.h"
 #include "kafka/dead_letter.h"
 #include "kafka/job_headers.h"
-#include "metadata/sqs_configs.h"
+#include "metadata/settings/sqs_configs.h"
 #include "sasl/crypto.h"
 
 #include <fmt/format.h>

@@ -7,7 +7,7 @@
 #include "gateway/sqs/actions.h"
 #include "gateway/sqs/message.h"
 #include "kafka_client/jobs/letters.h"
-#include "metadata/sqs_configs.h"
+#include "metadata/settings/sqs_configs.h"
 
 #include <fmt/format.h>
 

@@ -4,8 +4,8 @@
 #include "gateway/calls/call.h"
 #include "gateway/sqs/xml.h"
 #include "metadata/names.h"
-#include "metadata/sqs_configs.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/sqs_configs.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <boost/json/serialize.hpp>
 #include <fmt/format.h>

@@ -2,8 +2,8 @@
 
 #include "base/limits.h"
 #include "gateway/sqs/xml.h"
-#include "metadata/sqs_configs.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/sqs_configs.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <boost/json/serialize.hpp>
 #include <fmt/format.h>

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "gateway/sqs/shapes.h"
-#include "metadata/queue_rules.h"
+#include "metadata/settings/queue_rules.h"
 #include "metadata/types.h"
 
 #include <cstdint>

@@ -6,7 +6,7 @@
 #include "gateway/sqs/unenforced.h"
 #include "kafka_client/jobs/queues.h"
 #include "metadata/names.h"
-#include "metadata/sqs_configs.h"
+#include "metadata/settings/sqs_configs.h"
 
 #include <fmt/format.h>
 

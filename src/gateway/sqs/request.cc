@@ -4,8 +4,8 @@
 #include "broker/broker.h"
 #include "metadata/levels.h"
 #include "metadata/names.h"
-#include "metadata/queue_configs.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/queue_configs.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <fmt/format.h>
 

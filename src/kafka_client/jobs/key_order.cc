@@ -1,8 +1,8 @@
 #include "kafka_client/jobs/key_order.h"
 
 #include "kafka_client/jobs/queues.h"
-#include "metadata/queue_partitioners.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/queue_partitioners.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <fmt/format.h>
 

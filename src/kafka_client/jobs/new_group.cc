@@ -3,8 +3,8 @@
 #include "kafka_client/jobs/queues.h"
 #include "kafka_client/offsets.h"
 #include "kafka_client/settings.h"
-#include "metadata/group_configs.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/group_configs.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <fmt/format.h>
 

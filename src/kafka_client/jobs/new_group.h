@@ -4,7 +4,7 @@
 
 #include "kafka_client/client.h"
 #include "kafka_client/jobs/receipt.h"
-#include "metadata/queue_rules.h"
+#include "metadata/settings/queue_rules.h"
 
 #include <optional>
 #include <string>

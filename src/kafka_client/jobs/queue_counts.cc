@@ -6,7 +6,7 @@
 #include "kafka_client/mirrors/queue_state.h"
 #include "metadata/levels.h"
 #include "metadata/result_topics.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <fmt/format.h>
 

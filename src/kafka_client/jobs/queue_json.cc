@@ -1,6 +1,6 @@
 #include "kafka_client/jobs/queue_json.h"
 
-#include "metadata/queue_configs.h"
+#include "metadata/settings/queue_configs.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

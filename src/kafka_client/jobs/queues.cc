@@ -3,7 +3,7 @@
 
 #include "kafka_client/offsets.h"
 #include "metadata/names.h"
-#include "metadata/queue_configs.h"
+#include "metadata/settings/queue_configs.h"
 
 #include <fmt/format.h>
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "kafka_client/settings.h"
-#include "metadata/queue_rules.h"
+#include "metadata/settings/queue_rules.h"
 
 #include <cstdint>
 #include <map>

@@ -1,7 +1,7 @@
 #include "kafka_client/mirrors/copied_settings.h"
 
-#include "metadata/key_partitioner.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/key_partitioner.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <algorithm>
 #include <string>

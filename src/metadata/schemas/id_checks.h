@@ -1,7 +1,7 @@
 // The settings by which a topic refuses records whose schema does not belong to its subject. Pure.
 #pragma once
 
-#include "metadata/config_row.h"
+#include "metadata/settings/config_row.h"
 #include "metadata/types.h"
 
 #include <string_view>

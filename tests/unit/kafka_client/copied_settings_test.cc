@@ -1,6 +1,6 @@
 #include "kafka_client/mirrors/copied_settings.h"
 
-#include "metadata/topic_configs.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <gtest/gtest.h>
 

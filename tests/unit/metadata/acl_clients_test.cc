@@ -1,6 +1,6 @@
 // Access rules for groups of users and for ranges of addresses, and the resources that no rule is about.
-#include "metadata/acl_words.h"
-#include "metadata/acls.h"
+#include "metadata/security/acl_words.h"
+#include "metadata/security/acls.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "metadata/acls.h"
+#include "metadata/security/acls.h"
 
 #include <gtest/gtest.h>
 

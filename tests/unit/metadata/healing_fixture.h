@@ -2,7 +2,7 @@
 #pragma once
 
 #include "builder.h"
-#include "metadata/healing.h"
+#include "metadata/placement/healing.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // The ids of unique jobs stand in a partition's state, so they keep no finished job in its log.
-#include "metadata/topic_configs.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "metadata/placement.h"
+#include "metadata/placement/placement.h"
 
 #include "builder.h"
 

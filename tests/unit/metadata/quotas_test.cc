@@ -1,5 +1,5 @@
 // The quotas in the metadata, and their precedence.
-#include "metadata/quotas.h"
+#include "metadata/security/quotas.h"
 
 #include "builder.h"
 

@@ -1,7 +1,7 @@
 #include "base/limits.h"
 #include "base/prng.h"
 #include "base/result.h"
-#include "metadata/planner.h"
+#include "metadata/placement/planner.h"
 
 #include <gmock/gmock.h>
 

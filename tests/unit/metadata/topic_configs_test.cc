@@ -1,4 +1,4 @@
-#include "metadata/topic_configs.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <gtest/gtest.h>
 

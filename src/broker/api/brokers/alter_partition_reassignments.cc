@@ -10,7 +10,7 @@
 #include "broker/admin/admin_timeout.h"
 #include "broker/api/handlers.h"
 #include "broker/api/pending_response.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <fmt/format.h>
 

@@ -8,8 +8,8 @@
 #include "broker/api/handlers.h"
 #include "broker/api/hidden_topics.h"
 #include "broker/api/pending_response.h"
-#include "metadata/key_partitioner.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/key_partitioner.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <optional>
 #include <utility>

@@ -27,9 +27,9 @@
 #include "kafka/messages/unregister_broker.h"
 #include "kafka/messages/write_txn_markers.h"
 #include "metadata/cluster.h"
-#include "metadata/key_partitioner.h"
 #include "metadata/result_topics.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/key_partitioner.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <limits>
 #include <set>

@@ -11,9 +11,9 @@
 #include "broker/shard/live_settings.h"
 #include "broker/shard/shard_context.h"
 #include "kafka/partitioner.h"
-#include "metadata/key_partitioner.h"
 #include "metadata/names.h"
 #include "metadata/queues.h"
+#include "metadata/settings/key_partitioner.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -2,7 +2,7 @@
 
 #include "kafka/dead_letter.h"
 #include "metadata/queues.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <fmt/format.h>
 

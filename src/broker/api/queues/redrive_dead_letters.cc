@@ -21,7 +21,7 @@
 #include "kafka/compression.h"
 #include "kafka/dead_letter.h"
 #include "kafka/partitioner.h"
-#include "metadata/key_partitioner.h"
+#include "metadata/settings/key_partitioner.h"
 #include "model/record_headers.h"
 
 #include <fmt/format.h>

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "kafka/dead_letter.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/topic_configs.h"
 #include "model/record_headers.h"
 
 #include <cstddef>

@@ -3,8 +3,8 @@
 #include "broker/api/run_table.h"
 #include "broker/queue/batch_cutter.h"
 #include "broker/shard/live_settings.h"
-#include "metadata/queue_rules.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/queue_rules.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <algorithm>
 #include <memory>

@@ -5,7 +5,7 @@
 // Bounded by kBudgetsMax: beyond it, new clients share one budget of each kind.
 #pragma once
 
-#include "metadata/quotas.h"
+#include "metadata/security/quotas.h"
 #include "model/ids.h"
 
 #include <compare>

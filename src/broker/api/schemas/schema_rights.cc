@@ -1,6 +1,6 @@
 #include "broker/api/schemas/schema_rights.h"
 
-#include "metadata/acl_advice.h"
+#include "metadata/security/acl_advice.h"
 
 #include <algorithm>
 #include <vector>

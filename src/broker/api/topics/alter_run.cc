@@ -7,9 +7,9 @@
 #include "kafka/messages/incremental_alter_configs.h"
 #include "metadata/mirrors.h"
 #include "metadata/move_targets.h"
-#include "metadata/queue_partitioners.h"
 #include "metadata/queues.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/queue_partitioners.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <fmt/ranges.h>
 

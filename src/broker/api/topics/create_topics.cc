@@ -19,7 +19,7 @@
 #include "metadata/names.h"
 #include "metadata/queues.h"
 #include "metadata/result_topics.h"
-#include "metadata/topic_configs.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <algorithm>
 #include <map>

@@ -2,7 +2,7 @@
 
 #include "broker/cluster/health/affected_partitions.h"
 #include "metadata/names.h"
-#include "metadata/zones.h"
+#include "metadata/placement/zones.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

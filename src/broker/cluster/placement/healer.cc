@@ -4,7 +4,7 @@
 #include "broker/cluster/cluster_node.h"
 #include "broker/cluster/health/status_board.h"
 #include "broker/cluster/links/silences.h"
-#include "metadata/healing.h"
+#include "metadata/placement/healing.h"
 
 #include <fmt/format.h>
 

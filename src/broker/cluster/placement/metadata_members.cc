@@ -1,6 +1,6 @@
 #include "broker/cluster/placement/metadata_members.h"
 
-#include "metadata/zones.h"
+#include "metadata/placement/zones.h"
 
 #include <algorithm>
 #include <cstdint>

@@ -11,7 +11,7 @@
 #include "broker/replicas/key_rule.h"
 #include "broker/replicas/move_answer.h"
 #include "broker/shard/timer.h"
-#include "metadata/group_configs.h"
+#include "metadata/settings/group_configs.h"
 #include "metadata/types.h"
 #include "partition/command.h"
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "broker/queue/sharing/share_log.h"
-#include "metadata/group_configs.h"
+#include "metadata/settings/group_configs.h"
 #include "share/settings.h"
 
 #include <cstdint>

@@ -4,7 +4,7 @@
 #include "broker/replicas/partition_host.h"
 #include "broker/replicas/queue_events.h"
 #include "broker/shard/shard_context.h"
-#include "metadata/queue_restoring.h"
+#include "metadata/settings/queue_restoring.h"
 
 #include <algorithm>
 #include <limits>
