@@ -2,7 +2,7 @@
 // without. One thread uses it at a time.
 #pragma once
 
-#include "posix/tls_context.h"
+#include "posix/tls/tls_context.h"
 
 #include <memory>
 #include <span>

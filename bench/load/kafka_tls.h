@@ -4,7 +4,7 @@
 
 #include "base/slice.h"
 #include "kafka_frames.h"
-#include "posix/tls_context.h"
+#include "posix/tls/tls_context.h"
 
 #include <memory>
 #include <optional>

@@ -1,8 +1,8 @@
 // The log of a shard on real files: appends that share a flush, and reads from segments. "memory" is
 // /dev/shm, where a flush costs nothing: what is left is ours. "disk" is the folder of $TMPDIR, else /tmp.
 #include "batches.h"
+#include "posix/disk/posix_disk.h"
 #include "posix/posix_clock.h"
-#include "posix/posix_disk.h"
 #include "storage/store.h"
 
 #include <benchmark/benchmark.h>

@@ -1,4 +1,4 @@
-// The client's side of TLS, for code that may not know OpenSSL. posix/tls_client.h makes an Encrypt. Values.
+// The client's side of TLS, for code that may not know OpenSSL. posix/tls/tls_client.h makes an Encrypt. Values.
 #pragma once
 
 #include "env/executor.h"

@@ -5,9 +5,9 @@
 #pragma once
 
 #include "env/executor.h"
-#include "posix/durable_writes.h"
+#include "posix/disk/durable_writes.h"
+#include "posix/network/socket_calls.h"
 #include "posix/readiness.h"
-#include "posix/socket_calls.h"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>

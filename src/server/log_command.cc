@@ -3,7 +3,7 @@
 #include "base/bytes_io.h"
 #include "base/crc32c.h"
 #include "base/utf8.h"
-#include "posix/posix_disk.h"
+#include "posix/disk/posix_disk.h"
 #include "server/server_commands.h"
 #include "storage/dump.h"
 

@@ -1,7 +1,7 @@
 #include "server/mirror_options.h"
 
-#include "posix/tls_client.h"
-#include "posix/web_request.h"
+#include "posix/network/web_request.h"
+#include "posix/tls/tls_client.h"
 
 #include <functional>
 #include <string>

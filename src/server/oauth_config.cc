@@ -1,7 +1,7 @@
 #include "server/oauth_config.h"
 
 #include "cli/text_file.h"
-#include "posix/web_request.h"
+#include "posix/network/web_request.h"
 #include "server/key_types.h"
 
 #include <fmt/format.h>

@@ -5,8 +5,8 @@
 #include "base/utf8.h"
 #include "broker/cluster/small_file.h"
 #include "cli/text_file.h"
+#include "posix/network/web_request.h"
 #include "posix/side_thread.h"
-#include "posix/web_request.h"
 #include "sasl/jose.h"
 
 #include <fmt/format.h>

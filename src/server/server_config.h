@@ -5,7 +5,7 @@
 #include "base/result.h"
 #include "broker/shard/options.h"
 #include "env/network.h"
-#include "posix/tls_context.h"
+#include "posix/tls/tls_context.h"
 #include "server/log_output.h"
 #include "server/oauth_config.h"
 

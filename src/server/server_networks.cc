@@ -3,7 +3,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "cli/text_file.h"
-#include "posix/peer_certificate.h"
+#include "posix/tls/peer_certificate.h"
 #include "sasl/scram.h"
 
 #include <fmt/format.h>

@@ -4,10 +4,10 @@
 
 #include "env/network.h"
 #include "model/finding.h"
-#include "posix/asio_network.h"
-#include "posix/optional_tls.h"
-#include "posix/tls_context.h"
-#include "posix/tls_network.h"
+#include "posix/network/asio_network.h"
+#include "posix/tls/optional_tls.h"
+#include "posix/tls/tls_context.h"
+#include "posix/tls/tls_network.h"
 #include "server/server_config.h"
 
 #include <cstdint>

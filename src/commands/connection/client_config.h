@@ -7,7 +7,7 @@
 #include "commands/connection/java_properties.h"
 #include "commands/connection/token_settings.h"
 #include "kafka_client/login.h"
-#include "posix/tls_client.h"
+#include "posix/tls/tls_client.h"
 
 #include <string>
 #include <utility>

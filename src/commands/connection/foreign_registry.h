@@ -3,7 +3,7 @@
 
 #include "commands/terminal/shared.h"
 #include "kafka_client/schemas/import_choice.h"
-#include "posix/web_request.h"
+#include "posix/network/web_request.h"
 
 #include <cstdio>
 

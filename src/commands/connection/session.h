@@ -13,7 +13,7 @@
 #include "kafka_client/client.h"
 #include "kafka_client/network_dialer.h"
 #include "posix/asio_executor.h"
-#include "posix/asio_network.h"
+#include "posix/network/asio_network.h"
 #include "posix/posix_clock.h"
 
 #include <chrono>

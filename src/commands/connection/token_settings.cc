@@ -1,7 +1,7 @@
 #include "commands/connection/token_settings.h"
 
 #include "cli/text_file.h"
-#include "posix/web_request.h"
+#include "posix/network/web_request.h"
 
 #include <utility>
 

@@ -4,8 +4,8 @@
 #include "cli/text_file.h"
 #include "cli/times.h"
 #include "kafka_client/provider_login.h"
+#include "posix/network/web_request.h"
 #include "posix/side_thread.h"
-#include "posix/web_request.h"
 #include "sasl/jwt.h"
 
 #include <fmt/format.h>

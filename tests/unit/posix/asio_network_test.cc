@@ -1,5 +1,5 @@
 // The promises of env/network.h over loopback TCP, with the server and the client on threads of their own.
-#include "posix/asio_network.h"
+#include "posix/network/asio_network.h"
 
 #include "posix/posix_clock.h"
 #include "unit/posix/network_test.h"

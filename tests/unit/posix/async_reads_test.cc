@@ -1,5 +1,5 @@
 // A read of PosixDisk off the shard gives the file's bytes.
-#include "posix/posix_disk.h"
+#include "posix/disk/posix_disk.h"
 #include "unit/posix/loop.h"
 
 #include <gtest/gtest.h>

@@ -2,7 +2,7 @@
 // openssl.
 #pragma once
 
-#include "posix/tls_context.h"
+#include "posix/tls/tls_context.h"
 
 #include <gtest/gtest.h>
 

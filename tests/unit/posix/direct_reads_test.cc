@@ -1,8 +1,8 @@
 // A direct read of PosixDisk gives the file's bytes, and leaves none of them in the page cache.
 #include "base/prng.h"
 #include "posix/descriptor.h"
-#include "posix/page_cache.h"
-#include "posix/posix_disk.h"
+#include "posix/disk/page_cache.h"
+#include "posix/disk/posix_disk.h"
 #include "unit/posix/loop.h"
 
 #include <gtest/gtest.h>

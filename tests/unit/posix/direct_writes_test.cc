@@ -1,9 +1,9 @@
 // Direct writes of PosixDisk give a file the same bytes as writes through the page cache.
-#include "posix/direct_writes.h"
+#include "posix/disk/direct_writes.h"
 
 #include "base/prng.h"
-#include "posix/page_cache.h"
-#include "posix/posix_disk.h"
+#include "posix/disk/page_cache.h"
+#include "posix/disk/posix_disk.h"
 #include "unit/posix/loop.h"
 
 #include <gtest/gtest.h>

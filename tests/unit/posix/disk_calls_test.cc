@@ -1,5 +1,5 @@
 // Work in the background counts as stuck when it hangs alone, and never on a disk that is only busy.
-#include "posix/disk_calls.h"
+#include "posix/disk/disk_calls.h"
 
 #include <gtest/gtest.h>
 

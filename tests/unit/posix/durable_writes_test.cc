@@ -1,9 +1,9 @@
 // A shard submits a lone direct write itself. The promises of sync_async hold all the same.
-#include "posix/durable_writes.h"
+#include "posix/disk/durable_writes.h"
 
 #include "base/prng.h"
-#include "posix/direct_writes.h"
-#include "posix/posix_disk.h"
+#include "posix/disk/direct_writes.h"
+#include "posix/disk/posix_disk.h"
 #include "unit/posix/loop.h"
 #include "unit/posix/sync_calls.h"
 

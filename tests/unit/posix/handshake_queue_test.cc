@@ -1,6 +1,6 @@
 // Handshakes run in their order, and the event loop serves other work between them.
 
-#include "posix/handshake_queue.h"
+#include "posix/tls/handshake_queue.h"
 
 #include "posix/asio_executor.h"
 #include "posix/posix_clock.h"

@@ -1,5 +1,5 @@
 // PosixDisk punches holes on the thread that gives back space.
-#include "posix/posix_disk.h"
+#include "posix/disk/posix_disk.h"
 #include "unit/posix/loop.h"
 
 #include <gtest/gtest.h>

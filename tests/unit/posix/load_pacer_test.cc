@@ -1,6 +1,6 @@
 // LoadPacer: loads that have just begun leave most of the device's time to the flushes, loads that go on get
 // half of it, and without flushes nobody rests.
-#include "posix/load_pacer.h"
+#include "posix/disk/load_pacer.h"
 
 #include <gtest/gtest.h>
 

@@ -2,7 +2,7 @@
 // the networks of posix/.
 #pragma once
 
-#include "posix/asio_network.h"
+#include "posix/network/asio_network.h"
 #include "unit/posix/loop.h"
 
 #include <gtest/gtest.h>

@@ -1,7 +1,7 @@
 // PlainOrTls: a NetworkTest over TCP, or over TLS if its parameter is true. Owned by a test.
 #pragma once
 
-#include "posix/tls_network.h"
+#include "posix/tls/tls_network.h"
 #include "unit/posix/certificates.h"
 #include "unit/posix/network_test.h"
 

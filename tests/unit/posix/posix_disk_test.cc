@@ -1,8 +1,8 @@
 // The promises of env/disk.h on a real file system, and the lock of the data folder.
-#include "posix/posix_disk.h"
+#include "posix/disk/posix_disk.h"
 
-#include "posix/data_folder.h"
-#include "posix/page_cache.h"
+#include "posix/disk/data_folder.h"
+#include "posix/disk/page_cache.h"
 #include "posix/posix_clock.h"
 #include "unit/posix/loop.h"
 #include "unit/posix/sync_calls.h"

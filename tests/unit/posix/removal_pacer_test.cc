@@ -1,5 +1,5 @@
 // RemovalPacer: a burst of removals leaves the device to the flushes, and removals that fall behind catch up.
-#include "posix/removal_pacer.h"
+#include "posix/disk/removal_pacer.h"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 // The room of a WAL file on a real file system.
-#include "posix/direct_writes.h"
-#include "posix/posix_disk.h"
+#include "posix/disk/direct_writes.h"
+#include "posix/disk/posix_disk.h"
 
 #include <gtest/gtest.h>
 

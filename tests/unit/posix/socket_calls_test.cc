@@ -1,5 +1,5 @@
 // Many small sends and receives in one system call, and on systems that forbid io_uring.
-#include "posix/socket_calls.h"
+#include "posix/network/socket_calls.h"
 
 #include "posix/descriptor.h"
 #include "unit/posix/network_test.h"

@@ -1,5 +1,5 @@
 // The promises of env/network.h that do not depend on what carries the bytes, over TCP and over TLS.
-#include "posix/tls_network.h"
+#include "posix/tls/tls_network.h"
 #include "unit/posix/certificates.h"
 #include "unit/posix/network_test.h"
 

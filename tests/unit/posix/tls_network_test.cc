@@ -1,5 +1,5 @@
 // Encrypted streams keep the promises of env/network.h, and let in only whom they should.
-#include "posix/tls_network.h"
+#include "posix/tls/tls_network.h"
 
 #include "base/log.h"
 #include "unit/posix/certificates.h"

@@ -1,0 +1,142 @@
+#include "posix/network/web_request.h"
+
+#include "base/check.h"
+#include "base/without_password.h"
+#include "env/loopback.h"
+
+#include <fmt/format.h>
+
+#include <array>
+#include <curl/curl.h>
+#include <memory>
+#include <unistd.h>
+
+namespace kontiki::posix {
+namespace {
+
+constexpr std::size_t kWebAnswerBytesMax = 1u << 20;
+constexpr std::size_t kRegistryAnswerBytesMax = 64u << 20;
+constexpr long kWebTimeoutMs = 10'000;
+
+// Empty if the URL has no such part, or does not parse.
+std::string url_part(const std::string& url, CURLUPart which) {
+  const std::unique_ptr<CURLU, decltype(&curl_url_cleanup)> parsed(curl_url(), &curl_url_cleanup);
+  char* part = nullptr;
+  if (parsed == nullptr || curl_url_set(parsed.get(), CURLUPART_URL, url.c_str(), 0) != CURLUE_OK ||
+      curl_url_get(parsed.get(), which, &part, 0) != CURLUE_OK)
+    return {};
+  std::string text = part;
+  curl_free(part);
+  return text;
+}
+
+bool is_on_loopback(const std::string& url) {
+  const std::string host = url_part(url, CURLUPART_HOST);
+  return host == "[::1]" || env::is_loopback(host);
+}
+
+// The archive brings Debian's libcurl to systems that keep their authorities elsewhere.
+std::string system_authorities() {
+  for (const char* path :
+       {"/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem"})
+    if (::access(path, R_OK) == 0) return path;
+  return {};
+}
+
+template <std::size_t kBytesMax>
+std::size_t keep_body(const char* bytes, std::size_t, std::size_t count, void* into) {
+  auto& body = *static_cast<std::string*>(into);
+  if (body.size() + count > kBytesMax) return 0;
+  body.append(bytes, count);
+  return count;
+}
+
+int is_stop_requested(void* stop, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
+  return static_cast<std::stop_token*>(stop)->stop_requested() ? 1 : 0;
+}
+
+}  // namespace
+
+Result<void, std::string> check_url(const std::string& url) {
+  const std::string scheme = url_part(url, CURLUPART_SCHEME);
+  if (!url_part(url, CURLUPART_USER).empty())
+    return unexpected<std::string>("must not hold a user or a password");
+  if (scheme == "https" || (scheme == "http" && is_on_loopback(url))) return {};
+  return unexpected(fmt::format("must be an https:// URL, or an http:// URL of localhost, not '{}'",
+                                without_password(url)));
+}
+
+std::string form_encoded(const std::string& text) {
+  char* escaped = curl_easy_escape(nullptr, text.data(), static_cast<int>(text.size()));
+  CHECK(escaped != nullptr, "libcurl has memory");
+  std::string encoded = escaped;
+  curl_free(escaped);
+  return encoded;
+}
+
+Result<void, std::string> check_registry_url(const std::string& url) {
+  const std::string scheme = url_part(url, CURLUPART_SCHEME);
+  if (!url_part(url, CURLUPART_USER).empty())
+    return unexpected<std::string>("must not hold a user or a password; use --from-login");
+  if (scheme == "https" || scheme == "http") return {};
+  return unexpected(fmt::format("must be an http:// or https:// URL, not '{}'", without_password(url)));
+}
+
+Result<WebAnswer, std::string> send_web_request(const WebRequest& request, std::stop_token stop) {
+  if (const auto checked = request.is_for_registry ? check_registry_url(request.url) : check_url(request.url);
+      !checked)
+    return unexpected("the address " + checked.error());
+  static const CURLcode kStarted = curl_global_init(CURL_GLOBAL_DEFAULT);
+  const std::unique_ptr<CURL, decltype(&curl_easy_cleanup)> curl(curl_easy_init(), &curl_easy_cleanup);
+  CHECK(kStarted == CURLE_OK && curl != nullptr, "libcurl starts");
+  CURLcode code = CURLE_OK;
+  const auto set = [&](CURLoption option, auto value) {
+    if (code == CURLE_OK) code = curl_easy_setopt(curl.get(), option, value);
+  };
+  WebAnswer answer;
+  std::array<char, CURL_ERROR_SIZE> error{};
+  set(CURLOPT_URL, request.url.c_str());
+  set(CURLOPT_USERAGENT, "kontiki");
+  set(CURLOPT_NOSIGNAL, 1L);
+  set(CURLOPT_TIMEOUT_MS, kWebTimeoutMs);
+  set(CURLOPT_ERRORBUFFER, error.data());
+  set(CURLOPT_WRITEFUNCTION,
+      request.is_for_registry ? &keep_body<kRegistryAnswerBytesMax> : &keep_body<kWebAnswerBytesMax>);
+  set(CURLOPT_WRITEDATA, &answer.body);
+  set(CURLOPT_NOPROGRESS, 0L);
+  set(CURLOPT_XFERINFOFUNCTION, &is_stop_requested);
+  set(CURLOPT_XFERINFODATA, &stop);
+  if (is_on_loopback(request.url)) set(CURLOPT_PROXY, "");
+  const std::string authorities = request.authorities.empty() ? system_authorities() : request.authorities;
+  if (!authorities.empty()) {
+    set(CURLOPT_CAINFO, authorities.c_str());
+    set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
+  }
+  std::string pem = request.authorities_pem;
+  curl_blob blob{pem.data(), pem.size(), CURL_BLOB_NOCOPY};
+  if (!pem.empty()) set(CURLOPT_CAINFO_BLOB, &blob);
+  std::string form;
+  for (const auto& [name, value] : request.form)
+    form += fmt::format("{}{}={}", form.empty() ? "" : "&", name, form_encoded(value));
+  if (!form.empty()) set(CURLOPT_POSTFIELDS, form.c_str());
+  if (!request.bearer.empty()) {
+    set(CURLOPT_HTTPAUTH, CURLAUTH_BEARER);
+    set(CURLOPT_XOAUTH2_BEARER, request.bearer.c_str());
+  }
+  if (!request.user.empty()) {  // for a provider, encoded as RFC 6749, 2.3.1 says
+    set(CURLOPT_USERNAME, (request.is_for_registry ? request.user : form_encoded(request.user)).c_str());
+    set(CURLOPT_PASSWORD,
+        (request.is_for_registry ? request.password : form_encoded(request.password)).c_str());
+  }
+  if (code == CURLE_OK) code = curl_easy_perform(curl.get());
+  if (code == CURLE_OK) code = curl_easy_getinfo(curl.get(), CURLINFO_RESPONSE_CODE, &answer.status);
+  if (code == CURLE_OK) return answer;
+  if (code == CURLE_WRITE_ERROR)
+    return unexpected(
+        fmt::format("{} answers with more than {} MiB", request.url,
+                    (request.is_for_registry ? kRegistryAnswerBytesMax : kWebAnswerBytesMax) >> 20));
+  return unexpected(fmt::format("{} cannot be read: {}", request.url,
+                                error[0] != '\0' ? error.data() : curl_easy_strerror(code)));
+}
+
+}  // namespace kontiki::posix
