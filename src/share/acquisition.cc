@@ -1,7 +1,7 @@
 #include "share/acquisition.h"
 
 #include "share/acknowledgement.h"
-#include "share/job_index.h"
+#include "share/index/job_index.h"
 
 #include <algorithm>
 #include <limits>

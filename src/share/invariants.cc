@@ -1,9 +1,9 @@
 // The invariants of Parked, Window, JobIndex and Leader. They hold between two changes. A check costs about as much as a
 // copy of the object, so the release's broker runs none. See docs/develop/invariants.md.
 
-#include "share/job_index.h"
+#include "share/index/job_index.h"
 #include "share/leader.h"
-#include "share/parked.h"
+#include "share/parking/parked.h"
 #include "share/window.h"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "share/leader.h"
 
-#include "share/job_index.h"
+#include "share/index/job_index.h"
 
 namespace kontiki::share {
 

@@ -12,7 +12,7 @@
 #include "share/acknowledgement.h"
 #include "share/change.h"
 #include "share/groups.h"
-#include "share/job_order.h"
+#include "share/index/job_order.h"
 #include "share/ready_times.h"
 
 #include <cstdint>

@@ -4,7 +4,7 @@
 
 #include "base/bytes_io.h"
 #include "share/change.h"
-#include "share/key_times.h"
+#include "share/index/key_times.h"
 
 #include <map>
 #include <string>

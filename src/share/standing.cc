@@ -2,7 +2,7 @@
 
 #include "model/worker_name.h"
 #include "share/acknowledgement.h"
-#include "share/pager.h"
+#include "share/parking/pager.h"
 #include "share/worker_output.h"
 
 #include <algorithm>

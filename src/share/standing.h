@@ -2,7 +2,7 @@
 // Their work grows with the result and with the jobs in memory, and not with those that are parked.
 #pragma once
 
-#include "share/job_index.h"
+#include "share/index/job_index.h"
 #include "share/job_notes.h"
 #include "share/window.h"
 

@@ -9,7 +9,7 @@
 #include "base/bytes_io.h"
 #include "model/ids.h"
 #include "share/extremes.h"
-#include "share/parked.h"
+#include "share/parking/parked.h"
 #include "share/spent.h"
 
 #include <array>

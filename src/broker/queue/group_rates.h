@@ -5,8 +5,8 @@
 
 #include "model/job_limits.h"
 #include "share/groups.h"
-#include "share/job_index.h"
-#include "share/rate_limit.h"
+#include "share/index/job_index.h"
+#include "share/index/rate_limit.h"
 #include "share/spent_keys.h"
 
 #include <cstdint>

@@ -10,9 +10,9 @@
 #include "metadata/settings/group_configs.h"
 #include "model/record_batch.h"
 #include "partition/record_times.h"
-#include "share/job_index.h"
+#include "share/index/job_index.h"
 #include "share/leader.h"
-#include "share/pager.h"
+#include "share/parking/pager.h"
 
 #include <cstddef>
 #include <cstdint>

@@ -5,7 +5,7 @@
 #include "broker/log/read_place.h"
 #include "broker/log/wake_up.h"
 #include "broker/replicas/log_walk.h"
-#include "share/parked.h"
+#include "share/parking/parked.h"
 
 #include <cstdint>
 #include <functional>

@@ -4,7 +4,7 @@
 
 #include "kafka/error.h"
 #include "model/ids.h"
-#include "share/page.h"
+#include "share/parking/page.h"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,7 +1,7 @@
 #include "share/id_index.h"
 
 #include "share/extremes.h"
-#include "share/page.h"
+#include "share/parking/page.h"
 
 #include <gmock/gmock.h>
 

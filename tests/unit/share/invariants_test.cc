@@ -1,6 +1,6 @@
 // The checks of invariants notice a state that is wrong.
 
-#include "share/job_index.h"
+#include "share/index/job_index.h"
 
 #include <gmock/gmock.h>
 

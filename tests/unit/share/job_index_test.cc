@@ -1,6 +1,6 @@
 // The index against a plain model of its promises, in random histories.
 
-#include "share/job_index.h"
+#include "share/index/job_index.h"
 
 #include "base/limits.h"
 #include "base/prng.h"

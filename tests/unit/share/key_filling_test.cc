@@ -1,6 +1,6 @@
 // A take of several jobs of a key fills its answer key by key.
 
-#include "share/job_index.h"
+#include "share/index/job_index.h"
 #include "world.h"
 
 #include <gtest/gtest.h>

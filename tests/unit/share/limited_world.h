@@ -1,7 +1,7 @@
 // A ParkingWorld with limits for keys and fairness. Its takes spend tokens, as those of the broker do.
 #pragma once
 
-#include "share/rate_limit.h"
+#include "share/index/rate_limit.h"
 #include "unit/share/parking_world.h"
 
 #include <string>

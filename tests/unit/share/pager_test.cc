@@ -1,7 +1,7 @@
 // Jobs that leave the memory keep their order, tries and times, count exactly, and hold up no other job.
 
 #include "base/prng.h"
-#include "share/lost_page.h"
+#include "share/parking/lost_page.h"
 #include "unit/share/parking_world.h"
 
 #include <gmock/gmock.h>

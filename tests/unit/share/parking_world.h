@@ -1,7 +1,7 @@
 // A queue's group with an index and a pager, as the broker drives them, and a plain model of its jobs.
 #pragma once
 
-#include "share/pager.h"
+#include "share/parking/pager.h"
 #include "unit/share/world.h"
 
 #include <map>

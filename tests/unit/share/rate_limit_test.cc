@@ -1,5 +1,5 @@
 // A rate: its text, its buckets, and what the next leader knows of them.
-#include "share/rate_limit.h"
+#include "share/index/rate_limit.h"
 
 #include "base/prng.h"
 #include "unit/share/world.h"

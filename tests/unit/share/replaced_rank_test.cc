@@ -1,6 +1,6 @@
 // A restore or a mirror gives another rank to a job that already stands in the order of its key.
 
-#include "share/job_index.h"
+#include "share/index/job_index.h"
 
 #include <gtest/gtest.h>
 

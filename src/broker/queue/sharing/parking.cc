@@ -4,7 +4,7 @@
 #include "broker/queue/page_walk.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
-#include "share/lost_page.h"
+#include "share/parking/lost_page.h"
 
 #include <algorithm>
 #include <utility>

@@ -4,7 +4,7 @@
 #include "broker/queue/lost_records.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
-#include "share/job_index.h"
+#include "share/index/job_index.h"
 
 #include <algorithm>
 #include <utility>

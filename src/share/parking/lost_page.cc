@@ -1,4 +1,4 @@
-#include "share/lost_page.h"
+#include "share/parking/lost_page.h"
 
 namespace kontiki::share {
 

@@ -5,9 +5,9 @@
 // change that it returns, so the owner must propose that at once, unless it is empty.
 #pragma once
 
-#include "share/job_index.h"
+#include "share/index/job_index.h"
 #include "share/leader.h"
-#include "share/parked_keys.h"
+#include "share/parking/parked_keys.h"
 
 #include <algorithm>
 #include <array>

@@ -6,8 +6,8 @@
 
 #include "model/ids.h"
 #include "model/job_limits.h"
-#include "share/key_times.h"
-#include "share/page.h"
+#include "share/index/key_times.h"
+#include "share/parking/page.h"
 #include "share/spent.h"
 
 #include <cstddef>

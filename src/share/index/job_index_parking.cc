@@ -1,7 +1,7 @@
 // JobIndex: which jobs leave the memory, how they come back, and how many wait.
 
-#include "share/job_index.h"
-#include "share/parked_keys.h"
+#include "share/index/job_index.h"
+#include "share/parking/parked_keys.h"
 
 #include <algorithm>
 #include <ranges>

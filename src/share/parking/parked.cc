@@ -1,4 +1,4 @@
-#include "share/parked.h"
+#include "share/parking/parked.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "share/ready_levels.h"
+#include "share/index/ready_levels.h"
 
 #include <algorithm>
 #include <functional>

@@ -1,4 +1,4 @@
-#include "share/rate_limit.h"
+#include "share/index/rate_limit.h"
 
 #include <algorithm>
 #include <limits>

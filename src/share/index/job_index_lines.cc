@@ -1,9 +1,9 @@
 // JobIndex: the line of each key in a group with limits for keys or with fairness. Only the first job of a line is ready,
 // and only while the key's limits allow a delivery. See docs/design/limits.md.
 
-#include "share/job_index.h"
-#include "share/parked_keys.h"
-#include "share/rate_limit.h"
+#include "share/index/job_index.h"
+#include "share/index/rate_limit.h"
+#include "share/parking/parked_keys.h"
 
 #include <algorithm>
 #include <ranges>

@@ -1,4 +1,4 @@
-#include "share/page.h"
+#include "share/parking/page.h"
 
 #include "base/fnv.h"
 

@@ -1,4 +1,4 @@
-#include "share/key_times.h"
+#include "share/index/key_times.h"
 
 #include "base/fields.h"
 

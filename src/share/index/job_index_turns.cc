@@ -1,6 +1,6 @@
 // JobIndex: the turns of the keys in a fair group. See docs/design/limits.md.
 
-#include "share/job_index.h"
+#include "share/index/job_index.h"
 
 #include <algorithm>
 

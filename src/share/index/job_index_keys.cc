@@ -1,6 +1,6 @@
 // JobIndex: the jobs of each key, as a list by rank.
 
-#include "share/job_index.h"
+#include "share/index/job_index.h"
 
 #include <iterator>
 

@@ -1,6 +1,6 @@
 // JobIndex: what single jobs wait for, for people who look at a queue.
 
-#include "share/job_index.h"
+#include "share/index/job_index.h"
 
 #include <algorithm>
 

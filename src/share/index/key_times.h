@@ -3,7 +3,7 @@
 #pragma once
 
 #include "base/bytes_io.h"
-#include "share/page.h"
+#include "share/parking/page.h"
 
 #include <cstddef>
 #include <cstdint>

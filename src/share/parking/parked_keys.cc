@@ -1,4 +1,4 @@
-#include "share/parked_keys.h"
+#include "share/parking/parked_keys.h"
 
 #include <algorithm>
 #include <utility>

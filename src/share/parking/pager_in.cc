@@ -1,7 +1,7 @@
 // Pager: which page is read next, and which of its jobs come back.
 
 #include "base/limits.h"
-#include "share/pager.h"
+#include "share/parking/pager.h"
 
 #include <limits>
 #include <tuple>

@@ -1,6 +1,6 @@
 // Pager: the place of parked jobs among those in memory, in a group with priorities. See docs/design/priorities.md.
 
-#include "share/pager.h"
+#include "share/parking/pager.h"
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 // Pager: its beginning, the jobs that it parks, and their ranks and counts.
 
-#include "share/pager.h"
+#include "share/parking/pager.h"
 
 #include <tuple>
 #include <utility>

@@ -3,7 +3,7 @@
 // With priorities, each "key" here is the name of a line: see line_of().
 #pragma once
 
-#include "share/page.h"
+#include "share/parking/page.h"
 
 #include <cstddef>
 #include <cstdint>

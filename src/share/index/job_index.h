@@ -7,9 +7,9 @@
 
 #include "share/backlog.h"
 #include "share/change.h"
-#include "share/job_order.h"
+#include "share/index/job_order.h"
+#include "share/index/ready_levels.h"
 #include "share/offset_set.h"
-#include "share/ready_levels.h"
 #include "share/window.h"
 
 #include <algorithm>

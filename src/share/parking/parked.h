@@ -3,7 +3,7 @@
 #pragma once
 
 #include "share/offset_bitmap.h"
-#include "share/page.h"
+#include "share/parking/page.h"
 
 #include <cstddef>
 #include <cstdint>

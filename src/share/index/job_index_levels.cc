@@ -1,7 +1,7 @@
 // JobIndex: the levels of jobs in a group with priorities. See docs/design/priorities.md.
 
-#include "share/job_index.h"
-#include "share/parked_keys.h"
+#include "share/index/job_index.h"
+#include "share/parking/parked_keys.h"
 
 #include <algorithm>
 

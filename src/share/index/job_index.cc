@@ -1,4 +1,4 @@
-#include "share/job_index.h"
+#include "share/index/job_index.h"
 
 #include <algorithm>
 
