@@ -1,6 +1,6 @@
 #include "mirror/feed.h"
 
-#include "mirror/lost_jobs.h"
+#include "mirror/keepers/lost_jobs.h"
 #include "mirror/old_messages.h"
 #include "model/record_batch.h"
 

@@ -1,7 +1,7 @@
 #include "mirror/inspector.h"
 
 #include "broker/admin/topic_pattern.h"
-#include "mirror/access_copy.h"
+#include "mirror/keepers/access_copy.h"
 #include "mirror/promotion_check.h"
 
 #include <fmt/format.h>

@@ -2,7 +2,7 @@
 // the Steward.
 #pragma once
 
-#include "mirror/keepers.h"
+#include "mirror/keepers/keepers.h"
 
 #include <cstdint>
 #include <string>

@@ -9,8 +9,8 @@
 #include "metadata/queues.h"
 #include "metadata/settings/queue_rules.h"
 #include "metadata/settings/topic_configs.h"
-#include "mirror/companion.h"
-#include "mirror/group_survey.h"
+#include "mirror/keepers/companion.h"
+#include "mirror/keepers/group_survey.h"
 #include "mirror/source_ends.h"
 #include "mirror/writer_watch.h"
 

@@ -1,7 +1,7 @@
 // The waits of the steward for records.
 #pragma once
 
-#include "mirror/topic_keeper.h"
+#include "mirror/keepers/topic_keeper.h"
 
 namespace kontiki::mirror {
 

@@ -1,7 +1,7 @@
 #include "base/prng.h"
 #include "kafka_client/mirrors/source_access.h"
-#include "mirror/group_keeper.h"
-#include "mirror/job_pages.h"
+#include "mirror/keepers/group_keeper.h"
+#include "mirror/keepers/job_pages.h"
 
 #include <gtest/gtest.h>
 

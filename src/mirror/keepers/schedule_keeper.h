@@ -2,7 +2,7 @@
 #pragma once
 
 #include "kafka/messages/schedules.h"
-#include "mirror/companion.h"
+#include "mirror/keepers/companion.h"
 
 #include <map>
 #include <string>

@@ -1,4 +1,4 @@
-#include "mirror/fact_follower.h"
+#include "mirror/keepers/fact_follower.h"
 
 #include "kafka_client/mirrors/queue_state.h"
 #include "mirror/work.h"

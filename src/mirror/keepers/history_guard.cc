@@ -1,6 +1,6 @@
-#include "mirror/history_guard.h"
+#include "mirror/keepers/history_guard.h"
 
-#include "mirror/lost_jobs.h"
+#include "mirror/keepers/lost_jobs.h"
 
 #include <fmt/format.h>
 

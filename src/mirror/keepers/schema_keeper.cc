@@ -1,4 +1,4 @@
-#include "mirror/schema_keeper.h"
+#include "mirror/keepers/schema_keeper.h"
 
 #include "broker/broker.h"
 #include "broker/shard/shard_context.h"
@@ -6,7 +6,7 @@
 #include "metadata/levels.h"
 #include "metadata/schemas/id_checks.h"
 #include "metadata/schemas/registry.h"
-#include "mirror/companion.h"
+#include "mirror/keepers/companion.h"
 
 #include <fmt/format.h>
 

@@ -5,8 +5,8 @@
 #include "kafka/messages/copy_jobs.h"
 #include "kafka_client/mirrors/copied_state.h"
 #include "kafka_client/mirrors/queue_state.h"
-#include "mirror/fact_follower.h"
-#include "mirror/history_guard.h"
+#include "mirror/keepers/fact_follower.h"
+#include "mirror/keepers/history_guard.h"
 
 #include <array>
 #include <cstdint>

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "mirror/checklist.h"
-#include "mirror/topic_keeper.h"
+#include "mirror/keepers/topic_keeper.h"
 
 #include <map>
 #include <set>

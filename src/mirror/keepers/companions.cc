@@ -1,6 +1,6 @@
-#include "mirror/companion.h"
-#include "mirror/schedule_keeper.h"
-#include "mirror/schema_keeper.h"
+#include "mirror/keepers/companion.h"
+#include "mirror/keepers/schedule_keeper.h"
+#include "mirror/keepers/schema_keeper.h"
 
 namespace kontiki::mirror {
 

@@ -1,4 +1,4 @@
-#include "mirror/access_copy.h"
+#include "mirror/keepers/access_copy.h"
 
 #include "kafka_client/access.h"
 #include "kafka_client/quotas.h"

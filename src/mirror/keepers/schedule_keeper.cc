@@ -1,4 +1,4 @@
-#include "mirror/schedule_keeper.h"
+#include "mirror/keepers/schedule_keeper.h"
 
 #include "kafka_client/jobs/schedules.h"
 #include "metadata/levels.h"

@@ -1,4 +1,4 @@
-#include "mirror/group_keeper.h"
+#include "mirror/keepers/group_keeper.h"
 
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "mirror/job_pages.h"
+#include "mirror/keepers/job_pages.h"
 
 #include <algorithm>
 #include <utility>

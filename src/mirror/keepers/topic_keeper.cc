@@ -1,4 +1,4 @@
-#include "mirror/topic_keeper.h"
+#include "mirror/keepers/topic_keeper.h"
 
 #include "base/check.h"
 #include "kafka_client/mirrors/copied_state.h"

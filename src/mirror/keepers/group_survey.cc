@@ -1,4 +1,4 @@
-#include "mirror/group_survey.h"
+#include "mirror/keepers/group_survey.h"
 
 #include "base/check.h"
 #include "metadata/levels.h"

@@ -1,4 +1,4 @@
-#include "mirror/job_keeper.h"
+#include "mirror/keepers/job_keeper.h"
 
 #include "base/fnv.h"
 #include "kafka/dead_letter.h"
@@ -12,7 +12,7 @@
 #include "metadata/settings/group_configs.h"
 #include "metadata/settings/queue_rules.h"
 #include "metadata/settings/topic_configs.h"
-#include "mirror/job_pages.h"
+#include "mirror/keepers/job_pages.h"
 #include "mirror/source_ends.h"
 
 #include <fmt/format.h>

@@ -1,4 +1,4 @@
-#include "mirror/keepers.h"
+#include "mirror/keepers/keepers.h"
 
 #include <utility>
 

@@ -1,9 +1,9 @@
 // Keepers: all parts that copy the state of some topics, but for their records. Owned by the Steward or by a Promotion.
 #pragma once
 
-#include "mirror/companion.h"
-#include "mirror/group_keeper.h"
-#include "mirror/job_keeper.h"
+#include "mirror/keepers/companion.h"
+#include "mirror/keepers/group_keeper.h"
+#include "mirror/keepers/job_keeper.h"
 
 #include <memory>
 #include <string>

@@ -1,4 +1,4 @@
-#include "mirror/lost_jobs.h"
+#include "mirror/keepers/lost_jobs.h"
 
 #include "kafka/dead_letter.h"
 #include "kafka/messages/list_unfinished.h"

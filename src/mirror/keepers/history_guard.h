@@ -3,7 +3,7 @@
 // check holds until the next connection is opened. Owned by the Steward.
 #pragma once
 
-#include "mirror/topic_keeper.h"
+#include "mirror/keepers/topic_keeper.h"
 
 #include <cstdint>
 #include <map>

@@ -2,8 +2,8 @@
 // round, so it follows a rewind, too. The coordinator keeps progress that was made here. Owned by the Steward.
 #pragma once
 
-#include "mirror/group_survey.h"
-#include "mirror/history_guard.h"
+#include "mirror/keepers/group_survey.h"
+#include "mirror/keepers/history_guard.h"
 
 #include <map>
 #include <set>
