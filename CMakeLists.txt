@@ -28,18 +28,18 @@ kontiki_module(partition)
 kontiki_module(group)
 kontiki_module(transaction)
 kontiki_module(metadata COLD *.cc
-  HOT security/acls.cc security/address_range.cc cluster.cc settings/group_configs.cc names.cc partition_index.cc settings/queue_configs.cc settings/queue_rule_table.cc
-    security/quotas.cc settings/topic_configs.cc)
+  HOT security/acls.cc security/address_range.cc cluster.cc settings/group_configs.cc names.cc partition_index.cc
+    settings/queue_configs.cc settings/queue_rule_table.cc security/quotas.cc settings/topic_configs.cc)
 kontiki_module(multiraft)
 kontiki_module(broker LIBS spdlog xxhash re2 json
-  COLD api/mirrors/mirrors.cc api/mirrors/copy_topics.cc api/mirrors/copy_jobs.cc
-    admin/*.cc api/brokers/*.cc api/groups/*.cc api/security/*.cc api/topics/*.cc api/dispatch.cc api/audit_*.cc
-    api/alter_*.cc api/delete_*.cc api/*describe*.cc api/list_*.cc api/redrive*.cc api/permit_admin.cc api/permit_groups.cc
-    api/schemas/*.cc api/*_schedule*.cc api/cancel_delayed.cc api/carry_facts.cc api/jobs_by_id.cc api/open_letters.cc
-    api/set_unfinished.cc api/permit_mirrors.cc api/permit_schemas.cc
-    cluster/controller_members.cc cluster/placement/elections.cc cluster/health/finding_reporter.cc cluster/folder_age.cc cluster/placement/healer.cc
-    cluster/health/health.cc cluster/identity.cc cluster/health/joint_advice.cc cluster/level_keeper.cc cluster/placement/metadata_members.cc
-    cluster/quorum_call.cc cluster/placement/reassigner.cc cluster/links/roll_call.cc cluster/health/stranded_logs.cc cluster/health/zone_risks.cc
+  COLD api/mirrors/mirrors.cc api/mirrors/copy_topics.cc api/mirrors/copy_jobs.cc admin/*.cc api/brokers/*.cc api/groups/*.cc
+    api/security/*.cc api/topics/*.cc api/dispatch.cc api/audit_*.cc api/alter_*.cc api/delete_*.cc api/*describe*.cc
+    api/list_*.cc api/redrive*.cc api/permit_admin.cc api/permit_groups.cc api/schemas/*.cc api/*_schedule*.cc
+    api/cancel_delayed.cc api/carry_facts.cc api/jobs_by_id.cc api/open_letters.cc api/set_unfinished.cc api/permit_mirrors.cc
+    api/permit_schemas.cc cluster/controller_members.cc cluster/placement/elections.cc cluster/health/finding_reporter.cc
+    cluster/folder_age.cc cluster/placement/healer.cc cluster/health/health.cc cluster/identity.cc
+    cluster/health/joint_advice.cc cluster/level_keeper.cc cluster/placement/metadata_members.cc cluster/quorum_call.cc
+    cluster/placement/reassigner.cc cluster/links/roll_call.cc cluster/health/stranded_logs.cc cluster/health/zone_risks.cc
   HOT api/topics/metadata.cc)
 kontiki_module(recovery COLD *.cc)
 kontiki_module(http LIBS spdlog prometheus)

@@ -6,7 +6,7 @@
 #include "commands/backup/backup_rounds.h"
 #include "commands/backup/carried_jobs.h"
 #include "commands/backup/saved_schemas.h"
-#include "commands/backup/waiting_messages.h"
+#include "commands/records/waiting_messages.h"
 
 #include <cstdint>
 #include <map>

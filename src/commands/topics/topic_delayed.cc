@@ -1,10 +1,10 @@
 // `kontiki topic delayed`: lists the messages that wait in a topic with delivery.topic, or cancels some.
 #include "base/utf8.h"
 #include "cli/notice.h"
-#include "commands/backup/waiting_messages.h"
 #include "commands/common/client_commands.h"
 #include "commands/common/common_flags.h"
 #include "commands/connection/offsets.h"
+#include "commands/records/waiting_messages.h"
 #include "commands/terminal/json.h"
 #include "commands/terminal/table.h"
 #include "commands/terminal/times.h"

@@ -1,4 +1,4 @@
-#include "commands/backup/waiting_messages.h"
+#include "commands/records/waiting_messages.h"
 
 #include "model/time_headers.h"
 
