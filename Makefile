@@ -142,7 +142,7 @@ settings-page: setup-build
 
 ifdef ONLY
 only_modules = $(notdir $(wildcard $(ONLY:%=tests/unit/%)))
-only_scripts = $(basename $(notdir $(wildcard $(ONLY:%=tests/process/%.py))))
+only_scripts = $(basename $(notdir $(wildcard $(ONLY:%=tests/process/[a-z]*/%.py))))
 only_unknown = $(filter-out $(only_modules) $(only_scripts),$(ONLY))
 test: setup-build $(if $(only_scripts),setup-test,setup-first-tests)
 	$(if $(only_unknown),$(error ONLY has "$(only_unknown)". Name a folder of tests/unit, or a script of tests/process without .py))
@@ -249,7 +249,7 @@ chaos: setup-build setup-test
 	@for test in links slow_health disks workers mix; do \
 	  KONTIKI=build/release/kontiki CHAOS_SECONDS=$(SECONDS) python3 -B tests/chaos/$$test.py || exit; done
 	@KONTIKI=build/release/kontiki CHAOS_FIGURES=1 /usr/bin/python3 -B tests/chaos/gaps.py
-	@KONTIKI=build/release/kontiki LEDGER_JOBS=100000 /usr/bin/python3 -B tests/process/library_ledger.py
+	@KONTIKI=build/release/kontiki LEDGER_JOBS=100000 PYTHONPATH=tests/process /usr/bin/python3 -B tests/process/libraries/library_ledger.py
 	@KONTIKI=build/release/kontiki python3 -B tests/chaos/overload.py --seconds $(SECONDS) --beside "$(BESIDE)"
 
 clients: setup-build setup-test setup-clients librdkafka

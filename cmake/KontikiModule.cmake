@@ -272,10 +272,26 @@ function(kontiki_script_programs label)
   endforeach()
 endfunction()
 
+# Fills <out> with the path of a script in the folders of tests/process.
+function(kontiki_process_script out stem)
+  file(GLOB found ${PROJECT_SOURCE_DIR}/tests/process/[a-z]*/${stem}.py)
+  if(NOT found)
+    message(FATAL_ERROR "No folder of tests/process has the script ${stem}.py. Correct the list that names it.")
+  endif()
+  set(${out} ${found} PARENT_SCOPE)
+endfunction()
+
 # Scripts (*.sh, *.py) of tests/<label>/ that drive the real binary, which they find in $KONTIKI. A name that begins
-# with an underscore is a helper of the others.
+# with an underscore is a helper of the others. The scripts of tests/process lie in one folder for each subject.
 function(kontiki_script_tests label)
-  file(GLOB scripts CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/${label}/*.sh ${PROJECT_SOURCE_DIR}/tests/${label}/*.py)
+  set(folder ${PROJECT_SOURCE_DIR}/tests/${label})
+  set(globs ${folder}/*.sh ${folder}/*.py)
+  set(environment "KONTIKI=$<TARGET_FILE:kontiki>;KONTIKI_SOURCE_DIR=${PROJECT_SOURCE_DIR}")
+  if(label STREQUAL "process")
+    list(APPEND globs ${folder}/[a-z]*/*.py)
+    list(APPEND environment PYTHONPATH=${folder})
+  endif()
+  file(GLOB scripts CONFIGURE_DEPENDS ${globs})
   if(NOT TARGET kontiki OR KONTIKI_SANITIZE)
     return()
   endif()
@@ -288,8 +304,7 @@ function(kontiki_script_tests label)
       set(interpreter /usr/bin/python3) # which has the clients that setup.sh installs
     endif()
     add_test(NAME ${label}_${stem} COMMAND ${interpreter} ${script})
-    set_tests_properties(${label}_${stem} PROPERTIES LABELS ${label} TIMEOUT 900
-      ENVIRONMENT "KONTIKI=$<TARGET_FILE:kontiki>;KONTIKI_SOURCE_DIR=${PROJECT_SOURCE_DIR}")
+    set_tests_properties(${label}_${stem} PROPERTIES LABELS ${label} TIMEOUT 900 ENVIRONMENT "${environment}")
     # A script that cannot run ends with 77. One of which unittest has skipped a part has not passed either.
     set_tests_properties(${label}_${stem} PROPERTIES SKIP_RETURN_CODE 77 SKIP_REGULAR_EXPRESSION "\nOK \\(skipped=")
     if(label STREQUAL "chaos")
@@ -313,9 +328,10 @@ function(kontiki_sanitized_tests)
   endif()
   foreach(line IN LISTS lines)
     string(REGEX REPLACE "^[a-z]+ +" "" stem "${line}")
-    add_test(NAME sanitized_${stem} COMMAND ${folder}/_sanitized.sh /usr/bin/python3 ${folder}/${stem}.py)
+    kontiki_process_script(script ${stem})
+    add_test(NAME sanitized_${stem} COMMAND ${folder}/_sanitized.sh /usr/bin/python3 ${script})
     set_tests_properties(sanitized_${stem} PROPERTIES LABELS sanitized TIMEOUT 900
-      ENVIRONMENT "${environment};KONTIKI_SOURCE_DIR=${PROJECT_SOURCE_DIR}")
+      ENVIRONMENT "${environment};KONTIKI_SOURCE_DIR=${PROJECT_SOURCE_DIR};PYTHONPATH=${folder}")
   endforeach()
 endfunction()
 

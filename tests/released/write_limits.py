@@ -3,7 +3,7 @@
 
     KONTIKI=build/released/4b3ed31/kontiki /usr/bin/python3 -B tests/released/write_limits.py 4b3ed31
 
-makes tests/released/limits/4b3ed31.tar.xz. tests/process/released_limits.py opens it.
+makes tests/released/limits/4b3ed31.tar.xz. tests/process/releases/released_limits.py opens it.
 This script needs root, for port 1.
 """
 import sys

@@ -3,7 +3,7 @@
 
     KONTIKI=build/released/3ac2c59/kontiki /usr/bin/python3 -B tests/released/write_parked.py 3ac2c59
 
-makes tests/released/parked/3ac2c59.tar.xz. tests/process/released_parked.py opens it.
+makes tests/released/parked/3ac2c59.tar.xz. tests/process/releases/released_parked.py opens it.
 """
 import sys
 import tarfile

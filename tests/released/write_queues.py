@@ -4,7 +4,7 @@
     KONTIKI=build/released/1b495fe/kontiki /usr/bin/python3 -B tests/released/write_queues.py 1b495fe
 
 makes tests/released/queues/1b495fe-stopped.tar.xz and 1b495fe-killed.tar.xz.
-tests/process/released_queues.py opens them.
+tests/process/releases/released_queues.py opens them.
 """
 import json
 import sys

@@ -3,7 +3,7 @@
 
     KONTIKI=build/released/ad3dc72/kontiki /usr/bin/python3 -B tests/released/write_schemas.py ad3dc72
 
-makes tests/released/schemas/ad3dc72.tar.xz. tests/process/released_schemas.py opens it.
+makes tests/released/schemas/ad3dc72.tar.xz. tests/process/releases/released_schemas.py opens it.
 """
 import sys
 import tarfile

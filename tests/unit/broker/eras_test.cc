@@ -1,4 +1,4 @@
-// Brokers go back to copies of their folders, and reuse no number. tests/process/ways_back.py has real clients.
+// Brokers go back to copies of their folders, and reuse no number. tests/process/recovery/ways_back.py has real clients.
 #include "broker/cluster/orphaned_transactions.h"
 #include "broker/cluster/producer_ids.h"
 #include "kafka/messages/init_producer_id.h"

@@ -1,4 +1,4 @@
-// The schema registry in the metadata. tests/process/schemas.py has the rules that HTTP shows.
+// The schema registry in the metadata. tests/process/schemas/schemas.py has the rules that HTTP shows.
 #include "metadata/schemas/registry.h"
 
 #include "base/prng.h"

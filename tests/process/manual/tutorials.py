@@ -15,7 +15,7 @@ from _cluster import HANG_SECONDS, KONTIKI, ProcessTest, free_ports, wait_until
 from _libraries import WITH_PYTHON_LIBRARY, link_typescript
 from _transcript import CONSOLE, FILE, Shell, steps_of
 
-DOCS = Path(__file__).resolve().parents[2] / "docs"
+DOCS = Path(__file__).resolve().parents[3] / "docs"
 REWRITE = os.environ.get("KONTIKI_REWRITE") == "1"
 ADDRESS = re.compile(r"(localhost|127\.0\.0\.1):\d+")
 # These commands change nothing. They show a state that the brokers reach by themselves, a moment after its cause.

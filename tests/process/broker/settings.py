@@ -167,7 +167,7 @@ class Settings(ProcessTest):
         self.assertIn(r"<4>The environment variable KONTIKI_A\x0aB", broker.log_text())
 
     def test_the_page_lists_the_settings_of_the_code(self):
-        page = (Path(__file__).resolve().parents[2] / "docs/reference/settings.md").read_text()
+        page = (Path(__file__).resolve().parents[3] / "docs/reference/settings.md").read_text()
         self.assertTrue(page.endswith(self.kontiki("server", "--list-settings")), "run `make settings-page`")
 
 

@@ -13,7 +13,7 @@ from _cluster import HANG_SECONDS, ProcessTest, wait_until
 from _http import Http, v2_type
 
 OFF = 40302
-MANUAL = Path(__file__).parents[2] / "docs/run/console.md"
+MANUAL = Path(__file__).parents[3] / "docs/run/console.md"
 
 
 def exchange(broker, head, source="127.0.0.1", ends_sending=False):

@@ -8,7 +8,7 @@ from pathlib import Path
 from _commands import CommandTest
 from _schemas import Registry, record
 
-RELEASED = Path(__file__).resolve().parent.parent / "released"
+RELEASED = Path(__file__).resolve().parents[2] / "released"
 sys.path.insert(0, str(RELEASED))
 
 from write_jobs import take  # noqa: E402  (its folder has to be known first)

@@ -9,7 +9,7 @@ from _cluster import wait_until
 from _commands import CommandTest
 from _sqs import JsonSqs
 
-RELEASED = Path(__file__).resolve().parent.parent / "released"
+RELEASED = Path(__file__).resolve().parents[2] / "released"
 sys.path.insert(0, str(RELEASED))
 
 from write_jobs import COLOUR, STANDARD, contents, settle, take  # noqa: E402  (its folder has to be known first)

@@ -122,7 +122,7 @@ class OneBroker(CommandTest):
     def test_completion_offers_names_as_text(self):
         self.do("topic create orders")
         self.do("group reset-offsets -t orders --to-latest", "a $(echo b)")
-        pages = Path(__file__).resolve().parents[2] / "packaging/help_pages.py"
+        pages = Path(__file__).resolve().parents[3] / "packaging/help_pages.py"
         script = subprocess.check_output([sys.executable, pages, KONTIKI, "bash"], text=True)
         script += 'timeout() { "${@:2}"; }; COMP_WORDS=("$0" "$@") COMP_CWORD=$#; _kontiki; echo "${COMPREPLY[*]}"'
         for words, offered in ((["or"], "orders"), (["orders", "-g", ""], r"a\ \$\(echo\ b\)"), (["--unt"], "--until")):

@@ -150,7 +150,7 @@ class SecurityTest(ProcessTest):
 
     def test_strict_clients_take_certificates_made_as_the_manual_says(self):
         """Python is strict from 3.13 on."""
-        manual = (Path(__file__).parents[2] / "docs/run/securing.md").read_text()
+        manual = (Path(__file__).parents[3] / "docs/run/securing.md").read_text()
         commands = re.search(r"```sh\n(.*?)```", manual, re.DOTALL)[1]
         made = subprocess.run(["sh", "-c", commands, "sh", "DNS:localhost"], cwd=self.folder, capture_output=True, text=True,
                               check=False)

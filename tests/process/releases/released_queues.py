@@ -8,7 +8,7 @@ from pathlib import Path
 from _cluster import wait_until
 from _commands import CommandTest
 
-RELEASED = Path(__file__).resolve().parent.parent / "released"
+RELEASED = Path(__file__).resolve().parents[2] / "released"
 sys.path.insert(0, str(RELEASED))
 
 from write_queues import YEAR_2100_MS, answer, contents, post, records  # noqa: E402  (its folder has to be known first)

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from _cluster import ProcessTest
 
-FOLDERS = Path(__file__).resolve().parent.parent / "released"
+FOLDERS = Path(__file__).resolve().parents[2] / "released"
 sys.path.insert(0, str(FOLDERS))
 
 from write import contents  # noqa: E402  (its folder has to be known first)

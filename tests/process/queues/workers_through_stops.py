@@ -11,7 +11,7 @@ from _commands import CommandTest
 from _http import Http, b64, v2_type
 from _libraries import WITH_PYTHON_LIBRARY, link_typescript
 
-DOCS = Path(__file__).resolve().parents[2] / "docs"
+DOCS = Path(__file__).resolve().parents[3] / "docs"
 JOBS = [str(number) for number in range(600)]
 
 

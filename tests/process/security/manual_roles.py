@@ -8,7 +8,7 @@ from _cluster import HANG_SECONDS, KONTIKI, wait_until
 from _commands import CommandTest
 from _transcript import FILE
 
-PAGE = Path(__file__).resolve().parents[2] / "docs/run/securing.md"
+PAGE = Path(__file__).resolve().parents[3] / "docs/run/securing.md"
 REFUSED = 5
 ALLOWED = {
     "deployer": ["queue create payouts --tries 2", "queue alter payouts --tries 1 --results 1h --keep 1h"],

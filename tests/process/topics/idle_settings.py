@@ -87,7 +87,7 @@ class IdleSettings(CommandTest):
         self.assertTrue(self.warns("group alter readers", "share.delivery.count.limit=3"))
 
     def test_the_page_of_topic_settings_is_current(self):
-        page = (Path(__file__).resolve().parents[2] / "docs/reference/topic-settings.md").read_text()
+        page = (Path(__file__).resolve().parents[3] / "docs/reference/topic-settings.md").read_text()
         self.assertTrue(page.endswith(self.kontiki("topic", "settings", "--markdown")), "run `make settings-page`")
         self.assertEqual(page.count("\n| `"), len(self.ask("topic settings")))
 

@@ -13,7 +13,7 @@ from pathlib import Path
 from _http import Http
 from _mirrors import MirrorTest
 
-MANUAL = Path(__file__).parents[2] / "docs/run/disaster-recovery.md"
+MANUAL = Path(__file__).parents[3] / "docs/run/disaster-recovery.md"
 EVERY_MS = 500
 OUTAGE_MS = 15_000  # after a longer one, a schedule makes only its newest job
 

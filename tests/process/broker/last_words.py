@@ -11,7 +11,7 @@ from pathlib import Path
 from _cluster import HANG_SECONDS, die_with_parent
 from _commands import CommandTest
 
-UNIT = Path(__file__).parents[2] / "packaging" / "kontiki.service"
+UNIT = Path(__file__).parents[3] / "packaging" / "kontiki.service"
 ALLOW, KILL = 0x7FFF0000, 0x80000000
 API_VERSIONS = b"\0\0\0\x0a\0\x12\0\0\0\0\0\1\xff\xff"
 

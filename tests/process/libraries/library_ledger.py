@@ -24,7 +24,7 @@ JOBS = int(os.getenv("LEDGER_JOBS", "2000"))
 ROUNDS = max(JOBS // 5000, 2)  # each kills a broker and a worker
 CONCURRENCY = 32
 CUT_EVERY = 20  # of the pieces of answers
-APPLICATION = Path(__file__).resolve().parent / "_libraries/ledger_application"
+APPLICATION = Path(__file__).resolve().parents[1] / "_libraries/ledger_application"
 PROGRAMS = (sys.executable, f"{APPLICATION}.py"), ("node", f"{APPLICATION}.mjs")
 
 

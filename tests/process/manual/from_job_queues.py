@@ -7,7 +7,7 @@ from pathlib import Path
 
 from _commands import CommandTest
 
-PAGE = (Path(__file__).resolve().parents[2] / "docs/learn/from-bullmq-and-sidekiq.md").read_text()
+PAGE = (Path(__file__).resolve().parents[3] / "docs/learn/from-bullmq-and-sidekiq.md").read_text()
 OURS = re.findall(r"\| `([^`]+)` \|$", PAGE.partition("## In TypeScript")[0], re.M)
 
 

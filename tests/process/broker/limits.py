@@ -15,7 +15,7 @@ MIB = 1 << 20
 BUDGET = 32 * MIB
 # The two budgets, what the broker takes by itself, and what its allocator keeps.
 RESIDENT_BYTES_MAX = 2 * BUDGET + 120 * MIB
-CORPUS = Path(__file__).resolve().parent.parent / "fuzz" / "corpus" / "kafka"
+CORPUS = Path(__file__).resolve().parents[2] / "fuzz" / "corpus" / "kafka"
 FLEXIBLE_SINCE = {0: 9, 1: 12, 2: 6, 3: 9, 8: 8, 9: 6, 10: 3, 11: 6, 12: 4, 13: 4, 14: 4, 15: 5, 16: 3, 18: 3, 19: 5, 20: 4,
                   21: 2, 22: 2, 23: 4, 29: 2, 30: 2, 31: 2, 32: 4, 33: 2, 35: 2, 37: 2, 42: 2, 43: 2, 44: 1, 45: 0, 46: 0,
                   48: 1, 49: 1, 50: 0, 55: 0, 60: 0, 61: 0, 75: 0}
