@@ -15,7 +15,7 @@
 #include "broker/replicas/partition_host.h"
 #include "metadata/recovery.h"
 #include "metadata/schemas/registry.h"
-#include "multiraft/repair/mending.h"
+#include "multiraft/repair/entry_fetcher.h"
 
 #include <algorithm>
 #include <functional>
@@ -48,7 +48,7 @@ ShardBroker::ShardBroker(ClusterNode& broker, ConnectionQuota& quota, std::size_
       replica_work_(*this, std::bind_front(&ShardBroker::ensure_partition, this),
                     std::bind_front(&ShardBroker::remove_partition, this)) {
   for (const LogId log_id : raft_.orphans()) recovered_.insert(log_id);
-  raft_.mending().set_source(copy_source_of(*this, caught_up_));
+  raft_.entry_fetcher().set_source(copy_source_of(*this, caught_up_));
 }
 
 ShardBroker::~ShardBroker() = default;
@@ -172,7 +172,7 @@ Metrics ShardBroker::collect() {
   all.open_files = storage.open_files;
   all.tail_bytes = storage.tail_memory_bytes;
   all.read_cache_bytes = storage.read_cache_bytes;
-  const multiraft::MendingCounts mending = raft_.mending().counts();
+  const multiraft::MendingCounts mending = raft_.entry_fetcher().counts();
   all.repairs_pending = mending.pending;
   all.repairs = mending.mended;
   all.repair_fetched_bytes = mending.fetched_bytes;

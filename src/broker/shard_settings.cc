@@ -5,7 +5,7 @@
 #include "broker/shard/live_settings.h"
 #include "broker/shard_broker.h"
 #include "metadata/levels.h"
-#include "multiraft/repair/mending.h"
+#include "multiraft/repair/entry_fetcher.h"
 
 namespace kontiki::broker {
 namespace {
@@ -39,7 +39,7 @@ void ShardBroker::follow_settings() {
   apply_stored_settings(cluster_, options_);
   broker_.metadata_changes().add();
   raft_.set_learner_bytes_per_second(learner_rate(options_));
-  raft_.mending().set_scrub(
+  raft_.entry_fetcher().set_scrub(
       {.period_ms = options_.scrub_every_ms,
        .bytes_per_second_max = static_cast<std::uint64_t>(options_.scrub_bytes_per_second) / shard_count(),
        .may_save_marks = [this] { return cluster_.level() >= metadata::kLevelOfScrubbing; }});

@@ -1,6 +1,6 @@
 #include "multiraft/applier.h"
 
-#include "multiraft/repair/mending.h"
+#include "multiraft/repair/entry_fetcher.h"
 #include "multiraft/shard_parts.h"
 
 #include <utility>
@@ -105,7 +105,7 @@ bool Applier::apply(Replica& replica, Index to) {
   if (!reader_.may_read(replica, replica.state.applied + 1)) return false;
   auto read = reader_.read(replica, replica.state.applied + 1, to, kApplyBytes);
   if (!read && read.error().is_damage())
-    if (auto empty = shard_.mending->stand_in(replica, replica.state.applied + 1))
+    if (auto empty = shard_.entry_fetcher->stand_in(replica, replica.state.applied + 1))
       read = std::vector{std::move(*empty)};
   if (!read) {
     shard_.repairs.cannot_read(replica, read.error());

@@ -2,7 +2,7 @@
 
 #include "base/log.h"
 #include "multiraft/configuration_codec.h"
-#include "storage/repair/mender.h"
+#include "storage/repair/segment_repair.h"
 
 #include <algorithm>
 #include <utility>
@@ -28,7 +28,7 @@ Result<void, storage::Error> restore_configurations(storage::Store& store, const
     auto read = store.read(found.log_id, header.index, header.index, 1);
     // Devices stumble, and a survey can pass a damaged neighbour or correct one bit.
     if (!read && read.error().is_damage()) {
-      store.mender().survey_now(found.log_id);
+      store.segment_repair().survey_now(found.log_id);
       read = store.read(found.log_id, header.index, header.index, 1);
     }
     const auto known = std::ranges::find(saved, header.index, &Configurations::value_type::first);

@@ -7,7 +7,7 @@
 #include "multiraft/loss/contradictions.h"
 #include "multiraft/loss/reminders.h"
 #include "multiraft/node.h"
-#include "multiraft/repair/mending.h"
+#include "multiraft/repair/entry_fetcher.h"
 #include "multiraft/saved_members.h"
 #include "multiraft/shard_parts.h"
 
@@ -65,7 +65,7 @@ Shard::Shard(Node& node, std::size_t number, env::Clock& clock, env::Executor& e
     if ((number == 0) != (other == 0)) parts_->stalls.watch(other);
   moves_ = std::make_unique<LeadMoves>(*parts_);
   parts_->moves = moves_.get();
-  parts_->mending = std::make_shared<Mending>(*parts_);
+  parts_->entry_fetcher = std::make_shared<EntryFetcher>(*parts_);
   parts_->contradictions = std::make_shared<Contradictions>(*parts_);
   parts_->reminders = std::make_shared<Reminders>(*parts_);
   for (storage::RecoveredLog& found : parts_->store->take_recovered()) {
@@ -151,10 +151,10 @@ Result<Replica*, storage::Error> Shard::create_replica(LogId id, NodeId self,
     } else {
       log(LogLevel::kError, "{}: {}; this replica is set aside until its peers have repaired it",
           machine.log_name(), recovered.error().message);
-      restored.hard_state = Repairs::doubt(at->second.hard_state, parts_->repairs.new_token(id));
+      restored.hard_state = ReplicaRepair::doubt(at->second.hard_state, parts_->repairs.new_token(id));
       restored.configuration = configuration;
       parts_->store->discard(id, restored.hard_state);
-      parts_->mending->note_set_aside(id);
+      parts_->entry_fetcher->note_set_aside(id);
     }
     parts_->recovered.erase(at);
     if (parts_->accepts_old_copy) campaign_in_new_era(restored, machine, parts_->clock.wall_ms());
@@ -175,9 +175,9 @@ Result<Replica*, storage::Error> Shard::create_replica(LogId id, NodeId self,
           "{}: its data is not here; its peers will have to bring it", machine.log_name());
     }
     if (origin != Origin::kNew)
-      restored.hard_state =
-          Repairs::doubt(restored.hard_state,
-                         origin == Origin::kFounding ? Founding::kUnnamed : parts_->repairs.new_token(id));
+      restored.hard_state = ReplicaRepair::doubt(restored.hard_state, origin == Origin::kFounding
+                                                                          ? Founding::kUnnamed
+                                                                          : parts_->repairs.new_token(id));
     if (restored.hard_state != HardState{}) parts_->store->set_hard_state(id, restored.hard_state);
   }
   parts_->loop.schedule_turn();
@@ -238,7 +238,7 @@ void Shard::upkeep() {
   parts_->early.expire(now);
   parts_->transfers.expire(now);
   parts_->repairs.release_needed();
-  parts_->mending->upkeep();
+  parts_->entry_fetcher->upkeep();
   parts_->learners.release_unused_share();
   parts_->last_resort.look(now);
   // What is done to files would hold up the shard, too.
@@ -339,8 +339,8 @@ bool Shard::is_orphan(LogId id) const {
   return parts_->recovered.contains(id);
 }
 
-Mending& Shard::mending() {
-  return *parts_->mending;
+EntryFetcher& Shard::entry_fetcher() {
+  return *parts_->entry_fetcher;
 }
 
 storage::Stats Shard::storage_stats() const {

@@ -22,7 +22,7 @@
 namespace kontiki::multiraft {
 
 class LeadMoves;
-class Mending;
+class EntryFetcher;
 class Node;
 
 // What it means that nothing is found of a replica that is created.
@@ -84,7 +84,7 @@ class Shard {
   void mark_flushes();
   // The operator accepts that acknowledged entries are lost (docs/design/lost-data.md). Before any replica is created.
   void accept_old_copy();
-  Mending& mending();
+  EntryFetcher& entry_fetcher();
   storage::Stats storage_stats() const;
   std::size_t replica_count() const;
   std::size_t replicas_in_doubt() const;

@@ -19,7 +19,7 @@
 #include "multiraft/peers/transport.h"
 #include "multiraft/ready_loop.h"
 #include "multiraft/repair/last_resort.h"
-#include "multiraft/repair/repairs.h"
+#include "multiraft/repair/replica_repair.h"
 #include "multiraft/sender.h"
 #include "multiraft/snapshot_transfers.h"
 #include "multiraft/stall_watch.h"
@@ -34,7 +34,7 @@ namespace kontiki::multiraft {
 
 class Contradictions;
 class LeadMoves;
-class Mending;
+class EntryFetcher;
 class Node;
 class Reminders;
 
@@ -75,9 +75,9 @@ struct ShardParts {
   SnapshotTransfers transfers{*this};
   LogUpkeep upkeep{*this};
   LastResort last_resort{options, replicas, findings};
-  Repairs repairs{*this};
+  ReplicaRepair repairs{*this};
   // The Shard makes these three.
-  std::shared_ptr<Mending> mending{};
+  std::shared_ptr<EntryFetcher> entry_fetcher{};
   std::shared_ptr<Contradictions> contradictions{};
   std::shared_ptr<Reminders> reminders{};
   bool accepts_old_copy = false;  // see Shard::accept_old_copy()

@@ -45,7 +45,7 @@ struct Segment {
       0;  // in the name of a held segment that was written as such; 0: its first index names it
 
   std::uint32_t rewrites = 0;                       // of the file under its name, since the start
-  std::shared_ptr<SegmentDamage> damage = nullptr;  // null: none is known. The Mender keeps it.
+  std::shared_ptr<SegmentDamage> damage = nullptr;  // null: none is known. The SegmentRepair keeps it.
 
   bool is_same_file(const Segment& other) const {
     return first() == other.first() && number == other.number && rewrites == other.rewrites;

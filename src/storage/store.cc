@@ -2,9 +2,9 @@
 
 #include "base/crc32c.h"
 #include "storage/codec.h"
-#include "storage/repair/mender.h"
 #include "storage/repair/salvage.h"
 #include "storage/repair/scrubber.h"
+#include "storage/repair/segment_repair.h"
 #include "storage/store_parts.h"
 
 #include <algorithm>
@@ -38,7 +38,7 @@ Store::Store(std::unique_ptr<StoreParts> parts) : parts_(std::move(parts)) {}
 
 Store::~Store() = default;
 
-Mover::Hooks StoreParts::mover_hooks() {
+WalCheckpointer::Hooks StoreParts::checkpointer_hooks() {
   return {.stage_state = [this](Log& log) { stage_state(log); }, .flush = [this] { flush_soon(); }};
 }
 
@@ -132,7 +132,8 @@ void Store::append(LogId log_id, std::span<const Entry> entries) {
     if (!entry.payload_crc && entry.payload.size() >= parts_->options.kept_payload_bytes_min)
       entry.payload_crc = crc32c(entry.payload.bytes());
     parts_->wal.stage_append(RecordType::kAppend, log_id, entry);
-    parts_->mover.count_fresh(kEntryHeaderBytes + parts_->options.entry_memory_bytes + entry.payload.size());
+    parts_->checkpointer.count_fresh(kEntryHeaderBytes + parts_->options.entry_memory_bytes +
+                                     entry.payload.size());
     to.push_term(entry.header.term, next);
     to.tail.push({std::move(entry), parts_->wal.staging_file()});
     ++next;
@@ -183,8 +184,8 @@ void StoreParts::restart_log(Log& to, const LogStart& start) {
 void Store::flush(env::Task done) {
   CHECK(!in_flight(), "one flush at a time");
   // The bound on the WAL: emptying goes on beside the load, but when it cannot keep up the load waits for it.
-  if (parts_->mover.is_due(2 * parts_->options.wal_bytes_max, parts_->options.wal_file_bytes / 2))
-    parts_->mover.empty_oldest_now();
+  if (parts_->checkpointer.is_due(2 * parts_->options.wal_bytes_max, parts_->options.wal_file_bytes / 2))
+    parts_->checkpointer.empty_oldest_now();
   parts_->waiting = std::move(done);
   if (!parts_->io) parts_->start_flush();
 }
@@ -212,7 +213,7 @@ void StoreParts::start_flush() {
 
 void StoreParts::flush_done() {
   io = false;
-  mover.flushed();
+  checkpointer.flushed();
   run_cleanups(std::move(flushing_cleanups));
   flushing_cleanups.clear();
   if (!closed) move_if_due();
@@ -264,11 +265,11 @@ void Store::upkeep() {
                             (parts_->kept.hurries() ? kHurriedShrinkUs : kShrinkUs));
   parts_->segments.loaded().drop_old();
   parts_->segments.read_cache().drop_old();
-  parts_->mover.go_on_idle(parts_->holds_too_much() || parts_->is_emptying_wal());
+  parts_->checkpointer.go_on_idle(parts_->holds_too_much() || parts_->is_emptying_wal());
   parts_->move_if_due();
-  parts_->mender->upkeep();
+  parts_->segment_repair->upkeep();
   parts_->scrubber->upkeep();
-  if (parts_->is_nearly_full && parts_->is_wal_wasteful()) parts_->mover.start_if_due(0, 0);
+  if (parts_->is_nearly_full && parts_->is_wal_wasteful()) parts_->checkpointer.start_if_due(0, 0);
 }
 
 void StoreParts::shrink_kept_files(std::int64_t until_us) {
@@ -290,16 +291,17 @@ void Store::close() {
   parts_->compactor.stop();
   parts_->cleaner.stop();
   parts_->scrubber->stop();
-  parts_->mender->stop();
+  parts_->segment_repair->stop();
   parts_->kept.upkeep(false);
   parts_->executor.cancel(std::exchange(parts_->lengthening, env::TimerId::kNone));
   // What the disk has no room for was not acknowledged.
   if (!parts_->wal.flush_now()) return parts_->wal.sync_mark();
   const std::int64_t until_us = parts_->clock.monotonic_us() + kCloseMovesUs;
   if (parts_->has_room_to_move())
-    parts_->mover.move_all_now(kCloseMovesBytesMin, [&] { return parts_->clock.monotonic_us() < until_us; });
+    parts_->checkpointer.move_all_now(kCloseMovesBytesMin,
+                                      [&] { return parts_->clock.monotonic_us() < until_us; });
   if (!parts_->wal.flush_now()) return parts_->wal.sync_mark();
-  parts_->mover.flushed();
+  parts_->checkpointer.flushed();
   parts_->run_cleanups(std::move(parts_->flushing_cleanups));
   parts_->run_cleanups(std::move(parts_->cleanups));
   parts_->flushing_cleanups.clear();
@@ -324,8 +326,8 @@ Stats Store::stats() const {
           .read_cache_bytes = parts_->segments.read_cache().bytes()};
 }
 
-Mender& Store::mender() {
-  return *parts_->mender;
+SegmentRepair& Store::segment_repair() {
+  return *parts_->segment_repair;
 }
 
 Scrubber& Store::scrubber() {
@@ -390,7 +392,7 @@ void Store::set_segment_bytes(LogId log_id, std::size_t bytes) {
 }
 
 void Store::complete_segment(LogId log_id) {
-  parts_->mover.complete_segment(parts_->find(log_id));
+  parts_->checkpointer.complete_segment(parts_->find(log_id));
 }
 
 CompactionShare Store::compaction_share(LogId log_id, const CompactionReach& reach) const {

@@ -32,7 +32,7 @@
 
 namespace kontiki::storage {
 
-class Mender;
+class SegmentRepair;
 class Scrubber;
 struct StoreParts;
 
@@ -217,7 +217,7 @@ class Store {
   Stats stats() const;
 
   // ---- damage
-  Mender& mender();
+  SegmentRepair& segment_repair();
   Scrubber& scrubber();
 
  private:

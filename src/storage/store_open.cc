@@ -1,8 +1,8 @@
 // Store: opens a folder, recovers its logs, and sets damaged data aside.
 #include "storage/codec.h"
-#include "storage/repair/mender.h"
 #include "storage/repair/salvage.h"
 #include "storage/repair/scrubber.h"
+#include "storage/repair/segment_repair.h"
 #include "storage/store_parts.h"
 #include "storage/wal/wal_scan.h"
 
@@ -115,7 +115,7 @@ void Store::drop_set_aside() {
 }
 
 Result<void, Error> StoreParts::recover() {
-  mender = std::make_shared<Mender>(*this);
+  segment_repair = std::make_shared<SegmentRepair>(*this);
   scrubber = std::make_shared<Scrubber>(*this);
   discarded.start();
   Replay replayed;
@@ -254,7 +254,7 @@ void Store::discard(LogId log_id, const HardState& state) {
   if (to.folder) {
     const std::string folder = parts_->segments.folder_of(log_id);
     parts_->files.forget_all(folder);
-    parts_->mover.forget(folder);
+    parts_->checkpointer.forget(folder);
     parts_->snapshots.forget(log_id);
     // The doubt before is settled, though perhaps not durably yet: what is here now replaced what was set
     // aside.

@@ -1,5 +1,5 @@
 // StoreParts: the table of logs and the parts of a Store: Wal (writing), Segments (files of committed entries),
-// Mover (from the one to the other), Snapshots, Compactor. Only the files of Store include this.
+// WalCheckpointer (from the one to the other), Snapshots, Compactor. Only the files of Store include this.
 // Owned by the Store, used on its shard only.
 #pragma once
 
@@ -15,8 +15,8 @@
 #include "storage/snapshots.h"
 #include "storage/store_types.h"
 #include "storage/wal/kept_files.h"
-#include "storage/wal/mover.h"
 #include "storage/wal/wal.h"
+#include "storage/wal/wal_checkpointer.h"
 
 #include <functional>
 #include <memory>
@@ -32,7 +32,7 @@ inline std::string discarded_in(const std::string& dir) {
 struct StoreParts {
   // Once, before anything else.
   Result<void, Error> recover();
-  Mover::Hooks mover_hooks();
+  WalCheckpointer::Hooks checkpointer_hooks();
   Compactor::Hooks compactor_hooks();
   HeldCleaner::Hooks cleaner_hooks();
   void load(const Piece& piece, env::Task done);
@@ -135,22 +135,22 @@ struct StoreParts {
   KeptFiles kept{disk, files, discarded, dir + "/wal", logs};
   Segments segments{disk, files, kept, discarded, dir + "/groups", options};
   Snapshots snapshots{disk, executor, dir + "/groups", logs};
-  Mover mover{executor, logs, wal, segments, kept, options, mover_hooks()};
+  WalCheckpointer checkpointer{executor, logs, wal, segments, kept, options, checkpointer_hooks()};
   const RewriteParts rewriting{
       disk, executor, clock, options, logs, segments, std::bind_front(&StoreParts::load, this)};
   Compactor compactor{rewriting, compactor_hooks()};
   HeldCleaner cleaner{rewriting, cleaner_hooks()};
   // Both work on all other parts. recover() makes them.
-  std::shared_ptr<Mender> mender{};
+  std::shared_ptr<SegmentRepair> segment_repair{};
   std::shared_ptr<Scrubber> scrubber{};
   std::vector<RecoveredLog> recovered{};
   std::optional<std::string> set_aside_reason{};
   std::vector<LogId> notes_due{};  // until the next flush or seal
 
-  // One flush is on its way at a time: the caller's, the mover's, or both in one.
+  // One flush is on its way at a time: the caller's, the checkpointer's, or both in one.
   bool io = false;
-  bool flush_wanted = false;          // by the mover
-  env::Task waiting{};                // of a flush() that came while the mover's own was on its way
+  bool flush_wanted = false;          // by the checkpointer
+  env::Task waiting{};                // of a flush() that came while the checkpointer's own was on its way
   env::Task flushing{};               // of the flush on its way
   std::vector<env::Task> cleanups{};  // to run when what is staged is durable
   std::vector<env::Task> flushing_cleanups{};

@@ -20,8 +20,8 @@ std::uint64_t StoreParts::tail_bytes() const {
   return bytes;
 }
 
-// The mover empties one file for each half file of appends. It falls behind when entries are larger than files, and
-// after a start with a smaller bound. Tails that cannot move do not count: the mover would copy them for ever.
+// The checkpointer empties one file for each half file of appends. It falls behind when entries are larger than files, and
+// after a start with a smaller bound. Tails that cannot move do not count: the checkpointer would copy them for ever.
 bool StoreParts::holds_too_much() const {
   const std::uint64_t bound = options.wal_bytes_max + options.wal_bytes_max / 16;
   if (wal.backlog() <= bound) return false;
@@ -71,8 +71,8 @@ void StoreParts::move_if_due() {
   const bool is_emptying = is_emptying_wal();
   wal.set_gives_back(is_nearly_full || is_emptying);
   kept.set_gives_back(is_nearly_full || is_emptying);
-  if (is_emptying) return mover.start_if_due(0, 0);
-  mover.start_if_due(wal_bytes_max, options.wal_file_bytes / 2);
+  if (is_emptying) return checkpointer.start_if_due(0, 0);
+  checkpointer.start_if_due(wal_bytes_max, options.wal_file_bytes / 2);
 }
 
 // Its files stay until the log is as long as it may be, whatever was deleted since. That gives back little

@@ -1,7 +1,7 @@
 #include "broker/cluster/entry_copies_call.h"
 
 #include "metadata/levels.h"
-#include "multiraft/repair/mending.h"
+#include "multiraft/repair/entry_fetcher.h"
 
 #include <algorithm>
 #include <utility>
@@ -23,10 +23,10 @@ bool EntryCopiesCall::Answer::is_valid() const {
 void serve(ShardContext& at, EntryCopiesCall call, CallDone<EntryCopiesCall> done) {
   if (at.options().known_level < metadata::kLevelOfScrubbing)
     return done(unexpected(CallStatus::kNotUnderstood));
-  at.raft().mending().serve({call.partition, call.first, call.last, call.wants_proof},
-                            [done = std::move(done)](multiraft::CopiesAnswer copies) mutable {
-                              done(EntryCopiesCall::Answer{std::move(copies)});
-                            });
+  at.raft().entry_fetcher().serve({call.partition, call.first, call.last, call.wants_proof},
+                                  [done = std::move(done)](multiraft::CopiesAnswer copies) mutable {
+                                    done(EntryCopiesCall::Answer{std::move(copies)});
+                                  });
 }
 
 multiraft::CopySource copy_source_of(ShardContext& shard, const bool& is_caught_up) {

@@ -3,7 +3,7 @@
 #include "broker/replicas/held_markers.h"
 #include "broker/replicas/rack_notes.h"
 #include "broker/shard/shard_context.h"
-#include "multiraft/repair/mending.h"
+#include "multiraft/repair/entry_fetcher.h"
 #include "partition/skips.h"
 
 #include <algorithm>
@@ -127,7 +127,7 @@ FetchAnswer PartitionReader::fetch(const kafka::FetchRequest::Partition& want, s
   if (data.error_code != kafka::ErrorCode::kNone) return answer;
   // A leader that has not applied its whole log knows neither how far consumers may read nor what was deleted.
   answer.undecided = !serves();
-  if (answer.undecided && shard().raft().mending().is_stopped_by_loss(*replica())) {
+  if (answer.undecided && shard().raft().entry_fetcher().is_stopped_by_loss(*replica())) {
     answer.undecided = false;
     data.error_code = kafka::ErrorCode::kCorruptMessage;
     return answer;
@@ -223,7 +223,7 @@ void PartitionReader::read(const kafka::FetchRequest::Partition& want, std::int8
                      partition_);
   answer.data.error_code = stretch.error;
   if (stretch.error == kafka::ErrorCode::kKafkaStorageError)
-    name_loss(shard().raft().mending().end_of_loss(host_.id(), stretch.end), answer.data);
+    name_loss(shard().raft().entry_fetcher().end_of_loss(host_.id(), stretch.end), answer.data);
   answer.pending = stretch.pending;
   answer.batches.reserve(stretch.batches.size());
   for (Entry& entry : stretch.batches) answer.batches.push_back(std::move(entry.payload));
@@ -257,7 +257,7 @@ kafka::ListOffsetsResponse::Partition PartitionReader::list_offsets(
     return answer;  // -1: nothing is kept anywhere else
   // A new consumer of a stopped partition must get as far as the fetch that reports the loss.
   if (!serves() &&
-      !(want.timestamp == kEarliest && shard().raft().mending().is_stopped_by_loss(*replica()))) {
+      !(want.timestamp == kEarliest && shard().raft().entry_fetcher().is_stopped_by_loss(*replica()))) {
     // The start and the watermark may still lie below what an earlier leader told.
     answer.error_code =
         version >= 5 ? kafka::ErrorCode::kOffsetNotAvailable : kafka::ErrorCode::kLeaderNotAvailable;

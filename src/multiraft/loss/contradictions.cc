@@ -2,7 +2,7 @@
 
 #include "base/log.h"
 #include "multiraft/loss/contradicted_copy.h"
-#include "multiraft/repair/mending.h"
+#include "multiraft/repair/entry_fetcher.h"
 #include "multiraft/shard_parts.h"
 
 #include <algorithm>
@@ -57,7 +57,7 @@ void Contradictions::keep_stopped(Replica& replica) {
       replica.state.machine.log_name(), replica.next_offset().value);
   replica.state.damaged = true;
   shard_.repairs.forget(replica.id());
-  shard_.mending->note_set_aside(replica.id());
+  shard_.entry_fetcher->note_set_aside(replica.id());
 }
 
 // After a start the core knows only of the commits in segments. The write-ahead log has noted later ones.

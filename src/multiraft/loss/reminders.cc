@@ -1,7 +1,7 @@
 #include "multiraft/loss/reminders.h"
 
 #include "base/log.h"
-#include "multiraft/repair/mending.h"
+#include "multiraft/repair/entry_fetcher.h"
 #include "multiraft/shard_parts.h"
 #include "raft/quorum.h"
 
@@ -63,7 +63,7 @@ void Reminders::doubt_if_lost(Replica& replica, Index acknowledged, Term its_ter
       replica.state.machine.log_name(), acknowledged.value);
   if (!can_be_missed) return;
   shard_.repairs.doubt_with_its_log(replica, shard_.repairs.new_token(replica.id()));
-  shard_.mending->note_set_aside(replica.id());
+  shard_.entry_fetcher->note_set_aside(replica.id());
 }
 
 }  // namespace kontiki::multiraft

@@ -39,7 +39,7 @@ Finding copy_without_vote(NodeId self, LogId id) {
                 " once the sound copies have elected a leader. Check this broker's disk."};
 }
 
-// Mending raises findings of the same kinds, and ends its own.
+// EntryFetcher raises findings of the same kinds, and ends its own.
 void clear_doubt(Findings& findings, NodeId self, LogId id) {
   for (const FindingKind kind : {FindingKind::kLostOffsets, FindingKind::kDamagedCopy}) {
     const auto raised = findings.all().find({kind, self, id});

@@ -2,7 +2,7 @@
 
 #include "base/crc32c.h"
 #include "storage/codec.h"
-#include "storage/repair/mender.h"
+#include "storage/repair/segment_repair.h"
 #include "storage/store_parts.h"
 #include "storage/wal/wal_names.h"
 
@@ -230,11 +230,11 @@ Result<void, Error> ScrubRound::verify_segments(Log& log) {
   if (read && place.index <= last && place.index > before) return {};
   // The page cache may still have the sound bytes, so the segment is copied even if a survey finds nothing.
   if (!read) {
-    store_.mender->suspect({.log_id = log.id,
-                            .from = std::min(before, segment->last),
-                            .to = segment->last,
-                            .why = read.error().message,
-                            .remedy = Remedy::kCopy});
+    store_.segment_repair->suspect({.log_id = log.id,
+                                    .from = std::min(before, segment->last),
+                                    .to = segment->last,
+                                    .why = read.error().message,
+                                    .remedy = Remedy::kCopy});
   }
   next_ = segment->last + 1;
   next_file();
@@ -250,11 +250,11 @@ Result<void, Error> ScrubRound::verify_header_and_index(const Log& log) {
   const auto blocks = store_.segments.read_blocks(log, segment, {.chunk_bytes = 0, .window = &window_});
   if (!blocks) return unexpected(blocks.error());
   const auto suspect = [&](std::string why, Remedy remedy) {
-    store_.mender->suspect({.log_id = log.id,
-                            .from = segment.first(),
-                            .to = segment.first(),
-                            .why = std::move(why),
-                            .remedy = remedy});
+    store_.segment_repair->suspect({.log_id = log.id,
+                                    .from = segment.first(),
+                                    .to = segment.first(),
+                                    .why = std::move(why),
+                                    .remedy = remedy});
   };
   const auto header = bytes ? decode_segment_header(bytes->bytes()) : std::nullopt;
   if (!header || header->log_id != log.id)

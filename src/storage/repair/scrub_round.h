@@ -22,7 +22,7 @@ struct StoreParts;
 
 class ScrubRound {
  public:
-  // The Mender gets the damage of segments and indexes.
+  // The SegmentRepair gets the damage of segments and indexes.
   struct Damaged {
     std::function<void()> identity;
     std::function<void(std::uint64_t file, std::uint64_t at)> wal;

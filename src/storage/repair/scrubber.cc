@@ -2,8 +2,8 @@
 
 #include "base/log.h"
 #include "storage/codec.h"
-#include "storage/repair/mender.h"
 #include "storage/repair/scrub_round.h"
+#include "storage/repair/segment_repair.h"
 #include "storage/store_parts.h"
 #include "storage/wal/wal_names.h"
 #include "storage/wal/wal_scan.h"
@@ -46,7 +46,8 @@ void Scrubber::start() {
   saved_ = (bytes ? decode_scrub_marks(bytes->bytes()) : std::nullopt).value_or(ScrubMarks());
   marks_ = saved_;
   for (const auto& [log_id, index] : marks_.damaged)
-    store_.mender->suspect({.log_id = log_id, .from = index, .to = index, .bytes_beyond = Suspicion::kAll});
+    store_.segment_repair->suspect(
+        {.log_id = log_id, .from = index, .to = index, .bytes_beyond = Suspicion::kAll});
 }
 
 void Scrubber::set_settings(const ScrubSettings& settings) {
@@ -164,9 +165,9 @@ void Scrubber::step() {
 void Scrubber::save_marks(bool is_forced) {
   if (!settings_.may_save_marks || !settings_.may_save_marks()) return;
   const std::int64_t now = store_.clock.monotonic_us();
-  marks_.damaged = store_.mender->damaged_places();
+  marks_.damaged = store_.segment_repair->damaged_places();
   // The suspicions of the marks before may still wait for their surveys.
-  if (store_.mender->is_surveying() && marks_.damaged.size() < saved_.damaged.size())
+  if (store_.segment_repair->is_surveying() && marks_.damaged.size() < saved_.damaged.size())
     marks_.damaged = saved_.damaged;
   if (round_ != nullptr && round_->is_at_logs()) {
     marks_.log_id = round_->log_id();
@@ -198,7 +199,7 @@ void Scrubber::identity_damaged() {
   log(LogLevel::kWarning, "{} did not match its checksum, and is written anew", path);
 }
 
-// All that the file holds is in memory too. The Mover writes it to other files, and this one goes.
+// All that the file holds is in memory too. The WalCheckpointer writes it to other files, and this one goes.
 void Scrubber::wal_damaged(std::uint64_t file, std::uint64_t at) {
   log(LogLevel::kWarning, "{} is damaged at byte {}. Its entries are written anew from memory",
       wal_path(store_.dir + "/wal", file), at);

@@ -1,5 +1,5 @@
 // Survey: reads a part of a segment entry by entry, and writes down its gaps (segment_damage.h). It goes in steps.
-// Owned by the Mender, which drops it when the segment changes.
+// Owned by the SegmentRepair, which drops it when the segment changes.
 #pragma once
 
 #include "storage/log.h"

@@ -21,7 +21,7 @@ Index Compactor::end_of(const Log& log, const CompactionReach& reach) {
   Index end = log.start.index;
   for (const Segment& segment : log.segments) {
     const bool is_complete = segment.sealed && segment.last <= log.durable.last.index;
-    if (segment.damage != nullptr) break;  // the Mender copies it first
+    if (segment.damage != nullptr) break;  // the SegmentRepair copies it first
     if (!is_complete || segment.max_timestamp > reach.newest_ms || segment.next_offset > reach.below) break;
     end = segment.last;
   }

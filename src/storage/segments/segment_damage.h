@@ -48,7 +48,7 @@ struct SegmentDamage {
   std::string why;  // the first error
   Remedy remedy = Remedy::kNone;
   std::map<Index, Gap> gaps{};       // by their last entries; they do not overlap
-  std::map<Index, Patch> patches{};  // likewise; the Mender bounds them
+  std::map<Index, Patch> patches{};  // likewise; the SegmentRepair bounds them
   std::uint64_t patch_bytes = 0;
   bool lacks_room = false;    // for the copy
   std::int64_t retry_us = 0;  // monotonic: a repair that has failed rests until then

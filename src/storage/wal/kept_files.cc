@@ -247,7 +247,7 @@ void KeptFiles::emptied(std::uint64_t number) {
   file.is_emptied = true;
   file.is_whole = true;
   ++kept_by_second_.back();
-  // As in the mover: what nobody reads shall not take memory.
+  // As in the checkpointer: what nobody reads shall not take memory.
   const auto is_read = [&](const auto& of) {
     const auto log = logs_.find(of.first);
     return log != logs_.end() && log->second->read_at > number;

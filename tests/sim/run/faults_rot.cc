@@ -1,6 +1,6 @@
 // Faults: bits flip in the files of running brokers, on all replicas of a log at once and in neighbouring entries. No entry
 // is hit twice in a run, so each keeps a sound copy even if another replica loses its disk.
-#include "multiraft/repair/mending.h"
+#include "multiraft/repair/entry_fetcher.h"
 #include "multiraft/replica.h"
 #include "sim/run/faults.h"
 #include "storage/codec.h"
@@ -203,7 +203,8 @@ bool Faults::may_victim_lose_data() {
 std::uint64_t Faults::pending_repairs(std::size_t i) {
   std::uint64_t pending = 0;
   multiraft::Node& node = cluster_.broker(i).node();
-  for (std::size_t s = 0; s < node.shard_count(); ++s) pending += node.shard(s).mending().counts().pending;
+  for (std::size_t s = 0; s < node.shard_count(); ++s)
+    pending += node.shard(s).entry_fetcher().counts().pending;
   return pending;
 }
 

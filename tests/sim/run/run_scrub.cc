@@ -1,6 +1,6 @@
 // Run: the brokers must find and repair all damage by themselves. The audit then reads everything.
 
-#include "multiraft/repair/mending.h"
+#include "multiraft/repair/entry_fetcher.h"
 #include "sim/run/run.h"
 
 #include <fmt/format.h>
@@ -19,7 +19,7 @@ bool Run::await_scrubs() {
       multiraft::Node& node = cluster_.broker(i).node();
       for (std::size_t s = 0; s < node.shard_count(); ++s) {
         std::set<std::int64_t>& seen = completions[{i, s}];
-        seen.insert(node.shard(s).mending().counts().scrub_completed_ms);
+        seen.insert(node.shard(s).entry_fetcher().counts().scrub_completed_ms);
         if (seen.size() < 3) what = fmt::format("n{} shard {} completes no scrub", i, s);
       }
     }

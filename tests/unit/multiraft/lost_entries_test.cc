@@ -1,6 +1,6 @@
 // A member has lost acknowledged entries, and its disk does not show it.
 #include "multiraft/loss/contradicted_copy.h"
-#include "multiraft/repair/mending.h"
+#include "multiraft/repair/entry_fetcher.h"
 #include "multiraft/shard_parts.h"
 #include "sim/disk_copy.h"
 #include "unit/multiraft/world.h"

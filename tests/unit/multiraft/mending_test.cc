@@ -1,7 +1,6 @@
 // Replicas fetch their damaged entries from each other, and keep their votes meanwhile. docs/design/scrubbing.md has the
 // reasons.
-#include "multiraft/repair/mending.h"
-
+#include "multiraft/repair/entry_fetcher.h"
 #include "storage/segments/segment_format.h"
 #include "unit/multiraft/world.h"
 
@@ -41,7 +40,7 @@ class MendingOfReplicas : public testing::Test {
     const auto ask = [this, id](NodeId member, const CopiesRequest& request, CopiesDone done) {
       const auto answer = std::make_shared<CopiesAnswer>();
       if (world.is_running(member.value))
-        shard(member.value).mending().serve(request, [answer](CopiesAnswer got) {
+        shard(member.value).entry_fetcher().serve(request, [answer](CopiesAnswer got) {
           *answer = std::move(got);
         });
       shard(id).executor().schedule(5'000, [this, answer, member, done = std::move(done)]() mutable {
@@ -49,8 +48,8 @@ class MendingOfReplicas : public testing::Test {
         done(std::move(*answer));
       });
     };
-    shard(id).mending().set_source({[](LogId) { return true; }, ask});
-    shard(id).mending().set_scrub({.period_ms = scrub_ms, .bytes_per_second_max = 1 << 30});
+    shard(id).entry_fetcher().set_source({[](LogId) { return true; }, ask});
+    shard(id).entry_fetcher().set_scrub({.period_ms = scrub_ms, .bytes_per_second_max = 1 << 30});
   }
   void restart(int id) {
     world.restart(id);
@@ -89,7 +88,7 @@ class MendingOfReplicas : public testing::Test {
   }
   void expect_whole() {
     for (const int id : world.ids()) {
-      EXPECT_EQ(shard(id).mending().counts().pending, 0U) << id;
+      EXPECT_EQ(shard(id).entry_fetcher().counts().pending, 0U) << id;
       EXPECT_EQ(finding(id, FindingKind::kDamagedCopy), "") << id;
       for (std::uint64_t offset = 0; offset < written; ++offset)
         ASSERT_TRUE(reads(id, offset)) << id << " " << offset;
@@ -112,7 +111,7 @@ TEST_F(MendingOfReplicas, ALeaderKeepsItsLeadAndFetchesOneEntry) {
   EXPECT_FALSE(run_seconds(1));
   EXPECT_EQ(world.leader(kLog), leader);
   EXPECT_EQ(replica(leader).term(), term);
-  EXPECT_EQ(shard(leader).mending().counts().fetched_bytes, text_of(20).size());
+  EXPECT_EQ(shard(leader).entry_fetcher().counts().fetched_bytes, text_of(20).size());
   expect_whole();
 }
 

@@ -5,7 +5,7 @@
 #include "base/bytes_io.h"
 #include "base/crc32c.h"
 #include "storage/dump.h"
-#include "storage/repair/mender.h"
+#include "storage/repair/segment_repair.h"
 #include "storage/snapshots.h"
 #include "storage/wal/wal_format.h"
 #include "storage/wal/wal_scan.h"
@@ -57,8 +57,8 @@ class DamageFound : public DamageTest {
       EXPECT_EQ(recovered[0].hard_state, hard);
     }
     // A header with one flipped bit is corrected, and its segment waits for a copy.
-    store.mender().survey_now(kLog);
-    bool found = marked || store.mender().damage_of(kLog);
+    store.segment_repair().survey_now(kLog);
+    bool found = marked || store.segment_repair().damage_of(kLog);
     for (Index next(1); next <= Index(entries.size());) {
       const auto got = store.read(kLog, next, Index(entries.size()), 1000);
       if (!got) {

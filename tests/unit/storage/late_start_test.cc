@@ -1,6 +1,6 @@
 // A log never comes back without needed entries at its beginning, unless it reports damage.
 #include "sim/file_harm.h"
-#include "storage/repair/mender.h"
+#include "storage/repair/segment_repair.h"
 #include "unit/storage/held.h"
 
 namespace kontiki::storage {
@@ -63,8 +63,8 @@ TEST_F(LateStarts, AMissingSegmentIsNotTakenForRemovedByRetention) {
   ASSERT_TRUE(world.disk().remove(files(".seg").front()));
   end_hole();
   EXPECT_EQ(store().start(kLog).index, Index(0));
-  store().mender().survey_now(kLog);
-  EXPECT_TRUE(store().mender().damage_of(kLog));
+  store().segment_repair().survey_now(kLog);
+  EXPECT_TRUE(store().segment_repair().damage_of(kLog));
 }
 
 // The rows of held segments for the table in tests/unit/broker/harmed_files_test.cc. They are never written again, so

@@ -16,7 +16,7 @@ TEST_F(Mend, ADamagedPayloadCostsOnlyItsEntry) {
   world.settle();
   EXPECT_THAT(unreadable(), ElementsAre(43));
   const EntryHeader& lost = entry(43).header;
-  EXPECT_THAT(mender().damage_of(kLog)->missing,
+  EXPECT_THAT(segment_repair().damage_of(kLog)->missing,
               ElementsAre(LostEntries{Index(43), Index(43), lost.base_offset, lost.next_offset()}));
   EXPECT_EQ(supply_all(), 1U);
   expect_whole();
@@ -40,9 +40,9 @@ TEST_F(Mend, AnyBitOfAHeaderIsCorrectedWithoutAPeer) {
   for (unsigned bit = 0; bit < 8 * kSegmentEntryBytes; bit += 3) {
     SCOPED_TRACE(bit);
     flip(44, bit / 8, bit % 8);
-    mender().suspect({.log_id = kLog, .from = Index(44), .to = Index(44)});
+    segment_repair().suspect({.log_id = kLog, .from = Index(44), .to = Index(44)});
     world.settle();
-    ASSERT_FALSE(mender().damage_of(kLog));
+    ASSERT_FALSE(segment_repair().damage_of(kLog));
     ASSERT_TRUE(reads(44));
   }
   expect_whole();
@@ -70,8 +70,8 @@ TEST_F(Mend, ACopyOfTheEntryWithADestroyedHeaderLeadsToItsNeighbours) {
   destroy_header(42);
   scrub();
   ASSERT_FALSE(reads(43));
-  ASSERT_EQ(supply(entry(42)), Mender::Supplied::kTaken);
-  mender().look_again(kLog);
+  ASSERT_EQ(supply(entry(42)), SegmentRepair::Supplied::kTaken);
+  segment_repair().look_again(kLog);
   run_seconds(2);
   expect_whole();
 }
@@ -81,7 +81,7 @@ TEST_F(Mend, AnEntryOfAnotherTermIsRefused) {
   scrub();
   Entry stale = entry(43);
   stale.header.term = Term(1);
-  EXPECT_EQ(supply(stale), Mender::Supplied::kOtherEntry);
+  EXPECT_EQ(supply(stale), SegmentRepair::Supplied::kOtherEntry);
   EXPECT_FALSE(reads(43));
 }
 
@@ -89,11 +89,11 @@ TEST_F(Mend, ACompactedLogTakesOnlyTheVersionThatItHad) {
   flip(43);
   scrub();
   const Entry other{entry(43).header, Slice::copy_of("with a deleted key")};
-  EXPECT_EQ(supply(other, {.is_compacted = true}), Mender::Supplied::kOtherVersion);
-  EXPECT_EQ(supply(other, {.is_held = true}), Mender::Supplied::kOtherVersion);
-  EXPECT_EQ(mender().supply(kLog, {Index(42), Index(43), {}}, {.is_held = true}),
-            Mender::Supplied::kOtherVersion);
-  EXPECT_EQ(supply(entry(43), {.is_compacted = true}), Mender::Supplied::kTaken);
+  EXPECT_EQ(supply(other, {.is_compacted = true}), SegmentRepair::Supplied::kOtherVersion);
+  EXPECT_EQ(supply(other, {.is_held = true}), SegmentRepair::Supplied::kOtherVersion);
+  EXPECT_EQ(segment_repair().supply(kLog, {Index(42), Index(43), {}}, {.is_held = true}),
+            SegmentRepair::Supplied::kOtherVersion);
+  EXPECT_EQ(supply(entry(43), {.is_compacted = true}), SegmentRepair::Supplied::kTaken);
   run_seconds(2);
   expect_whole();
 }
@@ -102,10 +102,10 @@ TEST_F(Mend, AnEntryWithoutACopyKeepsTheOldFileAndItsNeighboursAreServed) {
   flip(43);
   flip(44);
   scrub();
-  ASSERT_EQ(supply(entry(44)), Mender::Supplied::kTaken);
+  ASSERT_EQ(supply(entry(44)), SegmentRepair::Supplied::kTaken);
   run_seconds(3);
   EXPECT_THAT(unreadable(), ElementsAre(43));
-  EXPECT_EQ(mender().mended_count(), 0U);
+  EXPECT_EQ(segment_repair().mended_count(), 0U);
 }
 
 TEST_F(Mend, AStartKeepsALogWithADamagedEntryAndNoIndex) {
@@ -173,7 +173,7 @@ TEST_F(Mend, ARepairWaitsForRoomAndServesItsCopiesMeanwhile) {
   scrub();
   world.disk().set_capacity(world.disk().bytes_used() + 4'000);
   EXPECT_EQ(supply_all(), 1U);
-  EXPECT_TRUE(mender().damage_of(kLog)->lacks_room);
+  EXPECT_TRUE(segment_repair().damage_of(kLog)->lacks_room);
   EXPECT_THAT(unreadable(), IsEmpty());
   world.disk().set_capacity(std::nullopt);
   run_seconds(2);
@@ -186,8 +186,8 @@ TEST_F(Mend, APowerLossAtAnyMomentOfARepairLosesNothingMore) {
   const std::uint64_t index = entry(newest - 2).payload.size() > 8 ? newest - 2 : newest - 3;
   flip(index);
   scrub();
-  ASSERT_EQ(supply(entry(index)), Mender::Supplied::kTaken);
-  for (std::uint64_t moment = 0; mender().mended_count() == 0; ++moment) {
+  ASSERT_EQ(supply(entry(index)), SegmentRepair::Supplied::kTaken);
+  for (std::uint64_t moment = 0; segment_repair().mended_count() == 0; ++moment) {
     ASSERT_LT(moment, 60U);
     world.scheduler().run_for(150);
     for (std::uint64_t loss = 0; loss < 4; ++loss) {
@@ -195,8 +195,8 @@ TEST_F(Mend, APowerLossAtAnyMomentOfARepairLosesNothingMore) {
       ASSERT_TRUE(after.opened);
       Store& found = **after.opened;
       ASSERT_FALSE(found.take_recovered().at(0).damage) << "at moment " << moment;
-      found.mender().suspect({.log_id = kLog, .from = Index(index), .to = Index(index)});
-      found.mender().survey_now(kLog);
+      found.segment_repair().suspect({.log_id = kLog, .from = Index(index), .to = Index(index)});
+      found.segment_repair().survey_now(kLog);
       for (std::uint64_t other = index - 5; other <= 200; ++other) {
         const auto read = found.read(kLog, Index(other), Index(other), 1);
         ASSERT_TRUE(read ? read->front() == entry(other) : other == index)
@@ -227,8 +227,8 @@ TEST_F(Mend, AHeldSegmentTakesWhatAPeerStillHolds) {
   flip(44);
   scrub();
   EXPECT_EQ(held().size(), 42U);
-  ASSERT_EQ(mender().supply(kLog, {Index(42), Index(44), {entry(44)}}, {.is_held = true}),
-            Mender::Supplied::kTaken);
+  ASSERT_EQ(segment_repair().supply(kLog, {Index(42), Index(44), {entry(44)}}, {.is_held = true}),
+            SegmentRepair::Supplied::kTaken);
   run_seconds(2);
   std::erase(expected, entry(43));
   EXPECT_EQ(held(), expected);

@@ -1,8 +1,8 @@
-// A Store with small segments and a log that is known, for tests of the Mender and the Scrubber. Owned by a test.
+// A Store with small segments and a log that is known, for tests of the SegmentRepair and the Scrubber. Owned by a test.
 #pragma once
 
-#include "storage/repair/mender.h"
 #include "storage/repair/scrubber.h"
+#include "storage/repair/segment_repair.h"
 #include "storage/segments/segment_format.h"
 #include "unit/storage/segments.h"
 
@@ -26,7 +26,7 @@ class MendingTest : public SegmentTest {
     fill(kLog, 200);
   }
   Store& store() { return world.store(); }
-  Mender& mender() { return store().mender(); }
+  SegmentRepair& segment_repair() { return store().segment_repair(); }
   const Entry& entry(std::uint64_t index) { return model[kLog].at(index - 1); }
 
   // The bytes with which the entry's index, term and offset stand in its header.
@@ -76,27 +76,27 @@ class MendingTest : public SegmentTest {
       if (!reads(index)) all.push_back(index);
     return all;
   }
-  Mender::Supplied supply(const Entry& copy, Mender::Origin origin = {}) {
-    return mender().supply(kLog, {copy.header.index - 1, copy.header.index, {copy}}, origin);
+  SegmentRepair::Supplied supply(const Entry& copy, SegmentRepair::Origin origin = {}) {
+    return segment_repair().supply(kLog, {copy.header.index - 1, copy.header.index, {copy}}, origin);
   }
   // Answers all requests from the model, and returns the number of entries.
   std::size_t supply_all() {
     std::size_t count = 0;
-    for (run_seconds(1); const auto wanted = mender().wanted(kLog, Index(0)); world.settle()) {
-      if (supply(entry(wanted->entries.first.value)) != Mender::Supplied::kTaken) break;
+    for (run_seconds(1); const auto wanted = segment_repair().wanted(kLog, Index(0)); world.settle()) {
+      if (supply(entry(wanted->entries.first.value)) != SegmentRepair::Supplied::kTaken) break;
       ++count;
     }
     run_seconds(2);
     return count;
   }
   void expect_whole() {
-    EXPECT_FALSE(mender().damage_of(kLog));
+    EXPECT_FALSE(segment_repair().damage_of(kLog));
     EXPECT_EQ(unreadable(), std::vector<std::uint64_t>());
     world.restart_machine();
     ASSERT_FALSE(world.found(kLog.value)->damage) << *world.found(kLog.value)->damage;
     scrub();
     EXPECT_EQ(unreadable(), std::vector<std::uint64_t>());
-    EXPECT_FALSE(mender().damage_of(kLog));
+    EXPECT_FALSE(segment_repair().damage_of(kLog));
   }
 };
 

@@ -34,7 +34,7 @@ TEST_F(Scrub, IsOffWithoutAPeriod) {
   scrub_every(0);
   run_seconds(20);
   EXPECT_EQ(world.disk().counters().direct_reads, 0U);
-  EXPECT_FALSE(mender().damage_of(kLog));
+  EXPECT_FALSE(segment_repair().damage_of(kLog));
 }
 
 TEST_F(Scrub, FindsADamagedEntryOnTheDevice) {
@@ -63,7 +63,7 @@ TEST_F(Scrub, WritesIndexesAndHeadersAnew) {
     scrub();
     EXPECT_EQ(world.disk().contents(path)->sub(16, 16), before.sub(16, 16)) << path;
   }
-  EXPECT_EQ(mender().mended_count(), 2U);
+  EXPECT_EQ(segment_repair().mended_count(), 2U);
   expect_whole();
 }
 
@@ -130,7 +130,7 @@ TEST_F(Scrub, GoesOnAfterAStartAndRemembersDamage) {
   world.restart_process();
   scrub_every(100'000);
   run_seconds(1);
-  EXPECT_TRUE(mender().damage_of(kLog));
+  EXPECT_TRUE(segment_repair().damage_of(kLog));
   run_seconds(33);
   EXPECT_NE(status().completed_ms, 0);
   EXPECT_LT(status().verified_bytes, before * 2 / 3);
@@ -156,7 +156,7 @@ class HalvingCompaction final : public Compaction {
 TEST_F(Scrub, RetentionCompactionAndNewSnapshotsRaiseNoAlarm) {
   int alarms = 0;
   store().scrubber().on_damaged_snapshot([&](LogId, const Error&) { ++alarms; });
-  mender().on_change([&](LogId) { ++alarms; });
+  segment_repair().on_change([&](LogId) { ++alarms; });
   world.disk().set_sync_delay_us(100, 30'000);
   scrub_every(500);
   for (std::uint64_t round = 0; round < 60; ++round) {

@@ -29,9 +29,9 @@ TEST_F(YieldingCompaction, ARepairEndsIt) {
   run_seconds(1);
   ASSERT_TRUE(store().is_compacting());
 
-  ASSERT_EQ(supply(entry(143)), Mender::Supplied::kTaken);
+  ASSERT_EQ(supply(entry(143)), SegmentRepair::Supplied::kTaken);
   run_seconds(2);
-  ASSERT_EQ(mender().mended_count(), 1U);
+  ASSERT_EQ(segment_repair().mended_count(), 1U);
   EXPECT_EQ(has_succeeded, true);
   expect_whole();
 }

@@ -1,10 +1,10 @@
-// Mover: empties the oldest WAL file so that it can be removed. The committed entries of each log with a
+// WalCheckpointer: empties the oldest WAL file so that it can be removed. The committed entries of each log with a
 // record in it go to segments and are synced. If half of the file is large payloads, these stay in it and
 // only their place goes to the segment (kept_files.h). Then the log's state, which says how far, and its
 // uncommitted entries are written again to the newest WAL file. When that is flushed, the old file goes.
 //
 // Works in steps of a few MiB, each a task of its own, with the syncs off the shard; the logs go on
-// meanwhile. For each byte that is appended the mover may move two, so that flushes do not share the disk
+// meanwhile. For each byte that is appended the checkpointer may move two, so that flushes do not share the disk
 // with a whole file at once. Owned by the Store.
 #pragma once
 
@@ -21,14 +21,14 @@
 
 namespace kontiki::storage {
 
-class Mover {
+class WalCheckpointer {
  public:
   struct Hooks {
     std::function<void(Log&)> stage_state;
     std::function<void()> flush;  // what was staged, now or after the flush that is on its way
   };
-  Mover(env::Executor& executor, LogTable& logs, Wal& wal, Segments& segments, KeptFiles& kept,
-        const Options& options, Hooks hooks)
+  WalCheckpointer(env::Executor& executor, LogTable& logs, Wal& wal, Segments& segments, KeptFiles& kept,
+                  const Options& options, Hooks hooks)
       : executor_(executor),
         logs_(logs),
         wal_(wal),
@@ -41,7 +41,7 @@ class Mover {
   // last time. Goes on with one that waits until more is appended.
   void start_if_due(std::uint64_t bytes_max, std::uint64_t fresh_bytes_min);
   // Called about once a second: goes on also when nothing is appended, or when there was no room.
-  // `is_urgent`: the tails take too much memory, so the mover does not wait for appends until the next call.
+  // `is_urgent`: the tails take too much memory, so the checkpointer does not wait for appends until the next call.
   void go_on_idle(bool is_urgent);
   bool is_due(std::uint64_t bytes_max, std::uint64_t fresh_bytes_min) const {
     return wal_.backlog() > bytes_max && (fresh_bytes_ >= fresh_bytes_min || is_urgent_) && !is_full_;

@@ -1,10 +1,10 @@
-#include "multiraft/repair/mending.h"
+#include "multiraft/repair/entry_fetcher.h"
 
 #include "base/log.h"
 #include "multiraft/log_reader.h"
 #include "multiraft/loss/contradicted_copy.h"
 #include "multiraft/shard_parts.h"
-#include "storage/repair/mender.h"
+#include "storage/repair/segment_repair.h"
 
 #include <algorithm>
 #include <utility>
@@ -32,19 +32,19 @@ std::vector<NodeId> other_members(const Replica& replica) {
 
 }  // namespace
 
-Mending::Mending(ShardParts& shard) : shard_(shard) {
-  shard_.store->mender().on_change([this](LogId id) { changed(id); });
+EntryFetcher::EntryFetcher(ShardParts& shard) : shard_(shard) {
+  shard_.store->segment_repair().on_change([this](LogId id) { changed(id); });
   shard_.store->scrubber().on_damaged_snapshot([this](LogId id, const storage::Error& error) {
     snapshots_.try_emplace(id, error);
     report(id);
   });
 }
 
-void Mending::set_scrub(const storage::ScrubSettings& settings) {
+void EntryFetcher::set_scrub(const storage::ScrubSettings& settings) {
   shard_.store->scrubber().set_settings(settings);
 }
 
-void Mending::Answers::add(const Answers& other) {
+void EntryFetcher::Answers::add(const Answers& other) {
   is_incomplete |= other.is_incomplete;
   has_other_version |= other.has_other_version;
   was_removed |= other.was_removed;
@@ -55,8 +55,8 @@ void Mending::Answers::add(const Answers& other) {
 // ---- answers to other members ---------------------------------------------------------------------------
 
 // Committed entries are the same on all members, so the role of this replica does not matter.
-void Mending::serve(const CopiesRequest& request, int loads, std::shared_ptr<storage::Pins> pins,
-                    CopiesDone done) {
+void EntryFetcher::serve(const CopiesRequest& request, int loads, std::shared_ptr<storage::Pins> pins,
+                         CopiesDone done) {
   const Replica* replica = shard_.closed ? nullptr : shard_.find(request.log_id);
   if (replica == nullptr || request.first == Index(0) || request.first > request.last) return done({});
   if (is_contradicted(*replica)) return done({});
@@ -72,7 +72,7 @@ void Mending::serve(const CopiesRequest& request, int loads, std::shared_ptr<sto
   }
   CopiesAnswer answer{.compacts = replica->state.machine.compaction_rule().has_value()};
   const bool is_whole = !replica->core().in_doubt() && !replica->state.damaged;
-  answer.is_proven = request.wants_proof && is_whole && store.mender().prove(request.log_id);
+  answer.is_proven = request.wants_proof && is_whole && store.segment_repair().prove(request.log_id);
   if (read) {
     answer.state = CopyState::kSound;
     answer.is_held = request.first <= store.start(request.log_id).index;
@@ -89,10 +89,10 @@ void Mending::serve(const CopiesRequest& request, int loads, std::shared_ptr<sto
 
 // ---- this shard's own damage ----------------------------------------------------------------------------
 
-void Mending::changed(LogId id) {
+void EntryFetcher::changed(LogId id) {
   if (shard_.closed) return;
   Replica* replica = shard_.find(id);
-  const auto damage = shard_.store->mender().damage_of(id);
+  const auto damage = shard_.store->segment_repair().damage_of(id);
   if (!damage) {
     if (repairs_.erase(id) != 0 && replica != nullptr && !set_aside_.contains(id)) {
       log(LogLevel::kInfo, "{}: this replica has no damaged segment any more",
@@ -112,14 +112,14 @@ void Mending::changed(LogId id) {
   if (may_ask && now >= repair.retry_us) begin_round(*replica, repair);
 }
 
-void Mending::begin_round(Replica& replica, Repair& repair) {
+void EntryFetcher::begin_round(Replica& replica, Repair& repair) {
   repair.round = std::make_shared<Round>(Round{.members = other_members(replica)});
   ask_next(replica, repair);
 }
 
-void Mending::ask_next(Replica& replica, Repair& repair) {
+void EntryFetcher::ask_next(Replica& replica, Repair& repair) {
   Round& round = *repair.round;
-  while (const auto wanted = shard_.store->mender().wanted(replica.id(), round.from)) {
+  while (const auto wanted = shard_.store->segment_repair().wanted(replica.id(), round.from)) {
     if (round.member < round.members.size() && fetches(replica.id())) {
       const CopiesRequest request{replica.id(), wanted->entries.first, wanted->until, repair.wants_proof};
       const storage::LostEntries asked = wanted->entries;
@@ -148,38 +148,40 @@ void Mending::ask_next(Replica& replica, Repair& repair) {
 }
 
 // No member has these entries. The round begins again once this shard's write-ahead log has given its copies.
-void Mending::search_wal(const Replica& replica, Repair& repair) {
+void EntryFetcher::search_wal(const Replica& replica, Repair& repair) {
   auto again = [this, id = replica.id(), active = std::weak_ptr(repair.round)] {
     if (active.expired() || shard_.closed) return;
     repairs_.at(id).round.reset();
     changed(id);
   };
-  shard_.store->mender().supply_from_wal(
+  shard_.store->segment_repair().supply_from_wal(
       replica.id(), repair.sought_in_wal,
       {.is_compacted = replica.state.machine.compaction_rule().has_value()}, std::move(again));
 }
 
-void Mending::answered(Replica& replica, Repair& repair, const storage::LostEntries& asked,
-                       const CopiesAnswer& answer) {
-  using storage::Mender;
+void EntryFetcher::answered(Replica& replica, Repair& repair, const storage::LostEntries& asked,
+                            const CopiesAnswer& answer) {
+  using storage::SegmentRepair;
   Round& round = *repair.round;
   fetched_bytes_ += payload_bytes(answer.entries);
-  auto supplied = Mender::Supplied::kOtherEntry;
+  auto supplied = SegmentRepair::Supplied::kOtherEntry;
   if (answer.state == CopyState::kSound) {
     const bool is_compacted = answer.compacts || replica.state.machine.compaction_rule().has_value();
-    supplied = shard_.store->mender().supply(replica.id(), {asked.first - 1, answer.reached, answer.entries},
-                                             {.is_compacted = is_compacted, .is_held = answer.is_held});
+    supplied =
+        shard_.store->segment_repair().supply(replica.id(), {asked.first - 1, answer.reached, answer.entries},
+                                              {.is_compacted = is_compacted, .is_held = answer.is_held});
   }
-  if (supplied == Mender::Supplied::kTaken) {
+  if (supplied == SegmentRepair::Supplied::kTaken) {
     round.from = asked.first + 1;
     round.member = 0;
     round.of_gap = {};
   } else {
-    round.of_gap.add({.is_incomplete = answer.state == CopyState::kNoAnswer,
-                      .has_other_version = supplied == Mender::Supplied::kOtherVersion && !answer.is_held,
-                      .was_removed = supplied == Mender::Supplied::kOtherVersion && answer.is_held,
-                      .has_old_release = answer.state == CopyState::kOldRelease,
-                      .has_proof = answer.is_proven});
+    round.of_gap.add(
+        {.is_incomplete = answer.state == CopyState::kNoAnswer,
+         .has_other_version = supplied == SegmentRepair::Supplied::kOtherVersion && !answer.is_held,
+         .was_removed = supplied == SegmentRepair::Supplied::kOtherVersion && answer.is_held,
+         .has_old_release = answer.state == CopyState::kOldRelease,
+         .has_proof = answer.is_proven});
     ++round.member;
   }
   ask_next(replica, repair);
@@ -187,7 +189,7 @@ void Mending::answered(Replica& replica, Repair& repair, const storage::LostEntr
 
 // A refill takes this copy out of service, and it may be the last sound one of another entry. So a refill waits until a
 // member has read all of its own copy.
-void Mending::end_round(Replica& replica, Repair& repair) {
+void EntryFetcher::end_round(Replica& replica, Repair& repair) {
   const auto round = std::exchange(repair.round, nullptr);
   const std::int64_t now = shard_.clock.monotonic_us();
   const Answers& answers = round->of_failed;
@@ -195,7 +197,7 @@ void Mending::end_round(Replica& replica, Repair& repair) {
   const bool stops_applying = round->first_failed > replica.applied();
   repair.wants_proof = answers.has_other_version || (answers.was_removed && (has_waited || stops_applying));
   if ((repair.wants_proof && answers.has_proof) || (answers.has_old_release && has_waited)) {
-    const auto damage = shard_.store->mender().damage_of(replica.id());
+    const auto damage = shard_.store->segment_repair().damage_of(replica.id());
     if (damage) shard_.repairs.refill(replica, {storage::ErrorCode::kDamaged, damage->why});
   } else if (fetches(replica.id()) && !answers.has_old_release) {
     shard_.repairs.forget(replica.id());
@@ -203,10 +205,10 @@ void Mending::end_round(Replica& replica, Repair& repair) {
   note_lost(replica, repair, *round);
   if (!round->first_failed) return;
   repair.retry_us = now + (now - repair.since_us < kAskOftenUs ? kAskAgainUs : kAskSeldomUs);
-  shard_.store->mender().look_again(replica.id());
+  shard_.store->segment_repair().look_again(replica.id());
 }
 
-void Mending::note_lost(const Replica& replica, Repair& repair, const Round& round) {
+void EntryFetcher::note_lost(const Replica& replica, Repair& repair, const Round& round) {
   const std::int64_t now = shard_.clock.monotonic_us();
   const bool is_new = repair.lost != round.lost;
   if (is_new) {
@@ -221,17 +223,17 @@ void Mending::note_lost(const Replica& replica, Repair& repair, const Round& rou
   report(replica.id());
 }
 
-std::span<const storage::LostEntries> Mending::lost_entries(LogId id) const {
+std::span<const storage::LostEntries> EntryFetcher::lost_entries(LogId id) const {
   const auto repair = repairs_.find(id);
   if (repair == repairs_.end() || !repair->second.is_lost_for_sure) return {};
   return repair->second.lost;
 }
 
 std::span<const storage::LostEntries> Replica::lost_entries() const {
-  return shard_.mending->lost_entries(id_);
+  return shard_.entry_fetcher->lost_entries(id_);
 }
 
-std::optional<Entry> Mending::stand_in(const Replica& replica, Index index) const {
+std::optional<Entry> EntryFetcher::stand_in(const Replica& replica, Index index) const {
   const auto all = lost_entries(replica.id());
   const auto lost = std::ranges::lower_bound(all, index, {}, &storage::LostEntries::first);
   const bool is_one_batch =
@@ -248,12 +250,12 @@ std::optional<Entry> Mending::stand_in(const Replica& replica, Index index) cons
   return Entry{header, std::move(*payload)};
 }
 
-void Mending::note_set_aside(LogId id) {
+void EntryFetcher::note_set_aside(LogId id) {
   set_aside_.insert(id);
   report(id);
 }
 
-void Mending::upkeep() {
+void EntryFetcher::upkeep() {
   std::vector<LogId> ids;
   for (const auto& [id, repair] : repairs_) ids.push_back(id);
   for (const LogId id : ids) {
@@ -282,12 +284,12 @@ void Mending::upkeep() {
   report_scrub();
 }
 
-MendingCounts Mending::counts() const {
-  const storage::Mender& mender = shard_.store->mender();
+MendingCounts EntryFetcher::counts() const {
+  const storage::SegmentRepair& segment_repair = shard_.store->segment_repair();
   const storage::ScrubStatus scrub = shard_.store->scrubber().status();
-  return {.pending = mender.damaged_places().size() + snapshots_.size() + set_aside_.size() +
+  return {.pending = segment_repair.damaged_places().size() + snapshots_.size() + set_aside_.size() +
                      (scrub.damaged_wal ? 1 : 0),
-          .mended = mender.mended_count(),
+          .mended = segment_repair.mended_count(),
           .fetched_bytes = fetched_bytes_,
           .scrubbed_bytes = scrub.verified_bytes,
           .scrub_completed_ms = scrub.completed_ms};

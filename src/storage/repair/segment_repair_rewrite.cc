@@ -1,8 +1,8 @@
-// Mender: replaces a damaged segment by a copy, in the steps of a compaction (docs/format/segment.md). The old file stays
+// SegmentRepair: replaces a damaged segment by a copy, in the steps of a compaction (docs/format/segment.md). The old file stays
 // until the copy is complete and durable, so no sound entry is ever at risk.
 #include "base/log.h"
 #include "storage/codec.h"
-#include "storage/repair/mender.h"
+#include "storage/repair/segment_repair.h"
 #include "storage/store_parts.h"
 
 #include <algorithm>
@@ -15,7 +15,7 @@ constexpr std::int64_t kRewriteRetryUs = 5'000'000;
 
 }  // namespace
 
-Mender::Rewrite::Rewrite(const Target& of, const Segment& original, const RewriteParts& parts)
+SegmentRepair::Rewrite::Rewrite(const Target& of, const Segment& original, const RewriteParts& parts)
     : target(of),
       scan(parts, PacedScan::Purpose::kRepair),
       counted(empty_copy_of(original)),
@@ -23,7 +23,7 @@ Mender::Rewrite::Rewrite(const Target& of, const Segment& original, const Rewrit
   scan.begin(original.first());
 }
 
-bool Mender::begin_rewrite() {
+bool SegmentRepair::begin_rewrite() {
   for (const Key& key : std::vector(damaged_.begin(), damaged_.end())) {
     const SegmentDamage* damage = damage_at(key);
     if (damage != nullptr && is_ready(key, *damage) && begin_rewrite(find(key.first, key.second)))
@@ -33,7 +33,7 @@ bool Mender::begin_rewrite() {
 }
 
 // With more damage than fits into memory, the copy begins early and takes the further entries as they come.
-bool Mender::is_ready(const Key& key, const SegmentDamage& damage) const {
+bool SegmentRepair::is_ready(const Key& key, const SegmentDamage& damage) const {
   if (store_.clock.monotonic_us() < damage.retry_us) return false;
   for (const auto& [last, gap] : damage.gaps)
     if (const auto missing = missing_in(key, gap, damage, Index(0)))
@@ -41,7 +41,7 @@ bool Mender::is_ready(const Key& key, const SegmentDamage& damage) const {
   return true;
 }
 
-bool Mender::begin_rewrite(const Found& found) {
+bool SegmentRepair::begin_rewrite(const Found& found) {
   Segment& segment = *found.segment;
   SegmentDamage& damage = *segment.damage;
   const Target target = target_of(found);
@@ -63,7 +63,7 @@ bool Mender::begin_rewrite(const Found& found) {
   return true;
 }
 
-bool Mender::rewrite_some() {
+bool SegmentRepair::rewrite_some() {
   Rewrite& rewrite = *rewrite_;
   const Found found = find(rewrite.target);
   const bool copies = rewrite.copy != nullptr;
@@ -88,7 +88,7 @@ bool Mender::rewrite_some() {
   if (next > found.segment->last) return finish_rewrite(found);
   if (copies && rewrite.copy->wants_sync()) {
     rewrite.is_waiting = true;
-    rewrite.copy->sync(then(&Mender::end_wait));
+    rewrite.copy->sync(then(&SegmentRepair::end_wait));
     return false;
   }
   if (read && (next > before || rewrite.scan.needs_load())) {
@@ -106,7 +106,7 @@ bool Mender::rewrite_some() {
   return true;
 }
 
-Result<void, Error> Mender::read_some(const Found& found) {
+Result<void, Error> SegmentRepair::read_some(const Found& found) {
   const auto visit = [&rewrite = *rewrite_](const EntryHeader& header, const Slice& payload) {
     if (rewrite.copy != nullptr)
       rewrite.copy->add(header, payload);
@@ -117,23 +117,23 @@ Result<void, Error> Mender::read_some(const Found& found) {
   return rewrite_->scan.read(*found.log, *found.segment, visit);
 }
 
-void Mender::end_wait() {
+void SegmentRepair::end_wait() {
   rewrite_->is_waiting = false;
   wake();
 }
 
-void Mender::resume_rewrite() {
+void SegmentRepair::resume_rewrite() {
   if (rewrite_ != nullptr) rewrite_->stuck_since_us.reset();
   wake();
 }
 
-bool Mender::finish_rewrite(const Found& found) {
+bool SegmentRepair::finish_rewrite(const Found& found) {
   if (SegmentWriter* copy = rewrite_->copy.get()) {
     rewrite_->is_waiting = true;
     if (copy->is_empty())
       await_state();
     else
-      copy->finish(copy->segment().compacted_ms, then(&Mender::await_state));
+      copy->finish(copy->segment().compacted_ms, then(&SegmentRepair::await_state));
     return false;
   }
   if (auto written =
@@ -148,7 +148,7 @@ bool Mender::finish_rewrite(const Found& found) {
   return true;
 }
 
-HeldDone Mender::then(void (Mender::*next)()) {
+HeldDone SegmentRepair::then(void (SegmentRepair::*next)()) {
   return [this, next](Result<void, Error> result) {
     if (result) return (this->*next)();
     give_up(std::move(result.error()));
@@ -157,7 +157,7 @@ HeldDone Mender::then(void (Mender::*next)()) {
 }
 
 // A start must not find a state that takes the segment for one that still grows.
-void Mender::await_state() {
+void SegmentRepair::await_state() {
   env::Task swap = rewrite_->scan.guarded([this] {
     put_in_place();
     wake();
@@ -167,7 +167,7 @@ void Mender::await_state() {
   store_.flush_soon();
 }
 
-void Mender::put_in_place() {
+void SegmentRepair::put_in_place() {
   const auto [log, segment] = find(rewrite_->target);
   if (segment == nullptr) return give_up();
   const auto rewrite = std::exchange(rewrite_, nullptr);
@@ -183,7 +183,7 @@ void Mender::put_in_place() {
 }
 
 // The segment stays as it is.
-void Mender::give_up(std::optional<Error> error) {
+void SegmentRepair::give_up(std::optional<Error> error) {
   const auto rewrite = std::exchange(rewrite_, nullptr);
   const Key& key = rewrite->target.key;
   if (rewrite->copy != nullptr) rewrite->copy->abandon();

@@ -1,4 +1,4 @@
-#include "storage/wal/mover.h"
+#include "storage/wal/wal_checkpointer.h"
 
 #include "storage/codec.h"
 
@@ -19,7 +19,7 @@ constexpr std::size_t kDenseLogsMax =
 
 }  // namespace
 
-void Mover::start_if_due(std::uint64_t bytes_max, std::uint64_t fresh_bytes_min) {
+void WalCheckpointer::start_if_due(std::uint64_t bytes_max, std::uint64_t fresh_bytes_min) {
   if (active()) {
     if (waiting_ && credit_ > 0 && !is_full_) post_step();
     return;
@@ -29,7 +29,7 @@ void Mover::start_if_due(std::uint64_t bytes_max, std::uint64_t fresh_bytes_min)
   if (active()) post_step();
 }
 
-void Mover::go_on_idle(bool is_urgent) {
+void WalCheckpointer::go_on_idle(bool is_urgent) {
   is_urgent_ = is_urgent;
   is_full_ = false;
   if (!active() || !waiting_) return;
@@ -37,19 +37,19 @@ void Mover::go_on_idle(bool is_urgent) {
   post_step();
 }
 
-void Mover::count_fresh(std::size_t bytes) {
+void WalCheckpointer::count_fresh(std::size_t bytes) {
   fresh_bytes_ += bytes;
   credit_ = std::min(credit_ + kMovedPerFreshByte * static_cast<std::int64_t>(bytes), kCreditMax);
 }
 
-void Mover::post_step() {
+void WalCheckpointer::post_step() {
   waiting_ = false;
   executor_.post([this, alive = std::weak_ptr(alive_), run = run_] {
     if (!alive.expired() && run == run_) step();
   });
 }
 
-void Mover::begin() {
+void WalCheckpointer::begin() {
   wal_.roll();
   const auto oldest = wal_.files().begin();
   if (oldest->first >= wal_.staging_file())
@@ -72,7 +72,7 @@ void Mover::begin() {
 }
 
 // What is kept once stays so, and for all that may be in it: there may be segments that point to it.
-bool Mover::keep_if_worth(const WalFile& file) {
+bool WalCheckpointer::keep_if_worth(const WalFile& file) {
   if (file.is_kept) {
     list_ = kept_.keep(file_, file.large);
     return list_ != nullptr;
@@ -101,7 +101,7 @@ bool Mover::keep_if_worth(const WalFile& file) {
   return true;
 }
 
-void Mover::sync_list() {
+void WalCheckpointer::sync_list() {
   auto done = [this, alive = std::weak_ptr(alive_), run = ++run_, name = kept_.list_path(file_),
                held = list_](const env::DiskResult<void>& result) {
     if (alive.expired()) return;
@@ -113,19 +113,19 @@ void Mover::sync_list() {
   list_->sync_async(executor_, std::move(done));
 }
 
-void Mover::list_synced() {
+void WalCheckpointer::list_synced() {
   list_.reset();
   kept_.list_synced(file_);
 }
 
-void Mover::step() {
+void WalCheckpointer::step() {
   if (!active() || released_) return;
   if (list_ != nullptr) return sync_list();
   write_some(static_cast<std::size_t>(std::clamp(credit_, kStepBytesMin, kStepBytesMax)));
   sync();
 }
 
-bool Mover::write_some(std::size_t bytes_max) {
+bool WalCheckpointer::write_some(std::size_t bytes_max) {
   std::size_t budget = bytes_max;
   for (std::size_t looked = 0; !todo_.empty() && looked < kStepLogs && budget > 0; ++looked) {
     if (unsynced_.files.size() >= kStepFiles) break;
@@ -137,7 +137,7 @@ bool Mover::write_some(std::size_t bytes_max) {
 }
 
 // True when nothing of the log is left in the file, once what was written is synced and recorded.
-bool Mover::write_log(Log& log, std::size_t& budget) {
+bool WalCheckpointer::write_log(Log& log, std::size_t& budget) {
   const bool fixed = log.damage || log.cleaning;  // no segment may be written
   Index to;
   if (!fixed && !log.tail.empty()) {
@@ -161,7 +161,7 @@ bool Mover::write_log(Log& log, std::size_t& budget) {
   return true;
 }
 
-void Mover::carry(Log& log, bool all) {
+void WalCheckpointer::carry(Log& log, bool all) {
   if (log.tail.empty()) return;
   const Index first = all ? log.tail.first() : std::max(log.tail.first(), log.committed + 1);
   for (Index i = first; i <= log.tail.last(); ++i) {
@@ -172,7 +172,7 @@ void Mover::carry(Log& log, bool all) {
   }
 }
 
-void Mover::sync() {
+void WalCheckpointer::sync() {
   segments_.sync_folders(unsynced_);
   syncs_left_ = unsynced_.files.size();
   if (syncs_left_ == 0) return synced();
@@ -188,7 +188,7 @@ void Mover::sync() {
   }
 }
 
-void Mover::synced() {
+void WalCheckpointer::synced() {
   unsynced_.files.clear();
   record();
   if (todo_.empty()) return release();
@@ -197,11 +197,11 @@ void Mover::synced() {
   waiting_ = true;
 }
 
-void Mover::forget(const std::string& folder) {
+void WalCheckpointer::forget(const std::string& folder) {
   unsynced_.folders.erase(folder);
 }
 
-void Mover::record() {
+void WalCheckpointer::record() {
   for (const auto& moved : moved_) {
     const auto it = logs_.find(moved.log_id);
     if (it == logs_.end() || it->second->epoch != moved.epoch) continue;
@@ -216,14 +216,14 @@ void Mover::record() {
   moved_.clear();
 }
 
-void Mover::release() {
+void WalCheckpointer::release() {
   released_ = true;
   wal_.release_below(file_ + 1);
   if (!wal_.has_staged()) wal_.stage_seal();  // the file held nothing that is still alive
   hooks_.flush();
 }
 
-void Mover::flushed() {
+void WalCheckpointer::flushed() {
   for (const auto number : wal_.drop_files()) kept_.emptied(number);
   if (kept_.has_unused() && wal_.wants_spare())
     kept_.offer_unused([this](const std::string& path) { return wal_.reuse(path); });
@@ -233,7 +233,7 @@ void Mover::flushed() {
   }
 }
 
-void Mover::sync_now() {
+void WalCheckpointer::sync_now() {
   ++run_;  // steps and syncs on their way are void; what they cover is synced here
   if (list_ != nullptr) {
     require(list_->sync(), "sync", kept_.list_path(file_));
@@ -245,7 +245,7 @@ void Mover::sync_now() {
   record();
 }
 
-void Mover::empty_oldest_now() {
+void WalCheckpointer::empty_oldest_now() {
   if (!active()) begin();
   if (!active()) return;
   if (list_ != nullptr) sync_now();
@@ -262,7 +262,7 @@ void Mover::empty_oldest_now() {
   if (wal_.flush_now()) flushed();
 }
 
-void Mover::complete_segment(Log& log) {
+void WalCheckpointer::complete_segment(Log& log) {
   const bool finds_room = segments_.write(log, log.committed, kStepBytesMax, unsynced_).finds_room;
   if (finds_room && (log.tail.empty() || log.tail.first() > log.committed))
     (void)segments_.seal(log, unsynced_);  // without room it is due again
@@ -271,7 +271,7 @@ void Mover::complete_segment(Log& log) {
   if (active() && !released_) post_step();  // the one on its way is void
 }
 
-void Mover::move_all_now(std::size_t bytes_min, const std::function<bool()>& may_go_on) {
+void WalCheckpointer::move_all_now(std::size_t bytes_min, const std::function<bool()>& may_go_on) {
   sync_now();
   for (auto& [id, log] : logs_) {
     if (!may_go_on()) break;

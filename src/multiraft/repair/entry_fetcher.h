@@ -1,4 +1,4 @@
-// Mending: gets sound copies of damaged entries from the other members of a log, and gives them to the storage::Mender. The
+// EntryFetcher: gets sound copies of damaged entries from the other members of a log, and gives them to the storage::SegmentRepair. The
 // replica keeps its vote meanwhile. It also answers the requests of the others, and tells the operator of all damage.
 // See docs/design/scrubbing.md. One of the ShardParts.
 #pragma once
@@ -27,9 +27,9 @@ struct MendingCounts {
   std::int64_t scrub_completed_ms = 0;  // wall clock; 0: never
 };
 
-class Mending {
+class EntryFetcher {
  public:
-  explicit Mending(ShardParts& shard);
+  explicit EntryFetcher(ShardParts& shard);
 
   // Without an open source, a damaged replica is refilled as a whole (repairs.h).
   void set_source(CopySource source) { source_ = std::move(source); }

@@ -1,4 +1,4 @@
-// Mender: makes damaged segments sound. It surveys what a read, a start or the Scrubber suspects, takes sound copies of the
+// SegmentRepair: makes damaged segments sound. It surveys what a read, a start or the Scrubber suspects, takes sound copies of the
 // damaged entries, and replaces the segment by a copy with these (docs/design/scrubbing.md). It does not know where the
 // copies come from. Owned by the Store; it works in small steps and never waits for the device.
 #pragma once
@@ -36,9 +36,9 @@ struct LogDamage {
   bool lacks_room = false;           // for the copy of a segment
 };
 
-class Mender {
+class SegmentRepair {
  public:
-  explicit Mender(StoreParts& store);
+  explicit SegmentRepair(StoreParts& store);
 
   // `changed` runs in a task of its own when damage_of() or wanted() may have another result.
   void on_change(std::function<void(LogId)> changed) { changed_ = std::move(changed); }
@@ -65,7 +65,7 @@ class Mender {
   // Takes the committed entries of another replica. The result is about the first of the piece.
   Supplied supply(LogId log_id, const HeldPiece& piece, Origin origin);
   // Takes the entries of `lost` that the write-ahead log still has, one file at a time. `done` runs later, unless the
-  // Mender stops.
+  // SegmentRepair stops.
   void supply_from_wal(LogId log_id, std::vector<LostEntries> lost, Origin origin, env::Task done);
   // No more copies come for now. Those that have come may show where the entries behind them stand.
   void look_again(LogId log_id);
@@ -122,7 +122,7 @@ class Mender {
   // All return whether there is more to do at once.
   bool survey_some(const Segments::How& how);
   void end_survey();
-  // mender_wal.cc
+  // segment_repair_wal.cc
   struct WalSearch {
     LogId log_id;
     std::vector<LostEntries> lost;  // rising
@@ -133,7 +133,7 @@ class Mender {
   };
   void search_next_file();
   void search_in(const Slice& file, const WalSearch& search);
-  // mender_rewrite.cc
+  // segment_repair_rewrite.cc
   bool begin_rewrite();
   bool is_ready(const Key& key, const SegmentDamage& damage) const;
   bool begin_rewrite(const Found& found);
@@ -142,7 +142,7 @@ class Mender {
   void end_wait();
   bool finish_rewrite(const Found& found);
   void await_state();
-  HeldDone then(void (Mender::*next)());  // an error ends the rewrite
+  HeldDone then(void (SegmentRepair::*next)());  // an error ends the rewrite
   void put_in_place();
   void resume_rewrite();
   void give_up(std::optional<Error> error = std::nullopt);

@@ -1,14 +1,14 @@
-// Mending: the findings and log lines about damage.
+// EntryFetcher: the findings and log lines about damage.
 #include "base/check.h"
 #include "base/log.h"
 #include "model/offset_text.h"
 #include "multiraft/loss/contradicted_copy.h"
 #include "multiraft/loss_effects.h"
-#include "multiraft/repair/mending.h"
+#include "multiraft/repair/entry_fetcher.h"
 #include "multiraft/repair/recover_all_advice.h"
 #include "multiraft/shard_parts.h"
-#include "storage/repair/mender.h"
 #include "storage/repair/recover_advice.h"
+#include "storage/repair/segment_repair.h"
 
 #include <fmt/format.h>
 
@@ -45,7 +45,7 @@ std::string name_lost(const std::vector<storage::LostEntries>& all, std::size_t 
 
 }  // namespace
 
-void Mending::report(LogId id) {
+void EntryFetcher::report(LogId id) {
   const NodeId self = shard_.options.self;
   const Replica* replica = shard_.find(id);
   if (replica != nullptr && is_contradicted(*replica))
@@ -69,7 +69,7 @@ void Mending::report(LogId id) {
                   .broker = self,
                   .log = id,
                   .text = fmt::format("the copy on broker {} is damaged", self.value)};
-  if (const auto damage = shard_.store->mender().damage_of(id)) {
+  if (const auto damage = shard_.store->segment_repair().damage_of(id)) {
     if (!damage->missing.empty()) finding.text += " at " + name_lost(damage->missing, kRangesOfFinding);
     finding.advice =
         is_lost                    ? "No other broker can repair it. Check this broker's disk."
@@ -89,13 +89,13 @@ void Mending::report(LogId id) {
   shard_.findings.raise(std::move(finding));
 }
 
-bool Mending::is_stopped_by_loss(const Replica& replica) const {
+bool EntryFetcher::is_stopped_by_loss(const Replica& replica) const {
   const Index next = replica.applied() + 1;
   return std::ranges::count(lost_entries(replica.id()), next, &storage::LostEntries::first) > 0 &&
          !stand_in(replica, next);
 }
 
-std::optional<Offset> Mending::end_of_loss(LogId id, Offset offset) const {
+std::optional<Offset> EntryFetcher::end_of_loss(LogId id, Offset offset) const {
   std::optional<Offset> end;
   for (const storage::LostEntries& lost : lost_entries(id)) {
     const Offset at = end.value_or(offset);
@@ -104,7 +104,7 @@ std::optional<Offset> Mending::end_of_loss(LogId id, Offset offset) const {
   return end;
 }
 
-std::string Mending::advice_for_lost(const Replica& replica) const {
+std::string EntryFetcher::advice_for_lost(const Replica& replica) const {
   const bool is_stopped = is_stopped_by_loss(replica);
   const bool is_out_of_service = replica.core().in_doubt() && replica.leader() == kNoNode;
   const std::string& dir = shard_.options.dir;
@@ -117,7 +117,7 @@ std::string Mending::advice_for_lost(const Replica& replica) const {
                          : storage::recover_advice(dir));
 }
 
-void Mending::log_lost(const Replica& replica, const Repair& repair) const {
+void EntryFetcher::log_lost(const Replica& replica, const Repair& repair) const {
   // Such a broker can serve nothing, and no other one will come.
   if (replica.id() == kMetadataLog && !shard_.options.listen && replica.applied() < repair.lost.back().last)
     fatal(
@@ -130,7 +130,7 @@ void Mending::log_lost(const Replica& replica, const Repair& repair) const {
       name_lost(repair.lost, kRangesOfLogLine), advice_for_lost(replica));
 }
 
-void Mending::report_scrub() {
+void EntryFetcher::report_scrub() {
   const NodeId self = shard_.options.self;
   const storage::ScrubStatus status = shard_.store->scrubber().status();
   if (status.is_late) {

@@ -1,5 +1,5 @@
-// Mender: finds the damage, and takes copies of the damaged entries. mender_rewrite.cc replaces the segments.
-#include "storage/repair/mender.h"
+// SegmentRepair: finds the damage, and takes copies of the damaged entries. segment_repair_rewrite.cc replaces the segments.
+#include "storage/repair/segment_repair.h"
 
 #include "storage/codec.h"
 #include "storage/store_parts.h"
@@ -13,7 +13,7 @@ constexpr std::size_t kSuspicionsMax = 1024;
 constexpr std::size_t kWantedGapsMax = 1024;
 constexpr std::size_t kSecondLooksMax = 16;  // at one log at a time
 constexpr std::size_t kSurveyChunkBytes = 256u << 10;
-constexpr std::int64_t kMenderRestUs = 500;
+constexpr std::int64_t kSegmentRepairRestUs = 500;
 constexpr std::uint64_t kPatchBytesOfSegment = 8u << 20;
 constexpr std::uint64_t kPatchBytesOfShard = 64u << 20;
 constexpr std::int64_t kProofLastsUs = 120'000'000;
@@ -21,24 +21,24 @@ constexpr std::int64_t kStuckUsMax = 30'000'000;
 
 }  // namespace
 
-Mender::Mender(StoreParts& store)
+SegmentRepair::SegmentRepair(StoreParts& store)
     : store_(store), survey_window_(store.disk, store.executor, FileWindow::Source::kPageCache) {
   store_.segments.on_damage([this](Suspicion suspicion) { suspect(std::move(suspicion)); });
 }
 
-Mender::Found Mender::find(LogId log_id, Index index) const {
+SegmentRepair::Found SegmentRepair::find(LogId log_id, Index index) const {
   const auto log = store_.logs.find(log_id);
   if (log == store_.logs.end()) return {};
   Segment* segment = log->second->segment_from(index);
   return {log->second.get(), segment != nullptr && segment->first() <= index ? segment : nullptr};
 }
 
-Mender::Found Mender::find(const Target& target) const {
+SegmentRepair::Found SegmentRepair::find(const Target& target) const {
   const Found found = find(target.key.first, target.key.second);
   return found.segment != nullptr && target_of(found) == target ? found : Found{};
 }
 
-Mender::Target Mender::target_of(const Found& found) {
+SegmentRepair::Target SegmentRepair::target_of(const Found& found) {
   const Segment& segment = *found.segment;
   return {{found.log->id, segment.first()},
           found.log->epoch,
@@ -47,12 +47,13 @@ Mender::Target Mender::target_of(const Found& found) {
           segment.last <= found.log->start.index};
 }
 
-SegmentDamage* Mender::damage_at(const Key& key) const {
+SegmentDamage* SegmentRepair::damage_at(const Key& key) const {
   const Segment* segment = find(key.first, key.second).segment;
   return segment != nullptr && segment->first() == key.second ? segment->damage.get() : nullptr;
 }
 
-std::vector<std::pair<Mender::Key, const SegmentDamage*>> Mender::damaged_segments(LogId log_id) const {
+std::vector<std::pair<SegmentRepair::Key, const SegmentDamage*>> SegmentRepair::damaged_segments(
+    LogId log_id) const {
   std::vector<std::pair<Key, const SegmentDamage*>> all;
   for (auto key = damaged_.lower_bound({log_id, Index(0)}); key != damaged_.end() && key->first == log_id;
        ++key)
@@ -60,7 +61,7 @@ std::vector<std::pair<Mender::Key, const SegmentDamage*>> Mender::damaged_segmen
   return all;
 }
 
-void Mender::note_change(const Key& key) {
+void SegmentRepair::note_change(const Key& key) {
   if (damage_at(key) != nullptr) {
     damaged_.insert(key);
   } else {
@@ -71,7 +72,7 @@ void Mender::note_change(const Key& key) {
   });
 }
 
-void Mender::suspect(Suspicion suspicion) {
+void SegmentRepair::suspect(Suspicion suspicion) {
   const auto covers = [&](const Suspicion& other) {
     return other.log_id == suspicion.log_id && other.from == suspicion.from && other.to >= suspicion.to &&
            other.remedy >= suspicion.remedy;
@@ -84,30 +85,30 @@ void Mender::suspect(Suspicion suspicion) {
 
 // ---- steps ----------------------------------------------------------------------------------------------
 
-void Mender::wake(std::int64_t delay_us) {
+void SegmentRepair::wake(std::int64_t delay_us) {
   if (alive_ == nullptr || is_paused_ || std::exchange(is_stepping_, true)) return;
   store_.executor.schedule(delay_us, [this, alive = std::weak_ptr(alive_)] {
     if (!alive.expired()) step();
   });
 }
 
-void Mender::load_for_survey(const Piece& piece) {
+void SegmentRepair::load_for_survey(const Piece& piece) {
   is_stepping_ = true;
   survey_window_.load(piece, [this, alive = std::weak_ptr(alive_)] {
     if (!alive.expired()) step();
   });
 }
 
-void Mender::step() {
+void SegmentRepair::step() {
   const bool surveys = survey_ || !suspicions_.empty();
   is_stepping_ = false;
   const bool has_more = surveys ? survey_some({.chunk_bytes = kSurveyChunkBytes, .window = &survey_window_})
                         : rewrite_ != nullptr ? rewrite_some()
                                               : begin_rewrite();
-  if (has_more) wake(kMenderRestUs);
+  if (has_more) wake(kSegmentRepairRestUs);
 }
 
-void Mender::require_remedy(const Found& found, const std::string& why, Remedy remedy) {
+void SegmentRepair::require_remedy(const Found& found, const std::string& why, Remedy remedy) {
   std::shared_ptr<SegmentDamage>& damage = found.segment->damage;
   if (remedy <= (damage == nullptr ? Remedy::kNone : damage->remedy)) return;
   if (damage == nullptr) damage = std::make_shared<SegmentDamage>(SegmentDamage{why});
@@ -115,7 +116,7 @@ void Mender::require_remedy(const Found& found, const std::string& why, Remedy r
   note_change(target_of(found).key);
 }
 
-bool Mender::survey_some(const Segments::How& how) {
+bool SegmentRepair::survey_some(const Segments::How& how) {
   if (!survey_) {
     Suspicion next = std::move(suspicions_.front());
     suspicions_.pop_front();
@@ -164,12 +165,12 @@ bool Mender::survey_some(const Segments::How& how) {
   return true;
 }
 
-void Mender::end_survey() {
+void SegmentRepair::end_survey() {
   survey_.reset();
   survey_window_.clear();
 }
 
-void Mender::survey_now(LogId log_id) {
+void SegmentRepair::survey_now(LogId log_id) {
   if (survey_) suspicions_.push_back(survey_->suspicion());
   end_survey();
   const auto is_ours = [log_id](const Suspicion& one) { return one.log_id == log_id; };
@@ -178,7 +179,7 @@ void Mender::survey_now(LogId log_id) {
     if (!survey_some({.chunk_bytes = kSurveyChunkBytes})) break;
 }
 
-void Mender::upkeep() {
+void SegmentRepair::upkeep() {
   const std::int64_t now = store_.clock.monotonic_us();
   for (const Key& key : std::vector(damaged_.begin(), damaged_.end()))
     if (damage_at(key) == nullptr) note_change(key);
@@ -196,7 +197,7 @@ void Mender::upkeep() {
   if (survey_ || !suspicions_.empty() || rewrite_ != nullptr || !damaged_.empty()) wake();
 }
 
-void Mender::stop() {
+void SegmentRepair::stop() {
   alive_.reset();
   rewrite_.reset();
 }
@@ -204,8 +205,8 @@ void Mender::stop() {
 // ---- copies of entries ----------------------------------------------------------------------------------
 
 // A rewrite forgets the copies that it has written, and does not need them again.
-std::optional<LostEntries> Mender::missing_in(const Key& key, const Gap& gap, const SegmentDamage& damage,
-                                              Index from) const {
+std::optional<LostEntries> SegmentRepair::missing_in(const Key& key, const Gap& gap,
+                                                     const SegmentDamage& damage, Index from) const {
   if (rewrite_ != nullptr && rewrite_->target.key == key && rewrite_->copy != nullptr)
     from = std::max(from, rewrite_->scan.place().index);
   LostEntries missing = gap.entries;
@@ -219,7 +220,7 @@ std::optional<LostEntries> Mender::missing_in(const Key& key, const Gap& gap, co
   return std::nullopt;
 }
 
-bool Mender::has_memory_for(const Key& key, const SegmentDamage& damage, Index index) const {
+bool SegmentRepair::has_memory_for(const Key& key, const SegmentDamage& damage, Index index) const {
   if (!damage.patches.empty() && index < damage.patches.rbegin()->first)
     return true;  // the others wait for it
   std::uint64_t bytes = 0;
@@ -229,7 +230,7 @@ bool Mender::has_memory_for(const Key& key, const SegmentDamage& damage, Index i
   return damage.patch_bytes < kPatchBytesOfSegment && (is_copied || bytes < kPatchBytesOfShard);
 }
 
-std::optional<LogDamage> Mender::damage_of(LogId log_id) const {
+std::optional<LogDamage> SegmentRepair::damage_of(LogId log_id) const {
   std::optional<LogDamage> all;
   for (const auto& [key, damage] : damaged_segments(log_id)) {
     if (!all) all = LogDamage{.why = damage->why, .missing = {}};
@@ -240,7 +241,7 @@ std::optional<LogDamage> Mender::damage_of(LogId log_id) const {
   return all;
 }
 
-std::vector<std::pair<LogId, Index>> Mender::damaged_places() const {
+std::vector<std::pair<LogId, Index>> SegmentRepair::damaged_places() const {
   std::vector<std::pair<LogId, Index>> places;
   for (const Key& key : damaged_)
     if (const SegmentDamage* damage = damage_at(key))
@@ -249,7 +250,7 @@ std::vector<std::pair<LogId, Index>> Mender::damaged_places() const {
   return places;
 }
 
-std::optional<Mender::Wanted> Mender::wanted(LogId log_id, Index from) const {
+std::optional<SegmentRepair::Wanted> SegmentRepair::wanted(LogId log_id, Index from) const {
   for (const auto& [key, damage] : damaged_segments(log_id)) {
     for (auto gap = damage->gaps.lower_bound(from); gap != damage->gaps.end(); ++gap) {
       const auto missing = missing_in(key, gap->second, *damage, from);
@@ -270,7 +271,7 @@ std::optional<Mender::Wanted> Mender::wanted(LogId log_id, Index from) const {
 
 // Entries of one log with the same index and term are the same (Raft paper, 5.3), apart from their records that were
 // removed later.
-Mender::Supplied Mender::supply(LogId log_id, const HeldPiece& piece, Origin origin) {
+SegmentRepair::Supplied SegmentRepair::supply(LogId log_id, const HeldPiece& piece, Origin origin) {
   const Index first = piece.after + 1;
   const auto [log, segment] = find(log_id, first);
   if (segment == nullptr || segment->damage == nullptr) return Supplied::kOtherEntry;
@@ -308,7 +309,7 @@ Mender::Supplied Mender::supply(LogId log_id, const HeldPiece& piece, Origin ori
   return Supplied::kTaken;
 }
 
-void Mender::look_again(LogId log_id) {
+void SegmentRepair::look_again(LogId log_id) {
   if (rewrite_ != nullptr && rewrite_->target.key.first == log_id && rewrite_->stuck_since_us) give_up();
   std::size_t count = 0;
   for (const auto& [key, damage] : damaged_segments(log_id)) {
@@ -321,7 +322,7 @@ void Mender::look_again(LogId log_id) {
   }
 }
 
-bool Mender::prove(LogId log_id) {
+bool SegmentRepair::prove(LogId log_id) {
   const auto [proof, is_new] = proofs_.try_emplace(log_id);
   if (!is_new) return proof->second && !damage_of(log_id);
   for (const Segment& segment : store_.find(log_id).readable_segments())

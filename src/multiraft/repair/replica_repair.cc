@@ -1,7 +1,7 @@
-#include "multiraft/repair/repairs.h"
+#include "multiraft/repair/replica_repair.h"
 
 #include "base/log.h"
-#include "multiraft/repair/mending.h"
+#include "multiraft/repair/entry_fetcher.h"
 #include "multiraft/shard_parts.h"
 #include "raft/quorum.h"
 
@@ -31,9 +31,10 @@ void dismiss_followers(Sender& sender, Replica& replica) {
 // The log's start may have moved past what was asked: the core hears of that by LogStartMoved. A disk that
 // cannot read now (no descriptor left, say) may read later; what the checksums refuse is gone, and so is what
 // the device refuses for long.
-void Repairs::cannot_read(Replica& replica, const storage::Error& error) {
+void ReplicaRepair::cannot_read(Replica& replica, const storage::Error& error) {
   if (error.code == storage::ErrorCode::kNotFound || replica.state.damaged) return;
-  if (error.is_damage() && shard_.mending->fetches(replica.id())) return;  // the store has noted the place
+  if (error.is_damage() && shard_.entry_fetcher->fetches(replica.id()))
+    return;  // the store has noted the place
   const bool is_gone = error.code == storage::ErrorCode::kDamaged ||
                        error.code == storage::ErrorCode::kFormat ||
                        (error.code == storage::ErrorCode::kUnreadable && is_lost(*error.piece));
@@ -50,7 +51,7 @@ void Repairs::cannot_read(Replica& replica, const storage::Error& error) {
 }
 
 // The device did not give the piece. If it refused the same place a while ago, that was no loose cable.
-bool Repairs::is_lost(const storage::Piece& piece) {
+bool ReplicaRepair::is_lost(const storage::Piece& piece) {
   const std::int64_t now = shard_.clock.monotonic_us();
   const auto known = std::find_if(refused_.begin(), refused_.end(), [&](const Refused& other) {
     const storage::Piece& it = other.piece;
@@ -67,7 +68,7 @@ bool Repairs::is_lost(const storage::Piece& piece) {
 
 // A device may try for seconds to read what it has lost, and state machine and peers ask for it again and
 // again.
-void Repairs::apply_later(Replica& replica) {
+void ReplicaRepair::apply_later(Replica& replica) {
   replica.state.apply_paused = true;
   if (replica.state.apply_timed) return;
   replica.state.apply_timed = true;
@@ -80,12 +81,12 @@ void Repairs::apply_later(Replica& replica) {
   });
 }
 
-void Repairs::fill_later(const Replica& replica) {
+void ReplicaRepair::fill_later(const Replica& replica) {
   const auto needed = needed_.find(replica.id());
   if (needed != needed_.end()) needed->second.fill_us = shard_.clock.monotonic_us() + kLostUs;
 }
 
-bool Repairs::may_fill_from(const Replica& replica, Index first) const {
+bool ReplicaRepair::may_fill_from(const Replica& replica, Index first) const {
   const auto needed = needed_.find(replica.id());
   return needed == needed_.end() || !shard_.may_wait_for_device(replica, first) ||
          shard_.clock.monotonic_us() >= needed->second.fill_us;
@@ -93,7 +94,7 @@ bool Repairs::may_fill_from(const Replica& replica, Index first) const {
 
 // Whether the others can decide without this replica, and so repair it: in doubt it counts for nothing. A
 // follower goes by what its leader says of them.
-bool Repairs::can_be_missed(const Replica& replica) const {
+bool ReplicaRepair::can_be_missed(const Replica& replica) const {
   const auto peers = replica.core().peers();
   const Leadership* known = shard_.leaders.table().find(replica.id());
   const bool is_told = replica.leader() != kNoNode && known != nullptr && known->leader != kNoNode &&
@@ -110,7 +111,7 @@ bool Repairs::can_be_missed(const Replica& replica) const {
 // Another leader can fill whoever needs what this one lacks. Who follows leaves to be repaired, but not while
 // another one does: until that is known everywhere, each would take the other for whole, and a majority in
 // doubt is never settled. So each member of a log has its own time for it.
-void Repairs::release_needed() {
+void ReplicaRepair::release_needed() {
   const std::int64_t now = shard_.clock.monotonic_us();
   for (const auto& [id, needed] : std::unordered_map(needed_)) {
     Replica& replica = *shard_.find(id);
@@ -125,7 +126,7 @@ void Repairs::release_needed() {
 }
 
 // The first half of its part of each round; the other half is for clocks that differ.
-bool Repairs::is_its_turn(const Replica& replica) const {
+bool ReplicaRepair::is_its_turn(const Replica& replica) const {
   const Configuration& members = replica.core().configuration();
   std::vector<NodeId> voters;
   std::ranges::set_union(members.voters, members.outgoing, std::back_inserter(voters));
@@ -134,14 +135,14 @@ bool Repairs::is_its_turn(const Replica& replica) const {
   return own == voters.end() || half_turns % (2 * std::ssize(voters)) == 2 * (own - voters.begin());
 }
 
-void Repairs::set_aside(Replica& replica, const storage::Error& error) {
+void ReplicaRepair::set_aside(Replica& replica, const storage::Error& error) {
   if (replica.state.damaged) return;
   log(LogLevel::kError, "{}: {}; this replica is set aside until its peers have repaired it",
       replica.state.machine.log_name(), error.message);
   dismiss_followers(shard_.sender, replica);
   replica.state.damaged = true;
   needed_.erase(replica.id());
-  shard_.mending->note_set_aside(replica.id());
+  shard_.entry_fetcher->note_set_aside(replica.id());
   replica.state.notices.clear();
   replica.state.notices.push_back(raft::RoleChange{raft::Role::kFollower, replica.term(), kNoNode});
   shard_.applier.notify(replica);
@@ -152,18 +153,18 @@ void Repairs::set_aside(Replica& replica, const storage::Error& error) {
   });
 }
 
-std::uint64_t Repairs::new_token(LogId id) {
+std::uint64_t ReplicaRepair::new_token(LogId id) {
   const auto now = static_cast<std::uint64_t>(shard_.clock.monotonic_us());
   Prng prng(shard_.options.seed ^ shard_.process << 1 ^ id.value << 32 ^ now ^ ++tokens_ << 56);
   return prng.next() >> 1 | std::uint64_t{1} << 62;  // no name of a founding: those have the highest bit
 }
 
-HardState Repairs::doubt(const HardState& known, std::uint64_t token) {
+HardState ReplicaRepair::doubt(const HardState& known, std::uint64_t token) {
   return {.term = known.term, .voted_for = known.voted_for, .doubt = {.token = token, .open = true}};
 }
 
 // The state machine keeps what it has: it was applied before the damage. The log comes anew from the leader.
-void Repairs::begin_doubt(Replica& replica) {
+void ReplicaRepair::begin_doubt(Replica& replica) {
   raft::Restored restored;
   restored.hard_state = doubt(replica.core().hard_state(), new_token(replica.id()));
   restored.configuration = replica.core().configuration();
@@ -177,7 +178,7 @@ void Repairs::begin_doubt(Replica& replica) {
 }
 
 // No step of a core begins a doubt, so a new core takes over the log.
-void Repairs::doubt_with_its_log(Replica& replica, std::uint64_t token) {
+void ReplicaRepair::doubt_with_its_log(Replica& replica, std::uint64_t token) {
   const raft::Core& core = replica.core();
   const auto& configurations = core.configurations();
   const raft::Restored restored{.hard_state = doubt(core.hard_state(), token),
@@ -198,7 +199,7 @@ void Repairs::doubt_with_its_log(Replica& replica, std::uint64_t token) {
   shard_.applier.notify(replica);
 }
 
-std::size_t Repairs::replicas_in_doubt() const {
+std::size_t ReplicaRepair::replicas_in_doubt() const {
   return static_cast<std::size_t>(
       std::count_if(shard_.replicas.begin(), shard_.replicas.end(), [this](const auto& entry) {
         const auto& [id, replica] = entry;

@@ -1,5 +1,5 @@
-// Mender: the write-ahead log keeps an entry for a while after a segment has got it. That may be its last sound copy.
-#include "storage/repair/mender.h"
+// SegmentRepair: the write-ahead log keeps an entry for a while after a segment has got it. That may be its last sound copy.
+#include "storage/repair/segment_repair.h"
 #include "storage/store_parts.h"
 #include "storage/wal/wal_names.h"
 #include "storage/wal/wal_scan.h"
@@ -8,12 +8,13 @@
 
 namespace kontiki::storage {
 
-void Mender::supply_from_wal(LogId log_id, std::vector<LostEntries> lost, Origin origin, env::Task done) {
+void SegmentRepair::supply_from_wal(LogId log_id, std::vector<LostEntries> lost, Origin origin,
+                                    env::Task done) {
   wal_searches_.push_back({log_id, std::move(lost), origin, std::move(done), 0, store_.wal.staging_file()});
   if (wal_searches_.size() == 1) search_next_file();
 }
 
-void Mender::search_next_file() {
+void SegmentRepair::search_next_file() {
   for (; !wal_searches_.empty(); wal_searches_.pop_front()) {
     WalSearch& search = wal_searches_.front();
     for (const auto& [number, file] : store_.wal.files()) {
@@ -43,7 +44,7 @@ void Mender::search_next_file() {
 }
 
 // A leader may have replaced an entry of the file. supply() compares the terms, but it knows none of a held segment.
-void Mender::search_in(const Slice& file, const WalSearch& search) {
+void SegmentRepair::search_in(const Slice& file, const WalSearch& search) {
   const auto header = decode_file_header(file.bytes());
   const auto log = store_.logs.find(search.log_id);
   if (!header || log == store_.logs.end()) return;

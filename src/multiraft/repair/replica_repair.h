@@ -1,4 +1,4 @@
-// Repairs: handles replicas whose entries cannot be read, unless the Mending fetches these. Such a replica tries again,
+// ReplicaRepair: handles replicas whose entries cannot be read, unless the EntryFetcher fetches these. Such a replica tries again,
 // or is set aside and refilled by its peers. It goes on with its readable entries while the peers have no majority without it.
 // See docs/design/membership-and-doubt.md. One of the ShardParts.
 #pragma once
@@ -11,9 +11,9 @@
 
 namespace kontiki::multiraft {
 
-class Repairs {
+class ReplicaRepair {
  public:
-  explicit Repairs(ShardParts& shard) : shard_(shard) {}
+  explicit ReplicaRepair(ShardParts& shard) : shard_(shard) {}
 
   void cannot_read(Replica& replica, const storage::Error& error);
   // These pause applying and sending after a failed read.
