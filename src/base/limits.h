@@ -46,9 +46,10 @@ inline constexpr std::size_t kReplicasMax = 15;           // of one partition
 inline constexpr std::size_t kPartitionsMax = 1'000'000;  // of a cluster
 inline constexpr std::size_t kTopicConfigsMax = 64;       // settings of one topic
 inline constexpr std::size_t kGroupsWithConfigsMax = 10'000;  // share groups with settings of their own
-inline constexpr std::size_t kTopicHoldsMax = 100'000;  // pairs of a share group and a topic that it reads
-inline constexpr std::size_t kUsersMax = 10'000;        // that the cluster knows, to log in
-inline constexpr std::size_t kAclsMax = 10'000;         // rules of what they may do
+inline constexpr std::size_t kGroupSubscriptionsMax =
+    100'000;                                      // pairs of a share group and a topic that it reads
+inline constexpr std::size_t kUsersMax = 10'000;  // that the cluster knows, to log in
+inline constexpr std::size_t kAclsMax = 10'000;   // rules of what they may do
 inline constexpr std::size_t kMetadataTextBytesMax = 4096;  // a host, rack, user, setting's name or value
 inline constexpr std::size_t kMetadataTokensRemembered =
     4096;                                                 // metadata commands whose repeats are recognised

@@ -411,8 +411,8 @@ void Cluster::execute(const DeleteTopic& command, ApplyResult& result) {
   }
   collisions_.erase(collision_key(it->first));
   names_.erase(command.id);
-  hold_count_ -= holds_of(command.id).size();
-  for (const auto& [group, hold] : holds_of(command.id)) holds_by_group_.erase({group, command.id});
+  hold_count_ -= subscriptions_of(command.id).size();
+  for (const auto& [group, hold] : subscriptions_of(command.id)) holds_by_group_.erase({group, command.id});
   holds_.erase(command.id);
   links_.change_topic(it->first, it->second.configs, {});
   result.changes.push_back(TopicDeleted{std::move(it->second)});

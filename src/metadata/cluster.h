@@ -159,7 +159,8 @@ class Cluster {
   // Settings of share groups, by group; without those that have none of their own.
   const std::map<std::string, Configs, std::less<>>& group_configs() const { return group_configs_; }
   const Configs& configs_of_group(std::string_view group) const;
-  const TopicHolds& holds_of(const TopicId& id) const;  // the share groups that read the topic
+  const GroupSubscriptions& subscriptions_of(
+      const TopicId& id) const;  // the share groups that read the topic
   bool holds_any_topic(std::string_view group) const;
   bool has_grown(const Topic& queue) const;  // it got more partitions at some time since kLevelOfGrownQueues
   const LinkIndex& links() const { return links_; }
@@ -250,7 +251,8 @@ class Cluster {
   void execute(const ReleaseTopics& command, ApplyResult& result);
   void execute(const MakeQueue& command, const PreparedEntry& entry, ApplyResult& result);
   void note_growth(const Topic& topic);
-  void add_hold(const std::string& group, const TopicId& id, const TopicHold& hold, ApplyResult& result);
+  void add_hold(const std::string& group, const TopicId& id, const GroupSubscription& hold,
+                ApplyResult& result);
   void forget_oldest_deleted_group();
   void follow_era(Term term);                                                   // recovery.cc
   void tell_registry(const ChangeMirror& command);                              // before the mirror changes
@@ -322,7 +324,7 @@ class Cluster {
   std::map<std::string, Configs, std::less<>> group_configs_;
   // Invariant: none is empty; each is of kAllBrokers or of a registered broker.
   std::map<NodeId, Configs> broker_configs_;
-  std::map<TopicId, TopicHolds> holds_;  // Invariant: none is empty; each is of a topic that exists.
+  std::map<TopicId, GroupSubscriptions> holds_;  // Invariant: none is empty; each is of a topic that exists.
   // Deleted groups that have settings, with the index of their deletion. Their settings make room for those
   // of other groups.
   std::map<std::string, Index, std::less<>> deleted_groups_;
@@ -340,7 +342,7 @@ class Cluster {
   std::map<NodeId, ReplicaCount> replica_counts_;
   std::set<std::pair<std::string, TopicId>> holds_by_group_;
   std::set<LogId> reassigning_;
-  std::size_t hold_count_ = 0;  // bounded by kTopicHoldsMax
+  std::size_t hold_count_ = 0;  // bounded by kGroupSubscriptionsMax
 };
 
 }  // namespace kontiki::metadata

@@ -33,7 +33,7 @@ struct MetadataFields {
   }
   void fields(auto& io, Is<Membership> auto& self) const { io(self.node, self.since, self.term); }
   void fields(auto& io, Is<Reassignment> auto& self) const { io(self.before, self.target); }
-  void fields(auto& io, Is<TopicHold> auto& self) const { io(self.partitions, self.since_ms); }
+  void fields(auto& io, Is<GroupSubscription> auto& self) const { io(self.partitions, self.since_ms); }
   void fields(auto& io, Is<Outcome> auto& self) const {
     io(self.error, self.topic_id, self.producer_ids.first, self.producer_ids.count);
   }

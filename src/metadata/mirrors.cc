@@ -158,7 +158,7 @@ Error Cluster::check_command(const ChangeCopy& command) const {
   if (command.stop_partition >= 0 &&
       (level_ < kLevelOfTeamMoves || command.creates() || command.stop.value_or("").empty()))
     return Error::kInvalidRequest;
-  if (is_queue(command.set) && hold_count_ >= limits::kTopicHoldsMax) return Error::kLimit;
+  if (is_queue(command.set) && hold_count_ >= limits::kGroupSubscriptionsMax) return Error::kLimit;
   if (command.creates())
     return is_internal_topic(command.name) ? Error::kInvalidName : check_command(creation_of(command));
   const Topic* found = topic(command.id);
@@ -178,7 +178,7 @@ void Cluster::execute(const ChangeCopy& command, const PreparedEntry& entry, App
     execute(settings_change_of(command), result);
   }
   Topic& copied = topic_for_change(command.id);
-  if (is_queue(command.set)) add_hold(copied.name, copied.id, TopicHold{}, result);
+  if (is_queue(command.set)) add_hold(copied.name, copied.id, GroupSubscription{}, result);
   if (!command.stop) return;
   set_stop(command, copied);
   result.changes.emplace_back(ConfigChanged{command.id});

@@ -162,15 +162,15 @@ struct Topic {
 };
 
 // A share group reads a topic. Each partition of the topic then has a window of the group, or gets one.
-struct TopicHold {
+struct GroupSubscription {
   std::int32_t partitions = 0;  // that the topic had then; the group reads later ones from their start
   std::int64_t since_ms = 0;    // by the wall clock of the proposer
-  friend bool operator==(const TopicHold&, const TopicHold&) = default;
+  friend bool operator==(const GroupSubscription&, const GroupSubscription&) = default;
 };
 // A queue's own group reads all partitions from their start, so its hold needs no time. It has one of these two values.
-inline constexpr TopicHold kHoldOfNewQueue{};
-inline constexpr TopicHold kHoldOfGrownQueue{.since_ms = 1};
-using TopicHolds = std::map<std::string, TopicHold, std::less<>>;  // by group
+inline constexpr GroupSubscription kHoldOfNewQueue{};
+inline constexpr GroupSubscription kHoldOfGrownQueue{.since_ms = 1};
+using GroupSubscriptions = std::map<std::string, GroupSubscription, std::less<>>;  // by group
 
 // A user signs requests of SQS with it. The secret is stored as it is, because a signature is checked by making it again.
 struct AccessKey {

@@ -53,7 +53,8 @@ View view_in(const broker::ShardContext& shard, const View::Version& version) {
     CopyView& copy = owner->second.copies[name];
     copy = {topic.id, *topic.copy, static_cast<std::int32_t>(topic.partitions.size()), topic.configs, {}};
     for_each_led(shard, topic, [&copy](std::int32_t number, LogId) { copy.led.push_back(number); });
-    for (const auto& [group, hold] : shard.cluster().holds_of(topic.id)) copy.share_groups.insert(group);
+    for (const auto& [group, hold] : shard.cluster().subscriptions_of(topic.id))
+      copy.share_groups.insert(group);
     view.size += topic.partitions.size();
   }
   return view;

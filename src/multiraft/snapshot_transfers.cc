@@ -2,7 +2,7 @@
 
 #include "base/log.h"
 #include "multiraft/configuration_codec.h"
-#include "multiraft/forgetful_sieve.h"
+#include "multiraft/forgetful_filter.h"
 #include "multiraft/loss/contradictions.h"
 #include "multiraft/saved_members.h"
 #include "multiraft/shard_parts.h"
@@ -53,10 +53,10 @@ StateFit fit_of(const storage::Store& store, const Replica& replica, const Snaps
   // A fetch ends with an offer whose state is restored already.
   if (!offer.has_held || offer.state.empty()) return StateFit::kFits;
   const auto holding = replica.state.machine.holding();
-  const auto* sieve = holding ? dynamic_cast<const ForgetfulSieve*>(holding->sieve.get()) : nullptr;
-  if (sieve == nullptr) return StateFit::kFits;
-  const Offset own = sieve->forgotten_below();
-  const std::optional<Offset> offered = sieve->forgotten_in(offer.state);
+  const auto* filter = holding ? dynamic_cast<const ForgetfulFilter*>(holding->filter.get()) : nullptr;
+  if (filter == nullptr) return StateFit::kFits;
+  const Offset own = filter->forgotten_below();
+  const std::optional<Offset> offered = filter->forgotten_in(offer.state);
   if (!offered) return StateFit::kUnreadable;
   const LogId id = replica.id();
   const bool has_entries = store.last(id) > Index(0) || store.fetched_to(id) > Index(0);
@@ -202,7 +202,7 @@ void SnapshotTransfers::install(Replica& replica, const SnapshotTransfer& snapsh
   }
   fetches_.erase(snapshot.log_id);  // no piece of an earlier offer may follow that verdict
   if (fit == StateFit::kOwnStateGoes) {
-    CHECK(replica.state.machine.restore(snapshot.state), "the sieve has read it");
+    CHECK(replica.state.machine.restore(snapshot.state), "the filter has read it");
     replica.state.applied = snapshot.applied;
   }
   // The state is durable before the log is dropped: a crash in between leaves the old log with a newer state,

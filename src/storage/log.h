@@ -72,7 +72,7 @@ struct HeldMeasure {
   std::optional<std::uint64_t> live_bytes = {};  // none: it was not read since the start
   bool is_wasteful = false;
   bool had_expired = false;
-  std::uint64_t needed = 0;      // the sieve's count at that time
+  std::uint64_t needed = 0;      // the filter's count at that time
   std::uint64_t needed_min = 0;  // below this count it may be wasteful
   // By the steady clock.
   std::optional<std::int64_t> outdated_since_ms = {};

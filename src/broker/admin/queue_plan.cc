@@ -96,7 +96,7 @@ AdminResult<metadata::CommandBody> QueuePlanner::change(metadata::SetTopicConfig
     return unexpected(placed.error());
   // That group would never go on in a queue, and so keep every job.
   if (!metadata::is_queue(topic.configs) &&
-      cluster_.holds_of(topic.id).contains(kafka::redrive_group(topic.name)))
+      cluster_.subscriptions_of(topic.id).contains(kafka::redrive_group(topic.name)))
     return refused(
         ErrorCode::kInvalidConfig,
         "This topic has the dead letters of a queue, and cannot become a queue itself. Create another "

@@ -1,7 +1,7 @@
 // AgedJobs: finds the jobs that are older than the retention.ms of a queue that does not keep unfinished jobs, such as one of
 // SQS. The leader finishes them without a delivery. A job with a long delay ages from its due time on.
 //
-// Owned by Tending. Used only on the partition's shard.
+// Owned by IndexUpkeep. Used only on the partition's shard.
 #pragma once
 
 #include "broker/log/wake_up.h"

@@ -23,7 +23,8 @@ void submit_holds(ShardContext& shard, metadata::CommandBody command, std::int64
 
 void hold_topics(ShardContext& shard, const std::string& group, std::vector<TopicId> topics, HoldsDone done) {
   std::erase_if(topics, [&](const TopicId& topic) {
-    return shard.cluster().holds_of(topic).contains(group) || !shard.hold_requests().can_store(group, topic);
+    return shard.cluster().subscriptions_of(topic).contains(group) ||
+           !shard.hold_requests().can_store(group, topic);
   });
   if (topics.empty()) return done(kafka::ErrorCode::kNone);
   const metadata::HoldTopic hold{group, topics.back(), shard.clock().wall_ms()};

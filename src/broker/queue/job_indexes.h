@@ -1,7 +1,7 @@
 // JobIndexes: fills the index of each share group that needs one from the partition's log, and moves its clocks. It
 // proposes nothing. See docs/design/job-index.md.
 //
-// Owned by Tending. The ShareLog's leader has the indexes themselves. Used only on the partition's shard.
+// Owned by IndexUpkeep. The ShareLog's leader has the indexes themselves. Used only on the partition's shard.
 #pragma once
 
 #include "base/slice.h"

@@ -17,13 +17,13 @@ void await_known_jobs(ShardContext& shard, LogId partition, std::string group, O
   PartitionHost* host = shard.host(partition);
   if (host == nullptr || !host->serves()) return task(nullptr);
   const bool is_known =
-      !host->queue_settings().delays_jobs() || host->share()->tending().knows_jobs(group, end);
+      !host->queue_settings().delays_jobs() || host->share()->index_upkeep().knows_jobs(group, end);
   if (!host->serves()) return task(nullptr);  // a read has found damage
   if (is_known || shard.clock().monotonic_us() >= deadline_us) return task(host);
   auto again = [&shard, partition, group, end, deadline_us, rest = std::move(task)]() mutable {
     await_known_jobs(shard, partition, std::move(group), end, deadline_us, std::move(rest));
   };
-  host->share()->tending().await_jobs(std::move(group), end, deadline_us, std::move(again));
+  host->share()->index_upkeep().await_jobs(std::move(group), end, deadline_us, std::move(again));
 }
 
 }  // namespace
@@ -73,7 +73,7 @@ void walk_pages(ShardContext& shard, LogId partition, PageWalk walk) {
     if (!walk.wants(page)) continue;
     if (++pages > kWalkedPagesAtOnce) return shard.executor().post(later());
     if (!page.is_committed()) {
-      Parking& parking = host->share()->tending().parking();
+      Parking& parking = host->share()->index_upkeep().parking();
       walk.pause = parking.pause_parking();
       const std::int64_t deadline_us = walk.deadline_us;
       return parking.await_commit(index, deadline_us, later());

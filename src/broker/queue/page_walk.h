@@ -24,7 +24,7 @@ struct PageRead {
 PageRead read_page(const PartitionHost& host, Index index, const share::Page& page,
                    WakeUp* wake_up = nullptr);
 
-// Like with_confirmed_lead(). The task runs when Tending::knows_jobs() holds for the jobs that were committed by then,
+// Like with_confirmed_lead(). The task runs when IndexUpkeep::knows_jobs() holds for the jobs that were committed by then,
 // or else at the deadline, which is monotonic.
 void with_known_jobs(ShardContext& shard, LogId partition, std::string group, std::int64_t deadline_us,
                      LeaderTask task);

@@ -89,7 +89,7 @@ void Queues::groups_changed(PartitionHost& host) {
 void Queues::began_to_serve(PartitionHost& host) {
   if (!host.partition().share_groups().is_empty()) share(host);  // locks that it has taken over will end
   scheduler_->load(host);
-  if (host.holds().empty()) return;
+  if (host.subscriptions().empty()) return;
   shard_.executor().post([this, id = host.id()] {
     PartitionHost* led = shard_.is_stopped() ? nullptr : shard_.host(id);
     if (led != nullptr) begin_holding_groups(*led);
@@ -151,7 +151,7 @@ void Queues::gone(PartitionHost& host) {
 
 void Queues::begin_holding_groups(PartitionHost& host) {
   if (!host.serves()) return;
-  for (const auto& [group, hold] : host.holds())
+  for (const auto& [group, hold] : host.subscriptions())
     if (host.partition().share_groups().find(group) == nullptr) share(host)->starts().begin(group);
 }
 
@@ -163,16 +163,16 @@ void Queues::cancel_waiting(PartitionHost& host, partition::CancelRecords cancel
   std::erase_if(cancel.records,
                 [&](const partition::WaitingRecord& record) { return !moves.waiting().contains(record); });
   ShareHost* sharing = share_if_any(host);
-  const bool has_jobs = sharing != nullptr && sharing->steering().has_delayed(jobs);
+  const bool has_jobs = sharing != nullptr && sharing->job_admin().has_delayed(jobs);
   if (sharing != nullptr &&
-      sharing->steering().is_cancelling(has_jobs ? std::optional(cancel.token) : std::nullopt))
+      sharing->job_admin().is_cancelling(has_jobs ? std::optional(cancel.token) : std::nullopt))
     return done(kafka::ErrorCode::kRequestTimedOut, 0);
   if (cancel.records.empty() && !has_jobs) return done(kafka::ErrorCode::kNone, 0);
   // The answer waits for a plan or a cancellation that is not committed yet: the next leader may not have it.
   RecordMover& moving = mover(host);
   if (moving.is_taking(cancel.records)) return done(kafka::ErrorCode::kRequestTimedOut, 0);
   if (has_jobs) {
-    if (sharing->steering().cancel_jobs(cancel, jobs, std::move(done))) moving.leave_alone(cancel.records);
+    if (sharing->job_admin().cancel_jobs(cancel, jobs, std::move(done))) moving.leave_alone(cancel.records);
     return;
   }
   auto committed = [count = cancel.records.size(), done = std::move(done)](kafka::ErrorCode error) mutable {

@@ -20,7 +20,7 @@ constexpr std::int64_t kSlowAnswerMs = 1'000;
 ShareHost::ShareHost(ShardContext& shard, PartitionHost& host)
     : log_(shard, host,
            {.deadlines_changed = [this] { locks_.arm(); },
-            .keys_freed = [this] { tending_.tend_in(0); },
+            .keys_freed = [this] { index_upkeep_.tend_in(0); },
             .made_anew = [this] { made_anew(); }}),
       base_(shard, host, log_) {}
 
@@ -30,14 +30,14 @@ ShareHost::~ShareHost() {
   CHECK(broken.empty(), broken);
 #endif
   log_.close();
-  tending_.parking().close();
+  index_upkeep_.parking().close();
 }
 
 void ShareHost::made_anew() {
-  tending_.indexes().applied(log_.next_index());
+  index_upkeep_.indexes().applied(log_.next_index());
   locks_.take_over();
-  tending_.parking().log_changed();
-  tending_.changed();
+  index_upkeep_.parking().log_changed();
+  index_upkeep_.changed();
 }
 
 void ShareHost::appended(const Slice& batch) {
@@ -46,10 +46,10 @@ void ShareHost::appended(const Slice& batch) {
 }
 
 bool ShareHost::applied(const EntryHeader& header) {
-  tending_.indexes().applied(header.index);
+  index_upkeep_.indexes().applied(header.index);
   const bool has_news = log_.applied(header);
   deleted_.note_deleted();
-  tending_.parking().log_changed();
+  index_upkeep_.parking().log_changed();
   return has_news;
 }
 
@@ -63,7 +63,7 @@ void ShareHost::reset(const std::string& group, std::optional<Offset> start, Sha
 }
 
 share::Backlog ShareHost::backlog(const std::string& group) {
-  return tending_.backlog(group);
+  return index_upkeep_.backlog(group);
 }
 
 void ShareHost::when_committed(ShareCommitted done) {
@@ -71,7 +71,7 @@ void ShareHost::when_committed(ShareCommitted done) {
 }
 
 void ShareHost::changed() {
-  tending_.changed();
+  index_upkeep_.changed();
   rulings_.changed();
 }
 

@@ -6,10 +6,10 @@
 #pragma once
 
 #include "broker/queue/sharing/deleted_jobs.h"
+#include "broker/queue/sharing/job_admin.h"
 #include "broker/queue/sharing/letters.h"
 #include "broker/queue/sharing/members.h"
 #include "broker/queue/sharing/rulings.h"
-#include "broker/queue/sharing/steering.h"
 #include "share/standing.h"
 
 #include <optional>
@@ -47,10 +47,10 @@ class ShareHost {
   const Locks& locks() const { return locks_; }
   Letters& letters() { return letters_; }
   GroupStarts& starts() { return starts_; }
-  Tending& tending() { return tending_; }
+  IndexUpkeep& index_upkeep() { return index_upkeep_; }
   QueueLimits& limits() { return limits_; }
   Members& members() { return members_; }
-  Steering& steering() { return steering_; }
+  JobAdmin& job_admin() { return job_admin_; }
 
   // See QueueEvents.
   void appended(const Slice& batch);
@@ -71,12 +71,12 @@ class ShareHost {
   DeletedJobs deleted_{base_, locks_};
   Letters letters_{base_, locks_};
   GroupStarts starts_{base_};
-  Tending tending_{base_, locks_};
-  QueueLimits limits_{base_, tending_.indexes(), journal_};
-  Acquirer acquirer_{base_, journal_, locks_, starts_, tending_, limits_};
+  IndexUpkeep index_upkeep_{base_, locks_};
+  QueueLimits limits_{base_, index_upkeep_.indexes(), journal_};
+  Acquirer acquirer_{base_, journal_, locks_, starts_, index_upkeep_, limits_};
   Members members_{base_, locks_, acquirer_};
-  Rulings rulings_{base_, revocations_, journal_, locks_, tending_.parking(), limits_};
-  Steering steering_{base_, revocations_, journal_, locks_, starts_, tending_};
+  Rulings rulings_{base_, revocations_, journal_, locks_, index_upkeep_.parking(), limits_};
+  JobAdmin job_admin_{base_, revocations_, journal_, locks_, starts_, index_upkeep_};
 };
 
 }  // namespace kontiki::broker

@@ -1,5 +1,5 @@
 // The unfinished jobs of a share group in a partition, with their tries and back-offs, a page at a time. For a backup;
-// Steering::set_jobs() is the way back. It runs on the partition's shard.
+// JobAdmin::set_jobs() is the way back. It runs on the partition's shard.
 #pragma once
 
 #include "kafka/error.h"

@@ -175,9 +175,9 @@ ShareHost* PartitionHost::share_if_any() {
   return shard_.queue_events().share_if_any(*this);
 }
 
-const metadata::TopicHolds& PartitionHost::holds() const {
+const metadata::GroupSubscriptions& PartitionHost::subscriptions() const {
   const auto ref = shard_.cluster().partition(id_);
-  return shard_.cluster().holds_of(ref ? ref->topic->id : TopicId());
+  return shard_.cluster().subscriptions_of(ref ? ref->topic->id : TopicId());
 }
 
 std::int32_t PartitionHost::share_lock_ms() const {

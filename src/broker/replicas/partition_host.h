@@ -91,7 +91,7 @@ class PartitionHost final : public ReplicaHost {
   ShareHost* share();
   ShareHost* share_if_any();  // likewise, and while nobody has shared it
   // The share groups that read this partition's topic.
-  const metadata::TopicHolds& holds() const;
+  const metadata::GroupSubscriptions& subscriptions() const;
   // How long the longest lock of a record lasts; 0: none is locked.
   std::int32_t share_lock_ms() const;
   // How far a share group is; none: it has not begun here. Of what is committed.

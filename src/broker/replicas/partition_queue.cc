@@ -1,7 +1,7 @@
 // PartitionHost: the parts for topics that are queues. It keeps the records that are not finished or not moved yet, and
 // takes the batches that other partitions move here.
 
-#include "broker/replicas/job_sieve.h"
+#include "broker/replicas/job_record_filter.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/replicas/queue_events.h"
 #include "broker/shard/shard_context.h"
@@ -103,7 +103,7 @@ bool PartitionHost::awaits_group() const {
   const share::Groups& groups = partition_.share_groups();
   if (groups.is_empty()) return true;
   // A group that reads the topic has finished nothing before its window is committed.
-  for (const auto& [group, hold] : holds())
+  for (const auto& [group, hold] : subscriptions())
     if (groups.find(group) == nullptr) return true;
   if (!rare_->queue.keeps_unfinished || rare_->queue.rules) return false;
   // All letters are open until the first redrive or drop makes their group, whatever other groups have read.
@@ -173,7 +173,8 @@ std::optional<storage::Holding> PartitionHost::holding() const {
   };
   // Every replica removes its aborted records long before the first one forgets that they were aborted.
   return storage::Holding{
-      .sieve = std::make_shared<JobSieve>(partition_, rules, shard_.options().limits.decompressed_bytes_max),
+      .filter = std::make_shared<JobRecordFilter>(partition_, rules,
+                                                  shard_.options().limits.decompressed_bytes_max),
       .takes_more = takes_more,
       .keeps_unfinished = keeps_unfinished(),
       .wants_aborted_gone = partition_.transactions().fates_bytes() > limits::kFatesBytesMax / 4};

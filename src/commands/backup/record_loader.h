@@ -35,7 +35,7 @@ class RecordLoader {
   Session& session_;
   const std::string topic_;
   Progress progress_;
-  std::optional<kafka_client::Outbox> outbox_;
+  std::optional<kafka_client::Producer> outbox_;
   std::size_t outbox_bytes_ = 0;
   std::uint64_t loaded_ = 0;
   std::int32_t throttle_ms_ = 0;

@@ -143,7 +143,7 @@ void add_token(std::string_view token, const QueueToWrite& queue, NewRecord& rec
 }
 
 Outcome<> pack_job(const JobToAdd& job, std::size_t place, const QueueToWrite& queue, std::int64_t now_ms,
-                   Outbox& outbox) {
+                   Producer& outbox) {
   if (!job.unique_id.empty())
     if (auto unique = check_is_unique(queue.settings); !unique) return unique;
   if (job.priority && !queue.settings->queue.rules->has_priorities)
@@ -189,7 +189,7 @@ Outcome<> visit_jobs_to_add(std::string_view body, const auto& visit) {
   return {};
 }
 
-Outcome<> pack_jobs(std::string_view body, const QueueToWrite& queue, std::int64_t now_ms, Outbox& outbox) {
+Outcome<> pack_jobs(std::string_view body, const QueueToWrite& queue, std::int64_t now_ms, Producer& outbox) {
   return visit_jobs_to_add(body, [&](const JobToAdd& job, std::size_t place) {
     return pack_job(job, place, queue, now_ms, outbox);
   });
@@ -228,7 +228,7 @@ Task<QueueToWrite> queue_to_write(Client& client, const std::string& name) {
 }
 
 // The status 400 promises that no job is stored, so a failure that may pass comes first.
-Outcome<std::string> report_of_adding(const std::vector<Outcome<Outbox::Written>>& outcomes) {
+Outcome<std::string> report_of_adding(const std::vector<Outcome<Producer::Written>>& outcomes) {
   std::optional<Problem> refusal;
   std::size_t stored = 0;
   std::string text = R"({"jobs":[)";
@@ -265,8 +265,8 @@ Task<Answer> add_jobs(Call& call, std::size_t turn, GrownQueues& grown) {
     queue.stored = co_await grown.find(*call.client, queue.topic, queue.partitioner_changes, tokens);
   }
   const std::int64_t now_ms = call.services.loop.clock.wall_ms();
-  Outbox outbox(*call.client, queue.topic, turn);
-  Outbox::Options options;
+  Producer outbox(*call.client, queue.topic, turn);
+  Producer::Options options;
   options.leaves_no_gap = true;
   outbox.set_options(options);
   outbox.expect(body.size() + body.size() / 4);

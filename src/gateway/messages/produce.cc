@@ -38,7 +38,7 @@ bool names_unique_id(const records::RecordView& message, const std::string& body
   return parsed && JsonFields(*parsed, error).has("unique_id");
 }
 
-void append_report(std::string& text, const Outbox::Written& written) {
+void append_report(std::string& text, const Producer::Written& written) {
   constexpr std::ptrdiff_t kNumberBytesMax = 20;
   std::array<char, 128> room;  // the longest report has 105 bytes
   char* end = room.data();
@@ -54,7 +54,7 @@ void append_report(std::string& text, const Outbox::Written& written) {
 
 // The REST Proxy answers 200 also if records have failed. A script that looks only at the status would lose them, so
 // here the status is that of the first failure.
-Answer v2_report(const std::vector<Outcome<Outbox::Written>>& outcomes) {
+Answer v2_report(const std::vector<Outcome<Producer::Written>>& outcomes) {
   constexpr int kMayRetry = 50003;
   constexpr std::size_t kUsualBytes = 80;  // of a record's report
   std::string text = R"({"offsets":[)";
@@ -103,7 +103,7 @@ Task<Answer> produce_one(Call& call, std::size_t turn) {
     const AppliedTopic applied = co_await applied_topic(*call.client, call.arguments[0]);
     co_await check_is_unique(applied.settings);
   }
-  Outbox outbox(*call.client, topic, turn);
+  Producer outbox(*call.client, topic, turn);
   std::optional<std::int64_t> partition;
   if (message->partition >= 0) partition = message->partition;
   const std::int64_t time_ms =
@@ -112,7 +112,7 @@ Task<Answer> produce_one(Call& call, std::size_t turn) {
   for (const auto& [name, value] : message->headers) record->add({name, value.transform(as_bytes)});
   delay.add_to(*record);
   auto outcomes = co_await outbox.send(*call.client);
-  const Outbox::Written written = co_await std::move(outcomes.front());
+  const Producer::Written written = co_await std::move(outcomes.front());
   call.change = fmt::format("partition {}, offset {}", written.partition, written.offset);
   json::object place{{"partition", written.partition}, {"offset", written.offset}};
   if (written.is_repeat) place["is_repeat"] = true;

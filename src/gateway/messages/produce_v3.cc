@@ -43,7 +43,7 @@ V3Data data_of(Call& call, const JsonFields& record, std::string_view text, std:
 
 // Returns the part of the report that is known before the record is written.
 Outcome<json::object> add_v3_record(Call& call, const std::optional<metadata::TopicSettings>& settings,
-                                    const Delay& delay, Outbox& outbox, std::string_view text) {
+                                    const Delay& delay, Producer& outbox, std::string_view text) {
   const auto parsed = records::parse_json(text);
   std::string error = parsed ? "" : parsed.error();
   if (!parsed) return unexpected(check_body(error).error());
@@ -75,13 +75,13 @@ std::string failure_line(const Problem& problem) {
 }
 
 Task<std::string> write_v3_records(Call& call, const std::vector<std::string>& texts, std::size_t turn,
-                                   const Outbox::Options& options) {
+                                   const Producer::Options& options) {
   const TopicToWrite target = co_await topic_to_write(*call.client, call.arguments[1]);
   const Delay delay = co_await delay_of(call, call.arguments[1]);
   std::vector<Outcome<json::object>> added;
   std::size_t bytes = 0;
   for (const std::string& text : texts) bytes += text.size();
-  Outbox outbox(*call.client, target.topic, turn);
+  Producer outbox(*call.client, target.topic, turn);
   outbox.set_options(options);
   outbox.expect(bytes);
   const Task<> filling = call.work_on_body(bytes, [&] {
@@ -95,7 +95,7 @@ Task<std::string> write_v3_records(Call& call, const std::vector<std::string>& t
   std::string lines;
   auto next = outcomes.begin();
   for (const auto& parts : added) {
-    const Outcome<Outbox::Written> written = parts ? *next++ : unexpected(parts.error());
+    const Outcome<Producer::Written> written = parts ? *next++ : unexpected(parts.error());
     if (!written) {
       lines += failure_line(written.error());
       continue;
@@ -123,8 +123,8 @@ Task<> send_reports(Call& call, std::string& reports) {
 Task<> write_v3_body(Call& call, std::size_t& turn, std::string& reports) {
   ValueEnd ends;
   std::string unfinished;
-  Outbox::Trouble trouble;
-  Outbox::Options options{.trouble = &trouble};
+  Producer::Trouble trouble;
+  Producer::Options options{.trouble = &trouble};
   for (bool is_first = true, is_last = false; !is_last; is_first = false) {
     const http::BodyPiece piece = co_await call.body_piece();
     is_last = piece.is_last;

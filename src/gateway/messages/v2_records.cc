@@ -56,7 +56,7 @@ class Screening {
   const std::optional<metadata::TopicSettings>& settings() const { return settings_; }
 
   // One for each record; none if all may be sent.
-  std::vector<Outcome<Outbox::Written>> refusals() const;
+  std::vector<Outcome<Producer::Written>> refusals() const;
 
  private:
   const std::optional<metadata::TopicSettings> settings_;
@@ -77,9 +77,9 @@ void Screening::add(const NewRecord& record, bool has_key) {
         fmt::format("Record {} {}. No record of the request is written.", place, *objection));
 }
 
-std::vector<Outcome<Outbox::Written>> Screening::refusals() const {
+std::vector<Outcome<Producer::Written>> Screening::refusals() const {
   if (refused_.empty()) return {};
-  std::vector<Outcome<Outbox::Written>> all(count_, unexpected(refused_.begin()->second));
+  std::vector<Outcome<Producer::Written>> all(count_, unexpected(refused_.begin()->second));
   for (const auto& [place, problem] : refused_) all[place] = unexpected(problem);
   return all;
 }
@@ -96,7 +96,7 @@ class UsualRecords {
 
   // Adds the next items, and returns their number. It stops before one that is no usual record, has any fault, or exceeds
   // `values_max`.
-  std::size_t add(ArrayItems& items, std::size_t values_max, Outbox& outbox, Screening& screening) {
+  std::size_t add(ArrayItems& items, std::size_t values_max, Producer& outbox, Screening& screening) {
     for (std::size_t count = 0, values = 0;; ++count) {
       const std::size_t item_bytes = items.peek_key_and_value(texts_);
       values += texts_.key ? 2 : 1;
@@ -152,7 +152,7 @@ Outcome<V2Record> read_v2_record(Call& call, const V2Request& request, std::size
   return unexpected(check_body(fmt::format("in record {}, {}", place, error), Code::kBadRecords).error());
 }
 
-Outcome<> add_v2_record(const V2Record& record, const Delay& delay, Outbox& outbox, Screening& screening) {
+Outcome<> add_v2_record(const V2Record& record, const Delay& delay, Producer& outbox, Screening& screening) {
   if (!record.unique_id.empty())
     if (auto unique = check_is_unique(screening.settings()); !unique) return unique;
   const auto added = outbox.add(record.partition, record.time_ms, record.key, record.value);
@@ -177,7 +177,7 @@ Outcome<> check_v2_body(Call& call, std::string_view body) {
 
 // Each record is parsed by itself, so its forms stay in the processor's cache. Only a body with other fields or with
 // an error is also parsed as a whole.
-Outcome<> add_v2_records(Call& call, const V2Request& request, std::string_view body, Outbox& outbox,
+Outcome<> add_v2_records(Call& call, const V2Request& request, std::string_view body, Producer& outbox,
                          Screening& screening) {
   auto items = ArrayItems::of_first_member(body, "records");
   const bool is_checked = !items;
@@ -210,7 +210,7 @@ std::optional<KeyAndValue> first_usual_record(std::string_view body) {
 // Returns false if the body has anything but usual binary records that the topic takes, or more than `values_max` JSON values.
 // `outbox` and `screening` are then of no more use.
 bool add_only_usual_records(const V2Request& request, std::string_view body, std::size_t values_max,
-                            Outbox& outbox, Screening& screening) {
+                            Producer& outbox, Screening& screening) {
   constexpr std::size_t kOuterValues = 2;  // the body and its array
   auto items = ArrayItems::of_first_member(body, "records");
   return items && values_max > kOuterValues &&
@@ -218,9 +218,9 @@ bool add_only_usual_records(const V2Request& request, std::string_view body, std
          items->ends_object();
 }
 
-Outbox outbox_for(const Client& client, TopicRef topic, std::size_t turn, Embedded format,
-                  std::size_t body_bytes) {
-  Outbox outbox(client, std::move(topic), turn);
+Producer outbox_for(const Client& client, TopicRef topic, std::size_t turn, Embedded format,
+                    std::size_t body_bytes) {
+  Producer outbox(client, std::move(topic), turn);
   // Four digits of base64 are three bytes, and a record's framing may be longer than its JSON.
   outbox.expect(format == Embedded::kBinary ? body_bytes / 5 * 4 : body_bytes);
   return outbox;
@@ -267,7 +267,7 @@ Task<V2Records> read_v2_records(Call& call, Embedded format, std::size_t turn) {
   }
   // The memory of a failed attempt is free again before this waits for more.
   if (values_max > 0) co_await call.hold_for_all_values(body);
-  Outbox outbox = outbox_for(*call.client, target.topic, turn, format, body.size());
+  Producer outbox = outbox_for(*call.client, target.topic, turn, format, body.size());
   Screening screening(target.settings, request.now_ms);
   const Task<> adding = call.work_on_body(
       body.size(), [&] { return add_v2_records(call, request, body.text(), outbox, screening); });

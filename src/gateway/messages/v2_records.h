@@ -1,4 +1,4 @@
-// Reads the records of a v2 request of the REST Proxy into an Outbox.
+// Reads the records of a v2 request of the REST Proxy into a Producer.
 #pragma once
 
 #include "gateway/calls/call.h"
@@ -16,10 +16,10 @@ namespace kontiki::gateway {
 Outcome<> check_is_unique(const std::optional<metadata::TopicSettings>& settings);
 
 struct V2Records {
-  Outbox outbox;
-  std::vector<Outcome<Outbox::Written>> refusals;  // one for each record; none if `outbox` may be sent
+  Producer outbox;
+  std::vector<Outcome<Producer::Written>> refusals;  // one for each record; none if `outbox` may be sent
 };
-// Reads the body. The call's arguments are the topic, and perhaps a partition. `turn` is that of the Outbox.
+// Reads the body. The call's arguments are the topic, and perhaps a partition. `turn` is that of the Producer.
 Task<V2Records> read_v2_records(Call& call, Embedded format, std::size_t turn);
 
 }  // namespace kontiki::gateway

@@ -70,7 +70,7 @@ Outcome<json::object> batch_answer(const Entries& entries, Results& results) {
 // ---- sending --------------------------------------------------------------------------------------------
 
 // The results of the messages that are in the outbox lack their SequenceNumber.
-Outcome<Results> fill_outbox(Outbox& outbox, const Entries& entries, const Queue& queue,
+Outcome<Results> fill_outbox(Producer& outbox, const Entries& entries, const Queue& queue,
                              const Request& request) {
   const std::int64_t now_ms = request.now_ms();
   const std::string_view trace = request.call.request.field("x-amzn-trace-id").value_or("");
@@ -99,7 +99,8 @@ Outcome<Results> fill_outbox(Outbox& outbox, const Entries& entries, const Queue
 
 Task<Results> send_entries(Request& request, const Entries& entries) {
   const Queue queue = co_await queue_of(request);
-  Outbox outbox(request.client(), queue.topic, static_cast<std::size_t>(request.call.services.loop.now_us()));
+  Producer outbox(request.client(), queue.topic,
+                  static_cast<std::size_t>(request.call.services.loop.now_us()));
   Results results = co_await fill_outbox(outbox, entries, queue, request);
   const auto all_written = co_await outbox.send(request.client());
   // Amazon's clients repeat a refused call, but no failed entry of a batch.

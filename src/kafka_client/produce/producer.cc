@@ -46,8 +46,8 @@ Task<ProducerState> take_producer(Client& client, const kafka::MetadataResponse:
   co_return co_await client.insist(step);
 }
 
-Outbox::Written written_at(std::size_t place, const Produced& answer, std::int64_t timestamp_ms) {
-  Outbox::Written written{answer.index, answer.base_offset, answer.log_append_time_ms};
+Producer::Written written_at(std::size_t place, const Produced& answer, std::int64_t timestamp_ms) {
+  Producer::Written written{answer.index, answer.base_offset, answer.log_append_time_ms};
   if (written.offset >= 0) written.offset += static_cast<std::int64_t>(place);
   if (written.timestamp_ms < 0) written.timestamp_ms = timestamp_ms;
   if (place >= answer.records.size()) return written;
@@ -57,7 +57,7 @@ Outbox::Written written_at(std::size_t place, const Produced& answer, std::int64
 }
 
 // A broker refuses a whole batch, and names the records that caused that, in the order of their places.
-Outcome<Outbox::Written> refusal_of_record(
+Outcome<Producer::Written> refusal_of_record(
     const Problem& of_batch, const std::vector<kafka::ProduceResponse::RecordError>& bad_records,
     std::size_t place) {
   if (bad_records.empty() || of_batch.reason.empty()) return unexpected(of_batch);
@@ -74,7 +74,7 @@ Outcome<Outbox::Written> refusal_of_record(
 
 }  // namespace
 
-Outbox::Outbox(const Client& client, TopicRef topic, std::size_t turn)
+Producer::Producer(const Client& client, TopicRef topic, std::size_t turn)
     : topic_(std::move(topic)), partitioner_(client.known_partitioner_of(*topic_)) {
   const auto& partitions = topic_->partitions;
   for (std::size_t i = 0; i < partitions.size(); ++i) {
@@ -83,8 +83,9 @@ Outbox::Outbox(const Client& client, TopicRef topic, std::size_t turn)
   }
 }
 
-Outcome<NewRecord*> Outbox::add(std::optional<std::int64_t> partition, std::int64_t timestamp_ms,
-                                std::optional<std::string_view> key, std::optional<std::string_view> value) {
+Outcome<NewRecord*> Producer::add(std::optional<std::int64_t> partition, std::int64_t timestamp_ms,
+                                  std::optional<std::string_view> key,
+                                  std::optional<std::string_view> value) {
   std::int32_t number = unkeyed_partition_;
   if (partition) {
     const auto named = partition_in(*topic_, *partition);
@@ -104,7 +105,7 @@ Outcome<NewRecord*> Outbox::add(std::optional<std::int64_t> partition, std::int6
   return &added.record;
 }
 
-bool Outbox::add(std::optional<std::int64_t> partition, const DirectRecord& record) {
+bool Producer::add(std::optional<std::int64_t> partition, const DirectRecord& record) {
   if (partition && (*partition < 0 || *partition >= std::ssize(topic_->partitions))) return false;
   const bool is_keyed = record.key() && !partition && topic_->partitions.size() > 1;
   if (lacks_partitioner_ || (is_keyed && !partitioner_)) return false;
@@ -121,7 +122,7 @@ bool Outbox::add(std::optional<std::int64_t> partition, const DirectRecord& reco
   return true;
 }
 
-void Outbox::pack(const Added& added) {
+void Producer::pack(const Added& added) {
   const std::size_t bytes = added.record.written_size();
   const std::optional<Bytes> key = added.key.transform(as_bytes);
   Part& part = part_for(added.partition, key ? &*key : nullptr, added.record.timestamp_ms(), bytes);
@@ -129,8 +130,8 @@ void Outbox::pack(const Added& added) {
   note_packed(part, added.record.timestamp_ms(), bytes);
 }
 
-Outbox::Part& Outbox::part_for(std::int32_t partition, const Bytes* key, std::int64_t timestamp_ms,
-                               std::size_t bytes) {
+Producer::Part& Producer::part_for(std::int32_t partition, const Bytes* key, std::int64_t timestamp_ms,
+                                   std::size_t bytes) {
   const std::size_t partitions = topic_->partitions.size();
   Part& part = parts_[key != nullptr ? kafka::partition_of_key(*partitioner_, *key, partitions) : partition];
   if (part.batches.empty() ||
@@ -142,14 +143,14 @@ Outbox::Part& Outbox::part_for(std::int32_t partition, const Bytes* key, std::in
   return part;
 }
 
-void Outbox::note_packed(Part& part, std::int64_t timestamp_ms, std::size_t bytes) {
+void Producer::note_packed(Part& part, std::int64_t timestamp_ms, std::size_t bytes) {
   part.records.push_back({count_++, timestamp_ms});
   bytes_expected_ -= std::min(bytes_expected_, bytes);
 }
 
 // A broker denies the gateway's batches while their client is far above its quota. A caller would repeat all records after a
-// refusal, so the Outbox gives up only if none of them can have been written.
-Task<Produced> Outbox::call_within_quota(Client& client, Delivery& delivery, OutgoingBatch& batch) {
+// refusal, so the Producer gives up only if none of them can have been written.
+Task<Produced> Producer::call_within_quota(Client& client, Delivery& delivery, OutgoingBatch& batch) {
   while (!is_over_quota_) {
     if (const std::int64_t left_us = paused_until_us_ - client.loop().now_us(); left_us > 0)
       co_await client.loop().pause(left_us);
@@ -181,11 +182,11 @@ Task<Produced> Outbox::call_within_quota(Client& client, Delivery& delivery, Out
 }
 
 // A Trouble is over when nothing has failed for half of the patience.
-bool Outbox::is_in_trouble(const Client& client, std::int64_t at_us) {
+bool Producer::is_in_trouble(const Client& client, std::int64_t at_us) {
   return trouble().since_us && at_us - trouble().latest_us < patience_us(client) / 2;
 }
 
-Task<Produced> Outbox::send_batch(Client& client, Delivery& delivery, OutgoingBatch& batch) {
+Task<Produced> Producer::send_batch(Client& client, Delivery& delivery, OutgoingBatch& batch) {
   const TopicPartition to{*topic_->name, delivery.partition};
   delivery.leader = co_await client.leader_of(to);
   const std::int64_t now_us = client.loop().now_us();
@@ -213,7 +214,7 @@ Task<Produced> Outbox::send_batch(Client& client, Delivery& delivery, OutgoingBa
 }
 
 // As Client::insist(), but the patience counts from the first failure of any batch.
-Task<Produced> Outbox::deliver(Client& client, Delivery& delivery, OutgoingBatch& batch) {
+Task<Produced> Producer::deliver(Client& client, Delivery& delivery, OutgoingBatch& batch) {
   while (true) {
     delivery.leader = -1;
     delivery.tried_us = client.loop().now_us();
@@ -230,7 +231,7 @@ Task<Produced> Outbox::deliver(Client& client, Delivery& delivery, OutgoingBatch
 }
 
 // False: the producer's sequence for the partition is not known any more.
-Task<bool> Outbox::send_part(Client& client, ProducerState& producer, std::int32_t partition, Part& part) {
+Task<bool> Producer::send_part(Client& client, ProducerState& producer, std::int32_t partition, Part& part) {
   std::int32_t& sequence = producer.sequences[{topic_->topic_id, partition}];
   std::vector<RecordBatchBuilder>& unsent = part.batches;
   std::ranges::reverse(unsent);  // the next one is the last
@@ -272,7 +273,7 @@ Task<bool> Outbox::send_part(Client& client, ProducerState& producer, std::int32
   co_return true;
 }
 
-Task<std::vector<Outcome<Outbox::Written>>> Outbox::send(Client& client) {
+Task<std::vector<Outcome<Producer::Written>>> Producer::send(Client& client) {
   if (lacks_partitioner_) partitioner_ = co_await client.partitioner_of(*topic_);
   for (const Added& added : std::exchange(added_, {})) pack(added);
   if (count_ == 0) co_return std::move(outcomes_);
@@ -292,7 +293,7 @@ Task<std::vector<Outcome<Outbox::Written>>> Outbox::send(Client& client) {
   co_return std::move(outcomes_);
 }
 
-const Problem* quota_refusal_in(const std::vector<Outcome<Outbox::Written>>& outcomes) {
+const Problem* quota_refusal_in(const std::vector<Outcome<Producer::Written>>& outcomes) {
   for (const auto& one : outcomes)
     if (!one && one.error().code == Code::kTooMany) return &one.error();
   return nullptr;

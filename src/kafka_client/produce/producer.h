@@ -15,7 +15,7 @@
 namespace kontiki::kafka_client {
 
 // Records for one topic, in order.
-class Outbox {
+class Producer {
  public:
   struct Written {
     std::int32_t partition = 0;
@@ -36,15 +36,15 @@ class Outbox {
     Codec codec = Codec::kNone;
     std::optional<std::int64_t> patience_us = {};  // for a Trouble; none: the client's
     bool leaves_no_gap = false;                    // a refused record fails the later ones of its partition
-    // If set, it keeps the longest throttle time of the answers, and the Outbox pauses as they say. A broker holds a
+    // If set, it keeps the longest throttle time of the answers, and the Producer pauses as they say. A broker holds a
     // command's batches back for its quota instead of denying them, so later batches wait longer for their answers.
     std::int32_t* throttle_ms = nullptr;
     bool waits_for_quota = false;  // also while nothing is written
-    Trouble* trouble = nullptr;    // of all Outboxes of one request; null: it has only this one
+    Trouble* trouble = nullptr;    // of all Producers of one request; null: it has only this one
   };
 
   // Records without a key and a partition all go to one partition; `turn` chooses it.
-  Outbox(const Client& client, TopicRef topic, std::size_t turn);
+  Producer(const Client& client, TopicRef topic, std::size_t turn);
   void set_options(const Options& options) { options_ = options; }
   // The records will have at most about so many bytes. Their batches then need not be copied as they grow.
   void expect(std::size_t bytes) { bytes_expected_ = bytes; }
@@ -113,7 +113,7 @@ class Outbox {
   Trouble own_trouble_;
 };
 
-// The refusal of an Outbox that has written nothing because of a quota. Null for other outcomes.
-const Problem* quota_refusal_in(const std::vector<Outcome<Outbox::Written>>& outcomes);
+// The refusal of a Producer that has written nothing because of a quota. Null for other outcomes.
+const Problem* quota_refusal_in(const std::vector<Outcome<Producer::Written>>& outcomes);
 
 }  // namespace kontiki::kafka_client

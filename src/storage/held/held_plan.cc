@@ -45,7 +45,7 @@ class HeldPlanner {
 
   bool is_outdated(std::size_t i) {
     const HeldMeasure& known = measure(i);
-    const Sieve::Needed& needed = outlook_.needed[i];
+    const RecordFilter::Needed& needed = outlook_.needed[i];
     if (!may_be_wasteful(segment(i), needed)) return false;
     return !known.live_bytes || needed.count < known.needed_min || needed.count > known.needed ||
            known.had_expired != span_of(segment(i), outlook_.expired_below).has_expired;
@@ -120,7 +120,7 @@ EntrySpan span_of(const Segment& segment, Offset expired_below) {
           .has_expired = segment.next_offset <= expired_below};
 }
 
-bool may_be_wasteful(const Segment& segment, const Sieve::Needed& needed) {
+bool may_be_wasteful(const Segment& segment, const RecordFilter::Needed& needed) {
   return !needed.is_whole || 4 * segment.command_bytes > segment.bytes;
 }
 

@@ -1,5 +1,5 @@
 // The choice of the next step in cleaning a log's held segments: to measure one, or to copy some neighbours into one
-// file. Functions of the log and of the sieve's answers, without I/O.
+// file. Functions of the log and of the filter's answers, without I/O.
 #pragma once
 
 #include "storage/held/held_types.h"
@@ -15,7 +15,7 @@ namespace kontiki::storage {
 // Retention takes the records below `expired_below` unless they are needed.
 EntrySpan span_of(const Segment& segment, Offset expired_below);
 // Much of the segment may be of no use. Only a reading tells.
-bool may_be_wasteful(const Segment& segment, const Sieve::Needed& needed);
+bool may_be_wasteful(const Segment& segment, const RecordFilter::Needed& needed);
 
 struct HeldStep {
   std::size_t first = 0;  // in Held::segments
@@ -25,7 +25,7 @@ struct HeldStep {
 };
 
 struct HeldOutlook {
-  std::vector<Sieve::Needed> needed;  // of the first held segments; the others are left alone
+  std::vector<RecordFilter::Needed> needed;  // of the first held segments; the others are left alone
   Offset expired_below{0};
   std::uint64_t segment_bytes = 0;  // of a joined file, at most
   std::int64_t steady_ms = 0;

@@ -8,7 +8,7 @@
 
 namespace kontiki::storage {
 
-void HeldTally::add(const Sieve::Left& left) {
+void HeldTally::add(const RecordFilter::Left& left) {
   if (!left.payload) return;
   const std::uint64_t stored = kSegmentEntryBytes + left.payload->size();
   const std::uint64_t records =

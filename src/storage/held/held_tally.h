@@ -1,4 +1,4 @@
-// HeldTally: adds up what a sieve leaves of a segment. It tells whether a rewrite is worth it, and how many records
+// HeldTally: adds up what a filter leaves of a segment. It tells whether a rewrite is worth it, and how many records
 // may be finished before it could be. A value.
 #pragma once
 
@@ -11,7 +11,7 @@ namespace kontiki::storage {
 
 class HeldTally {
  public:
-  void add(const Sieve::Left& left);
+  void add(const RecordFilter::Left& left);
   std::uint64_t live_bytes() const { return stored_bytes_; }  // that a copy takes
   // A file of this size has too few live records, and a copy would be clearly smaller.
   bool is_wasteful(std::uint64_t file_bytes) const;

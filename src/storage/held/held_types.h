@@ -26,8 +26,8 @@ struct EntrySpan {
 };
 
 // Tells which entries must stay, by the applied state at the time of each call. Any committed state will do, because
-// every later leader has applied it. The Store uses a Sieve only while its log exists.
-class Sieve {
+// every later leader has applied it. The Store uses a RecordFilter only while its log exists.
+class RecordFilter {
  public:
   struct Needed {
     // 0 if nothing stays. It falls by one or more with each record or command that need not stay any more.
@@ -39,16 +39,16 @@ class Sieve {
     std::vector<std::uint32_t> record_bytes = {};  // of each record that stays, or of the command
     bool may_be_aborted = false;
   };
-  virtual ~Sieve() = default;
+  virtual ~RecordFilter() = default;
   virtual Needed needed_in(const EntrySpan& span) const = 0;
   virtual Left sift(const Entry& entry, bool has_expired) const = 0;
 };
 
 // The state machine's part of a HoldRule.
 struct Holding {
-  std::shared_ptr<const Sieve> sieve;
+  std::shared_ptr<const RecordFilter> filter;
   bool takes_more = false;          // false: the segments that are held already are only cleaned
-  bool keeps_unfinished = false;    // the sieve keeps them, so Retention::finished_ms counts for all records
+  bool keeps_unfinished = false;    // the filter keeps them, so Retention::finished_ms counts for all records
   bool wants_aborted_gone = false;  // segments are rewritten for that alone
 };
 
@@ -56,7 +56,7 @@ struct HoldRule {
   Holding holding;
   Retention retention = {};
   std::int64_t wall_ms = 0;
-  Index applied = {};  // the sieve knows nothing of later entries
+  Index applied = {};  // the filter knows nothing of later entries
   // Every follower that keeps up has the entries up to here.
   Index replicated{std::numeric_limits<std::uint64_t>::max()};
   std::uint64_t state_bytes = 0;  // of the snapshot that a move of the start costs

@@ -48,11 +48,12 @@ HeldCleaner::Hooks StoreParts::cleaner_hooks() {
 
 // Entries have to stand in complete segments before they can be held.
 void StoreParts::prepare_holding(Log& log, const HoldRule& rule) {
-  const Sieve& sieve = *rule.holding.sieve;
+  const RecordFilter& filter = *rule.holding.filter;
   const std::uint64_t worth_bytes = worth_holding_bytes(options, rule.state_bytes);
   if (is_nearly_full && log.is_open() && log.segments.back().bytes >= worth_bytes) {
     const Segment& newest = log.segments.back();
-    if (newest.command_bytes >= worth_bytes || !sieve.needed_in(span_of(newest, newest.next_offset)).is_whole)
+    if (newest.command_bytes >= worth_bytes ||
+        !filter.needed_in(span_of(newest, newest.next_offset)).is_whole)
       seal_durable(log);
   }
   const Index last = std::min({rule.applied, log.committed, log.last()});
@@ -63,7 +64,7 @@ void StoreParts::prepare_holding(Log& log, const HoldRule& rule) {
                        .from = log.segments_end().next_offset,
                        .to = log.tail.at(last).entry.header.next_offset(),
                        .has_expired = true};
-  if (log.tail.command_bytes() < bytes_min && sieve.needed_in(span).is_whole) return;
+  if (log.tail.command_bytes() < bytes_min && filter.needed_in(span).is_whole) return;
   const auto is_pinned = [&] {
     const Index expired = droppable(log, without_needs(rule, false), rule.wall_ms, last);
     return log.tail.has(expired) && droppable(log, rule.retention, rule.wall_ms, last) < expired;
@@ -86,7 +87,7 @@ Index Store::holdable(LogId log_id, const HoldRule& rule) {
   for (const Segment& segment : log.segments) {
     const EntrySpan span = span_of(segment, expired);
     if (segment.last > complete || (!span.has_expired && !is_full)) break;
-    const Sieve::Needed needed = rule.holding.sieve->needed_in(span);
+    const RecordFilter::Needed needed = rule.holding.filter->needed_in(span);
     command_bytes += segment.command_bytes;
     if (needed.count != 0 && !may_be_wasteful(segment, needed)) continue;
     (needed.count == 0 ? unneeded_bytes : doubtful_bytes) += segment.bytes;
@@ -161,7 +162,8 @@ bool Store::clean_held(LogId log_id, const HoldRule& rule, HeldDone done) {
                       .wants_aborted_gone = rule.holding.wants_aborted_gone};
   std::vector<Segment> gone = log.take_held([&](const Segment& segment) {
     if (segment.last > rule.applied) return false;
-    const Sieve::Needed needed = rule.holding.sieve->needed_in(span_of(segment, outlook.expired_below));
+    const RecordFilter::Needed needed =
+        rule.holding.filter->needed_in(span_of(segment, outlook.expired_below));
     if (needed.count != 0) outlook.needed.push_back(needed);
     return needed.count == 0;
   });
@@ -169,7 +171,7 @@ bool Store::clean_held(LogId log_id, const HoldRule& rule, HeldDone done) {
   const auto step = plan_held_step(log, outlook);
   if (!step || parts_->closed) return false;
   if (parts_->cleaner.active()) return true;
-  parts_->cleaner.start(log, *step, outlook.expired_below, rule.holding.sieve, std::move(done));
+  parts_->cleaner.start(log, *step, outlook.expired_below, rule.holding.filter, std::move(done));
   return false;
 }
 

@@ -15,23 +15,23 @@ constexpr std::int64_t kAbortsStayMs = 300'000;
 }  // namespace
 
 void HeldCleaner::start(Log& log, const HeldStep& step, Offset expired_below,
-                        std::shared_ptr<const Sieve> sieve, HeldDone done) {
+                        std::shared_ptr<const RecordFilter> filter, HeldDone done) {
   CHECK(!active(), "one step at a time");
   run_ = std::make_unique<Run>(Run{.log_id = log.id,
                                    .epoch = log.epoch,
-                                   .sieve = std::move(sieve),
+                                   .filter = std::move(filter),
                                    .done = std::move(done),
                                    .scan = PacedScan(parts_, PacedScan::Purpose::kCleaning)});
   Run& run = *run_;
   const auto sources = std::span(log.held->segments).subspan(step.first, step.count);
   for (const Segment& segment : sources) {
     const EntrySpan span = span_of(segment, expired_below);
-    run.sources.push_back({segment.file(), span, run.sieve->needed_in(span).count});
+    run.sources.push_back({segment.file(), span, run.filter->needed_in(span).count});
   }
   run.span = span_of(sources.back(), expired_below);
   run.span.first = sources.front().first();
   run.span.from = sources.front().prev.next_offset;
-  run.needed = run.sieve->needed_in(run.span).count;
+  run.needed = run.filter->needed_in(run.span).count;
   run.scan.begin(run.span.first);
   run.copy_bytes = step.copy_bytes;
   if (step.copies) run.copy = hooks_.new_writer(log.id);
@@ -91,7 +91,8 @@ void HeldCleaner::step() {
 
 Result<void, Error> HeldCleaner::read_some(Run& run, const Log& log, const Segment& segment) {
   const auto visit = [&](const EntryHeader& header, const Slice& payload) {
-    const Sieve::Left left = run.sieve->sift({header, payload}, run.sources[run.source].span.has_expired);
+    const RecordFilter::Left left =
+        run.filter->sift({header, payload}, run.sources[run.source].span.has_expired);
     run.tally.add(left);
     run.may_have_aborts |= left.may_be_aborted;
     if (left.payload && run.copy != nullptr) run.copy->add(header, *left.payload);
@@ -124,7 +125,7 @@ void HeldCleaner::put_in_place() {
   Run& run = *run_;
   // A group has begun or gone back meanwhile, and may have taken records that the copy lacks.
   const auto needs_more = [&](const Source& one) {
-    return run.sieve->needed_in(one.span).count > one.needed;
+    return run.filter->needed_in(one.span).count > one.needed;
   };
   if (std::ranges::any_of(run.sources, needs_more)) {
     for (const Source& source : run.sources) log->held.edit().measures.erase(source.file.first);

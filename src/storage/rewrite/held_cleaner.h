@@ -1,4 +1,4 @@
-// HeldCleaner: carries out one HeldStep at a time. It reads held segments through the sieve, and either measures what
+// HeldCleaner: carries out one HeldStep at a time. It reads held segments through the filter, and either measures what
 // is left or copies it into a new file that takes their place. It works in pieces of 128 KiB with pauses between them,
 // and never waits for the device. Owned by the Store.
 #pragma once
@@ -29,7 +29,7 @@ class HeldCleaner {
 
   bool active() const { return run_ != nullptr; }
   // `done` runs later, unless the log goes or begins anew. After an error the segments stay, and pause for a while.
-  void start(Log& log, const HeldStep& step, Offset expired_below, std::shared_ptr<const Sieve> sieve,
+  void start(Log& log, const HeldStep& step, Offset expired_below, std::shared_ptr<const RecordFilter> filter,
              HeldDone done);
   void stop() { run_.reset(); }
 
@@ -42,7 +42,7 @@ class HeldCleaner {
   struct Run {
     LogId log_id;
     std::uint64_t epoch = 0;
-    std::shared_ptr<const Sieve> sieve;
+    std::shared_ptr<const RecordFilter> filter;
     HeldDone done;
     PacedScan scan;
     std::vector<Source> sources = {};

@@ -1,5 +1,5 @@
-// The sieve of a partition tells a follower what its own state, and that of a snapshot, has forgotten.
-#include "broker/replicas/job_sieve.h"
+// The filter of a partition tells a follower what its own state, and that of a snapshot, has forgotten.
+#include "broker/replicas/job_record_filter.h"
 #include "unit/partition/replica.h"
 
 #include <gtest/gtest.h>
@@ -22,7 +22,7 @@ TEST(ForgottenAbortsSieve, ASnapshotTellsWhatItsReplicaHasForgotten) {
     leader.commit();
   }
   const partition::Partition follower;
-  const JobSieve of_leader(leader.partition, nullptr, 0), of_follower(follower, nullptr, 0);
+  const JobRecordFilter of_leader(leader.partition, nullptr, 0), of_follower(follower, nullptr, 0);
   EXPECT_EQ(of_follower.forgotten_in(leader.partition.snapshot()), Offset(0));
   leader.partition.log_start_moved({Index(30), Term(1), Offset(20)});
   // Ten records and their markers are gone. The last marker stood at 19.

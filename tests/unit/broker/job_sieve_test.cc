@@ -1,7 +1,6 @@
-// The sieve of held segments keeps exactly the records that the state needs, and consumers pass what it has dropped.
-#include "broker/replicas/job_sieve.h"
-
+// The filter of held segments keeps exactly the records that the state needs, and consumers pass what it has dropped.
 #include "broker/replicas/held_markers.h"
+#include "broker/replicas/job_record_filter.h"
 #include "kafka/compression.h"
 #include "unit/partition/replica.h"
 
@@ -56,10 +55,10 @@ class JobSieveTest : public testing::Test {
   }
   Offsets left_of(const Entry& entry, bool has_expired = true) {
     Offsets offsets;
-    const auto left = sieve.sift(entry, has_expired);
+    const auto left = filter.sift(entry, has_expired);
     const storage::EntrySpan span{entry.header.index, entry.header.index, entry.header.base_offset,
                                   entry.header.next_offset(), has_expired};
-    EXPECT_TRUE(!left.payload || sieve.needed_in(span).count > 0);
+    EXPECT_TRUE(!left.payload || filter.needed_in(span).count > 0);
     if (!left.payload) return offsets;
     const RecordBatchView batch = RecordBatchView::parse(left.payload->bytes()).value();
     EXPECT_EQ(batch.crc(), batch.computed_crc());
@@ -72,7 +71,7 @@ class JobSieveTest : public testing::Test {
 
   partition::Replica replica;
   partition::NeededOffsets::Rules rules{.keeps_unfinished = true};
-  JobSieve sieve{replica.partition, [this] { return rules; }, 1u << 20};
+  JobRecordFilter filter{replica.partition, [this] { return rules; }, 1u << 20};
 };
 
 TEST_F(JobSieveTest, OneJobOfABatchStaysWithEveryCodec) {
@@ -82,7 +81,7 @@ TEST_F(JobSieveTest, OneJobOfABatchStaysWithEveryCodec) {
     finish(base, base + 3);
     finish(base + 5, base + 9);
     EXPECT_EQ(left_of(entry), Offsets{base + 4});
-    EXPECT_EQ(RecordBatchView::parse(sieve.sift(entry, true).payload->bytes())->codec(), codec);
+    EXPECT_EQ(RecordBatchView::parse(filter.sift(entry, true).payload->bytes())->codec(), codec);
     EXPECT_EQ(left_of(entry, false).size(), 10u) << "finished jobs stay until they expire";
     finish(base + 4, base + 4);
     EXPECT_EQ(left_of(entry), Offsets());
@@ -132,7 +131,7 @@ TEST_F(JobSieveTest, AnOpenTransactionStaysAndAnAbortedOneGoes) {
   const Entry entry = produce_in_transaction();
   finish(0, 2);
   EXPECT_EQ(left_of(entry), (Offsets{0, 1, 2}));
-  EXPECT_TRUE(sieve.sift(entry, false).may_be_aborted);
+  EXPECT_TRUE(filter.sift(entry, false).may_be_aborted);
   tell(kAbort);
   EXPECT_EQ(left_of(entry, false), Offsets());
 }
@@ -140,7 +139,7 @@ TEST_F(JobSieveTest, AnOpenTransactionStaysAndAnAbortedOneGoes) {
 TEST_F(JobSieveTest, ABatchThatCannotBeUnpackedStaysWhole) {
   const Entry entry = produce(partition::closed_batch(10));
   finish(0, 8);
-  EXPECT_EQ(sieve.sift(entry, true).payload, entry.payload);
+  EXPECT_EQ(filter.sift(entry, true).payload, entry.payload);
 }
 
 TEST_F(JobSieveTest, AHeldAbortedBatchReachesAConsumerAsItsOwnMarker) {

@@ -242,10 +242,10 @@ TEST_F(ParkedJobsTest, UnfinishedJobsAreListedAndSetWithTriesAndTimes) {
   EXPECT_EQ(runs[7], (UnfinishedRun{Offset(14), Offset(14), 1, runs.back().due_ms}));
   EXPECT_LT(std::abs(runs[7].due_ms - now_ms() - 599'000), 1'000);
   std::optional<ErrorCode> result;
-  host().share()->steering().set_jobs("t",
-                                      {{Offset(0), Offset(13), share::State::kFinished},
-                                       {Offset(14), Offset(15), share::State::kAvailable, 1}},
-                                      [&](ErrorCode error) { result = error; });
+  host().share()->job_admin().set_jobs("t",
+                                       {{Offset(0), Offset(13), share::State::kFinished},
+                                        {Offset(14), Offset(15), share::State::kAvailable, 1}},
+                                       [&](ErrorCode error) { result = error; });
   run(1);
   EXPECT_EQ(result, ErrorCode::kNone);
   EXPECT_THAT(drain(2), testing::ElementsAre(14));
@@ -257,8 +257,8 @@ TEST_F(ParkedJobsTest, ScatteredParkedJobsAreFinishedByAShortCommand) {
   ASSERT_GT(parked(), 80);
   const Index command = host().replica()->core().last_index() + 1;
   std::optional<ErrorCode> result;
-  host().share()->steering().set_jobs("t", {{Offset(0), Offset(189), share::State::kFinished}},
-                                      [&](ErrorCode error) { result = error; });
+  host().share()->job_admin().set_jobs("t", {{Offset(0), Offset(189), share::State::kFinished}},
+                                       [&](ErrorCode error) { result = error; });
   run(1);
   EXPECT_EQ(result, ErrorCode::kNone);
   EXPECT_THAT(counts(), testing::ElementsAre(0, 0, 5, 0));
@@ -270,8 +270,8 @@ TEST_F(ParkedJobsTest, ScatteredParkedJobsAreFinishedByAShortCommand) {
 TEST_F(ParkedJobsTest, ARestoreSetsMoreParkedJobsThanTheMemoryHolds) {
   back_off_every_second(600'000);
   std::optional<ErrorCode> result;
-  host().share()->steering().set_jobs("t", {{Offset(0), Offset(199), share::State::kAvailable, 3}},
-                                      [&](ErrorCode error) { result = error; });
+  host().share()->job_admin().set_jobs("t", {{Offset(0), Offset(199), share::State::kAvailable, 3}},
+                                       [&](ErrorCode error) { result = error; });
   ASSERT_TRUE(world.wait([&] { return result.has_value(); }));
   EXPECT_EQ(result, ErrorCode::kNone);
   run(1);

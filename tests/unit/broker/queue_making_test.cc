@@ -101,8 +101,8 @@ TEST_F(QueueMakingTest, OneCommandMakesTheTopicItsGroupAndItsDeadLetters) {
   EXPECT_EQ(cluster().applied(), before + 1);
   EXPECT_THAT(cluster().topic("t")->configs,
               IsSupersetOf(Configs{{"queue.dead.letters", "dlq.t"}, {"retention.finished.ms", "60000"}}));
-  EXPECT_TRUE(cluster().holds_of(cluster().topic("t")->id).contains("t"));
-  EXPECT_TRUE(cluster().holds_of(cluster().topic("dlq.t")->id).contains("kontiki-dlq.dlq.t"));
+  EXPECT_TRUE(cluster().subscriptions_of(cluster().topic("t")->id).contains("t"));
+  EXPECT_TRUE(cluster().subscriptions_of(cluster().topic("dlq.t")->id).contains("kontiki-dlq.dlq.t"));
   EXPECT_THAT(create("t"), HasSubstr("already"));
 }
 

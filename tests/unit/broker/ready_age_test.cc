@@ -13,7 +13,7 @@ class ReadyAgeTest : public QueuesTest {
 
   void set_first_job(const char* group, share::Part part) {
     part.first = part.last = Offset(0);
-    host().share()->steering().set_jobs(
+    host().share()->job_admin().set_jobs(
         group, {part}, [](kafka::ErrorCode error) { EXPECT_EQ(error, kafka::ErrorCode::kNone); });
     run(1);
   }

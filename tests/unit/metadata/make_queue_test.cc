@@ -27,7 +27,7 @@ TEST(MakeQueue, AllPartsApplyOrNone) {
   EXPECT_EQ(built.apply(command).outcome.topic_id, uuid(1));
   EXPECT_EQ(built.cluster.topics().size(), 3u);
   EXPECT_EQ(built.cluster.topic("old")->configs, (Configs{{"c", "d"}}));
-  EXPECT_EQ(built.cluster.holds_of(uuid(1)), (TopicHolds{{"q", {}}}));
+  EXPECT_EQ(built.cluster.subscriptions_of(uuid(1)), (GroupSubscriptions{{"q", {}}}));
   Cluster restored;
   ASSERT_TRUE(restored.restore(built.cluster.snapshot().bytes()));
   EXPECT_TRUE(restored == built.cluster);

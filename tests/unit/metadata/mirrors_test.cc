@@ -110,7 +110,7 @@ TEST_F(MirrorsTest, TheGroupOfACopiedQueueHoldsIt) {
   ChangeCopy queue = new_copy("q", 11);
   queue.set = {{"queue.enable", "true"}, {"queue.dead.letters", "dlq.q"}};
   EXPECT_EQ(error_of(queue), Error::kNone);
-  EXPECT_TRUE(cluster.holds_of(uuid(11)).contains("q"));
+  EXPECT_TRUE(cluster.subscriptions_of(uuid(11)).contains("q"));
 }
 
 TEST_F(MirrorsTest, WithoutMirrorsTheSnapshotHasItsOlderVersion) {

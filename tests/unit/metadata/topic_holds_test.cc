@@ -32,16 +32,16 @@ TEST_F(TopicHoldsTest, TheFirstHoldStaysUntilItIsReleasedOrItsTopicIsDeleted) {
   EXPECT_EQ(apply(HoldTopic{"g", uuid(1), 5}).changes, (std::vector<Change>{TopicHeld{uuid(1), "g"}}));
   apply(CreatePartitions{uuid(1), 2, {nodes({1})}});
   EXPECT_TRUE(apply(HoldTopic{"g", uuid(1), 6}).changes.empty());
-  EXPECT_EQ(cluster.holds_of(uuid(1)), (TopicHolds{{"g", {2, 5}}}));
+  EXPECT_EQ(cluster.subscriptions_of(uuid(1)), (GroupSubscriptions{{"g", {2, 5}}}));
   apply(HoldTopic{"g", uuid(2), 7});
   apply(HoldTopic{"h", uuid(2), 8});
   expect_snapshot(7);
 
   apply(ReleaseTopics{"g", {uuid(1)}});
-  EXPECT_TRUE(cluster.holds_of(uuid(1)).empty());
+  EXPECT_TRUE(cluster.subscriptions_of(uuid(1)).empty());
   EXPECT_TRUE(cluster.holds_any_topic("g"));
   apply(ReleaseTopics{"g", {}});
-  EXPECT_EQ(cluster.holds_of(uuid(2)), (TopicHolds{{"h", {1, 8}}}));
+  EXPECT_EQ(cluster.subscriptions_of(uuid(2)), (GroupSubscriptions{{"h", {1, 8}}}));
   apply(DeleteTopic{uuid(2)});
   EXPECT_FALSE(cluster.holds_any_topic("h"));
   expect_snapshot(5);

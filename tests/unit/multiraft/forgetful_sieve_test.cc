@@ -1,6 +1,5 @@
 // A follower never ends with an aborted record that its state has forgotten.
-#include "multiraft/forgetful_sieve.h"
-
+#include "multiraft/forgetful_filter.h"
 #include "unit/multiraft/world.h"
 #include "unit/storage/offset_sieve.h"
 
@@ -21,7 +20,7 @@ class ForgetfulSieveTest : public testing::Test {
   static constexpr std::int64_t kAborted = 3;  // an offset
 
   // A machine that has restored a snapshot has forgotten what that has.
-  struct SetSieve final : ForgetfulSieve {
+  struct SetSieve final : ForgetfulFilter {
     Needed needed_in(const storage::EntrySpan& span) const override { return offsets.needed_in(span); }
     Left sift(const Entry& entry, bool has_expired) const override {
       return offsets.sift(entry, has_expired);
@@ -45,9 +44,9 @@ class ForgetfulSieveTest : public testing::Test {
     options.retention_rest_ms = 1000;
     auto of_leader = std::make_shared<storage::OffsetSieve>();
     for (std::int64_t offset = 0; offset < kJobs; offset += 7) of_leader->needed.insert(offset);
-    sieve->offsets.needed = of_leader->needed;
-    sieve->offsets.needed.insert(kAborted);
-    world.holds = storage::Holding{.sieve = of_leader, .takes_more = true, .keeps_unfinished = true};
+    filter->offsets.needed = of_leader->needed;
+    filter->offsets.needed.insert(kAborted);
+    world.holds = storage::Holding{.filter = of_leader, .takes_more = true, .keeps_unfinished = true};
     world.start_all({kLog});
     leader = world.wait_for_leader(kLog);
     away = leader == 7 ? 11 : 7;
@@ -59,7 +58,7 @@ class ForgetfulSieveTest : public testing::Test {
     send(kJobs);
     world.simulation.run_for(10'000'000);
     EXPECT_FALSE(held_by(leader).contains(kAborted));
-    world.holds->sieve = sieve;
+    world.holds->filter = filter;
   }
   Replica& replica(int id) { return *world.host(id).replicas.at(kLog); }
   void send(std::int64_t end) {
@@ -79,7 +78,7 @@ class ForgetfulSieveTest : public testing::Test {
   }
   void come_back() {
     world.restart(away);
-    sieve->machine = world.host(away).machines.at(kLog).get();
+    filter->machine = world.host(away).machines.at(kLog).get();
   }
   void expect_filled() {
     ASSERT_TRUE(world.simulation.run_until(
@@ -92,7 +91,7 @@ class ForgetfulSieveTest : public testing::Test {
       EXPECT_TRUE(held.contains(offset)) << offset;
   }
 
-  std::shared_ptr<SetSieve> sieve = std::make_shared<SetSieve>();
+  std::shared_ptr<SetSieve> filter = std::make_shared<SetSieve>();
   World world{3};
   int leader = 0;
   int away = 0;
@@ -105,7 +104,7 @@ TEST_F(ForgetfulSieveTest, AFollowerKeepsItsEntriesIfNothingIsForgotten) {
 }
 
 TEST_F(ForgetfulSieveTest, AFollowerFetchesTheEntriesThatTheLeadersStateCannotJudge) {
-  sieve->offered = Offset(kAborted + 1);
+  filter->offered = Offset(kAborted + 1);
   come_back();
   expect_filled();
   EXPECT_FALSE(held_by(away).contains(kAborted));
@@ -121,9 +120,9 @@ TEST_F(ForgetfulSieveTest, AnEmptyFollowerGivesUpANewerStateThatHasForgottenMore
   machine.applied_texts = newest.applied_texts;
   machine.count = newest.count;
   machine.checksum = newest.checksum;
-  sieve->own = Offset(kAborted + 1);
+  filter->own = Offset(kAborted + 1);
   expect_filled();
-  EXPECT_EQ(sieve->forgotten_below(), Offset(0));
+  EXPECT_EQ(filter->forgotten_below(), Offset(0));
 }
 
 }  // namespace

@@ -24,8 +24,8 @@ class HeldTransferTest : public testing::Test {
     options.kept_payload_bytes_min = 2048;
     options.retention_rest_ms = 1000;
     world.base_options.snapshot_piece_bytes = 1000;
-    for (std::int64_t offset = 0; offset < kJobs; offset += 7) sieve->needed.insert(offset);
-    world.holds = storage::Holding{.sieve = sieve, .takes_more = true, .keeps_unfinished = true};
+    for (std::int64_t offset = 0; offset < kJobs; offset += 7) filter->needed.insert(offset);
+    world.holds = storage::Holding{.filter = filter, .takes_more = true, .keeps_unfinished = true};
     world.start_all({kLog});
     leader = world.wait_for_leader(kLog);
     away = leader == 7 ? 11 : 7;
@@ -66,8 +66,8 @@ class HeldTransferTest : public testing::Test {
     world.power_off(away);
     world.restart(away);
     EXPECT_EQ(world.host(away).machines.at(kLog)->start.next_offset, Offset(0));
-    std::set<std::int64_t> missing(sieve->needed.begin(),
-                                   sieve->needed.lower_bound(replica(away).log_start().next_offset.value));
+    std::set<std::int64_t> missing(filter->needed.begin(),
+                                   filter->needed.lower_bound(replica(away).log_start().next_offset.value));
     EXPECT_GT(missing.size(), 90u);
     for (Offset at(0); at < replica(away).log_start().next_offset;) {
       const auto found = replica(away).read_held_records(at, 1u << 20);
@@ -81,7 +81,7 @@ class HeldTransferTest : public testing::Test {
     EXPECT_EQ(missing, std::set<std::int64_t>());
   }
 
-  std::shared_ptr<storage::OffsetSieve> sieve = std::make_shared<storage::OffsetSieve>();
+  std::shared_ptr<storage::OffsetSieve> filter = std::make_shared<storage::OffsetSieve>();
   World world{3};
   int leader = 0;
   int away = 0;

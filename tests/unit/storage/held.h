@@ -43,11 +43,11 @@ class HeldTest : public testing::Test {
     world.settle();
   }
   void need_every(std::int64_t step, std::int64_t end) {
-    sieve->needed.clear();
-    for (std::int64_t offset = 0; offset < end; offset += step) sieve->needed.insert(offset);
+    filter->needed.clear();
+    for (std::int64_t offset = 0; offset < end; offset += step) filter->needed.insert(offset);
   }
   HoldRule rule() {
-    return {.holding = {.sieve = sieve, .takes_more = true, .keeps_unfinished = true},
+    return {.holding = {.filter = filter, .takes_more = true, .keeps_unfinished = true},
             .retention = {.keep_from = Offset(0), .finished_ms = 1},
             .wall_ms = wall_ms,
             .applied = store().last(kLog)};
@@ -93,7 +93,7 @@ class HeldTest : public testing::Test {
   }
   void expect_all_needed(Store& from) const {
     const std::set<std::int64_t> held = held_offsets(from);
-    for (const std::int64_t offset : sieve->needed)
+    for (const std::int64_t offset : filter->needed)
       ASSERT_TRUE(offset >= from.start(kLog).next_offset.value || held.contains(offset)) << offset;
   }
   std::vector<std::string> files(std::string_view suffix) {
@@ -104,7 +104,7 @@ class HeldTest : public testing::Test {
   }
 
   World world;
-  std::shared_ptr<OffsetSieve> sieve = std::make_shared<OffsetSieve>();
+  std::shared_ptr<OffsetSieve> filter = std::make_shared<OffsetSieve>();
   std::function<std::size_t(std::uint64_t)> job_bytes = [](std::uint64_t) { return 400; };
   std::int64_t wall_ms = 1'000'000;
   std::vector<ErrorCode> errors;

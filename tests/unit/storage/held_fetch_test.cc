@@ -20,7 +20,7 @@ class HeldFetchTest : public HeldTest {
   Result<void, Error> add(Index after, Index reached) {
     HeldPiece piece{after, reached};
     for (Index i = after + 1; i <= reached; ++i)
-      if (sieve->needed.contains(static_cast<std::int64_t>(i.value) - 1))
+      if (filter->needed.contains(static_cast<std::int64_t>(i.value) - 1))
         piece.entries.push_back(job(i.value));
     std::optional<Result<void, Error>> result;
     store().add_fetched(kLog, piece, reached == kStart.index,

@@ -12,13 +12,13 @@ namespace {
 
 TEST_F(HeldTest, OneWaitingJobKeepsNoFinishedOne) {
   fill(1000);
-  sieve->needed = {0};
+  filter->needed = {0};
   upkeep(3);
   EXPECT_GT(store().start(kLog).index, Index(700));
-  EXPECT_EQ(held_offsets(store()), sieve->needed);
-  EXPECT_EQ(held_offsets(world.restart_machine()), sieve->needed);
+  EXPECT_EQ(held_offsets(store()), filter->needed);
+  EXPECT_EQ(held_offsets(world.restart_machine()), filter->needed);
   EXPECT_LE(files(".seg").size(), 2u);
-  sieve->needed.clear();
+  filter->needed.clear();
   upkeep(1);
   EXPECT_FALSE(store().has_held(kLog));
   EXPECT_EQ(store().held_start(kLog), store().start(kLog));
@@ -45,14 +45,14 @@ TEST_F(HeldTest, ScatteredJobsAreRewrittenAndJoined) {
 TEST_F(HeldTest, ASettledLogIsNotReadAgain) {
   fill(1000);
   for (std::int64_t offset = 0; offset < 1000; ++offset)
-    if (offset % 4 != 0) sieve->needed.insert(offset);
+    if (offset % 4 != 0) filter->needed.insert(offset);
   upkeep(4);
   ASSERT_TRUE(store().has_held(kLog));
   EXPECT_TRUE(files(".held").empty()) << "three quarters are worth keeping";
-  const std::uint64_t sifted = sieve->sifted;
-  sieve->needed.erase(1);
+  const std::uint64_t sifted = filter->sifted;
+  filter->needed.erase(1);
   upkeep(4);
-  EXPECT_EQ(sieve->sifted, sifted);
+  EXPECT_EQ(filter->sifted, sifted);
 }
 
 // By the number of its records such a segment is nearly whole.
@@ -60,10 +60,10 @@ TEST_F(HeldTest, FewLargeFinishedJobsDoNotHideAmongSmallWaitingOnes) {
   job_bytes = [](std::uint64_t index) { return index % 10 == 0 ? 1500 : 20; };
   fill(2000);
   for (std::int64_t offset = 0; offset < 2000; ++offset)
-    if (offset % 20 != 0) sieve->needed.insert(offset);
+    if (offset % 20 != 0) filter->needed.insert(offset);
   upkeep(4);
   ASSERT_TRUE(store().has_held(kLog));
-  std::erase_if(sieve->needed, [](std::int64_t offset) { return offset % 10 == 9; });
+  std::erase_if(filter->needed, [](std::int64_t offset) { return offset % 10 == 9; });
   upkeep(4);
   expect_all_needed(store());
   for (const std::int64_t offset : held_offsets(store())) ASSERT_NE(offset % 10, 9);
@@ -71,7 +71,7 @@ TEST_F(HeldTest, FewLargeFinishedJobsDoNotHideAmongSmallWaitingOnes) {
 
 TEST_F(HeldTest, RecordsThatHaveNotExpiredStay) {
   fill(1000);
-  sieve->needed = {0};
+  filter->needed = {0};
   wall_ms = 0;
   upkeep(3);
   EXPECT_EQ(store().start(kLog).index, Index(0));
@@ -97,7 +97,7 @@ TEST_F(HeldTest, LargeJobsStayInTheirKeptFilesAndTheRestGoes) {
   job_bytes = [](std::uint64_t) { return 6000; };
   fill(400);
   ASSERT_GT(store().stats().kept_files, 30u);
-  for (std::int64_t first = 0; first < 400; first += 40) sieve->needed.insert({first, first + 1});
+  for (std::int64_t first = 0; first < 400; first += 40) filter->needed.insert({first, first + 1});
   upkeep(5);
   ASSERT_TRUE(files(".held").empty()) << "whole segments are held without a copy";
   expect_all_needed(store());
@@ -167,7 +167,7 @@ TEST_F(HeldTest, ACopyIsDroppedIfMoreIsNeededMeanwhile) {
   upkeep(3, [&] {
     if (!files(".held").empty()) need_every(1, 300);
   });
-  ASSERT_EQ(sieve->needed.size(), 300u);
+  ASSERT_EQ(filter->needed.size(), 300u);
   ASSERT_TRUE(store().has_held(kLog));
   expect_all_needed(store());
 }
@@ -189,7 +189,7 @@ TEST_F(HeldTest, ACopyWaitsForRoom) {
 
 TEST_F(HeldTest, LookupsByIndexAndByTimeFindHeldEntries) {
   fill(1000);
-  sieve->needed = {5, 500};
+  filter->needed = {5, 500};
   upkeep(3);
   EXPECT_EQ(store().read_held(kLog, Index(501), Index(501), 1)->entries, std::vector{job(501)});
   EXPECT_TRUE(store().read_held(kLog, Index(502), Index(502), 1)->entries.empty());

@@ -9,7 +9,7 @@
 
 namespace kontiki::storage {
 
-class OffsetSieve final : public Sieve {
+class OffsetSieve final : public RecordFilter {
  public:
   Needed needed_in(const EntrySpan& span) const override {
     const std::int64_t all = span.to - span.from;

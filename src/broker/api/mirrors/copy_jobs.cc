@@ -110,7 +110,7 @@ class JobsCopy : public std::enable_shared_from_this<JobsCopy> {
       has_begun_anew_ = true;
       return sharing.reset(request_.group_id, std::min(*rewound, window->start()), then_step());
     }
-    sharing.steering().set_jobs(
+    sharing.job_admin().set_jobs(
         request_.group_id, std::move(*parts),
         [self = shared_from_this()](ErrorCode error) { self->finish(error); }, ranks_of_page(page));
   }

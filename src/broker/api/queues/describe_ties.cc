@@ -24,7 +24,7 @@ void handle(const RequestContext& context, kafka::DescribeTiesRequest request,
     if (topic == nullptr) continue;
     kafka::TopicTies& ties = response.topics.emplace_back();
     ties.topic = name;
-    for (const auto& [group, hold] : cluster.holds_of(topic->id)) ties.readers.push_back(group);
+    for (const auto& [group, hold] : cluster.subscriptions_of(topic->id)) ties.readers.push_back(group);
     for (const metadata::TopicLink& link : cluster.links().to(name))
       if (link.kind == metadata::TopicLink::Kind::kLettersOfQueue) ties.senders.push_back(link.source);
     ties.has_results = metadata::find_results_topic(cluster, name) != nullptr;

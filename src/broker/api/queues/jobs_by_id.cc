@@ -103,12 +103,12 @@ void answer_steer_jobs(ShardContext& at, LogId partition, kafka::SteerJobsReques
                 answer_to = std::move(done)](PartitionHost* host,
                                              const kafka::ListJobsResponse& found) mutable {
     if (host == nullptr) return answer_to({.error_code = found.error_code});
-    Steering::Request steering{.cancels = cancels, .token = token, .releases = releases};
-    for (const auto& job : found.jobs) steering.jobs.emplace_back(job.offset);
-    std::ranges::sort(steering.jobs);
-    host->share()->steering().steer(std::move(steering), [jobs = found.jobs.size(), cursor = found.cursor,
-                                                          last = std::move(answer_to)](
-                                                             ErrorCode error, std::size_t count) mutable {
+    JobAdmin::Request job_admin{.cancels = cancels, .token = token, .releases = releases};
+    for (const auto& job : found.jobs) job_admin.jobs.emplace_back(job.offset);
+    std::ranges::sort(job_admin.jobs);
+    host->share()->job_admin().steer(std::move(job_admin), [jobs = found.jobs.size(), cursor = found.cursor,
+                                                            last = std::move(answer_to)](
+                                                               ErrorCode error, std::size_t count) mutable {
       last({.error_code = error,
             .error_message = error == ErrorCode::kPolicyViolation
                                  ? "the partition has too many gaps between its jobs; let workers finish some"

@@ -28,7 +28,7 @@ Result<LetterKind, std::string> letter_kind(const metadata::Cluster& cluster, co
   if (!metadata::is_queue(topic.configs)) {
     const std::string own_group = kafka::redrive_group(topic.name);
     const bool has_jobs = !topic_config_value(topic.configs, metadata::kDeliveryTopic).empty() ||
-                          std::ranges::any_of(cluster.holds_of(topic.id),
+                          std::ranges::any_of(cluster.subscriptions_of(topic.id),
                                               [&](const auto& hold) { return hold.first != own_group; });
     return has_jobs && !takes_letters ? LetterKind::kAmongOthers : LetterKind::kAnyRecord;
   }

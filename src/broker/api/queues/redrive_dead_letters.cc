@@ -279,7 +279,7 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
           partitioner.value_or(kafka::Partitioner::kCrc32), *content.key, partitions.size()));
     // If the group does not read the topic any more, the operator can name the topic to reach all groups.
     const bool is_for_its_group =
-        name == letter.topic && (shard_.cluster().holds_of((*topic)->id).contains(letter.group) ||
+        name == letter.topic && (shard_.cluster().subscriptions_of((*topic)->id).contains(letter.group) ||
                                  (whole.mover != kNoProducer && request_.target_topic.empty()));
     return Target{partitions[number].log_id, static_cast<std::size_t>(settings.max_message_bytes),
                   settings.queue, is_for_its_group ? letter.group : ""};

@@ -14,7 +14,7 @@
 
 namespace kontiki::broker {
 
-static_assert(2 * kafka::kUnfinishedRunsMax + 1 <= Steering::kSetPartsMax);
+static_assert(2 * kafka::kUnfinishedRunsMax + 1 <= JobAdmin::kSetPartsMax);
 
 std::optional<std::vector<share::Part>> parts_of_page(const kafka::SetUnfinishedRequest& page,
                                                       std::int64_t now_ms) {
@@ -69,7 +69,7 @@ void set_unfinished(ShardContext& at, LogId partition, kafka::SetUnfinishedReque
       [group = std::move(request.group_id), wanted = std::move(*parts), ranks = ranks_of_page(request),
        answer = std::move(done)](PartitionHost* host) mutable {
         if (host == nullptr) return answer({ErrorCode::kNotLeaderOrFollower});
-        host->share()->steering().set_jobs(
+        host->share()->job_admin().set_jobs(
             group, std::move(wanted), [last = std::move(answer)](ErrorCode error) mutable { last({error}); },
             std::move(ranks));
       });

@@ -11,7 +11,7 @@
 
 namespace kontiki::broker {
 
-// For Steering::set_jobs(). None if the runs do not rise within the page.
+// For JobAdmin::set_jobs(). None if the runs do not rise within the page.
 std::optional<std::vector<share::Part>> parts_of_page(const kafka::SetUnfinishedRequest& page,
                                                       std::int64_t now_ms);
 // Requires a page that has parts.

@@ -36,7 +36,8 @@ ErrorCode check_take(const metadata::Cluster& cluster, const TakeJobsRequest& re
       request.partitions.size() <= ShareSessions::kPartitionsMax &&
       std::set(request.partitions.begin(), request.partitions.end()).size() == request.partitions.size();
   if (!is_sound) return ErrorCode::kInvalidRequest;
-  const bool may_take = request.may_begin || cluster.holds_of(request.topic_id).contains(request.group_id);
+  const bool may_take =
+      request.may_begin || cluster.subscriptions_of(request.topic_id).contains(request.group_id);
   return may_take ? ErrorCode::kNone : ErrorCode::kGroupIdNotFound;
 }
 

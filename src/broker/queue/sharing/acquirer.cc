@@ -25,7 +25,7 @@ constexpr std::size_t kCutBytesMax = 64u << 20;    // that one request cuts down
 constexpr std::size_t kUsualCompression = 4;
 constexpr std::int64_t kAwaitRepairMs = 1'000;
 constexpr std::int64_t kAwaitLevelMs =
-    100;  // Tending wakes the takes sooner, unless their time to wait runs out
+    100;  // IndexUpkeep wakes the takes sooner, unless their time to wait runs out
 constexpr int kStepsForKeysMax =
     4;  // of an index that is behind, for a request that wants several jobs of a key
 
@@ -69,12 +69,12 @@ bool take_young(share::Acquisition& acquisition, const std::vector<Offset>& youn
 }  // namespace
 
 Acquirer::Acquirer(const SharePart& base, JobJournal& journal, Locks& locks, GroupStarts& starts,
-                   Tending& tending, QueueLimits& limits)
+                   IndexUpkeep& index_upkeep, QueueLimits& limits)
     : SharePart(base),
       journal_(journal),
       locks_(locks),
       starts_(starts),
-      tending_(tending),
+      index_upkeep_(index_upkeep),
       limits_(limits),
       look_again_(shard_.deadlines(), [this] {
         awaiting_repair_.clear();
@@ -84,9 +84,9 @@ Acquirer::Acquirer(const SharePart& base, JobJournal& journal, Locks& locks, Gro
 share::NextJobs Acquirer::next_jobs(const std::string& group, Offset end) {
   const share::JobIndex* index = log_.index(group);
   if (index == nullptr || !index->order().has_priorities) return {};
-  const share::NextJobs next = tending_.indexes().next_jobs(group, end);
+  const share::NextJobs next = index_upkeep_.indexes().next_jobs(group, end);
   if (next.must_wait) {
-    tending_.tend_in(0);
+    index_upkeep_.tend_in(0);
     look_again_.within(kAwaitLevelMs);
   }
   return next;
@@ -112,18 +112,18 @@ share::Acquisition Acquirer::acquisition_for(const ShareRequest& request,
 
 bool Acquirer::read_index(const ShareRequest& request, const metadata::GroupSettings& settings,
                           ShareDecision& decided) {
-  const share::JobIndex* index = tending_.indexes().current(request.group, settings);
+  const share::JobIndex* index = index_upkeep_.indexes().current(request.group, settings);
   if (index == nullptr) return false;
   // Further jobs of a key may stand far behind the first ready ones.
   const std::int64_t wanted =
       request.several_of_a_key ? std::int64_t{JobIndexes::kLookAhead} : request.records_max;
-  JobIndexes::Read read = tending_.indexes().read(request.group, wanted, kPassedBytesMax);
+  JobIndexes::Read read = index_upkeep_.indexes().read(request.group, wanted, kPassedBytesMax);
   for (int step = 1; request.several_of_a_key && read.is_cut_short && step < kStepsForKeysMax; ++step)
-    read = tending_.indexes().read(request.group, wanted, kPassedBytesMax);
+    read = index_upkeep_.indexes().read(request.group, wanted, kPassedBytesMax);
   const bool is_behind =
       read.is_cut_short || read.pending ||
-      ((index->ready() == 0 || index->awaits_keys()) && tending_.indexes().is_paging(request.group));
-  is_behind ? tending_.tend_in(0) : tending_.changed();
+      ((index->ready() == 0 || index->awaits_keys()) && index_upkeep_.indexes().is_paging(request.group));
+  is_behind ? index_upkeep_.tend_in(0) : index_upkeep_.changed();
   if (read.pending && index->ready() == 0) decided.pending = read.pending;
   decided.is_damaged = read.is_damaged && (index->ready() == 0 || index->awaits_keys());
   return is_behind;
@@ -156,7 +156,7 @@ void Acquirer::acquire(const ShareRequest& request, const metadata::GroupSetting
     add({.group = request.group,
          .start = {},
          .lock = {},
-         .parts = tending_.leftovers_of(request.group, settings)});
+         .parts = index_upkeep_.leftovers_of(request.group, settings)});
   share::Acquisition acquisition = acquisition_for(request, settings, end_for(settings));
   read_batches(acquisition, request, settings, answer, decided);
   answer.acquired = acquisition.acquired();
@@ -218,9 +218,9 @@ void Acquirer::read_batches(share::Acquisition& acquisition, const ShareRequest&
       if (!records.has_records(batch, isolation)) {
         acquisition.pass(last);
         passed_bytes += bytes.size();
-      } else if (tending_.aged().is_old(entry.header.max_timestamp)) {
+      } else if (index_upkeep_.aged().is_old(entry.header.max_timestamp)) {
         const std::int64_t before = acquisition.passed_old();
-        const bool has_taken = take_young(acquisition, tending_.aged().young_jobs_of(batch), last, aged);
+        const bool has_taken = take_young(acquisition, index_upkeep_.aged().young_jobs_of(batch), last, aged);
         old_counted += acquisition.passed_old() - before;
         (has_taken ? decided.bytes : passed_bytes) += bytes.size();
         if (has_taken) answer.batches.push_back(std::move(bytes));
@@ -282,7 +282,7 @@ std::optional<share::Change> Acquirer::acquire_uncommitted(const ShareRequest& r
     if (batch.is_control() || (settings.reads_committed && batch.is_transactional())) break;
     if (!has_index && partition::move_number(batch)) break;  // its jobs may be for another group
     if (*next > last) continue;
-    if (tending_.aged().is_old(batch.max_timestamp())) break;
+    if (index_upkeep_.aged().is_old(batch.max_timestamp())) break;
     bytes += payload.size();
     if (bytes > request.bytes_max && !answer.batches.empty()) break;
     if (acquisition.take(last)) answer.batches.push_back(payload);

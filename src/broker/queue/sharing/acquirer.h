@@ -4,9 +4,9 @@
 #pragma once
 
 #include "broker/queue/sharing/group_starts.h"
+#include "broker/queue/sharing/index_upkeep.h"
 #include "broker/queue/sharing/queue_limits.h"
 #include "broker/queue/sharing/share_part.h"
-#include "broker/queue/sharing/tending.h"
 
 #include <optional>
 #include <set>
@@ -17,8 +17,8 @@ namespace kontiki::broker {
 
 class Acquirer : SharePart {
  public:
-  Acquirer(const SharePart& base, JobJournal& journal, Locks& locks, GroupStarts& starts, Tending& tending,
-           QueueLimits& limits);
+  Acquirer(const SharePart& base, JobJournal& journal, Locks& locks, GroupStarts& starts,
+           IndexUpkeep& index_upkeep, QueueLimits& limits);
 
   // Whether a take may get a record now. Waiting requests are woken when that becomes true.
   bool has_jobs(const std::string& group);
@@ -45,7 +45,7 @@ class Acquirer : SharePart {
   JobJournal& journal_;
   Locks& locks_;
   GroupStarts& starts_;
-  Tending& tending_;
+  IndexUpkeep& index_upkeep_;
   QueueLimits& limits_;
   std::set<std::string> awaiting_repair_;  // groups; look_again_ empties it
   Timer look_again_;

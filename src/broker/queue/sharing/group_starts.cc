@@ -17,7 +17,7 @@ constexpr std::int64_t kSearchAgainUs = 1'000'000;  // after the log could not b
 void GroupStarts::begin_for_fetch(const std::string& group, share::Change& change, ShareDecision& decided) {
   const auto ref = shard_.cluster().partition(host_.id());
   if (!ref) return;  // deleted
-  const metadata::TopicHolds& holds = shard_.cluster().holds_of(ref->topic->id);
+  const metadata::GroupSubscriptions& holds = shard_.cluster().subscriptions_of(ref->topic->id);
   const auto hold = holds.find(group);
   if (log_.has_window(group)) {
     // The group began before the cluster had holds.
@@ -47,7 +47,7 @@ void GroupStarts::await_start(const std::string& group, env::Task then) {
     if (search.has_failed()) return void(shard_.deadlines().after(kSearchAgainUs, std::move(then)));
     return host_.partition_log().await(search.pending(), std::move(then));
   }
-  const metadata::TopicHold own{ref->partition + 1, shard_.clock().wall_ms()};
+  const metadata::GroupSubscription own{ref->partition + 1, shard_.clock().wall_ms()};
   shard_.hold_requests().ask(
       group, ref->topic->id,
       [this, lead = log_.lifetime(), group, own,
@@ -61,12 +61,12 @@ void GroupStarts::await_start(const std::string& group, env::Task then) {
 void GroupStarts::begin(const std::string& group) {
   log_.defer([this, group](bool may) {
     if (!may) return;
-    const auto hold = host_.holds().find(group);
-    if (hold != host_.holds().end()) write_start(group, hold->second);
+    const auto hold = host_.subscriptions().find(group);
+    if (hold != host_.subscriptions().end()) write_start(group, hold->second);
   });
 }
 
-void GroupStarts::write_start(const std::string& group, const metadata::TopicHold& hold) {
+void GroupStarts::write_start(const std::string& group, const metadata::GroupSubscription& hold) {
   if (log_.has_window(group) || !has_room_to_begin(group)) return void(starting_.erase(group));
   const auto start = start_of(group, hold);
   if (!start) return;
@@ -84,7 +84,8 @@ bool GroupStarts::has_room_to_begin(const std::string& group) {
   return false;
 }
 
-std::optional<Offset> GroupStarts::start_of(const std::string& group, const metadata::TopicHold& hold) {
+std::optional<Offset> GroupStarts::start_of(const std::string& group,
+                                            const metadata::GroupSubscription& hold) {
   const metadata::GroupSettings settings = settings_of(group);
   if (settings.start == metadata::GroupStart::kEarliest || host_.name().partition >= hold.partitions) {
     starting_.erase(group);
@@ -98,7 +99,8 @@ std::optional<Offset> GroupStarts::start_of(const std::string& group, const meta
                              ? StartSearch(hold.since_ms - settings.start_before_ms, std::nullopt, end)
                              : StartSearch(hold.since_ms + 1, shard_.clock().wall_ms() + 1, end);
     starting =
-        starting_.insert_or_assign(group, Starting{hold, host_.holds().contains(group), std::move(search)})
+        starting_
+            .insert_or_assign(group, Starting{hold, host_.subscriptions().contains(group), std::move(search)})
             .first;
   }
   if (starting->second.search.has_failed()) return std::nullopt;  // its timer is set
@@ -121,8 +123,8 @@ void GroupStarts::resume_starts() {
     if (!may || shard_.is_stopped()) return starting_.clear();
     for (const auto& [group, starting] : std::map(starting_)) {
       if (!host_.serves()) return;  // a read has found damage
-      const auto hold = host_.holds().find(group);
-      if (hold != host_.holds().end())
+      const auto hold = host_.subscriptions().find(group);
+      if (hold != host_.subscriptions().end())
         write_start(group, hold->second);
       else if (starting.is_stored)
         starting_.erase(group);  // the group was deleted

@@ -29,15 +29,15 @@ class GroupStarts : SharePart {
 
  private:
   struct Starting {
-    metadata::TopicHold hold;
+    metadata::GroupSubscription hold;
     bool is_stored = false;  // the metadata had the hold
     StartSearch search;
   };
 
-  void write_start(const std::string& group, const metadata::TopicHold& hold);
+  void write_start(const std::string& group, const metadata::GroupSubscription& hold);
   bool has_room_to_begin(const std::string& group);
   // None: the search waits for the disk, and resume_starts() writes the start.
-  std::optional<Offset> start_of(const std::string& group, const metadata::TopicHold& hold);
+  std::optional<Offset> start_of(const std::string& group, const metadata::GroupSubscription& hold);
   void resume_starts();
 
   // By group; bounded by the groups that hold the topic, or fetch here.

@@ -1,4 +1,4 @@
-// ForgetfulSieve: the Sieve of a state that forgets which records were aborted, once its own log has lost them. Such a state
+// ForgetfulFilter: the RecordFilter of a state that forgets which records were aborted, once its own log has lost them. Such a state
 // must not meet the aborted records of another replica. See docs/design/held-segments.md.
 #pragma once
 
@@ -10,7 +10,7 @@
 
 namespace kontiki::multiraft {
 
-class ForgetfulSieve : public storage::Sieve {
+class ForgetfulFilter : public storage::RecordFilter {
  public:
   // The state cannot tell aborted records below this offset from committed ones. Its replica has no such record.
   virtual Offset forgotten_below() const = 0;

@@ -1,4 +1,4 @@
-#include "broker/queue/sharing/steering.h"
+#include "broker/queue/sharing/job_admin.h"
 
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
@@ -32,7 +32,7 @@ share::Change finishing_change(const std::string& group, const share::Window& wi
 
 // A leader takes a job with a given rank to be due. A job with a long delay joins the end of its key's order, and any
 // other keeps its place.
-void Steering::end_delay(share::Change& change, Offset job) const {
+void JobAdmin::end_delay(share::Change& change, Offset job) const {
   const share::Window& known = *log_.window(change.group);
   const share::JobIndex* jobs = log_.index(change.group);
   if (known.rank_of(job).is_given()) return;
@@ -47,7 +47,7 @@ void Steering::end_delay(share::Change& change, Offset job) const {
   change.ranks.push_back({job, rank});
 }
 
-void Steering::end_restored_delays(share::Change& change) const {
+void JobAdmin::end_restored_delays(share::Change& change) const {
   if (shard_.cluster().level() < metadata::kLevelOfJobsById) return;
   const share::JobIndex* jobs = log_.index(change.group);
   for (const share::Part& part : change.parts) {
@@ -60,7 +60,7 @@ void Steering::end_restored_delays(share::Change& change) const {
   }
 }
 
-share::NoteJobs Steering::cancellation_of(const std::vector<Offset>& jobs) const {
+share::NoteJobs JobAdmin::cancellation_of(const std::vector<Offset>& jobs) const {
   using enum share::State;
   share::NoteJobs note = journal_.new_note();
   for (const Offset job : jobs) {
@@ -78,7 +78,7 @@ share::NoteJobs Steering::cancellation_of(const std::vector<Offset>& jobs) const
   return note;
 }
 
-share::NoteJobs Steering::run_of(const std::vector<Offset>& jobs) const {
+share::NoteJobs JobAdmin::run_of(const std::vector<Offset>& jobs) const {
   share::NoteJobs note = journal_.new_note();
   share::Change change{.group = note.group, .start = {}, .lock = {}, .parts = {}};
   for (const Offset job : jobs) {
@@ -95,7 +95,7 @@ share::NoteJobs Steering::run_of(const std::vector<Offset>& jobs) const {
 
 // The late verdict of a worker that still lives names a delivery that no longer counts, so it is refused.
 // A cancellation holds for every group, so a cancelled job ends in each of them.
-share::NoteJobs Steering::release_of(const std::vector<Offset>& jobs) const {
+share::NoteJobs JobAdmin::release_of(const std::vector<Offset>& jobs) const {
   using enum share::State;
   share::NoteJobs note = journal_.new_note();
   std::set<Offset> released;
@@ -115,36 +115,36 @@ share::NoteJobs Steering::release_of(const std::vector<Offset>& jobs) const {
   return note;
 }
 
-void Steering::steer(Request steering, SteeredDone done) {
+void JobAdmin::steer(Request job_admin, SteeredDone done) {
   using kafka::ErrorCode;
   const std::string& group = host_.name().topic;
-  if (const auto count = host_.partition().job_notes().count_of(steering.token))
+  if (const auto count = host_.partition().job_notes().count_of(job_admin.token))
     return done(ErrorCode::kNone, *count);
   const share::Window* known = log_.window(group);
   if (known == nullptr) starts_.await_start(group, nullptr);
   // A job behind an open transaction can be cancelled, but cannot run.
   const Offset end =
-      steering.cancels ? host_.partition().high_watermark() : host_.partition().last_stable_offset();
-  std::erase_if(steering.jobs, [&](Offset job) { return job < host_.log_start() || job >= end; });
+      job_admin.cancels ? host_.partition().high_watermark() : host_.partition().last_stable_offset();
+  std::erase_if(job_admin.jobs, [&](Offset job) { return job < host_.log_start() || job >= end; });
   const share::JobIndex* jobs = log_.index(group);
-  const bool knows_all = jobs != nullptr && (steering.jobs.empty() || steering.jobs.back() < jobs->end());
-  if (known == nullptr || !log_.may_propose() || is_cancelling(steering.token) ||
-      (!steering.cancels && !steering.releases && !knows_all))
+  const bool knows_all = jobs != nullptr && (job_admin.jobs.empty() || job_admin.jobs.back() < jobs->end());
+  if (known == nullptr || !log_.may_propose() || is_cancelling(job_admin.token) ||
+      (!job_admin.cancels && !job_admin.releases && !knows_all))
     return done(ErrorCode::kRequestTimedOut, 0);
-  std::vector<Offset> parked = steering.jobs;
+  std::vector<Offset> parked = job_admin.jobs;
   std::erase_if(parked, [known](Offset job) { return !known->parked().offsets().contains(job); });
-  if (!parked.empty() && !steering.releases) {
-    std::vector<Offset> all = steering.jobs;  // those in memory have to stay there
-    return tending_.parking().await_rows(
+  if (!parked.empty() && !job_admin.releases) {
+    std::vector<Offset> all = job_admin.jobs;  // those in memory have to stay there
+    return index_upkeep_.parking().await_rows(
         group, std::move(all),
-        [this, later = std::move(steering), answer_to = std::move(done)](bool may) mutable {
+        [this, later = std::move(job_admin), answer_to = std::move(done)](bool may) mutable {
           may ? steer(std::move(later), std::move(answer_to)) : answer_to(ErrorCode::kRequestTimedOut, 0);
         });
   }
-  share::NoteJobs note = steering.cancels    ? cancellation_of(steering.jobs)
-                         : steering.releases ? release_of(steering.jobs)
-                                             : run_of(steering.jobs);
-  note.token = steering.token;
+  share::NoteJobs note = job_admin.cancels    ? cancellation_of(job_admin.jobs)
+                         : job_admin.releases ? release_of(job_admin.jobs)
+                                              : run_of(job_admin.jobs);
+  note.token = job_admin.token;
   // The answer rests on changes that the next leader may not have.
   if (note.count == 0)
     return log_.when_committed(
@@ -153,10 +153,10 @@ void Steering::steer(Request steering, SteeredDone done) {
   for (const share::Change& change : note.changes)
     all_parts.insert(all_parts.end(), change.parts.begin(), change.parts.end());
   if (!log_.live().has_room_for(all_parts)) return done(ErrorCode::kPolicyViolation, 0);
-  propose_steering(note, steering.releases, std::move(done));
+  propose_steering(note, job_admin.releases, std::move(done));
 }
 
-void Steering::propose_steering(const share::NoteJobs& note, bool releases, SteeredDone done) {
+void JobAdmin::propose_steering(const share::NoteJobs& note, bool releases, SteeredDone done) {
   revocations_.proposed(note.cancelled);
   auto committed = [this, releases, token = cancelling_.insert(note.token), cancelled = note.cancelled,
                     count = note.count, answer_to = std::move(done)](kafka::ErrorCode error) mutable {
@@ -171,7 +171,7 @@ void Steering::propose_steering(const share::NoteJobs& note, bool releases, Stee
   if (releases) log_.wake_at_next_entry();
   // Members that wait are woken when a run is committed.
   log_.propose(partition::encode(note), note.changes, std::move(committed));
-  tending_.tend_in(0);
+  index_upkeep_.tend_in(0);
 }
 
 }  // namespace kontiki::broker

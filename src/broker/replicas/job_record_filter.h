@@ -1,11 +1,11 @@
-// JobSieve: the entries of a partition that its held segments keep. These are the records that the state needs, the
+// JobRecordFilter: the entries of a partition that its held segments keep. These are the records that the state needs, the
 // records that have not expired, and the live pages of waiting jobs. See docs/design/held-segments.md.
 //
 // It reads the partition at each call, and is used on its shard while the replica exists.
 #pragma once
 
 #include "model/record_batch.h"
-#include "multiraft/forgetful_sieve.h"
+#include "multiraft/forgetful_filter.h"
 #include "partition/needed_offsets.h"
 #include "partition/partition.h"
 
@@ -16,10 +16,10 @@
 
 namespace kontiki::broker {
 
-class JobSieve final : public multiraft::ForgetfulSieve {
+class JobRecordFilter final : public multiraft::ForgetfulFilter {
  public:
   using Rules = std::function<partition::NeededOffsets::Rules()>;
-  JobSieve(const partition::Partition& partition, Rules rules, std::size_t unpacked_bytes_max)
+  JobRecordFilter(const partition::Partition& partition, Rules rules, std::size_t unpacked_bytes_max)
       : partition_(partition), rules_(std::move(rules)), unpacked_bytes_max_(unpacked_bytes_max) {}
 
   Needed needed_in(const storage::EntrySpan& span) const override;

@@ -1,4 +1,4 @@
-#include "broker/queue/sharing/tending.h"
+#include "broker/queue/sharing/index_upkeep.h"
 
 #include "broker/queue/lost_records.h"
 #include "broker/replicas/partition_host.h"
@@ -23,22 +23,22 @@ constexpr std::int64_t kAllJobs = std::numeric_limits<std::int64_t>::max();
 
 }  // namespace
 
-Tending::Tending(const SharePart& base, Locks& locks)
+IndexUpkeep::IndexUpkeep(const SharePart& base, Locks& locks)
     : SharePart(base),
       locks_(locks),
       awaiting_jobs_(shard_.deadlines()),
       timer_(shard_.deadlines(), [this] { tend(); }) {}
 
-void Tending::changed() {
+void IndexUpkeep::changed() {
   const metadata::QueueSettings& topic = host_.queue_settings();
   if (topic.obeys_ttl() || log_.leader().has_indexes()) tend_in(kTendAfterChangeMs);
 }
 
-void Tending::resume_indexes() {
+void IndexUpkeep::resume_indexes() {
   if (!shard_.is_stopped()) tend_in(0);
 }
 
-void Tending::tend() {
+void IndexUpkeep::tend() {
   indexes_.forget_ended();
   aged_.forget_ended(log_.live());
   bool has_news = false;
@@ -51,7 +51,7 @@ void Tending::tend() {
   if (has_news) host_.wake();
 }
 
-bool Tending::tend(const std::string& group) {
+bool IndexUpkeep::tend(const std::string& group) {
   const metadata::GroupSettings settings = settings_of(group);
   const bool had_index = log_.index(group) != nullptr;
   share::JobIndex* index = indexes_.current(group, settings);
@@ -91,15 +91,15 @@ bool Tending::tend(const std::string& group) {
   return has_news;
 }
 
-bool Tending::awaits_state(const metadata::GroupSettings& settings) const {
+bool IndexUpkeep::awaits_state(const metadata::GroupSettings& settings) const {
   if (host_.is_copy()) return true;
   const metadata::Topic* topic = settings.is_paused ? shard_.cluster().topic(host_.name().topic) : nullptr;
   return topic != nullptr &&
          metadata::topic_config_value(topic->configs, metadata::kQueueRestoring) == "true";
 }
 
-std::vector<share::Part> Tending::leftovers_of(const std::string& group,
-                                               const metadata::GroupSettings& settings) {
+std::vector<share::Part> IndexUpkeep::leftovers_of(const std::string& group,
+                                                   const metadata::GroupSettings& settings) {
   // The state of a job that looks expired may be yet to come.
   if (awaits_state(settings)) return {};
   share::Leftovers found = share::leftovers(log_.live(), group, *log_.index(group), rules_of(settings),
@@ -112,14 +112,14 @@ std::vector<share::Part> Tending::leftovers_of(const std::string& group,
   return std::move(found.parts);
 }
 
-share::Backlog Tending::backlog(const std::string& group) {
+share::Backlog IndexUpkeep::backlog(const std::string& group) {
   if (indexes_.current(group, settings_of(group)) == nullptr) return {};
   indexes_.read(group, kAllJobs, kBacklogBytes);
   tend_in(kTendAfterChangeMs);
   return indexes_.backlog(group);
 }
 
-bool Tending::knows_jobs(const std::string& group, Offset end) {
+bool IndexUpkeep::knows_jobs(const std::string& group, Offset end) {
   if (!host_.queue_settings().delays_jobs() || shard_.cluster().level() < metadata::kLevelOfParkedJobs)
     return true;
   if (!host_.partition().moves().keeps_jobs_in_place()) {
@@ -133,14 +133,14 @@ bool Tending::knows_jobs(const std::string& group, Offset end) {
   return is_known;
 }
 
-bool Tending::has_read(const std::string& group, Offset end) {
+bool IndexUpkeep::has_read(const std::string& group, Offset end) {
   const share::JobIndex* jobs = log_.index(group);
   if (jobs == nullptr) return true;
   return jobs->end() >= std::min(end, host_.partition().last_stable_offset()) &&
          !indexes_.pager(group).is_loading() && !log_.window(group)->parked().has_dead_rows();
 }
 
-void Tending::await_jobs(std::string group, Offset end, std::int64_t deadline_us, env::Task task) {
+void IndexUpkeep::await_jobs(std::string group, Offset end, std::int64_t deadline_us, env::Task task) {
   auto is_known = [this, name = std::move(group), end] {
     return host_.partition().moves().keeps_jobs_in_place() && has_read(name, end);
   };

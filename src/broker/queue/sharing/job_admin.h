@@ -1,12 +1,12 @@
-// Steering: an operator cancels, runs or releases single jobs, and a restore sets their tries and back-offs.
+// JobAdmin: an operator cancels, runs or releases single jobs, and a restore sets their tries and back-offs.
 // See docs/design/jobs-by-id.md.
 //
 // A part of the ShareHost.
 #pragma once
 
 #include "broker/queue/sharing/group_starts.h"
+#include "broker/queue/sharing/index_upkeep.h"
 #include "broker/queue/sharing/share_part.h"
-#include "broker/queue/sharing/tending.h"
 #include "partition/command.h"
 
 #include <cstddef>
@@ -20,16 +20,16 @@
 
 namespace kontiki::broker {
 
-class Steering : SharePart {
+class JobAdmin : SharePart {
  public:
-  Steering(const SharePart& base, Revocations& revocations, JobJournal& journal, Locks& locks,
-           GroupStarts& starts, Tending& tending)
+  JobAdmin(const SharePart& base, Revocations& revocations, JobJournal& journal, Locks& locks,
+           GroupStarts& starts, IndexUpkeep& index_upkeep)
       : SharePart(base),
         revocations_(revocations),
         journal_(journal),
         locks_(locks),
         starts_(starts),
-        tending_(tending) {}
+        index_upkeep_(index_upkeep) {}
 
   struct Request {
     bool cancels = false;  // otherwise it runs them now
@@ -40,9 +40,9 @@ class Steering : SharePart {
   // `done` runs after the commit, with the number of jobs that have changed. REQUEST_TIMED_OUT: call again.
   // POLICY_VIOLATION: the windows have no room for further gaps.
   using SteeredDone = std::move_only_function<void(kafka::ErrorCode, std::size_t)>;
-  void steer(Request steering, SteeredDone done);
+  void steer(Request job_admin, SteeredDone done);
 
-  // steering_delayed.cc
+  // job_admin_delayed.cc
   // Whether one of these jobs has not been delivered to the queue's own group.
   bool has_delayed(const std::vector<Offset>& jobs) const;
   // Whether a cancellation with this token is not committed yet. None: any.
@@ -70,7 +70,7 @@ class Steering : SharePart {
   JobJournal& journal_;
   Locks& locks_;
   GroupStarts& starts_;
-  Tending& tending_;
+  IndexUpkeep& index_upkeep_;
   std::multiset<std::int64_t> cancelling_;  // tokens; bounded by the proposed commands
 };
 

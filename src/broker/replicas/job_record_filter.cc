@@ -1,4 +1,4 @@
-#include "broker/replicas/job_sieve.h"
+#include "broker/replicas/job_record_filter.h"
 
 #include "broker/replicas/fewer_records.h"
 #include "partition/forgotten_aborts.h"
@@ -10,13 +10,13 @@
 namespace kontiki::broker {
 namespace {
 
-storage::Sieve::Left left_whole(const Entry& entry) {
+storage::RecordFilter::Left left_whole(const Entry& entry) {
   return {.payload = entry.payload, .record_bytes = {static_cast<std::uint32_t>(entry.payload.size())}};
 }
 
 }  // namespace
 
-JobSieve::Needed JobSieve::needed_in(const storage::EntrySpan& span) const {
+JobRecordFilter::Needed JobRecordFilter::needed_in(const storage::EntrySpan& span) const {
   const Offset kept = std::clamp(partition_.deleted_below(), span.from, span.to);
   const auto records =
       span.has_expired
@@ -26,7 +26,7 @@ JobSieve::Needed JobSieve::needed_in(const storage::EntrySpan& span) const {
   return {.count = static_cast<std::uint64_t>(records.sum + pages), .is_whole = records.is_whole};
 }
 
-JobSieve::Left JobSieve::sift(const Entry& entry, bool has_expired) const {
+JobRecordFilter::Left JobRecordFilter::sift(const Entry& entry, bool has_expired) const {
   const EntryHeader& header = entry.header;
   if (header.kind != EntryKind::kData)
     return partition_.share_groups().live_pages_in(header.index, header.index) > 0 ? left_whole(entry)
@@ -42,18 +42,19 @@ JobSieve::Left JobSieve::sift(const Entry& entry, bool has_expired) const {
   return left;
 }
 
-Offset JobSieve::forgotten_below() const {
+Offset JobRecordFilter::forgotten_below() const {
   return partition::aborts_forgotten_below(partition_.transactions());
 }
 
-std::optional<Offset> JobSieve::forgotten_in(const Slice& snapshot) const {
+std::optional<Offset> JobRecordFilter::forgotten_in(const Slice& snapshot) const {
   partition::Partition offered(partition_.config());
   if (!offered.restore(snapshot.bytes())) return std::nullopt;
   return partition::aborts_forgotten_below(offered.transactions());
 }
 
 // A batch that cannot be unpacked or packed again stays whole.
-JobSieve::Left JobSieve::needed_records(const Entry& entry, const RecordBatchView& batch) const {
+JobRecordFilter::Left JobRecordFilter::needed_records(const Entry& entry,
+                                                      const RecordBatchView& batch) const {
   const partition::NeededOffsets needed(partition_, rules_());
   if (needed.count(entry.header.base_offset, entry.header.next_offset()).sum == 0) return {};
   const auto records = unpacked_records(entry.payload, batch, unpacked_bytes_max_);

@@ -1,6 +1,6 @@
-// Steering: the cancellation of delayed jobs, and the jobs of a restore.
+// JobAdmin: the cancellation of delayed jobs, and the jobs of a restore.
 
-#include "broker/queue/sharing/steering.h"
+#include "broker/queue/sharing/job_admin.h"
 #include "broker/replicas/partition_host.h"
 
 #include <algorithm>
@@ -35,16 +35,16 @@ bool has_already(const share::Window& window, const share::Part& part, std::int6
 
 }  // namespace
 
-bool Steering::has_delayed(const std::vector<Offset>& jobs) const {
+bool JobAdmin::has_delayed(const std::vector<Offset>& jobs) const {
   return std::ranges::any_of(
       jobs, [this](Offset job) { return is_undelivered(log_.window(host_.name().topic), job); });
 }
 
-bool Steering::is_cancelling(std::optional<std::int64_t> token) const {
+bool JobAdmin::is_cancelling(std::optional<std::int64_t> token) const {
   return token ? *token != 0 && cancelling_.contains(*token) : !cancelling_.empty();
 }
 
-bool Steering::cancel_jobs(partition::CancelRecords cancel, const std::vector<Offset>& jobs,
+bool JobAdmin::cancel_jobs(partition::CancelRecords cancel, const std::vector<Offset>& jobs,
                            std::move_only_function<void(ErrorCode, std::size_t)> done) {
   if (!log_.may_decide()) {
     done(ErrorCode::kRequestTimedOut, 0);
@@ -69,11 +69,11 @@ bool Steering::cancel_jobs(partition::CancelRecords cancel, const std::vector<Of
     answer_to(error, error == ErrorCode::kNone ? count : 0);
   };
   log_.propose(partition::encode(command), command.changes, std::move(committed));
-  tending_.tend_in(0);
+  index_upkeep_.tend_in(0);
   return !log_.is_astray();
 }
 
-void Steering::set_jobs(const std::string& group, std::vector<share::Part> parts, ShareCommitted done,
+void JobAdmin::set_jobs(const std::string& group, std::vector<share::Part> parts, ShareCommitted done,
                         std::map<Offset, share::Rank> ranks) {
   const auto is_sound = [this](const share::Part& part) {
     const bool has_state =
@@ -126,13 +126,13 @@ void Steering::set_jobs(const std::string& group, std::vector<share::Part> parts
   log_.propose_staged(std::move(change));
   std::erase_if(parts, [&](const share::Part& part) { return part.last < parked.front(); });
   parts.front().first = std::max(parts.front().first, parked.front());
-  tending_.parking().await_rows(group, std::move(parked),
-                                [this, group, rest = std::move(parts), places = std::move(ranks),
-                                 answer_to = std::move(done)](bool may) mutable {
-                                  may ? set_jobs(group, std::move(rest), std::move(answer_to),
-                                                 std::move(places))
-                                      : answer_to(ErrorCode::kRequestTimedOut);
-                                });
+  index_upkeep_.parking().await_rows(group, std::move(parked),
+                                     [this, group, rest = std::move(parts), places = std::move(ranks),
+                                      answer_to = std::move(done)](bool may) mutable {
+                                       may ? set_jobs(group, std::move(rest), std::move(answer_to),
+                                                      std::move(places))
+                                           : answer_to(ErrorCode::kRequestTimedOut);
+                                     });
 }
 
 }  // namespace kontiki::broker

@@ -1,4 +1,4 @@
-// Tending: owns the indexes, and does their work for which no request asks. It reads ahead, wakes members when a job is
+// IndexUpkeep: owns the indexes, and does their work for which no request asks. It reads ahead, wakes members when a job is
 // due, parks jobs, and finishes the jobs that need no delivery, such as one whose ttl has ended.
 //
 // A part of the ShareHost.
@@ -16,9 +16,9 @@
 
 namespace kontiki::broker {
 
-class Tending : SharePart {
+class IndexUpkeep : SharePart {
  public:
-  Tending(const SharePart& base, Locks& locks);
+  IndexUpkeep(const SharePart& base, Locks& locks);
 
   JobIndexes& indexes() { return indexes_; }
   Parking& parking() { return parking_; }

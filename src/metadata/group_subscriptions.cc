@@ -17,8 +17,8 @@ bool is_name_of_a_group(std::string_view group) {
 
 }  // namespace
 
-const TopicHolds& Cluster::holds_of(const TopicId& id) const {
-  static const TopicHolds kNoHolds;
+const GroupSubscriptions& Cluster::subscriptions_of(const TopicId& id) const {
+  static const GroupSubscriptions kNoHolds;
   const auto at = holds_.find(id);
   return at == holds_.end() ? kNoHolds : at->second;
 }
@@ -30,13 +30,13 @@ bool Cluster::holds_any_topic(std::string_view group) const {
 
 // An adopted topic may have an ordinary hold, which shows the growth by its partitions.
 void Cluster::note_growth(const Topic& topic) {
-  if (level_ < kLevelOfGrownQueues || !holds_of(topic.id).contains(topic.name)) return;
-  TopicHold& own = holds_.at(topic.id).at(topic.name);
+  if (level_ < kLevelOfGrownQueues || !subscriptions_of(topic.id).contains(topic.name)) return;
+  GroupSubscription& own = holds_.at(topic.id).at(topic.name);
   if (own == kHoldOfNewQueue) own = kHoldOfGrownQueue;
 }
 
 bool Cluster::has_grown(const Topic& queue) const {
-  const TopicHolds& holds = holds_of(queue.id);
+  const GroupSubscriptions& holds = subscriptions_of(queue.id);
   const auto own = holds.find(queue.name);
   return level_ >= kLevelOfGrownQueues && own != holds.end() && own->second != kHoldOfNewQueue &&
          own->second.partitions < std::ssize(queue.partitions);
@@ -45,16 +45,18 @@ bool Cluster::has_grown(const Topic& queue) const {
 Error Cluster::check_command(const HoldTopic& command) const {
   if (level_ < kLevelOfHeldTopics || !is_name_of_a_group(command.group)) return Error::kInvalidRequest;
   if (!names_.contains(command.id)) return Error::kUnknownTopic;
-  const bool has_room = hold_count_ < limits::kTopicHoldsMax || holds_of(command.id).contains(command.group);
+  const bool has_room =
+      hold_count_ < limits::kGroupSubscriptionsMax || subscriptions_of(command.id).contains(command.group);
   return has_room ? Error::kNone : Error::kLimit;
 }
 
 void Cluster::execute(const HoldTopic& command, ApplyResult& result) {
-  const TopicHold hold{static_cast<std::int32_t>(topic(command.id)->partitions.size()), command.now_ms};
+  const GroupSubscription hold{static_cast<std::int32_t>(topic(command.id)->partitions.size()),
+                               command.now_ms};
   add_hold(command.group, command.id, hold, result);
 }
 
-void Cluster::add_hold(const std::string& group, const TopicId& id, const TopicHold& hold,
+void Cluster::add_hold(const std::string& group, const TopicId& id, const GroupSubscription& hold,
                        ApplyResult& result) {
   if (!holds_[id].emplace(group, hold).second) return;
   ++hold_count_;
@@ -82,17 +84,18 @@ Error Cluster::check_command(const MakeQueue& command) const {
   for (const MakeQueue::Hold& hold : command.holds) {
     if (!is_name_of_a_group(hold.group)) return Error::kInvalidRequest;
     if (!ids.contains(hold.id) && !names_.contains(hold.id)) return Error::kUnknownTopic;
-    if (!holds_of(hold.id).contains(hold.group)) ++holds;
+    if (!subscriptions_of(hold.id).contains(hold.group)) ++holds;
   }
-  return partitions <= limits::kPartitionsMax && holds <= limits::kTopicHoldsMax ? Error::kNone
-                                                                                 : Error::kLimit;
+  return partitions <= limits::kPartitionsMax && holds <= limits::kGroupSubscriptionsMax ? Error::kNone
+                                                                                         : Error::kLimit;
 }
 
 void Cluster::execute(const MakeQueue& command, const PreparedEntry& entry, ApplyResult& result) {
   for (const CreateTopic& created : command.created) execute(created, entry, result);
   for (const SetTopicConfigs& change : command.changed) execute(change, result);
   // With no partitions in the hold, each counts as added later, and is read from its start.
-  for (const MakeQueue::Hold& hold : command.holds) add_hold(hold.group, hold.id, TopicHold{}, result);
+  for (const MakeQueue::Hold& hold : command.holds)
+    add_hold(hold.group, hold.id, GroupSubscription{}, result);
   if (!command.created.empty()) result.outcome.topic_id = command.created.front().id;
 }
 
@@ -145,7 +148,7 @@ void Cluster::write_holds(ByteWriter& out) const {
 
 bool Cluster::read_holds(ByteReader& in) {
   FieldReader reader(in, MetadataFields{});
-  reader.each<std::pair<TopicId, std::pair<std::string, TopicHold>>>([this](const auto& entry) {
+  reader.each<std::pair<TopicId, std::pair<std::string, GroupSubscription>>>([this](const auto& entry) {
     const auto& [id, hold] = entry;
     ++hold_count_;
     holds_by_group_.emplace(hold.first, id);
