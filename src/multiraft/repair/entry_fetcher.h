@@ -91,7 +91,7 @@ class EntryFetcher {
   void search_wal(const Replica& replica, Repair& repair);
   void end_round(Replica& replica, Repair& repair);
   void note_lost(const Replica& replica, Repair& repair, const Round& round);
-  // mending_findings.cc
+  // entry_fetcher_findings.cc
   void report(LogId id);
   void report_scrub();
   std::string advice_for_lost(const Replica& replica) const;
