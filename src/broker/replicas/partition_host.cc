@@ -31,13 +31,27 @@ static_assert(sizeof(PartitionHost) <= 640, "what few partitions need belongs in
 
 PartitionHost::PartitionHost(ShardContext& shard, LogId log_id, TopicPartition name,
                              const metadata::TopicSettings& settings)
-    : ReplicaHost(shard, log_id, std::move(name)),
+    : PartitionContext(shard, log_id, std::move(name)),
       partition_(config_of(settings, shard.options().limits)),
       checks_(intake::CheckList::of(settings)) {
   set_keep(settings);  // a start may apply entries before set_settings()
 }
 
 PartitionHost::~PartitionHost() = default;
+
+void PartitionHost::post(env::Task task) {
+  shard_.executor().post(while_here(std::move(task)));
+}
+
+void PartitionHost::after(std::int64_t delay_us, env::Task task) {
+  shard_.deadlines().after(delay_us, while_here(std::move(task)));
+}
+
+env::Task PartitionHost::while_here(env::Task task) {
+  return [&shard = shard_, id = id_, host = this, task = std::move(task)]() mutable {
+    if (shard.host(id) == host) task();
+  };
+}
 
 void PartitionHost::set_settings(const metadata::TopicSettings& settings) {
   partition_.set_config(config_of(settings, shard_.options().limits));

@@ -6,11 +6,10 @@
 #include "base/queue.h"
 #include "broker/intake/check_list.h"
 #include "broker/replicas/move_answer.h"
+#include "broker/replicas/partition_context.h"
 #include "broker/replicas/partition_reader.h"
 #include "broker/replicas/producer_order.h"
-#include "broker/replicas/replica_host.h"
 #include "broker/shard/deadlines.h"
-#include "kafka/messages/produce.h"
 #include "metadata/command.h"
 #include "partition/partition.h"
 #include "partition/recent_ends.h"
@@ -37,34 +36,19 @@ struct Budget;
 struct Refusal;
 }  // namespace intake
 
-// The answer to one produced batch.
-struct ProduceResult {
-  kafka::ErrorCode error = kafka::ErrorCode::kNone;
-  std::int64_t base_offset = -1;
-  std::int64_t log_append_time_ms = -1;
-  std::int64_t log_start_offset = -1;
-  std::string message = {};  // for people; empty unless an error
-  std::vector<kafka::ProduceResponse::RecordError> bad_records = {};
-  NodeId leader = kNoNode;
-  std::int32_t leader_epoch = -1;
-  std::vector<kafka::ProduceResponse::Record> records = {};  // empty unless the batch had repeats
-};
-using ProduceDone = std::move_only_function<void(ProduceResult&&)>;
-
-class PartitionHost final : public ReplicaHost {
+class PartitionHost final : public PartitionContext {
  public:
   PartitionHost(ShardContext& shard, LogId log_id, TopicPartition name,
                 const metadata::TopicSettings& settings);
   ~PartitionHost() override;
 
-  const partition::Partition& partition() const { return partition_; }
+  const partition::Partition& partition() const override { return partition_; }
   bool serves() const override {
     return leads() && led_term_ == replica_->term() && partition_.can_produce();
   }
   // For a Cursor or a TimeLookup.
   PartitionLog partition_log() const { return reader_.partition_log(); }
-  // The first offset that can be read.
-  Offset log_start() const { return reader_.log_start(); }
+  Offset log_start() const override { return reader_.log_start(); }
 
   // Appends a batch as a producer sent it, in bytes that nobody else reads: it is stamped there. `done` once,
   // perhaps before this returns: when the batch is committed, or refused. Batches are appended in the order
@@ -90,8 +74,7 @@ class PartitionHost final : public ReplicaHost {
   // What the leader does for share groups; null unless serves().
   ShareHost* share();
   ShareHost* share_if_any();  // likewise, and while nobody has shared it
-  // The share groups that read this partition's topic.
-  const metadata::GroupSubscriptions& subscriptions() const;
+  const metadata::GroupSubscriptions& subscriptions() const override;
   // How long the longest lock of a record lasts; 0: none is locked.
   std::int32_t share_lock_ms() const;
   // How far a share group is; none: it has not begun here. Of what is committed.
@@ -100,7 +83,7 @@ class PartitionHost final : public ReplicaHost {
     std::int64_t lag = 0;
   };
   std::optional<ShareProgress> share_progress(std::string_view group) const;
-  const metadata::QueueSettings& queue_settings() const { return rare_->queue; }
+  const metadata::QueueSettings& queue_settings() const override { return rare_->queue; }
   // From this offset on, no record has a time in its headers, is moved here or belongs to a transaction.
   Offset plain_from() const { return rare_->plain_from; }
   // While a batch is being proposed: its base offset, if its records are known to have no ids.
@@ -143,9 +126,8 @@ class PartitionHost final : public ReplicaHost {
   bool knows_token(const partition::IdHash& token) const;  // of an applied or a pending batch
 
   // partition_copy.cc
-  // The topic is a mirror's copy, and the log has no promotion yet. Retention rests, and no job is given out or moved.
-  bool is_copy() const { return copy_role_ != CopyRole::kNone && !partition_.copy().is_promoted(); }
-  bool takes_copied() const { return copy_role_ == CopyRole::kFollows && is_copy(); }
+  bool is_copy() const override { return copy_role_ != CopyRole::kNone && !partition_.copy().is_promoted(); }
+  bool takes_copied() const override { return copy_role_ == CopyRole::kFollows && is_copy(); }
   // The first entries of a request wait for those of earlier requests, since they depend on the applied state.
   bool is_ready_for_copied(bool is_first) const;
   // Requires serves() and takes_copied(). False if nothing was proposed. Otherwise `done` runs once, and later.
@@ -176,6 +158,7 @@ class PartitionHost final : public ReplicaHost {
   void log_start_moved(const LogStart& start) override;
 
  private:
+  using Progress = ProduceProgress;
   // A batch that was proposed here.
   struct Pending {
     Index index;
@@ -199,18 +182,10 @@ class PartitionHost final : public ReplicaHost {
     Deadlines::Id deadline;
     CommandDone done;
   };
-  // A batch for which the replica has no room, or that is held.
-  struct Queued {
-    Slice batch;
-    std::int64_t deadline_us;
-    ProduceDone done;
-    std::int64_t held_until_us = 0;  // monotonic, for an earlier one to come; 0: it never was
-    bool is_version2 = false;        // of transactions: the first sequence of an epoch must be 0
-  };
   // The batches of one producer and epoch that wait for the coordinator.
   struct Joining {
     std::uint64_t ticket = 0;
-    std::vector<Queued> batches;
+    std::vector<QueuedBatch> batches;
   };
 
   // Of a transaction, for which the replica has no room.
@@ -224,7 +199,7 @@ class PartitionHost final : public ReplicaHost {
   void follow_copy_role();
   void promote();
   void promote_in(std::int64_t delay_us);  // if that is due
-  bool refuses_writes() const { return is_copy() && copy_role_ != CopyRole::kPromoted; }
+  bool refuses_writes() const override { return is_copy() && copy_role_ != CopyRole::kPromoted; }
 
   // partition_skip.cc
   bool is_in_era_of_old_copy() const;
@@ -236,24 +211,19 @@ class PartitionHost final : public ReplicaHost {
   void end_skip(kafka::ErrorCode error);
 
   ProducerOrder::Now order_now() const;
-  void note_refused(const BatchSequence& batch) { order_.note_refused(batch, order_now()); }
+  void note_refused(const BatchSequence& batch) override { order_.note_refused(batch, order_now()); }
   bool must_wait(const Slice& batch, bool lacks_earlier);
 
-  // For another batch.
-  bool has_room() const { return !replica_->is_busy() && !replica_->is_disk_behind(); }
-  enum class Progress : std::uint8_t {
-    kHandled,  // the batch is proposed, held or answered
-    kNoRoom,  // in the replica, or in the budget for unpacking. Nothing has happened, and the batch is untouched
-  };
-  Progress try_produce(Queued& next);
-  void produce(Queued next);
+  bool has_room() const override { return !replica_->is_busy() && !replica_->is_disk_behind(); }
+  Progress try_produce(QueuedBatch& next) override;
+  void produce(QueuedBatch next);
   // partition_join.cc
   bool needs_coordinator(const BatchSequence& batch, bool is_version2) const;
   void begin_joined(const JoinTicket& ticket, std::uint64_t transaction, bool is_logged);
-  std::vector<Queued> take_joining(const JoinTicket& ticket);  // empty if they are gone
-  void produce_joined(Queued next);
-  void refuse_joined(Queued next, kafka::ErrorCode error);
-  void hold(Queued next);
+  std::vector<QueuedBatch> take_joining(const JoinTicket& ticket);  // empty if they are gone
+  void produce_joined(QueuedBatch next);
+  void refuse_joined(QueuedBatch next, kafka::ErrorCode error);
+  void hold(QueuedBatch next);
   void try_held();
   void refuse(const partition::Admission& admission, const BatchSequence& sequence, ProduceDone done);
   Progress propose(const Slice& batch, const partition::Admission& admission, ProduceDone& done,
@@ -264,15 +234,15 @@ class PartitionHost final : public ReplicaHost {
   Progress take_in(const Slice& batch, partition::Admission admission, intake::Origin origin,
                    std::int64_t deadline_us, ProduceDone& done);
   void change_settings(metadata::SetTopicConfigs change);
-  Progress refuse_timestamps(Queued& next, const partition::Admission& refused);
+  Progress refuse_timestamps(QueuedBatch& next, const partition::Admission& refused);
   Progress refuse(const Slice& batch, intake::Refusal refusal, ProduceDone& done);
   // partition_unique.cc
   Progress propose_unique(intake::Accepted& accepted, std::int64_t deadline_us, ProduceDone& done);
-  Progress answer_retry_with_repeats(Queued& next, const partition::Admission& stored);
+  Progress answer_retry_with_repeats(QueuedBatch& next, const partition::Admission& stored);
   // Answers when that command is committed.
   Progress answer_behind(const partition::UniqueJobs& jobs, const Slice& batch, std::int64_t deadline_us,
                          ProduceDone done);
-  void enqueue(Queued next);
+  void enqueue(QueuedBatch next);
   bool has_queue_room(const Slice& batch) const;
   void drain();
   void drain_later();
@@ -292,7 +262,12 @@ class PartitionHost final : public ReplicaHost {
   bool keeps_unfinished() const;
   Offset to_be_moved_from() const;  // no record below has yet to be moved
   ProduceResult success(Offset base_offset, std::int64_t log_append_time_ms) const;
-  ProduceResult failure(kafka::ErrorCode error, std::string message = {}) const;
+  ProduceResult failure(kafka::ErrorCode error, std::string message = {}) const override;
+  Term led_term() const override { return led_term_; }
+  bool has_pending() const override { return !pending_.empty(); }
+  void post(env::Task task) override;
+  void after(std::int64_t delay_us, env::Task task) override;
+  env::Task while_here(env::Task task);
 
   // Of a topic that is compacted.
   struct Compacted {
@@ -305,9 +280,9 @@ class PartitionHost final : public ReplicaHost {
   Term led_term_;  // that the partition was told to lead in, or 0; raft may know better already
   ProducerOrder order_;
 
-  Queue<Pending> pending_;  // Invariant: indexes rise; bounded by the replica's uncommitted bytes
-  Queue<Repeat> repeats_;   // bounded by the shard's budget for requests, as is
-  Queue<Queued> queue_;     // this, and by produce_queue_bytes_max
+  Queue<Pending> pending_;    // Invariant: indexes rise; bounded by the replica's uncommitted bytes
+  Queue<Repeat> repeats_;     // bounded by the shard's budget for requests, as is
+  Queue<QueuedBatch> queue_;  // this, and by produce_queue_bytes_max
   std::uint32_t queue_bytes_ = 0;
   intake::CheckList checks_;
   CopyRole copy_role_ = CopyRole::kNone;
@@ -320,7 +295,7 @@ class PartitionHost final : public ReplicaHost {
   struct Rare {
     std::vector<Commanded> commands;  // Invariant: indexes rise; bounded by the shard's budget for requests
     std::deque<QueuedEvent> events;   // bounded by the calls of coordinators, which come again after a while
-    std::vector<Queued> held;         // for a moment, until an earlier batch comes; bounded as the queue is
+    std::vector<QueuedBatch> held;    // for a moment, until an earlier batch comes; bounded as the queue is
     std::map<std::pair<ProducerId, std::int16_t>, Joining> joining;  // bounded as the queue is
     // The open transactions, by number, whose coordinator knows that they are of version 2.
     std::map<ProducerId, std::uint64_t> of_version2;

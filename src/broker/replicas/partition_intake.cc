@@ -72,7 +72,8 @@ void PartitionHost::change_settings(metadata::SetTopicConfigs change) {
   });
 }
 
-PartitionHost::Progress PartitionHost::refuse_timestamps(Queued& next, const partition::Admission& refused) {
+PartitionHost::Progress PartitionHost::refuse_timestamps(QueuedBatch& next,
+                                                         const partition::Admission& refused) {
   auto refusal = intake::name_bad_records(next.batch, refused, checks_, arrival(intake::Origin::kProducer),
                                           unpacking_budget());
   return refusal ? refuse(next.batch, std::move(*refusal), next.done) : Progress::kNoRoom;

@@ -30,10 +30,10 @@ std::optional<PartitionHost::JoinTicket> PartitionHost::produce_in_transaction(c
   const bool is_transactional = view && view->is_transactional() && sequence.producer > kNoProducer;
   const std::pair key(sequence.producer, sequence.epoch);
   const bool is_behind = rare_->joining.contains(key);
-  Queued next{.batch = batch,
-              .deadline_us = deadline_us,
-              .done = std::move(done),
-              .is_version2 = is_version2 && is_transactional};
+  QueuedBatch next{.batch = batch,
+                   .deadline_us = deadline_us,
+                   .done = std::move(done),
+                   .is_version2 = is_version2 && is_transactional};
   if (!is_transactional || (!is_behind && !needs_coordinator(sequence, is_version2))) {
     produce(std::move(next));
     return std::nullopt;
@@ -55,7 +55,7 @@ void PartitionHost::joined(const JoinTicket& ticket,
   if (!answer) {
     // The other batches came after the question, and a transaction may have begun for them since.
     kafka::ErrorCode error = answer.error();
-    for (Queued& next : take_joining(ticket)) {
+    for (QueuedBatch& next : take_joining(ticket)) {
       if (error == kafka::ErrorCode::kNone)
         produce_joined(std::move(next));
       else
@@ -82,10 +82,10 @@ void PartitionHost::begin_joined(const JoinTicket& ticket, std::uint64_t transac
   const auto open = serves() ? partition_.open_transaction(ticket.producer, ticket.epoch) : std::nullopt;
   // If the transaction has ended here meanwhile, the partition has the reason for the first batch.
   bool is_over = is_logged && !open;
-  std::vector<Queued> batches = take_joining(ticket);
+  std::vector<QueuedBatch> batches = take_joining(ticket);
   if (open == transaction && !batches.empty() && batches.front().is_version2)
     rare_.edit().of_version2[ticket.producer] = transaction;
-  for (Queued& next : batches) {
+  for (QueuedBatch& next : batches) {
     if (open == transaction || std::exchange(is_over, false))
       produce_joined(std::move(next));
     else
@@ -93,24 +93,24 @@ void PartitionHost::begin_joined(const JoinTicket& ticket, std::uint64_t transac
   }
 }
 
-std::vector<PartitionHost::Queued> PartitionHost::take_joining(const JoinTicket& ticket) {
+std::vector<PartitionHost::QueuedBatch> PartitionHost::take_joining(const JoinTicket& ticket) {
   Rare* rare = rare_.find();
   if (rare == nullptr) return {};
   const auto at = rare->joining.find({ticket.producer, ticket.epoch});
   if (at == rare->joining.end() || at->second.ticket != ticket.number) return {};
-  std::vector<Queued> batches = std::move(at->second.batches);
+  std::vector<QueuedBatch> batches = std::move(at->second.batches);
   rare->joining.erase(at);
-  for (const Queued& next : batches) count_queued(-static_cast<std::int64_t>(next.batch.size()));
+  for (const QueuedBatch& next : batches) count_queued(-static_cast<std::int64_t>(next.batch.size()));
   return batches;
 }
 
-void PartitionHost::produce_joined(Queued next) {
+void PartitionHost::produce_joined(QueuedBatch next) {
   if (next.deadline_us <= shard_.clock().monotonic_us())
     return refuse_joined(std::move(next), kafka::ErrorCode::kRequestTimedOut);
   produce(std::move(next));
 }
 
-void PartitionHost::refuse_joined(Queued next, kafka::ErrorCode error) {
+void PartitionHost::refuse_joined(QueuedBatch next, kafka::ErrorCode error) {
   const bool passes = error == kafka::ErrorCode::kNotEnoughReplicas ||
                       error == kafka::ErrorCode::kRequestTimedOut ||
                       error == kafka::ErrorCode::kConcurrentTransactions;

@@ -45,15 +45,15 @@ kafka::ErrorCode error_of(partition::AdmitError error) {
 }  // namespace
 
 void PartitionHost::produce(const Slice& batch, std::int64_t deadline_us, ProduceDone done) {
-  produce(Queued{batch, deadline_us, std::move(done)});
+  produce(QueuedBatch{batch, deadline_us, std::move(done)});
 }
 
-void PartitionHost::produce(Queued next) {
+void PartitionHost::produce(QueuedBatch next) {
   // What waits already goes first.
   if (!queue_.empty() || try_produce(next) == Progress::kNoRoom) enqueue(std::move(next));
 }
 
-PartitionHost::Progress PartitionHost::try_produce(Queued& next) {
+PartitionHost::Progress PartitionHost::try_produce(QueuedBatch& next) {
   const Slice& batch = next.batch;
   ProduceDone& done = next.done;
   if (!serves()) {
@@ -123,7 +123,7 @@ bool PartitionHost::must_wait(const Slice& batch, bool lacks_earlier) {
          order_.must_wait(sequence_of(batch), lacks_earlier, order_now());
 }
 
-void PartitionHost::hold(Queued next) {
+void PartitionHost::hold(QueuedBatch next) {
   const std::int64_t now = shard_.clock().monotonic_us();
   if (next.held_until_us == 0) next.held_until_us = now + ProducerOrder::kHeldUs;
   if (now >= next.held_until_us || !has_queue_room(next.batch))
@@ -135,7 +135,7 @@ void PartitionHost::hold(Queued next) {
 
 void PartitionHost::try_held() {
   if (rare_->held.empty()) return;
-  for (Queued& next : std::exchange(rare_.edit().held, {})) {
+  for (QueuedBatch& next : std::exchange(rare_.edit().held, {})) {
     count_queued(-static_cast<std::int64_t>(next.batch.size()));
     if (try_produce(next) == Progress::kNoRoom) enqueue(std::move(next));
   }
@@ -204,7 +204,7 @@ bool PartitionHost::has_queue_room(const Slice& batch) const {
          shard_.replicas().queued_bytes() + batch.size() <= all_max;
 }
 
-void PartitionHost::enqueue(Queued next) {
+void PartitionHost::enqueue(QueuedBatch next) {
   if (!has_queue_room(next.batch)) {
     shard_.refusals().note(Bound::kProduceQueue);
     note_refused(sequence_of(next.batch));
@@ -236,7 +236,7 @@ void PartitionHost::drain() {
   const std::int64_t now = shard_.clock().monotonic_us();
   while (!queue_.empty()) {
     // What is told may call back and add to the queue, so nothing in it is held meanwhile.
-    Queued next = std::move(queue_.front());
+    QueuedBatch next = std::move(queue_.front());
     const std::size_t bytes = next.batch.size();
     // Room is asked for first, since judging reads the whole batch.
     if (next.deadline_us <= now) {
@@ -314,9 +314,9 @@ void PartitionHost::fail_all(kafka::ErrorCode error) {
     auto event = std::exchange(rare->events, {});
     for (Commanded& c : std::exchange(rare->commands, {})) finish(std::move(c), error);
     for (QueuedEvent& n : event) n.done(false);
-    for (Queued& held : std::exchange(rare->held, {})) queue.push_back(std::move(held));
+    for (QueuedBatch& held : std::exchange(rare->held, {})) queue.push_back(std::move(held));
     for (auto& [producer, joining] : std::exchange(rare->joining, {}))
-      for (Queued& waiting : joining.batches) queue.push_back(std::move(waiting));
+      for (QueuedBatch& waiting : joining.batches) queue.push_back(std::move(waiting));
     rare->of_version2.clear();
     end_skip(error);
   }
@@ -325,7 +325,7 @@ void PartitionHost::fail_all(kafka::ErrorCode error) {
     p.done(failure(error));
   }
   for (Repeat& r : repeats) r.done(failure(error));
-  for (Queued& q : queue) {
+  for (QueuedBatch& q : queue) {
     note_refused(sequence_of(q.batch));
     q.done(failure(error));
   }

@@ -39,7 +39,7 @@ PartitionHost::Progress PartitionHost::propose_unique(intake::Accepted& accepted
 }
 
 // The first attempt may have left no record to wait for.
-PartitionHost::Progress PartitionHost::answer_retry_with_repeats(Queued& next,
+PartitionHost::Progress PartitionHost::answer_retry_with_repeats(QueuedBatch& next,
                                                                  const partition::Admission& stored) {
   if (!has_room()) return Progress::kNoRoom;
   auto records =
