@@ -73,7 +73,7 @@ std::optional<std::int64_t> due_of_only_delays(const PartitionHost& host, const 
 }  // namespace
 
 std::int64_t AgedJobs::left_ms(std::int64_t timestamp_ms) const {
-  if (!host_.expires_jobs_itself() || timestamp_ms < 0) return share::kNoDeadline;
+  if (!host_.retention_policy().expires_jobs_itself() || timestamp_ms < 0) return share::kNoDeadline;
   const std::int64_t retention_ms = host_.replica()->retention().time_ms;
   if (retention_ms < 0) return share::kNoDeadline;
   return std::min(timestamp_ms, share::kTimeMaxMs) + std::min(retention_ms, share::kTimeMaxMs) -

@@ -102,7 +102,7 @@ void JobIds::note_unread(Offset end) {
   unread_.back().end = end;
   if (is_reading_) return timer_.within(kIdGatherMs);
   if (probe_at_ || !is_kept_ready(host_)) return;
-  probe_at_ = std::clamp(host_.unfinished_from(), from, end - 1);
+  probe_at_ = std::clamp(host_.retention_policy().unfinished_from(), from, end - 1);
   timer_.within(kIdProbeMs);
 }
 
@@ -257,7 +257,7 @@ void JobIds::prune() {
   timer_.within(kIdPauseMs);
   if (!is_full && span->newest_ms >= shard_.clock().due_ms() - *keep_ms) return;
   const std::int64_t unfinished = window->unfinished_in(span->first, span->last + 1);
-  const auto ended = is_full ? partition::RecentEnds::Since() : host_.kept_ends();
+  const auto ended = is_full ? partition::RecentEnds::Since() : host_.retention_policy().kept_ends();
   const std::int64_t kept = ended.count(span->first, span->last + 1);
   if (std::cmp_less_equal(2 * (unfinished + kept), span->ids))
     index_.keep_only(*span, [&](Offset job) {

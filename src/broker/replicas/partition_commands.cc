@@ -1,20 +1,17 @@
 // PartitionHost: what changes a partition beside producers. DeleteRecords and the coordinators of
 // transactions go through the log, so that the replicas agree, whoever leads next; the segments below a new
-// start go with each replica's retention. Each replica compacts for itself.
+// start go with each replica's retention.
 
-#include "broker/replicas/key_compaction.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
 #include "partition/command.h"
 
 #include <algorithm>
-#include <limits>
 
 namespace kontiki::broker {
 namespace {
 
 constexpr std::int64_t kBeginPatienceUs = 2'000'000;  // the coordinator asks again
-constexpr std::size_t kBytesPerKey = 64;              // at most, in a KeyTable
 
 }  // namespace
 
@@ -119,34 +116,6 @@ void PartitionHost::finish(Commanded command, kafka::ErrorCode error) {
 std::optional<Slice> PartitionHost::stand_in(const EntryHeader& lost) const {
   if (partition_.transactions().first_undecided()) return std::nullopt;
   return empty_batch(lost.base_offset, lost.offset_count, static_cast<std::int32_t>(lost.term.value));
-}
-
-std::optional<multiraft::CompactionRule> PartitionHost::compaction_rule() const {
-  if (!compacted_) return std::nullopt;
-  multiraft::CompactionRule rule = compacted_->rule;
-  rule.below = partition_.last_stable_offset();  // what comes after it may yet be aborted
-  rule.below = std::min(rule.below, to_be_moved_from());
-  return rule;
-}
-
-std::unique_ptr<storage::Compaction> PartitionHost::compaction(std::int64_t wall_ms) {
-  const BrokerLimits& limits = shard_.options().limits;
-  // Held segments are not compacted, and may have the values that a deletion hides.
-  const std::int64_t deletions_stay_ms =
-      replica_->has_held() ? std::numeric_limits<std::int64_t>::max() : compacted_->delete_retention_ms;
-  std::shared_ptr<std::optional<Offset>> needed_from;
-  if (shard_.cluster().level() >= metadata::kLevelOfKeptTombstones) {
-    needed_from = std::make_shared<std::optional<Offset>>();
-    shard_.ask_compacted(*replica_, [needed_from](Offset below) { *needed_from = below; });
-  }
-  return std::make_unique<KeyCompaction>(
-      KeyCompaction::Options{.now_ms = wall_ms,
-                             .delete_retention_ms = deletions_stay_ms,
-                             .keys_max = limits.compaction_bytes_max / shard_.shard_count() / kBytesPerKey,
-                             .decompressed_bytes_max = limits.decompressed_bytes_max,
-                             .seed = shard_.prng().next(),
-                             .transactions = partition_.transactions(),
-                             .needed_from = needed_from});
 }
 
 }  // namespace kontiki::broker

@@ -22,8 +22,6 @@ partition::PartitionConfig config_of(const metadata::TopicSettings& settings, co
   return config;
 }
 
-constexpr std::size_t kCompactedSegmentBytes = 64u << 20;
-
 // As for multiraft::Replica.
 static_assert(sizeof(PartitionHost) <= 640, "what few partitions need belongs into a Lazy");
 
@@ -34,7 +32,8 @@ PartitionHost::PartitionHost(ShardContext& shard, LogId log_id, TopicPartition n
     : PartitionContext(shard, log_id, std::move(name)),
       partition_(config_of(settings, shard.options().limits)),
       checks_(intake::CheckList::of(settings)) {
-  set_keep(settings);  // a start may apply entries before set_settings()
+  // A start may apply entries before set_settings().
+  retention_.set_keep(settings);
 }
 
 PartitionHost::~PartitionHost() = default;
@@ -58,20 +57,7 @@ void PartitionHost::set_settings(const metadata::TopicSettings& settings) {
   checks_ = intake::CheckList::of(settings);
   follow_copy_role();
   set_queue_settings(settings.queue);
-  set_keep(settings);
-  compacted_.reset();
-  if (settings.is_compacted)
-    compacted_ =
-        std::make_unique<Compacted>(Compacted{.rule = {.dirty_share_min = settings.min_cleanable_dirty_ratio,
-                                                       .lag_ms = settings.min_compaction_lag_ms,
-                                                       .lag_max_ms = settings.max_compaction_lag_ms,
-                                                       .segment_ms = settings.segment_ms},
-                                              .delete_retention_ms = settings.delete_retention_ms});
-  if (replica_ == nullptr) return;
-  // What takes more entries is not compacted yet.
-  const auto segment_bytes = static_cast<std::size_t>(settings.segment_bytes);
-  replica_->set_segment_bytes(compacted_ ? std::min(segment_bytes, kCompactedSegmentBytes) : segment_bytes);
-  replica_->set_retention({.bytes = settings.retention_bytes, .time_ms = settings.retention_ms});
+  retention_.set_settings(settings);
 }
 
 void PartitionHost::gone(kafka::ErrorCode why) {
@@ -87,7 +73,7 @@ void PartitionHost::gone(kafka::ErrorCode why) {
 
 void PartitionHost::upkeep(std::int64_t steady_ms) {
   order_.expire(order_now());
-  if (ends_to_note() == nullptr && !rare_->ends.is_empty()) rare_.edit().ends = {};
+  retention_.upkeep();
   if (rare_->is_empty()) rare_.reset();
   reader_.upkeep();
   shard_.state_budget().count(id_, StateBytes::of(partition_));  // retention and compaction change it, too
@@ -112,7 +98,7 @@ void PartitionHost::apply(std::span<const Entry> entries) {
   QueueEvents& queues = shard_.queue_events();
   const bool was_copy = is_copy();
   bool has_released = false;
-  partition::RecentEnds* const ends = ends_to_note();
+  partition::RecentEnds* const ends = retention_.ends_to_note();
   const StateBytes state_before = StateBytes::of(partition_);
   for (const Entry& entry : entries) {
     const std::size_t groups = partition_.share_groups().windows().size();
@@ -155,7 +141,8 @@ void PartitionHost::role_changed(const raft::RoleChange& change) {
 }
 
 Slice PartitionHost::snapshot() const {
-  return partition_.snapshot(shard_.cluster().level() >= metadata::kLevelOfJobEnds ? &rare_->ends : nullptr);
+  return partition_.snapshot(shard_.cluster().level() >= metadata::kLevelOfJobEnds ? &retention_.ends()
+                                                                                   : nullptr);
 }
 
 bool PartitionHost::can_restore(const Slice& snapshot) const {
@@ -165,7 +152,7 @@ bool PartitionHost::can_restore(const Slice& snapshot) const {
 bool PartitionHost::restore(const Slice& snapshot) {
   partition::RecentEnds ends;
   if (!is_usable(partition_.restore(snapshot.bytes(), &ends), state_name())) return false;
-  if (!ends.is_empty()) rare_.edit().ends = std::move(ends);
+  retention_.restore(std::move(ends));
   shard_.state_budget().count(id_, StateBytes::of(partition_));
   shard_.queue_events().groups_changed(*this);
   led_term_ = Term();  // restoring steps down

@@ -9,10 +9,10 @@
 #include "broker/replicas/partition_context.h"
 #include "broker/replicas/partition_reader.h"
 #include "broker/replicas/producer_order.h"
+#include "broker/replicas/retention_policy.h"
 #include "broker/shard/deadlines.h"
 #include "metadata/command.h"
 #include "partition/partition.h"
-#include "partition/recent_ends.h"
 
 #include <cstdint>
 #include <deque>
@@ -88,13 +88,7 @@ class PartitionHost final : public PartitionContext {
   Offset plain_from() const { return rare_->plain_from; }
   // While a batch is being proposed: its base offset, if its records are known to have no ids.
   Offset batch_without_ids() const { return rare_->batch_without_ids; }
-  // Below this offset all share groups of the topic have finished all records, by what is committed.
-  Offset unfinished_from() const;
-  // The finished jobs of a queue that stay because of --keep, however old they are. Valid within this task.
-  partition::RecentEnds::Since kept_ends() const;
-  // The log's start passes the records that wait, so they need not be carried.
-  bool holds_segments() const;
-  bool expires_jobs_itself() const;  // the leader finishes the jobs that are older than retention.ms
+  const RetentionPolicy& retention_policy() const { return retention_; }
   // Those who wait for this partition look at it again.
   void wake() { reader_.wake(); }
   // Appends a batch that another partition moves here, unless the log has it. `done` once, perhaps before this
@@ -148,10 +142,14 @@ class PartitionHost final : public PartitionContext {
   bool restore(const Slice& snapshot) override;
   bool can_restore(const Slice& snapshot) const override;
   Offset deleted_below() const override { return partition_.deleted_below(); }
-  void adjust(storage::Retention& retention) const override;
-  std::optional<storage::Holding> holding() const override;
-  std::optional<multiraft::CompactionRule> compaction_rule() const override;
-  std::unique_ptr<storage::Compaction> compaction(std::int64_t wall_ms) override;
+  void adjust(storage::Retention& retention) const override { retention_.adjust(retention); }
+  std::optional<storage::Holding> holding() const override { return retention_.holding(); }
+  std::optional<multiraft::CompactionRule> compaction_rule() const override {
+    return retention_.compaction_rule();
+  }
+  std::unique_ptr<storage::Compaction> compaction(std::int64_t wall_ms) override {
+    return retention_.compaction(wall_ms);
+  }
   void log_compacted(Offset below) override { partition_.log_compacted(below); }
   std::optional<Slice> stand_in(const EntryHeader& lost) const override;
   bool holds_messages() const override { return true; }
@@ -255,12 +253,6 @@ class PartitionHost final : public PartitionContext {
   void finish(Commanded command, kafka::ErrorCode error);
   void fail_all(kafka::ErrorCode error);
   void set_queue_settings(const metadata::QueueSettings& settings);
-  void set_keep(const metadata::TopicSettings& settings);
-  partition::RecentEnds* ends_to_note();  // brought up to the present; null unless the topic is a queue
-  std::int64_t kept_since_ms() const;     // 0 without a limit
-  bool awaits_group() const;  // one that reads the topic has not begun here, so no record is finished
-  bool keeps_unfinished() const;
-  Offset to_be_moved_from() const;  // no record below has yet to be moved
   ProduceResult success(Offset base_offset, std::int64_t log_append_time_ms) const;
   ProduceResult failure(kafka::ErrorCode error, std::string message = {}) const override;
   Term led_term() const override { return led_term_; }
@@ -269,14 +261,7 @@ class PartitionHost final : public PartitionContext {
   void after(std::int64_t delay_us, env::Task task) override;
   env::Task while_here(env::Task task);
 
-  // Of a topic that is compacted.
-  struct Compacted {
-    multiraft::CompactionRule rule;
-    std::int64_t delete_retention_ms = 0;
-  };
-
   partition::Partition partition_;
-  std::unique_ptr<const Compacted> compacted_;  // null: the topic is not
   Term led_term_;  // that the partition was told to lead in, or 0; raft may know better already
   ProducerOrder order_;
 
@@ -290,6 +275,7 @@ class PartitionHost final : public PartitionContext {
   bool drain_posted_ = false;
   bool deadline_posted_ = false;  // of the queue's first
   PartitionReader reader_{*this, partition_};
+  RetentionPolicy retention_{*this};
 
   // What only few partitions have at a time.
   struct Rare {
@@ -300,8 +286,6 @@ class PartitionHost final : public PartitionContext {
     // The open transactions, by number, whose coordinator knows that they are of version 2.
     std::map<ProducerId, std::uint64_t> of_version2;
     metadata::QueueSettings queue;
-    std::optional<std::int64_t> keep_ms;  // of a queue, from the end of a job; negative: no limit
-    partition::RecentEnds ends;
     Offset plain_from = share::kOffsetMax;  // known only while this leads, with the same settings
     Offset batch_without_ids = kNoOffset;
     Offset skips_to{0};  // these two are set from skip_to() until its answer
@@ -311,7 +295,7 @@ class PartitionHost final : public PartitionContext {
 
     bool is_empty() const {
       return commands.empty() && events.empty() && held.empty() && joining.empty() && of_version2.empty() &&
-             queue == metadata::QueueSettings() && ends.is_empty() && !skipped;
+             queue == metadata::QueueSettings() && !skipped;
     }
   };
   Lazy<Rare> rare_;

@@ -55,7 +55,7 @@ bool RecordMover::is_worth_carrying(std::int64_t after_ms) {
   if (!has_others_behind || replica.size_bytes() < bytes + gain) return false;
   // The reserve of a nearly full disk may be too small for more than one batch.
   if (replica.is_short_of_room() && bytes > kWorthCarryingBytes) return false;
-  const Offset unfinished = host_.unfinished_from();
+  const Offset unfinished = host_.retention_policy().unfinished_from();
   if (host_.queue_settings().keeps_unfinished) needed = std::min(needed, unfinished);
   if (!host_.queue_settings().delivery_topic.empty())
     needed = std::min(needed, state.moves().scheduled_end());
@@ -68,7 +68,7 @@ void RecordMover::begin_carry(std::int64_t now_ms) {
   if (!schedules_copies || shard_.cluster().level() < metadata::kLevelOfQueues || !carry_pause_.expired() ||
       has_move_to(host_.id()))
     return;
-  if (host_.holds_segments()) return;
+  if (host_.retention_policy().holds_segments()) return;
   // The due clock may be behind. Records that are due by either clock stay.
   const std::int64_t after_ms = std::max(now_ms, shard_.dating_ms()) + kCarriedAheadMs;
   const partition::Moves& moves = host_.partition().moves();

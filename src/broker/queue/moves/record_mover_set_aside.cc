@@ -34,7 +34,7 @@ void RecordMover::schedule_jobs() {
   if (is_full) return;
   // No group finishes a job that is set aside before it is scheduled. So the groups have had these records as ordinary
   // ones, before the topic became a queue.
-  if (const Offset finished = host_.unfinished_from(); finished > read_end_) {
+  if (const Offset finished = host_.retention_policy().unfinished_from(); finished > read_end_) {
     read_end_ = std::min(finished, host_.partition().last_stable_offset());
     must_note_ = true;
   }

@@ -1,0 +1,197 @@
+#include "broker/replicas/retention_policy.h"
+
+#include "broker/replicas/job_record_filter.h"
+#include "broker/replicas/key_compaction.h"
+#include "broker/shard/shard_context.h"
+#include "kafka/dead_letter.h"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+namespace kontiki::broker {
+namespace {
+
+constexpr std::size_t kCompactedSegmentBytes = 64u << 20;
+// A key takes at most so many bytes in a KeyTable.
+constexpr std::size_t kBytesPerKey = 64;
+
+}  // namespace
+
+void RetentionPolicy::set_settings(const metadata::TopicSettings& settings) {
+  set_keep(settings);
+  compacted_.reset();
+  if (settings.is_compacted)
+    compacted_ =
+        std::make_unique<Compacted>(Compacted{.rule = {.dirty_share_min = settings.min_cleanable_dirty_ratio,
+                                                       .lag_ms = settings.min_compaction_lag_ms,
+                                                       .lag_max_ms = settings.max_compaction_lag_ms,
+                                                       .segment_ms = settings.segment_ms},
+                                              .delete_retention_ms = settings.delete_retention_ms});
+  multiraft::Replica* replica = host_.replica();
+  if (replica == nullptr) return;
+  // A segment is compacted only when it takes no more entries.
+  const auto segment_bytes = static_cast<std::size_t>(settings.segment_bytes);
+  replica->set_segment_bytes(compacted_ ? std::min(segment_bytes, kCompactedSegmentBytes) : segment_bytes);
+  replica->set_retention({.bytes = settings.retention_bytes, .time_ms = settings.retention_ms});
+}
+
+void RetentionPolicy::upkeep() {
+  if (ends_to_note() == nullptr) finished_.reset();
+}
+
+void RetentionPolicy::restore(partition::RecentEnds ends) {
+  if (!ends.is_empty()) finished_.edit().ends = std::move(ends);
+}
+
+void RetentionPolicy::set_keep(const metadata::TopicSettings& settings) {
+  std::int64_t keep_ms = settings.queue.retention_finished_ms;
+  // Where retention.ms also ends unfinished jobs, it counts from the add.
+  if (storage::is_lower_limit(settings.retention_ms, keep_ms))
+    keep_ms = settings.queue.keeps_unfinished ? settings.retention_ms : -1;
+  const auto of_queue = settings.queue.rules ? std::optional(keep_ms) : std::nullopt;
+  if (of_queue != finished_->keep_ms) finished_.edit().keep_ms = of_queue;
+}
+
+std::int64_t RetentionPolicy::kept_since_ms() const {
+  const std::int64_t keep_ms = finished_->keep_ms.value_or(-1);
+  const std::int64_t now_ms = host_.shard().clock().monotonic_us() / 1000 + host_.shard().wall_ahead().expiring_ms;
+  return keep_ms < 0 || now_ms < keep_ms ? 0 : now_ms - keep_ms;
+}
+
+partition::RecentEnds* RetentionPolicy::ends_to_note() {
+  if (!finished_->keep_ms) return nullptr;
+  partition::RecentEnds& ends = finished_.edit().ends;
+  ends.set_time(host_.shard().dating_ms(), *finished_->keep_ms);
+  ends.forget_before(kept_since_ms());
+  return &ends;
+}
+
+partition::RecentEnds::Since RetentionPolicy::kept_ends() const {
+  if (finished_->keep_ms.value_or(-1) < 0 || !holds_segments()) return {};
+  // Where room is short, finishing an old backlog must free it at once.
+  const std::int64_t bytes_max = host_.replica()->retention().bytes;
+  if (host_.replica()->is_short_of_room() || (bytes_max >= 0 && std::cmp_greater(host_.replica()->size_bytes(), bytes_max)))
+    return {};
+  return {&finished_->ends, kept_since_ms()};
+}
+
+Offset RetentionPolicy::to_be_moved_from() const {
+  Offset first = state().moves().needed_from();
+  if (!queue().delivery_topic.empty()) first = std::min(first, state().moves().scheduled_end());
+  for (const auto& [group, window] : state().share_groups().windows())
+    for (const std::set<Offset>* ranges : {&window.archiving(), &window.results()})
+      if (!ranges->empty()) first = std::min(first, *ranges->begin());
+  return first;
+}
+
+bool RetentionPolicy::awaits_group() const {
+  const share::Groups& groups = state().share_groups();
+  if (groups.is_empty()) return true;
+  // A group that reads the topic has finished nothing before its window is committed.
+  for (const auto& [group, hold] : host_.subscriptions())
+    if (groups.find(group) == nullptr) return true;
+  if (!queue().keeps_unfinished || queue().rules) return false;
+  // All letters are open until the first redrive or drop makes their group, whatever other groups have read.
+  const auto ref = host_.shard().cluster().partition(host_.id());
+  return ref && metadata::topic_config_value(ref->topic->configs, metadata::kTakesDeadLetters) == "true" &&
+         groups.find(kafka::redrive_group(ref->topic->name)) == nullptr;
+}
+
+Offset RetentionPolicy::unfinished_from() const {
+  if (awaits_group()) return Offset(0);
+  Offset unfinished = share::kOffsetMax;
+  for (const auto& [group, window] : state().share_groups().windows())
+    unfinished = std::min(unfinished, window.start());
+  return unfinished;
+}
+
+bool RetentionPolicy::holds_segments() const {
+  return compacted_ == nullptr && host_.shard().cluster().level() >= metadata::kLevelOfHeldSegments;
+}
+
+bool RetentionPolicy::expires_jobs_itself() const {
+  return !host_.is_copy() && queue().delays_jobs() && !queue().keeps_unfinished &&
+         host_.shard().cluster().level() >= metadata::kLevelOfHeldSegments;
+}
+
+bool RetentionPolicy::keeps_unfinished() const {
+  return queue().keeps_unfinished || (host_.is_copy() && queue().delays_jobs()) ||
+         (expires_jobs_itself() && host_.replica()->retention().bytes < 0);
+}
+
+void RetentionPolicy::adjust(storage::Retention& retention) const {
+  if (host_.is_copy()) {
+    // Its start follows the source. Behind a job that waits, it frees the finished ones by the source's rules.
+    if (!host_.takes_copied() || !(keeps_unfinished() || !queue().delivery_topic.empty())) {
+      retention = {.below = retention.below};
+      return;
+    }
+    retention.keep_from = state().deleted_below();
+    retention.counted = storage::Counted::kWithoutCommands;
+    retention.finished_below = unfinished_from();
+    retention.finished_ms = queue().retention_finished_ms;
+    return;
+  }
+  const Offset unfinished = unfinished_from();
+  Offset needed = std::min(to_be_moved_from(), kept_ends().next(host_.log_start()));
+  if (keeps_unfinished()) needed = std::min(needed, unfinished);
+  retention.keep_from = std::max(needed, state().deleted_below());
+  retention.counted = storage::Counted::kWithoutCommands;
+  retention.finished_below = unfinished;
+  retention.finished_ms = queue().retention_finished_ms;
+  if (!expires_jobs_itself()) return;
+  if (storage::is_lower_limit(retention.time_ms, retention.finished_ms))
+    retention.finished_ms = retention.time_ms;
+  retention.time_ms = -1;
+}
+
+std::optional<storage::Holding> RetentionPolicy::holding() const {
+  const bool takes_more = (keeps_unfinished() || !queue().delivery_topic.empty()) && holds_segments() &&
+                          (!host_.is_copy() || host_.takes_copied());
+  // A leader's snapshot may bring held segments, whatever this broker knows of the topic's settings.
+  if (!takes_more && !host_.replica()->has_held() && !host_.replica()->state.snapshot_under_way) return std::nullopt;
+  const auto rules = [this] {
+    return partition::NeededOffsets::Rules{.keeps_unfinished = keeps_unfinished(),
+                                           .awaits_group = awaits_group(),
+                                           .moves_all_away = !queue().delivery_topic.empty(),
+                                           .kept_ends = kept_ends()};
+  };
+  // Every replica removes its aborted records long before the first one forgets that they were aborted.
+  return storage::Holding{
+      .filter = std::make_shared<JobRecordFilter>(state(), rules,
+                                                  host_.shard().options().limits.decompressed_bytes_max),
+      .takes_more = takes_more,
+      .keeps_unfinished = keeps_unfinished(),
+      .wants_aborted_gone = state().transactions().fates_bytes() > limits::kFatesBytesMax / 4};
+}
+
+std::optional<multiraft::CompactionRule> RetentionPolicy::compaction_rule() const {
+  if (!compacted_) return std::nullopt;
+  multiraft::CompactionRule rule = compacted_->rule;
+  rule.below = state().last_stable_offset();  // what comes after it may yet be aborted
+  rule.below = std::min(rule.below, to_be_moved_from());
+  return rule;
+}
+
+std::unique_ptr<storage::Compaction> RetentionPolicy::compaction(std::int64_t wall_ms) {
+  const BrokerLimits& limits = host_.shard().options().limits;
+  // Held segments are not compacted, and may have the values that a deletion hides.
+  const std::int64_t deletions_stay_ms =
+      host_.replica()->has_held() ? std::numeric_limits<std::int64_t>::max() : compacted_->delete_retention_ms;
+  std::shared_ptr<std::optional<Offset>> needed_from;
+  if (host_.shard().cluster().level() >= metadata::kLevelOfKeptTombstones) {
+    needed_from = std::make_shared<std::optional<Offset>>();
+    host_.shard().ask_compacted(*host_.replica(), [needed_from](Offset below) { *needed_from = below; });
+  }
+  return std::make_unique<KeyCompaction>(
+      KeyCompaction::Options{.now_ms = wall_ms,
+                             .delete_retention_ms = deletions_stay_ms,
+                             .keys_max = limits.compaction_bytes_max / host_.shard().shard_count() / kBytesPerKey,
+                             .decompressed_bytes_max = limits.decompressed_bytes_max,
+                             .seed = host_.shard().prng().next(),
+                             .transactions = state().transactions(),
+                             .needed_from = needed_from});
+}
+
+}  // namespace kontiki::broker

@@ -1,0 +1,77 @@
+// RetentionPolicy: decides which records of one partition must stay, and which may be deleted or compacted.
+// multiraft::LogUpkeep asks it in each round, and the storage carries the decision out.
+//
+// It owns the topic's settings for compaction, a queue's --keep, and the times at which jobs have ended. It reads all
+// else from the applied state. It is part of a PartitionHost, and is used only on that shard.
+#pragma once
+
+#include "base/lazy.h"
+#include "broker/replicas/partition_context.h"
+#include "partition/recent_ends.h"
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+
+namespace kontiki::broker {
+
+class RetentionPolicy {
+ public:
+  explicit RetentionPolicy(const PartitionContext& host) : host_(host) {}
+
+  // Also tells the replica its limits and the size of its segments.
+  void set_settings(const metadata::TopicSettings& settings);
+  // Takes only the time for which a queue keeps its finished jobs.
+  void set_keep(const metadata::TopicSettings& settings);
+  // Forgets the ends whose time is over.
+  void upkeep();
+
+  // The partition notes in these which jobs an entry finishes. The result is null unless the topic is a queue.
+  partition::RecentEnds* ends_to_note();
+  // These two carry the ends through a snapshot.
+  const partition::RecentEnds& ends() const { return finished_->ends; }
+  void restore(partition::RecentEnds ends);
+
+  // Below this offset all share groups of the topic have finished all records, by what is committed.
+  Offset unfinished_from() const;
+  // Returns the finished jobs that stay because of --keep, however old they are. The result is valid within this task.
+  partition::RecentEnds::Since kept_ends() const;
+  // The log's start passes the records that wait, so they need not be carried.
+  bool holds_segments() const;
+  // The leader finishes the jobs that are older than retention.ms.
+  bool expires_jobs_itself() const;
+
+  // multiraft::StateMachine explains these.
+  void adjust(storage::Retention& retention) const;
+  std::optional<storage::Holding> holding() const;
+  std::optional<multiraft::CompactionRule> compaction_rule() const;
+  std::unique_ptr<storage::Compaction> compaction(std::int64_t wall_ms);
+
+ private:
+  struct Compacted {
+    multiraft::CompactionRule rule;
+    std::int64_t delete_retention_ms = 0;
+  };
+  struct Finished {
+    // A queue keeps a job for so long after its end. A negative time is no limit. Other topics have none.
+    std::optional<std::int64_t> keep_ms;
+    partition::RecentEnds ends;
+  };
+
+  const partition::Partition& state() const { return host_.partition(); }
+  const metadata::QueueSettings& queue() const { return host_.queue_settings(); }
+  // Returns 0 if the queue has no limit.
+  std::int64_t kept_since_ms() const;
+  // A group that reads the topic has not begun here, so no record is finished.
+  bool awaits_group() const;
+  bool keeps_unfinished() const;
+  // No record below this offset has yet to be moved.
+  Offset to_be_moved_from() const;
+
+  const PartitionContext& host_;
+  // It is null unless the topic is compacted.
+  std::unique_ptr<const Compacted> compacted_;
+  Lazy<Finished> finished_;
+};
+
+}  // namespace kontiki::broker
