@@ -50,8 +50,7 @@ void PartitionHost::promote() {
   };
   const auto ref = shard_.cluster().partition(id_);
   // A gap at the log's end may be the source's, with lost messages behind it. So each leader makes its own.
-  if (ref && ref->topic->copy->is_forced && rare_->skipped_in != led_term_) {
-    rare_.edit().skipped_in = led_term_;
+  if (ref && ref->topic->copy->is_forced && skip_.note_forced_promotion()) {
     const Offset end = std::max(partition_.log_end_offset(), partition_.copy().source_start());
     return skip_to(end + offsets_skipped_in(kTermOfPromotion), std::move(go_on));
   }

@@ -74,6 +74,7 @@ void PartitionHost::gone(kafka::ErrorCode why) {
 void PartitionHost::upkeep(std::int64_t steady_ms) {
   order_.expire(order_now());
   retention_.upkeep();
+  skip_.upkeep();
   if (rare_->is_empty()) rare_.reset();
   reader_.upkeep();
   shard_.state_budget().count(id_, StateBytes::of(partition_));  // retention and compaction change it, too
@@ -109,7 +110,10 @@ void PartitionHost::apply(std::span<const Entry> entries) {
     settle_repeats();
     settle_commands(entry.header);
   }
-  if (!partition_.can_produce() && may_need_skip()) serve_or_skip();
+  if (!partition_.can_produce() && skip_.may_be_due() && skip_.advance()) {
+    partition_.become_leader(led_term_);
+    skip_.answer(kafka::ErrorCode::kNone);
+  }
   if (const StateBytes state = StateBytes::of(partition_); state != state_before)
     shard_.state_budget().count(id_, state);
   if (was_copy) {
@@ -135,9 +139,18 @@ void PartitionHost::role_changed(const raft::RoleChange& change) {
   fail_all(kafka::ErrorCode::kNotLeaderOrFollower);
   if (leads_now) {
     led_term_ = change.term;
-    if (!may_need_skip()) partition_.become_leader(change.term);
+    if (!skip_.may_be_due()) partition_.become_leader(change.term);
   }
   wake();
+}
+
+void PartitionHost::skip_to(Offset end, CommandDone done) {
+  CHECK(serves() && end > partition_.log_end_offset(), "only a leader skips, and only forward");
+  shard_.queue_events().lead_ended(*this);
+  partition_.step_down();
+  fail_all(kafka::ErrorCode::kNotLeaderOrFollower);
+  if (Rare* rare = rare_.find()) rare->plain_from = share::kOffsetMax;
+  skip_.request(end, std::move(done));
 }
 
 Slice PartitionHost::snapshot() const {

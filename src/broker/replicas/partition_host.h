@@ -6,6 +6,7 @@
 #include "base/queue.h"
 #include "broker/intake/check_list.h"
 #include "broker/replicas/move_answer.h"
+#include "broker/replicas/offset_skip.h"
 #include "broker/replicas/partition_context.h"
 #include "broker/replicas/partition_reader.h"
 #include "broker/replicas/producer_order.h"
@@ -110,7 +111,6 @@ class PartitionHost final : public PartitionContext {
   using CommandDone = std::move_only_function<void(kafka::ErrorCode)>;
   bool propose(const partition::Command& command, std::int64_t deadline_us, CommandDone done);
 
-  // partition_skip.cc
   // Raises the log's end to `end` by a gap. Requires serves(); not while the log applies. The partition serves nobody
   // meanwhile, as during an election. `done` runs once, and later.
   void skip_to(Offset end, CommandDone done);
@@ -199,15 +199,6 @@ class PartitionHost final : public PartitionContext {
   void promote_in(std::int64_t delay_us);  // if that is due
   bool refuses_writes() const override { return is_copy() && copy_role_ != CopyRole::kPromoted; }
 
-  // partition_skip.cc
-  bool is_in_era_of_old_copy() const;
-  bool may_need_skip() const;  // then only serve_or_skip() tells the partition that it leads
-  bool has_applied_all() const;
-  Offset end_after_skip() const;  // the high watermark if no skip is due
-  void serve_or_skip();
-  void propose_skip_in(std::int64_t delay_us);
-  void end_skip(kafka::ErrorCode error);
-
   ProducerOrder::Now order_now() const;
   void note_refused(const BatchSequence& batch) override { order_.note_refused(batch, order_now()); }
   bool must_wait(const Slice& batch, bool lacks_earlier);
@@ -276,6 +267,7 @@ class PartitionHost final : public PartitionContext {
   bool deadline_posted_ = false;  // of the queue's first
   PartitionReader reader_{*this, partition_};
   RetentionPolicy retention_{*this};
+  OffsetSkip skip_{*this};
 
   // What only few partitions have at a time.
   struct Rare {
@@ -288,14 +280,11 @@ class PartitionHost final : public PartitionContext {
     metadata::QueueSettings queue;
     Offset plain_from = share::kOffsetMax;  // known only while this leads, with the same settings
     Offset batch_without_ids = kNoOffset;
-    Offset skips_to{0};  // these two are set from skip_to() until its answer
-    CommandDone skipped;
-    Term skipped_in;  // for a forced promotion. If it is forgotten too early, the gap only gets longer
     bool awaits_settings = false;  // a check needs newer metadata, and batches wait for it
 
     bool is_empty() const {
       return commands.empty() && events.empty() && held.empty() && joining.empty() && of_version2.empty() &&
-             queue == metadata::QueueSettings() && !skipped;
+             queue == metadata::QueueSettings();
     }
   };
   Lazy<Rare> rare_;

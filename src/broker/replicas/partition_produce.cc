@@ -318,8 +318,8 @@ void PartitionHost::fail_all(kafka::ErrorCode error) {
     for (auto& [producer, joining] : std::exchange(rare->joining, {}))
       for (QueuedBatch& waiting : joining.batches) queue.push_back(std::move(waiting));
     rare->of_version2.clear();
-    end_skip(error);
   }
+  skip_.answer(error);
   for (Pending& p : pending) {
     note_refused(p.sequence);
     p.done(failure(error));
