@@ -45,10 +45,7 @@ void PartitionHost::tell(const TransactionEvent& event, ToldDone done) {
     case Participation::Verdict::kNew:
       break;
   }
-  if (!has_room()) {
-    rare_.edit().events.push_back({event, std::move(done)});
-    return drain_later();
-  }
+  if (!has_room()) return produce_queue_.add_event(event, std::move(done));
   if (event.is_begin()) {
     const partition::BeginTransaction begin{event};
     auto logged = [done = std::move(done)](kafka::ErrorCode error) mutable {
@@ -58,7 +55,7 @@ void PartitionHost::tell(const TransactionEvent& event, ToldDone done) {
       partition_.appended(begin);
     return;
   }
-  if (Rare* rare = rare_.find()) rare->of_version2.erase(event.producer);
+  produce_queue_.transaction_ended(event.producer);
   const std::int64_t now_ms = shard_.dating_ms();
   ProduceDone produced = [done = std::move(done)](const ProduceResult& result) mutable {
     done(result.error == kafka::ErrorCode::kNone);

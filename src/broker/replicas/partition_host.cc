@@ -75,6 +75,7 @@ void PartitionHost::upkeep(std::int64_t steady_ms) {
   order_.expire(order_now());
   retention_.upkeep();
   skip_.upkeep();
+  produce_queue_.upkeep();
   if (rare_->is_empty()) rare_.reset();
   reader_.upkeep();
   shard_.state_budget().count(id_, StateBytes::of(partition_));  // retention and compaction change it, too
@@ -124,7 +125,7 @@ void PartitionHost::apply(std::span<const Entry> entries) {
   queues.changed(*this);
   const bool changes = partition_.high_watermark() != before || log_start() != start || has_released;
   if (changes || partition_.can_produce() != could_produce) wake();
-  drain_later();
+  produce_queue_.drain_later();
 }
 
 void PartitionHost::role_changed(const raft::RoleChange& change) {

@@ -1,5 +1,5 @@
 // PartitionHost: one partition on this broker. It holds the state machine of the replica, and the batches and
-// commands that wait for it. Its PartitionReader reads.
+// commands that it has proposed. Its parts are a PartitionReader, a ProduceQueue, an OffsetSkip and a RetentionPolicy.
 #pragma once
 
 #include "base/lazy.h"
@@ -9,6 +9,7 @@
 #include "broker/replicas/offset_skip.h"
 #include "broker/replicas/partition_context.h"
 #include "broker/replicas/partition_reader.h"
+#include "broker/replicas/produce_queue.h"
 #include "broker/replicas/producer_order.h"
 #include "broker/replicas/retention_policy.h"
 #include "broker/shard/deadlines.h"
@@ -16,9 +17,7 @@
 #include "partition/partition.h"
 
 #include <cstdint>
-#include <deque>
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -54,20 +53,11 @@ class PartitionHost final : public PartitionContext {
   // Appends a batch as a producer sent it, in bytes that nobody else reads: it is stamped there. `done` once,
   // perhaps before this returns: when the batch is committed, or refused. Batches are appended in the order
   // of the calls. While the replica takes no more, they wait here, at most until `deadline_us` (monotonic).
-  void produce(const Slice& batch, std::int64_t deadline_us, ProduceDone done);
-
-  // As produce(), for a request with a transactional id. A batch whose transaction is not open here waits for
-  // its coordinator, and so do the batches behind it. If there is a result, the caller asks the coordinator and
-  // passes the answer to joined(). `is_version2`: the batch adds this partition to its transaction (KIP-890).
-  struct JoinTicket {
-    ProducerId producer = kNoProducer;
-    std::int16_t epoch = 0;
-    std::uint64_t number = 0;  // unique on the shard
-  };
-  std::optional<JoinTicket> produce_in_transaction(const Slice& batch, bool is_version2,
-                                                   std::int64_t deadline_us, ProduceDone done);
-  // The transaction's beginning, or the error for the batch; with kNone the partition judges the batch alone.
-  void joined(const JoinTicket& ticket, const Result<TransactionEvent, kafka::ErrorCode>& answer);
+  void produce(const Slice& batch, std::int64_t deadline_us, ProduceDone done) {
+    produce_queue_.add({batch, deadline_us, std::move(done)});
+  }
+  // The batches of transactions go in there.
+  ProduceQueue& produce_queue() { return produce_queue_; }
 
   // Fetch, ListOffsets and OffsetForLeaderEpoch, and the requests that wait for records.
   PartitionReader& reader() { return reader_; }
@@ -180,18 +170,6 @@ class PartitionHost final : public PartitionContext {
     Deadlines::Id deadline;
     CommandDone done;
   };
-  // The batches of one producer and epoch that wait for the coordinator.
-  struct Joining {
-    std::uint64_t ticket = 0;
-    std::vector<QueuedBatch> batches;
-  };
-
-  // Of a transaction, for which the replica has no room.
-  struct QueuedEvent {
-    TransactionEvent event;
-    ToldDone done;
-  };
-
   // By this shard's metadata.
   enum class CopyRole : std::uint8_t { kNone, kFollows, kStopped, kPromoted };
   void follow_copy_role();
@@ -205,15 +183,6 @@ class PartitionHost final : public PartitionContext {
 
   bool has_room() const override { return !replica_->is_busy() && !replica_->is_disk_behind(); }
   Progress try_produce(QueuedBatch& next) override;
-  void produce(QueuedBatch next);
-  // partition_join.cc
-  bool needs_coordinator(const BatchSequence& batch, bool is_version2) const;
-  void begin_joined(const JoinTicket& ticket, std::uint64_t transaction, bool is_logged);
-  std::vector<QueuedBatch> take_joining(const JoinTicket& ticket);  // empty if they are gone
-  void produce_joined(QueuedBatch next);
-  void refuse_joined(QueuedBatch next, kafka::ErrorCode error);
-  void hold(QueuedBatch next);
-  void try_held();
   void refuse(const partition::Admission& admission, const BatchSequence& sequence, ProduceDone done);
   Progress propose(const Slice& batch, const partition::Admission& admission, ProduceDone& done,
                    const partition::UniqueJobs* jobs = nullptr);
@@ -231,12 +200,6 @@ class PartitionHost final : public PartitionContext {
   // Answers when that command is committed.
   Progress answer_behind(const partition::UniqueJobs& jobs, const Slice& batch, std::int64_t deadline_us,
                          ProduceDone done);
-  void enqueue(QueuedBatch next);
-  bool has_queue_room(const Slice& batch) const;
-  void drain();
-  void drain_later();
-  void drain_at_deadline();
-  void count_queued(std::int64_t bytes);
   void settle(const EntryHeader& applied);
   void settle_repeats();
   void settle_commands(const EntryHeader& applied);
@@ -256,36 +219,25 @@ class PartitionHost final : public PartitionContext {
   Term led_term_;  // that the partition was told to lead in, or 0; raft may know better already
   ProducerOrder order_;
 
-  Queue<Pending> pending_;    // Invariant: indexes rise; bounded by the replica's uncommitted bytes
-  Queue<Repeat> repeats_;     // bounded by the shard's budget for requests, as is
-  Queue<QueuedBatch> queue_;  // this, and by produce_queue_bytes_max
-  std::uint32_t queue_bytes_ = 0;
+  Queue<Pending> pending_;  // Invariant: indexes rise; bounded by the replica's uncommitted bytes
+  Queue<Repeat> repeats_;   // bounded by the shard's budget for requests
   intake::CheckList checks_;
   CopyRole copy_role_ = CopyRole::kNone;
   bool is_promoting_ = false;  // the command is on its way
-  bool drain_posted_ = false;
-  bool deadline_posted_ = false;  // of the queue's first
   PartitionReader reader_{*this, partition_};
   RetentionPolicy retention_{*this};
   OffsetSkip skip_{*this};
+  ProduceQueue produce_queue_{*this};
 
   // What only few partitions have at a time.
   struct Rare {
     std::vector<Commanded> commands;  // Invariant: indexes rise; bounded by the shard's budget for requests
-    std::deque<QueuedEvent> events;   // bounded by the calls of coordinators, which come again after a while
-    std::vector<QueuedBatch> held;    // for a moment, until an earlier batch comes; bounded as the queue is
-    std::map<std::pair<ProducerId, std::int16_t>, Joining> joining;  // bounded as the queue is
-    // The open transactions, by number, whose coordinator knows that they are of version 2.
-    std::map<ProducerId, std::uint64_t> of_version2;
     metadata::QueueSettings queue;
     Offset plain_from = share::kOffsetMax;  // known only while this leads, with the same settings
     Offset batch_without_ids = kNoOffset;
     bool awaits_settings = false;  // a check needs newer metadata, and batches wait for it
 
-    bool is_empty() const {
-      return commands.empty() && events.empty() && held.empty() && joining.empty() && of_version2.empty() &&
-             queue == metadata::QueueSettings();
-    }
+    bool is_empty() const { return commands.empty() && queue == metadata::QueueSettings(); }
   };
   Lazy<Rare> rare_;
 };

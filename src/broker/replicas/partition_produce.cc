@@ -6,7 +6,6 @@
 #include "broker/replicas/early_expiry.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/replicas/queue_events.h"
-#include "broker/replicas/replicas.h"
 #include "broker/shard/shard_context.h"
 
 #include <algorithm>
@@ -44,15 +43,6 @@ kafka::ErrorCode error_of(partition::AdmitError error) {
 
 }  // namespace
 
-void PartitionHost::produce(const Slice& batch, std::int64_t deadline_us, ProduceDone done) {
-  produce(QueuedBatch{batch, deadline_us, std::move(done)});
-}
-
-void PartitionHost::produce(QueuedBatch next) {
-  // What waits already goes first.
-  if (!queue_.empty() || try_produce(next) == Progress::kNoRoom) enqueue(std::move(next));
-}
-
 PartitionHost::Progress PartitionHost::try_produce(QueuedBatch& next) {
   const Slice& batch = next.batch;
   ProduceDone& done = next.done;
@@ -89,7 +79,7 @@ PartitionHost::Progress PartitionHost::try_produce(QueuedBatch& next) {
   const bool was_held = next.held_until_us != 0;
   if (has_new_sequence &&
       (must_wait(batch, admission.lacks_earlier) || (was_held && admission.lacks_earlier))) {
-    hold(std::move(next));
+    produce_queue_.hold(std::move(next));
     return Progress::kHandled;
   }
   switch (admission.verdict) {
@@ -121,24 +111,6 @@ ProducerOrder::Now PartitionHost::order_now() const {
 bool PartitionHost::must_wait(const Slice& batch, bool lacks_earlier) {
   return (lacks_earlier || !order_.is_empty()) &&
          order_.must_wait(sequence_of(batch), lacks_earlier, order_now());
-}
-
-void PartitionHost::hold(QueuedBatch next) {
-  const std::int64_t now = shard_.clock().monotonic_us();
-  if (next.held_until_us == 0) next.held_until_us = now + ProducerOrder::kHeldUs;
-  if (now >= next.held_until_us || !has_queue_room(next.batch))
-    return next.done(failure(kafka::ErrorCode::kNotLeaderOrFollower));
-  count_queued(static_cast<std::int64_t>(next.batch.size()));
-  rare_.edit().held.push_back(std::move(next));
-  if (pending_.empty()) drain_later();
-}
-
-void PartitionHost::try_held() {
-  if (rare_->held.empty()) return;
-  for (QueuedBatch& next : std::exchange(rare_.edit().held, {})) {
-    count_queued(-static_cast<std::int64_t>(next.batch.size()));
-    if (try_produce(next) == Progress::kNoRoom) enqueue(std::move(next));
-  }
 }
 
 // What a producer may have written elsewhere is known to whoever leads now. A leader that was replaced
@@ -195,93 +167,6 @@ PartitionHost::Progress PartitionHost::propose(const Slice& batch, const partiti
   return Progress::kHandled;
 }
 
-// A connection that ends gives its part of the budget for requests back, but what it sent stays here. A batch
-// is charged with twice its size there, so together those of clients that wait have half of the budget.
-bool PartitionHost::has_queue_room(const Slice& batch) const {
-  const BrokerLimits& limits = shard_.options().limits;
-  const std::size_t all_max = std::max(limits.request_bytes_max / 2, limits.produce_queue_bytes_max);
-  return queue_bytes_ + batch.size() <= limits.produce_queue_bytes_max &&
-         shard_.replicas().queued_bytes() + batch.size() <= all_max;
-}
-
-void PartitionHost::enqueue(QueuedBatch next) {
-  if (!has_queue_room(next.batch)) {
-    shard_.refusals().note(Bound::kProduceQueue);
-    note_refused(sequence_of(next.batch));
-    next.done(
-        failure(kafka::ErrorCode::kRequestTimedOut, "the partition commits slower than it is written to"));
-    return;
-  }
-  count_queued(static_cast<std::int64_t>(next.batch.size()));
-  queue_.push_back(std::move(next));
-  // With nothing of ours under way, nothing would tell us that there is room.
-  if (pending_.empty()) drain_later();
-  drain_at_deadline();
-}
-
-void PartitionHost::count_queued(std::int64_t bytes) {
-  queue_bytes_ += static_cast<std::uint32_t>(bytes);
-  shard_.replicas().count_queued(bytes);
-}
-
-void PartitionHost::drain() {
-  // Transaction events come first: consumers wait for their ends.
-  while (!rare_->events.empty() && has_room()) {
-    auto& event = rare_.edit().events;
-    QueuedEvent next = std::move(event.front());
-    event.pop_front();
-    tell(next.event, std::move(next.done));
-  }
-  try_held();
-  const std::int64_t now = shard_.clock().monotonic_us();
-  while (!queue_.empty()) {
-    // What is told may call back and add to the queue, so nothing in it is held meanwhile.
-    QueuedBatch next = std::move(queue_.front());
-    const std::size_t bytes = next.batch.size();
-    // Room is asked for first, since judging reads the whole batch.
-    if (next.deadline_us <= now) {
-      note_refused(sequence_of(next.batch));
-      next.done(failure(kafka::ErrorCode::kRequestTimedOut));
-    } else if (!rare_->events.empty() || !has_room() || try_produce(next) == Progress::kNoRoom) {
-      queue_.front() = std::move(next);
-      return;
-    }
-    count_queued(-static_cast<std::int64_t>(bytes));
-    queue_.pop_front();
-  }
-}
-
-// The replica must not be called from within apply(), so draining is a task of its own.
-void PartitionHost::drain_later() {
-  if (drain_posted_ || (queue_.empty() && rare_->events.empty() && rare_->held.empty())) return;
-  drain_posted_ = true;
-  const auto run = [&shard = shard_, id = id_] {
-    PartitionHost* host = shard.host(id);
-    if (host == nullptr) return;
-    host->drain_posted_ = false;
-    host->drain();
-    if (host->pending_.empty()) host->drain_later();
-  };
-  // Usually an applied entry has made room. If it was not one of ours there may be none yet: not in a loop.
-  if (pending_.empty())
-    shard_.deadlines().after(5'000, run);
-  else
-    shard_.executor().post(run);
-}
-
-// Also while nothing is committed.
-void PartitionHost::drain_at_deadline() {
-  if (queue_.empty() || std::exchange(deadline_posted_, true)) return;
-  const std::int64_t left_us = queue_.front().deadline_us - shard_.clock().monotonic_us();
-  shard_.deadlines().after(left_us, [&shard = shard_, id = id_] {
-    PartitionHost* host = shard.host(id);
-    if (host == nullptr) return;
-    host->deadline_posted_ = false;
-    host->drain();
-    host->drain_at_deadline();
-  });
-}
-
 void PartitionHost::settle(const EntryHeader& applied) {
   while (!pending_.empty() && pending_.front().index <= applied.index) {
     Pending pending = std::move(pending_.front());
@@ -308,24 +193,17 @@ void PartitionHost::fail_all(kafka::ErrorCode error) {
   // What is told may call back, so nothing of it stays in the tables meanwhile.
   auto pending = std::exchange(pending_, {});
   auto repeats = std::exchange(repeats_, {});
-  auto queue = std::exchange(queue_, {});
-  count_queued(-static_cast<std::int64_t>(queue_bytes_));
-  if (Rare* rare = rare_.find()) {
-    auto event = std::exchange(rare->events, {});
+  ProduceQueue::Taken queued = produce_queue_.take_all();
+  if (Rare* rare = rare_.find())
     for (Commanded& c : std::exchange(rare->commands, {})) finish(std::move(c), error);
-    for (QueuedEvent& n : event) n.done(false);
-    for (QueuedBatch& held : std::exchange(rare->held, {})) queue.push_back(std::move(held));
-    for (auto& [producer, joining] : std::exchange(rare->joining, {}))
-      for (QueuedBatch& waiting : joining.batches) queue.push_back(std::move(waiting));
-    rare->of_version2.clear();
-  }
+  for (ToldDone& told : queued.events) told(false);
   skip_.answer(error);
   for (Pending& p : pending) {
     note_refused(p.sequence);
     p.done(failure(error));
   }
   for (Repeat& r : repeats) r.done(failure(error));
-  for (QueuedBatch& q : queue) {
+  for (QueuedBatch& q : queued.batches) {
     note_refused(sequence_of(q.batch));
     q.done(failure(error));
   }

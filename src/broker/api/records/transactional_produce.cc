@@ -32,7 +32,8 @@ Result<TransactionEvent, kafka::ErrorCode> answer_for_batches(const CallResult<J
 
 void TransactionalProduce::produce(PartitionHost& host, const Slice& batch, std::int64_t deadline_us,
                                    ProduceDone done) {
-  if (const auto ticket = host.produce_in_transaction(batch, is_version2_, deadline_us, std::move(done)))
+  if (const auto ticket =
+          host.produce_queue().add_in_transaction(batch, is_version2_, deadline_us, std::move(done)))
     waiting_[{ticket->producer, ticket->epoch}].push_back({host.id(), *ticket});
 }
 
@@ -49,7 +50,7 @@ void TransactionalProduce::ask_coordinator(ShardContext& shard) {
                       all = std::move(partitions)](const CallResult<JoinTransactionCall>& answer) {
                        for (const Waiting& one : all)
                          if (PartitionHost* host = shard.host(one.partition))
-                           host->joined(one.ticket, answer_for_batches(answer, is_version2));
+                           host->produce_queue().joined(one.ticket, answer_for_batches(answer, is_version2));
                      });
   }
 }

@@ -27,7 +27,7 @@ class TransactionalProduce {
   static constexpr std::int16_t kAddsSince = 12;
   struct Waiting {
     LogId partition;
-    PartitionHost::JoinTicket ticket;
+    JoinTicket ticket;
   };
 
   std::string id_;
