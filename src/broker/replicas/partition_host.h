@@ -220,7 +220,6 @@ class PartitionHost final : public PartitionContext {
   ProducerOrder order_;
 
   Queue<Pending> pending_;  // Invariant: indexes rise; bounded by the replica's uncommitted bytes
-  Queue<Repeat> repeats_;   // bounded by the shard's budget for requests
   intake::CheckList checks_;
   CopyRole copy_role_ = CopyRole::kNone;
   bool is_promoting_ = false;  // the command is on its way
@@ -232,12 +231,16 @@ class PartitionHost final : public PartitionContext {
   // What only few partitions have at a time.
   struct Rare {
     std::vector<Commanded> commands;  // Invariant: indexes rise; bounded by the shard's budget for requests
+    // The shard's budget for requests bounds these.
+    Queue<Repeat> repeats;
     metadata::QueueSettings queue;
     Offset plain_from = share::kOffsetMax;  // known only while this leads, with the same settings
     Offset batch_without_ids = kNoOffset;
     bool awaits_settings = false;  // a check needs newer metadata, and batches wait for it
 
-    bool is_empty() const { return commands.empty() && queue == metadata::QueueSettings(); }
+    bool is_empty() const {
+      return commands.empty() && repeats.empty() && queue == metadata::QueueSettings();
+    }
   };
   Lazy<Rare> rare_;
 };

@@ -93,7 +93,7 @@ PartitionHost::Progress PartitionHost::try_produce(QueuedBatch& next) {
           RecordBatchView::parse(batch.bytes())->last_offset_delta())
         return answer_retry_with_repeats(next, admission);
       if (admission.pending && partition_.high_watermark() <= admission.last_offset)
-        repeats_.push_back(
+        rare_.edit().repeats.push_back(
             {admission.base_offset, admission.last_offset, admission.log_append_time_ms, std::move(done)});
       else
         done(success(admission.base_offset, admission.log_append_time_ms));
@@ -182,9 +182,10 @@ void PartitionHost::settle(const EntryHeader& applied) {
 }
 
 void PartitionHost::settle_repeats() {
-  while (!repeats_.empty() && repeats_.front().last_offset < partition_.high_watermark()) {
-    Repeat repeat = std::move(repeats_.front());
-    repeats_.pop_front();
+  while (!rare_->repeats.empty() && rare_->repeats.front().last_offset < partition_.high_watermark()) {
+    Queue<Repeat>& repeats = rare_.edit().repeats;
+    Repeat repeat = std::move(repeats.front());
+    repeats.pop_front();
     repeat.done(success(repeat.base_offset, repeat.log_append_time_ms));
   }
 }
@@ -192,10 +193,12 @@ void PartitionHost::settle_repeats() {
 void PartitionHost::fail_all(kafka::ErrorCode error) {
   // What is told may call back, so nothing of it stays in the tables meanwhile.
   auto pending = std::exchange(pending_, {});
-  auto repeats = std::exchange(repeats_, {});
+  Queue<Repeat> repeats;
   ProduceQueue::Taken queued = produce_queue_.take_all();
-  if (Rare* rare = rare_.find())
+  if (Rare* rare = rare_.find()) {
+    repeats = std::exchange(rare->repeats, {});
     for (Commanded& c : std::exchange(rare->commands, {})) finish(std::move(c), error);
+  }
   for (ToldDone& told : queued.events) told(false);
   skip_.answer(error);
   for (Pending& p : pending) {

@@ -20,28 +20,30 @@ constexpr std::size_t kBytesPerKey = 64;
 
 void RetentionPolicy::set_settings(const metadata::TopicSettings& settings) {
   set_keep(settings);
-  compacted_.reset();
+  if (rare_->compacted) rare_.edit().compacted.reset();
   if (settings.is_compacted)
-    compacted_ =
-        std::make_unique<Compacted>(Compacted{.rule = {.dirty_share_min = settings.min_cleanable_dirty_ratio,
-                                                       .lag_ms = settings.min_compaction_lag_ms,
-                                                       .lag_max_ms = settings.max_compaction_lag_ms,
-                                                       .segment_ms = settings.segment_ms},
-                                              .delete_retention_ms = settings.delete_retention_ms});
+    rare_.edit().compacted = {.rule = {.dirty_share_min = settings.min_cleanable_dirty_ratio,
+                                       .lag_ms = settings.min_compaction_lag_ms,
+                                       .lag_max_ms = settings.max_compaction_lag_ms,
+                                       .segment_ms = settings.segment_ms},
+                              .delete_retention_ms = settings.delete_retention_ms};
   multiraft::Replica* replica = host_.replica();
   if (replica == nullptr) return;
   // A segment is compacted only when it takes no more entries.
   const auto segment_bytes = static_cast<std::size_t>(settings.segment_bytes);
-  replica->set_segment_bytes(compacted_ ? std::min(segment_bytes, kCompactedSegmentBytes) : segment_bytes);
+  replica->set_segment_bytes(rare_->compacted ? std::min(segment_bytes, kCompactedSegmentBytes)
+                                              : segment_bytes);
   replica->set_retention({.bytes = settings.retention_bytes, .time_ms = settings.retention_ms});
 }
 
 void RetentionPolicy::upkeep() {
-  if (ends_to_note() == nullptr) finished_.reset();
+  if (ends_to_note() != nullptr) return;
+  if (!rare_->compacted) return rare_.reset();
+  rare_.edit().ends = {};
 }
 
 void RetentionPolicy::restore(partition::RecentEnds ends) {
-  if (!ends.is_empty()) finished_.edit().ends = std::move(ends);
+  if (!ends.is_empty()) rare_.edit().ends = std::move(ends);
 }
 
 void RetentionPolicy::set_keep(const metadata::TopicSettings& settings) {
@@ -50,30 +52,32 @@ void RetentionPolicy::set_keep(const metadata::TopicSettings& settings) {
   if (storage::is_lower_limit(settings.retention_ms, keep_ms))
     keep_ms = settings.queue.keeps_unfinished ? settings.retention_ms : -1;
   const auto of_queue = settings.queue.rules ? std::optional(keep_ms) : std::nullopt;
-  if (of_queue != finished_->keep_ms) finished_.edit().keep_ms = of_queue;
+  if (of_queue != rare_->keep_ms) rare_.edit().keep_ms = of_queue;
 }
 
 std::int64_t RetentionPolicy::kept_since_ms() const {
-  const std::int64_t keep_ms = finished_->keep_ms.value_or(-1);
-  const std::int64_t now_ms = host_.shard().clock().monotonic_us() / 1000 + host_.shard().wall_ahead().expiring_ms;
+  const std::int64_t keep_ms = rare_->keep_ms.value_or(-1);
+  const std::int64_t now_ms =
+      host_.shard().clock().monotonic_us() / 1000 + host_.shard().wall_ahead().expiring_ms;
   return keep_ms < 0 || now_ms < keep_ms ? 0 : now_ms - keep_ms;
 }
 
 partition::RecentEnds* RetentionPolicy::ends_to_note() {
-  if (!finished_->keep_ms) return nullptr;
-  partition::RecentEnds& ends = finished_.edit().ends;
-  ends.set_time(host_.shard().dating_ms(), *finished_->keep_ms);
+  if (!rare_->keep_ms) return nullptr;
+  partition::RecentEnds& ends = rare_.edit().ends;
+  ends.set_time(host_.shard().dating_ms(), *rare_->keep_ms);
   ends.forget_before(kept_since_ms());
   return &ends;
 }
 
 partition::RecentEnds::Since RetentionPolicy::kept_ends() const {
-  if (finished_->keep_ms.value_or(-1) < 0 || !holds_segments()) return {};
+  if (rare_->keep_ms.value_or(-1) < 0 || !holds_segments()) return {};
   // Where room is short, finishing an old backlog must free it at once.
   const std::int64_t bytes_max = host_.replica()->retention().bytes;
-  if (host_.replica()->is_short_of_room() || (bytes_max >= 0 && std::cmp_greater(host_.replica()->size_bytes(), bytes_max)))
+  if (host_.replica()->is_short_of_room() ||
+      (bytes_max >= 0 && std::cmp_greater(host_.replica()->size_bytes(), bytes_max)))
     return {};
-  return {&finished_->ends, kept_since_ms()};
+  return {&rare_->ends, kept_since_ms()};
 }
 
 Offset RetentionPolicy::to_be_moved_from() const {
@@ -107,7 +111,7 @@ Offset RetentionPolicy::unfinished_from() const {
 }
 
 bool RetentionPolicy::holds_segments() const {
-  return compacted_ == nullptr && host_.shard().cluster().level() >= metadata::kLevelOfHeldSegments;
+  return !rare_->compacted && host_.shard().cluster().level() >= metadata::kLevelOfHeldSegments;
 }
 
 bool RetentionPolicy::expires_jobs_itself() const {
@@ -150,7 +154,8 @@ std::optional<storage::Holding> RetentionPolicy::holding() const {
   const bool takes_more = (keeps_unfinished() || !queue().delivery_topic.empty()) && holds_segments() &&
                           (!host_.is_copy() || host_.takes_copied());
   // A leader's snapshot may bring held segments, whatever this broker knows of the topic's settings.
-  if (!takes_more && !host_.replica()->has_held() && !host_.replica()->state.snapshot_under_way) return std::nullopt;
+  if (!takes_more && !host_.replica()->has_held() && !host_.replica()->state.snapshot_under_way)
+    return std::nullopt;
   const auto rules = [this] {
     return partition::NeededOffsets::Rules{.keeps_unfinished = keeps_unfinished(),
                                            .awaits_group = awaits_group(),
@@ -167,8 +172,8 @@ std::optional<storage::Holding> RetentionPolicy::holding() const {
 }
 
 std::optional<multiraft::CompactionRule> RetentionPolicy::compaction_rule() const {
-  if (!compacted_) return std::nullopt;
-  multiraft::CompactionRule rule = compacted_->rule;
+  if (!rare_->compacted) return std::nullopt;
+  multiraft::CompactionRule rule = rare_->compacted->rule;
   rule.below = state().last_stable_offset();  // what comes after it may yet be aborted
   rule.below = std::min(rule.below, to_be_moved_from());
   return rule;
@@ -177,21 +182,22 @@ std::optional<multiraft::CompactionRule> RetentionPolicy::compaction_rule() cons
 std::unique_ptr<storage::Compaction> RetentionPolicy::compaction(std::int64_t wall_ms) {
   const BrokerLimits& limits = host_.shard().options().limits;
   // Held segments are not compacted, and may have the values that a deletion hides.
-  const std::int64_t deletions_stay_ms =
-      host_.replica()->has_held() ? std::numeric_limits<std::int64_t>::max() : compacted_->delete_retention_ms;
+  const std::int64_t deletions_stay_ms = host_.replica()->has_held()
+                                             ? std::numeric_limits<std::int64_t>::max()
+                                             : rare_->compacted->delete_retention_ms;
   std::shared_ptr<std::optional<Offset>> needed_from;
   if (host_.shard().cluster().level() >= metadata::kLevelOfKeptTombstones) {
     needed_from = std::make_shared<std::optional<Offset>>();
     host_.shard().ask_compacted(*host_.replica(), [needed_from](Offset below) { *needed_from = below; });
   }
-  return std::make_unique<KeyCompaction>(
-      KeyCompaction::Options{.now_ms = wall_ms,
-                             .delete_retention_ms = deletions_stay_ms,
-                             .keys_max = limits.compaction_bytes_max / host_.shard().shard_count() / kBytesPerKey,
-                             .decompressed_bytes_max = limits.decompressed_bytes_max,
-                             .seed = host_.shard().prng().next(),
-                             .transactions = state().transactions(),
-                             .needed_from = needed_from});
+  return std::make_unique<KeyCompaction>(KeyCompaction::Options{
+      .now_ms = wall_ms,
+      .delete_retention_ms = deletions_stay_ms,
+      .keys_max = limits.compaction_bytes_max / host_.shard().shard_count() / kBytesPerKey,
+      .decompressed_bytes_max = limits.decompressed_bytes_max,
+      .seed = host_.shard().prng().next(),
+      .transactions = state().transactions(),
+      .needed_from = needed_from});
 }
 
 }  // namespace kontiki::broker

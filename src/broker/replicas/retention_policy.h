@@ -29,7 +29,7 @@ class RetentionPolicy {
   // The partition notes in these which jobs an entry finishes. The result is null unless the topic is a queue.
   partition::RecentEnds* ends_to_note();
   // These two carry the ends through a snapshot.
-  const partition::RecentEnds& ends() const { return finished_->ends; }
+  const partition::RecentEnds& ends() const { return rare_->ends; }
   void restore(partition::RecentEnds ends);
 
   // Below this offset all share groups of the topic have finished all records, by what is committed.
@@ -52,7 +52,9 @@ class RetentionPolicy {
     multiraft::CompactionRule rule;
     std::int64_t delete_retention_ms = 0;
   };
-  struct Finished {
+  // Only queues and compacted topics have any of this.
+  struct Rare {
+    std::optional<Compacted> compacted;
     // A queue keeps a job for so long after its end. A negative time is no limit. Other topics have none.
     std::optional<std::int64_t> keep_ms;
     partition::RecentEnds ends;
@@ -69,9 +71,7 @@ class RetentionPolicy {
   Offset to_be_moved_from() const;
 
   const PartitionContext& host_;
-  // It is null unless the topic is compacted.
-  std::unique_ptr<const Compacted> compacted_;
-  Lazy<Finished> finished_;
+  Lazy<Rare> rare_;
 };
 
 }  // namespace kontiki::broker
