@@ -45,10 +45,11 @@ Acquisition::Acquisition(const Groups& groups, const std::string& group, Lock lo
   if (choice.index != nullptr) {
     const JobOrder& order = choice.index->order();
     if (choice.index->awaits_locks() || choice.index->awaits_keys()) left_ = 0;
-    has_followers_ = choice.several_of_a_key || (order.has_lines() && !order.is_fair && !order.is_ordered);
+    has_followers_ =
+        choice.several_of_a_key || (order.has_key_queues() && !order.is_fair && !order.is_ordered);
   }
   // Without room only a few jobs can go at all, so none is passed over.
-  if (room_ <= 0) choice_.level.reset();
+  if (room_ <= 0) choice_.priority.reset();
   if (choice.index == nullptr || room_ <= 0 || left_ <= 0) return;
   if (choice.index->order().is_fair) {
     choose_fairly();
@@ -59,11 +60,11 @@ Acquisition::Acquisition(const Groups& groups, const std::string& group, Lock lo
 }
 
 const OffsetSet& Acquisition::fresh() const {
-  return choice_.level ? choice_.index->levels().fresh(*choice_.level) : choice_.index->fresh();
+  return choice_.priority ? choice_.index->by_priority().fresh(*choice_.priority) : choice_.index->fresh();
 }
 
 const OffsetSet& Acquisition::again() const {
-  return choice_.level ? choice_.index->levels().again(*choice_.level) : choice_.index->again();
+  return choice_.priority ? choice_.index->by_priority().again(*choice_.priority) : choice_.index->again();
 }
 
 // Fresh jobs follow a turn of old ones, and each old job comes again only after the other old ones.
@@ -76,7 +77,7 @@ void Acquisition::take_turns() {
            overdue && *overdue < choice_.end && again().run_of(*overdue))
     from_ = std::max(from_, *overdue);
   else if (const auto old = again().next(std::max(index.again_from(), from_));
-           old && (!choice_.level || old->first < choice_.end))
+           old && (!choice_.priority || old->first < choice_.end))
     again_from_ = index.again_from();
 }
 
@@ -98,7 +99,7 @@ void Acquisition::choose_keys() {
 void Acquisition::choose_fairly() {
   const JobIndex& index = *choice_.index;
   Turns turns = index.choose_turns(left_, from_, choice_.end, choice_.several_of_a_key,
-                                   choice_.level.value_or(Priority::kNormal));
+                                   choice_.priority.value_or(Priority::kNormal));
   std::ranges::sort(turns.jobs);
   std::ranges::sort(turns.firsts);
   firsts_ = std::move(turns.firsts);
@@ -136,7 +137,7 @@ std::optional<OffsetSet::Run> Acquisition::next_run() const {
   std::optional<OffsetSet::Run> first = unblocked_.next(from_);
   if (chosen_.empty()) first = earlier_run(first, next_ready(from_));
   if (first) first->last = std::min(first->last, window_.part_from(first->first).last);
-  if (!first || !choice_.level) return first;
+  if (!first || !choice_.priority) return first;
   first->last = std::min(first->last, choice_.end - 1);
   return first->first <= first->last ? first : std::nullopt;
 }

@@ -30,11 +30,11 @@ namespace kontiki::share {
 class JobIndex;
 
 struct Choice {
-  const JobIndex* index = nullptr;     // none: every available record may go
-  Offset end = kOffsetMax;             // of the records that can be handed out
-  bool several_of_a_key = false;       // a key gives all the jobs that it can before the next key gives one
-  bool isolates_suspects = true;       // records that were delivered often
-  std::optional<Priority> level = {};  // only the jobs of this level go, and none from `end` on
+  const JobIndex* index = nullptr;  // none: every available record may go
+  Offset end = kOffsetMax;          // of the records that can be handed out
+  bool several_of_a_key = false;    // a key gives all the jobs that it can before the next key gives one
+  bool isolates_suspects = true;    // records that were delivered often
+  std::optional<Priority> priority = {};  // only the jobs of this priority go, and none from `end` on
 };
 
 class Acquisition {
@@ -62,7 +62,7 @@ class Acquisition {
 
  private:
   std::optional<OffsetSet::Run> next_run() const;  // of records that may go
-  const OffsetSet& fresh() const;                  // of the index, or of the chosen level
+  const OffsetSet& fresh() const;                  // of the index, or of the chosen priority
   const OffsetSet& again() const;
   void take_turns();
   void choose_keys();
@@ -87,7 +87,7 @@ class Acquisition {
   std::int64_t passed_old_ = 0;
   mutable bool out_of_room_ = false;
 
-  // For Choice::several_of_a_key, and for an index with lines.
+  // For Choice::several_of_a_key, and for an index with key queues.
   OffsetSet chosen_;     // the jobs that fill the answer key by key; empty: any job may go
   OffsetSet unblocked_;  // chosen jobs that are the first of their key, and the followers of acquired jobs
   std::vector<Offset> firsts_;                // as in Turns

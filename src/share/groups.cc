@@ -140,7 +140,7 @@ void Groups::write(ByteWriter& out, Form form) const {
 bool Groups::has_page_with_priority() const {
   for (const auto& [group, window] : windows_)
     for (const auto& [index, page] : window.parked().pages())
-      if (page.level != Priority::kNormal) return true;
+      if (page.priority != Priority::kNormal) return true;
   return false;
 }
 

@@ -68,24 +68,24 @@ std::string Window::broken_invariant() const {
 std::string JobIndex::broken_invariant(const Window& window) const {
   if (std::string what = broken_in_sets(window); !what.empty()) return what;
   if (std::string what = broken_in_entries(window); !what.empty()) return what;
-  if (std::string what = broken_in_levels(); !what.empty()) return what;
+  if (std::string what = broken_in_priorities(); !what.empty()) return what;
   return broken_in_keys();
 }
 
-std::string JobIndex::broken_in_levels() const {
-  if (levels_ == nullptr) return {};
+std::string JobIndex::broken_in_priorities() const {
+  if (by_priority_ == nullptr) return {};
   std::int64_t unknown = 0;
-  for (const Priority level : kPriorities) unknown += levels_->count(level);
+  for (const Priority priority : kPriorities) unknown += by_priority_->count(priority);
   for (const auto& [job, entry] : entries_) {
     const bool is_fresh = fresh_.run_of(job).has_value(), is_again = again_.run_of(job).has_value();
-    if (is_fresh != levels_->fresh(entry.level).run_of(job).has_value() ||
-        is_again != levels_->again(entry.level).run_of(job).has_value())
-      return broken_at(job, "is ready in only one of the index and its level");
-    if (entry.chain != nullptr && entry.chain->hash != entry.line())
-      return broken_at(job, "stands in the line of another level");
+    if (is_fresh != by_priority_->fresh(entry.priority).run_of(job).has_value() ||
+        is_again != by_priority_->again(entry.priority).run_of(job).has_value())
+      return broken_at(job, "is ready in only one of the index and its priority");
+    if (entry.chain != nullptr && entry.chain->hash != entry.key_queue())
+      return broken_at(job, "stands in the key queue of another priority");
     unknown -= is_fresh || is_again ? 1 : 0;
   }
-  return unknown == 0 ? "" : "a level has a job without an entry";
+  return unknown == 0 ? "" : "a priority has a job without an entry";
 }
 
 std::string JobIndex::broken_in_sets(const Window& window) const {

@@ -26,11 +26,11 @@ void set_wait_for_time(Standing& standing, Wait wait, std::int64_t due_ms) {
 
 // `row_key` and `page_level` are for a parked job.
 KeyWait key_wait_of(const JobView& view, Offset job, KeyHash row_key,
-                    Priority page_level = Priority::kNormal) {
+                    Priority page_priority = Priority::kNormal) {
   if (view.key_waits == KeyWaits::kNone || view.index == nullptr) return {};
   return view.key_waits == KeyWaits::kAll
              ? KeyWait{KeyWait::kOrder}
-             : view.index->key_wait(job, line_of(row_key, view.index->order().obeyed(page_level)));
+             : view.index->key_wait(job, key_queue_of(row_key, view.index->order().obeyed(page_priority)));
 }
 
 void set_wait_for_key(Standing& standing, const KeyWait& wait, const Now& now) {
@@ -47,7 +47,7 @@ bool waits_in_page(const JobView& view, const Page& page, bool means_all) {
   if (page.wait == Wait::kKey)
     return view.key_waits == KeyWaits::kSome && all.has_other_keys
                ? !means_all
-               : key_wait_of(view, all.main_offset, all.main_key, page.level).reason != KeyWait::kNone;
+               : key_wait_of(view, all.main_offset, all.main_key, page.priority).reason != KeyWait::kNone;
   const Row row{.offset = all.lowest,
                 .due_ms = means_all ? all.first_due_ms : all.last_due_ms,
                 .left_ms = means_all ? all.least_left_ms : all.most_left_ms};
@@ -185,7 +185,7 @@ Standing standing_of(const JobView& view, const Page& page, const Row& row) {
   if (is_timed(page.wait) && left_ms_of(row, page, view.now) >= 0)
     set_wait_for_time(standing, page.wait, row.due_ms);
   if (page.wait == Wait::kKey)
-    set_wait_for_key(standing, key_wait_of(view, row.offset, row.key, page.level), view.now);
+    set_wait_for_key(standing, key_wait_of(view, row.offset, row.key, page.priority), view.now);
   return standing;
 }
 

@@ -78,7 +78,7 @@ share::JobIndex* JobIndexes::current(const std::string& group, const metadata::G
                       index->order().key_rate != (buckets == nullptr ? nullptr : buckets->keys) ||
                       reading.pager->is_outdated(*window);
   if (is_new || (has_waits && has_stepped)) {
-    auto paging = is_new ? std::make_unique<share::Pager>(*window, rules.is_ordered, rules.has_lines(),
+    auto paging = is_new ? std::make_unique<share::Pager>(*window, rules.is_ordered, rules.has_key_queues(),
                                                           rules.of_keys.has_priorities)
                          : std::move(reading.pager);
     leader_.index_anew(group, {rules.is_ordered, host_.id().value, paging->keys(), rules.of_keys.is_fair,
@@ -163,7 +163,7 @@ JobIndexes::Read JobIndexes::read(const std::string& group, std::int64_t wanted,
   if (!at.index.unread().empty() && (result.pending || result.is_cut_short || !host_.serves())) return result;
   // The job whose turn it is may be the newest one.
   const bool has_priorities = at.reading.rules.of_keys.has_priorities;
-  if (at.reading.rules.has_lines() || has_priorities) wanted = share::kAnyNumber;
+  if (at.reading.rules.has_key_queues() || has_priorities) wanted = share::kAnyNumber;
   for (std::size_t bytes = 0;;) {
     if (!at.reading.rules.needs_keys() && !has_priorities && at.index.end() >= host_.plain_from())
       add_plain(at, host_.partition().log_end_offset() - 1);
@@ -268,7 +268,7 @@ void JobIndexes::add(const Place& at, const RecordBatchView& batch, const Record
     return;
   if (partition::move_number(batch) && !kafka::is_for_group(record, at.group)) return;
   share::Job job{.key = record.key.transform(as_text), .due_at_ms = times.due_ms};
-  if (rules.of_keys.has_priorities) job.level = kafka::priority_of(record);
+  if (rules.of_keys.has_priorities) job.priority = kafka::priority_of(record);
   if (times.due_ms > 0) {
     const std::int64_t left_ms = wait_left_ms(times, !headers.delivery_time_ms);
     if (left_ms > 0) job.due_ms = steady_ms() + left_ms;

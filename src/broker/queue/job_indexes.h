@@ -85,8 +85,8 @@ class JobIndexes {
     bool parks = false;      // otherwise long delays are set aside
     JobLimits of_keys = {};  // without the limits of the whole queue
 
-    bool has_lines() const { return of_keys.is_fair || of_keys.limits_keys(); }
-    bool needs_keys() const { return is_ordered || has_lines(); }
+    bool has_key_queues() const { return of_keys.is_fair || of_keys.limits_keys(); }
+    bool needs_keys() const { return is_ordered || has_key_queues(); }
     bool needs_all_jobs() const { return of_keys.is_fair || of_keys.has_priorities; }
     friend bool operator==(const Rules&, const Rules&) = default;
   };

@@ -58,7 +58,8 @@ share::Backlog JobIndexes::backlog(const std::string& group) {
       host_.partition().untouched_in_gaps(at.window, host_.log_start(), at.index.end());
   backlog.no_jobs -= std::min(backlog.no_jobs, in_gaps);
   if (at.reading.rules.needs_keys()) backlog.blocked += parked.blocked;
-  if (at.reading.rules.has_lines()) at.index.count_lines(parked.blocked_keys, parked.blocked, backlog);
+  if (at.reading.rules.has_key_queues())
+    at.index.count_key_queues(parked.blocked_keys, parked.blocked, backlog);
   // The back-offs in memory are counted by the committed window, too.
   if (const share::Window* committed = host_.partition().share_groups().find(group))
     backlog.backing_off = share::count_parked(*committed, at.window, times).backing_off;

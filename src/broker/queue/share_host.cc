@@ -135,14 +135,14 @@ share::JobView ShareHost::view_of(const std::string& group) const {
   const share::Window* known = log_.window(group);
   const metadata::GroupSettings settings = base_.settings_of(group);
   const share::JobIndex* jobs = log_.index(group);
-  const bool has_lines = jobs != nullptr && jobs->order().has_lines();
+  const bool has_key_queues = jobs != nullptr && jobs->order().has_key_queues();
   const bool has_key_waits = settings.is_ordered || (jobs != nullptr && jobs->order().limits_keys());
   return {.window = known == nullptr ? kNotBegun : *known,
           .index = jobs,
           .notes = base_.host().partition().job_notes(),
-          .key_waits = !has_key_waits ? share::KeyWaits::kNone
-                       : has_lines    ? share::KeyWaits::kSome
-                                      : share::KeyWaits::kAll,
+          .key_waits = !has_key_waits   ? share::KeyWaits::kNone
+                       : has_key_queues ? share::KeyWaits::kSome
+                                        : share::KeyWaits::kAll,
           .now = {base_.now_ms(), base_.shard().clock().due_ms(), base_.shard().clock().wall_ms()},
           .start = base_.host().log_start(),
           .stable_end = base_.end_for(settings),

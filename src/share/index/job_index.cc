@@ -40,7 +40,7 @@ void JobIndex::add(const Window& window, Offset offset, const Job& job) {
                        .due_at_ms = job.due_at_ms,
                        .expires_ms = job.expires_ms,
                        .id = job.id,
-                       .level = order_.obeyed(job.level),
+                       .priority = order_.obeyed(job.priority),
                        .has_long_delay = waits && job.has_long_delay});
   sort_in(window, node);
   Key* key = node.second.chain;
@@ -211,7 +211,7 @@ bool JobIndex::is_in_turn(const Entry& entry) const {
 }
 
 void JobIndex::sort_in(const Window& window, Node& node) {
-  if (order_.has_lines()) follow_state(window, node, window.part_from(node.first).state);
+  if (order_.has_key_queues()) follow_state(window, node, window.part_from(node.first).state);
   mark(window, node);
 }
 
@@ -230,14 +230,14 @@ void JobIndex::mark(const Window& window, Node& node) {
                                                      : Wait::kReady;
   const bool has_wait = is_free && !entry.has_expired && !(entry.is_unread && wait == Wait::kReady);
   set_wait(entry, has_wait ? std::optional(wait) : std::nullopt);
-  // A job that was given back has stepped back in its line, or its key has in the turns.
+  // A job that was given back has stepped back in its key queue, or its key has in the turns.
   const bool has_stepped_back = entry.chain != nullptr && (order_.is_fair || !keeps_order(entry.key));
   OffsetSet& ready = part.deliveries == 0 && !returned_.run_of(offset) ? fresh_ : again_;
   const bool is_ready = entry.wait == Wait::kReady && (has_stepped_back || !held_back_.run_of(offset));
   is_ready ? ready.insert(offset, offset) : ready.erase(offset, offset);
-  if (levels_ == nullptr) return;
-  is_ready ? levels_->insert({entry.level, offset}, &ready == &fresh_)
-           : levels_->erase({entry.level, offset});
+  if (by_priority_ == nullptr) return;
+  is_ready ? by_priority_->insert({entry.priority, offset}, &ready == &fresh_)
+           : by_priority_->erase({entry.priority, offset});
 }
 
 void JobIndex::set_wait(Entry& entry, std::optional<Wait> wait) {
@@ -254,13 +254,13 @@ void JobIndex::remove(const Window& window, Node& node, bool is_finished) {
   Key* key = entry.chain;
   if (key != nullptr) unlink(node);
   entries_.erase(offset);
-  if (levels_ != nullptr) levels_->erase({entry.level, offset});
+  if (by_priority_ != nullptr) by_priority_->erase({entry.priority, offset});
   due_.erase({entry.due_ms, offset});
   long_delays_.erase({entry.due_at_ms, offset});
   expiries_.erase({entry.expires_ms, offset});
   if (entry.is_unread) unread_.erase(offset);
   if (key == nullptr) return;
-  if (order_.has_lines()) return void(key->has_moved |= is_finished);
+  if (order_.has_key_queues()) return void(key->has_moved |= is_finished);
   const bool is_next_parked =
       key->parked_from && (key->first == nullptr || *key->parked_from < key->first->second.rank);
   if (is_finished && is_next_parked) freed_keys_.push_back(entry.key);
@@ -311,14 +311,14 @@ void JobIndex::put_behind(const std::vector<Part>& parts) {
     held_back_.insert(part.first, part.last);
     if (!order_.has_priorities) given_back_[Priority::kNormal].push_back({{part.first, part.last}, end_});
     for (Offset at = part.first; order_.has_priorities && at <= part.last; ++at)
-      given_back_[level_at(at)].push_back({{at, at}, end_});
+      given_back_[priority_at(at)].push_back({{at, at}, end_});
   }
 }
 
 // Then they take turns with the other old jobs, and with newer fresh ones.
 void JobIndex::release_given_back(const Window& window) {
-  for (auto& [level, waiting] : given_back_) {
-    const OffsetSet& others = levels_ == nullptr ? fresh_ : levels_->fresh(level);
+  for (auto& [priority, waiting] : given_back_) {
+    const OffsetSet& others = by_priority_ == nullptr ? fresh_ : by_priority_->fresh(priority);
     while (!waiting.empty()) {
       const GivenBack oldest = waiting.front();
       const bool has_others = !others.empty() && others.runs().begin()->first < oldest.behind;

@@ -8,7 +8,7 @@
 #include "share/backlog.h"
 #include "share/change.h"
 #include "share/index/job_order.h"
-#include "share/index/ready_levels.h"
+#include "share/index/ready_by_priority.h"
 #include "share/offset_set.h"
 #include "share/window.h"
 
@@ -40,7 +40,7 @@ struct Job {
   std::int64_t due_at_ms = 0;                // since 1970
   bool has_long_delay = false;               // see Wait::kLongDelay; `due_ms` does not count then
   std::uint32_t id = 0;                      // as in a Row
-  Priority level = Priority::kNormal;
+  Priority priority = Priority::kNormal;
 };
 
 // One moment by three clocks.
@@ -71,7 +71,7 @@ class JobIndex {
       : order_(std::move(order)),
         end_(start),
         plain_from_(start),
-        levels_(order_.has_priorities ? std::make_unique<ReadyLevels>() : nullptr) {}
+        by_priority_(order_.has_priorities ? std::make_unique<ReadyByPriority>() : nullptr) {}
   JobIndex(const JobIndex&) = delete;  // entries point to each other
   JobIndex& operator=(const JobIndex&) = delete;
 
@@ -116,12 +116,12 @@ class JobIndex {
   // `several_of_a_key`.
   std::optional<Offset> follower(Offset offset, bool several_of_a_key = true) const;
 
-  // ---- priorities (job_index_levels.cc) ----
-  const ReadyLevels& levels() const { return *levels_; }  // only with JobOrder::has_priorities
-  Priority level_at(Offset offset) const;
+  // ---- priorities (job_index_priorities.cc) ----
+  const ReadyByPriority& by_priority() const { return *by_priority_; }  // only with JobOrder::has_priorities
+  Priority priority_at(Offset offset) const;
 
   // ---- limits of keys (job_index_lines.cc) ----
-  // With priorities a key has a line for each level, and they share its limits. A `hash` may name a line.
+  // With priorities a key has a key queue for each priority, and they share its limits. A `hash` may name a key queue.
   const JobOrder& order() const { return order_; }
   bool keeps_order(KeyHash key) const { return order_.is_ordered && key > kKeyless; }
   std::optional<KeyHash> key_at(Offset offset) const;  // 0: it has none. None: the index does not know yet
@@ -140,12 +140,12 @@ class JobIndex {
   // Jobs that came back from a page without their key. They are not ready until identify() has it from the log.
   const std::set<Offset>& unread() const { return unread_; }
   void identify(const Window& window, Offset offset, std::optional<std::string_view> key);
-  KeyWait key_wait(Offset offset, KeyHash row_line = 0) const;  // `row_line` is for a parked job
+  KeyWait key_wait(Offset offset, KeyHash row_key_queue = 0) const;  // `row_key_queue` is for a parked job
 
   // ---- fairness (job_index_turns.cc) ----
   // Up to `count` jobs from `from` to before `end`. The keys give one each, round after round.
   Turns choose_turns(std::int64_t count, Offset from, Offset end, bool several_of_a_key,
-                     Priority level) const;
+                     Priority priority) const;
   // An answer had no room for these of Turns::firsts. The next one has only those.
   void pass_over(const std::vector<Offset>& firsts);
   // The keys in memory have had so many turns that a page of ready jobs comes next.
@@ -164,12 +164,12 @@ class JobIndex {
   // The largest number of entries or runs of one sort.
   std::size_t largest_load() const;
   // Up to `count` of the jobs with this reason that are best parked, in no order. None is due within `soon_ms`.
-  // All have the same level.
+  // All have the same priority.
   std::vector<Row> choose(const Window& window, Wait wait, std::size_t count, const Now& now,
                           std::int64_t soon_ms) const;
   // Before the change that brings the job back. `until_ms` is the steady end of its wait; 0: it is due.
   void unpark(const Window& window, const Row& row, const Page& page, std::int64_t until_ms);
-  // With lines it comes before the change, which settles the key.
+  // With key queues it comes before the change, which settles the key.
   void parked_key_changed(const Window& window, KeyHash key);
   // Keys whose next job may be a parked one.
   bool has_freed_keys() const { return !freed_keys_.empty(); }
@@ -177,7 +177,7 @@ class JobIndex {
   std::vector<KeyHash> take_freed_keys() { return std::exchange(freed_keys_, {}); }
   bool has_job_before(KeyHash key, Rank rank) const;
   std::size_t keys() const { return keys_.size(); }
-  // With lines. Each key keeps a share of the budget in memory.
+  // With key queues. Each key keeps a share of the budget in memory.
   void set_budget(std::size_t jobs) { jobs_in_memory_ = jobs; }
   // Whether the key needs its parked jobs now, which begin at this rank. If not, it is freed again when it does.
   bool wants_parked(KeyHash hash, Rank first);
@@ -207,9 +207,9 @@ class JobIndex {
     Offset offset = kNoOffset;  // of one of them
   };
   Backlog backlog(const std::map<KeyHash, KeyRows>& parked = {}) const;
-  // With lines: takes the jobs that their keys' limits allow out of `blocked`. The rows are those of Wait::kKey.
-  void count_lines(const std::map<KeyHash, KeyRows>& parked, std::int64_t parked_rows,
-                   Backlog& backlog) const;
+  // With key queues: takes the jobs that their keys' limits allow out of `blocked`. The rows are those of Wait::kKey.
+  void count_key_queues(const std::map<KeyHash, KeyRows>& parked, std::int64_t parked_rows,
+                        Backlog& backlog) const;
 
   // Names the first invariant that does not hold; empty if all do. See invariants.cc.
   std::string broken_invariant(const Window& window) const;
@@ -225,8 +225,8 @@ class JobIndex {
     std::optional<Rank> parked_from = {};
     std::string text = {};  // its first bytes, once it has had two jobs
 
-    // With lines.
-    KeyHash hash = 0;          // the name of the line
+    // With key queues.
+    KeyHash hash = 0;          // the name of the key queue
     std::int64_t in_turn = 0;  // of its jobs, those before `parked_from`
     std::int64_t locked = 0;
     std::int64_t opens_ms = 0;                            // its time in openings_; 0: none
@@ -248,7 +248,7 @@ class JobIndex {
     std::int64_t due_at_ms = 0;
     std::int64_t expires_ms = kNoDeadline;
     std::uint32_t id = 0;
-    Priority level = Priority::kNormal;
+    Priority priority = Priority::kNormal;
     bool has_long_delay = false;  // and no rank yet
     bool has_expired = false;
     bool is_locked = false;         // as its key counts it
@@ -257,7 +257,7 @@ class JobIndex {
     bool is_shortcut = false;       // it is in shortcuts_
     std::optional<Wait> wait = {};  // none: it is locked, expired or given up
 
-    KeyHash line() const { return line_of(key, level); }
+    KeyHash key_queue() const { return key_queue_of(key, priority); }
   };
   struct GivenBack {
     OffsetSet::Run jobs;
@@ -267,7 +267,7 @@ class JobIndex {
   std::string broken_in_sets(const Window& window) const;
   std::string broken_in_entries(const Window& window) const;
   std::string broken_in_keys() const;
-  std::string broken_in_levels() const;
+  std::string broken_in_priorities() const;
   // Sorts these offsets into the sets anew.
   void refresh(const Window& window, Offset first, Offset last);
   void sort_in(const Window& window, Node& node);
@@ -280,7 +280,7 @@ class JobIndex {
   void move_in_order(const Window& window, Node& node, Rank rank);
   void unlink(Node& node);
   KeyHash hash_of(std::optional<std::string_view> key) const;
-  const Node* next_in_line(const Node& node, bool several_of_a_key) const;
+  const Node* next_in_key_queue(const Node& node, bool several_of_a_key) const;
   void end_wait(const Window& window, Node& node);
   void make_passable(Offset offset);
   void end_plain_run(Offset next);  // the next one begins there
@@ -291,7 +291,7 @@ class JobIndex {
   std::vector<Offset> choose_ready(std::size_t count) const;
   std::vector<Offset> choose_behind(std::size_t count) const;
   Key& key_of(KeyHash hash);  // it is made if need be
-  // With lines, each change of jobs touches their keys, and settle_keys() ends the change.
+  // With key queues, each change of jobs touches their keys, and settle_keys() ends the change.
   void touch(Key& key);
   void settle_keys(const Window& window);
   void follow_state(const Window& window, Node& node, State state);
@@ -303,9 +303,9 @@ class JobIndex {
   std::int64_t share_of_key() const;
   std::vector<Offset> choose_from_lines(std::size_t count) const;
   void place_in_turns(Key& key, bool is_ready);
-  std::vector<Offset> choose_last_turns(std::size_t count, Priority level) const;
-  std::vector<Row> choose_of_any_level(const Window& window, Wait wait, std::size_t count, const Now& now,
-                                       std::int64_t soon_ms) const;
+  std::vector<Offset> choose_last_turns(std::size_t count, Priority priority) const;
+  std::vector<Row> choose_of_any_priority(const Window& window, Wait wait, std::size_t count, const Now& now,
+                                          std::int64_t soon_ms) const;
   void touch_other_lines(const Entry& entry);
 
   const JobOrder order_;
@@ -342,12 +342,12 @@ class JobIndex {
   // Jobs that link() has reached by a long walk, and whose rank is their offset. The next walks begin at them.
   std::map<std::pair<KeyHash, Offset>, Node*> shortcuts_;
 
-  // With lines.
+  // With key queues.
   using Opening = std::pair<std::int64_t, KeyHash>;
   std::priority_queue<Opening, std::vector<Opening>, std::greater<>> openings_;  // keys that lack a token
   std::vector<Key*> touched_;
   std::set<Offset> unread_;  // the Pager brings no more while there are many
-  // Invariant: in a fair group, the lines of each level whose first job is ready.
+  // Invariant: in a fair group, the key queues of each priority whose first job is ready.
   std::array<std::list<Key*>, kPriorities.size()> turns_;
   std::int64_t last_turn_ = 0;
   std::int64_t served_since_page_ = 0;
@@ -355,7 +355,7 @@ class JobIndex {
   Offset locks_end_ = kNoOffset;
 
   // Null without priorities. Invariant: it has the jobs of fresh_ and again_ that have an entry.
-  const std::unique_ptr<ReadyLevels> levels_;
+  const std::unique_ptr<ReadyByPriority> by_priority_;
 };
 
 }  // namespace kontiki::share

@@ -18,14 +18,14 @@ KeyHash JobIndex::hash_of(std::optional<std::string_view> key) const {
 // The job goes behind those with the same rank.
 void JobIndex::link(const Window& window, Node& node) {
   Entry& entry = node.second;
-  Key& key = key_of(entry.line());
+  Key& key = key_of(entry.key_queue());
   const auto is_before = [&](const Node* other) {
     return other != nullptr && other->second.rank <= entry.rank;
   };
   entry.chain = &key;
   entry.before = is_before(key.last) ? key.last : is_before(key.newest) ? key.newest : nullptr;
   if (entry.before != key.last && !shortcuts_.empty()) {
-    const auto behind = shortcuts_.lower_bound({entry.line(), entry.rank.place});
+    const auto behind = shortcuts_.lower_bound({entry.key_queue(), entry.rank.place});
     Node* near = behind == shortcuts_.begin() ? nullptr : std::prev(behind)->second;
     if (near != nullptr && near->second.chain == &key &&
         (entry.before == nullptr || entry.before->second.rank < near->second.rank))
@@ -36,14 +36,14 @@ void JobIndex::link(const Window& window, Node& node) {
   for (; is_before(entry.after); ++walked)
     entry.before = std::exchange(entry.after, entry.after->second.after);
   entry.is_shortcut = walked > kLongWalkJobs && entry.rank.place == node.first;
-  if (entry.is_shortcut) shortcuts_[{entry.line(), node.first}] = &node;
+  if (entry.is_shortcut) shortcuts_[{entry.key_queue(), node.first}] = &node;
   (entry.before == nullptr ? key.first : entry.before->second.after) = &node;
   (entry.after == nullptr ? key.last : entry.after->second.before) = &node;
   key.newest = &node;
   ++key.jobs;
   if (entry.rank.place > end_) beyond_end_.emplace(entry.rank.place.value, node.first);
-  if (order_.has_lines() && (!key.parked_from || entry.rank < *key.parked_from)) ++key.in_turn;
-  if (order_.has_lines() && entry.before == nullptr) touch(key);
+  if (order_.has_key_queues() && (!key.parked_from || entry.rank < *key.parked_from)) ++key.in_turn;
+  if (order_.has_key_queues() && entry.before == nullptr) touch(key);
   if (entry.before == nullptr && entry.after != nullptr) mark(window, *entry.after);
 }
 
@@ -51,13 +51,13 @@ void JobIndex::unlink(Node& node) {
   Entry& entry = node.second;
   Key& key = *std::exchange(entry.chain, nullptr);
   if (key.newest == &node) key.newest = entry.before;
-  if (std::exchange(entry.is_shortcut, false)) shortcuts_.erase({entry.line(), node.first});
+  if (std::exchange(entry.is_shortcut, false)) shortcuts_.erase({entry.key_queue(), node.first});
   beyond_end_.erase({entry.rank.place.value, node.first});
   (entry.before == nullptr ? key.first : entry.before->second.after) = entry.after;
   (entry.after == nullptr ? key.last : entry.after->second.before) = entry.before;
   entry.before = entry.after = nullptr;
   --key.jobs;
-  if (!order_.has_lines()) return;
+  if (!order_.has_key_queues()) return;
   if (!key.parked_from || entry.rank < *key.parked_from) --key.in_turn;
   touch(key);
 }
@@ -75,7 +75,7 @@ void JobIndex::move_in_order(const Window& window, Node& node, Rank rank) {
   if (after != nullptr) mark(window, *after);
 }
 
-const JobIndex::Node* JobIndex::next_in_line(const Node& node, bool several_of_a_key) const {
+const JobIndex::Node* JobIndex::next_in_key_queue(const Node& node, bool several_of_a_key) const {
   const Node* after = node.second.after;
   if (after == nullptr || after->second.wait != Wait::kKey || !is_in_turn(after->second)) return nullptr;
   // An answer has its jobs by offset, so one with a given rank may have to begin the next answer.
@@ -84,7 +84,7 @@ const JobIndex::Node* JobIndex::next_in_line(const Node& node, bool several_of_a
 
 std::optional<Offset> JobIndex::follower(Offset offset, bool several_of_a_key) const {
   const auto at = entries_.find(offset);
-  const Node* next = at == entries_.end() ? nullptr : next_in_line(*at, several_of_a_key);
+  const Node* next = at == entries_.end() ? nullptr : next_in_key_queue(*at, several_of_a_key);
   return next != nullptr && next->first > offset ? std::optional(next->first) : std::nullopt;
 }
 

@@ -1,4 +1,4 @@
-// JobIndex: the line of each key in a group with limits for keys or with fairness. Only the first job of a line is ready,
+// JobIndex: the key queue of each key in a group with limits for keys or with fairness. Only the first job of a key queue is ready,
 // and only while the key's limits allow a delivery. See docs/design/limits.md.
 
 #include "share/index/job_index.h"
@@ -33,7 +33,7 @@ void JobIndex::touch(Key& key) {
 
 void JobIndex::count_lock(Entry& entry, bool is_locked) {
   if (std::exchange(entry.is_locked, is_locked) == is_locked) return;
-  Key& key = entry.chain != nullptr ? *entry.chain : key_of(entry.line());
+  Key& key = entry.chain != nullptr ? *entry.chain : key_of(entry.key_queue());
   key.locked += is_locked ? 1 : -1;
   key.served += is_locked ? 1 : 0;
   if (is_locked && entry.before == nullptr) key.is_passed_over = false;
@@ -42,7 +42,7 @@ void JobIndex::count_lock(Entry& entry, bool is_locked) {
   if (order_.has_priorities && order_.limits_keys()) touch_other_lines(entry);
 }
 
-// An ordered key keeps all its unfinished jobs in its line. Any other has only those that are due and with nobody.
+// An ordered key keeps all its unfinished jobs in its key queue. Any other has only those that are due and with nobody.
 void JobIndex::follow_state(const Window& window, Node& node, State state) {
   Entry& entry = node.second;
   if (entry.key == 0) return;
@@ -66,8 +66,8 @@ void JobIndex::step_back(const Window& window, Node& node) {
   const Rank last{end_, 0};
   if (held_back_.run_of(node.first)) return void(rank = last);
   int passed = 0;
-  for (const Node* other = key_of(node.second.line()).first; other != nullptr && is_in_turn(other->second);
-       other = other->second.after) {
+  for (const Node* other = key_of(node.second.key_queue()).first;
+       other != nullptr && is_in_turn(other->second); other = other->second.after) {
     rank = std::max(rank, other->second.rank);
     if (window.part_from(other->first).deliveries == 0) return;
     if (++passed == kOldJobsPassedMax) return void(rank = last);
@@ -77,25 +77,26 @@ void JobIndex::step_back(const Window& window, Node& node) {
 // ---- a key changes ----------------------------------------------------------------------------------------
 
 std::int64_t JobIndex::locks_left(KeyHash hash) const {
-  if (order_.key_concurrency == kNoJobLimit || key_of_line(hash) <= kKeyless) return kAnyNumber;
+  if (order_.key_concurrency == kNoJobLimit || key_of_key_queue(hash) <= kKeyless) return kAnyNumber;
   std::int64_t left = order_.key_concurrency;
-  for (const Priority level : kPriorities) {
-    if (order_.obeyed(level) != level) continue;
-    if (const auto line = keys_.find(line_of(key_of_line(hash), level)); line != keys_.end())
-      left -= line->second.locked;
+  for (const Priority priority : kPriorities) {
+    if (order_.obeyed(priority) != priority) continue;
+    if (const auto key_queue = keys_.find(key_queue_of(key_of_key_queue(hash), priority));
+        key_queue != keys_.end())
+      left -= key_queue->second.locked;
   }
   return std::max<std::int64_t>(left, 0);
 }
 
 std::int64_t JobIndex::tokens_left(KeyHash hash) const {
-  const KeyHash key = key_of_line(hash);
+  const KeyHash key = key_of_key_queue(hash);
   return order_.key_rate == nullptr || key <= kKeyless ? kAnyNumber
                                                        : order_.key_rate->tokens(key, due_now_ms_);
 }
 
 void JobIndex::await_token(KeyHash hash, Key* key) {
   if (tokens_left(hash) > 0 || (key != nullptr && key->opens_ms != 0)) return;
-  const std::int64_t opens_ms = order_.key_rate->time_of_tokens_ms(key_of_line(hash), 1, due_now_ms_);
+  const std::int64_t opens_ms = order_.key_rate->time_of_tokens_ms(key_of_key_queue(hash), 1, due_now_ms_);
   openings_.emplace(opens_ms, hash);
   if (key != nullptr) key->opens_ms = opens_ms;
 }
@@ -171,16 +172,17 @@ std::size_t JobIndex::rows_wanted(KeyHash hash, Rank first, bool is_freed) {
   return static_cast<std::size_t>(std::max<std::int64_t>(share_of_key() - in_turn, 0));
 }
 
-// First the jobs behind a key's parked ones, then those beyond its share, and last the first job of a line.
+// First the jobs behind a key's parked ones, then those beyond its share, and last the first job of a key queue.
 std::vector<Offset> JobIndex::choose_from_lines(std::size_t count) const {
   struct Line {
     const Node* last;
     std::int64_t jobs;
   };
   std::vector<Offset> chosen;
-  const auto shorten = [&](Line& line, std::int64_t jobs) {
-    for (; line.jobs > jobs && chosen.size() < count; --line.jobs, line.last = line.last->second.before)
-      if (line.last->second.wait == Wait::kKey) chosen.push_back(line.last->first);
+  const auto shorten = [&](Line& key_queue, std::int64_t jobs) {
+    for (; key_queue.jobs > jobs && chosen.size() < count;
+         --key_queue.jobs, key_queue.last = key_queue.last->second.before)
+      if (key_queue.last->second.wait == Wait::kKey) chosen.push_back(key_queue.last->first);
   };
   std::vector<Line> lines;
   std::unordered_set<const Key*> seen;
@@ -192,7 +194,7 @@ std::vector<Offset> JobIndex::choose_from_lines(std::size_t count) const {
             key->jobs > key->in_turn ? key->in_turn : share_of_key());
   }
   for (const std::int64_t jobs : {share_of_key(), std::int64_t{1}, std::int64_t{0}})
-    for (Line& line : lines) shorten(line, jobs);
+    for (Line& key_queue : lines) shorten(key_queue, jobs);
   return chosen;
 }
 
@@ -214,8 +216,8 @@ void JobIndex::identify(const Window& window, Offset offset, std::optional<std::
 
 // A summary counts only the rows of its page's main key. The other rows are taken to be spread evenly for the sum.
 // The key that holds up most jobs is chosen only by the jobs that are known to be its own.
-void JobIndex::count_lines(const std::map<KeyHash, KeyRows>& parked, std::int64_t parked_rows,
-                           Backlog& backlog) const {
+void JobIndex::count_key_queues(const std::map<KeyHash, KeyRows>& parked, std::int64_t parked_rows,
+                                Backlog& backlog) const {
   if (!order_.is_ordered && !order_.limits_keys()) return void(backlog.blocked = 0);
   for (const auto& [hash, rows] : parked) parked_rows -= rows.count;
   const std::int64_t with_rows =
@@ -235,10 +237,10 @@ void JobIndex::count_lines(const std::map<KeyHash, KeyRows>& parked, std::int64_
   backlog.blocked = std::max<std::int64_t>(backlog.blocked, 0);
 }
 
-KeyWait JobIndex::key_wait(Offset offset, KeyHash row_line) const {
+KeyWait JobIndex::key_wait(Offset offset, KeyHash row_key_queue) const {
   const auto at = entries_.find(offset);
   const Entry* entry = at == entries_.end() ? nullptr : &at->second;
-  const KeyHash hash = entry != nullptr ? entry->line() : row_line;
+  const KeyHash hash = entry != nullptr ? entry->key_queue() : row_key_queue;
   const auto key = keys_.find(hash);
   const std::int64_t room = room_of(hash);
   std::int64_t ahead = 0;  // jobs of its key; a lower bound
@@ -256,7 +258,7 @@ KeyWait JobIndex::key_wait(Offset offset, KeyHash row_line) const {
   if (ahead < room) return {};
   if (ahead < tokens_left(hash)) return {KeyWait::kConcurrency};
   return {KeyWait::kRate,
-          order_.key_rate->time_of_tokens_ms(key_of_line(hash), ahead + 1, due_now_ms_) - due_now_ms_};
+          order_.key_rate->time_of_tokens_ms(key_of_key_queue(hash), ahead + 1, due_now_ms_) - due_now_ms_};
 }
 
 }  // namespace kontiki::share

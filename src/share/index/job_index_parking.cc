@@ -48,14 +48,14 @@ Row JobIndex::row_of(const Window& window, Offset offset) const {
 
 // Jobs that wait for a time go by their offsets, the lowest first. So a page covers few offsets, and the jobs that stay
 // lie at the log's end, where the next leader reads them quickly.
-std::vector<Row> JobIndex::choose_of_any_level(const Window& window, Wait wait, std::size_t count,
-                                               const Now& now, std::int64_t soon_ms) const {
+std::vector<Row> JobIndex::choose_of_any_priority(const Window& window, Wait wait, std::size_t count,
+                                                  const Now& now, std::int64_t soon_ms) const {
   std::vector<Row> rows;
   if (!is_timed(wait)) {
     const bool is_ready = wait == Wait::kReady;
     for (const Offset offset :
          is_ready ? (order_.is_fair ? choose_last_turns(count, Priority::kNormal) : choose_ready(count))
-                  : (order_.has_lines() ? choose_from_lines(count) : choose_behind(count)))
+                  : (order_.has_key_queues() ? choose_from_lines(count) : choose_behind(count)))
       rows.push_back(row_of(window, offset));
   } else if (wait == Wait::kBackOff) {
     for (const auto& [first, range] : window.ranges()) {
@@ -150,7 +150,7 @@ void JobIndex::unpark(const Window& window, const Row& row, const Page& page, st
           .due_at_ms = row.due_ms,
           .expires_ms = row.expires_ms,
           .id = may_lack_keys(wait) ? 0 : row.id,
-          .level = order_.obeyed(page.level),
+          .priority = order_.obeyed(page.priority),
           .has_long_delay = has_long_delay,
           .is_unread = is_unread,
           .has_waited = wait == Wait::kReady});
@@ -166,13 +166,13 @@ void JobIndex::parked_key_changed(const Window& window, KeyHash key) {
   if (at == keys_.end()) return;
   const auto front = order_.parked_keys->front(key);
   at->second.parked_from = front ? std::optional(front->rank) : std::nullopt;
-  if (!order_.has_lines()) return sort_in(window, *at->second.first);
-  Key& line = at->second;
-  line.in_turn = front ? 0 : line.jobs;
-  for (const Node* node = line.first; front && node != nullptr && node->second.rank < front->rank;
+  if (!order_.has_key_queues()) return sort_in(window, *at->second.first);
+  Key& key_queue = at->second;
+  key_queue.in_turn = front ? 0 : key_queue.jobs;
+  for (const Node* node = key_queue.first; front && node != nullptr && node->second.rank < front->rank;
        node = node->second.after)
-    ++line.in_turn;
-  touch(line);
+    ++key_queue.in_turn;
+  touch(key_queue);
 }
 
 bool JobIndex::has_job_before(KeyHash key, Rank rank) const {

@@ -1,4 +1,4 @@
-// JobOrder: what the index of a share group does with the keys and the levels of jobs. A value.
+// JobOrder: what the index of a share group does with the keys and the priorities of jobs. A value.
 #pragma once
 
 #include "model/job_limits.h"
@@ -22,11 +22,11 @@ struct JobOrder {
   bool has_priorities = false;                     // never with is_ordered
 
   bool limits_keys() const { return key_concurrency != kNoJobLimit || key_rate != nullptr; }
-  // The jobs of each key stand in a line. See docs/design/limits.md.
-  bool has_lines() const { return is_fair || limits_keys(); }
-  bool needs_keys() const { return is_ordered || has_lines(); }
+  // The jobs of each key stand in a key queue. See docs/design/limits.md.
+  bool has_key_queues() const { return is_fair || limits_keys(); }
+  bool needs_keys() const { return is_ordered || has_key_queues(); }
   bool needs_all_jobs() const { return is_fair || has_priorities; }  // each has an entry
-  Priority obeyed(Priority level) const { return has_priorities ? level : Priority::kNormal; }
+  Priority obeyed(Priority priority) const { return has_priorities ? priority : Priority::kNormal; }
 };
 
 }  // namespace kontiki::share

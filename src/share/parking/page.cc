@@ -9,7 +9,7 @@ namespace kontiki::share {
 namespace {
 
 constexpr KeyHash kKeyHashMask = (KeyHash{1} << kKeyHashBits) - 1;
-constexpr std::size_t kReasonsOfLevel = 16;
+constexpr std::size_t kReasonsOfPriority = 16;
 
 // A row has only the fields that differ from those of the row before it.
 constexpr unsigned kRowHasDeliveries = 1;
@@ -208,22 +208,22 @@ bool read(ByteReader& in, PageSummary& summary) {
   return in.ok() && has_others <= 1;
 }
 
-void write_reason(ByteWriter& out, Wait wait, Priority level) {
-  const std::size_t code = level == Priority::kNormal ? 0 : priority_number(level) + 1;
-  out.fixed(static_cast<std::uint8_t>(code * kReasonsOfLevel + static_cast<std::size_t>(wait)));
+void write_reason(ByteWriter& out, Wait wait, Priority priority) {
+  const std::size_t code = priority == Priority::kNormal ? 0 : priority_number(priority) + 1;
+  out.fixed(static_cast<std::uint8_t>(code * kReasonsOfPriority + static_cast<std::size_t>(wait)));
 }
 
-bool read_reason(ByteReader& in, Wait& wait, Priority& level) {
+bool read_reason(ByteReader& in, Wait& wait, Priority& priority) {
   const std::size_t byte = in.fixed<std::uint8_t>();
-  const std::size_t code = byte / kReasonsOfLevel;
-  if (byte % kReasonsOfLevel >= kWaits || code > kPriorities.size()) return false;
-  wait = static_cast<Wait>(byte % kReasonsOfLevel);
-  level = code == 0 ? Priority::kNormal : kPriorities.at(code - 1);
-  return code == 0 || level != Priority::kNormal;
+  const std::size_t code = byte / kReasonsOfPriority;
+  if (byte % kReasonsOfPriority >= kWaits || code > kPriorities.size()) return false;
+  wait = static_cast<Wait>(byte % kReasonsOfPriority);
+  priority = code == 0 ? Priority::kNormal : kPriorities.at(code - 1);
+  return code == 0 || priority != Priority::kNormal;
 }
 
 void write(ByteWriter& out, const NewPage& page) {
-  write_reason(out, page.wait, page.level);
+  write_reason(out, page.wait, page.priority);
   out.fixed(static_cast<std::uint32_t>(page.rows.size()));
   const Row none{Offset(0)};
   const Row* before = &none;
@@ -234,7 +234,7 @@ void write(ByteWriter& out, const NewPage& page) {
 }
 
 bool read(ByteReader& in, NewPage& page) {
-  if (!read_reason(in, page.wait, page.level)) return false;
+  if (!read_reason(in, page.wait, page.priority)) return false;
   const std::size_t count = in.count(2);
   if (count == 0 || count > kPageRowsMax) return false;
   page.rows.reserve(count);

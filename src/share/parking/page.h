@@ -51,16 +51,16 @@ inline constexpr KeyHash kKeyless = 1;  // in a fair group, the jobs without a k
 KeyHash hash_of_key(std::string_view key, std::uint64_t seed);
 std::uint32_t hash_of_id(std::string_view id);  // never 0
 
-// The name of a line: a key's hash, and above it a level. The line of the normal level has the hash as its name.
+// A key queue's name is the key's hash, with the priority in the bits above. The normal priority adds no bits.
 inline constexpr int kKeyHashBits = 48;
-constexpr KeyHash line_of(KeyHash key, Priority level) {
-  return key | KeyHash{priority_number(level) ^ priority_number(Priority::kNormal)} << kKeyHashBits;
+constexpr KeyHash key_queue_of(KeyHash key, Priority priority) {
+  return key | KeyHash{priority_number(priority) ^ priority_number(Priority::kNormal)} << kKeyHashBits;
 }
-constexpr KeyHash key_of_line(KeyHash line) {
-  return line & ((KeyHash{1} << kKeyHashBits) - 1);
+constexpr KeyHash key_of_key_queue(KeyHash key_queue) {
+  return key_queue & ((KeyHash{1} << kKeyHashBits) - 1);
 }
-constexpr Priority level_of_line(KeyHash line) {
-  return static_cast<Priority>((line >> kKeyHashBits) ^ priority_number(Priority::kNormal));
+constexpr Priority priority_of_key_queue(KeyHash key_queue) {
+  return static_cast<Priority>((key_queue >> kKeyHashBits) ^ priority_number(Priority::kNormal));
 }
 
 // In place of an id: an ordered group has read the job, and found no key.
@@ -111,8 +111,8 @@ PageSummary summary_of(std::span<const Row> rows);  // in the order of a page
 struct NewPage {
   Index index;  // of its entry in the log; not encoded
   Wait wait = Wait::kReady;
-  std::vector<Row> rows = {};          // by key, then by rank
-  Priority level = Priority::kNormal;  // of all rows; any other needs feature level 10
+  std::vector<Row> rows = {};             // by key, then by rank
+  Priority priority = Priority::kNormal;  // of all rows; any other needs feature level 10
   friend bool operator==(const NewPage&, const NewPage&) = default;
 };
 std::vector<OffsetSet::Run> offsets_of(std::span<const Row> rows);  // rising
@@ -129,9 +129,9 @@ struct PageEdit {
 void write(ByteWriter& out, const Rank& rank);
 bool read(ByteReader& in, Rank& rank);
 bool read(ByteReader& in, Offset& offset);
-std::int64_t read_time(ByteReader& in);                         // the nearest one from 0 to kTimeMaxMs
-void write_reason(ByteWriter& out, Wait wait, Priority level);  // of a page
-bool read_reason(ByteReader& in, Wait& wait, Priority& level);
+std::int64_t read_time(ByteReader& in);                            // the nearest one from 0 to kTimeMaxMs
+void write_reason(ByteWriter& out, Wait wait, Priority priority);  // of a page
+bool read_reason(ByteReader& in, Wait& wait, Priority& priority);
 void write(ByteWriter& out, const PageSummary& summary);
 bool read(ByteReader& in, PageSummary& summary);
 void write(ByteWriter& out, const NewPage& page);

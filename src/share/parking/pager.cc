@@ -34,7 +34,7 @@ ParkedCounts count_parked(const Window& window, const Window& leaders, const Now
     }
     if (page.wait == Wait::kKey) {
       counts.blocked += all.rows;
-      counts.blocked_keys[has_priorities ? line_of(all.main_key, page.level) : all.main_key].count +=
+      counts.blocked_keys[has_priorities ? key_queue_of(all.main_key, page.priority) : all.main_key].count +=
           all.main_rows;
     }
     const auto own = seen.find(index);
@@ -51,9 +51,9 @@ ParkedCounts count_parked(const Window& window, const Window& leaders, const Now
   return counts;
 }
 
-Pager::Pager(const Window& window, bool is_ordered, bool has_lines, bool has_priorities)
+Pager::Pager(const Window& window, bool is_ordered, bool has_key_queues, bool has_priorities)
     : is_ordered_(is_ordered),
-      has_lines_(has_lines),
+      has_key_queues_(has_key_queues),
       has_priorities_(has_priorities),
       drops_(window.parked().drops()) {
   for (const auto& [index, page] : window.parked().pages()) {
@@ -64,7 +64,7 @@ Pager::Pager(const Window& window, bool is_ordered, bool has_lines, bool has_pri
     if (page.summary.has_other_keys || is_doubtful)
       unloaded_.push_back(index);
     else
-      keys_->add(line_of(page.summary.main_key, level_of(page)), index, page.summary.main_rank);
+      keys_->add(key_queue_of(page.summary.main_key, priority_of(page)), index, page.summary.main_rank);
   }
   std::ranges::reverse(unloaded_);
 }
@@ -79,7 +79,7 @@ void Pager::begin(const Window& window, Offset log_end) {
 }
 
 bool Pager::holds_up_keys(Wait wait) const {
-  return is_ordered_ ? wait != Wait::kLongDelay : has_lines_ && !is_timed(wait);
+  return is_ordered_ ? wait != Wait::kLongDelay : has_key_queues_ && !is_timed(wait);
 }
 
 bool Pager::has_keys(const Page& page) const {
@@ -90,7 +90,7 @@ void Pager::add_keys(Index index, const Page& page, std::span<const Row> rows) {
   KeyHash key = 0;
   for (std::size_t i = 0; i < rows.size(); ++i)
     if (page.is_live(i) && std::exchange(key, rows[i].key) != rows[i].key)
-      keys_->add(line_of(key, level_of(page)), index, rows[i].rank);
+      keys_->add(key_queue_of(key, priority_of(page)), index, rows[i].rank);
   if (!is_ordered_) return;
   std::vector<Row> keyless;
   for (std::size_t i = 0; i < rows.size(); ++i)
@@ -127,7 +127,7 @@ Change Pager::park(const Turn& turn, Index entry) {
   }
   if (!change.page) return change;
   std::vector<Row>& rows = change.page->rows;
-  const Priority level = change.page->level = index.level_at(rows.front().offset);
+  const Priority priority = change.page->priority = index.priority_at(rows.front().offset);
   first_parked_.reset();
   std::ranges::sort(rows, {}, [](const Row& row) { return std::tie(row.key, row.rank); });
   // The keys come first, or the index would call the next job of each ready.
@@ -136,8 +136,8 @@ Change Pager::park(const Turn& turn, Index entry) {
     KeyHash key = 0;
     for (const Row& row : rows) {
       if (std::exchange(key, row.key) == row.key) continue;
-      keys_->add(line_of(key, level), entry, row.rank);
-      index.parked_key_changed(window, line_of(key, level));
+      keys_->add(key_queue_of(key, priority), entry, row.rank);
+      index.parked_key_changed(window, key_queue_of(key, priority));
     }
   }
   // A job whose rank lies beyond the index may turn out to be the first of its key.

@@ -40,9 +40,10 @@ struct ParkedCounts {
   std::int64_t backing_off = 0;
   std::int64_t delayed = 0;
   std::int64_t blocked = 0;
-  Offset first_near = kOffsetMax;                          // as in a Backlog
-  std::map<KeyHash, JobIndex::KeyRows> keys = {};          // the main ones of the pages
-  std::map<KeyHash, JobIndex::KeyRows> blocked_keys = {};  // their lines, of the pages that `blocked` counts
+  Offset first_near = kOffsetMax;                  // as in a Backlog
+  std::map<KeyHash, JobIndex::KeyRows> keys = {};  // the main ones of the pages
+  std::map<KeyHash, JobIndex::KeyRows> blocked_keys =
+      {};  // their key queues, of the pages that `blocked` counts
 };
 // `leaders` is the leader's window, which knows when it first saw each page. It may be the same one.
 ParkedCounts count_parked(const Window& window, const Window& leaders, const Now& now,
@@ -53,9 +54,9 @@ std::int64_t first_left_ms(const Page& page, const Now& now);  // the least of i
 
 // The jobs that go next in a group with priorities.
 struct NextJobs {
-  std::optional<Priority> level = {};  // the highest one with a ready job in memory
-  Offset end = kOffsetMax;             // an older job than those from here on is parked
-  bool must_wait = false;              // a job that is not in memory may come before all that are
+  std::optional<Priority> priority = {};  // the highest one with a ready job in memory
+  Offset end = kOffsetMax;                // an older job than those from here on is parked
+  bool must_wait = false;                 // a job that is not in memory may come before all that are
 };
 
 class Pager {
@@ -73,7 +74,7 @@ class Pager {
     JobIndex& index() const { return *leader.index(group); }
   };
 
-  Pager(const Window& window, bool is_ordered, bool has_lines = false,
+  Pager(const Window& window, bool is_ordered, bool has_key_queues = false,
         bool has_priorities = false);  // as in the JobOrder
   // Pages have gone behind its back. The owner then makes a new pager and a new index.
   bool is_outdated(const Window& window) const { return needs_keys() && window.parked().drops() != drops_; }
@@ -92,7 +93,7 @@ class Pager {
   // When next_page() may have another answer although nothing changes; kNoDeadline: never.
   std::int64_t next_in_ms(const Turn& turn) const;
 
-  // ---- pager_levels.cc, with priorities ----
+  // ---- pager_priorities.cc, with priorities ----
   // The log's committed records end at `log_end`.
   NextJobs next_jobs(const Turn& turn, OffsetSet::Run among, Offset log_end);
   // The first parked job that is ready, unless its page is one of back-offs. kOffsetMax: none.
@@ -117,20 +118,20 @@ class Pager {
     std::array<bool, kWaits> looks_ahead = {};
   };
 
-  struct HigherLinesFirst {
+  struct HigherKeyQueuesFirst {
     bool operator()(KeyHash a, KeyHash b) const {
-      constexpr KeyHash kHighest = line_of(0, Priority::kHighest);
+      constexpr KeyHash kHighest = key_queue_of(0, Priority::kHighest);
       return (a ^ kHighest) < (b ^ kHighest);
     }
   };
 
-  Priority level_of(const Page& page) const { return has_priorities_ ? page.level : Priority::kNormal; }
-  LevelPlace place_of(const Page& page) const { return {level_of(page), page.summary.lowest}; }
-  LevelPlace first_parked(const Turn& turn);  // the first place at which a ready job is parked
-  bool has_freed_line_above(const JobIndex& index, Priority level) const;
-  static bool is_needed_soon(const Turn& turn, LevelPlace parked);
+  Priority priority_of(const Page& page) const { return has_priorities_ ? page.priority : Priority::kNormal; }
+  PriorityPlace place_of(const Page& page) const { return {priority_of(page), page.summary.lowest}; }
+  PriorityPlace first_parked(const Turn& turn);  // the first place at which a ready job is parked
+  bool has_freed_key_queue_above(const JobIndex& index, Priority priority) const;
+  static bool is_needed_soon(const Turn& turn, PriorityPlace parked);
 
-  bool needs_keys() const { return is_ordered_ || has_lines_; }
+  bool needs_keys() const { return is_ordered_ || has_key_queues_; }
   bool holds_up_keys(Wait wait) const;    // a row holds up the later jobs of its key
   bool has_keys(const Page& page) const;  // in keys_
   bool is_ranked_later(const Page& page) const { return is_ordered_ && page.wait == Wait::kLongDelay; }
@@ -141,7 +142,8 @@ class Pager {
   static std::pair<DueAt, Index> first_long_delay(const Window& window, Index without = Index(0));
 
   static Needs needs_of(const Turn& turn);
-  bool wants_ready(const Turn& turn, const Needs& needs, LevelPlace parked) const;  // jobs that begin there
+  bool wants_ready(const Turn& turn, const Needs& needs,
+                   PriorityPlace parked) const;  // jobs that begin there
   Takes takes_of(const Turn& turn, const Needs& needs, const Page& page) const;
   std::optional<Index> page_for_key(const Turn& turn, const Needs& needs);
   std::optional<Index> page_without_keys(const Turn& turn);
@@ -154,17 +156,18 @@ class Pager {
   void choose_for_keys(const Turn& turn, Index index, std::span<const Row> rows, std::vector<bool>& chosen);
 
   const bool is_ordered_;
-  const bool has_lines_;
+  const bool has_key_queues_;
   const bool has_priorities_;
   const std::uint64_t drops_;
   const std::shared_ptr<ParkedKeys> keys_ = std::make_shared<ParkedKeys>();
   std::vector<Index> unloaded_;  // pages with several keys, or with rows that may lack theirs
 
-  Offset rebuilt_at_;                          // the index then has all jobs that any leader has touched
-  Offset caught_up_at_;                        // the index then has all jobs that were there at its beginning
-  std::optional<std::uint32_t> scan_from_;     // a new leader looks once for keys that are free; none: it has
-  std::set<KeyHash, HigherLinesFirst> freed_;  // lines whose next job may be parked; each step takes some
-  std::map<Index, std::int64_t> unreadable_;   // pages, and the steady time of the next try
+  Offset rebuilt_at_;                       // the index then has all jobs that any leader has touched
+  Offset caught_up_at_;                     // the index then has all jobs that were there at its beginning
+  std::optional<std::uint32_t> scan_from_;  // a new leader looks once for keys that are free; none: it has
+  std::set<KeyHash, HigherKeyQueuesFirst>
+      freed_;                                 // key queues whose next job may be parked; each step takes some
+  std::map<Index, std::int64_t> unreadable_;  // pages, and the steady time of the next try
   std::array<std::int64_t, kWaits> park_again_ms_ = {};  // steady; too few jobs could be parked
   // A sweep circles the pages that may have dead or wanted rows.
   Index swept_{0};
@@ -174,7 +177,7 @@ class Pager {
   std::size_t next_wait_ = 0;    // the reasons to park take turns
   std::size_t next_reason_ = 0;  // the reasons to read a page take turns
   bool has_more_ = false;
-  std::optional<LevelPlace> first_parked_;  // Derived; each step with pages forgets it.
+  std::optional<PriorityPlace> first_parked_;  // Derived; each step with pages forgets it.
 };
 
 }  // namespace kontiki::share

@@ -68,7 +68,7 @@ Pager::Needs Pager::needs_of(const Turn& turn) {
 }
 
 // With priorities the first page may lie anywhere in the log. Its jobs get no entries before the index is there.
-bool Pager::wants_ready(const Turn& turn, const Needs& needs, LevelPlace parked) const {
+bool Pager::wants_ready(const Turn& turn, const Needs& needs, PriorityPlace parked) const {
   if (!has_priorities_) return needs.lacks_ready || (!needs.is_full && parked.offset < needs.first_ready);
   return parked.offset < turn.index().end() &&
          (needs.lacks_ready || (!needs.is_full && is_needed_soon(turn, parked)));
@@ -136,11 +136,11 @@ std::optional<Index> Pager::page_without_keys(const Turn& turn) {
 }
 
 std::optional<Index> Pager::page_for_key(const Turn& turn, const Needs& needs) {
-  // A group that is not fair any more has no line for the jobs without a key.
-  for (const Priority level : kPriorities) {
-    const KeyHash line = line_of(kKeyless, level);
-    const auto keyless = turn.index().order().is_fair ? std::nullopt : keys_->front(line);
-    if (keyless && wants_ready(turn, needs, {level, keyless->rank.place})) freed_.insert(line);
+  // A group that is not fair any more has no key queue for the jobs without a key.
+  for (const Priority priority : kPriorities) {
+    const KeyHash key_queue = key_queue_of(kKeyless, priority);
+    const auto keyless = turn.index().order().is_fair ? std::nullopt : keys_->front(key_queue);
+    if (keyless && wants_ready(turn, needs, {priority, keyless->rank.place})) freed_.insert(key_queue);
   }
   if (scan_from_ && freed_.empty() && turn.index().end() >= rebuilt_at_) {
     const auto keys = keys_->next_behind(*scan_from_);
@@ -149,8 +149,8 @@ std::optional<Index> Pager::page_for_key(const Turn& turn, const Needs& needs) {
   for (auto key = freed_.begin(); key != freed_.end();) {
     const auto front = keys_->front(*key);
     if (!front || front->wait != Wait::kKey ||
-        (has_lines_ ? !turn.index().wants_parked(*key, front->rank)
-                    : turn.index().has_job_before(*key, front->rank))) {
+        (has_key_queues_ ? !turn.index().wants_parked(*key, front->rank)
+                         : turn.index().has_job_before(*key, front->rank))) {
       key = freed_.erase(key);
       continue;
     }
@@ -161,12 +161,12 @@ std::optional<Index> Pager::page_for_key(const Turn& turn, const Needs& needs) {
   return std::nullopt;
 }
 
-// The oldest jobs of the highest level first. In a fair group, its page that has waited longest comes first.
+// The oldest jobs of the highest priority first. In a fair group, its page that has waited longest comes first.
 std::optional<Index> Pager::page_of_ready(const Turn& turn, const Needs& needs) {
   const std::pair<const Index, Page>* first = nullptr;
   const bool is_fair = turn.index().order().is_fair;
   const auto place = [&](const Page& page) {
-    return LevelPlace{level_of(page), is_fair ? Offset(0) : page.summary.lowest};
+    return PriorityPlace{priority_of(page), is_fair ? Offset(0) : page.summary.lowest};
   };
   for (const auto& one : turn.window().parked().pages())
     if ((first == nullptr || place(one.second) < place(first->second)) && is_ready(one.second, turn.now) &&
@@ -177,7 +177,7 @@ std::optional<Index> Pager::page_of_ready(const Turn& turn, const Needs& needs) 
                                                                                : std::nullopt;
 }
 
-// The jobs that are due first. Of those that are due already, the highest level comes first.
+// The jobs that are due first. Of those that are due already, the highest priority comes first.
 std::optional<Index> Pager::page_by_time(const Turn& turn, const Needs& needs) const {
   const Index to_rank = is_ordered_ ? first_long_delay(turn.window()).second : Index(0);
   std::optional<std::tuple<Priority, std::int64_t, Index>> first;
@@ -186,7 +186,7 @@ std::optional<Index> Pager::page_by_time(const Turn& turn, const Needs& needs) c
     const bool is_due = takes.within_ms && (!is_ranked_later(page) || index == to_rank);
     if ((!is_due && !takes.expired) || !is_readable(index, page, turn.now)) continue;
     const std::int64_t left_ms = is_due ? first_left_ms(page, turn.now) : 0;
-    const std::tuple found(left_ms < 0 ? level_of(page) : Priority::kLowest, left_ms, index);
+    const std::tuple found(left_ms < 0 ? priority_of(page) : Priority::kLowest, left_ms, index);
     first = std::min(first.value_or(found), found);
   }
   return first ? std::optional(std::get<Index>(*first)) : std::nullopt;
@@ -265,17 +265,17 @@ void Pager::choose_for_keys(const Turn& turn, Index index, std::span<const Row> 
   const std::size_t each =
       std::min(std::max<std::size_t>(turn.budget.jobs / 2 / (turn.index().keys() + freed_.size()), 4), most);
   // One of a few keys stays freed until it has enough jobs in memory, which may take further pages.
-  const bool refills = has_lines_ && turn.index().keys() + freed_.size() < turn.budget.jobs / 16;
+  const bool refills = has_key_queues_ && turn.index().keys() + freed_.size() < turn.budget.jobs / 16;
   KeyHash key = 0;
   std::size_t left = 0;
   for (std::size_t i = 0; i < rows.size(); ++i) {
     if (!page.is_live(i)) continue;
     if (std::exchange(key, rows[i].key) != rows[i].key) {
-      const KeyHash line = line_of(key, level_of(page));
-      const auto front = freed_.contains(line) ? keys_->front(line) : std::nullopt;
+      const KeyHash key_queue = key_queue_of(key, priority_of(page));
+      const auto front = freed_.contains(key_queue) ? keys_->front(key_queue) : std::nullopt;
       left = front && front->page == index ? each : 0;
-      if (left > 0 && !refills) freed_.erase(line);
-      if (has_lines_) left = turn.index().rows_wanted(line, rows[i].rank, left > 0);
+      if (left > 0 && !refills) freed_.erase(key_queue);
+      if (has_key_queues_) left = turn.index().rows_wanted(key_queue, rows[i].rank, left > 0);
     }
     if (left == 0) continue;
     chosen[i] = true;
@@ -338,7 +338,7 @@ Change Pager::visit(const Turn& turn, Index number, std::span<const Row> rows) {
     if (!chosen[i]) continue;
     edit.rows.push_back(static_cast<std::uint16_t>(i));
     if (row.key != 0 && has_keys(page))
-      keys.emplace_hint(keys.end(), line_of(row.key, level_of(page)), std::nullopt);
+      keys.emplace_hint(keys.end(), key_queue_of(row.key, priority_of(page)), std::nullopt);
     if (!window.parked().offsets().contains(row.offset)) continue;
     const std::int64_t left_ms = is_timed(page.wait) ? left_ms_of(row, page, turn.now) : -1;
     parts.push_back(part_of_row(row, page.wait, left_ms));
@@ -352,17 +352,18 @@ Change Pager::visit(const Turn& turn, Index number, std::span<const Row> rows) {
   edit.summary = summary_of(stay);
   if (is_ordered_) keys_->note_unknown(number, page.wait, stay);
   for (const Row& row : stay)
-    if (const auto key = keys.find(line_of(row.key, level_of(page))); key != keys.end() && !key->second)
+    if (const auto key = keys.find(key_queue_of(row.key, priority_of(page)));
+        key != keys.end() && !key->second)
       key->second = row.rank;
   for (const auto& [key, first] : keys) keys_->change(key, number, first);
   if (edit.summary.main_key == 0) keys_->close(number);
   const bool has_dead = parts.size() < edit.rows.size();
   change.edit = std::move(edit);
-  if (has_lines_)
+  if (has_key_queues_)
     for (const auto& [key, first] : keys) turn.index().parked_key_changed(window, key);
   turn.leader.proposed(change, turn.now.steady_ms);
   for (const auto& [key, first] : keys) {
-    if (!has_lines_) turn.index().parked_key_changed(window, key);
+    if (!has_key_queues_) turn.index().parked_key_changed(window, key);
     if (has_dead) freed_.insert(key);
   }
   return change;

@@ -21,7 +21,7 @@ std::size_t Parked::saved_bytes() const {
 
 void Parked::add(const NewPage& page, Offset start) {
   Page added{.wait = page.wait,
-             .level = page.level,
+             .priority = page.priority,
              .written = static_cast<std::uint16_t>(page.rows.size()),
              .live = std::vector<std::uint64_t>(words_for_rows(page.rows.size()), ~std::uint64_t{0}),
              .summary = summary_of(page.rows)};
@@ -77,7 +77,7 @@ void Parked::write(ByteWriter& out) const {
   out.fixed(static_cast<std::uint32_t>(pages_.size()));
   for (const auto& [index, page] : pages_) {
     out.fixed(index.value);
-    write_reason(out, page.wait, page.level);
+    write_reason(out, page.wait, page.priority);
     out.fixed(page.written);
     for (const std::uint64_t word : page.live) out.fixed(word);
     share::write(out, page.summary);
@@ -90,7 +90,7 @@ bool Parked::read(ByteReader& in) {
   for (std::size_t left = in.count(kSavedPageBytesMin); left > 0; --left) {
     const Index index(in.fixed<std::uint64_t>());
     Page page;
-    if (!read_reason(in, page.wait, page.level)) return false;
+    if (!read_reason(in, page.wait, page.priority)) return false;
     page.written = in.fixed<std::uint16_t>();
     if (page.written > kPageRowsMax) return false;
     page.live.resize(words_for_rows(page.written));

@@ -15,7 +15,7 @@ namespace kontiki::share {
 
 struct Page {
   Wait wait = Wait::kReady;
-  Priority level = Priority::kNormal;
+  Priority priority = Priority::kNormal;
   std::uint16_t written = 0;             // rows
   std::vector<std::uint64_t> live = {};  // a bit for each of them
   PageSummary summary = {};
@@ -25,7 +25,7 @@ struct Page {
   bool is_live(std::size_t row) const { return row < written && ((live[row / 64] >> (row % 64)) & 1) != 0; }
   bool is_committed() const { return seen_ms != kNoDeadline; }
   friend bool operator==(const Page& a, const Page& b) {
-    return a.wait == b.wait && a.level == b.level && a.written == b.written && a.live == b.live &&
+    return a.wait == b.wait && a.priority == b.priority && a.written == b.written && a.live == b.live &&
            a.summary == b.summary;
   }
 };

@@ -1,6 +1,6 @@
 // ParkedKeys: for each key of an ordered group, the pages that have rows of it, and its first rank in each. That takes 16
 // bytes for a pair of a key and a page. Only the leader has it, and makes it from the pages. Pure; part of Pager.
-// With priorities, each "key" here is the name of a line: see line_of().
+// With priorities, each "key" here is the name of a key queue: see key_queue_of().
 #pragma once
 
 #include "share/parking/page.h"

@@ -21,7 +21,7 @@ TEST(PageLevel, SurvivesASnapshotAndOnlyNormalHasAnOldVersion) {
     ASSERT_TRUE(restored.restore(saved.bytes()).has_value());
     const auto& pages = restored.share_groups().find("g")->parked().pages();
     ASSERT_EQ(pages.size(), 1u);
-    EXPECT_EQ(pages.begin()->second.level, level);
+    EXPECT_EQ(pages.begin()->second.priority, level);
   }
 }
 

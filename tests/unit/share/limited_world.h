@@ -46,7 +46,7 @@ struct LimitedWorld : ParkingWorld {
                              .end = std::min(log_end(), next.end),
                              .several_of_a_key = several_of_a_key,
                              .isolates_suspects = false,
-                             .level = next.level});
+                             .priority = next.priority});
     acquisition.take(std::min(log_end(), full_at) - 1);
     jobs.pass_over(acquisition.passed_over());
     std::vector<Offset> got;
@@ -89,7 +89,7 @@ struct LimitedWorld : ParkingWorld {
     const ParkedCounts parked = count_parked(window(), window(), now(), lines.has_priorities);
     Backlog known = index().backlog();
     known.blocked += parked.blocked;
-    index().count_lines(parked.blocked_keys, parked.blocked, known);
+    index().count_key_queues(parked.blocked_keys, parked.blocked, known);
     return known.blocked;
   }
 };

@@ -16,7 +16,7 @@ struct ParkingWorld : World {
     std::int64_t due_ms = 0;
     std::int64_t expires_ms = kNoDeadline;
     bool has_long_delay = false;
-    Priority level = Priority::kNormal;
+    Priority priority = Priority::kNormal;
   };
 
   bool is_ordered = true;
@@ -42,7 +42,7 @@ struct ParkingWorld : World {
 
   JobIndex& index() {
     if (leader.index(name) == nullptr || pager->is_outdated(window())) {
-      pager = std::make_unique<Pager>(window(), is_ordered, lines.has_lines(), lines.has_priorities);
+      pager = std::make_unique<Pager>(window(), is_ordered, lines.has_key_queues(), lines.has_priorities);
       leader
           .index_anew(name, {is_ordered, 7, pager->keys(), lines.is_fair, lines.key_concurrency,
                              lines.key_rate, lines.has_priorities})
@@ -88,7 +88,7 @@ struct ParkingWorld : World {
       const Written& next = records[static_cast<std::size_t>(jobs.end().value)];
       const bool is_long = next.has_long_delay && (is_ordered || next.due_ms >= now_ms);
       next.is_job ? jobs.add(window(), jobs.end(),
-                             {next.key, next.due_ms, next.expires_ms, next.due_ms, is_long, 0, next.level})
+                             {next.key, next.due_ms, next.expires_ms, next.due_ms, is_long, 0, next.priority})
                   : jobs.add_none(window(), jobs.end());
     }
     return index().end() > from || had_unread;

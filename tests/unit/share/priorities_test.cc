@@ -22,7 +22,7 @@ struct LevelWorld : LimitedWorld {
   }
   void add(const std::string& levels, const std::optional<std::string>& key = {}, std::int64_t due_ms = 0) {
     for (const char digit : levels)
-      records.push_back({.key = key, .due_ms = due_ms, .level = static_cast<Priority>(digit - '0')});
+      records.push_back({.key = key, .due_ms = due_ms, .priority = static_cast<Priority>(digit - '0')});
   }
   const Written& written(Offset job) const { return records.at(static_cast<std::size_t>(job.value)); }
   // A worker asks after each step of the leader, until it gets jobs or the leader rests.
@@ -37,14 +37,14 @@ struct LevelWorld : LimitedWorld {
   }
   std::string levels(std::int64_t count) {
     std::string digits;
-    for (const Offset job : ask(count)) digits += std::to_string(priority_number(written(job).level));
+    for (const Offset job : ask(count)) digits += std::to_string(priority_number(written(job).priority));
     return digits;
   }
-  std::vector<LevelPlace> drain(std::int64_t count) {
-    std::vector<LevelPlace> all;
+  std::vector<PriorityPlace> drain(std::int64_t count) {
+    std::vector<PriorityPlace> all;
     for (auto got = ask(count); !got.empty(); got = ask(count))
       for (const Offset job : got) {
-        all.push_back({written(job).level, job});
+        all.push_back({written(job).priority, job});
         finish(job);
       }
     return all;
@@ -68,7 +68,7 @@ TEST(Priorities, ParkedJobsGoByLevelAndAgeAtANewLeader) {
   world.add("0");
   world.elect();
   world.pages_read = 0;
-  const std::vector<LevelPlace> all = world.drain(5);
+  const std::vector<PriorityPlace> all = world.drain(5);
   EXPECT_EQ(all.size(), 4'001u);
   EXPECT_TRUE(std::ranges::is_sorted(all));
   EXPECT_LE(world.pages_read, 2 * pages);
@@ -85,9 +85,9 @@ TEST(Priorities, ParkedDelaysAndBackOffsKeepTheirLevelsAndHoldUpNobody) {
   world.wait(6'000);
   world.commit();
   world.tend();
-  const std::vector<LevelPlace> all = world.drain(3);
+  const std::vector<PriorityPlace> all = world.drain(3);
   EXPECT_EQ(all.size(), 201u);
-  EXPECT_TRUE(std::ranges::is_sorted(all, {}, &LevelPlace::level));
+  EXPECT_TRUE(std::ranges::is_sorted(all, {}, &PriorityPlace::priority));
 }
 
 TEST(Priorities, AJobThatIsGivenBackStepsBackOnlyWithinItsLevel) {
@@ -134,7 +134,7 @@ TEST(Priorities, TheReasonOfAPageHasItsLevel) {
   for (const std::byte wrong : {std::byte{0x05}, std::byte{0x30}, std::byte{0x60}}) {
     ByteReader in(Bytes(&wrong, 1));
     Page page;
-    EXPECT_FALSE(read_reason(in, page.wait, page.level));
+    EXPECT_FALSE(read_reason(in, page.wait, page.priority));
   }
 }
 
@@ -180,7 +180,7 @@ class RandomLevels {
 
   void send() {
     for (std::uint64_t left = prng_.below(6); left > 0; --left) {
-      ParkingWorld::Written job{.level = kPriorities.at(prng_.below(kPriorities.size()))};
+      ParkingWorld::Written job{.priority = kPriorities.at(prng_.below(kPriorities.size()))};
       if (!prng_.chance(1, 8)) job.key = prng_.chance(1, 3) ? "hot" : std::to_string(prng_.below(12));
       if (prng_.chance(1, 5)) job.due_ms = world_.now_ms + static_cast<std::int64_t>(prng_.below(3'000));
       job.has_long_delay = job.key && job.due_ms > 0 && prng_.chance(1, 2);
@@ -207,13 +207,13 @@ class RandomLevels {
     Priority best = Priority::kLowest;
     for (const Offset job : due_)
       if (job >= levels_from_ && rooms[world_.key_at(job)] > 0)
-        best = std::min(best, world_.written(job).level);
+        best = std::min(best, world_.written(job).priority);
     const auto count = static_cast<std::int64_t>(1 + prng_.below(6));
     for (const Offset job :
          prng_.chance(1, 2) ? world_.ask(count) : world_.take_jobs(count, prng_.chance(1, 3))) {
       due_.erase(job);
       EXPECT_GE(--rooms[world_.key_at(job)], 0) << job.value;
-      EXPECT_TRUE(!limits_.has_priorities || job < levels_from_ || world_.written(job).level <= best)
+      EXPECT_TRUE(!limits_.has_priorities || job < levels_from_ || world_.written(job).priority <= best)
           << job.value;
     }
   }

@@ -107,7 +107,7 @@ share::Acquisition Acquirer::acquisition_for(const ShareRequest& request,
            .end = std::min(end, next.end),
            .several_of_a_key = request.several_of_a_key,
            .isolates_suspects = request.isolates_suspects,
-           .level = next.level}};
+           .priority = next.priority}};
 }
 
 bool Acquirer::read_index(const ShareRequest& request, const metadata::GroupSettings& settings,

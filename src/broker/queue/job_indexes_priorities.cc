@@ -1,4 +1,4 @@
-// JobIndexes: takes wait while a job of a higher level may be on its way into memory. See docs/design/priorities.md.
+// JobIndexes: takes wait while a job of a higher priority may be on its way into memory. See docs/design/priorities.md.
 
 #include "broker/queue/job_indexes.h"
 #include "broker/replicas/partition_host.h"
@@ -17,13 +17,14 @@ share::NextJobs JobIndexes::next_jobs(const std::string& group, Offset end) {
       reading.pager->next_jobs(turn(group, none), {host_.log_start(), end - 1}, end_of(reading.rules));
   if (!next.must_wait) {
     // Workers that have emptied the memory of an index that is still behind do not wait once more.
-    if (next.level || leader_.index(group)->end() >= end_of(reading.rules))
+    if (next.priority || leader_.index(group)->end() >= end_of(reading.rules))
       reading.takes_wait_since_ms.reset();
     return next;
   }
   if (!reading.takes_wait_since_ms) reading.takes_wait_since_ms = steady_ms();
-  return steady_ms() - *reading.takes_wait_since_ms < kTakesWaitMsMax ? next
-                                                                      : share::NextJobs{.level = next.level};
+  return steady_ms() - *reading.takes_wait_since_ms < kTakesWaitMsMax
+             ? next
+             : share::NextJobs{.priority = next.priority};
 }
 
 bool JobIndexes::ends_wait_of_takes(const std::string& group) {
