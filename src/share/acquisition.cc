@@ -44,7 +44,7 @@ Acquisition::Acquisition(const Groups& groups, const std::string& group, Lock lo
     change_.parts.push_back({.first = window_.start(), .last = log_start - 1, .state = State::kFinished});
   if (choice.index != nullptr) {
     const JobOrder& order = choice.index->order();
-    if (choice.index->awaits_locks() || choice.index->awaits_keys()) left_ = 0;
+    if (choice.index->key_queues().awaits_locks() || choice.index->awaits_keys()) left_ = 0;
     has_followers_ =
         choice.several_of_a_key || (order.has_key_queues() && !order.is_fair && !order.is_ordered);
   }
@@ -86,8 +86,8 @@ void Acquisition::choose_keys() {
   for (auto run = next_ready(from_); run && run->first < choice_.end && chosen_.count() < left_;
        run = next_ready(run->first + 1)) {
     unblocked_.insert(run->first, run->first);
-    std::int64_t key_room =
-        std::max<std::int64_t>(choice_.index->room_of(choice_.index->key_at(run->first).value_or(0)), 1);
+    std::int64_t key_room = std::max<std::int64_t>(
+        choice_.index->key_queues().room_of(choice_.index->key_at(run->first).value_or(0)), 1);
     for (std::optional<Offset> job = run->first;
          job && *job < choice_.end && chosen_.count() < left_ && key_room-- > 0;
          job = choice_.index->follower(*job))
@@ -98,8 +98,8 @@ void Acquisition::choose_keys() {
 // The follower of an ordered key needs the job before it, which the answer may have no room for.
 void Acquisition::choose_fairly() {
   const JobIndex& index = *choice_.index;
-  Turns turns = index.choose_turns(left_, from_, choice_.end, choice_.several_of_a_key,
-                                   choice_.priority.value_or(Priority::kNormal));
+  Turns turns = index.key_queues().choose_turns(left_, from_, choice_.end, choice_.several_of_a_key,
+                                                choice_.priority.value_or(Priority::kNormal), index.end());
   std::ranges::sort(turns.jobs);
   std::ranges::sort(turns.firsts);
   firsts_ = std::move(turns.firsts);
@@ -221,7 +221,7 @@ void Acquisition::unblock_follower(Offset job) {
   if (index.order().limits_keys()) {
     const KeyHash key = *index.key_at(job);
     const auto [room, is_new] = key_room_.try_emplace(key);
-    if (is_new) room->second = index.room_of(key);
+    if (is_new) room->second = index.key_queues().room_of(key);
     if (--room->second <= 0) return;
   }
   unblocked_.insert(*follower, *follower);

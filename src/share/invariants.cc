@@ -69,7 +69,7 @@ std::string JobIndex::broken_invariant(const Window& window) const {
   if (std::string what = broken_in_sets(window); !what.empty()) return what;
   if (std::string what = broken_in_entries(window); !what.empty()) return what;
   if (std::string what = broken_in_priorities(); !what.empty()) return what;
-  return broken_in_keys();
+  return key_queues_.broken_invariant();
 }
 
 std::string JobIndex::broken_in_priorities() const {
@@ -121,13 +121,13 @@ std::string JobIndex::broken_in_entries(const Window& window) const {
   return {};
 }
 
-std::string JobIndex::broken_in_keys() const {
+std::string KeyQueues::broken_invariant() const {
   std::size_t ready_keys = 0;
-  for (const auto& [hash, key] : keys_) {
-    const Node* before = nullptr;
+  for (const auto& [hash, key] : queues_) {
+    const JobNode* before = nullptr;
     std::int64_t jobs = 0;
-    for (const Node* node = key.first; node != nullptr; node = node->second.after) {
-      const Entry& entry = node->second;
+    for (const JobNode* node = key.first; node != nullptr; node = node->second.after) {
+      const IndexedJob& entry = node->second;
       if (entry.chain != &key || entry.before != before) return broken_at(node->first, "is linked wrongly");
       if (before != nullptr && entry.wait == Wait::kReady)
         return broken_at(node->first, "is ready behind another job of its key");
@@ -139,7 +139,7 @@ std::string JobIndex::broken_in_keys() const {
     if (has_turn != key.place.has_value()) return "the turns are not the keys whose first job is ready";
     ready_keys += has_turn ? 1 : 0;
   }
-  for (const std::list<Key*>& ring : turns_) ready_keys -= ring.size();
+  for (const std::list<KeyQueue*>& ring : turns_) ready_keys -= ring.size();
   if (ready_keys != 0) return "the turns have an unknown key";
   return {};
 }

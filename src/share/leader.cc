@@ -38,7 +38,7 @@ JobIndex* Leader::index(std::string_view group) const {
 JobIndex& Leader::index_anew(const std::string& group, JobOrder order) {
   JobIndex& made =
       *(indexes_[group] = std::make_shared<JobIndex>(live_.find(group)->start(), std::move(order)));
-  made.await_locks(*live_.find(group));
+  made.key_queues().await_locks(*live_.find(group));
   return made;
 }
 

@@ -93,7 +93,7 @@ share::JobIndex* JobIndexes::current(const std::string& group, const metadata::G
     reading.clocks = ahead;
   }
   const Place at = place_of(group);
-  at.index.set_budget(budget().jobs);
+  at.index.key_queues().set_budget(budget().jobs);
   advance(at);
   return &at.index;
 }
@@ -129,7 +129,7 @@ share::Pager::Turn JobIndexes::turn(const std::string& group, const std::set<Off
 
 bool JobIndexes::is_paging(const std::string& group) {
   const Place at = place_of(group);
-  return at.reading.pager->has_more() || at.index.has_freed_keys() ||
+  return at.reading.pager->has_more() || !at.index.key_queues().freed().empty() ||
          (at.reading.rules.parks && budget().is_exceeded_by(at.index) && at.index.expired().empty());
 }
 
@@ -339,10 +339,11 @@ std::int64_t JobIndexes::next_change_in_ms(const std::string& group) {
   const auto wait_ms = [](std::int64_t last_ms, std::int64_t now_ms) {
     return last_ms == share::kNoDeadline ? last_ms : std::max<std::int64_t>(last_ms + 1 - now_ms, 1);
   };
-  return std::min({wait_ms(index.next_due_ms(), steady_ms()),
-                   wait_ms(index.next_opening_ms(), steady_ms() + 1),
-                   index.unread().empty() && !index.has_freed_keys() ? share::kNoDeadline : kKeysAgainMs,
-                   wait_ms(index.next_expiry_ms(), shard_.clock().due_ms())});
+  return std::min(
+      {wait_ms(index.next_due_ms(), steady_ms()),
+       wait_ms(index.key_queues().next_opening_ms(), steady_ms() + 1),
+       index.unread().empty() && index.key_queues().freed().empty() ? share::kNoDeadline : kKeysAgainMs,
+       wait_ms(index.next_expiry_ms(), shard_.clock().due_ms())});
 }
 
 }  // namespace kontiki::broker

@@ -59,7 +59,7 @@ share::Backlog JobIndexes::backlog(const std::string& group) {
   backlog.no_jobs -= std::min(backlog.no_jobs, in_gaps);
   if (at.reading.rules.needs_keys()) backlog.blocked += parked.blocked;
   if (at.reading.rules.has_key_queues())
-    at.index.count_key_queues(parked.blocked_keys, parked.blocked, backlog);
+    at.index.key_queues().count(parked.blocked_keys, parked.blocked, backlog);
   // The back-offs in memory are counted by the committed window, too.
   if (const share::Window* committed = host_.partition().share_groups().find(group))
     backlog.backing_off = share::count_parked(*committed, at.window, times).backing_off;

@@ -43,7 +43,7 @@ void JobIndex::add(const Window& window, Offset offset, const Job& job) {
                        .priority = order_.obeyed(job.priority),
                        .has_long_delay = waits && job.has_long_delay});
   sort_in(window, node);
-  Key* key = node.second.chain;
+  KeyQueue* key = node.second.chain;
   if (key != nullptr && job.key && key->text.empty() && (key->jobs > 1 || key->parked_from))
     key->text = job.key->substr(0, kKeyTextBytesMax);
   settle_keys(window);
@@ -205,11 +205,6 @@ void JobIndex::refresh(const Window& window, Offset first, Offset last) {
   }
 }
 
-bool JobIndex::is_in_turn(const Entry& entry) const {
-  if (entry.chain == nullptr) return true;
-  return entry.rank.place <= end_ && (!entry.chain->parked_from || entry.rank < *entry.chain->parked_from);
-}
-
 void JobIndex::sort_in(const Window& window, Node& node) {
   if (order_.has_key_queues()) follow_state(window, node, window.part_from(node.first).state);
   mark(window, node);
@@ -221,8 +216,9 @@ void JobIndex::mark(const Window& window, Node& node) {
   // A job that a member holds may still be accepted.
   const bool is_free = part.state == State::kAvailable || part.state == State::kBackingOff;
   if (is_free && entry.has_expired) expired_.insert(offset, offset);
-  const bool is_blocked = entry.before != nullptr || !is_in_turn(entry) ||
-                          (entry.chain != nullptr && order_.limits_keys() && room_of(entry.key) == 0);
+  const bool is_blocked =
+      entry.before != nullptr || !is_in_turn(entry) ||
+      (entry.chain != nullptr && order_.limits_keys() && key_queues_.room_of(entry.key) == 0);
   const Wait wait = part.state == State::kBackingOff ? Wait::kBackOff
                     : entry.has_long_delay           ? Wait::kLongDelay
                     : entry.due_ms != 0              ? Wait::kDelay
@@ -248,10 +244,10 @@ void JobIndex::set_wait(Entry& entry, std::optional<Wait> wait) {
 
 void JobIndex::remove(const Window& window, Node& node, bool is_finished) {
   set_wait(node.second, std::nullopt);
-  count_lock(node.second, false);
+  key_queues_.count_lock(node.second, false);
   const Offset offset = node.first;
   const Entry entry = node.second;
-  Key* key = entry.chain;
+  KeyQueue* key = entry.chain;
   if (key != nullptr) unlink(node);
   entries_.erase(offset);
   if (by_priority_ != nullptr) by_priority_->erase({entry.priority, offset});
@@ -260,12 +256,8 @@ void JobIndex::remove(const Window& window, Node& node, bool is_finished) {
   expiries_.erase({entry.expires_ms, offset});
   if (entry.is_unread) unread_.erase(offset);
   if (key == nullptr) return;
-  if (order_.has_key_queues()) return void(key->has_moved |= is_finished);
-  const bool is_next_parked =
-      key->parked_from && (key->first == nullptr || *key->parked_from < key->first->second.rank);
-  if (is_finished && is_next_parked) freed_keys_.push_back(entry.key);
-  if (key->jobs == 0) keys_.erase(entry.key);
-  if (entry.after == nullptr || entry.before != nullptr) return;
+  key_queues_.removed(*key, is_finished);
+  if (order_.has_key_queues() || entry.after == nullptr || entry.before != nullptr) return;
   sort_in(window, *entry.after);
   has_news_ = true;
 }
@@ -289,6 +281,7 @@ void JobIndex::advance(const Window& window, std::int64_t due_now_ms, std::int64
     return *entries_.find(timers.extract(timers.begin()).value().second);
   };
   due_now_ms_ = std::max<std::int64_t>(due_now_ms, 1);
+  key_queues_.set_time(due_now_ms_);
   while (next_due_ms() < due_now_ms_) end_wait(window, pop(due_));
   while (!order_.is_ordered && !long_delays_.empty() && long_delays_.begin()->first < expiry_now_ms)
     end_wait(window, pop(long_delays_));
@@ -299,7 +292,8 @@ void JobIndex::advance(const Window& window, std::int64_t due_now_ms, std::int64
     sort_in(window, node);
   }
   release_given_back(window);
-  open_keys(window);
+  key_queues_.open();
+  has_news_ |= key_queues_.end_wait_for_locks(window, end_);
   if (std::exchange(has_awaited_keys_, awaits_keys()) && !has_awaited_keys_) has_news_ = true;
   settle_keys(window);
 }

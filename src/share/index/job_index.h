@@ -8,6 +8,7 @@
 #include "share/backlog.h"
 #include "share/change.h"
 #include "share/index/job_order.h"
+#include "share/index/key_queues.h"
 #include "share/index/ready_by_priority.h"
 #include "share/offset_set.h"
 #include "share/window.h"
@@ -18,15 +19,12 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
-#include <list>
 #include <map>
 #include <memory>
 #include <optional>
-#include <queue>
 #include <set>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -48,19 +46,6 @@ struct Now {
   std::int64_t steady_ms = 0;
   std::int64_t due_ms = 0;   // since 1970; it may be behind, and is never ahead
   std::int64_t wall_ms = 0;  // since 1970; for times that are written down
-};
-
-// Why a job with Wait::kKey does not go.
-struct KeyWait {
-  enum Reason : std::uint8_t { kNone, kOrder, kConcurrency, kRate };  // kNone: it waits only for a worker
-  Reason reason = kNone;
-  std::int64_t left_ms = -1;  // kRate: it waits so long at least
-};
-
-// The jobs of one answer in a fair group, in the order of their turns.
-struct Turns {
-  std::vector<Offset> jobs = {};
-  std::vector<Offset> firsts = {};  // the first of each key among them
 };
 
 class JobIndex {
@@ -120,36 +105,22 @@ class JobIndex {
   const ReadyByPriority& by_priority() const { return *by_priority_; }  // only with JobOrder::has_priorities
   Priority priority_at(Offset offset) const;
 
-  // ---- limits of keys (job_index_lines.cc) ----
-  // With priorities a key has a key queue for each priority, and they share its limits. A `hash` may name a key queue.
+  // ---- keys (job_index_keys.cc) ----
   const JobOrder& order() const { return order_; }
-  bool keeps_order(KeyHash key) const { return order_.is_ordered && key > kKeyless; }
+  const KeyQueues& key_queues() const { return key_queues_; }
+  KeyQueues& key_queues() { return key_queues_; }
+  bool keeps_order(KeyHash key) const { return order_.keeps_order(key); }
   std::optional<KeyHash> key_at(Offset offset) const;  // 0: it has none. None: the index does not know yet
   // How many jobs of each key these are, without those that have none.
   std::map<KeyHash, std::int64_t> keys_in(const std::vector<Part>& parts) const;
-  // How many more jobs of the key may be locked now, and be delivered now. kAnyNumber: no limit.
-  std::int64_t locks_left(KeyHash hash) const;
-  std::int64_t room_of(KeyHash hash) const { return std::min(locks_left(hash), tokens_left(hash)); }
-  // A new index knows the locks of each key only when it has read their jobs. No job may go until then.
-  void await_locks(const Window& window);
-  bool awaits_locks() const { return locks_end_ != kNoOffset; }
   // In an ordered group, a job that was parked without its key may come before any other. No job may go meanwhile.
   bool awaits_keys() const;
-  // Steady; a key gets a token then.
-  std::int64_t next_opening_ms() const { return openings_.empty() ? kNoDeadline : openings_.top().first; }
   // Jobs that came back from a page without their key. They are not ready until identify() has it from the log.
   const std::set<Offset>& unread() const { return unread_; }
   void identify(const Window& window, Offset offset, std::optional<std::string_view> key);
   KeyWait key_wait(Offset offset, KeyHash row_key_queue = 0) const;  // `row_key_queue` is for a parked job
-
-  // ---- fairness (job_index_turns.cc) ----
-  // Up to `count` jobs from `from` to before `end`. The keys give one each, round after round.
-  Turns choose_turns(std::int64_t count, Offset from, Offset end, bool several_of_a_key,
-                     Priority priority) const;
   // An answer had no room for these of Turns::firsts. The next one has only those.
   void pass_over(const std::vector<Offset>& firsts);
-  // The keys in memory have had so many turns that a page of ready jobs comes next.
-  bool is_turn_of_page() const { return std::cmp_greater_equal(served_since_page_, jobs_in_memory_ / 2); }
 
   // ---- to be finished without a delivery ----
   const OffsetSet& expired() const { return expired_; }
@@ -171,17 +142,6 @@ class JobIndex {
   void unpark(const Window& window, const Row& row, const Page& page, std::int64_t until_ms);
   // With key queues it comes before the change, which settles the key.
   void parked_key_changed(const Window& window, KeyHash key);
-  // Keys whose next job may be a parked one.
-  bool has_freed_keys() const { return !freed_keys_.empty(); }
-  const std::vector<KeyHash>& freed_keys() const { return freed_keys_; }
-  std::vector<KeyHash> take_freed_keys() { return std::exchange(freed_keys_, {}); }
-  bool has_job_before(KeyHash key, Rank rank) const;
-  std::size_t keys() const { return keys_.size(); }
-  // With key queues. Each key keeps a share of the budget in memory.
-  void set_budget(std::size_t jobs) { jobs_in_memory_ = jobs; }
-  // Whether the key needs its parked jobs now, which begin at this rank. If not, it is freed again when it does.
-  bool wants_parked(KeyHash hash, Rank first);
-  std::size_t rows_wanted(KeyHash hash, Rank first, bool is_freed);  // of a page that is being read
 
   // ---- single jobs (job_index_standing.cc) ----
   struct Waiting {
@@ -202,63 +162,14 @@ class JobIndex {
   // The first unfinished job that is not parked, and has no long delay or one without a key beyond that steady time.
   Offset first_before(const Window& window, std::int64_t steady_ms) const;
   // Of the offsets below end(); it looks at every key. `parked`: rows of some keys.
-  struct KeyRows {
-    std::int64_t count = 0;
-    Offset offset = kNoOffset;  // of one of them
-  };
   Backlog backlog(const std::map<KeyHash, KeyRows>& parked = {}) const;
-  // With key queues: takes the jobs that their keys' limits allow out of `blocked`. The rows are those of Wait::kKey.
-  void count_key_queues(const std::map<KeyHash, KeyRows>& parked, std::int64_t parked_rows,
-                        Backlog& backlog) const;
 
   // Names the first invariant that does not hold; empty if all do. See invariants.cc.
   std::string broken_invariant(const Window& window) const;
 
  private:
-  struct Entry;
-  using Node = std::pair<const Offset, Entry>;
-  struct Key {
-    Node* first = nullptr;
-    Node* last = nullptr;
-    Node* newest = nullptr;  // that was linked; jobs come back from a page in their order
-    std::int64_t jobs = 0;
-    std::optional<Rank> parked_from = {};
-    std::string text = {};  // its first bytes, once it has had two jobs
-
-    // With key queues.
-    KeyHash hash = 0;          // the name of the key queue
-    std::int64_t in_turn = 0;  // of its jobs, those before `parked_from`
-    std::int64_t locked = 0;
-    std::int64_t opens_ms = 0;                            // its time in openings_; 0: none
-    std::optional<std::list<Key*>::iterator> place = {};  // in turns_
-    std::int64_t turn = 0;                                // rises along turns_
-    bool is_passed_over = false;
-    // Since the last settle_keys().
-    bool is_touched = false;
-    bool has_moved = false;  // a job was locked, or has ended
-    std::int32_t served = 0;
-  };
-  struct Entry {
-    KeyHash key = 0;
-    Key* chain = nullptr;    // null: the job is in no order
-    Node* before = nullptr;  // unfinished jobs of the key that are not parked, by rank
-    Node* after = nullptr;
-    Rank rank = {};
-    std::int64_t due_ms = 0;  // steady; 0 once it is due
-    std::int64_t due_at_ms = 0;
-    std::int64_t expires_ms = kNoDeadline;
-    std::uint32_t id = 0;
-    Priority priority = Priority::kNormal;
-    bool has_long_delay = false;  // and no rank yet
-    bool has_expired = false;
-    bool is_locked = false;         // as its key counts it
-    bool is_unread = false;         // it is in unread_
-    bool has_waited = false;        // on a page of ready jobs
-    bool is_shortcut = false;       // it is in shortcuts_
-    std::optional<Wait> wait = {};  // none: it is locked, expired or given up
-
-    KeyHash key_queue() const { return key_queue_of(key, priority); }
-  };
+  using Entry = IndexedJob;
+  using Node = JobNode;
   struct GivenBack {
     OffsetSet::Run jobs;
     Offset behind;  // the index's end at that time
@@ -266,21 +177,19 @@ class JobIndex {
 
   std::string broken_in_sets(const Window& window) const;
   std::string broken_in_entries(const Window& window) const;
-  std::string broken_in_keys() const;
   std::string broken_in_priorities() const;
   // Sorts these offsets into the sets anew.
   void refresh(const Window& window, Offset first, Offset last);
   void sort_in(const Window& window, Node& node);
   void mark(const Window& window, Node& node);  // sets its wait, and whether it is ready
   void set_wait(Entry& entry, std::optional<Wait> wait);
-  bool is_in_turn(const Entry& entry) const;  // no parked or unread job of its key comes before it
+  bool is_in_turn(const Entry& entry) const { return KeyQueues::is_in_turn(entry, end_); }
   Node& insert(const Window& window, Offset offset, const Entry& entry);
   void remove(const Window& window, Node& node, bool is_finished);
   void link(const Window& window, Node& node);
   void move_in_order(const Window& window, Node& node, Rank rank);
   void unlink(Node& node);
   KeyHash hash_of(std::optional<std::string_view> key) const;
-  const Node* next_in_key_queue(const Node& node, bool several_of_a_key) const;
   void end_wait(const Window& window, Node& node);
   void make_passable(Offset offset);
   void end_plain_run(Offset next);  // the next one begins there
@@ -290,28 +199,16 @@ class JobIndex {
   Row row_of(const Window& window, Offset offset) const;
   std::vector<Offset> choose_ready(std::size_t count) const;
   std::vector<Offset> choose_behind(std::size_t count) const;
-  Key& key_of(KeyHash hash);  // it is made if need be
-  // With key queues, each change of jobs touches their keys, and settle_keys() ends the change.
-  void touch(Key& key);
-  void settle_keys(const Window& window);
   void follow_state(const Window& window, Node& node, State state);
-  void count_lock(Entry& entry, bool is_locked);
-  void step_back(const Window& window, Node& node);
-  std::int64_t tokens_left(KeyHash hash) const;
-  void await_token(KeyHash hash, Key* key);
-  void open_keys(const Window& window);
-  std::int64_t share_of_key() const;
-  std::vector<Offset> choose_from_lines(std::size_t count) const;
-  void place_in_turns(Key& key, bool is_ready);
-  std::vector<Offset> choose_last_turns(std::size_t count, Priority priority) const;
+  // Each change of jobs ends with this call.
+  void settle_keys(const Window& window);
   std::vector<Row> choose_of_any_priority(const Window& window, Wait wait, std::size_t count, const Now& now,
                                           std::int64_t soon_ms) const;
-  void touch_other_lines(const Entry& entry);
 
   const JobOrder order_;
   Offset end_;
-  std::map<Offset, Entry> entries_;  // unfinished jobs with a place in an order, a ttl or a due time ahead
-  std::unordered_map<KeyHash, Key> keys_;
+  IndexedJobs entries_;  // unfinished jobs with a place in an order, a ttl or a due time ahead
+  KeyQueues key_queues_{order_};
   Timers due_;
   Timers long_delays_;
   Timers expiries_;
@@ -331,7 +228,6 @@ class JobIndex {
   std::map<Priority, std::deque<GivenBack>> given_back_;
   Offset plain_from_;                           // all jobs from here to end_ are plain
   std::vector<OffsetSet::Run> plain_runs_;      // earlier long ones
-  std::vector<KeyHash> freed_keys_;             // the Pager takes them soon
   std::array<std::size_t, kWaits> waits_ = {};  // Derived: entries by their `wait`.
   Offset again_from_{0};
   Offset watched_ = kNoOffset;  // the old job that may become overdue
@@ -339,20 +235,7 @@ class JobIndex {
   bool has_awaited_keys_ = false;
   bool is_turn_of_fresh_ = false;
   bool has_news_ = false;
-  // Jobs that link() has reached by a long walk, and whose rank is their offset. The next walks begin at them.
-  std::map<std::pair<KeyHash, Offset>, Node*> shortcuts_;
-
-  // With key queues.
-  using Opening = std::pair<std::int64_t, KeyHash>;
-  std::priority_queue<Opening, std::vector<Opening>, std::greater<>> openings_;  // keys that lack a token
-  std::vector<Key*> touched_;
   std::set<Offset> unread_;  // the Pager brings no more while there are many
-  // Invariant: in a fair group, the key queues of each priority whose first job is ready.
-  std::array<std::list<Key*>, kPriorities.size()> turns_;
-  std::int64_t last_turn_ = 0;
-  std::int64_t served_since_page_ = 0;
-  std::size_t jobs_in_memory_ = 16'384;
-  Offset locks_end_ = kNoOffset;
 
   // Null without priorities. Invariant: it has the jobs of fresh_ and again_ that have an entry.
   const std::unique_ptr<ReadyByPriority> by_priority_;

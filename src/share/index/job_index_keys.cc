@@ -1,65 +1,78 @@
-// JobIndex: the jobs of each key, as a list by rank.
+// JobIndex: puts jobs into their KeyQueues, and takes them out.
 
 #include "share/index/job_index.h"
 
-#include <iterator>
-
 namespace kontiki::share {
-namespace {
-
-constexpr int kLongWalkJobs = 32;
-
-}  // namespace
 
 KeyHash JobIndex::hash_of(std::optional<std::string_view> key) const {
   return key ? hash_of_key(*key, order_.seed) : order_.is_fair ? kKeyless : 0;
 }
 
-// The job goes behind those with the same rank.
 void JobIndex::link(const Window& window, Node& node) {
-  Entry& entry = node.second;
-  Key& key = key_of(entry.key_queue());
-  const auto is_before = [&](const Node* other) {
-    return other != nullptr && other->second.rank <= entry.rank;
-  };
-  entry.chain = &key;
-  entry.before = is_before(key.last) ? key.last : is_before(key.newest) ? key.newest : nullptr;
-  if (entry.before != key.last && !shortcuts_.empty()) {
-    const auto behind = shortcuts_.lower_bound({entry.key_queue(), entry.rank.place});
-    Node* near = behind == shortcuts_.begin() ? nullptr : std::prev(behind)->second;
-    if (near != nullptr && near->second.chain == &key &&
-        (entry.before == nullptr || entry.before->second.rank < near->second.rank))
-      entry.before = near;
-  }
-  entry.after = entry.before == nullptr ? key.first : entry.before->second.after;
-  int walked = 0;
-  for (; is_before(entry.after); ++walked)
-    entry.before = std::exchange(entry.after, entry.after->second.after);
-  entry.is_shortcut = walked > kLongWalkJobs && entry.rank.place == node.first;
-  if (entry.is_shortcut) shortcuts_[{entry.key_queue(), node.first}] = &node;
-  (entry.before == nullptr ? key.first : entry.before->second.after) = &node;
-  (entry.after == nullptr ? key.last : entry.after->second.before) = &node;
-  key.newest = &node;
-  ++key.jobs;
+  const Entry& entry = node.second;
+  key_queues_.link(node);
   if (entry.rank.place > end_) beyond_end_.emplace(entry.rank.place.value, node.first);
-  if (order_.has_key_queues() && (!key.parked_from || entry.rank < *key.parked_from)) ++key.in_turn;
-  if (order_.has_key_queues() && entry.before == nullptr) touch(key);
   if (entry.before == nullptr && entry.after != nullptr) mark(window, *entry.after);
 }
 
 void JobIndex::unlink(Node& node) {
+  beyond_end_.erase({node.second.rank.place.value, node.first});
+  key_queues_.unlink(node);
+}
+
+// An ordered key keeps all its unfinished jobs in its key queue. Any other has only those that are due and with nobody.
+void JobIndex::follow_state(const Window& window, Node& node, State state) {
   Entry& entry = node.second;
-  Key& key = *std::exchange(entry.chain, nullptr);
-  if (key.newest == &node) key.newest = entry.before;
-  if (std::exchange(entry.is_shortcut, false)) shortcuts_.erase({entry.key_queue(), node.first});
-  beyond_end_.erase({entry.rank.place.value, node.first});
-  (entry.before == nullptr ? key.first : entry.before->second.after) = entry.after;
-  (entry.after == nullptr ? key.last : entry.after->second.before) = entry.before;
-  entry.before = entry.after = nullptr;
-  --key.jobs;
-  if (!order_.has_key_queues()) return;
-  if (!key.parked_from || entry.rank < *key.parked_from) --key.in_turn;
-  touch(key);
+  if (entry.key == 0) return;
+  const bool was_locked = entry.is_locked;
+  key_queues_.count_lock(entry, state == State::kAcquired);
+  const bool is_queued =
+      state == State::kAvailable && !entry.has_expired && !entry.has_long_delay && entry.due_ms == 0;
+  if (!keeps_order(entry.key) && is_queued && entry.chain == nullptr) {
+    // A job that is given back lets all others of its key pass.
+    if (was_locked && held_back_.run_of(node.first))
+      entry.rank = {end_, 0};
+    else if (was_locked)
+      key_queues_.step_back(window, node, end_);
+    link(window, node);
+  } else if (!keeps_order(entry.key) && !is_queued && entry.chain != nullptr) {
+    entry.chain->has_moved = true;
+    unlink(node);
+  }
+  if (entry.chain != nullptr && entry.before == nullptr) key_queues_.touch(*entry.chain);
+}
+
+void JobIndex::settle_keys(const Window& window) {
+  for (const KeyQueue* queue : key_queues_.touched()) {
+    if (queue->first == nullptr) continue;
+    mark(window, *queue->first);
+    has_news_ |= queue->first->second.wait == Wait::kReady;
+  }
+  key_queues_.settle();
+}
+
+void JobIndex::identify(const Window& window, Offset offset, std::optional<std::string_view> key) {
+  if (unread_.erase(offset) == 0) return;
+  Node& node = *entries_.find(offset);
+  Entry& entry = node.second;
+  entry.is_unread = false;
+  entry.key = hash_of(key);
+  if (keeps_order(entry.key)) link(window, node);
+  sort_in(window, node);
+  has_news_ = true;
+  if (entry.key == 0 && !order_.has_priorities && entry.expires_ms == kNoDeadline)
+    remove(window, node, false);
+  settle_keys(window);
+}
+
+void JobIndex::pass_over(const std::vector<Offset>& firsts) {
+  for (const Offset offset : firsts) entries_.at(offset).chain->is_passed_over = true;
+}
+
+KeyWait JobIndex::key_wait(Offset offset, KeyHash row_key_queue) const {
+  const auto at = entries_.find(offset);
+  if (at == entries_.end()) return key_queues_.wait_of(offset, nullptr, row_key_queue, end_);
+  return key_queues_.wait_of(offset, &at->second, at->second.key_queue(), end_);
 }
 
 // A restore or a mirror replaces the rank that this partition has given.
@@ -75,16 +88,9 @@ void JobIndex::move_in_order(const Window& window, Node& node, Rank rank) {
   if (after != nullptr) mark(window, *after);
 }
 
-const JobIndex::Node* JobIndex::next_in_key_queue(const Node& node, bool several_of_a_key) const {
-  const Node* after = node.second.after;
-  if (after == nullptr || after->second.wait != Wait::kKey || !is_in_turn(after->second)) return nullptr;
-  // An answer has its jobs by offset, so one with a given rank may have to begin the next answer.
-  return !keeps_order(node.second.key) || (several_of_a_key && after->first > node.first) ? after : nullptr;
-}
-
 std::optional<Offset> JobIndex::follower(Offset offset, bool several_of_a_key) const {
   const auto at = entries_.find(offset);
-  const Node* next = at == entries_.end() ? nullptr : next_in_key_queue(*at, several_of_a_key);
+  const Node* next = at == entries_.end() ? nullptr : key_queues_.next_of(*at, several_of_a_key, end_);
   return next != nullptr && next->first > offset ? std::optional(next->first) : std::nullopt;
 }
 

@@ -9,8 +9,6 @@
 namespace kontiki::share {
 namespace {
 
-constexpr std::int64_t kTurnsForPageMin = 6;  // twice the rows of the smallest page
-
 std::int64_t row_time(std::int64_t ms) {
   return std::clamp<std::int64_t>(ms, 0, kTimeMaxMs);
 }
@@ -54,8 +52,10 @@ std::vector<Row> JobIndex::choose_of_any_priority(const Window& window, Wait wai
   if (!is_timed(wait)) {
     const bool is_ready = wait == Wait::kReady;
     for (const Offset offset :
-         is_ready ? (order_.is_fair ? choose_last_turns(count, Priority::kNormal) : choose_ready(count))
-                  : (order_.has_key_queues() ? choose_from_lines(count) : choose_behind(count)))
+         is_ready
+             ? (order_.is_fair ? key_queues_.choose_last_turns(count, Priority::kNormal)
+                               : choose_ready(count))
+             : (order_.has_key_queues() ? key_queues_.choose_to_park(entries_, count) : choose_behind(count)))
       rows.push_back(row_of(window, offset));
   } else if (wait == Wait::kBackOff) {
     for (const auto& [first, range] : window.ranges()) {
@@ -135,10 +135,7 @@ void JobIndex::unpark(const Window& window, const Row& row, const Page& page, st
   const KeyHash key = is_unread ? 0 : row.key > kKeyless ? row.key : hash_of(std::nullopt);
   const bool has_order = is_unread || order_.has_priorities || (key != 0 && order_.needs_keys());
   const bool has_long_delay = wait == Wait::kLongDelay && (keeps_order(key) || until_ms != 0);
-  // The keys of this page must have their turns before the next page's come ahead of them, also under a tiny budget.
-  if (wait == Wait::kReady)
-    served_since_page_ =
-        std::min<std::int64_t>(static_cast<std::int64_t>(jobs_in_memory_ / 2) - kTurnsForPageMin, 0);
+  if (wait == Wait::kReady) key_queues_.page_had_turn();
   const std::int64_t due_ms = wait == Wait::kDelay ? until_ms : 0;
   if (row.offset >= end_ || (!has_order && !has_long_delay && due_ms == 0 && row.expires_ms == kNoDeadline))
     return;
@@ -162,22 +159,8 @@ bool JobIndex::awaits_keys() const {
 }
 
 void JobIndex::parked_key_changed(const Window& window, KeyHash key) {
-  const auto at = keys_.find(key);
-  if (at == keys_.end()) return;
-  const auto front = order_.parked_keys->front(key);
-  at->second.parked_from = front ? std::optional(front->rank) : std::nullopt;
-  if (!order_.has_key_queues()) return sort_in(window, *at->second.first);
-  Key& key_queue = at->second;
-  key_queue.in_turn = front ? 0 : key_queue.jobs;
-  for (const Node* node = key_queue.first; front && node != nullptr && node->second.rank < front->rank;
-       node = node->second.after)
-    ++key_queue.in_turn;
-  touch(key_queue);
-}
-
-bool JobIndex::has_job_before(KeyHash key, Rank rank) const {
-  const auto at = keys_.find(key);
-  return at != keys_.end() && at->second.first != nullptr && at->second.first->second.rank < rank;
+  const KeyQueue* queue = key_queues_.parked_changed(key);
+  if (queue != nullptr && !order_.has_key_queues()) sort_in(window, *queue->first);
 }
 
 // ---- counts ---------------------------------------------------------------------------------------------
@@ -216,7 +199,7 @@ Backlog JobIndex::backlog(const std::map<KeyHash, KeyRows>& parked) const {
     backlog.blocking_offset = offset;
     backlog.blocking_key = text;
   };
-  for (const auto& [hash, key] : keys_) {
+  for (const auto& [hash, key] : key_queues_.all()) {
     if (!keeps_order(hash) || key.first == nullptr) continue;
     const auto rows = key.parked_from ? parked.find(hash) : parked.end();
     compare(key.jobs + (rows == parked.end() ? 0 : rows->second.count), key.first->first, key.text);

@@ -3,6 +3,7 @@
 
 #include "model/job_limits.h"
 #include "model/priority.h"
+#include "share/parking/page.h"
 
 #include <cstdint>
 #include <memory>
@@ -21,6 +22,7 @@ struct JobOrder {
   std::shared_ptr<const RateLimit> key_rate = {};  // null: none
   bool has_priorities = false;                     // never with is_ordered
 
+  bool keeps_order(KeyHash key) const { return is_ordered && key > kKeyless; }
   bool limits_keys() const { return key_concurrency != kNoJobLimit || key_rate != nullptr; }
   // The jobs of each key stand in a key queue. See docs/design/limits.md.
   bool has_key_queues() const { return is_fair || limits_keys(); }

@@ -29,7 +29,7 @@ ParkedCounts count_parked(const Window& window, const Window& leaders, const Now
   for (const auto& [index, page] : window.parked().pages()) {
     const PageSummary& all = page.summary;
     if (all.main_key != 0 && page.wait != Wait::kLongDelay) {
-      JobIndex::KeyRows& rows = counts.keys[all.main_key];
+      KeyRows& rows = counts.keys[all.main_key];
       rows = {rows.count + all.main_rows, all.main_offset};
     }
     if (page.wait == Wait::kKey) {

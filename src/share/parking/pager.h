@@ -40,10 +40,9 @@ struct ParkedCounts {
   std::int64_t backing_off = 0;
   std::int64_t delayed = 0;
   std::int64_t blocked = 0;
-  Offset first_near = kOffsetMax;                  // as in a Backlog
-  std::map<KeyHash, JobIndex::KeyRows> keys = {};  // the main ones of the pages
-  std::map<KeyHash, JobIndex::KeyRows> blocked_keys =
-      {};  // their key queues, of the pages that `blocked` counts
+  Offset first_near = kOffsetMax;                // as in a Backlog
+  std::map<KeyHash, KeyRows> keys = {};          // the main ones of the pages
+  std::map<KeyHash, KeyRows> blocked_keys = {};  // their key queues, of the pages that `blocked` counts
 };
 // `leaders` is the leader's window, which knows when it first saw each page. It may be the same one.
 ParkedCounts count_parked(const Window& window, const Window& leaders, const Now& now,

@@ -61,7 +61,8 @@ Pager::Needs Pager::needs_of(const Turn& turn) {
       .is_full = turn.budget.is_exceeded_by(index) || index.load(turn.window(), Wait::kReady) > 4 * jobs,
       .first_ready = index.first_ready(Offset(0))};
   if (index.unread().size() >= jobs) needs.lacks_ready = false;
-  if (index.order().is_fair) needs.first_ready = index.is_turn_of_page() ? kOffsetMax : Offset(0);
+  if (index.order().is_fair)
+    needs.first_ready = index.key_queues().is_turn_of_page() ? kOffsetMax : Offset(0);
   for (std::size_t wait = 0; wait < kWaits; ++wait)
     needs.looks_ahead.at(wait) = index.load(turn.window(), static_cast<Wait>(wait)) <= jobs;
   return needs;
@@ -101,7 +102,7 @@ std::optional<Index> Pager::next_page(const Turn& turn) {
     const Index next = unloaded_.back();
     return is_readable(next, pages.at(next), turn.now) ? std::optional(next) : std::nullopt;
   }
-  for (const KeyHash key : turn.index().take_freed_keys()) freed_.insert(key);
+  for (const KeyHash key : turn.index().key_queues().take_freed()) freed_.insert(key);
   if (pages.empty()) {
     freed_.clear();
     scan_from_.reset();
@@ -149,8 +150,8 @@ std::optional<Index> Pager::page_for_key(const Turn& turn, const Needs& needs) {
   for (auto key = freed_.begin(); key != freed_.end();) {
     const auto front = keys_->front(*key);
     if (!front || front->wait != Wait::kKey ||
-        (has_key_queues_ ? !turn.index().wants_parked(*key, front->rank)
-                         : turn.index().has_job_before(*key, front->rank))) {
+        (has_key_queues_ ? !turn.index().key_queues().wants_parked(*key, front->rank, turn.index().end())
+                         : turn.index().key_queues().has_job_before(*key, front->rank))) {
       key = freed_.erase(key);
       continue;
     }
@@ -263,9 +264,12 @@ void Pager::choose_for_keys(const Turn& turn, Index index, std::span<const Row> 
   const Page& page = turn.window().parked().pages().at(index);
   const std::size_t most = std::max<std::size_t>(turn.budget.page_rows() / 4, 2);
   const std::size_t each =
-      std::min(std::max<std::size_t>(turn.budget.jobs / 2 / (turn.index().keys() + freed_.size()), 4), most);
+      std::min(std::max<std::size_t>(
+                   turn.budget.jobs / 2 / (turn.index().key_queues().all().size() + freed_.size()), 4),
+               most);
   // One of a few keys stays freed until it has enough jobs in memory, which may take further pages.
-  const bool refills = has_key_queues_ && turn.index().keys() + freed_.size() < turn.budget.jobs / 16;
+  const bool refills =
+      has_key_queues_ && turn.index().key_queues().all().size() + freed_.size() < turn.budget.jobs / 16;
   KeyHash key = 0;
   std::size_t left = 0;
   for (std::size_t i = 0; i < rows.size(); ++i) {
@@ -275,7 +279,8 @@ void Pager::choose_for_keys(const Turn& turn, Index index, std::span<const Row> 
       const auto front = freed_.contains(key_queue) ? keys_->front(key_queue) : std::nullopt;
       left = front && front->page == index ? each : 0;
       if (left > 0 && !refills) freed_.erase(key_queue);
-      if (has_key_queues_) left = turn.index().rows_wanted(key_queue, rows[i].rank, left > 0);
+      if (has_key_queues_)
+        left = turn.index().key_queues().rows_wanted(key_queue, rows[i].rank, left > 0, turn.index().end());
     }
     if (left == 0) continue;
     chosen[i] = true;

@@ -9,7 +9,7 @@ namespace kontiki::share {
 // Parking keeps more of the first jobs than this asks for, so no page goes in and out for ever.
 bool Pager::is_needed_soon(const Turn& turn, PriorityPlace parked) {
   const JobIndex& index = turn.index();
-  if (index.order().is_fair) parked.offset = index.is_turn_of_page() ? Offset(0) : kOffsetMax;
+  if (index.order().is_fair) parked.offset = index.key_queues().is_turn_of_page() ? Offset(0) : kOffsetMax;
   return !index.by_priority().has_before(parked, static_cast<std::int64_t>(turn.budget.page_rows() / 2 + 1));
 }
 
@@ -32,9 +32,9 @@ PriorityPlace Pager::first_parked(const Turn& turn) {
 bool Pager::has_freed_key_queue_above(const JobIndex& index, Priority priority) const {
   const auto may_go = [&](KeyHash key_queue) {
     const auto front = priority_of_key_queue(key_queue) < priority ? keys_->front(key_queue) : std::nullopt;
-    return front && !unreadable_.contains(front->page) && index.room_of(key_queue) > 0;
+    return front && !unreadable_.contains(front->page) && index.key_queues().room_of(key_queue) > 0;
   };
-  return std::ranges::any_of(index.freed_keys(), may_go) ||
+  return std::ranges::any_of(index.key_queues().freed(), may_go) ||
          std::any_of(freed_.begin(), freed_.lower_bound(key_queue_of(0, priority)), may_go) ||
          std::ranges::any_of(kPriorities,
                              [&](Priority other) { return may_go(key_queue_of(kKeyless, other)); });

@@ -50,7 +50,7 @@ TEST(KeyLimits, ARateHoldsOnlyItsKeyAndCountsRetries) {
   world.send("c");
   EXPECT_EQ(world.hold(10), "c");
   EXPECT_EQ(world.index().key_wait(Offset(1)).left_ms, 1'001);
-  EXPECT_EQ(world.index().next_opening_ms(), world.now_ms + 1'001);
+  EXPECT_EQ(world.index().key_queues().next_opening_ms(), world.now_ms + 1'001);
   world.wait(1'000);
   EXPECT_EQ(world.hold(10), "");
   world.wait(1);

@@ -89,7 +89,7 @@ struct LimitedWorld : ParkingWorld {
     const ParkedCounts parked = count_parked(window(), window(), now(), lines.has_priorities);
     Backlog known = index().backlog();
     known.blocked += parked.blocked;
-    index().count_key_queues(parked.blocked_keys, parked.blocked, known);
+    index().key_queues().count(parked.blocked_keys, parked.blocked, known);
     return known.blocked;
   }
 };

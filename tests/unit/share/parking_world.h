@@ -46,6 +46,7 @@ struct ParkingWorld : World {
       leader
           .index_anew(name, {is_ordered, 7, pager->keys(), lines.is_fair, lines.key_concurrency,
                              lines.key_rate, lines.has_priorities})
+          .key_queues()
           .set_budget(budget.jobs);
       pager->begin(window(), log_end());
     }
@@ -108,7 +109,7 @@ struct ParkingWorld : World {
     has_worked |= change(leftovers(leader.live(), name, index(), settings, Offset(0), kOffsetMax).parts);
     has_worked |= log_paging(pager->rank(turn()));
     has_worked |= log_paging(pager->park(turn(), Index(log.size() + 1)));
-    return has_worked || !index().passable().empty() || index().has_freed_keys();
+    return has_worked || !index().passable().empty() || !index().key_queues().freed().empty();
   }
   void settle_down() {
     ASSERT_EQ(leader.broken_invariant(), "");

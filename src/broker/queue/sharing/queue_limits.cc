@@ -85,8 +85,8 @@ share::MayLock QueueLimits::lock_guard(const std::string& group, share::VerdictK
           of_keys = std::map<share::KeyHash, std::int64_t>()](Offset job) mutable {
     if (left == 0) return false;
     if (jobs != nullptr) {
-      const auto key = jobs->awaits_locks() ? std::nullopt : jobs->key_at(job);
-      if (!key || of_keys[*key]++ >= jobs->locks_left(*key)) return false;
+      const auto key = jobs->key_queues().awaits_locks() ? std::nullopt : jobs->key_at(job);
+      if (!key || of_keys[*key]++ >= jobs->key_queues().locks_left(*key)) return false;
     }
     --left;
     return true;

@@ -155,7 +155,8 @@ void ShareLog::append(Slice command, Proposed proposed) {
   const share::Change& change = proposed.change;
   CHECK(!change.page || change.page->index == *entry, "a page is the next entry of the log");
   CHECK(!reserved || (*reserved == *entry && !change.is_empty()), "a reserved entry goes to its change");
-  if (const share::JobIndex* jobs = index(change.group); jobs != nullptr && jobs->has_freed_keys())
+  if (const share::JobIndex* jobs = index(change.group);
+      jobs != nullptr && !jobs->key_queues().freed().empty())
     events_.keys_freed();
   proposed_.push_back(std::move(proposed));
 }
