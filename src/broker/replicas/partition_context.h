@@ -1,5 +1,5 @@
-// PartitionContext: a PartitionHost as its parts see it. The parts are ProduceQueue, OffsetSkip and RetentionPolicy.
-// It has no state of its own, and is used only on the partition's shard.
+// PartitionContext: a PartitionHost as its parts see it. The parts are PartitionReader, ProduceQueue, OffsetSkip and
+// RetentionPolicy. It has the replicated state, and is used only on the partition's shard.
 #pragma once
 
 #include "broker/replicas/produce_result.h"
@@ -10,14 +10,17 @@
 
 #include <cstdint>
 #include <string>
+#include <utility>
 
 namespace kontiki::broker {
 
 class PartitionContext : public ReplicaHost {
  public:
-  using ReplicaHost::ReplicaHost;
+  PartitionContext(ShardContext& shard, LogId id, TopicPartition name,
+                   const partition::PartitionConfig& config)
+      : ReplicaHost(shard, id, std::move(name)), partition_(config) {}
 
-  virtual const partition::Partition& partition() const = 0;
+  const partition::Partition& partition() const { return partition_; }
   virtual const metadata::QueueSettings& queue_settings() const = 0;
   // Returns the share groups that read this partition's topic.
   virtual const metadata::GroupSubscriptions& subscriptions() const = 0;
@@ -43,6 +46,9 @@ class PartitionContext : public ReplicaHost {
   // Both run the task later, unless the partition has left the shard by then.
   virtual void post(env::Task task) = 0;
   virtual void after(std::int64_t delay_us, env::Task task) = 0;
+
+ protected:
+  partition::Partition partition_;
 };
 
 }  // namespace kontiki::broker

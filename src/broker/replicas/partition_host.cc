@@ -29,8 +29,7 @@ static_assert(sizeof(PartitionHost) <= 640, "what few partitions need belongs in
 
 PartitionHost::PartitionHost(ShardContext& shard, LogId log_id, TopicPartition name,
                              const metadata::TopicSettings& settings)
-    : PartitionContext(shard, log_id, std::move(name)),
-      partition_(config_of(settings, shard.options().limits)),
+    : PartitionContext(shard, log_id, std::move(name), config_of(settings, shard.options().limits)),
       checks_(intake::CheckList::of(settings)) {
   // A start may apply entries before set_settings().
   retention_.set_keep(settings);

@@ -42,7 +42,6 @@ class PartitionHost final : public PartitionContext {
                 const metadata::TopicSettings& settings);
   ~PartitionHost() override;
 
-  const partition::Partition& partition() const override { return partition_; }
   bool serves() const override {
     return leads() && led_term_ == replica_->term() && partition_.can_produce();
   }
@@ -215,15 +214,15 @@ class PartitionHost final : public PartitionContext {
   void after(std::int64_t delay_us, env::Task task) override;
   env::Task while_here(env::Task task);
 
-  partition::Partition partition_;
   Term led_term_;  // that the partition was told to lead in, or 0; raft may know better already
   ProducerOrder order_;
 
   Queue<Pending> pending_;  // Invariant: indexes rise; bounded by the replica's uncommitted bytes
   intake::CheckList checks_;
+  // The two members behind it use its padding.
+  [[no_unique_address]] PartitionReader reader_{*this};
   CopyRole copy_role_ = CopyRole::kNone;
   bool is_promoting_ = false;  // the command is on its way
-  PartitionReader reader_{*this, partition_};
   RetentionPolicy retention_{*this};
   OffsetSkip skip_{*this};
   ProduceQueue produce_queue_{*this};

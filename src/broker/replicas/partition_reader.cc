@@ -140,7 +140,7 @@ FetchAnswer PartitionReader::fetch(const kafka::FetchRequest::Partition& want, s
   if (diverges(want)) {
     answer.undecided = !is_surely_astray(offset);
     if (answer.undecided) return answer;
-    const auto end = partition_.end_offset_for_epoch(want.last_fetched_epoch);
+    const auto end = state().end_offset_for_epoch(want.last_fetched_epoch);
     if (end.end_offset == kNoOffset)
       data.error_code = kafka::ErrorCode::kOffsetOutOfRange;
     else
@@ -159,7 +159,7 @@ FetchAnswer PartitionReader::fetch(const kafka::FetchRequest::Partition& want, s
 
 void PartitionReader::tell_watermarks(std::int8_t isolation_level,
                                       kafka::FetchResponse::Partition& data) const {
-  data.high_watermark = partition_.high_watermark().value;
+  data.high_watermark = state().high_watermark().value;
   data.last_stable_offset = partition_log().end(Isolation::kReadCommitted).value;
   data.log_start_offset = log_start().value;
   if (isolation_level != 0) data.aborted_transactions.emplace();
@@ -168,7 +168,7 @@ void PartitionReader::tell_watermarks(std::int8_t isolation_level,
 // The applied log does not have the consumer's last record in the epoch that the consumer names.
 bool PartitionReader::diverges(const kafka::FetchRequest::Partition& want) const {
   if (want.last_fetched_epoch < 0) return false;
-  const auto end = partition_.end_offset_for_epoch(want.last_fetched_epoch);
+  const auto end = state().end_offset_for_epoch(want.last_fetched_epoch);
   return end.end_offset == kNoOffset || end.leader_epoch < want.last_fetched_epoch ||
          end.end_offset < Offset(want.fetch_offset);
 }
@@ -206,7 +206,7 @@ bool PartitionReader::is_surely_astray(Offset offset) {
 void PartitionReader::name_aborted(FetchAnswer& answer, std::size_t from) const {
   if (!answer.data.aborted_transactions) return;
   const auto batches = std::span(answer.batches).subspan(from);
-  for (const auto& one : partition_.transactions().aborted_among(batches, answer.named))
+  for (const auto& one : state().transactions().aborted_among(batches, answer.named))
     answer.data.aborted_transactions->push_back(
         {.producer_id = one.producer.value, .first_offset = one.first_offset.value});
 }
@@ -219,8 +219,7 @@ void PartitionReader::read(const kafka::FetchRequest::Partition& want, std::int8
       cursor.next({limits.step_bytes, std::min(of_partition, limits.bytes_max), limits.whole_first});
   if (const LogStart start = replica()->log_start();
       Offset(want.fetch_offset) < start.next_offset || stretch.batches.empty())
-    add_held_markers(stretch, Offset(want.fetch_offset), isolation_of(isolation_level != 0), start,
-                     partition_);
+    add_held_markers(stretch, Offset(want.fetch_offset), isolation_of(isolation_level != 0), start, state());
   answer.data.error_code = stretch.error;
   if (stretch.error == kafka::ErrorCode::kKafkaStorageError)
     name_loss(shard().raft().entry_fetcher().end_of_loss(host_.id(), stretch.end), answer.data);
@@ -264,11 +263,10 @@ kafka::ListOffsetsResponse::Partition PartitionReader::list_offsets(
     return answer;
   }
   if (want.include_gaps)
-    for (const OffsetGap& gap : partition_.gaps().all())
-      answer.gaps.push_back({gap.from.value, gap.to.value});
+    for (const OffsetGap& gap : state().gaps().all()) answer.gaps.push_back({gap.from.value, gap.to.value});
   if (want.timestamp == kEarliest || want.timestamp == kEarliestLocal) {
     answer.offset = log_start().value;
-    answer.leader_epoch = partition_.leader_epoch_of_offset(log_start());
+    answer.leader_epoch = state().leader_epoch_of_offset(log_start());
     return answer;
   }
   const Offset end = partition_log().end(isolation_of(isolation_level != 0));
@@ -287,7 +285,7 @@ kafka::ListOffsetsResponse::Partition PartitionReader::list_offsets(
     return answer;  // -1 and -1: there is none, or it is undecided
   answer.offset = step.found->offset.value;
   answer.timestamp = step.found->timestamp;
-  answer.leader_epoch = partition_.leader_epoch_of_offset(step.found->offset);
+  answer.leader_epoch = state().leader_epoch_of_offset(step.found->offset);
   return answer;
 }
 
@@ -306,7 +304,7 @@ void PartitionReader::end_of_epoch(const kafka::OffsetForLeaderEpochRequest::Par
   replica()->confirm_lead(
       [this, answer, epoch = want.leader_epoch, done = std::move(done)](bool leads) mutable {
         if (leads) {
-          const auto end = partition::epoch_end_for_consumer(partition_, replica()->term(), epoch);
+          const auto end = partition::epoch_end_for_consumer(state(), replica()->term(), epoch);
           answer.leader_epoch = end.leader_epoch;
           answer.end_offset = end.end_offset.value;
         } else {

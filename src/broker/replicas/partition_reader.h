@@ -8,8 +8,8 @@
 #include "base/lazy.h"
 #include "broker/log/cursor.h"
 #include "broker/log/time_lookup.h"
+#include "broker/replicas/partition_context.h"
 #include "broker/replicas/purgatory.h"
-#include "broker/replicas/replica_host.h"
 #include "kafka/messages/fetch.h"
 #include "kafka/messages/list_offsets.h"
 #include "kafka/messages/offset_for_leader_epoch.h"
@@ -45,10 +45,9 @@ struct FetchAnswer {
 
 class PartitionReader {
  public:
-  PartitionReader(const ReplicaHost& host, const partition::Partition& partition)
-      : host_(host), partition_(partition) {}
+  explicit PartitionReader(const PartitionContext& host) : host_(host) {}
 
-  PartitionLog partition_log() const { return {shard(), host_.name(), replica(), partition_, notes_}; }
+  PartitionLog partition_log() const { return {shard(), host_.name(), replica(), state(), notes_}; }
   Offset log_start() const { return partition_log().start(); }
 
   // Reads about `step_bytes`, since the shard has others to serve, and at most `bytes_max`; one batch more
@@ -103,6 +102,7 @@ class PartitionReader {
     std::shared_ptr<RackNotes> rack_notes;
   };
 
+  const partition::Partition& state() const { return host_.partition(); }
   ShardContext& shard() const { return host_.shard(); }
   multiraft::Replica* replica() const { return host_.replica(); }
   bool serves() const { return host_.serves(); }
@@ -115,12 +115,11 @@ class PartitionReader {
   void read(const kafka::FetchRequest::Partition& want, std::int8_t isolation_level,
             const FetchLimits& limits, FetchAnswer& answer) const;
 
-  const ReplicaHost& host_;
-  const partition::Partition& partition_;
-  std::uint32_t changes_ = 0;
+  const PartitionContext& host_;
   Lazy<Purgatory> purgatory_;
   mutable Lazy<ReadNotes> notes_;  // reading changes them
   std::unique_ptr<Rare> rare_;     // usually null
+  std::uint32_t changes_ = 0;
 };
 
 }  // namespace kontiki::broker
