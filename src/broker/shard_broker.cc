@@ -146,7 +146,7 @@ Metrics ShardBroker::collect() {
     all.schema_bytes = cluster_.registry().bytes();
   }
   all.state_bytes = state_budget_.of_shard().all();
-  all.share.result_index_bytes = queues_.result_budget().bytes_of_shard();
+  all.share.result_index_bytes = state_budget_.of_shard().results;
   all.fetch_waiters = fetches_.size();
   all.fetch_sessions = sessions().size();
   all.groups = raft_.replica_count();

@@ -6,9 +6,9 @@
 #include "broker/log/cursor.h"
 #include "broker/queue/moves/delivery_id.h"
 #include "broker/queue/moves/moved_batch.h"
-#include "broker/queue/result_index_budget.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/replicas/replicas.h"
+#include "broker/replicas/state_budget.h"
 #include "broker/shard/shard_context.h"
 #include "kafka/dead_letter.h"
 #include "kafka/job_result.h"
@@ -59,10 +59,9 @@ bool JobIds::is_kept_ready(const PartitionHost& host) {
          host.queue_settings().takes_results;
 }
 
-JobIds::JobIds(ShardContext& shard, PartitionHost& host, ResultIndexBudget& budget)
+JobIds::JobIds(ShardContext& shard, PartitionHost& host)
     : shard_(shard),
       host_(host),
-      budget_(budget),
       waiters_(shard.deadlines()),
       timer_(shard.deadlines(), [this] { step(); }),
       wake_up_([this] {
@@ -226,11 +225,12 @@ std::size_t JobIds::add(const Entry& entry, const Unread& unread) {
 
 void JobIds::keep_budget() {
   if (!host_.queue_settings().takes_results) return;
+  StateBudget& budget = shard_.state_budget();
   while (true) {
     const std::size_t bytes = index_.bytes();
-    budget_.count(host_.id(), bytes);
+    budget.count_result_index(host_.id(), bytes);
     // The newest chunk stays, because the open one may have only a few results.
-    const auto oldest = budget_.is_exceeded_by(bytes) ? index_.next_span(Offset(0)) : std::nullopt;
+    const auto oldest = budget.is_result_index_too_large(bytes) ? index_.next_span(Offset(0)) : std::nullopt;
     if (!oldest || !index_.next_span(oldest->last + 1)) return;
     index_.forget_below(oldest->last + 1);
     if (!std::exchange(has_warned_, true))

@@ -21,7 +21,6 @@
 namespace kontiki::broker {
 
 class PartitionHost;
-class ResultIndexBudget;
 class ShardContext;
 
 // The names under which the index has a record. The id points into the record.
@@ -40,7 +39,7 @@ class JobIds {
   // Whether each replica keeps the index before anybody asks: in a queue, and in a topic of dead letters or results.
   static bool is_kept_ready(const PartitionHost& host);
 
-  JobIds(ShardContext& shard, PartitionHost& host, ResultIndexBudget& budget);
+  JobIds(ShardContext& shard, PartitionHost& host);
   ~JobIds();
   JobIds(const JobIds&) = delete;
   JobIds& operator=(const JobIds&) = delete;
@@ -73,7 +72,6 @@ class JobIds {
 
   ShardContext& shard_;
   PartitionHost& host_;
-  ResultIndexBudget& budget_;
   share::IdIndex index_;
   std::deque<Unread> unread_;  // Invariant: rising, and below noted_end_. Bounded by kUnreadMax
   Offset noted_end_{0};        // Invariant: each id below it is in index_ or in unread_

@@ -6,6 +6,7 @@
 #include "broker/queue/share_host.h"
 #include "broker/queue/share_index.h"
 #include "broker/replicas/partition_host.h"
+#include "broker/replicas/state_budget.h"
 #include "broker/shard/shard_context.h"
 #include "metadata/queues.h"
 
@@ -16,8 +17,7 @@ namespace kontiki::broker {
 Queues::Queues(ShardContext& shard)
     : shard_(shard),
       scheduler_(std::make_unique<Scheduler>(shard)),
-      progress_(share::ProgressNotes::kBrokerBytesMax / shard.shard_count()),
-      result_budget_(shard, [](ShardContext& at) { return &at.queues().result_budget(); }) {}
+      progress_(share::ProgressNotes::kBrokerBytesMax / shard.shard_count()) {}
 
 Queues::~Queues() {
   while (!led_.empty()) end(led_.begin()->first);
@@ -48,7 +48,7 @@ RecordMover& Queues::mover(PartitionHost& host) {
 
 JobIds& Queues::ids(PartitionHost& host) {
   std::unique_ptr<JobIds>& found = ids_[host.id()];
-  if (found == nullptr) found = std::make_unique<JobIds>(shard_, host, result_budget_);
+  if (found == nullptr) found = std::make_unique<JobIds>(shard_, host);
   return *found;
 }
 
@@ -139,7 +139,7 @@ void Queues::lead_ended(PartitionHost& host) {
 
 void Queues::drop_ids(LogId partition) {
   ids_.erase(partition);
-  result_budget_.count(partition, 0);
+  shard_.state_budget().count_result_index(partition, 0);
 }
 
 void Queues::gone(PartitionHost& host) {

@@ -4,7 +4,6 @@
 #pragma once
 
 #include "broker/queue/job_stats.h"
-#include "broker/queue/result_index_budget.h"
 #include "broker/replicas/queue_events.h"
 #include "kafka/error.h"
 #include "model/ids.h"
@@ -49,7 +48,6 @@ class Queues final : public QueueEvents {
 
   Scheduler& scheduler() { return *scheduler_; }
   share::ProgressNotes& progress() { return progress_; }
-  ResultIndexBudget& result_budget() { return result_budget_; }
 
   // The entries of all indexes of the shard, as each has last reported.
   std::size_t& indexed_jobs() { return indexed_jobs_; }
@@ -83,7 +81,6 @@ class Queues final : public QueueEvents {
   ShardContext& shard_;
   const std::unique_ptr<Scheduler> scheduler_;
   share::ProgressNotes progress_;
-  ResultIndexBudget result_budget_;
   std::size_t indexed_jobs_ = 0;
   std::map<std::string, JobTotals> job_totals_;
   std::unordered_map<LogId, Led> led_;                      // bounded by the partitions that the shard leads

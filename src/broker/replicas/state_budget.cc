@@ -47,22 +47,44 @@ StateBytes StateBytes::of(const partition::Partition& partition) {
 }
 
 void StateBytes::replace(StateBytes before, StateBytes after) {
-  CHECK(before.charged <= charged && before.other <= other, "only what was counted is taken back");
+  CHECK(before.charged <= charged && before.other <= other && before.results <= results &&
+            before.result_indexes <= result_indexes,
+        "only what was counted is taken back");
   charged = charged - before.charged + after.charged;
   other = other - before.other + after.other;
+  results = results - before.results + after.results;
+  result_indexes = result_indexes - before.result_indexes + after.result_indexes;
 }
 
 StateBudget::StateBudget(ShardContext& shard)
     : shard_(shard), bytes_max_(shard.options().limits.state_bytes_max), told_(shard.shard_count()) {}
 
 void StateBudget::count(LogId log_id, StateBytes bytes) {
+  const StateBytes before = replicas_[log_id];
+  set(log_id, {bytes.charged, bytes.other, before.results, before.result_indexes});
+}
+
+void StateBudget::count_result_index(LogId log_id, std::size_t bytes) {
+  const StateBytes before = replicas_[log_id];
+  set(log_id, {before.charged, before.other, bytes, std::min<std::size_t>(bytes, 1)});
+}
+
+bool StateBudget::is_result_index_too_large(std::size_t bytes) const {
+  return broker_.results > bytes_max_ / 2 && bytes * broker_.result_indexes > bytes_max_ / 2;
+}
+
+void StateBudget::set(LogId log_id, StateBytes bytes) {
   own_.replace(std::exchange(replicas_[log_id], bytes), bytes);
-  if (bytes.all() == 0) replicas_.erase(log_id);
+  if (bytes == StateBytes()) replicas_.erase(log_id);
   const auto is_near = [this](std::size_t a, std::size_t b) {
     return std::max(a, b) - std::min(a, b) <= bytes_max_ / kStepsOfStateBudget;
   };
   const std::size_t from = shard_.number();
-  if (is_near(own_.charged, told_[from].charged) && is_near(own_.other, told_[from].other)) return;
+  const StateBytes told = told_[from];
+  // An index of results grows by doubling and by whole chunks, so each change is told.
+  const bool has_index_news =
+      (own_.results != told.results || own_.result_indexes != told.result_indexes) && !shard_.is_stopped();
+  if (!has_index_news && is_near(own_.charged, told.charged) && is_near(own_.other, told.other)) return;
   for (std::size_t to = 0; to < told_.size(); ++to)
     shard_.to_shard(to, [from, own = own_](ShardContext& at) { at.state_budget().take(from, own); });
 }

@@ -24,6 +24,9 @@ class ShardContext;
 struct StateBytes {
   std::size_t charged = 0;  // ids, tokens and delayed records: a refusal of new ones stops their growth
   std::size_t other = 0;    // producers, share groups, indexes and aborted transactions: only for the warning
+  // The bytes and the number of the indexes of results. They have a bound of their own, so all() leaves them out.
+  std::size_t results = 0;
+  std::size_t result_indexes = 0;
 
   static StateBytes of(const partition::Partition& partition);
   std::size_t all() const { return charged + other; }
@@ -38,6 +41,10 @@ class StateBudget {
   void count(LogId log_id, StateBytes bytes);  // replaces the replica's earlier count
   // The indexes of all queues of the shard take the place of the metadata's log, which has no count of its own.
   void count_indexes(std::size_t bytes) { count(kMetadataLog, {.other = bytes}); }
+  // Replaces the earlier size of the replica's index of results. count() leaves that size alone.
+  void count_result_index(LogId log_id, std::size_t bytes);
+  // Whether the indexes of results take over half of the budget, and one of this size has more than an equal part of that.
+  bool is_result_index_too_large(std::size_t bytes) const;
   StateBytes of_shard() const { return own_; }
   intake::StateRoom room_of(LogId log_id) const;
 
@@ -48,6 +55,7 @@ class StateBudget {
   bool knows_of_shortage() const { return shown_ || !full_brokers_.empty(); }  // on shard 0
 
  private:
+  void set(LogId log_id, StateBytes bytes);
   void take(std::size_t shard, StateBytes bytes);
   void show();
 
