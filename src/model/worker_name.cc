@@ -19,6 +19,14 @@ bool is_worker_name(std::string_view name) {
   });
 }
 
+bool expects_no_results(std::string_view member) {
+  constexpr std::size_t kPrefixBytes = 5, kGroupMarkBytes = 6;
+  if (!member.starts_with("http-") && !member.starts_with("work-")) return false;
+  const std::size_t dash = member.find('-', kPrefixBytes);
+  return dash != std::string_view::npos && dash > kPrefixBytes + kGroupMarkBytes &&
+         member[dash - kGroupMarkBytes - 1] == kNoResultsMark;
+}
+
 std::string with_worker_name(std::string member, std::string_view name) {
   if (!name.empty()) member += kWorkerNameMark;
   for (const char c : name) {

@@ -72,7 +72,6 @@ void ShareHost::when_committed(ShareCommitted done) {
 
 void ShareHost::changed() {
   index_upkeep_.changed();
-  rulings_.changed();
 }
 
 void ShareHost::note_deleted() {
@@ -171,6 +170,11 @@ ShareDecision ShareHost::take(const ShareRequest& request, ShareDone done) {
     const bool is_ready = request.is_first && acquirer_.has_jobs(request.group);
     done(ErrorCode::kNone, {.has_jobs = is_ready});
     return {.records = is_ready && request.only_looks ? 1 : 0};
+  }
+  // The take ends at once, as a watch that has found a job does. Its sender repeats it without the mark.
+  if (base_.is_early_take(request.group, request.member)) {
+    done(ErrorCode::kNone, {.has_jobs = true});
+    return {.records = 1};
   }
   // A take can come back empty from a backlog: the replica is busy, or it has read enough that is not for the group.
   const bool had_jobs = acquirer_.has_jobs(request.group);

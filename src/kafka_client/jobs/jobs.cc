@@ -347,8 +347,12 @@ class Takers::State {
       JobProtocol& protocol = protocol_for(wanted);
       kafka::TakeJobsRequest sent = request;
       const std::string_view prefix = wanted.has_spare_try ? kSparedTakerPrefix : "http-";
-      sent.member_id = marked(wanted.tether != nullptr ? wanted.tether->next_taker() : new_taker(prefix),
-                              name.group, topic.topic_id);
+      std::string taker = wanted.tether != nullptr ? wanted.tether->next_taker() : new_taker(prefix);
+      const bool is_marked = name.group == name.topic && !with_results_.contains(name.topic);
+      // The mark takes the place of a random digit, because older brokers limit the length.
+      if (is_marked && wanted.tether == nullptr) taker.pop_back();
+      if (is_marked) taker += kNoResultsMark;
+      sent.member_id = marked(taker, name.group, topic.topic_id);
       sent.member_id = with_worker_name(std::move(sent.member_id), wanted.worker);
       if (wanted.riding != nullptr) wanted.riding->board(topic, leader, sent);
       std::optional<LostTakes::Open> open;
@@ -363,6 +367,9 @@ class Takers::State {
         request.may_begin = true;
         continue;
       }
+      note_results(name, response);
+      // The leader gives no job to a marked take while the queue keeps results.
+      if (is_marked && response.keeps_results && response.has_jobs && response.partitions.empty()) continue;
       Taken taken(queue, name, protocol, answer);
       if (taken.has_more()) co_return taken;
       const bool had_gaps = taken.has_leftovers();
@@ -375,11 +382,22 @@ class Takers::State {
     }
   }
 
+  void note_results(const QueueName& name, const kafka::TakeJobsResponse& response) {
+    if (name.group != name.topic || response.error_code != kafka::ErrorCode::kNone) return;
+    if (with_results_.size() >= kTurnsMax) with_results_.clear();
+    if (response.keeps_results)
+      with_results_.insert(name.topic);
+    else
+      with_results_.erase(name.topic);
+  }
+
   const Loop& loop_;
   Prng prng_;
   bool is_stopped_ = false;
   bool is_served_ = false;                  // a cluster's level never falls
   std::map<QueueName, std::size_t> turns_;  // bounded by kTurnsMax
+  // The queues that kept results at their last take. It is emptied when it reaches kTurnsMax.
+  std::set<std::string> with_results_;
   // A watch that runs keeps its client. Those that have ended go when a new one is made.
   std::map<WatchKey, std::shared_ptr<JobWatch>> watches_;
   std::set<WatchKey> at_leader_;  // of the takes that wait at a leader

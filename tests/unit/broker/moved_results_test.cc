@@ -88,22 +88,6 @@ TEST_F(MovedResultsTest, WaitingResultsAreBoundedAndCostNoTry) {
   EXPECT_TRUE(gets_jobs(1));
 }
 
-TEST_F(MovedResultsTest, AJobFromBeforeTheRuleGetsAnErrorInPlaceOfNull) {
-  set_topic("queue.results.ms", "0");
-  ASSERT_TRUE(gets_jobs(2));
-  set_topic("queue.results.ms", "60000");
-  const kafka::SettleJobsRequest without_result{
-      "t", id_of_topic("t"), {{.offset = 0, .delivery_count = 1, .member_id = "m"}}};
-  world.client(leader()).call(without_result, 0);
-  ASSERT_TRUE(accepts(1, "r"));
-  run(1);
-  EXPECT_EQ(shown_in(kResults, "1"), "r");
-  const kafka::ListJobsRequest request{
-      .topic = kResults, .of_letters = true, .id = "0", .value_bytes_max = INT32_MAX};
-  EXPECT_EQ(world.client(*world.leader(kResults, 0)).call(request, 0).jobs.at(0).result_error,
-            "The job had started before its queue kept results.");
-}
-
 TEST_F(MovedResultsTest, ARecreatedQueueHasNoResultOfItsPredecessor) {
   ASSERT_TRUE(gets_jobs(1) && accepts(0, "r"));
   run(1);

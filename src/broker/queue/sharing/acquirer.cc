@@ -261,6 +261,7 @@ void Acquirer::note_delivered(const metadata::GroupSettings& settings, ShareAnsw
 }
 
 std::optional<share::Change> Acquirer::acquire_uncommitted(const ShareRequest& request, ShareAnswer& answer) {
+  if (is_early_take(request.group, request.member)) return std::nullopt;
   const Offset end = host_.partition().log_end_offset();
   const share::JobIndex* index = log_.index(request.group);
   if (!log_.may_decide() || (index != nullptr && index->end() >= end && index->ready() == 0))

@@ -15,22 +15,11 @@ constexpr std::int64_t kLockOfRefusedResultMs = 15'000;
 
 }  // namespace
 
-JobReports::JobReports(const SharePart& base)
-    : SharePart(base), keeps_results_(host_.queue_settings().keeps_results()) {}
-
-void JobReports::changed() {
-  if (keeps_results_ == host_.queue_settings().keeps_results()) return;
-  keeps_results_ = !keeps_results_;
-  early_takes_.clear();
-  if (const share::Window* window = keeps_results_ ? log_.window(host_.name().topic) : nullptr)
-    for (const auto& [member, held] : window->held()) early_takes_.insert(member);
-}
-
 std::optional<share::Verdicts> JobReports::with_missed_results(const std::string& group,
                                                                const share::Verdicts& verdicts) const {
   const auto is_null = [](const auto& record) { return record.result_kind == share::ResultKind::kNull; };
-  if (!early_takes_.contains(verdicts.member) || verdicts.kind != share::VerdictKind::kAccept ||
-      !keeps_results(group) || std::ranges::none_of(verdicts.records, is_null))
+  if (verdicts.kind != share::VerdictKind::kAccept || !is_early_take(group, verdicts.member) ||
+      std::ranges::none_of(verdicts.records, is_null))
     return std::nullopt;
   share::Verdicts marked = verdicts;
   for (share::Verdicts::Record& record : marked.records) {

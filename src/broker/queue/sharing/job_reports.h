@@ -8,16 +8,14 @@
 
 #include <cstddef>
 #include <optional>
-#include <set>
 #include <string>
 
 namespace kontiki::broker {
 
 class JobReports : SharePart {
  public:
-  explicit JobReports(const SharePart& base);
+  explicit JobReports(const SharePart& base) : SharePart(base) {}
 
-  void changed();  // perhaps the queue's settings
   // A worker sends no result for a job that it has taken before the queue kept results. The returned copy has an error in
   // place of each such null. None: the verdicts need no change.
   std::optional<share::Verdicts> with_missed_results(const std::string& group,
@@ -32,9 +30,7 @@ class JobReports : SharePart {
  private:
   void keep_locks(const std::string& group, const share::Window& window, const share::Verdicts& verdicts);
 
-  bool keeps_results_;                 // at the last changed()
-  std::set<std::string> early_takes_;  // the members that had locks when the queue began to keep results
-  std::size_t reserve_bytes_ = 0;      // of the results that have come since a disk is nearly full
+  std::size_t reserve_bytes_ = 0;  // of the results that have come since a disk is nearly full
 };
 
 }  // namespace kontiki::broker

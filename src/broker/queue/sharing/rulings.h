@@ -30,7 +30,6 @@ class Rulings : SharePart {
                                   ShareAnswer& answer);
   // Without an error, `done` has a ruling for each record.
   void rule(std::string group, share::Verdicts verdicts, RuledDone done);
-  void changed() { reports_.changed(); }
 
  private:
   void rule_now(const std::string& group, const share::Verdicts& verdicts, RuledDone done);
