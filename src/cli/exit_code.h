@@ -26,6 +26,8 @@ enum class ExitCode : int {
 struct Failure {
   ExitCode code = ExitCode::kRefused;
   std::string message;  // empty: the code says enough
+  // A broker has answered that the user lacks a permission.
+  bool is_denied = false;
 };
 
 template <typename T>

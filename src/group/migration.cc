@@ -96,9 +96,12 @@ std::optional<ConsumerAnswer> Coordinator::upgrade(const ConsumerRequest& reques
   if (group.protocol_type != kConsumerProtocolType)
     return stays_classic("The members of this group are no consumers. Use another group.id.");
   if (!topics_.rules(name).may_upgrade)
-    return stays_classic(
-        "The members of this group use group.protocol=classic. Stop them all first, or let the group change "
-        "its protocol: that needs feature level 5, and group.consumer.migration.policy must allow upgrades.");
+    return ConsumerAnswer{
+        .error = Error::kGroupIdNotFound,
+        .reason =
+            "The members of this group use group.protocol=classic. Stop them all first, or let the group change "
+            "its protocol: that needs feature level 5, and group.consumer.migration.policy must allow upgrades.",
+        .is_upgrade_forbidden = true};
   auto converts = convert_members(group, topics_);
   if (!converts) {
     // The next assignment does without a deleted topic.

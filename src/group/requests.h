@@ -146,6 +146,8 @@ struct ConsumerAnswer {
   std::int32_t epoch = 0;
   std::optional<Partitions> assignment = {};  // none: as before
   std::string_view reason = {};               // of some errors, for people; a constant
+  // The group has refused the member because it may not change its protocol.
+  bool is_upgrade_forbidden = false;
 };
 
 // To LeaveGroup, OffsetCommit and OffsetDelete.

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
+#include "share/spare_try.h"
 
 #include <algorithm>
 #include <iterator>
@@ -178,8 +179,13 @@ ShareDecision ShareHost::take(const ShareRequest& request, ShareDone done) {
   }
   // A take can come back empty from a backlog: the replica is busy, or it has read enough that is not for the group.
   const bool had_jobs = acquirer_.has_jobs(request.group);
-  return serve(request, [had_jobs, done = std::move(done)](ErrorCode error, ShareAnswer answer) mutable {
+  // Only a queue's own group has notes. They are read after the commit, when the note of the previous try is applied.
+  PartitionHost* const noted = request.group == base_.host().name().topic ? &base_.host() : nullptr;
+  return serve(request, [had_jobs, noted, done = std::move(done)](ErrorCode error,
+                                                                  ShareAnswer answer) mutable {
     answer.has_jobs = had_jobs;
+    if (error == ErrorCode::kNone && noted != nullptr && !answer.acquired.empty())
+      answer.suspects = share::suspects_among(answer.acquired, noted->partition().job_notes(), answer.tries);
     done(error, std::move(answer));
   });
 }

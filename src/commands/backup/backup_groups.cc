@@ -5,7 +5,6 @@
 #include "kafka_client/mirrors/queue_state.h"
 #include "metadata/levels.h"
 #include "metadata/queues.h"
-#include "metadata/security/acl_advice.h"
 
 #include <fmt/format.h>
 
@@ -34,7 +33,7 @@ class GroupSaver {
     auto configured = session_.run(kafka_client::groups_with_settings(session_.client()),
                                    "list the groups that have settings");
     // That list takes a permission on the cluster. A backup of some topics can ask their groups one by one instead.
-    const bool asks_each = !configured && !has_all_topics && is_denied(configured.error());
+    const bool asks_each = !configured && !has_all_topics && configured.error().is_denied;
     if (!asks_each && !may_go_on(configured)) return unexpected(configured.error());
     configured_ = std::move(configured).value_or(std::set<std::string>{});
     const auto listed = session_.run(kafka_client::list_every_group(session_.client()), "list the groups");
@@ -49,7 +48,7 @@ class GroupSaver {
       add_partitions(topic, own);
       const bool is_queue = metadata::is_queue(topic.settings);
       auto added = add_unlisted(kafka_client::own_share_group(topic.name, topic.settings), own);
-      if (!added && (is_queue || !is_denied(added.error()))) return added;
+      if (!added && (is_queue || !added.error().is_denied)) return added;
     }
     for (const auto& [name, group] : found_)
       if (asks_each && !group.offsets.empty())
@@ -63,14 +62,11 @@ class GroupSaver {
   static std::string reading_offsets(const std::string& group) {
     return fmt::format("read the offsets of group '{}'", group);
   }
-  static bool is_denied(const Failure& failure) {
-    return failure.message.contains(metadata::kLacksPermission);
-  }
 
   // A backup has what its user may see.
   template <class T>
   bool may_go_on(const Outcome<T>& step) const {
-    if (step || !is_denied(step.error())) return step.has_value();
+    if (step || !step.error().is_denied) return step.has_value();
     manifest_.lacks.push_back(
         {"permission", "", "the backup may lack settings of groups: " + step.error().message});
     return true;

@@ -45,6 +45,12 @@ bool means_missing(kafka::ErrorCode error) {
          error == kafka::ErrorCode::kResourceNotFound || error == kafka::ErrorCode::kBrokerIdNotRegistered;
 }
 
+bool means_denied(kafka::ErrorCode error) {
+  using enum kafka::ErrorCode;
+  return error == kTopicAuthorizationFailed || error == kGroupAuthorizationFailed ||
+         error == kClusterAuthorizationFailed || error == kTransactionalIdAuthorizationFailed;
+}
+
 ExitCode exit_code_for(coro::Code code) {
   using enum coro::Code;
   if (code == kNoTopic || code == kNoPartition || code == kNoGroup || code == kNotFound)
@@ -62,7 +68,8 @@ std::optional<std::string> denial_of(kafka::ErrorCode error, const kafka_client:
 Failure refused(std::string_view what, kafka::ErrorCode error, const std::optional<std::string>& reason) {
   return {means_missing(error) ? ExitCode::kNotFound : ExitCode::kRefused,
           fmt::format("cannot {}: {} ({})", what, reason && !reason->empty() ? *reason : reason_of(error),
-                      kafka::to_string(error))};
+                      kafka::to_string(error)),
+          means_denied(error)};
 }
 
 Failure failure_of(const coro::Problem& problem, std::string_view what) {
@@ -82,7 +89,7 @@ Failure failure_of(const coro::Problem& problem, std::string_view what) {
   if (message.ends_with('.')) message.pop_back();
   if (message.size() > 1 && std::isupper(static_cast<unsigned char>(message[1])) == 0)
     message.front() = static_cast<char>(std::tolower(static_cast<unsigned char>(message.front())));
-  return {exit_code_for(problem.code), std::move(message)};
+  return {exit_code_for(problem.code), std::move(message), means_denied(problem.error)};
 }
 
 }  // namespace kontiki::commands

@@ -73,6 +73,10 @@ struct TakeJobsResponse {
     ErrorCode error_code = ErrorCode::kNone;
     std::optional<Pieces> records = Pieces();  // batches, as in ShareFetch; never null
     std::vector<ShareFetchResponse::AcquiredRecords> acquired_records = {};
+    // The offsets of the jobs in a last try whose previous try may have ended without a verdict (share/spare_try.h).
+    // Only a queue's own group tells them, from version 0.6.0 on, and only if a job is in a repeated last try.
+    bool tells_suspects = false;
+    std::vector<std::int64_t> suspects = {};
 
     friend bool operator==(const Partition&, const Partition&) = default;
     template <class V>
@@ -81,6 +85,8 @@ struct TakeJobsResponse {
       v("error_code", error_code);
       v("records", records);
       v("acquired_records", acquired_records);
+      v.tagged("tells_suspects", tells_suspects, 0, since(0));
+      v.tagged("suspects", suspects, 1, since(0));
     }
   };
 

@@ -23,6 +23,8 @@ struct Job {
   std::shared_ptr<const void> memory = {};  // that `record` points into
   std::optional<bool> is_last_try = {};     // none: the leader does not tell
   std::optional<Priority> priority = {};    // none: the queue has no priorities
+  // Only a last try that follows another one has it, and only if the leader tells it. See share/spare_try.h.
+  std::optional<bool> is_suspect = {};
 };
 
 struct Verdict {

@@ -43,6 +43,9 @@ Taken::Taken(std::size_t queue, QueueName name, JobProtocol& protocol, const Job
     for (const auto& range : one.acquired_records)
       for (std::int64_t offset = range.first_offset; offset <= range.last_offset; ++offset)
         part.open.insert_or_assign(part.open.end(), offset, range.delivery_count);
+    if (one.tells_suspects)
+      part.suspects =
+          std::make_shared<const std::set<std::int64_t>>(one.suspects.begin(), one.suspects.end());
     find_gaps(part);
     is_compressed_ = is_compressed_ || records::has_compressed(part.batches);
     if (!part.open.empty()) parts_.push_back(std::move(part));
@@ -107,7 +110,7 @@ Taken Taken::split_off(bool is_last) {
          batch && batch->base_offset().value + batch->last_offset_delta() < part.open.begin()->first;
          batch = RecordBatchView::parse(part.batches.bytes()))
       part.batches = part.batches.sub(batch->size());
-    one.parts_.push_back({part.partition, part.batches});
+    one.parts_.push_back({part.partition, part.batches, {}, part.suspects});
     one.parts_.back().open.insert(part.open.extract(part.open.begin()));
     if (part.open.empty()) parts_.pop_front();
   }
@@ -137,6 +140,8 @@ std::vector<Job> Taken::unpack_next(std::size_t memory_bytes) {
       if (held.empty()) continue;  // a producer has written the offset twice
       jobs.push_back({std::move(record), receipt_of(part, held.key(), held.mapped()), memory});
       if (tries_ != 0) jobs.back().is_last_try = tries_ > 0 && held.mapped() >= tries_;
+      if (part.suspects != nullptr && jobs.back().is_last_try.value_or(false) && held.mapped() > 1)
+        jobs.back().is_suspect = part.suspects->contains(held.key());
       if (has_priorities_) jobs.back().priority = level_of_taken(jobs.back().record);
     }
     close_through(part, fetched->next_offset - 1, Verdict::Kind::kAccept);

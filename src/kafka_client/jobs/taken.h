@@ -10,6 +10,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -55,6 +56,8 @@ class Taken {
     std::int32_t partition = 0;
     Slice batches = {};                              // that are not finished
     std::map<std::int64_t, std::int16_t> open = {};  // locked offsets, with their delivery counts
+    // Null if the leader does not tell them.
+    std::shared_ptr<const std::set<std::int64_t>> suspects = {};
   };
   Receipt receipt_of(const Part& part, std::int64_t offset, std::int16_t deliveries) const;
   void find_gaps(Part& part);

@@ -72,11 +72,15 @@ class Routes:
         self._take_timeout = min(max(min(locks_ms) / 3000, 5), 30)
         return None
 
-    def last_error(self, lease: Lease, timeout: float) -> str | None:
-        """None if it is unknown."""
+    def is_suspect(self, lease: Lease, timeout: float) -> bool:
+        """True also if the last error is unknown."""
+        if "is_suspect" in lease.message:
+            return bool(lease.message["is_suspect"])
+        # Brokers before 0.6.0 lack the field, and tell it only in the text of the last error.
         job = lease.job
         request = Request("GET", f"/api/queues/{job.queue}/job?partition={job.partition}&offset={job.offset}")
-        return self._transport.attempt(request, timeout).fields.get("last_error")
+        last_error: str | None = self._transport.attempt(request, timeout).fields.get("last_error")
+        return last_error is None or last_error.endswith("without a verdict")
 
     def take(self, count: int) -> Reply:
         path = f"/queues/take?from={self._from}&max={count}&wait={TAKE_WAIT_SECONDS}s{self._lock}"

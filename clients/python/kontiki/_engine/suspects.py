@@ -66,7 +66,7 @@ class Suspects:
         if lease.is_suspect is None:
             if lease not in self._asking:
                 self._asking.add(lease)
-                self.pool.spawn(partial(self.routes.last_error, lease, ASKING_SECONDS), partial(self._on_told, lease))
+                self.pool.spawn(partial(self.routes.is_suspect, lease, ASKING_SECONDS), partial(self._on_told, lease))
             return "wait"
         if not lease.is_suspect:
             return "start"
@@ -103,8 +103,8 @@ class Suspects:
             del self._first_seen_at[next(iter(self._first_seen_at))]
         return None
 
-    def _on_told(self, lease: Lease, last_error: str | None) -> None:
+    def _on_told(self, lease: Lease, is_suspect: bool) -> None:
         self._asking.remove(lease)
-        lease.is_suspect = last_error is None or last_error.endswith("without a verdict")
+        lease.is_suspect = is_suspect
         if lease.is_suspect:
             self.reporter.write(partial(self.reporter.journal.suspect, lease))

@@ -11,6 +11,7 @@ export interface Delivery extends Pick<Job, "id" | "key" | "queue" | "partition"
     isBase64: boolean;
     /** By the queue's rules. For brokers before 0.5.0, the Admission sets it. */
     isLastTry?: boolean;
+    isSuspect?: boolean;
     addedAtMs: number;
     headers?: [name: string, value: string][];
     priority?: Priority;
@@ -36,6 +37,7 @@ export function deliveryOf(message: TakenMessage, keepsResult: boolean): Deliver
         value: message.value_base64 ?? message.value ?? null,
         isBase64: message.value_base64 !== undefined,
         isLastTry: message.is_last_try,
+        isSuspect: message.is_suspect,
         addedAtMs: message.timestamp_ms,
         headers,
         priority: message.priority,

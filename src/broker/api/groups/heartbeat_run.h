@@ -36,7 +36,7 @@ void run_heartbeat(const RequestContext& context, Request& request, Heartbeat he
                     shard.count_error(response.error_code);
                     if (answer.error == group::Error::kGroupIdNotFound) {
                       response.error_message = std::string(answer.reason.empty() ? not_found : answer.reason);
-                      log_refused_consumer(shard, name, answer.reason);
+                      if (answer.is_upgrade_forbidden) log_refused_consumer(shard, name, answer.reason);
                     }
                     if (answer.error != group::Error::kNone) return respond(response);
                     response.member_id = std::move(answer.member_id);

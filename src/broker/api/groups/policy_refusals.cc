@@ -22,8 +22,7 @@ void log_refused_consumer(ShardContext& shard, std::string_view group, std::stri
   using enum metadata::MigrationPolicy;
   const auto policy = shard.options().group_defaults.migration_policy;
   if (policy == kBidirectional || policy == kUpgrade) return;
-  if (!reason.contains(kPolicySetting) || !is_logged_refusal(shard, kafka::ErrorCode::kGroupIdNotFound))
-    return;
+  if (!is_logged_refusal(shard, kafka::ErrorCode::kGroupIdNotFound)) return;
   log(LogLevel::kWarning, "Refused a member with group.protocol=consumer in the group {:?}. {}", group,
       reason);
 }

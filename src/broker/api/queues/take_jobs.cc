@@ -66,6 +66,8 @@ TakeJobsResponse answer_to_take(ShardContext& shard, std::int32_t lock_ms, std::
     ready_batches(shard, place);
     response.tries = place.answer.tries;
     response.has_priorities = place.answer.has_priorities;
+    shown.tells_suspects = place.answer.suspects.has_value();
+    if (place.answer.suspects) shown.suspects = std::move(*place.answer.suspects);
     shown.records.emplace(std::move(place.answer.batches));
     for (const share::Part& part : place.answer.acquired)
       shown.acquired_records.push_back({part.first.value, part.last.value, part.deliveries});

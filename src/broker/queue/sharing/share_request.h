@@ -44,6 +44,8 @@ struct ShareAnswer {
   std::vector<share::Part> acquired = {};
   std::int32_t tries = 0;  // this and the next are the rules under which they were acquired
   bool has_priorities = false;
+  // See share::suspects_among().
+  std::optional<std::vector<std::int64_t>> suspects = {};
   bool has_jobs = false;  // for a request without a session that got none: it should ask again
   bool is_over_limit =
       false;                // there are records, and the group may lock no more: see share::Groups::room_of()
