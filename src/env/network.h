@@ -88,6 +88,11 @@ class Connection {
   // After a read has got kClosed: whether the peer has only ended its sending, as TCP allows. A peer that has
   // closed the connection shows only in its refusal of the next bytes, a round trip after they were sent.
   virtual bool may_still_receive() const { return false; }
+  // Whether the peer has ended its sending or reset the connection, also while bytes are unread. An end without a
+  // reset shows only when all bytes before it have arrived.
+  virtual bool has_peer_ended() const { return false; }
+  // From now on each end of the connection is a reset, also the end of this process. The peer learns of it at once.
+  virtual void end_with_reset() {}
   // Whether a socket has ended before the kernel took all bytes of send(). unsent_bytes() no longer counts them.
   virtual bool has_dropped_bytes() const { return false; }
   // The stream, with all that is buffered, as a connection of `executor`; this one is over. Called here, used

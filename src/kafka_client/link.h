@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <utility>
 #include <vector>
 
 namespace kontiki::kafka_client {
@@ -68,6 +69,9 @@ class Link {
   template <class Request>
   Task<ResponseTo<Request>> call(const Request& request, Wait wait = Wait(), const Slice& memory = {}) {
     const auto version = version_of(kafka::MessageOf<Request>::kKey);
+    // A broker drops a throttled batch once it knows that the producer has ended. A plain close would wait behind the batch.
+    if constexpr (kafka::MessageOf<Request>::kKey == kafka::ApiKey::kProduce)
+      if (!std::exchange(has_produced_, true)) connection_->end_with_reset();
     kafka::CheckedFrame frame;
     if (version) frame = kafka::try_encode_request(0, client_id_, request, *version);
     if (frame) *frame = joined_in(memory, std::move(*frame));
@@ -131,6 +135,7 @@ class Link {
   std::function<Task<>(Link&)> renewal_;  // null: the login does not end
   std::int64_t renewal_us_ = 0;
   bool has_timed_out_ = false;
+  bool has_produced_ = false;
   GoneWatch* gone_watch_ = nullptr;
   Destination destination_;
   const Counted counted_;

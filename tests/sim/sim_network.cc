@@ -45,6 +45,7 @@ class SimConnection : public env::Connection {
   void abort() override { world_->abort(end_); }
   std::uint64_t received_bytes() const override { return end_->arrived_bytes; }
   std::string remote() const override { return end_->remote_text; }
+  bool has_peer_ended() const override { return end_->peer_ended || end_->broken; }
   bool has_dropped_bytes() const override { return end_->has_dropped_bytes; }
   std::unique_ptr<env::Connection> move_to(env::Executor& executor) override {
     CHECK(!end_->read && end_->waiters.empty(), "nothing may be pending");

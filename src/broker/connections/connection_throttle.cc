@@ -49,7 +49,11 @@ void Connection::look_at_quota() {
   muted_ = false;
   if (!held_) return read_next();
   const std::int64_t wait_us = throttle_->wait_us();
-  if (wait_us == 0) return admit(*std::exchange(held_, std::nullopt));
+  if (wait_us == 0) {
+    const bool is_produce = held_->header.api_key == kafka::ApiKey::kProduce;
+    if (is_produce && is_throttled() && connection_->has_peer_ended()) throttle_->abandon();
+    return admit(*std::exchange(held_, std::nullopt));
+  }
   // A producer with acks=0 may close its connection behind its last batch, which must still be written.
   muted_ = held_->header.api_key == kafka::ApiKey::kProduce;
   look_at_quota_in(wait_us);

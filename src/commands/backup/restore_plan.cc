@@ -5,10 +5,8 @@
 #include "cli/units.h"
 #include "commands/backup/facts_file.h"
 #include "commands/backup/unfinished_file.h"
-#include "commands/connection/client_config.h"
 #include "commands/terminal/table.h"
 #include "commands/terminal/times.h"
-#include "kafka_client/connected_clients.h"
 #include "kafka_client/jobs/schedules.h"
 #include "metadata/levels.h"
 #include "metadata/settings/queue_rules.h"
@@ -22,25 +20,6 @@
 
 namespace kontiki::commands {
 namespace {
-
-// A quota may still hold up a batch of the killed run, which the broker writes later. A user who may not list the clients
-// gets no wait. The loading then notices such a batch by its count.
-coro::Task<> await_throttled_batches(kafka_client::Client& client, std::FILE* err) {
-  constexpr std::int64_t kPatienceUs = 5 * coro::kMinuteUs;
-  const std::string user = client_config().login.user;
-  const auto may_be_killed_run = [&](const kafka_client::ClientAtBroker& one) {
-    return one.is_throttled && one.producer_byte_rate > 0 && (user.empty() || one.user == user);
-  };
-  const std::int64_t since_us = client.loop().now_us();
-  for (bool is_first = true; client.loop().now_us() - since_us < kPatienceUs; is_first = false) {
-    const auto listing = kafka_client::list_connected_clients(client);
-    const auto listed = co_await attempt(listing);
-    if (!listed || std::ranges::none_of(listed->clients, may_be_killed_run)) co_return;
-    if (is_first)
-      cli::print_notice(err, "kontiki: waiting for a throttled producer, which may be the killed restore\n");
-    co_await client.loop().pause(coro::kSecondUs / 2);
-  }
-}
 
 // After a redrive from a queue, brokers show the queue's own offsets under the name of the redrive's group too. Restored, that
 // group would never go on, and so keep every job on the disk.
@@ -282,9 +261,6 @@ class RestorePlanner {
                               (plan_.finished.size() < topics_.size() || !plan_.marked.empty());
     if (!plan_.finished.empty() && !is_last_step) return exists_already(*plan_.finished.begin());
     if (plan_.begun.empty()) return {};
-    if (auto waited = session_.run(await_throttled_batches(session_.client(), io_.err), "list the clients");
-        !waited)
-      return waited;
     // If this user may not create such a topic, the defaults stay unknown, and the saved ones are set on each topic.
     if (plan_.begun.size() == topics_.size())
       if (auto learnt = learn_defaults(topics_.front().name.substr(0, 200) + "-defaults");

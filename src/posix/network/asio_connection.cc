@@ -157,6 +157,15 @@ class Stream final : private Watcher, public std::enable_shared_from_this<Stream
     return !over_ && ::poll(&broken, 1, 0) <= 0;
   }
 
+  bool has_peer_ended() const {
+    pollfd ended{socket_, POLLRDHUP, 0};
+    return over_ || ::poll(&ended, 1, 0) > 0;
+  }
+
+  void end_with_reset() const {
+    if (socket_ >= 0) reset_at_close(socket_);
+  }
+
  private:
   struct Read {
     std::size_t size;
@@ -463,6 +472,12 @@ std::string AsioConnection::remote() const {
 }
 bool AsioConnection::may_still_receive() const {
   return stream_->may_still_receive();
+}
+bool AsioConnection::has_peer_ended() const {
+  return stream_->has_peer_ended();
+}
+void AsioConnection::end_with_reset() {
+  stream_->end_with_reset();
 }
 bool AsioConnection::has_dropped_bytes() const {
   return stream_->has_dropped_bytes();

@@ -35,6 +35,8 @@ class AsioConnection : public env::Connection {
   std::uint64_t received_bytes() const override;
   std::string remote() const override;
   bool may_still_receive() const override;
+  bool has_peer_ended() const override;
+  void end_with_reset() override;
   bool has_dropped_bytes() const override;
   std::unique_ptr<env::Connection> move_to(env::Executor& executor) override;
   // See AsioNetwork::transferred_bytes().

@@ -53,6 +53,8 @@ class Resumed : public env::Connection {
   std::uint64_t received_bytes() const override { return rest_->received_bytes(); }
   std::string remote() const override { return rest_->remote(); }
   bool may_still_receive() const override { return rest_->may_still_receive(); }
+  bool has_peer_ended() const override { return rest_->has_peer_ended(); }
+  void end_with_reset() override { rest_->end_with_reset(); }
   bool has_dropped_bytes() const override { return rest_->has_dropped_bytes(); }
   std::unique_ptr<env::Connection> move_to(env::Executor& executor) override {
     CHECK(first_.empty(), "it has been read from");

@@ -38,6 +38,8 @@ class TlsConnection : public env::Connection {
   bool is_encrypted() const override { return true; }
   env::CertificateNames certificate() const override;
   bool may_still_receive() const override { return !over_ && plain_->may_still_receive(); }
+  bool has_peer_ended() const override { return over_ || ended_ || plain_->has_peer_ended(); }
+  void end_with_reset() override { plain_->end_with_reset(); }
   bool has_dropped_bytes() const override { return has_dropped_bytes_ || plain_->has_dropped_bytes(); }
   std::unique_ptr<env::Connection> move_to(env::Executor& executor) override;
 

@@ -40,12 +40,15 @@ class Throttle {
   std::int64_t wait_us();
   // An urgent request has come behind it. Not for Produce.
   void hurry() { time_until_us_ = bytes_until_us_ = 0; }
+  // The client has closed the connection while it was throttled.
+  void abandon() { is_abandoned_ = true; }
   void begin_service();
   void worked(std::int64_t us);
 
   // ---- for the request whose service has begun ----
   // Its turn has not come. It may neither read nor write records.
   bool is_denied() const { return is_denied_; }
+  bool is_abandoned() const { return is_abandoned_; }
   std::int32_t waited_ms() const;
   // The timeout of a Produce request. It bounds the waits of the next ones.
   void set_produce_timeout(std::int32_t timeout_ms);
@@ -86,6 +89,7 @@ class Throttle {
   const bool is_relayed_;
 
   std::string client_id_;
+  bool is_abandoned_ = false;
   std::optional<Index> followed_;  // the metadata from which the accounts follow
   std::array<Account, metadata::kQuotaKinds.size()> accounts_;
 

@@ -57,7 +57,8 @@ bool would_be_repeated(const kafka::ProduceRequest& request) {
 
 bool keep_within_quota(const RequestContext& context, kafka::ProduceRequest& request,
                        Respond<kafka::ProduceResponse>& respond) {
-  if (context.throttle->is_denied()) {
+  // A late batch could follow what the producer's successor has written. With acks=0 a producer counts it as sent.
+  if (context.throttle->is_denied() || (context.throttle->is_abandoned() && request.acks != 0)) {
     auto response = refusal_of(context.shard, request, kafka::ErrorCode::kThrottlingQuotaExceeded);
     response.throttle_time_ms = context.throttle->pause_ms(metadata::kProducerBytes);
     respond(response);
