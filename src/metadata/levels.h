@@ -78,7 +78,11 @@ inline constexpr std::uint32_t kLevelOfResults = 10;  // also of progress
 inline constexpr std::uint32_t kLevelOfKeptTombstones = 10;
 inline constexpr std::uint32_t kLevelOfJobEnds = 10;
 inline constexpr std::uint32_t kLevelOfSpareTries = 10;
-inline constexpr std::uint32_t kLevelMax = 10;  // known to this program
+inline constexpr std::uint32_t kLevelOfHeldCompaction = 11;
+inline constexpr std::uint32_t kLevelOfCompression = 11;
+// The stored broker defaults of compression, rolling, cleanup, timestamps and in-sync replicas.
+inline constexpr std::uint32_t kLevelOfTopicDefaults = 11;
+inline constexpr std::uint32_t kLevelMax = 11;  // known to this program
 
 // What a level brings, for people. Requires level <= kLevelMax.
 std::string_view features_of_level(std::uint32_t level);

@@ -31,7 +31,7 @@ from ._tasks.app import App, Task
 from ._types import JobInfo, Place, Priority, QueueInfo, QueueRules
 from ._worker import Worker
 
-__version__ = "0.5.0"
+__version__ = "0.6.0"
 
 __all__ = [
     "Aborted",

@@ -18,6 +18,8 @@ struct CheckList {
   std::uint16_t of_compressed = 0;    // for a producer's compressed batch
   std::uint16_t of_uncompressed = 0;  // without what Partition::admit has checked
   std::uint16_t of_moved = 0;
+  // The last step stores every batch in this way.
+  metadata::Compression compression = {};
 
   static CheckList of(const metadata::TopicSettings& topic);
   std::uint16_t rows(Origin origin, bool is_compressed) const {

@@ -47,7 +47,7 @@ std::span<const Check> all_checks() {
 }
 
 CheckList CheckList::of(const metadata::TopicSettings& topic) {
-  CheckList list;
+  CheckList list{.compression = topic.compression};
   for (std::size_t row = 0; row < kChecks.size(); ++row) {
     const Check& check = kChecks[row];
     if (!check.is_needed(topic)) continue;

@@ -72,6 +72,9 @@ enum class Balance : std::uint8_t {
   kTrue
 };  // kAuto: only in a cluster that knows all its pins
 
+// The values of log.cleanup.policy, in the order of its row in live_settings.cc.
+enum class CleanupPolicy : std::uint8_t { kDelete, kCompact, kCompactAndDelete, kNone };
+
 struct BrokerOptions {
   NodeId node_id{1};
   std::string data_dir;                    // exists and belongs to this process
@@ -104,6 +107,8 @@ struct BrokerOptions {
   std::int32_t default_replication_factor = 0;  // 0: see replication_factor()
   metadata::TopicSettings topic_defaults;       // only the fields that live_settings.cc names are used
   metadata::GroupDefaults group_defaults;       // of share groups
+  CleanupPolicy default_cleanup_policy = CleanupPolicy::kDelete;
+  std::int32_t default_min_insync_replicas = 1;
 
   // Bytes per second; Kafka's tools set them for a reassignment.
   std::int64_t leader_throttle = kNoThrottle;

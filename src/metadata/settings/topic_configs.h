@@ -60,6 +60,15 @@ struct QueueSettings {
   friend bool operator==(const QueueSettings&, const QueueSettings&) = default;
 };
 
+// The values of compression.type, in the order of its row in the table.
+enum class CompressionType : std::uint8_t { kGzip, kLz4, kProducer, kSnappy, kUncompressed, kZstd };
+
+struct Compression {
+  CompressionType type = CompressionType::kProducer;
+  std::int8_t level = 0;  // of that codec
+  friend bool operator==(const Compression&, const Compression&) = default;
+};
+
 // The settings that the broker acts on, as numbers. -1 means unlimited where Kafka says so.
 struct TopicSettings {
   std::int64_t retention_ms = 604'800'000;
@@ -77,6 +86,7 @@ struct TopicSettings {
   double min_cleanable_dirty_ratio = 0.5;
   QueueSettings queue = {};
   bool checks_schemas = false;
+  Compression compression = {};
   friend bool operator==(const TopicSettings&, const TopicSettings&) = default;
 };
 // A value that this program cannot read (set by a newer one) counts as the default.
