@@ -42,6 +42,9 @@ constexpr auto kFindingRows = std::to_array<FindingRow>({
     {"stopped_mirror", Severity::kWarning},
     {"state_high", Severity::kWarning},
     {"state_full", Severity::kDegraded},
+    {"newest_backup", Severity::kNote},
+    {"backup_fails", Severity::kWarning},
+    {"backup_late", Severity::kDegraded},
 });
 static_assert(kFindingRows.size() == kFindingKinds);
 

@@ -47,8 +47,11 @@ enum class FindingKind : std::uint8_t {
   kStoppedMirror = 23,
   kStateHigh = 24,  // of state.memory.bytes
   kStateFull = 25,
+  kNewestBackup = 26,
+  kBackupFails = 27,
+  kBackupLate = 28,
 };
-inline constexpr std::size_t kFindingKinds = 26;
+inline constexpr std::size_t kFindingKinds = 29;
 
 // From bad to harmless. Only the first two fail `kontiki cluster health`.
 enum class Severity : std::uint8_t { kUnavailable = 0, kDegraded = 1, kWarning = 2, kNote = 3 };
