@@ -15,6 +15,7 @@
 #include "kafka_client/jobs/riding_verdicts.h"
 #include "kafka_client/jobs/taken.h"
 #include "kafka_client/jobs/tether.h"
+#include "metadata/levels.h"
 #include "metadata/types.h"
 #include "model/worker_name.h"
 
@@ -96,6 +97,9 @@ class Search {
   Outcome<Taken> best_ = unexpected(check(kafka::ErrorCode::kLeaderNotAvailable, "take jobs").error());
 };
 
+// A leader below this level gives jobs to a marked take also while the queue keeps results.
+constexpr std::uint32_t kLevelOfMarkedTakes = metadata::kLevelOfTopicDefaults;
+
 }  // namespace
 
 Task<bool> serves_jobs(Client& client) {
@@ -133,7 +137,8 @@ class Takers::State {
     Settled settled;
     if (!verdicts.empty()) {
       // The verdicts go first if the take may fail, or would wait behind others.
-      bool takes = protocol_for(wanted).can_watch() && !lock_while_idle(*client, wanted);
+      bool takes =
+          protocol_for(wanted).can_watch() && !lock_while_idle(*client, wanted) && !is_level_check_due();
       for (std::size_t i = 1; takes && i < wanted.queues.size(); ++i) {
         const Task<TopicRef> finding = client->topic(wanted.queues[i].name.topic);
         const Outcome<TopicRef> found = co_await attempt(finding);
@@ -163,6 +168,11 @@ class Takers::State {
       auto ask = [&] { return serves_jobs(*client); };
       const bool is_served = co_await client->insist(ask);
       is_served_ = is_served_ || is_served;
+    }
+    if (is_level_check_due()) {
+      const bool has_level = co_await client->has_level(kLevelOfMarkedTakes);
+      marks_takes_ = marks_takes_ || has_level;
+      next_level_check_us_ = loop_.now_us() + kSecondUs;
     }
     JobProtocol& protocol = protocol_for(wanted);
     co_await protocol.prepare(*client, wanted);
@@ -201,6 +211,8 @@ class Takers::State {
 
  private:
   using WatchKey = std::pair<const Client*, QueueName>;
+
+  bool is_level_check_due() const { return !marks_takes_ && loop_.now_us() >= next_level_check_us_; }
 
   JobProtocol& protocol_for(const Wanted& wanted) const {
     if (wanted.protocol != nullptr) return *wanted.protocol;
@@ -348,7 +360,7 @@ class Takers::State {
       kafka::TakeJobsRequest sent = request;
       const std::string_view prefix = wanted.has_spare_try ? kSparedTakerPrefix : "http-";
       std::string taker = wanted.tether != nullptr ? wanted.tether->next_taker() : new_taker(prefix);
-      const bool is_marked = name.group == name.topic && !with_results_.contains(name.topic);
+      const bool is_marked = marks_takes_ && name.group == name.topic && !with_results_.contains(name.topic);
       // The mark takes the place of a random digit, because older brokers limit the length.
       if (is_marked && wanted.tether == nullptr) taker.pop_back();
       if (is_marked) taker += kNoResultsMark;
@@ -396,6 +408,9 @@ class Takers::State {
   bool is_stopped_ = false;
   bool is_served_ = false;                  // a cluster's level never falls
   std::map<QueueName, std::size_t> turns_;  // bounded by kTurnsMax
+  // Whether the cluster has kLevelOfMarkedTakes. Until it has, a take asks again once in a second.
+  bool marks_takes_ = false;
+  std::int64_t next_level_check_us_ = 0;
   // The queues that kept results at their last take. It is emptied when it reaches kTurnsMax.
   std::set<std::string> with_results_;
   // A watch that runs keeps its client. Those that have ended go when a new one is made.
