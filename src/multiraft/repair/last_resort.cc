@@ -40,11 +40,11 @@ Finding copy_without_vote(NodeId self, LogId id) {
 }
 
 // EntryFetcher raises findings of the same kinds, and ends its own.
-void clear_doubt(Findings& findings, NodeId self, LogId id) {
+void clear_doubt(Findings& findings, NodeId self, LogId id, const std::optional<Finding>& of_only_copy) {
   for (const FindingKind kind : {FindingKind::kLostOffsets, FindingKind::kDamagedCopy}) {
     const auto raised = findings.all().find({kind, self, id});
     if (raised != findings.all().end() &&
-        (raised->second == copy_without_vote(self, id) || raised->second.text.starts_with(kOnlyCopy)))
+        (raised->second == copy_without_vote(self, id) || of_only_copy == raised->second))
       findings.clear(kind, self, id);
   }
 }
@@ -72,7 +72,7 @@ void LastResort::look_at_doubts() {
     const Replica* replica = find(id);
     // A leader settles the doubt, also that of a log whose first configuration has only this voter.
     if (replica == nullptr || !replica->core().in_doubt() || replica->leader() != kNoNode) {
-      if (doubted.is_raised) clear_doubt(findings_, self, id);
+      if (doubted.is_raised) clear_doubt(findings_, self, id, doubted.of_only_copy);
       at = doubted_.erase(at);
       continue;
     }
@@ -84,13 +84,14 @@ void LastResort::look_at_doubts() {
       doubted.is_raised = true;
       findings_.raise(copy_without_vote(self, id));
     } else if (!std::exchange(doubted.is_raised, true)) {
-      findings_.raise(
-          {.kind = FindingKind::kLostOffsets,
-           .broker = self,
-           .log = id,
-           .text = fmt::format("{}, on broker {}, is damaged and out of service: {}", kOnlyCopy, self.value,
-                               doubted.loss.empty() ? "its offsets may be lost" : doubted.loss),
-           .advice = storage::recover_advice(options_.dir)});
+      doubted.of_only_copy = Finding{
+          .kind = FindingKind::kLostOffsets,
+          .broker = self,
+          .log = id,
+          .text = fmt::format("{}, on broker {}, is damaged and out of service: {}", kOnlyCopy, self.value,
+                              doubted.loss.empty() ? "its offsets may be lost" : doubted.loss),
+          .advice = storage::recover_advice(options_.dir)};
+      findings_.raise(*doubted.of_only_copy);
     }
   }
 }

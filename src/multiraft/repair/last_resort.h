@@ -32,6 +32,8 @@ class LastResort {
   struct Doubted {
     std::string loss;
     bool is_raised = false;
+    // The finding that was raised because the replica is the only voter.
+    std::optional<Finding> of_only_copy;
   };
   struct Leaderless {
     LogId id;

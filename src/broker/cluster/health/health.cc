@@ -4,6 +4,7 @@
 #include "broker/cluster/cluster_view.h"
 #include "broker/cluster/health/affected_partitions.h"
 #include "broker/cluster/health/disk_watch.h"
+#include "broker/cluster/health/finding_traits.h"
 #include "broker/cluster/health/joint_advice.h"
 #include "broker/cluster/health/status_board.h"
 #include "broker/cluster/health/zone_risks.h"
@@ -184,7 +185,7 @@ class HealthJudge {
       if (info == nullptr || !needs_all_folders(place.topic, *info)) continue;
       std::string_view effect =
           has_leader(*info) ? multiraft::kLossSparesTheRest : multiraft::kLossWithoutLeader;
-      if (finding.advice.starts_with(multiraft::kLossStopsPartition)) effect = multiraft::kLossStopsPartition;
+      if (traits_from_wording(finding).stops_partition) effect = multiraft::kLossStopsPartition;
       finding.advice = fmt::format("{} {}", effect, advice_to_recover());
     }
   }

@@ -2,9 +2,9 @@
 
 #include "broker/cluster/cluster_node.h"
 #include "broker/cluster/cluster_view.h"
+#include "broker/cluster/health/finding_traits.h"
 #include "broker/cluster/health/status_board.h"
 #include "broker/shard/shard_context.h"
-#include "multiraft/loss_effects.h"
 
 #include <algorithm>
 #include <utility>
@@ -13,16 +13,12 @@
 namespace kontiki::broker {
 namespace {
 
-bool tells_of_lost_vote(const ReportedFinding& finding) {
-  return finding.advice.starts_with(multiraft::kCopyAwaitsRefill) ||
-         finding.text.starts_with(multiraft::kOnlyCopy);
-}
-
 std::map<LogId, NodeId> find_stranded(const ClusterView& view, const StatusBoard& board) {
   std::map<NodeId, std::vector<const ReportedFinding*>> losses;
   for (const auto& [id, report] : board.reports())
     for (const ReportedFinding& finding : report.status.findings)
-      if (tells_of_lost_vote(finding) && board.fresh_report(id) != nullptr) losses[id].push_back(&finding);
+      if (traits_from_wording(finding).has_lost_vote && board.fresh_report(id) != nullptr)
+        losses[id].push_back(&finding);
   std::map<LogId, NodeId> stranded;
   if (losses.empty() || view.is_cut_off()) return stranded;
   for (const auto& [name, topic] : view.cluster.topics()) {
