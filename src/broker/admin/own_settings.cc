@@ -4,6 +4,7 @@
 #include "metadata/queues.h"
 #include "metadata/result_topics.h"
 #include "metadata/settings/group_configs.h"
+#include "metadata/settings/inert_names.h"
 #include "metadata/settings/key_partitioner.h"
 #include "metadata/settings/queue_configs.h"
 #include "metadata/settings/topic_configs.h"
@@ -129,7 +130,7 @@ void drop_copied_defaults(const metadata::Configs& stored, metadata::Configs& se
     drop([](const metadata::TopicConfig& config) { return metadata::is_own_topic_config(config.name); });
   // Kafka's other settings stay, because a stored value comes before the default of the brokers.
   if (all.size() > kRoomySettingsMax)
-    drop([](const metadata::TopicConfig& config) { return config.documentation.starts_with("No effect"); });
+    drop([](const metadata::TopicConfig& config) { return metadata::is_inert_topic_config(config.name); });
 }
 
 }  // namespace kontiki::broker

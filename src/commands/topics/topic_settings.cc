@@ -7,6 +7,7 @@
 #include "commands/terminal/table.h"
 #include "kafka_client/settings.h"
 #include "metadata/schemas/id_checks.h"
+#include "metadata/settings/inert_names.h"
 #include "metadata/settings/topic_configs.h"
 
 #include <fmt/format.h>
@@ -64,8 +65,8 @@ std::string_view section_of(const metadata::TopicConfig& config) {
   if (config.name.starts_with("sqs.")) return "SQS";
   if (metadata::is_schema_check_config(config.name)) return "Schemas";
   if (metadata::is_own_topic_config(config.name)) return "Keys, delays and share groups";
-  return config.documentation.starts_with("No effect") ? "Kafka's settings without effect"
-                                                       : "Kafka's settings";
+  return metadata::is_inert_topic_config(config.name) ? "Kafka's settings without effect"
+                                                      : "Kafka's settings";
 }
 
 void print_reference(Io& io) {
