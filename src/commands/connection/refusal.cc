@@ -51,6 +51,12 @@ bool means_denied(kafka::ErrorCode error) {
          error == kClusterAuthorizationFailed || error == kTransactionalIdAuthorizationFailed;
 }
 
+// Kafka's error codes do not say whether a refusal by the ACLs explains itself. Released brokers and Kafka tell that only
+// by their words, and this is the only function that reads them.
+bool wording_names_permission(std::string_view reason) {
+  return reason.contains("the right to") || reason.contains(metadata::kLacksPermission);
+}
+
 ExitCode exit_code_for(coro::Code code) {
   using enum coro::Code;
   if (code == kNoTopic || code == kNoPartition || code == kNoGroup || code == kNotFound)
@@ -80,8 +86,7 @@ Failure failure_of(const coro::Problem& problem, std::string_view what) {
   if (!problem.action.empty()) {
     // The words of the commands say what to do next.
     const bool has_advice =
-        (problem.code == coro::Code::kForbidden && !problem.reason.contains("the right to") &&
-         !problem.reason.contains(metadata::kLacksPermission)) ||
+        (problem.code == coro::Code::kForbidden && !wording_names_permission(problem.reason)) ||
         problem.code == coro::Code::kNoGroup;
     return refused(what, problem.error, has_advice ? "" : problem.reason);
   }

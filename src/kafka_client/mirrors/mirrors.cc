@@ -163,6 +163,12 @@ Task<> await_promoted_brokers(Client& client, const MirrorsRequest& listing) {
     }
 }
 
+// MirrorProgress has no field for the address that a puller has tried. Released brokers name it only in their reason, and
+// this is the only function that reads it there.
+bool wording_names_stored_source(const MirrorStatus& status) {
+  return status.reason.contains(status.stored.from);
+}
+
 // The puller goes on with the old addresses for a moment. A source that is away may come later.
 Task<> check_new_source(Client& client, const std::string& name) {
   constexpr std::int64_t kChangeOverUs = 2 * kSecondUs;
@@ -171,7 +177,7 @@ Task<> check_new_source(Client& client, const std::string& name) {
   for (std::int64_t asked_us = since_us; asked_us - since_us < kContactUs;
        asked_us = client.loop().now_us()) {
     const MirrorStatus status = co_await describe_mirror(client, name);
-    const bool is_of_new_source = status.reason.contains(status.stored.from);
+    const bool is_of_new_source = wording_names_stored_source(status);
     if (is_of_new_source && status.state == kafka::mirror_state::kWrongCluster)
       co_await refuse(
           Code::kConflict,
