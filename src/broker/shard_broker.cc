@@ -11,6 +11,7 @@
 #include "broker/cluster/orphaned_transactions.h"
 #include "broker/cluster/participants.h"
 #include "broker/cluster/placement/elections.h"
+#include "broker/cluster/recovered_files.h"
 #include "broker/replicas/coordinator_host.h"
 #include "broker/replicas/partition_host.h"
 #include "metadata/recovery.h"
@@ -134,6 +135,9 @@ void ShardBroker::upkeep() {
   for (const auto& [id, host] : replicas_.all()) host.replica->upkeep(steady_ms);
   state_budget_.count_indexes(queues().index_bytes());
   abort_orphaned_transactions(*this);
+  if (number_ == 0)
+    expire_recovered_files(broker_.disk(), options_.data_dir, options_.keep_recovered_ms, steady_ms,
+                           wall_ahead());
   deadlines_.after(60'000'000, [this] { upkeep(); });
 }
 

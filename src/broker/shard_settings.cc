@@ -39,6 +39,7 @@ void ShardBroker::follow_settings() {
   apply_stored_settings(cluster_, options_);
   broker_.metadata_changes().add();
   raft_.set_learner_bytes_per_second(learner_rate(options_));
+  raft_.set_erase_ms(options_.erase_within_ms);
   raft_.entry_fetcher().set_scrub(
       {.period_ms = options_.scrub_every_ms,
        .bytes_per_second_max = static_cast<std::uint64_t>(options_.scrub_bytes_per_second) / shard_count(),

@@ -144,6 +144,7 @@ bool LogUpkeep::is_snapshot_due(const Replica& replica) const {
 // more. True if that took the disk's time.
 bool LogUpkeep::retain(Replica& replica, bool may_save) {
   const storage::Retention retention = retention_of(replica);
+  replica.state.has_overdue = false;
   if (!retention.wants_anything()) return false;
   const auto wants_more = [&](Index up_to) {
     return may_save && shard_.store->retention_due(replica.id(), retention, retention_now_ms_, up_to);
@@ -156,6 +157,7 @@ bool LogUpkeep::retain(Replica& replica, bool may_save) {
   const Index covered = replica.state.is_snapshot_found ? Index(0) : replica.state.snapshot_applied;
   const LogStart start = shard_.store->retain(replica.id(), retention, retention_now_ms_, covered);
   if (start.index > replica.core().start_index()) start_moved(replica);
+  replica.state.has_overdue = shard_.store->has_overdue(replica.id(), retention, retention_now_ms_);
   const bool saves = !replica.state.is_snapshot_found && wants_more(covered) && save_snapshot(replica);
   return saves || syncs;
 }
@@ -174,6 +176,12 @@ bool LogUpkeep::would_free_more(const Replica& replica, Offset keep_from, Offset
                      store.compaction_share(replica.id(), {.below = rule->below}).dirty_bytes;
 }
 
+storage::CompactionReach LogUpkeep::reach_of(const CompactionRule& rule) const {
+  storage::CompactionReach reach{.below = rule.below, .is_only_held = rule.holds_first};
+  if (rule.lag_ms != 0) reach.newest_ms = retention_now_ms_ - rule.lag_ms;
+  return reach;
+}
+
 // Begins to, if it is due. Each replica does so for itself: what the state depends on stays. True if that
 // took the disk's time.
 bool LogUpkeep::compact(Replica& replica, bool may_complete) {
@@ -181,32 +189,35 @@ bool LogUpkeep::compact(Replica& replica, bool may_complete) {
   if (!rule || shard_.store->is_compacting()) return false;
   // Half of the longest lag for the segment to be complete, and half for its turn.
   const std::int64_t late_ms = rule->lag_max_ms / 2;
-  const std::int64_t age_ms = std::min(rule->segment_ms, late_ms);
   const std::int64_t steady_ms = shard_.clock.monotonic_us() / 1000;
-  const bool completes = may_complete && shard_.store->is_segment_due(replica.id(), age_ms, steady_ms);
+  // By a clock that is ahead this is too early, which costs nothing but the work.
+  const std::int64_t now_ms = steady_ms + wall_ahead().dating_ms;
+  const storage::SegmentAge age{std::min(rule->segment_ms, late_ms), late_ms, steady_ms, now_ms};
+  const bool completes = may_complete && shard_.store->is_segment_due(replica.id(), age);
   if (completes) shard_.store->complete_segment(replica.id());
 
-  storage::CompactionReach reach{.below = rule->below};
-  if (rule->lag_ms != 0) reach.newest_ms = retention_now_ms_ - rule->lag_ms;
+  const storage::CompactionReach reach = reach_of(*rule);
   const storage::CompactionShare share = shard_.store->compaction_share(replica.id(), reach);
   const auto all_bytes = static_cast<double>(share.clean_bytes + share.dirty_bytes);
   const bool is_worth_it = static_cast<double>(share.dirty_bytes) >= rule->dirty_share_min * all_bytes;
-  // By a clock that is ahead this is too early, which costs nothing but the work.
-  const std::int64_t now_ms = steady_ms + wall_ahead().dating_ms;
   const bool is_late = share.dirty_since_ms >= 0 && now_ms - share.dirty_since_ms > late_ms;
   if (share.dirty_bytes == 0 || !(is_worth_it || is_late)) return completes;
   if (had_compaction_.contains(replica.id()) || compacted_from_us_.contains(replica.id())) return completes;
+  if (shard_.store->is_cleaning_held(replica.id())) return completes;
+  const auto holding = replica.state.machine.holding();
   had_compaction_.insert(replica.id());
   began_compaction_ = true;
-  shard_.store->compact(replica.id(), reach, now_ms, replica.state.machine.compaction(retention_now_ms_),
-                        [this, id = replica.id()](const Result<void, storage::Error>& done) {
-                          Replica* compacted = shard_.find(id);
-                          if (done && compacted != nullptr)
-                            compacted->state.machine.log_compacted(shard_.store->clean_below(id));
-                          if (done) return;
-                          compacted_from_us_[id] = shard_.clock.monotonic_us() + kCompactionPauseUs;
-                          if (compacted != nullptr) shard_.repairs.cannot_read(*compacted, done.error());
-                        });
+  shard_.store->compact(
+      replica.id(), reach, now_ms, replica.state.machine.compaction(retention_now_ms_),
+      [this, id = replica.id()](const Result<void, storage::Error>& done) {
+        Replica* compacted = shard_.find(id);
+        if (done && compacted != nullptr)
+          compacted->state.machine.log_compacted(shard_.store->clean_below(id));
+        if (done) return;
+        compacted_from_us_[id] = shard_.clock.monotonic_us() + kCompactionPauseUs;
+        if (compacted != nullptr) shard_.repairs.cannot_read(*compacted, done.error());
+      },
+      holding ? holding->filter : nullptr);
   return completes;
 }
 

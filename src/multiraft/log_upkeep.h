@@ -43,6 +43,7 @@ class LogUpkeep {
   static storage::Retention retention_of(const Replica& replica);
   bool is_snapshot_due(const Replica& replica) const;
   bool retain(Replica& replica, bool may_save = true);
+  storage::CompactionReach reach_of(const CompactionRule& rule) const;
   bool compact(Replica& replica, bool may_complete);
   // log_upkeep_held.cc
   std::optional<storage::HoldRule> hold_rule(const Replica& replica) const;

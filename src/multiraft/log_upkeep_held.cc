@@ -16,6 +16,8 @@ std::optional<storage::HoldRule> LogUpkeep::hold_rule(const Replica& replica) co
                          .wall_ms = retention_now_ms_,
                          .applied = replica.state.applied,
                          .state_bytes = std::uint64_t{replica.state.state_mib} << 20};
+  if (const auto compaction = replica.state.machine.compaction_rule())
+    rule.compaction = {reach_of(*compaction), compaction->deletions_stay_ms};
   if (!replica.is_leader()) return rule;
   for (const raft::PeerStatus& peer : replica.core().peers())
     if (peer.alive && !peer.is_held) rule.replicated = std::min(rule.replicated, peer.match);
@@ -28,11 +30,12 @@ bool LogUpkeep::hold(Replica& replica, bool may_save) {
   if (!rule) return false;
   storage::Store& store = *shard_.store;
   const LogId id = replica.id();
-  bool takes_time = false;
-  const Index wanted = rule->holding.takes_more ? store.holdable(id, *rule) : Index(0);
+  bool takes_time = may_save && store.is_tail_pinned(id, *rule);
+  if (takes_time) store.complete_segment(id);
+  const Index wanted = store.holdable(id, *rule);
   if (wanted > store.start(id).index && (may_save || !replica.state.is_snapshot_found)) {
-    takes_time = replica.state.is_snapshot_found;
-    if (takes_time) store.sync_snapshot(id);
+    takes_time |= replica.state.is_snapshot_found;
+    if (replica.state.is_snapshot_found) store.sync_snapshot(id);
     replica.state.is_snapshot_found = false;
     store.hold(id, std::min(wanted, replica.state.snapshot_applied));
     if (may_save && wanted > replica.state.snapshot_applied) takes_time |= save_snapshot(replica);

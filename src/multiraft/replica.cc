@@ -40,7 +40,7 @@ bool Replica::has_held() const {
   return shard_.store->has_held(id_);
 }
 Offset Replica::compacted_below() const {
-  return has_held() ? Offset(0) : shard_.store->clean_below(id_);
+  return shard_.store->compacted_below(id_);
 }
 std::uint64_t Replica::size_bytes() const {
   return shard_.store->size_bytes(id_);

@@ -68,7 +68,7 @@ class Replica {
   // The first offset that can be read. Below log_start() it is that of a held segment.
   Offset first_offset() const;
   bool has_held() const;
-  Offset compacted_below() const;  // 0 with held segments, which are never compacted
+  Offset compacted_below() const;
 
   // Appends all proposals, in order, as consecutive entries, or none. The value is the entry index of the
   // first; the proposal is committed when an entry with this index AND the term at the time of the call is

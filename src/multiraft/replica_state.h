@@ -39,6 +39,8 @@ struct ReplicaState {
   std::uint16_t state_mib = 0;  // size of the last snapshot since the start, rounded down
   bool snapshot_under_way : 1 = false;
   bool is_snapshot_found : 1 = false;  // at the start; its name may not be durable yet
+  // Retention has left a record that should be gone, so the machine is asked for its holding().
+  bool has_overdue : 1 = false;
 
   // Repairs
   bool damaged : 1 = false;       // the core gets no more events

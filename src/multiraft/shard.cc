@@ -319,6 +319,10 @@ void Shard::mark_flushes() {
   parts_->store->mark_flushes();
 }
 
+void Shard::set_erase_ms(std::int64_t ms) {
+  parts_->store->set_erase_ms(ms);
+}
+
 void Shard::accept_old_copy() {
   parts_->accepts_old_copy = true;
 }

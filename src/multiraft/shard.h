@@ -82,6 +82,8 @@ class Shard {
   // See storage::Store::write_notes() and mark_flushes().
   void write_wal_notes();
   void mark_flushes();
+  // See storage::Store::set_erase_ms().
+  void set_erase_ms(std::int64_t ms);
   // The operator accepts that acknowledged entries are lost (docs/design/lost-data.md). Before any replica is created.
   void accept_old_copy();
   EntryFetcher& entry_fetcher();

@@ -26,6 +26,9 @@ struct CompactionRule {
   std::int64_t lag_max_ms = std::numeric_limits<std::int64_t>::max();
   std::int64_t segment_ms = std::numeric_limits<std::int64_t>::max();
   Offset below{std::numeric_limits<std::int64_t>::max()};  // records from here on are left alone
+  std::int64_t deletions_stay_ms = 0;
+  // The log's start passes each segment before it is compacted, so that the segment can lose whole entries.
+  bool holds_first = false;
 };
 
 class StateMachine {
@@ -52,7 +55,7 @@ class StateMachine {
   virtual void adjust(storage::Retention& /*retention*/) const {}
   // None: the log's start never passes an entry that the state needs, and the log has no held segments.
   virtual std::optional<storage::Holding> holding() const { return std::nullopt; }
-  // None: never. Payloads may only change in what the state does not depend on.
+  // None: never. Above the log's start, payloads may only change in what the state does not depend on.
   virtual std::optional<CompactionRule> compaction_rule() const { return std::nullopt; }
   // What the log is compacted by, once it is due.
   virtual std::unique_ptr<storage::Compaction> compaction(std::int64_t /*wall_ms*/) { return nullptr; }

@@ -54,6 +54,8 @@ std::vector<ServerKey> cluster_keys() {
       live_key({{"balance"}, {"balance.replicas"}}),
       live_key({{"scrub-every", Spelling::kNeedsUnit}, {"scrub.every.ms"}}, kDuration),
       live_key({{"scrub-bytes-per-second"}, {"scrub.bytes.per.second"}}, kSize),
+      live_key({{"erase-within", Spelling::kNeedsUnit}, {"erase.within.ms"}}, kDuration),
+      live_key({{"keep-recovered", Spelling::kNeedsUnit}, {"keep.recovered.ms"}}, kDuration),
       live_key({{"move-bytes-per-second"}, {"move.bytes.per.second"}}, kSize),
       bool_key(
           {{"accept-old-copy"}}, KONTIKI_FIELD(accept_old_copy),

@@ -121,8 +121,15 @@ class Dump {
   // Much of it is holes: what is still whole stands in the list, and the payloads' checksums in segments.
   bool kept(const Slice& file, const Result<Slice, Error>& list) {
     const auto header = decode_file_header(file.bytes());
-    if (!header) return bad(0, "the file header does not match its checksum");
-    line_(fmt::format("write-ahead log file {}, of which only what its list names is kept", header->number));
+    const std::string_view second_half =
+        file.text().substr(0, kWalFileHeaderBytes).substr(std::min(file.size(), kWalFileHeaderBytes / 2));
+    if (header)
+      line_(
+          fmt::format("write-ahead log file {}, of which only what its list names is kept", header->number));
+    else if (second_half == std::string(kWalFileHeaderBytes / 2, '\0'))
+      line_("a write-ahead log file that is erased, but for what its list names");
+    else
+      return bad(0, "the file header does not match its checksum");
     if (!list) {
       line_(fmt::format("no list, so the next start removes it: {}", list.error().message));
       return true;

@@ -11,6 +11,16 @@ LogStart Log::segments_end() const {
   return {newest.last, term_at(newest.last).value_or(newest.prev.term), newest.next_offset};
 }
 
+// Any number of commands may stand before the first record, but few records lack a timestamp.
+const EntryHeader* Log::first_dated_in_tail() const {
+  constexpr std::uint64_t kUndatedMax = 256;
+  if (tail.empty()) return nullptr;
+  const Index first = tail.last_below(tail.last(), segments_end().next_offset) + 1;
+  for (Index i = first; i <= std::min(tail.last(), first + kUndatedMax); ++i)
+    if (const EntryHeader& header = tail.at(i).entry.header; header.max_timestamp >= 0) return &header;
+  return nullptr;
+}
+
 std::optional<Term> Log::term_at(Index index) const {
   if (index == start.index) return start.term;
   if (index < start.index || (damage && index <= durable.last.index)) return std::nullopt;

@@ -9,6 +9,7 @@
 #include "storage/tail.h"
 #include "storage/wal/wal_format.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <limits>
@@ -32,6 +33,9 @@ struct Segment {
   std::uint64_t bytes = 0;          // file length, with the holes that stand for kept payloads
   std::uint64_t command_bytes = 0;  // of those; after a start, rounded up as its index has it
   std::int64_t max_timestamp = -1;
+  // This is the time of its first record that has one. After a start it is negative until that record has been read.
+  std::int64_t first_timestamp = -1;
+  std::uint8_t first_timestamp_loads = 0;
   bool sealed = false;                  // takes no more entries; its index has a footer
   std::uint64_t index_entries = 0;      // block entries in the index file
   std::uint64_t bytes_since_index = 0;  // written after the last of them
@@ -41,6 +45,8 @@ struct Segment {
   // compacted one, kDirty if not all that its records replace was looked for.
   std::int64_t compacted_ms = 0;
   static constexpr std::int64_t kDirty = -1;
+  // A held segment is compacted only if its time is positive. So this value stands there for the 0 of other segments.
+  static constexpr std::int64_t kNever = std::numeric_limits<std::int64_t>::max();
   std::uint64_t number =
       0;  // in the name of a held segment that was written as such; 0: its first index names it
 
@@ -54,7 +60,9 @@ struct Segment {
     return bytes - (counted == Counted::kAll ? 0 : command_bytes);
   }
   bool is_compacted() const { return version == kCompactedVersion; }
-  bool is_clean() const { return is_compacted() && compacted_ms != kDirty; }
+  bool is_clean() const { return has_gaps() ? compacted_ms > 0 : is_compacted() && compacted_ms != kDirty; }
+  // Requires is_clean().
+  std::int64_t clean_since_ms() const { return compacted_ms > 0 ? compacted_ms : kNever; }
   bool has_gaps() const { return version == kHeldVersion; }
   // Requires that it has no timestamp. The offsets of a segment with gaps may rise between two commands.
   bool has_undated_records() const {
@@ -72,12 +80,15 @@ struct HeldMeasure {
   std::optional<std::uint64_t> live_bytes = {};  // none: it was not read since the start
   bool is_wasteful = false;
   bool had_expired = false;
+  bool has_expired_records = false;
   std::uint64_t needed = 0;      // the filter's count at that time
   std::uint64_t needed_min = 0;  // below this count it may be wasteful
   // By the steady clock.
   std::optional<std::int64_t> outdated_since_ms = {};
   std::int64_t paused_until_ms = std::numeric_limits<std::int64_t>::min();
   std::int64_t aborts_stay_until_ms = std::numeric_limits<std::int64_t>::min();
+  // At this time the file had no record that retention wanted gone.
+  std::optional<std::int64_t> erased_ms = {};
 };
 
 class SegmentWriter;
@@ -106,6 +117,21 @@ struct ReadHint {
   std::uint64_t position = 0;
 };
 
+// The timestamps that one segment may have. Retention can then take the segment whole, and in time.
+struct SegmentSpan {
+  // A negative span is no limit.
+  std::int64_t ms = -1;
+  // Records up to this time have expired already, so they need no segments of their own.
+  std::int64_t expired_until_ms = 0;
+  // Later timestamps are wrong, and count as this one.
+  std::int64_t latest_ms = 0;
+
+  bool ends_before(std::int64_t first_timestamp, std::int64_t timestamp) const {
+    return ms >= 0 && first_timestamp >= 0 && timestamp > expired_until_ms &&
+           std::min(timestamp, latest_ms) - first_timestamp > ms;
+  }
+};
+
 struct Log {
   LogId id;
   HardState hard;
@@ -118,7 +144,8 @@ struct Log {
   Lazy<Held> held;
   Tail tail;                      // Invariant: begins right after the segments' last entry
   std::size_t segment_bytes = 0;  // 0 = the store's default
-  std::uint64_t state_file = 0;   // WAL file of its newest state
+  SegmentSpan segment_span;
+  std::uint64_t state_file = 0;  // WAL file of its newest state
   // WAL file in which the log began anew when it was discarded last; 0: it was not since the start.
   std::uint64_t begun_in = 0;
   // Number of resets, below; above, of its creation by this process: the same id can be removed and created
@@ -126,6 +153,8 @@ struct Log {
   std::uint64_t epoch = 0;
   bool has_consumers = false;  // it may have, so its batches pass through the ReadCache
   bool is_note_due = false;
+  // A segment was completed since the start, so the next one has to wait.
+  bool paces_segments = false;
   bool folder = false;    // it has (or had) a folder on disk
   bool cleaning = false;  // old segments wait for a reset to become durable; no new ones until then
   std::optional<std::string>
@@ -152,6 +181,8 @@ struct Log {
   std::uint64_t tail_bytes(Counted counted) const {
     return tail.bytes() - (counted == Counted::kAll ? 0 : tail.command_bytes());
   }
+  // Returns the first entry of the tail that has a timestamp, or null.
+  const EntryHeader* first_dated_in_tail() const;
   std::optional<Term> term_at(Index index) const;
   void push_term(Term term, Index index);
   void cut_terms(Index from);                       // forgets the terms of `from` and after

@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <tuple>
 #include <utility>
 
 namespace kontiki::storage {
@@ -48,6 +49,7 @@ Compactor::Hooks StoreParts::compactor_hooks() {
     flush_soon();
   };
   const auto release_kept = [this, when_durable](const Log& log) {
+    eraser.note_deletion();
     env::Task release = [this, id = log.id, epoch = log.epoch, left = log.kept_ranges()] {
       const auto it = logs.find(id);
       if (it != logs.end() && it->second->epoch == epoch) kept.release(id, left, false);
@@ -58,6 +60,29 @@ Compactor::Hooks StoreParts::compactor_hooks() {
   };
   return {.when_durable = when_durable,
           .written_bytes = [this] { return wal.synced_bytes(); },
+          .release_kept = release_kept,
+          .new_held_writer = cleaner_hooks().new_writer,
+          .replace_held = cleaner_hooks().replace};
+}
+
+Eraser::Hooks StoreParts::eraser_hooks() {
+  // A kept file loses only what a durable state does not name.
+  const auto release_kept = [this](env::Task done) {
+    std::vector<std::tuple<LogId, std::uint64_t, std::vector<IndexRange>>> left;
+    for (const LogId id : kept.logs())
+      if (const auto it = logs.find(id);
+          it != logs.end() && !it->second->damage && !it->second->hard.doubt.open)
+        left.emplace_back(id, it->second->epoch, it->second->kept_ranges());
+    after_flush([this, left = std::move(left), done = std::move(done)]() mutable {
+      for (const auto& [id, epoch, ranges] : left)
+        if (const auto it = logs.find(id); it != logs.end() && it->second->epoch == epoch)
+          kept.release(id, ranges, true);
+      done();
+    });
+    flush_soon();
+  };
+  return {.empty_wal_below =
+              [this](std::uint64_t file) { wal_emptied_below = std::max(wal_emptied_below, file); },
           .release_kept = release_kept};
 }
 
@@ -90,6 +115,7 @@ void Store::create(LogId log_id) {
 void Store::remove(LogId log_id) {
   const auto it = parts_->logs.find(log_id);
   if (it == parts_->logs.end()) return;
+  if (it->second->next_offset() > Offset(0)) parts_->eraser.note_deletion();
   parts_->wal.stage_remove(log_id);
   const bool folder = it->second->folder;
   const bool doubtful = it->second->hard.doubt.open;
@@ -164,6 +190,7 @@ void Store::reset(LogId log_id, const LogStart& start, bool keeps_held) {
 }
 
 void StoreParts::restart_log(Log& to, const LogStart& start) {
+  if (to.next_offset() > Offset(0)) eraser.note_deletion();
   to.tail.cut(Index(0));
   to.terms.clear();
   to.segments.clear();
@@ -259,7 +286,8 @@ void Store::upkeep() {
   if (!parts_->wal.has_staged()) parts_->wal.seal();
   parts_->wal.look_ahead();
   if (parts_->lengthening == env::TimerId::kNone) parts_->lengthen_wal();
-  parts_->kept.upkeep(!parts_->is_nearly_full);
+  parts_->eraser.upkeep();
+  parts_->kept.upkeep(!parts_->is_nearly_full && !parts_->eraser.is_erasing());
   parts_->discarded.empty();
   parts_->shrink_kept_files(parts_->clock.monotonic_us() +
                             (parts_->kept.hurries() ? kHurriedShrinkUs : kShrinkUs));
@@ -396,19 +424,37 @@ void Store::complete_segment(LogId log_id) {
 }
 
 CompactionShare Store::compaction_share(LogId log_id, const CompactionReach& reach) const {
-  return parts_->compactor.share(parts_->find(log_id), reach);
+  Log& log = parts_->find(log_id);
+  if (const Segment* dirty = Compactor::first_dirty(log))
+    parts_->first_timestamp(log, *log.segment_from(dirty->last));
+  return parts_->compactor.share(log, reach);
 }
 
 Offset Store::clean_below(LogId log_id) const {
   Log& log = parts_->find(log_id);
   for (const Segment& segment : log.held_below_start())
     if (segment.may_have_aborts()) return segment.prev.next_offset;
-  return Compactor::clean_below(log);
+  const auto dirty = std::ranges::find(log.segments, false, &Segment::is_clean);
+  return dirty == log.segments.end() ? log.segments_end().next_offset : dirty->prev.next_offset;
+}
+
+Offset Store::compacted_below(LogId log_id) const {
+  const Log& log = parts_->find(log_id);
+  if (log.damage) return Offset(0);
+  const Segment* dirty = Compactor::first_dirty(log);
+  return dirty == nullptr ? log.segments_end().next_offset : dirty->prev.next_offset;
 }
 
 void Store::compact(LogId log_id, const CompactionReach& reach, std::int64_t wall_ms,
-                    std::unique_ptr<Compaction> compaction, CompactionDone done) {
-  parts_->compactor.start(parts_->find(log_id), reach, wall_ms, std::move(compaction), std::move(done));
+                    std::unique_ptr<Compaction> compaction, CompactionDone done,
+                    std::shared_ptr<const RecordFilter> filter) {
+  CHECK(!is_cleaning_held(log_id), "one rewrite of a log's held segments at a time");
+  parts_->compactor.start(parts_->find(log_id), reach, wall_ms, std::move(compaction), std::move(filter),
+                          std::move(done));
+}
+
+void Store::set_erase_ms(std::int64_t ms) {
+  parts_->eraser.set_time(ms);
 }
 
 bool Store::is_compacting() const {

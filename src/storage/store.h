@@ -160,23 +160,32 @@ class Store {
   Index droppable(LogId log_id, const Retention& retention, std::int64_t wall_ms) const;
   // True if retain() with a larger `up_to` would drop more: time for a newer snapshot.
   bool retention_due(LogId log_id, const Retention& retention, std::int64_t wall_ms, Index up_to) const;
+  // The first record above the log's start should be gone by now, unless the state needs it.
+  bool has_overdue(LogId log_id, const Retention& retention, std::int64_t wall_ms);
   // A segment is complete when it is full, or by complete_segment(), which moves what is committed to it, and
   // blocks. That is due when there is as much behind the last complete one as a segment takes, also if it
-  // stands in the WAL only; or when there have been records for `age_ms`, the later the more segments there
-  // are. Both say how it is by the time of the call only, so ask now and then.
-  bool is_segment_due(LogId log_id, std::int64_t age_ms, std::int64_t steady_ms);
+  // stands in the WAL only; or when its records have that age. Both say how it is by the time of the call only, so
+  // ask now and then.
+  bool is_segment_due(LogId log_id, const SegmentAge& age);
   void complete_segment(LogId log_id);
   CompactionShare compaction_share(LogId log_id, const CompactionReach& reach) const;
-  // Below this offset no segment has aborted or replaced records.
+  // Below this offset no segment has aborted records.
   Offset clean_below(LogId log_id) const;
+  // No record below this offset is replaced by another one below it.
+  Offset compacted_below(LogId log_id) const;
   // Rewrites the segments within reach in small steps beside everything else, one log at a time
-  // (is_compacting()). Every entry stays, with its header; only payloads change. `done` says what could not
-  // be read or written, which is left as it was; it does not run if the log goes.
+  // (is_compacting()). Held segments keep the entries that `filter` leaves. In other segments only payloads change.
+  // `done` says what could not be read or written, which is left as it was; it does not run if the log goes.
+  // Requires that none of the log's held segments is being cleaned.
   void compact(LogId log_id, const CompactionReach& reach, std::int64_t wall_ms,
-               std::unique_ptr<Compaction> compaction, CompactionDone done);
+               std::unique_ptr<Compaction> compaction, CompactionDone done,
+               std::shared_ptr<const RecordFilter> filter = nullptr);
   bool is_compacting() const;
   // The log's retention was lowered: what it drops in the next seconds also leaves the files that logs share.
   void give_back_soon(LogId log_id);
+
+  // The files that logs share lose the bytes of a deleted record within this time. Without the call they never do.
+  void set_erase_ms(std::int64_t ms);
 
   // ---- held segments: below the start, for the entries that the state machine still needs
   bool has_held(LogId log_id) const;
@@ -184,12 +193,15 @@ class Store {
   // The start that would let clean_held() give room back; the present one if that is not worth a snapshot. Also has
   // entries moved to segments and these completed, so ask now and then.
   Index holdable(LogId log_id, const HoldRule& rule);
+  // A needed record in memory keeps overdue ones behind it. They can be held after complete_segment().
+  bool is_tail_pinned(LogId log_id, const HoldRule& rule);
   // Moves the start past the complete segments up to there, which a durable snapshot must cover. They are held.
   void hold(LogId log_id, Index up_to);
   // Removes the held segments without a needed entry. Then begins to measure, rewrite or join others beside
   // everything else, and `done` runs at the end of that step. True if a step has to wait for another one.
   bool clean_held(LogId log_id, const HoldRule& rule, HeldDone done);
   bool is_cleaning_held() const;
+  bool is_cleaning_held(LogId log_id) const;
   Offset expired_below(LogId log_id,
                        const HoldRule& rule) const;  // records below stay only while they are needed
   // On a nearly full disk, holdable() soon moves the start past these commands.

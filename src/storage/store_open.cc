@@ -162,7 +162,8 @@ Result<void, Error> StoreParts::recover() {
     const bool has_folder = folders.erase(std::to_string(id.value)) != 0;
     if (auto done = recover_log(id, from, has_folder); !done) return done;
   }
-  kept.settle(options.kept_payload_bytes_min);
+  eraser.start(!logs.empty());
+  kept.settle(options.kept_payload_bytes_min, eraser.kept_erased_below());
   scrubber->start();
   remove_stale_damaged();
   for (const auto& name : folders) {
@@ -216,6 +217,10 @@ Result<void, Error> StoreParts::recover_log(LogId id, ReplayedLog& from, bool fo
     const EntryHeader& header = log->tail.at(i).entry.header;
     if (header.kind == EntryKind::kConfiguration) found.configurations.push_back(header);
   }
+  // These entries came before the start. If they rested anew in full, frequent restarts would keep them for ever.
+  log->resting = log->last();
+  if (!log->tail.empty())
+    log->resting_since_ms = clock.monotonic_us() / 1000 - options.retention_rest_ms / 6 * 5;
   found.log_id = id;
   found.hard_state = log->hard;
   found.start = log->start;

@@ -14,6 +14,7 @@
 #include "storage/segments/segments.h"
 #include "storage/snapshots.h"
 #include "storage/store_types.h"
+#include "storage/wal/eraser.h"
 #include "storage/wal/kept_files.h"
 #include "storage/wal/wal.h"
 #include "storage/wal/wal_checkpointer.h"
@@ -35,6 +36,7 @@ struct StoreParts {
   WalCheckpointer::Hooks checkpointer_hooks();
   Compactor::Hooks compactor_hooks();
   HeldCleaner::Hooks cleaner_hooks();
+  Eraser::Hooks eraser_hooks();
   void load(const Piece& piece, env::Task done);
 
   struct Collect {  // the entries of a read, up to its limits
@@ -109,9 +111,22 @@ struct StoreParts {
     return log.segment_bytes != 0 ? log.segment_bytes : options.segment_bytes;
   }
   bool hurries(const Log& log) const { return clock.monotonic_us() / 1000 < log.hurries_until_ms; }
+  void let_rest(Log& log) const;
   void seal_durable(Log& log);  // the open segment, unless entries are on their way into it
   void move_start(Log& log, const LogStart& start);
+  // store_age.cc
+  // Returns -1 if the segment has no timestamp, or while its first record is on the way from the device.
+  std::int64_t first_timestamp(Log& log, Segment& segment);
+  // An expired record is overdue after this time. It is negative if none ever is.
+  std::int64_t overdue_after_ms(const Retention& retention) const;
+  bool is_overdue(Log& log, Segment& segment, const Retention& retention, std::int64_t wall_ms);
+  bool is_tail_overdue(const Log& log, const Retention& retention, std::int64_t wall_ms) const;
+  void limit_segment_span(Log& log, const Retention& retention, std::int64_t wall_ms);
+  // Returns the end of the last segment that has to be held for its overdue records, or the log's start.
+  Index overdue_end(Log& log, const HoldRule& rule);
   // store_hold.cc
+  Index wasteful_end(Log& log, const HoldRule& rule, Index up_to);
+  void find_overdue(Log& log, const Retention& unneeded, HeldOutlook& outlook);
   void prepare_holding(Log& log, const HoldRule& rule);
   void hold(Log& log, Index up_to);
   std::unique_ptr<SegmentWriter> new_held_writer(LogId log_id);
@@ -136,6 +151,7 @@ struct StoreParts {
   Segments segments{disk, files, kept, discarded, dir + "/groups", options};
   Snapshots snapshots{disk, executor, dir + "/groups", logs};
   WalCheckpointer checkpointer{executor, logs, wal, segments, kept, options, checkpointer_hooks()};
+  Eraser eraser{disk, clock, dir + "/erase", wal, kept, eraser_hooks()};
   const RewriteParts rewriting{
       disk, executor, clock, options, logs, segments, std::bind_front(&StoreParts::load, this)};
   Compactor compactor{rewriting, compactor_hooks()};

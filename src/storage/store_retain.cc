@@ -12,59 +12,28 @@ namespace {
 
 constexpr std::size_t kHurriedSurplusBytes = 1u << 20;
 
-// Of records that end before the offset `end`.
-bool has_expired(std::int64_t timestamp, Offset end, const Retention& retention, std::int64_t wall_ms) {
-  const auto is_older = [&](std::int64_t ms) {
-    return ms >= 0 && timestamp >= 0 && wall_ms - timestamp > ms;
-  };
-  return end <= retention.keep_from && (is_older(retention.time_ms) ||
-                                        (end <= retention.finished_below && is_older(retention.finished_ms)));
-}
-
-// The last entry, up to `last`, that has no record from `offset` on; perhaps the one before the tail.
-Index last_below(const Tail& tail, Index last, Offset offset) {
-  Index low = tail.first();
-  for (Index high = last + 1; low < high;) {
-    const Index middle = low + (high - low) / 2;
-    if (tail.at(middle).entry.header.next_offset() > offset) {
-      high = middle;
-    } else {
-      low = middle + 1;
-    }
-  }
-  return low - 1;
-}
-
 // Nothing in it is wanted any more, whatever the size of the log.
 bool is_expired(const Segment& segment, const Retention& retention, std::int64_t wall_ms) {
   if (retention.below > Offset(0) && segment.next_offset <= retention.below) return true;
   const bool has_data = segment.next_offset > segment.prev.next_offset;
-  return has_data ? has_expired(segment.max_timestamp, segment.next_offset, retention, wall_ms)
+  return has_data ? retention.has_expired(segment.max_timestamp, segment.next_offset, wall_ms)
                   : retention.time_ms >= 0;
 }
 
-// Who follows a log gets to see what comes, also records that are old already: copies of another cluster's,
-// or events of long ago.
-void let_rest(Log& log, std::int64_t rest_ms, std::int64_t steady_ms) {
-  if (log.resting_since_ms && steady_ms - *log.resting_since_ms < rest_ms) return;
-  log.rested = log.resting;
-  log.resting = log.committed;
-  log.resting_since_ms = steady_ms;
-}
-
 // The last of the expired entries that have no other before them, up to `last`. None (0) if these are less
-// than half: each time costs a snapshot, which is too much for a few records.
-Index expired_in(const Tail& tail, Index last, const Retention& retention, std::int64_t wall_ms) {
+// than half and none is overdue: each time costs a snapshot, which is too much for a few records.
+Index expired_in(const Tail& tail, Index last, const Retention& retention, std::int64_t wall_ms,
+                 bool is_overdue) {
   const auto timestamp = [&](Index i) { return tail.at(i).entry.header.max_timestamp; };  // -1: none
   const auto stays = [&](Index i) {
     return timestamp(i) >= 0 &&
-           !has_expired(timestamp(i), tail.at(i).entry.header.next_offset(), retention, wall_ms);
+           !retention.has_expired(timestamp(i), tail.at(i).entry.header.next_offset(), wall_ms);
   };
   const Index middle = tail.first() + (last - tail.first()) / 2;
-  if ((retention.time_ms < 0 && retention.finished_ms < 0) || stays(middle)) return Index(0);
+  if ((retention.time_ms < 0 && retention.finished_ms < 0) || (!is_overdue && stays(middle))) return Index(0);
   Index end;
   for (Index i = tail.first(); i <= last; ++i) {
-    if (stays(i)) return i > middle ? end : Index(0);
+    if (stays(i)) return is_overdue || i > middle ? end : Index(0);
     if (timestamp(i) >= 0) end = i;
   }
   return end;
@@ -122,12 +91,13 @@ Index StoreParts::droppable_as_counted(const Log& log, const Retention& retentio
   }
   if (log.tail.empty()) return end;
   const Index last =
-      last_below(log.tail, std::min({log.rested, log.committed, log.last()}), retention.keep_from);
+      log.tail.last_below(std::min({log.rested, log.committed, log.last()}), retention.keep_from);
   if (last < log.tail.first()) return end;
   const std::size_t surplus_min =
       std::min(segment_bytes_of(log), hurries(log) ? kHurriedSurplusBytes : SIZE_MAX);
   const Index in_tail =
-      std::max(expired_in(log.tail, last, retention, wall_ms), surplus_in(log, last, retention, surplus_min));
+      std::max(expired_in(log.tail, last, retention, wall_ms, is_tail_overdue(log, retention, wall_ms)),
+               surplus_in(log, last, retention, surplus_min));
   return in_tail <= up_to ? std::max(end, in_tail) : end;
 }
 
@@ -153,6 +123,15 @@ Offset StoreParts::expired_below(const Log& log, const Retention& retention, std
   return below;
 }
 
+// A consumer that keeps up must also get records that are old when they come, such as events of long ago.
+void StoreParts::let_rest(Log& log) const {
+  const std::int64_t steady_ms = clock.monotonic_us() / 1000;
+  if (log.resting_since_ms && steady_ms - *log.resting_since_ms < options.retention_rest_ms) return;
+  log.rested = log.resting;
+  log.resting = log.committed;
+  log.resting_since_ms = steady_ms;
+}
+
 void StoreParts::seal_durable(Log& log) {
   if (!log.is_open() || log.segments.back().last != log.durable.last.index) return;
   Unsynced unsynced;  // only its index is written, which can be made anew
@@ -166,24 +145,6 @@ void StoreParts::move_start(Log& log, const LogStart& start) {
   log.hint = {};
   if (log.segments.empty()) log.durable = {.last = start, .first = Index(0), .bytes = 0};
   stage_state(log);
-}
-
-bool Store::is_segment_due(LogId log_id, std::int64_t age_ms, std::int64_t steady_ms) {
-  constexpr std::int64_t kPerSegmentMs = 20'000;
-  Log& log = parts_->find(log_id);
-  const Offset complete_to = log.complete_to();
-  const Index last = std::min(log.committed, log.last());
-  const bool has_more = log.next_offset() > complete_to && (log.is_open() || last > log.segments_end().index);
-  if (log.damage || log.cleaning || !has_more) return false;
-  const std::uint64_t in_segment = log.is_open() ? log.segments.back().bytes : 0;
-  if (in_segment + log.tail.bytes() >= parts_->segment_bytes_of(log)) return true;
-  // Since when, is known from the first look on.
-  if (log.incomplete_from != complete_to) {
-    log.incomplete_from = complete_to;
-    log.incomplete_since_ms = steady_ms;
-  }
-  const auto complete = static_cast<std::int64_t>(log.segments.size()) - (log.is_open() ? 1 : 0);
-  return steady_ms - log.incomplete_since_ms >= std::max(age_ms, kPerSegmentMs * complete);
 }
 
 Index Store::droppable(LogId log_id, const Retention& retention, std::int64_t wall_ms) const {
@@ -201,7 +162,8 @@ bool Store::retention_due(LogId log_id, const Retention& retention, std::int64_t
 LogStart Store::retain(LogId log_id, const Retention& retention, std::int64_t wall_ms, Index up_to) {
   Log& log = parts_->find(log_id);
   if (log.damage || log.cleaning || log.is_fetching()) return log.start;
-  let_rest(log, parts_->options.retention_rest_ms, parts_->clock.monotonic_us() / 1000);
+  parts_->let_rest(log);
+  parts_->limit_segment_span(log, retention, wall_ms);
   if (log.is_open() && is_expired(log.segments.back(), retention, wall_ms)) parts_->seal_durable(log);
   const Index end = parts_->droppable(log, retention, wall_ms, up_to);
   if (end == log.start.index) return log.start;
@@ -220,6 +182,7 @@ LogStart Store::retain(LogId log_id, const Retention& retention, std::int64_t wa
     log.tail.drop_to(end);
     if (parts_->hurries(log)) parts_->count_dropped_from_wal(before - log.tail.bytes());
   }
+  if (start.next_offset > log.start.next_offset) parts_->eraser.note_deletion();
   parts_->move_start(log, start);
   parts_->after_flush(
       [this, log_id, firsts = std::move(firsts), left = log.kept_ranges(), epoch = log.epoch] {

@@ -36,6 +36,8 @@ struct Options {
   std::size_t open_files_max = 256;         // segment descriptors kept open, least recently used closed first
   std::int64_t retention_rest_ms = 60'000;  // before that, retention takes nothing that is in the WAL only
 
+  // The shortest time that a segment covers, whatever segment.ms says.
+  std::int64_t segment_ms_min() const { return retention_rest_ms / 2; }
   std::size_t kept_alone_bytes_min() const { return 8 * kept_payload_bytes_min; }
 };
 
@@ -116,7 +118,16 @@ struct Retention {            // of a log; < 0 = unlimited
   std::int64_t finished_ms = -1;  // at this age
   // Towards `bytes`. While the disk is nearly full, commands count in any case, against finished records only.
   Counted counted = Counted::kAll;
+  // An expired record may wait this long for the others in its file. If it is negative, only whole segments go.
+  std::int64_t segment_ms = -1;
 
+  // Tells whether records of this time have expired. They end before the offset `end`.
+  bool has_expired(std::int64_t timestamp, Offset end, std::int64_t wall_ms) const {
+    const auto is_older = [&](std::int64_t ms) {
+      return ms >= 0 && timestamp >= 0 && wall_ms - timestamp > ms;
+    };
+    return end <= keep_from && (is_older(time_ms) || (end <= finished_below && is_older(finished_ms)));
+  }
   bool wants_anything() const { return bytes >= 0 || time_ms >= 0 || finished_ms >= 0 || below > Offset(0); }
 };
 
@@ -148,11 +159,22 @@ using CompactionDone = std::move_only_function<void(Result<void, Error>)>;
 struct CompactionReach {
   std::int64_t newest_ms = std::numeric_limits<std::int64_t>::max();  // no record is newer
   Offset below{std::numeric_limits<std::int64_t>::max()};             // all records stand below
+  bool is_only_held = false;
+};
+// When the newest records of a compacted log get a complete segment.
+struct SegmentAge {
+  // The first of these records is so old by its timestamp, or has been here for so long.
+  std::int64_t ms = 0;
+  // The pause between two segments grows with their number, up to this time.
+  std::int64_t pause_max_ms = std::numeric_limits<std::int64_t>::max();
+  std::int64_t steady_ms = 0;
+  std::int64_t wall_ms = 0;
 };
 struct CompactionShare {          // of a log, as far as it can be compacted now
   std::uint64_t clean_bytes = 0;  // were compacted before
   std::uint64_t dirty_bytes = 0;
-  std::int64_t dirty_since_ms = -1;  // the newest timestamp in the first segment of those
+  // This is the time of the first record that is not compacted.
+  std::int64_t dirty_since_ms = -1;
 };
 
 // Where a batch of records is found; for ListOffsets.

@@ -30,6 +30,20 @@ class Tail {
   std::uint64_t bytes() const { return bytes_; }                  // of payloads
   std::uint64_t command_bytes() const { return command_bytes_; }  // of those
 
+  // Returns the last entry, up to `up_to`, that has no record from `offset` on. It may be the one before the tail.
+  Index last_below(Index up_to, Offset offset) const {
+    Index low = first();
+    for (Index high = up_to + 1; low < high;) {
+      const Index middle = low + (high - low) / 2;
+      if (at(middle).entry.header.next_offset() > offset) {
+        high = middle;
+      } else {
+        low = middle + 1;
+      }
+    }
+    return low - 1;
+  }
+
   void push(TailEntry&& item) {
     CHECK(empty() || item.entry.header.index == last() + 1);
     bytes_ += item.entry.payload.size();

@@ -116,6 +116,7 @@ void FolderAge::stop() {
   is_asking_ = false;
   then_ = nullptr;
   broker_.shard(0).deadlines().cancel(std::exchange(next_, Deadlines::Id::kNone));
+  broker_.shard(0).deadlines().cancel(std::exchange(next_time_, Deadlines::Id::kNone));
 }
 
 void FolderAge::ask() {
@@ -155,6 +156,7 @@ void FolderAge::rise() {
   is_written_ = false;
   write();
   minute_later();
+  keep_time_after_start(broker_.options().node.clock_window_ms * 1000);
 }
 
 void FolderAge::go_on() {
@@ -272,6 +274,16 @@ void FolderAge::write() {
   };
   replace_small_file(broker_.disk(), broker_.options().data_dir, kFolderAgeName, encode(state_),
                      broker_.shard(0).executor(), std::move(done));
+}
+
+// Until the wall clock counts, retention goes by the saved time. A broker that restarts sooner must not lose its uptime.
+void FolderAge::keep_time_after_start(std::int64_t left_us) {
+  constexpr std::int64_t kEveryUs = 5'000'000;
+  if (left_us < 0) return;
+  next_time_ = broker_.shard(0).deadlines().after(kEveryUs, [this, left_us] {
+    keep_time();
+    keep_time_after_start(left_us - kEveryUs);
+  });
 }
 
 void FolderAge::keep_time() {

@@ -75,6 +75,7 @@ class FolderAge {
   void remember(NodeId node, const Uuid& folder, std::uint64_t age);
   void write();
   void keep_time();
+  void keep_time_after_start(std::int64_t left_us);
 
   ClusterNode& broker_;
   State state_;
@@ -93,6 +94,7 @@ class FolderAge {
   env::Task then_;                // null once it has been run
   std::vector<env::Task> heard_;  // of told(), for the next write
   Deadlines::Id next_ = Deadlines::Id::kNone;
+  Deadlines::Id next_time_ = Deadlines::Id::kNone;
 };
 
 // Asks which age the other broker remembers of this folder of broker `node`.

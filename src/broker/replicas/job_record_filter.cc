@@ -34,6 +34,11 @@ JobRecordFilter::Left JobRecordFilter::sift(const Entry& entry, bool has_expired
   if (header.next_offset() <= partition_.deleted_below()) return {};
   const auto batch = RecordBatchView::parse(entry.payload.bytes());
   if (!batch) return left_whole(entry);
+  if (is_compacted_ && !has_expired && (batch->record_count() == 0 || batch->is_control())) {
+    Left filler = left_whole(entry);
+    filler.is_filler = true;
+    return filler;
+  }
   const bool is_undecided = header.base_offset >= partition_.last_stable_offset();
   const bool may_be_aborted = batch->is_transactional() && !batch->is_control() &&
                               (is_undecided || !partition_.has_committed_records(*batch));

@@ -1,5 +1,6 @@
 // JobRecordFilter: the entries of a partition that its held segments keep. These are the records that the state needs, the
-// records that have not expired, and the live pages of waiting jobs. See docs/design/held-segments.md.
+// records that have not expired, and the live pages of waiting jobs. A compacted topic needs neither its empty batches nor
+// the markers of its transactions. See docs/design/held-segments.md.
 //
 // It reads the partition at each call, and is used on its shard while the replica exists.
 #pragma once
@@ -19,8 +20,12 @@ namespace kontiki::broker {
 class JobRecordFilter final : public multiraft::ForgetfulFilter {
  public:
   using Rules = std::function<partition::NeededOffsets::Rules()>;
-  JobRecordFilter(const partition::Partition& partition, Rules rules, std::size_t unpacked_bytes_max)
-      : partition_(partition), rules_(std::move(rules)), unpacked_bytes_max_(unpacked_bytes_max) {}
+  JobRecordFilter(const partition::Partition& partition, Rules rules, std::size_t unpacked_bytes_max,
+                  bool is_compacted = false)
+      : partition_(partition),
+        rules_(std::move(rules)),
+        unpacked_bytes_max_(unpacked_bytes_max),
+        is_compacted_(is_compacted) {}
 
   Needed needed_in(const storage::EntrySpan& span) const override;
   Left sift(const Entry& entry, bool has_expired) const override;
@@ -33,6 +38,7 @@ class JobRecordFilter final : public multiraft::ForgetfulFilter {
   const partition::Partition& partition_;
   const Rules rules_;
   const std::size_t unpacked_bytes_max_;
+  const bool is_compacted_;
 };
 
 }  // namespace kontiki::broker

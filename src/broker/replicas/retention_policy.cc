@@ -6,7 +6,6 @@
 #include "kafka/dead_letter.h"
 
 #include <algorithm>
-#include <limits>
 #include <utility>
 
 namespace kontiki::broker {
@@ -22,11 +21,12 @@ void RetentionPolicy::set_settings(const metadata::TopicSettings& settings) {
   set_keep(settings);
   if (rare_->compacted) rare_.edit().compacted.reset();
   if (settings.is_compacted)
-    rare_.edit().compacted = {.rule = {.dirty_share_min = settings.min_cleanable_dirty_ratio,
-                                       .lag_ms = settings.min_compaction_lag_ms,
-                                       .lag_max_ms = settings.max_compaction_lag_ms,
-                                       .segment_ms = settings.segment_ms},
-                              .delete_retention_ms = settings.delete_retention_ms};
+    rare_.edit().compacted = {.dirty_share_min = settings.min_cleanable_dirty_ratio,
+                              .lag_ms = settings.min_compaction_lag_ms,
+                              .lag_max_ms = settings.max_compaction_lag_ms,
+                              .segment_ms = settings.segment_ms,
+                              .deletions_stay_ms = settings.delete_retention_ms};
+  if (settings.segment_ms != rare_->segment_ms) rare_.edit().segment_ms = settings.segment_ms;
   multiraft::Replica* replica = host_.replica();
   if (replica == nullptr) return;
   // A segment is compacted only when it takes no more entries.
@@ -38,7 +38,7 @@ void RetentionPolicy::set_settings(const metadata::TopicSettings& settings) {
 
 void RetentionPolicy::upkeep() {
   if (ends_to_note() != nullptr) return;
-  if (!rare_->compacted) return rare_.reset();
+  if (!rare_->compacted && rare_->segment_ms == Rare().segment_ms) return rare_.reset();
   rare_.edit().ends = {};
 }
 
@@ -125,6 +125,7 @@ bool RetentionPolicy::keeps_unfinished() const {
 }
 
 void RetentionPolicy::adjust(storage::Retention& retention) const {
+  retention.segment_ms = rare_->segment_ms;
   if (host_.is_copy()) {
     // Its start follows the source. Behind a job that waits, it frees the finished ones by the source's rules.
     if (!host_.takes_copied() || !(keeps_unfinished() || !queue().delivery_topic.empty())) {
@@ -153,9 +154,13 @@ void RetentionPolicy::adjust(storage::Retention& retention) const {
 std::optional<storage::Holding> RetentionPolicy::holding() const {
   const bool takes_more = (keeps_unfinished() || !queue().delivery_topic.empty()) && holds_segments() &&
                           (!host_.is_copy() || host_.takes_copied());
+  const multiraft::Replica& replica = *host_.replica();
+  const std::uint32_t level = host_.shard().cluster().level();
+  const bool erases_overdue = level >= metadata::kLevelOfHeldSegments;
+  const bool holds_some = takes_more || (erases_overdue && replica.state.has_overdue) ||
+                          (rare_->compacted && level >= metadata::kLevelOfHeldCompaction);
   // A leader's snapshot may bring held segments, whatever this broker knows of the topic's settings.
-  if (!takes_more && !host_.replica()->has_held() && !host_.replica()->state.snapshot_under_way)
-    return std::nullopt;
+  if (!holds_some && !replica.has_held() && !replica.state.snapshot_under_way) return std::nullopt;
   const auto rules = [this] {
     return partition::NeededOffsets::Rules{.keeps_unfinished = keeps_unfinished(),
                                            .awaits_group = awaits_group(),
@@ -165,15 +170,18 @@ std::optional<storage::Holding> RetentionPolicy::holding() const {
   // Every replica removes its aborted records long before the first one forgets that they were aborted.
   return storage::Holding{
       .filter = std::make_shared<JobRecordFilter>(state(), rules,
-                                                  host_.shard().options().limits.decompressed_bytes_max),
+                                                  host_.shard().options().limits.decompressed_bytes_max,
+                                                  rare_->compacted.has_value()),
       .takes_more = takes_more,
       .keeps_unfinished = keeps_unfinished(),
-      .wants_aborted_gone = state().transactions().fates_bytes() > limits::kFatesBytesMax / 4};
+      .wants_aborted_gone = state().transactions().fates_bytes() > limits::kFatesBytesMax / 4,
+      .erases_overdue = erases_overdue};
 }
 
 std::optional<multiraft::CompactionRule> RetentionPolicy::compaction_rule() const {
   if (!rare_->compacted) return std::nullopt;
-  multiraft::CompactionRule rule = rare_->compacted->rule;
+  multiraft::CompactionRule rule = *rare_->compacted;
+  rule.holds_first = host_.shard().cluster().level() >= metadata::kLevelOfHeldCompaction;
   rule.below = state().last_stable_offset();  // what comes after it may yet be aborted
   rule.below = std::min(rule.below, to_be_moved_from());
   return rule;
@@ -181,10 +189,6 @@ std::optional<multiraft::CompactionRule> RetentionPolicy::compaction_rule() cons
 
 std::unique_ptr<storage::Compaction> RetentionPolicy::compaction(std::int64_t wall_ms) {
   const BrokerLimits& limits = host_.shard().options().limits;
-  // Held segments are not compacted, and may have the values that a deletion hides.
-  const std::int64_t deletions_stay_ms = host_.replica()->has_held()
-                                             ? std::numeric_limits<std::int64_t>::max()
-                                             : rare_->compacted->delete_retention_ms;
   std::shared_ptr<std::optional<Offset>> needed_from;
   if (host_.shard().cluster().level() >= metadata::kLevelOfKeptTombstones) {
     needed_from = std::make_shared<std::optional<Offset>>();
@@ -192,7 +196,7 @@ std::unique_ptr<storage::Compaction> RetentionPolicy::compaction(std::int64_t wa
   }
   return std::make_unique<KeyCompaction>(KeyCompaction::Options{
       .now_ms = wall_ms,
-      .delete_retention_ms = deletions_stay_ms,
+      .delete_retention_ms = rare_->compacted->deletions_stay_ms,
       .keys_max = limits.compaction_bytes_max / host_.shard().shard_count() / kBytesPerKey,
       .decompressed_bytes_max = limits.decompressed_bytes_max,
       .seed = host_.shard().prng().next(),

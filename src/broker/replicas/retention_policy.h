@@ -1,7 +1,7 @@
 // RetentionPolicy: decides which records of one partition must stay, and which may be deleted or compacted.
 // multiraft::LogUpkeep asks it in each round, and the storage carries the decision out.
 //
-// It owns the topic's settings for compaction, a queue's --keep, and the times at which jobs have ended. It reads all
+// It owns the topic's settings for compaction and segments, a queue's --keep, and the times at which jobs have ended. It reads all
 // else from the applied state. It is part of a PartitionHost, and is used only on that shard.
 #pragma once
 
@@ -48,13 +48,10 @@ class RetentionPolicy {
   std::unique_ptr<storage::Compaction> compaction(std::int64_t wall_ms);
 
  private:
-  struct Compacted {
-    multiraft::CompactionRule rule;
-    std::int64_t delete_retention_ms = 0;
-  };
-  // Only queues and compacted topics have any of this.
+  // Only queues, compacted topics and topics with their own segment.ms have any of this.
   struct Rare {
-    std::optional<Compacted> compacted;
+    std::optional<multiraft::CompactionRule> compacted;
+    std::int64_t segment_ms = metadata::TopicSettings().segment_ms;
     // A queue keeps a job for so long after its end. A negative time is no limit. Other topics have none.
     std::optional<std::int64_t> keep_ms;
     partition::RecentEnds ends;

@@ -20,6 +20,9 @@ constexpr std::string_view kMoveRate = "move.bytes.per.second";
   [](const BrokerOptions& o) { return static_cast<std::int64_t>(o.field); }, \
       [](BrokerOptions& o, std::int64_t value) { o.field = static_cast<decltype(o.field)>(value); }
 
+// A released broker would ignore these settings if the cluster stored them.
+constexpr std::uint32_t kLevelOfErasure = metadata::kLevelOfHeldCompaction;
+
 metadata::TopicConfig ranged(std::string_view name, std::int64_t min, std::int64_t max,
                              std::string_view effect) {
   return {name, max > kSettingIntMax ? metadata::ConfigType::kLong : metadata::ConfigType::kInt,
@@ -120,6 +123,17 @@ std::vector<LiveSetting> healing_settings() {
       {ranged("scrub.bytes.per.second", 1 << 20, kLearnerRateMax,
               "The fastest that a scrub reads on one broker."),
        KONTIKI_FIELD(scrub_bytes_per_second)},
+      {ranged(
+           "erase.within.ms", 1000, kYearMs,
+           "The write-ahead log loses the bytes of a message within this time after the message has left its topic."),
+       KONTIKI_FIELD(erase_within_ms),
+       {},
+       kLevelOfErasure},
+      {ranged("keep.recovered.ms", 0, 10 * kYearMs,
+              "Deletes the files that `kontiki recover` has set aside after this time. 0 keeps them."),
+       KONTIKI_FIELD(keep_recovered_ms),
+       {},
+       kLevelOfErasure},
   };
 }
 

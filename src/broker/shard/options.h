@@ -118,6 +118,10 @@ struct BrokerOptions {
   std::int64_t heal_after_ms = 900'000;  // 0: it moves nothing
   Balance balance = Balance::kAuto;
 
+  // The write-ahead log and the kept files lose the bytes of a deleted message within this time.
+  std::int64_t erase_within_ms = 3'600'000;
+  // The files that `kontiki recover` has set aside go after this time. 0 keeps them.
+  std::int64_t keep_recovered_ms = 0;
   std::int64_t scrub_every_ms = 7 * 86'400'000LL;  // 0: never
   std::int64_t scrub_bytes_per_second = 64 << 20;  // at most, all shards together
 

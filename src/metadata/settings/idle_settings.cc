@@ -64,10 +64,13 @@ std::vector<std::string> idle_topic_settings(const Configs& all, const Configs& 
   const bool keeps_jobs = is_queue(all) && value("retention.unfinished") == "true";
   constexpr std::string_view kJobsStay = "on unfinished jobs while retention.unfinished is true";
   const std::vector<IdleRule> rules = {
-      {{"delete.retention.ms", "max.compaction.lag.ms", "min.cleanable.dirty.ratio", "min.compaction.lag.ms",
-        "segment.ms"},
+      {{"delete.retention.ms", "max.compaction.lag.ms", "min.cleanable.dirty.ratio", "min.compaction.lag.ms"},
        !value("cleanup.policy").contains("compact"),
        "while cleanup.policy lacks compact"},
+      {{"segment.ms"},
+       !value("cleanup.policy").contains("compact") && number("retention.ms") < 0 &&
+           number("retention.finished.ms") < 0,
+       "while neither compaction nor a time removes records"},
       {{"retention.ms"}, !deletes && number("retention.ms") >= 0, kNoDeletion},
       {{"retention.bytes"}, !deletes && number("retention.bytes") >= 0, kNoDeletion},
       {{"retention.ms"}, keeps_jobs && number("retention.ms") >= 0, kJobsStay},

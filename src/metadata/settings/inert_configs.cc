@@ -100,7 +100,7 @@ std::vector<TopicConfig> settings_without_effect() {
       {.name = "segment.jitter.ms",
        .type = ConfigType::kLong,
        .default_value = "0",
-       .documentation = "No effect: a segment is closed when it is full or has expired.",
+       .documentation = "No effect: each partition closes its segments by the times of its own records.",
        .min = 0,
        .max = INT64_MAX},
   };

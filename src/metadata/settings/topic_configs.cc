@@ -43,7 +43,7 @@ std::vector<TopicConfig> settings() {
       {.name = "max.compaction.lag.ms",
        .type = ConfigType::kLong,
        .default_value = "9223372036854775807",
-       .documentation = "Compaction removes a replaced record after about this time at the latest.",
+       .documentation = "Compaction removes a replaced record at most this long after its replacement.",
        .min = 1,
        .max = kLongMax},
       {.name = "max.message.bytes",
@@ -113,8 +113,8 @@ std::vector<TopicConfig> settings() {
        .type = ConfigType::kLong,
        .default_value = "604800000",
        .documentation =
-           "A compacted topic closes its segment after this time, so that it can be compacted. Other "
-           "topics close a segment when it is full or has expired.",
+           "An expired message stays at most this much longer. A compacted topic closes its segment after this "
+           "time, so that it can be compacted.",
        .min = 1,
        .max = kLongMax},
       {.name = "unclean.leader.election.enable",

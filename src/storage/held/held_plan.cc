@@ -1,6 +1,7 @@
 #include "storage/held/held_plan.h"
 
 #include <algorithm>
+#include <limits>
 
 namespace kontiki::storage {
 namespace {
@@ -15,6 +16,7 @@ class HeldPlanner {
 
   std::optional<HeldStep> plan() {
     if (const auto at = emptiest()) return joined(*at);
+    if (const auto step = next_erasure()) return step;
     if (const auto at = next_to_measure()) return HeldStep{.first = *at};
     if (const auto at = oldest_with_aborts()) return joined(*at);
     for (std::size_t i = 0; i + 1 < size(); ++i) {
@@ -46,9 +48,26 @@ class HeldPlanner {
   bool is_outdated(std::size_t i) {
     const HeldMeasure& known = measure(i);
     const RecordFilter::Needed& needed = outlook_.needed[i];
-    if (!may_be_wasteful(segment(i), needed)) return false;
+    // Compaction in place has left a header of each batch.
+    const bool may_have_fillers = outlook_.deletions_stay_ms && segment(i).is_compacted();
+    if (!may_have_fillers && !may_be_wasteful(segment(i), needed)) return false;
     return !known.live_bytes || needed.count < known.needed_min || needed.count > known.needed ||
            known.had_expired != span_of(segment(i), outlook_.expired_below).has_expired;
+  }
+
+  // An overdue record goes however small it is. The file is read first, since a copy that loses nothing is wasted.
+  std::optional<HeldStep> next_erasure() {
+    for (const std::size_t i : outlook_.overdue) {
+      const HeldMeasure& known = measure(i);
+      if (is_paused(i) ||
+          (known.erased_ms && outlook_.steady_ms - *known.erased_ms < outlook_.overdue_after_ms))
+        continue;
+      if (known.has_expired_records)
+        return HeldStep{.first = i, .copies = true, .copy_bytes = live_bytes(i), .erases = true};
+      if (!known.live_bytes || !known.had_expired || known.needed != outlook_.needed[i].count)
+        return HeldStep{.first = i, .erases = true};
+    }
+    return std::nullopt;
   }
 
   // The one with the fewest needed records for its size comes first.
@@ -83,11 +102,23 @@ class HeldPlanner {
     return std::nullopt;
   }
 
+  // A joined file is compacted since the latest time of its parts. If any files were joined, that time would rise for
+  // ever, and deletions of keys would never go. So only files of the same quarter of their stay are joined.
+  bool are_compacted_alike(std::size_t one, std::size_t other) const {
+    if (!outlook_.deletions_stay_ms) return true;
+    const std::int64_t stay_ms = *outlook_.deletions_stay_ms;
+    const auto period = [&](std::size_t i) {
+      const std::int64_t since_ms = segment(i).clean_since_ms();
+      return outlook_.wall_ms - since_ms > stay_ms ? -1 : since_ms / std::max<std::int64_t>(stay_ms / 4, 1);
+    };
+    return segment(one).is_clean() && segment(other).is_clean() && period(one) == period(other);
+  }
+
   // A file is copied again only together with half as much, so each byte is copied a logarithmic number of times.
   bool may_join(std::size_t i, std::size_t member, std::uint64_t bytes) {
     const bool is_same_side = (segment(i).first() > start_) == (segment(member).first() > start_);
-    return is_same_side && !is_paused(i) && live_bytes(i) <= 2 * bytes + kTinyHeldBytes &&
-           bytes + live_bytes(i) <= outlook_.segment_bytes;
+    return is_same_side && are_compacted_alike(i, member) && !is_paused(i) &&
+           live_bytes(i) <= 2 * bytes + kTinyHeldBytes && bytes + live_bytes(i) <= outlook_.segment_bytes;
   }
 
   HeldStep joined(std::size_t at) {
@@ -118,6 +149,14 @@ EntrySpan span_of(const Segment& segment, Offset expired_below) {
           .from = segment.prev.next_offset,
           .to = segment.next_offset,
           .has_expired = segment.next_offset <= expired_below};
+}
+
+Retention without_needs(const HoldRule& rule, bool is_nearly_full) {
+  Retention retention = rule.retention;
+  retention.keep_from = Offset(std::numeric_limits<std::int64_t>::max());
+  if (rule.holding.keeps_unfinished) retention.finished_below = retention.keep_from;
+  if (rule.holding.keeps_unfinished && is_nearly_full) retention.counted = Counted::kAll;
+  return retention;
 }
 
 bool may_be_wasteful(const Segment& segment, const RecordFilter::Needed& needed) {

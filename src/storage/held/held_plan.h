@@ -14,6 +14,8 @@ namespace kontiki::storage {
 
 // Retention takes the records below `expired_below` unless they are needed.
 EntrySpan span_of(const Segment& segment, Offset expired_below);
+// Returns the rule's retention as it would be if no record were needed.
+Retention without_needs(const HoldRule& rule, bool is_nearly_full);
 // Much of the segment may be of no use. Only a reading tells.
 bool may_be_wasteful(const Segment& segment, const RecordFilter::Needed& needed);
 
@@ -22,6 +24,8 @@ struct HeldStep {
   std::size_t count = 1;
   bool copies = false;           // otherwise it only measures
   std::uint64_t copy_bytes = 0;  // at most
+  // The step is only for overdue records.
+  bool erases = false;
 };
 
 struct HeldOutlook {
@@ -32,6 +36,13 @@ struct HeldOutlook {
   // A little waste may stay for so long, since workers often finish the rest of a segment soon.
   std::int64_t patience_ms = 0;
   bool wants_aborted_gone = false;
+  // These segments of `needed` begin with a record that would be overdue if the state did not need it.
+  std::vector<std::size_t> overdue = {};
+  // Such a segment is rewritten at most once in this time.
+  std::int64_t overdue_after_ms = 0;
+  // It is set if the log is compacted.
+  std::optional<std::int64_t> deletions_stay_ms = {};
+  std::int64_t wall_ms = 0;
 };
 
 // Notes in the log's measures since when a segment waits.

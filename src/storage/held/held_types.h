@@ -38,6 +38,13 @@ class RecordFilter {
     std::optional<Slice> payload = {};             // none: the entry goes
     std::vector<std::uint32_t> record_bytes = {};  // of each record that stays, or of the command
     bool may_be_aborted = false;
+    // The batch has no message. It stays only at either end of a file, which so keeps its range of offsets.
+    bool is_filler = false;
+
+    // The file has the offsets [from, to).
+    bool stays(const EntryHeader& header, Offset from, Offset to) const {
+      return payload && (!is_filler || header.base_offset == from || header.next_offset() == to);
+    }
   };
   virtual ~RecordFilter() = default;
   virtual Needed needed_in(const EntrySpan& span) const = 0;
@@ -50,6 +57,15 @@ struct Holding {
   bool takes_more = false;          // false: the segments that are held already are only cleaned
   bool keeps_unfinished = false;    // the filter keeps them, so Retention::finished_ms counts for all records
   bool wants_aborted_gone = false;  // segments are rewritten for that alone
+  // A segment may be held and rewritten because it has an overdue record beside others that stay.
+  bool erases_overdue = false;
+};
+
+// The part of a HoldRule for a compacted log.
+struct HeldCompaction {
+  // With is_only_held, the segments within this reach are held.
+  CompactionReach reach;
+  std::int64_t deletions_stay_ms = 0;
 };
 
 struct HoldRule {
@@ -60,6 +76,7 @@ struct HoldRule {
   // Every follower that keeps up has the entries up to here.
   Index replicated{std::numeric_limits<std::uint64_t>::max()};
   std::uint64_t state_bytes = 0;  // of the snapshot that a move of the start costs
+  std::optional<HeldCompaction> compaction = {};
 };
 
 // All entries that a replica has in (after, reached], by rising index. The others are not needed.

@@ -5,7 +5,6 @@
 #include "storage/store_parts.h"
 
 #include <algorithm>
-#include <limits>
 #include <utility>
 
 namespace kontiki::storage {
@@ -17,15 +16,6 @@ constexpr std::uint64_t kWastedSegmentsMax = 2;  // above the start, and as much
 // On a nearly full disk, so much waste is worth a snapshot and an emptied write-ahead log.
 std::uint64_t worth_holding_bytes(const Options& options, std::uint64_t state_bytes) {
   return std::max({kWorthHoldingBytesMin, std::uint64_t{options.wal_file_bytes / 8}, state_bytes / 4});
-}
-
-// The same retention, if no record were needed.
-Retention without_needs(const HoldRule& rule, bool is_nearly_full) {
-  Retention retention = rule.retention;
-  retention.keep_from = Offset(std::numeric_limits<std::int64_t>::max());
-  if (rule.holding.keeps_unfinished) retention.finished_below = retention.keep_from;
-  if (rule.holding.keeps_unfinished && is_nearly_full) retention.counted = Counted::kAll;
-  return retention;
 }
 
 Index last_complete(const Log& log, Index up_to) {
@@ -74,14 +64,29 @@ void StoreParts::prepare_holding(Log& log, const HoldRule& rule) {
 
 Index Store::holdable(LogId log_id, const HoldRule& rule) {
   Log& log = parts_->find(log_id);
-  if (log.damage || log.cleaning || log.is_fetching()) return log.start.index;
-  parts_->prepare_holding(log, rule);
-  const bool is_full = parts_->is_nearly_full;
+  Index end = log.start.index;
+  if (log.damage || log.cleaning || log.is_fetching()) return end;
+  const bool holds_for_compaction = rule.compaction && rule.compaction->reach.is_only_held;
+  if (holds_for_compaction) parts_->let_rest(log);
   // A follower that lags gets a minute or two before it needs a snapshot.
-  const Index up_to = is_full ? rule.applied : std::min(rule.applied, std::max(rule.replicated, log.rested));
+  const Index up_to =
+      parts_->is_nearly_full ? rule.applied : std::min(rule.applied, std::max(rule.replicated, log.rested));
+  if (rule.holding.takes_more) end = parts_->wasteful_end(log, rule, up_to);
+  if (holds_for_compaction) {
+    CompactionReach reach = rule.compaction->reach;
+    reach.is_only_held = false;
+    end = std::max(end, last_complete(log, std::min(up_to, Compactor::end_of(log, reach))));
+  }
+  if (!rule.holding.erases_overdue) return end;
+  return std::max(end, last_complete(log, std::min({up_to, log.rested, parts_->overdue_end(log, rule)})));
+}
+
+Index StoreParts::wasteful_end(Log& log, const HoldRule& rule, Index up_to) {
+  prepare_holding(log, rule);
+  const bool is_full = is_nearly_full;
   const Index complete = last_complete(log, up_to);
   if (complete == log.start.index) return complete;
-  const Offset expired = expired_below(log_id, rule);
+  const Offset expired = expired_below(log, without_needs(rule, is_full), rule.wall_ms);
   Index end = log.start.index;
   std::uint64_t unneeded_bytes = 0, doubtful_bytes = 0, command_bytes = 0;
   for (const Segment& segment : log.segments) {
@@ -94,11 +99,9 @@ Index Store::holdable(LogId log_id, const HoldRule& rule) {
     end = segment.last;
   }
   const std::uint64_t wasted_bytes = unneeded_bytes + doubtful_bytes;
-  if (is_full &&
-      std::max(wasted_bytes, command_bytes) >= worth_holding_bytes(parts_->options, rule.state_bytes))
+  if (is_full && std::max(wasted_bytes, command_bytes) >= worth_holding_bytes(options, rule.state_bytes))
     return complete;
-  const bool is_worth_it =
-      unneeded_bytes > 0 || wasted_bytes >= kWastedSegmentsMax * parts_->segment_bytes_of(log);
+  const bool is_worth_it = unneeded_bytes > 0 || wasted_bytes >= kWastedSegmentsMax * segment_bytes_of(log);
   return is_worth_it && wasted_bytes >= rule.state_bytes ? end : log.start.index;
 }
 
@@ -139,6 +142,7 @@ void StoreParts::replace_held(Log& log, Index first, Index last, const Segment* 
 }
 
 void StoreParts::held_changed(Log& log, std::vector<Segment> gone) {
+  if (!gone.empty()) eraser.note_deletion();
   stage_state(log);
   after_flush([this, id = log.id, epoch = log.epoch, gone = std::move(gone), left = log.kept_ranges()] {
     const auto it = logs.find(id);
@@ -168,11 +172,29 @@ bool Store::clean_held(LogId log_id, const HoldRule& rule, HeldDone done) {
     return needed.count == 0;
   });
   if (!gone.empty()) parts_->held_changed(log, std::move(gone));
+  if (parts_->closed || parts_->compactor.works_on(log_id)) return false;
+  if (rule.compaction) outlook.deletions_stay_ms = rule.compaction->deletions_stay_ms;
+  outlook.wall_ms = rule.wall_ms;
+  const HeldCleaner::Expiry expiry{outlook.expired_below, without_needs(rule, is_full), rule.wall_ms};
+  parts_->find_overdue(log, expiry.retention, outlook);
   const auto step = plan_held_step(log, outlook);
-  if (!step || parts_->closed) return false;
+  if (!step) return false;
   if (parts_->cleaner.active()) return true;
-  parts_->cleaner.start(log, *step, outlook.expired_below, rule.holding.filter, std::move(done));
+  parts_->cleaner.start(log, *step, expiry, rule.holding.filter, std::move(done));
   return false;
+}
+
+// A log expires from its front, so no record behind the first segment with a live one is overdue.
+void StoreParts::find_overdue(Log& log, const Retention& unneeded, HeldOutlook& outlook) {
+  outlook.overdue_after_ms = overdue_after_ms(unneeded);
+  if (outlook.overdue_after_ms < 0 || cleaner.rests_from_erasing()) return;
+  for (std::size_t i = 0; i < outlook.needed.size(); ++i) {
+    Segment& segment = log.held.edit().segments[i];
+    const bool has_expired = segment.next_offset <= outlook.expired_below;
+    if (!(has_expired && outlook.needed[i].is_whole) && is_overdue(log, segment, unneeded, outlook.wall_ms))
+      outlook.overdue.push_back(i);
+    if (!has_expired) break;
+  }
 }
 
 Offset Store::expired_below(LogId log_id, const HoldRule& rule) const {
@@ -182,6 +204,10 @@ Offset Store::expired_below(LogId log_id, const HoldRule& rule) const {
 
 bool Store::is_cleaning_held() const {
   return parts_->cleaner.active();
+}
+
+bool Store::is_cleaning_held(LogId log_id) const {
+  return parts_->cleaner.works_on(log_id);
 }
 
 bool Store::has_held(LogId log_id) const {

@@ -15,50 +15,65 @@ constexpr std::int64_t kPauseUs = 250'000;
 constexpr std::uint64_t kBytesPerWrittenByte = 6;
 constexpr std::int64_t kUnreadyUs = 10'000;
 
+// Visits the held segments below the log's start, and then its own, until `visit` returns false.
+void visit_segments(const Log& log, const auto& visit) {
+  for (const Segment& segment : log.held->segments)
+    if (segment.last <= log.start.index && !visit(segment)) return;
+  for (const Segment& segment : log.segments)
+    if (!visit(segment)) return;
+}
+
 }  // namespace
 
 Index Compactor::end_of(const Log& log, const CompactionReach& reach) {
-  Index end = log.start.index;
-  for (const Segment& segment : log.segments) {
+  Index end;
+  visit_segments(log, [&](const Segment& segment) {
     const bool is_complete = segment.sealed && segment.last <= log.durable.last.index;
-    if (segment.damage != nullptr) break;  // the SegmentRepair copies it first
-    if (!is_complete || segment.max_timestamp > reach.newest_ms || segment.next_offset > reach.below) break;
+    // The SegmentRepair copies a damaged segment first.
+    if (segment.damage != nullptr || (reach.is_only_held && segment.last > log.start.index)) return false;
+    if (!is_complete || segment.max_timestamp > reach.newest_ms || segment.next_offset > reach.below)
+      return false;
     end = segment.last;
-  }
+    return true;
+  });
   return end;
 }
 
-Offset Compactor::clean_below(const Log& log) {
-  Offset below = log.start.next_offset;
-  for (const Segment& segment : log.segments) {
-    if (!segment.is_clean()) break;
-    below = segment.next_offset;
-  }
-  return below;
+const Segment* Compactor::first_dirty(const Log& log) {
+  const Segment* dirty = nullptr;
+  visit_segments(log, [&](const Segment& segment) {
+    if (!segment.is_clean()) dirty = &segment;
+    return dirty == nullptr;
+  });
+  return dirty;
 }
 
 CompactionShare Compactor::share(const Log& log, const CompactionReach& reach) const {
   CompactionShare share;
   const Index end = end_of(log, reach);
-  for (const Segment& segment : log.segments) {
-    if (segment.last > end) break;
+  visit_segments(log, [&](const Segment& segment) {
+    if (segment.last > end) return false;
     // One without records has nothing to lose, and replaces nothing. If it were reason enough to compact the
     // log, that could end with a deletion that is over, and a reader would wait for what comes after it.
-    if (segment.next_offset == segment.prev.next_offset) continue;
-    if (!segment.is_clean() && share.dirty_bytes == 0) share.dirty_since_ms = segment.max_timestamp;
+    if (segment.next_offset == segment.prev.next_offset) return true;
+    if (!segment.is_clean() && share.dirty_since_ms < 0)
+      share.dirty_since_ms = segment.first_timestamp >= 0 ? segment.first_timestamp : segment.max_timestamp;
     (segment.is_clean() ? share.clean_bytes : share.dirty_bytes) += segment.bytes;
-  }
+    return true;
+  });
   return share;
 }
 
 void Compactor::start(Log& log, const CompactionReach& reach, std::int64_t wall_ms,
-                      std::unique_ptr<Compaction> compaction, CompactionDone done) {
+                      std::unique_ptr<Compaction> compaction, std::shared_ptr<const RecordFilter> filter,
+                      CompactionDone done) {
   CHECK(!active(), "one log at a time");
   run_ = std::make_unique<Run>(Run{.log_id = log.id,
                                    .epoch = log.epoch,
                                    .to = end_of(log, reach),
                                    .wall_ms = wall_ms,
                                    .compaction = std::move(compaction),
+                                   .filter = std::move(filter),
                                    .done = std::move(done),
                                    .scan = PacedScan(parts_, PacedScan::Purpose::kCleaning)});
   parts_.executor.post(run_->scan.guarded([this] { step(); }));
@@ -70,21 +85,28 @@ Log* Compactor::log_of(const Run& run) const {
   return it->second->damage || it->second->cleaning ? nullptr : it->second.get();
 }
 
+// False if the segment was replaced or held since the run came to it.
+bool Compactor::is_source(const Run& run, const Log& log, const Segment& segment) {
+  return run.source.last != Index(0) && segment.is_same_file(run.source) &&
+         run.is_source_held == (segment.last <= log.start.index);
+}
+
 // Returns the segment of the next entry, or the following segment if retention has removed it. Null at the end.
 Segment* Compactor::come_to_segment(Run& run, Log& log) const {
   const Index reached = run.scan.place().index;
   const Index next = run.is_noting ? std::max(reached, run.noted_to + 1) : reached;
-  auto at = std::ranges::lower_bound(log.segments, next, {}, &Segment::last);
-  while (run.is_noting && at != log.segments.end() && at->is_clean()) ++at;
+  Segment* at = log.segment_from(next);
+  while (run.is_noting && at != nullptr && at->is_clean()) at = log.segment_from(at->last + 1);
   const Index end = run.is_noting ? run.to : run.noted_to;
-  if (at == log.segments.end() || at->first() > end) return nullptr;
-  if (at->first() != run.segment) {
-    run.segment = at->first();
+  if (at == nullptr || at->first() > end) return nullptr;
+  if (!is_source(run, log, *at)) {
+    run.source = *at;
+    run.is_source_held = at->last <= log.start.index;
     run.scan.begin(at->first());
     drop_copy(run);
     run.wants_copy = !run.is_noting && !at->is_clean() && at->last <= run.noted_to;
   }
-  return &*at;
+  return at;
 }
 
 // At the end of either half of a round. False if it was the last one.
@@ -93,7 +115,7 @@ bool Compactor::turn_back(Run& run) {
   if (!run.is_noting && (run.noted_to >= run.to || run.has_cleaned)) return false;
   if (!run.is_noting) run.compaction->next_round();
   run.is_noting = !run.is_noting;
-  run.segment = {};
+  run.source = {};
   run.scan.begin(Index(0));
   drop_copy(run);
   return true;
@@ -131,7 +153,7 @@ void Compactor::read_some(Run& run, const Log& log, const Segment& segment) {
   if (auto read = run.scan.read(log, segment, visit); !read) return end(std::move(read));
   if (run.copy == nullptr) return rest();
   if (auto written = run.copy->write(); !written) return end(std::move(written));
-  if (run.copy->segment().last == segment.last) return finish_copy(run, segment);
+  if (run.scan.place().index > segment.last) return finish_copy(run, segment);
   if (run.copy->wants_sync()) return run.copy->sync(then(&Compactor::step));
   rest();
 }
@@ -149,9 +171,7 @@ bool Compactor::take(Run& run, const Segment& segment, const Entry& entry) {
   if (segment.compacted_ms > 0) compacted_ms = segment.compacted_ms;
   const auto left = is_data ? run.compaction->reduce(entry, compacted_ms) : std::nullopt;
   if (run.copy != nullptr) {
-    const Slice& payload = left ? *left : entry.payload;
-    run.copy->add(entry.header, payload);
-    burst_bytes_ += kSegmentEntryBytes + payload.size();
+    add_to_copy(run, {entry.header, left.value_or(entry.payload)});
   } else if (left) {
     run.wants_copy = true;
     return false;
@@ -159,19 +179,35 @@ bool Compactor::take(Run& run, const Segment& segment, const Entry& entry) {
   return true;
 }
 
+void Compactor::add_to_copy(Run& run, const Entry& entry) {
+  if (run.is_source_held && run.filter != nullptr &&
+      !run.filter->sift(entry, false)
+           .stays(entry.header, run.source.prev.next_offset, run.source.next_offset))
+    return;
+  run.copy->add(entry.header, entry.payload);
+  burst_bytes_ += kSegmentEntryBytes + entry.payload.size();
+}
+
 void Compactor::begin_copy(Run& run, const Log& log, const Segment& segment) {
   if (!has_room_for_copy(parts_, log.id, segment.bytes))
     return end(unexpected(
         io_error("write", parts_.segments.copy_path_of(log.id, segment.first()), env::DiskError::kNoSpace)));
   run.scan.begin(segment.first());
-  run.copy = std::make_unique<SegmentWriter>(parts_, log, empty_copy_of(segment));
+  run.copy = run.is_source_held ? hooks_.new_held_writer(log.id)
+                                : std::make_unique<SegmentWriter>(parts_, log, empty_copy_of(segment));
   rest();
 }
 
 void Compactor::finish_copy(Run& run, const Segment& original) {
-  std::int64_t compacted_ms = run.copy->segment().compacted_ms;
-  if (!original.is_clean() && original.last <= run.noted_to)
-    compacted_ms = run.compaction->is_thorough() ? run.wall_ms : 0;
+  const bool gets_clean = !original.is_clean() && original.last <= run.noted_to;
+  std::int64_t compacted_ms =
+      original.is_clean() || original.has_gaps() ? original.compacted_ms : Segment::kDirty;
+  if (gets_clean) compacted_ms = run.compaction->is_thorough() ? run.wall_ms : 0;
+  if (run.is_source_held) {
+    if (run.copy->is_empty()) return put_in_place();
+    if (compacted_ms == 0 && (gets_clean || original.is_clean())) compacted_ms = Segment::kNever;
+    return run.copy->finish(compacted_ms, then(&Compactor::put_in_place));
+  }
   run.copy->finish(compacted_ms, then(&Compactor::await_state));
 }
 
@@ -187,10 +223,18 @@ void Compactor::put_in_place() {
   Run& run = *run_;
   Log* log = log_of(run);
   if (log == nullptr) return stop();
-  const auto segment = std::ranges::find(log->segments, run.segment, &Segment::first);
-  if (segment != log->segments.end()) {  // else retention has taken it
-    const auto copy = std::exchange(run.copy, nullptr);
-    run.has_cleaned |= !segment->is_clean() && copy->segment().is_clean();
+  Segment* segment = log->segment_from(run.source.first());
+  if (segment == nullptr || !is_source(run, *log, *segment)) {
+    // Retention has taken the segment, or it is read once more as what it has become.
+    run.scan.begin(std::exchange(run.source, {}).first());
+    drop_copy(run);
+    return rest();
+  }
+  const auto copy = std::exchange(run.copy, nullptr);
+  run.has_cleaned |= !segment->is_clean() && copy->segment().is_clean();
+  if (run.is_source_held) {
+    hooks_.replace_held(*log, segment->first(), segment->last, copy->is_empty() ? nullptr : &copy->segment());
+  } else {
     parts_.segments.replace(*log, *segment, copy->segment(), copy->indexer());
     hooks_.release_kept(*log);
   }
@@ -207,7 +251,7 @@ HeldDone Compactor::then(void (Compactor::*next)()) {
 }
 
 void Compactor::end_early(LogId log_id) {
-  if (active() && run_->log_id == log_id) end({});
+  if (works_on(log_id)) end({});
 }
 
 void Compactor::end(Result<void, Error> result) {

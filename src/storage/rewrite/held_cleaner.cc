@@ -11,24 +11,37 @@ namespace {
 constexpr std::int64_t kNoRoomPauseMs = 2'000;
 constexpr std::int64_t kFailedSiftPauseMs = 15'000;
 constexpr std::int64_t kAbortsStayMs = 300'000;
+constexpr std::uint64_t kErasedBytesPerUs = 8;
 
 }  // namespace
 
-void HeldCleaner::start(Log& log, const HeldStep& step, Offset expired_below,
+void HeldCleaner::start(Log& log, const HeldStep& step, const Expiry& expiry,
                         std::shared_ptr<const RecordFilter> filter, HeldDone done) {
   CHECK(!active(), "one step at a time");
   run_ = std::make_unique<Run>(Run{.log_id = log.id,
                                    .epoch = log.epoch,
                                    .filter = std::move(filter),
                                    .done = std::move(done),
-                                   .scan = PacedScan(parts_, PacedScan::Purpose::kCleaning)});
+                                   .scan = PacedScan(parts_, PacedScan::Purpose::kCleaning),
+                                   .expiry = expiry});
   Run& run = *run_;
   const auto sources = std::span(log.held->segments).subspan(step.first, step.count);
+  const auto first_live =
+      std::ranges::upper_bound(log.held->segments, expiry.below, {}, &Segment::next_offset);
+  std::uint64_t bytes = 0;
   for (const Segment& segment : sources) {
-    const EntrySpan span = span_of(segment, expired_below);
-    run.sources.push_back({segment.file(), span, run.filter->needed_in(span).count});
+    Source& source = run.sources.emplace_back(Source{segment.file(), span_of(segment, expiry.below)});
+    source.is_cut =
+        expiry.retention.segment_ms >= 0 && &segment == std::to_address(first_live) &&
+        expiry.retention.has_expired(segment.first_timestamp, source.span.from + 1, expiry.wall_ms);
+    source.needed = run.filter->needed_in(source.watched()).count;
+    bytes += segment.bytes;
   }
-  run.span = span_of(sources.back(), expired_below);
+  if (std::ranges::all_of(sources, &Segment::is_clean))
+    run.clean_since_ms = std::ranges::max(sources, {}, &Segment::clean_since_ms).clean_since_ms();
+  if (step.erases)
+    erases_from_us_ = parts_.clock.monotonic_us() + static_cast<std::int64_t>(bytes / kErasedBytesPerUs);
+  run.span = span_of(sources.back(), expiry.below);
   run.span.first = sources.front().first();
   run.span.from = sources.front().prev.next_offset;
   run.needed = run.filter->needed_in(run.span).count;
@@ -89,10 +102,25 @@ void HeldCleaner::step() {
   rest();
 }
 
+// Records without a timestamp are as old as the next one that has one. That is known only of the segment's first.
+bool HeldCleaner::has_expired(Run& run, const EntryHeader& header) {
+  const Source& source = run.sources[run.source];
+  if (!source.is_cut) return source.span.has_expired;
+  if (run.has_seen_live || header.kind != EntryKind::kData) return false;
+  run.has_seen_dated |= header.max_timestamp >= 0;
+  run.has_seen_live =
+      run.has_seen_dated &&
+      !run.expiry.retention.has_expired(header.max_timestamp, header.next_offset(), run.expiry.wall_ms);
+  return !run.has_seen_live;
+}
+
 Result<void, Error> HeldCleaner::read_some(Run& run, const Log& log, const Segment& segment) {
   const auto visit = [&](const EntryHeader& header, const Slice& payload) {
-    const RecordFilter::Left left =
-        run.filter->sift({header, payload}, run.sources[run.source].span.has_expired);
+    const bool is_expired = has_expired(run, header);
+    RecordFilter::Left left = run.filter->sift({header, payload}, is_expired);
+    if (!left.stays(header, run.span.from, run.span.to)) left = {};
+    run.has_expired_records |= is_expired && header.kind == EntryKind::kData &&
+                               (!left.payload || left.payload->data() != payload.data());
     run.tally.add(left);
     run.may_have_aborts |= left.may_be_aborted;
     if (left.payload && run.copy != nullptr) run.copy->add(header, *left.payload);
@@ -105,18 +133,22 @@ HeldMeasure HeldCleaner::measure_of(const Run& run, std::uint64_t file_bytes) co
   return {.live_bytes = kSegmentHeaderBytes + run.tally.live_bytes(),
           .is_wasteful = run.tally.is_wasteful(file_bytes),
           .had_expired = run.span.has_expired,
+          .has_expired_records = run.has_expired_records,
           .needed = run.needed,
           .needed_min = run.needed - std::min(run.needed, run.tally.spare_records(file_bytes))};
 }
 
 void HeldCleaner::finish(Run& run, Log& log) {
   if (run.copy == nullptr) {
-    log.held.edit().measures[run.span.first] =
-        measure_of(run, log.find_held(run.sources.front().file)->bytes);
+    HeldMeasure& measure = log.held.edit().measures[run.span.first];
+    const std::optional<std::int64_t> erased_ms = measure.erased_ms;
+    measure = measure_of(run, log.find_held(run.sources.front().file)->bytes);
+    measure.erased_ms = run.has_expired_records ? erased_ms : parts_.clock.monotonic_us() / 1000;
     return end({});
   }
   if (run.copy->is_empty()) return put_in_place();
-  run.copy->finish(run.may_have_aborts ? Segment::kDirty : 0, then(&HeldCleaner::put_in_place));
+  run.copy->finish(run.clean_since_ms.value_or(run.may_have_aborts ? Segment::kDirty : 0),
+                   then(&HeldCleaner::put_in_place));
 }
 
 void HeldCleaner::put_in_place() {
@@ -125,7 +157,7 @@ void HeldCleaner::put_in_place() {
   Run& run = *run_;
   // A group has begun or gone back meanwhile, and may have taken records that the copy lacks.
   const auto needs_more = [&](const Source& one) {
-    return run.filter->needed_in(one.span).count > one.needed;
+    return run.filter->needed_in(one.watched()).count > one.needed;
   };
   if (std::ranges::any_of(run.sources, needs_more)) {
     for (const Source& source : run.sources) log->held.edit().measures.erase(source.file.first);
@@ -137,6 +169,8 @@ void HeldCleaner::put_in_place() {
   if (!copy->is_empty()) {
     HeldMeasure& measure = log->held.edit().measures[made.first()];
     measure = measure_of(run, made.bytes);
+    measure.has_expired_records = false;
+    measure.erased_ms = parts_.clock.monotonic_us() / 1000;
     measure.aborts_stay_until_ms = parts_.clock.monotonic_us() / 1000 + kAbortsStayMs;
   }
   end({});

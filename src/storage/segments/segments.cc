@@ -60,8 +60,10 @@ void Indexer::add(const EntryHeader& header, std::size_t payload_bytes, std::siz
   segment_.bytes += entry_bytes;
   segment_.bytes_since_index += bytes;
   if (header.kind == EntryKind::kCommand) segment_.command_bytes += bytes;
-  if (header.kind == EntryKind::kData)
+  if (header.kind == EntryKind::kData) {
+    if (segment_.max_timestamp < 0) segment_.first_timestamp = header.max_timestamp;
     segment_.max_timestamp = std::max(segment_.max_timestamp, header.max_timestamp);
+  }
   last_term_ = header.term;
 }
 
@@ -157,11 +159,12 @@ bool Segments::create_segment(Log& log, Unsynced& unsynced) {
   return true;
 }
 
-Segment* Segments::open_segment(Log& log, std::size_t entry_bytes, Unsynced& unsynced) {
+Segment* Segments::open_segment(Log& log, const Entry& next, Unsynced& unsynced) {
   const std::size_t limit = log.segment_bytes != 0 ? log.segment_bytes : options_.segment_bytes;
   if (!log.segments.empty() && !log.segments.back().sealed) {
     Segment& active = log.segments.back();
-    if (active.bytes + entry_bytes <= limit) return &active;
+    const bool is_too_late = log.segment_span.ends_before(active.first_timestamp, next.header.max_timestamp);
+    if (active.bytes + kSegmentEntryBytes + next.payload.size() <= limit && !is_too_late) return &active;
     if (!seal(log, unsynced)) return nullptr;
   }
   return create_segment(log, unsynced) ? &log.segments.back() : nullptr;
@@ -180,7 +183,7 @@ Segments::Moved Segments::write(Log& log, Index to, std::size_t bytes_max, Unsyn
   while (!log.tail.empty() && log.tail.first() <= to && total < bytes_max) {
     const Index first = log.tail.first();
     const auto bytes_of = [](const Entry& entry) { return kSegmentEntryBytes + entry.payload.size(); };
-    Segment* const opened = open_segment(log, bytes_of(log.tail.at(first).entry), unsynced);
+    Segment* const opened = open_segment(log, log.tail.at(first).entry, unsynced);
     if (opened == nullptr) return {total, false};
     Segment& segment = *opened;
     const Segment before = segment;
@@ -189,12 +192,17 @@ Segments::Moved Segments::write(Log& log, Index to, std::size_t bytes_max, Unsyn
     Places places;
     std::uint64_t end = at;
     std::size_t bytes = 0;
+    std::optional<std::int64_t> first_timestamp;
+    if (segment.max_timestamp >= 0) first_timestamp = segment.first_timestamp;
     for (Index i = first; i <= std::min(to, log.tail.last()); ++i) {
       const TailEntry& item = log.tail.at(i);
       end += bytes_of(item.entry);
       const bool full = end > limit || bytes >= kWriteBytesMax || places.size() >= kWriteEntriesMax ||
                         total + bytes >= bytes_max;
-      if (i != first && full) break;
+      const std::int64_t timestamp = item.entry.header.max_timestamp;
+      if (!first_timestamp && timestamp >= 0) first_timestamp = timestamp;
+      if (i != first && (full || log.segment_span.ends_before(first_timestamp.value_or(-1), timestamp)))
+        break;
       places.push_back(kept_place_of(segment, log.id, item));
       bytes += bytes_of(item.entry) / (places.back() ? kKeptBytesPerCounted : 1);
     }

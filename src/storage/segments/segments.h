@@ -168,7 +168,7 @@ class Segments {
   Result<void, Error> recover(Log& log, std::vector<EntryHeader>& configurations);
 
  private:
-  Segment* open_segment(Log& log, std::size_t entry_bytes, Unsynced& unsynced);  // null: no room
+  Segment* open_segment(Log& log, const Entry& next, Unsynced& unsynced);  // null: no room
   bool create_segment(Log& log, Unsynced& unsynced);
   std::shared_ptr<env::File> file(const std::string& path, env::OpenMode mode,
                                   Unsynced& unsynced);  // likewise

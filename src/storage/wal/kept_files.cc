@@ -15,13 +15,13 @@ namespace {
 
 constexpr std::uint64_t kListMagic = 0x54504B49544E4F4Bull;  // "KONTIKPT"
 constexpr std::size_t kListEntryBytes = 28;
-constexpr std::uint64_t kBlockBytes = 4096;  // of a file system: what can be given back of a file
 // A shard that has kept files in so many of its last seconds will need as many files again.
 constexpr std::size_t kRecentSeconds = 10;
 constexpr std::ptrdiff_t kBusySecondsMin = 3;
 
 // The batches end here, and not at damage or at space that was given back. Bytes of an earlier use may follow.
 bool is_end_of_batches(const Slice& file, const WalFileHeader& header, const WalChain& chain) {
+  constexpr std::uint64_t kBlockBytes = KeptFiles::kBlockBytes;
   const auto is_zero = [&](std::uint64_t at, std::uint64_t bytes) {
     return file.text().substr(at, bytes).find_first_not_of('\0') == std::string_view::npos;
   };
@@ -152,7 +152,7 @@ void KeptFiles::relist(std::uint64_t number, std::size_t payload_bytes_min) {
     require(disk_.remove(list), "remove", list);
 }
 
-void KeptFiles::settle(std::size_t payload_bytes_min) {
+void KeptFiles::settle(std::size_t payload_bytes_min, std::uint64_t erased_below) {
   std::vector<std::uint64_t> numbers;
   for (const auto& [number, file] : files_) numbers.push_back(number);
   for (const auto number : numbers) {
@@ -164,7 +164,8 @@ void KeptFiles::settle(std::size_t payload_bytes_min) {
       continue;
     }
     track(number, *payloads);
-    const File& file = files_.at(number);
+    File& file = files_.at(number);
+    file.has_remains = number >= erased_below || file.bytes_held > file.bytes_alive;
     if (file.bytes_held > file.bytes_alive) found_wasteful_.insert(number);
     if (file.logs == 0) remove(number);
   }
@@ -223,6 +224,11 @@ std::shared_ptr<env::File> KeptFiles::keep(std::uint64_t number, std::vector<Wal
   for (const auto& payload : payloads) places_[payload.log_id].insert_or_assign(payload.index, payload);
   track(number, payloads);
   return std::move(*file);
+}
+
+void KeptFiles::note_all_listed(std::uint64_t number, std::uint64_t end) {
+  File& file = files_.at(number);
+  if (file.bytes_held == file.bytes_alive) file.remains_from = end;
 }
 
 void KeptFiles::list_synced(std::uint64_t number) {
@@ -300,6 +306,8 @@ void KeptFiles::release(LogId log_id, bool hurries, const Leave& leave) {
     const auto parts = std::span(stays).subspan(had);
     if (parts.size() == 1 && parts[0].first == alive.first && parts[0].last == alive.last) continue;
     File& file = files_.at(alive.file);
+    file.has_remains = true;
+    file.remains_from = 0;
     file.bytes_alive -= alive.bytes;
     for (const Alive& part : parts) file.bytes_alive += part.bytes;
     file.logs = file.logs - 1 + parts.size();
@@ -336,6 +344,7 @@ void KeptFiles::remove(std::uint64_t number) {
   wasteful_.erase(number);
   found_wasteful_.erase(number);
   hurried_.erase(number);
+  erasing_.erase(number);
 }
 
 void KeptFiles::upkeep(bool may_hold) {
@@ -352,52 +361,6 @@ void KeptFiles::offer_unused(const std::function<bool(const std::string&)>& take
   if (!take(path)) discarded_.take(path);
   discarded_.take(unused_path(unused_.front()));
   unused_.pop_front();
-}
-
-// The logs of a file reach their retention one after the other. Holes would spoil the file for its next use.
-void KeptFiles::shrink_one(env::Executor& executor, env::Task done) {
-  auto& next = hurries() ? hurried_ : wasteful_.size() > wanted_ ? wasteful_ : found_wasteful_;
-  if (next.empty() || *is_shrinking_) return;
-  const std::uint64_t number = next.extract(next.begin()).value();
-  wasteful_.erase(number);
-  found_wasteful_.erase(number);
-  File& file = files_.at(number);
-  file.bytes_held = file.bytes_alive;
-  file.is_whole = false;  // so it never becomes the spare, which a late hole would damage
-  const std::string path = kept_path(dir_, number);
-  const auto payloads = read_list(number);
-  const auto opened = cache_.get(path, env::OpenMode::kWrite);
-  const auto size = opened ? (*opened)->size() : unexpected(opened.error());
-  // The file stays as large as it is. Its next reader says what is wrong.
-  if (!payloads || !size) return executor.post(std::move(done));
-  *is_shrinking_ = true;
-  auto punched = [is_shrinking = is_shrinking_, path,
-                  done = std::move(done)](env::DiskResult<void> result) mutable {
-    *is_shrinking = false;
-    if (!result) log(LogLevel::kWarning, "cannot free the unused parts of {}; the file keeps its size", path);
-    done();
-  };
-  (*opened)->punch_async(dead_ranges(number, *payloads, *size), executor, std::move(punched));
-}
-
-// The whole blocks between the payloads that are alive.
-std::vector<env::ByteRange> KeptFiles::dead_ranges(std::uint64_t number,
-                                                   const std::vector<WalPayload>& payloads,
-                                                   std::uint64_t file_bytes) const {
-  std::vector<env::ByteRange> ranges;
-  std::uint64_t from = kBlockBytes;  // the first block names the file
-  const auto add_to = [&](std::uint64_t to) {
-    from = (from + kBlockBytes - 1) / kBlockBytes * kBlockBytes;
-    to = to / kBlockBytes * kBlockBytes;
-    if (from < to) ranges.push_back({from, to - from});
-  };
-  for (const auto& payload : payloads) {
-    if (!is_alive(payload, number)) continue;
-    add_to(payload.at);
-    from = payload.at + payload.bytes;
-  }
-  add_to(file_bytes);
-  return ranges;
 }
 
 }  // namespace kontiki::storage

@@ -45,12 +45,15 @@ class KeptFiles {
   // Once, when all logs are known: reads the lists, and removes files that nothing needs any more. One
   // whose list is damaged stays for good, and the log says so.
   // A missing list is made anew from the file's payloads of `payload_bytes_min` and more.
-  void settle(std::size_t payload_bytes_min);
+  // The files below `erased_below` have nothing but listed payloads.
+  void settle(std::size_t payload_bytes_min, std::uint64_t erased_below);
 
   // The WAL file `number`, which nothing is written to any more and which is being emptied, is to be kept for
   // `payloads`, in the order of the file. Writes its list; one that is there already counts. Returns the list's
   // file, which the caller syncs, or null if there is no room for it.
   std::shared_ptr<env::File> keep(std::uint64_t number, std::vector<WalPayload> payloads);
+  // The file has no entry beside those of its list, and its batches end at this byte.
+  void note_all_listed(std::uint64_t number, std::uint64_t end);
   std::string list_path(std::uint64_t number) const;
   // The list that keep() returned last is synced. This makes its name durable.
   void list_synced(std::uint64_t number);
@@ -69,7 +72,12 @@ class KeptFiles {
   void hurry_all();  // for all that was released before
   // Meanwhile newly kept files give back all but their payloads.
   void set_gives_back(bool gives_back) { gives_back_ = gives_back; }
-  bool hurries() const { return !hurried_.empty(); }
+  bool hurries() const { return !hurried_.empty() || !erasing_.empty(); }
+  // The files below this number soon lose every byte of a message that is not a live payload.
+  void erase_below(std::uint64_t number);
+  bool is_erasing() const { return !erasing_.empty() || shrink_->is_under_way; }
+  // Returns the logs that have a live payload.
+  std::vector<LogId> logs() const;
   // What it had in files before `number` is.
   void release_files(LogId log_id, std::uint64_t number);
   // Gives back the space of what is not alive, of one file, off the shard. Then `done` runs. Does nothing if no file
@@ -85,6 +93,9 @@ class KeptFiles {
   std::uint64_t size() const { return files_.size(); }
   std::uint64_t bytes() const;  // that payloads in them take, alive or not
 
+  // A file system gives space back in blocks of this size.
+  static constexpr std::uint64_t kBlockBytes = 4096;
+
  private:
   struct File {
     std::size_t logs = 0;  // the number of its Alives
@@ -94,6 +105,16 @@ class KeptFiles {
     bool lacks_list = false;
     bool is_hurried = false;
     bool is_whole = false;  // this process has written it, and has given none of its space back
+    // Bytes of messages may stand beside the live payloads.
+    bool has_remains = true;
+    // If it is not 0, such bytes stand only from here on, where the file has those of an earlier use.
+    std::uint64_t remains_from = 0;
+  };
+  // The answer of a shrink may outlive the KeptFiles.
+  struct Shrink {
+    bool is_under_way = false;
+    // This file keeps nearly all of its blocks, so it may be written over once the shrink has ended.
+    std::optional<std::uint64_t> stays_whole = {};
   };
   struct Alive {  // what a log has in a file; several if held segments leave gaps
     std::uint64_t file = 0;
@@ -116,6 +137,8 @@ class KeptFiles {
   void relist(std::uint64_t number, std::size_t payload_bytes_min);
   std::vector<env::ByteRange> dead_ranges(std::uint64_t number, const std::vector<WalPayload>& payloads,
                                           std::uint64_t file_bytes) const;
+  std::vector<env::ByteRange> remains(std::uint64_t number, const std::vector<WalPayload>& payloads,
+                                      std::uint64_t file_bytes) const;
   Result<std::vector<WalPayload>, Error> read_list(std::uint64_t number);
 
   env::Disk& disk_;
@@ -129,8 +152,10 @@ class KeptFiles {
   // which is not known any more.
   std::set<std::uint64_t> wasteful_, found_wasteful_;
   std::set<std::uint64_t> hurried_;  // they come first
+  // These come before the hurried ones.
+  std::set<std::uint64_t> erasing_;
   bool gives_back_ = false;
-  std::shared_ptr<bool> is_shrinking_ = std::make_shared<bool>(false);  // the answer may outlive this
+  std::shared_ptr<Shrink> shrink_ = std::make_shared<Shrink>();
   std::deque<std::size_t> kept_by_second_{0};            // numbers of files; the present second is the last
   std::size_t wanted_ = 0;                               // unused files that may wait for their next use
   std::deque<std::uint64_t> unused_;                     // they have no list any more. Bound: wanted_

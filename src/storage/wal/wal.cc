@@ -445,6 +445,22 @@ std::vector<std::uint64_t> Wal::drop_files() {
   return kept;
 }
 
+bool Wal::stop_reuse() {
+  if (busy_ && staging_file_ != file_number_) return false;
+  reuses_ = false;
+  has_spare_ = false;
+  spare_header_ = {};
+  const auto removed = disk_.remove(spare_path(dir_));
+  if (!removed && removed.error() != env::DiskError::kNotFound)
+    disk_fatal("remove", spare_path(dir_), removed.error());
+  return true;
+}
+
+void Wal::resume_reuse() {
+  require(disk_.sync_dir(dir_), "sync the folder", dir_);
+  reuses_ = true;
+}
+
 bool Wal::reuse(const std::string& path) {
   const auto file = disk_.open(path, env::OpenMode::kRead);
   return file && keep_as_spare(path, size_of(**file, path));
@@ -453,7 +469,7 @@ bool Wal::reuse(const std::string& path) {
 // A file keeps its length in its next use, and bytes() does not count the unused part. A full disk would never get
 // the rest of an overlong file back.
 bool Wal::keep_as_spare(const std::string& path, std::uint64_t bytes) {
-  if (has_spare_ || gives_back_ || bytes > 2 * file_bytes_) return false;
+  if (!wants_spare() || bytes > 2 * file_bytes_) return false;
   const auto renamed = disk_.rename(path, spare_path(dir_));
   if (!renamed && renamed.error() == env::DiskError::kNotFound) return false;
   require(renamed, "rename", path);

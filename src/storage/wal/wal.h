@@ -103,10 +103,14 @@ class Wal {
   // until the present file is emptied.
   void note_cold_read() { read_at_ = staging_file_; }
 
-  bool wants_spare() const { return !has_spare_ && !gives_back_; }
+  bool wants_spare() const { return !has_spare_ && !gives_back_ && reuses_; }
   // A file of an earlier use, in the same folder, becomes the spare. False if it is not fit for that.
   bool reuse(const std::string& path);
 
+  // Removes the spare, and keeps no file as the next one. Returns false while the spare is being prepared.
+  bool stop_reuse();
+  // The files that were removed meanwhile stay gone after a power loss.
+  void resume_reuse();
   // What is not needed is removed, and not kept for a next file.
   void set_gives_back(bool gives_back) { gives_back_ = gives_back; }
   // The next flush says that files below `number` are not needed. drop_files() removes them after that flush,
@@ -191,6 +195,7 @@ class Wal {
   bool has_spare_ = false;
   Slice spare_header_;  // that is durable in the spare, if any
   bool gives_back_ = false;
+  bool reuses_ = true;
   std::map<std::uint64_t, WalFile> files_;
   std::uint64_t bytes_ = 0;       // of all files
   std::uint64_t entries_ = 0;     // in all files, and staged

@@ -95,9 +95,11 @@ bool WalCheckpointer::keep_if_worth(const WalFile& file) {
   std::uint64_t bytes = 0;
   for (const auto& payload : wanted) bytes += payload.bytes;
   if (2 * bytes < file.bytes) return true;
+  const bool is_all_listed = wanted.size() == file.entries;
   list_ = kept_.keep(file_, std::move(wanted));
   if (list_ == nullptr) return false;
   wal_.keep(file_);
+  if (is_all_listed) kept_.note_all_listed(file_, file.bytes);
   return true;
 }
 

@@ -327,9 +327,9 @@ TEST_F(CompactionTest, TheMoreSegmentsThereAreTheLaterTheNextIsComplete) {
   int completed = 0;
   for (std::int64_t now_ms = 1; now_ms < 7'200'000; now_ms += 2'000) {
     put("key=value");
-    if (!world.store().is_segment_due(kLog, 1'000, now_ms)) continue;
+    if (!world.store().is_segment_due(kLog, {.ms = 1'000, .steady_ms = now_ms})) continue;
     world.store().complete_segment(kLog);
-    EXPECT_FALSE(world.store().is_segment_due(kLog, 0, now_ms)) << "nothing is left";
+    EXPECT_FALSE(world.store().is_segment_due(kLog, {.ms = 0, .steady_ms = now_ms})) << "nothing is left";
     ++completed;
   }
   EXPECT_GT(completed, 15);
@@ -348,9 +348,9 @@ TEST_F(CompactionTest, ALongSegmentIsCompleteAfterAFewCalls) {
   world.flush();
   world.restart_process();
   for (int i = 0; i < 200; ++i) put("k" + std::to_string(i % 5) + "=" + std::string(50'000, 'v'));
-  EXPECT_FALSE(world.store().is_segment_due(kLog, 1'000, 1));
+  EXPECT_FALSE(world.store().is_segment_due(kLog, {.ms = 1'000, .steady_ms = 1}));
   int calls = 0;
-  for (; world.store().is_segment_due(kLog, 1'000, 2'000 + calls); ++calls)
+  for (; world.store().is_segment_due(kLog, {.ms = 1'000, .steady_ms = 2'000 + calls}); ++calls)
     world.store().complete_segment(kLog);
   EXPECT_EQ(calls, 3);
   EXPECT_GT(world.store().compaction_share(kLog, {}).dirty_bytes, 9'000'000u);
