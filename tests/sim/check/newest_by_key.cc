@@ -38,7 +38,8 @@ std::string NewestByKey::check(const PartitionKey& key, const std::vector<Slice>
       return fmt::format("{}: something else stands at offset {} than was acknowledged", key.text(),
                          offset.value);
     const auto newer = newest.find(record.key);
-    if (newer == newest.end() || newer->second < offset)
+    const bool is_deleted = newer == newest.end() && record.key.starts_with(kMortalPrefix);
+    if (!is_deleted && (newer == newest.end() || newer->second < offset))
       return fmt::format("{}: the record at offset {} was acknowledged, is the newest of key {}, and is gone",
                          key.text(), offset.value, record.key);
     ++gone_;

@@ -1,5 +1,6 @@
 // NewestByKey: in a topic that is compacted, the newest acknowledged record of each key is there for ever, on
-// every replica. An older one may be gone, but nothing else ever stands at its offset.
+// every replica. An older one may be gone, but nothing else ever stands at its offset. A mortal key may be gone whole,
+// but its value never outlasts its deletion.
 #pragma once
 
 #include "sim/check/batch_facts.h"
@@ -7,12 +8,16 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace kontiki::sim {
 
 class NewestByKey {
  public:
+  // Only the keys that begin like this are ever deleted.
+  static constexpr std::string_view kMortalPrefix = "mortal-";
+
   void acknowledged(const PartitionKey& key, Offset base, Bytes batch);
   // The log of one replica at the end: all of its batches. Empty, or what is wrong.
   std::string check(const PartitionKey& key, const std::vector<Slice>& batches);

@@ -96,7 +96,14 @@ Slice Producer::build(RequestQueue& request_queue, std::int32_t count) {
       record.key = key_for_partition(*record.key, request_queue.partition,
                                      static_cast<std::size_t>(options_.partitions));
     }
-    if (options_.compacted && i != 0 && client_.prng().chance(1, 10)) record.value.reset();
+    if (options_.compacted && i != 0 && client_.prng().chance(1, 10)) {
+      // A key's deletion comes some records behind its value, so the two often stand in different segments.
+      const std::uint64_t turn = request_queue.made_for_mortal_keys++;
+      const bool deletes = turn % 2 == 1;
+      record.key =
+          fmt::format("{}{}-{}", NewestByKey::kMortalPrefix, options_.number, turn / 2 + (deletes ? 0 : 3));
+      if (deletes) record.value.reset();
+    }
     record.timestamp_ms = client_.wall_ms();
   }
   const ProducerStamp stamp{id_, epoch_, id_ == kNoProducer ? -1 : request_queue.next_sequence};

@@ -66,6 +66,8 @@ class Producer {
     std::int32_t next_sequence = 0;
     std::uint64_t made = 0;  // records
     std::uint64_t batches_made = 0;
+    // So many records were made for keys that get one value and one deletion.
+    std::uint64_t made_for_mortal_keys = 0;
     std::int32_t leader = -1;  // to whom they are
     std::string last_error;    // of the first batch
   };

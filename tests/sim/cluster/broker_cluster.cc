@@ -74,6 +74,7 @@ broker::BrokerOptions BrokerCluster::options_of(std::size_t i) const {
   options.node = options_.node;
   options.node.may_found = !is_founded_;
   options.scrub_every_ms = options_.scrub_every_ms;
+  options.erase_within_ms = options_.erase_within_ms;
   options.coordinators = 3;
   options.coordinator_replication = options.default_replication_factor = options_.replication;
   options.state_log_bytes = 16u << 10;

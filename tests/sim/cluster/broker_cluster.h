@@ -40,6 +40,7 @@ class BrokerCluster {
     broker::AccessOptions access = {};
     bool external = false;  // there is a second port for clients, 19092; only they log in
     std::int64_t scrub_every_ms = 0;
+    std::int64_t erase_within_ms = broker::BrokerOptions().erase_within_ms;
     std::size_t old_brokers = 0;       // the first so many answer as an older release until they start again
     std::uint32_t old_level = 0;       // that they offer
     multiraft::NodeOptions node = {};  // sizes and timing

@@ -30,6 +30,10 @@ std::string Observer::read_held(std::size_t i, const Partition& group, Offset& f
       if (!facts || facts->base != entry.header.base_offset || facts->end() != entry.header.next_offset())
         return fmt::format("{} on {}: entry {} does not hold the batch that its header speaks of", group.name,
                            who, entry.header.index.value);
+      if (watch_.compacts(group.key.topic)) {
+        if (log != nullptr) log->payloads.push_back(entry.payload);
+        continue;
+      }
       if (RecordBatchView::parse(entry.payload.bytes())->record_count() != facts->count) continue;
       watch_.judge("log agreement", watch_.logs.observe(group.id, entry.header, facts->bytes, who));
       watch_.seen(group.key, *facts, who);

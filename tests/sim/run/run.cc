@@ -69,6 +69,7 @@ Run::Run(Plan plan, bool print_trace)
                       .seed = plan_.seed,
                       .limits = limits_of(plan_),
                       .scrub_every_ms = plan_.scrub_every_ms,
+                      .erase_within_ms = plan_.seed % 3 == 0 ? 8'000 : 3'600'000,
                       .old_brokers = plan_.old_brokers,
                       .node = plan_.node,
                       .replication = plan_.has(FaultKind::kDeath) ? 3 : 0}),
@@ -197,6 +198,7 @@ bool Run::create_topic(const TopicPlan& topic) {
     create.configs["cleanup.policy"] = "compact";
     create.configs["segment.ms"] = "3000";
     create.configs["min.cleanable.dirty.ratio"] = "0.2";
+    create.configs["delete.retention.ms"] = "2000";
     watch_.compacting(create.id);
   }
   topic_plans_[create.id] = static_cast<std::size_t>(&topic - plan_.topics.data());

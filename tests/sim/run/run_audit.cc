@@ -15,6 +15,8 @@ bool Run::audit(const Observer::Partition& group) {
     watch_.judge("log agreement", observer_.read_log(i, group, log));
     if (watch_.compacts(group.key.topic)) {
       watch_.judge("newest by key", watch_.newest.check(group.key, log.payloads));
+      if (log.start > Offset(0))
+        watch_.judge("newest by key", fmt::format("{} begins at {} on n{}", group.name, log.start.value, i));
       continue;
     }
     if (broker::PartitionHost* host = cluster_.host(i, group.id))

@@ -33,8 +33,15 @@ class KeptTombstones : public testing::Test {
   }
   std::string key_on(std::size_t broker) {
     std::string newest = "gone";
-    const auto entries = world.host(broker, "t", 0)->replica()->read_from_offset(Offset(0), 1u << 20);
-    for (const Entry& entry : entries.value())
+    multiraft::Replica& replica = *world.host(broker, "t", 0)->replica();
+    std::vector<Entry> entries;
+    for (Index after; after < replica.applied();) {
+      const storage::HeldPiece piece = replica.read_held(after + 1, replica.applied(), 1u << 20).value();
+      entries.insert(entries.end(), piece.entries.begin(), piece.entries.end());
+      after = piece.reached;
+    }
+    std::erase_if(entries, [](const Entry& entry) { return entry.header.kind != EntryKind::kData; });
+    for (const Entry& entry : entries)
       RecordBatchView::parse(entry.payload.bytes())->for_each([&](const RecordBatchView::Record& record) {
         if (as_text(record.key.value()) == "key") newest = record.value ? "value" : "deleted";
         return true;
