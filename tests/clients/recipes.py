@@ -1,4 +1,4 @@
-"""Runs the workers of docs/build/workers.md as they are printed there, with the addresses replaced.
+"""Runs the workers in examples/workers, and their commands in docs/build/frameworks.md, with the addresses replaced.
 
 Each job also takes time. A worker that ends its jobs at once hides acknowledgements that arrive late or get lost,
 and jobs whose locks run out while they wait inside the worker.
@@ -17,7 +17,8 @@ import _librdkafka  # noqa: E402
 from _cluster import HANG_SECONDS, KONTIKI, ProcessTest, die_with_parent, wait_until  # noqa: E402
 from _libraries import WITH_PYTHON_LIBRARY, link_typescript  # noqa: E402
 
-PAGE = (ROOT / "docs/build/workers.md").read_text()
+PAGE = (ROOT / "docs/build/frameworks.md").read_text()
+EXAMPLES = ROOT / "examples/workers"
 JOBS = [f"job-{number:02}" for number in range(20)]
 # The printed work, and the same after 200 ms.
 SLOW_WORK = {"javascript": ("console.log(", "await new Promise((go) => setTimeout(go, 200)) ?? console.log("),
@@ -27,10 +28,10 @@ SLOW_WORK = {"javascript": ("console.log(", "await new Promise((go) => setTimeou
 
 
 class Recipes(ProcessTest):
-    def write(self, language, name, heading=""):
+    def write(self, language, name):
         """Starts the broker, and writes the recipe for it into a file."""
         broker = self.one_broker()
-        text = re.search(f"{heading}.*?```{language}\n(.*?)```", PAGE, re.S).group(1)
+        text = re.search("```sh\n(.*?)```", PAGE, re.S)[1] if language == "sh" else (EXAMPLES / name).read_text()
         self.assertEqual(text.count(SLOW_WORK[language][0]), 1)
         text = ("#include <unistd.h>\n" if language == "c" else "") + text.replace(*SLOW_WORK[language])
         path = Path(self.folder) / name

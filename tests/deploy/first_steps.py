@@ -54,7 +54,7 @@ class Shippers(DeployTest):
         return Path(self.folder) / "usr"
 
     def settings(self, language, head):
-        text = printed("build/log-shippers.md", language)
+        text = printed("build/frameworks.md", language)
         for broker in self.brokers:
             text = text.replace(f"node{broker.node_id}:9092", broker.kafka)
         return self.write("shipper.conf", head + text)

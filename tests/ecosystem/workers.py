@@ -1,4 +1,4 @@
-"""The workers of the manual in Java and Go run the jobs that the Python library adds, as they are printed."""
+"""The workers in Java and Go of examples/workers run the jobs that the Python library adds."""
 import json
 import sys
 import unittest
@@ -52,7 +52,7 @@ class Workers(ProgramTest):
         self.assert_drained("reports", dead=1)
 
     def test_java(self):
-        source = self.save("Worker.java", self.printed("Java", "java"))
+        source = self.save("Worker.java", (recipes.EXAMPLES / "Worker.java").read_text())
         program = java_program(class_path(version("kafka-clients")), source)
         self.runs_jobs_safely(*java(program), "Worker")
 
@@ -60,7 +60,7 @@ class Workers(ProgramTest):
         module = ROOT / "tests/clients/go"
         self.assertIn(f"franz-go v{version('franz-go')}\n", (module / "go.mod").read_text())
         self.runs_jobs_safely("env", f"BROKERS={self.bootstrap}", "PASSWORD=app-secret",
-                              go_program(module, {"worker.go": self.printed("Go", "go")}))
+                              go_program(module, {"worker.go": (recipes.EXAMPLES / "worker.go").read_text()}))
 
 
 class WorkersOnKafka(OnKafka, Workers):
@@ -69,12 +69,12 @@ class WorkersOnKafka(OnKafka, Workers):
 
 
 class PythonShareConsumer(recipes.Recipes):
-    """`make test-all` runs the other workers of docs/build/workers.md. This one needs PyPI."""
+    """`make test-all` runs the other workers of examples/workers. This one needs PyPI."""
 
     test_command = test_node = test_c = None
 
     def test_python(self):
-        self.does_each_job_once(_pypi.python(), self.write("python", "worker.py", "### Python with confluent-kafka"))
+        self.does_each_job_once(_pypi.python(), self.write("python", "share_worker.py"))
 
 
 if __name__ == "__main__":

@@ -11,7 +11,7 @@ from _commands import CommandTest
 from _http import Http, b64, v2_type
 from _libraries import WITH_PYTHON_LIBRARY, link_typescript
 
-DOCS = Path(__file__).resolve().parents[3] / "docs"
+ROOT = Path(__file__).resolve().parents[3]
 JOBS = [str(number) for number in range(600)]
 
 
@@ -77,11 +77,9 @@ class WorkersThroughStops(CommandTest):
             self.assertEqual(len(json.load(answer)["messages"]), locked)
         self.assertEqual(broker.process.wait(HANG_SECONDS), 0)
 
-    def outlasts_a_restart(self, page, language, *command):
+    def outlasts_a_restart(self, text, *command):
         broker, = self.use(self.one_broker())
         self.do("queue create jobs")
-        blocks = re.findall(f"```{language}\n(.*?)```", (DOCS / page).read_text(), re.S)
-        text, = (block for block in blocks if "next?" in block or "worker.run()" in block)
         text = text.replace("localhost:9094", broker.http).replace("orders/packers", "jobs/jobs")
         with open(self.home / "done", "w") as done:
             worker = subprocess.Popen([*command, text.replace("./work.sh", "xargs")], stdout=done,
@@ -98,14 +96,16 @@ class WorkersThroughStops(CommandTest):
         return broker
 
     def test_the_shell_worker_of_the_manual_outlasts_a_restart(self):
-        self.outlasts_a_restart("build/http.md", "sh", "bash", "-c")
+        loop, = re.findall("```sh\n(.*?)```", (ROOT / "docs/build/http.md").read_text(), re.S)
+        self.outlasts_a_restart(loop, "bash", "-c")
 
     def test_the_python_worker_of_the_manual_outlasts_a_restart(self):
-        self.outlasts_a_restart("build/workers.md", "python", sys.executable, "-c")
+        self.outlasts_a_restart((ROOT / "examples/workers/worker.py").read_text(), sys.executable, "-c")
 
     def test_the_node_worker_of_the_manual_outlasts_a_restart(self):
         link_typescript(self.home)
-        broker = self.outlasts_a_restart("build/workers.md", "javascript", "node", "--input-type=module", "-e")
+        program = (ROOT / "examples/workers/worker.mjs").read_text()
+        broker = self.outlasts_a_restart(program, "node", "--input-type=module", "-e")
         Http(broker).post("/topics/jobs", {"records": [{"value": b64(b"\xff\xfe")}]}, Content_Type=v2_type("binary"))
         wait_until("the binary job is done", lambda: self.done()[2:] == ["<Buffer", "ff", "fe>"], HANG_SECONDS)
 
