@@ -9,7 +9,7 @@ from tutorials import DOCS, PageTest, readdressed
 
 README = (DOCS.parent / "README.md").read_text()
 PAGES = [*sorted(DOCS.glob("learn/*.md"), key=lambda path: (path.stem != "jobs", path)),
-         *sorted(DOCS.glob("build/*.md"))]
+         *sorted(DOCS.glob("build/*.md")), DOCS / "reference/rest-proxy.md", DOCS / "reference/share-groups.md"]
 CREATION = re.compile(r"kontiki (?:queue|topic) create [a-z][^`\n]*")
 TYPESCRIPT = re.compile(r"\(typescript.md\) in TypeScript:\n\n```typescript\n(.*?)```", re.S)
 CLIENT = 'import { Client } from "kontiki"; const client = new Client(["http://localhost:9094"]);\n'
