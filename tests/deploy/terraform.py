@@ -1,11 +1,10 @@
-"""The Terraform file of docs/build/sqs.md with OpenTofu and its AWS provider: create, change, an empty plan, destroy.
+"""The Terraform file examples/sqs.tf with OpenTofu and its AWS provider: create, change, an empty plan, destroy.
 
 The tools come from conda-forge, into build/opentofu or the folder in OPENTOFU. The test then runs in a network
 namespace that has only a loopback.
 """
 import json
 import os
-import re
 
 from _deploy import ROOT, DeployTest, attempt, run
 from _sqs import INSIDE, JsonSqs, main_in_own_network
@@ -30,7 +29,7 @@ class Terraform(DeployTest):
         settings = self.write("tofurc", f'provider_installation {{\n dev_overrides {{\n  "hashicorp/aws" = "{provider}"'
                                         "\n }\n}\n")
         self.environment = {**os.environ, "TF_CLI_CONFIG_FILE": str(settings), "HOME": self.folder}
-        text = re.search("```hcl\n(.*?)```", (ROOT / "docs/build/sqs.md").read_text(), re.S).group(1)
+        text = (ROOT / "examples/sqs.tf").read_text()
         text = text.replace("localhost:9094", broker.http)
 
         def shown(name):
