@@ -1,4 +1,4 @@
-"""MirrorMaker 2 moves a topic and a group from Kafka to three brokers, by the steps of docs/run/mirror-maker.md."""
+"""MirrorMaker 2 moves a topic and a group from Kafka to three brokers, by the steps of docs/learn/from-kafka.md."""
 import json
 import os
 import sys
@@ -54,13 +54,13 @@ class MirrorMaker(DeployTest):
 
     def test_a_topic_and_its_group_move_over(self):
         old, brokers = self.start_kafka(), self.cluster(1, 2, 3, options=(
-            "--config", self.write("kontiki.yaml", printed("run/mirror-maker.md", "yaml"))))
+            "--config", self.write("kontiki.yaml", printed("learn/from-kafka.md", "yaml"))))
         new = self.addresses(brokers)
         self.kontiki("topic", "create", "orders", "-p", "3", "--set", "retention.ms=30d", "-b", old)
         self.send(old, range(1000))
         self.assertCountEqual(self.consume(old), range(1000))
         self.send(old, range(1000, 1050))
-        settings = printed("run/mirror-maker.md", "properties").replace("kafka1:9092", old).replace("node1:9092", new)
+        settings = printed("learn/from-kafka.md", "properties").replace("kafka1:9092", old).replace("node1:9092", new)
         self.spawn("mirror", "java", *QUICK_JVM, "-cp", kafka_classes(), "org.apache.kafka.connect.mirror.MirrorMaker",
                    self.write("mirror.properties", settings + FOR_THE_TEST))
 

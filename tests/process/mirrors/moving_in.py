@@ -1,4 +1,4 @@
-"""The files of docs/run/mirror-maker.md move any topic of Kafka 3 or 4 in. A refused creation loses no history."""
+"""The files of docs/learn/from-kafka.md move any topic of Kafka 3 or 4 in. A refused creation loses no history."""
 import re
 import time
 import unittest
@@ -10,7 +10,7 @@ from confluent_kafka.admin import AdminClient, NewTopic
 from _cluster import HANG_SECONDS, wait_until
 from _commands import REFUSED, CommandTest
 
-PAGE = (Path(__file__).resolve().parents[3] / "docs/run/mirror-maker.md").read_text()
+PAGE = (Path(__file__).resolve().parents[3] / "docs/learn/from-kafka.md").read_text()
 INT, LONG = str(2**31 - 1), str(2**63 - 1)
 # Each topic setting of Kafka 3 and 4, with values at the ends of what Kafka takes.
 LEGAL = {
