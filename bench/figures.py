@@ -10,7 +10,8 @@ from pathlib import Path
 from typing import Any, Iterator
 
 import comparison
-from table import noise, number, target
+import side_tables
+from table import noise, number
 
 PAGE = Path(__file__).with_name("figures.md")
 QUEUE_PAGE = PAGE.with_name("queue-figures.md")
@@ -21,13 +22,14 @@ OF_QUEUES = {"kept_results",
 
 
 def rows(result: dict[str, Any]) -> Iterator[str]:
-    yield "| what | result | share of the limit | target |"
-    yield "|---|---|---|---|"
-    for row in result["rows"]:
+    yield from side_tables.markdown([row for row in result["rows"] if row.get("cell")])
+    others = [row for row in result["rows"] if not row.get("cell")]
+    if others:
+        yield from side_tables.head(["what", "result", "share of the limit", "target"])
+    for row in others:
         share = "" if row["share"] is None else f"{row['share']:.2f} of {number(row['limit'])}"
         share += f" ({row['limit_is']})" if share and row["limit_is"] else ""
-        met = {None: "", True: ", met", False: ", **not met**"}[row["is_met"]]
-        yield f"| {row['what'].strip()} | {number(row['value'])} {row['unit']} | {share} | {target(row)}{met} |"
+        yield f"| {row['what'].strip()} | {number(row['value'])} {row['unit']} | {share} | {side_tables.verdict(row)} |"
 
 
 def section(report: dict[str, Any], name: str, has_plot: bool) -> Iterator[str]:

@@ -11,6 +11,18 @@ Run = dict[str, Any]  # what the load generator printed
 
 
 @dataclass
+class Cell:
+    """The place of a row in a table of loads and sides (side_tables.py), and the range of its rounds."""
+
+    load: str
+    side: str
+    figure: str
+    low: float | None = None
+    high: float | None = None
+    other: str = ""  # If it names a side, the row is the ratio to that one.
+
+
+@dataclass
 class Row:
     """One line of the table: a result, what bounds it, and what it must reach."""
 
@@ -22,6 +34,7 @@ class Row:
     share: float = None  # value / limit
     at_least: float = None  # target for share if there is a limit, else for the value
     at_most: float = None
+    cell: Cell | None = None
 
     def __post_init__(self):
         if self.limit and self.share is None:

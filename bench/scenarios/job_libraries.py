@@ -14,7 +14,7 @@ from typing import Any
 
 from peers import bullmq, postgres
 from rig import ROOT, Kontiki, die_with_parent, kontiki, wait_until
-from scenarios import Result, Row, Run
+from scenarios import Cell, Result, Row, Run
 from scenarios.job_rates import DEFAULT, FLUSHING, ROUNDS, Load, Workers, machine_us, p99_ms, rate, run_node
 from turns import take_turns
 
@@ -135,8 +135,10 @@ def python_load(bench: Any, result: Result, servers: dict[str, str], folder: Pat
     for pool in sides:
         rates, costs = zip(*(one[pool] for one in rounds))
         medians[pool] = statistics.median(rates)
-        result.rows += [Row(f"Python, {pool}: jobs ({min(rates):,.0f} to {max(rates):,.0f})", medians[pool], "1/s"),
-                        Row(f"Python, {pool}: CPU of the machine", statistics.median(costs), "us/job")]
+        result.rows += [Row(f"Python, {pool}: jobs ({min(rates):,.0f} to {max(rates):,.0f})", medians[pool], "1/s",
+                            cell=Cell("Python", pool, "jobs", min(rates), max(rates))),
+                        Row(f"Python, {pool}: CPU of the machine", statistics.median(costs), "us/job",
+                            cell=Cell("Python", pool, "CPU of the machine"))]
     our_rate = medians.pop(ours)
     if medians:
         result.rows.append(Row(f"Python, {name}", our_rate, "1/s", max(medians.values()), rival, at_least=at_least))

@@ -12,7 +12,7 @@ from typing import Any, Callable
 
 from peers import bullmq
 from rig import ROOT, Kontiki, die_with_parent, kontiki
-from scenarios import Result, Row, Run
+from scenarios import Cell, Result, Row, Run
 from turns import Turns, take_turns
 
 JOB_BYTES = 100
@@ -113,7 +113,8 @@ class Load:
             values = self.values(side, figure)
             digits = 0 if min(values) >= 10 else 1
             rows.append(Row(f"{self.name}, {side}: {what} ({min(values):,.{digits}f} to {max(values):,.{digits}f})",
-                            statistics.median(values), unit))
+                            statistics.median(values), unit,
+                            cell=Cell(self.name, side, what, min(values), max(values))))
         return rows
 
     def ratio(self, side: str, other: str, figure: Callable[[Run], float] = rate, **target: float) -> list[Row]:
@@ -124,8 +125,9 @@ class Load:
         ratios = [one / its for one, its in zip(ours, others)]
         what, unit = FIGURES[figure]
         return [Row(f"{self.name}, {side} to {other}: {what} (ratio {min(ratios):.2f} to {max(ratios):.2f})",
-                    statistics.median(ours), unit, statistics.median(others), "the other side",
-                    statistics.median(ratios), **target)]
+                    statistics.median(ours), unit, statistics.median(others), other,
+                    statistics.median(ratios), cell=Cell(self.name, side, what, min(ratios), max(ratios), other),
+                    **target)]
 
 
 def measure(bench: Any, result: Result, name: str, sides: dict[str, Workers]) -> Load:
