@@ -11,10 +11,6 @@ namespace {
 // After so many loads the system keeps nothing in memory, and the read waits for the device.
 constexpr std::uint8_t kDatingLoadsMax = 3;
 
-std::int64_t shorter(std::int64_t ms, std::int64_t limit_ms) {
-  return limit_ms < 0 ? ms : std::min(ms, limit_ms);
-}
-
 }  // namespace
 
 std::int64_t StoreParts::first_timestamp(Log& log, Segment& segment) {
@@ -31,12 +27,16 @@ std::int64_t StoreParts::first_timestamp(Log& log, Segment& segment) {
   return segment.first_timestamp = found && *found ? (*found)->timestamp : segment.max_timestamp;
 }
 
-// A queue counts the ends of its jobs in eighths of --keep, so its jobs wait only for half of that time here.
+// A queue counts the ends of its jobs in eighths of --keep, so its jobs wait only for half of that time here. A queue with a
+// waiting job needs a rewrite for each such wait, so that is ten times as long at least.
 std::int64_t StoreParts::overdue_after_ms(const Retention& retention) const {
-  if (retention.segment_ms < 0 || (retention.time_ms < 0 && retention.finished_ms < 0)) return -1;
-  const std::int64_t finished_ms = retention.finished_ms < 0 ? -1 : retention.finished_ms / 2;
-  return std::max(options.segment_ms_min(),
-                  shorter(shorter(retention.segment_ms, retention.time_ms), finished_ms));
+  if (retention.segment_ms < 0) return -1;
+  const std::int64_t of_time =
+      std::max(options.segment_ms_min(), std::min(retention.segment_ms, retention.time_ms));
+  if (retention.finished_ms < 0) return retention.time_ms < 0 ? -1 : of_time;
+  const std::int64_t of_jobs =
+      std::max(10 * options.segment_ms_min(), std::min(retention.segment_ms, retention.finished_ms / 2));
+  return retention.time_ms < 0 ? of_jobs : std::min(of_time, of_jobs);
 }
 
 bool StoreParts::is_overdue(Log& log, Segment& segment, const Retention& retention, std::int64_t wall_ms) {

@@ -1,5 +1,5 @@
 // CompactedCall: asks how far a replica is compacted, since metadata::kLevelOfKeptTombstones. A tombstone stays until no
-// replica has the values that it deletes. See docs/design/log-and-files.md.
+// replica has the values that it deletes. See docs/design/retention.md.
 #pragma once
 
 #include "broker/cluster/peer_call.h"

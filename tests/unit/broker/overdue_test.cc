@@ -100,7 +100,7 @@ TEST_F(OverdueTest, AFinishedJobGoesBetweenJobsThatNeverEnd) {
   host(leader()).share()->rule("t", verdicts, [](kafka::ErrorCode, const auto&) {});
   run(kRetentionS - 5);
   EXPECT_EQ(values_on(leader()).size(), 3u);
-  run(kRetentionS + 5);
+  run(kRetentionS + 30);
   EXPECT_EQ(values_on(leader()), (Values{{0, std::string(5000, 'a')}, {2, std::string(5000, 'b')}}));
   EXPECT_FALSE(any_segment_has("her address"));
 
