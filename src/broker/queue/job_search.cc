@@ -8,6 +8,7 @@
 #include "broker/queue/shown_results.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
+#include "partition/message_runs.h"
 #include "partition/record_times.h"
 
 #include <algorithm>
@@ -15,6 +16,7 @@
 #include <iterator>
 #include <map>
 #include <memory>
+#include <ranges>
 #include <utility>
 
 namespace kontiki::broker {
@@ -86,7 +88,7 @@ class JobSearch : public std::enable_shared_from_this<JobSearch> {
     } else if (query_.of_letters) {
       choose_open_letters(*host);
     } else if (*query_.state == JobState::kFinished) {
-      choose_falling(share::last_finished(view_of(*host), query_.cursor.value_or(end_), query_.jobs_max + 1));
+      choose_finished(*host);
     } else {
       return find_in_state(*host);
     }
@@ -131,12 +133,28 @@ class JobSearch : public std::enable_shared_from_this<JobSearch> {
     ids.await(below, patient_until_us_, [self = shared_from_this()] { self->find_ids(); });
   }
 
+  void choose_finished(PartitionHost& host) {
+    share::JobView view = view_of(host);
+    const partition::MessageRuns runs(host.partition().gaps(), view.start, query_.cursor.value_or(end_));
+    std::vector<Offset> jobs;
+    for (const partition::MessageRuns::Run& run : runs | std::views::reverse) {
+      if (jobs.size() > query_.jobs_max) break;
+      view.start = run.from;
+      std::ranges::copy(share::last_finished(view, run.to, query_.jobs_max + 1 - jobs.size()),
+                        std::back_inserter(jobs));
+    }
+    choose_falling(std::move(jobs));
+  }
+
   void choose_open_letters(PartitionHost& host) {
     const share::JobView view = view_of(host);
-    Offset at = share::next_unfinished(view.window, std::max(query_.cursor.value_or(view.start), view.start));
-    for (; at < end_ && chosen_.size() < query_.jobs_max; at = share::next_unfinished(view.window, at + 1))
-      chosen_[at];
-    if (at < end_) next_ = at;
+    const Offset from = std::max(query_.cursor.value_or(view.start), view.start);
+    for (const auto& [first, end] : partition::MessageRuns(host.partition().gaps(), from, end_))
+      for (Offset at = share::next_unfinished(view.window, first); at < end;
+           at = share::next_unfinished(view.window, at + 1)) {
+        if (chosen_.size() == query_.jobs_max) return void(next_ = at);
+        chosen_[at];
+      }
   }
 
   // Keeps the lowest offsets. `next_` is the first one that has not been considered.

@@ -60,6 +60,8 @@ std::optional<Offset> JobRecordFilter::forgotten_in(const Slice& snapshot) const
 // A batch that cannot be unpacked or packed again stays whole.
 JobRecordFilter::Left JobRecordFilter::needed_records(const Entry& entry,
                                                       const RecordBatchView& batch) const {
+  // Such a batch may stand for a billion skipped offsets.
+  if (batch.record_count() == 0) return {};
   const partition::NeededOffsets needed(partition_, rules_());
   if (needed.count(entry.header.base_offset, entry.header.next_offset()).sum == 0) return {};
   const auto records = unpacked_records(entry.payload, batch, unpacked_bytes_max_);
