@@ -1,4 +1,5 @@
 """The libraries of a release work with today's broker. They play the situations that they were released with."""
+import os
 import subprocess
 import sys
 import tempfile
@@ -15,10 +16,15 @@ class ReleasedLibraries(unittest.TestCase):
         packed = subprocess.run(["git", "-C", ROOT, "archive", release, *FILES], stdout=subprocess.PIPE, check=False)
         self.assertEqual(packed.returncode, 0, f"this clone lacks {release}; run: git fetch --unshallow")
         subprocess.run(["tar", "-x", "-C", folder], input=packed.stdout, check=True)
-        subprocess.run([sys.executable, "-B", f"{folder}/tests/process/libraries.py"], check=True)
+        # The release's own helpers choose its libraries. Today's helpers would choose today's.
+        variables = {**os.environ, "PYTHONPATH": f"{folder}/tests/process"}
+        subprocess.run([sys.executable, "-B", f"{folder}/tests/process/libraries.py"], env=variables, check=True)
 
     def test_ad3dc72(self):
         self.play("ad3dc72")
+
+    def test_3eab2f77(self):
+        self.play("3eab2f77")
 
 
 if __name__ == "__main__":

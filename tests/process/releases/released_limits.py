@@ -83,8 +83,12 @@ class LaterReleasedLimits(ReleasedLimits):
     release = "c83893a"
 
 
-class NewestReleasedLimits(ReleasedLimits):
+class ReleasedLimitsOfLevel9(ReleasedLimits):
     release = "ad3dc72"
+
+
+class NewestReleasedLimits(ReleasedLimits):
+    release = "3eab2f77"
 
 
 if __name__ == "__main__":
