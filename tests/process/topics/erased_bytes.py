@@ -50,8 +50,8 @@ class ErasedBytes(CommandTest):
         for place in ("visits", "jobs", "letters", "deleted"):
             self.do(f"produce {place}", stdin=f"secret of {place}\n")
         self.send("users", {"key": "ada", "value": "secret of users"}, {"key": "ada", "value": None})
-        self.work("jobs", "--result", "--", "echo", "secret of results")
-        self.work("letters", "--", "false")
+        self.work("jobs", "--result", "--exec", "echo secret of results")
+        self.work("letters", "--exec", "false")
         wait_until("the letter is there", lambda: self.values("dlq.letters"))
         self.do("produce photos", stdin="\n".join(photos[20:]))
         self.assertEqual(self.secrets_in(broker), set(PLACES))
