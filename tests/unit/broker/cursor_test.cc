@@ -243,7 +243,7 @@ TEST_F(CursorTest, AShareGroupFindsItsStartAndItsRecordsOnAColdDisk) {
   make_cold();
   ShareClient a = member("a");
   const auto got = a.get(a.fetch(1, 10'000));
-  const std::int64_t since_ms = host().holds().at("g").since_ms - 60'000;
+  const std::int64_t since_ms = host().subscriptions().at("g").since_ms - 60'000;
   const std::int64_t first = (since_ms - time_of(0) + 99) / 100;
   EXPECT_EQ(got, delivered(first, first));
   expect_only_loads();

@@ -70,6 +70,8 @@ class EraserTest : public testing::Test {
   void expect_only_secrets_gone() {
     EXPECT_EQ(files_with_secret(), std::vector<std::string>());
     restart(true);
+    // A start removes the files that were on their way out.
+    run(1);
     EXPECT_EQ(files_with_secret(), std::vector<std::string>()) << "a power loss has brought them back";
     std::vector<std::string> left;
     for (const Entry& entry : all_entries(world.store(), kOther)) left.emplace_back(entry.payload.text());
@@ -147,6 +149,7 @@ TEST_F(EraserTest, RestartsDoNotPostponeIt) {
 
 TEST_F(EraserTest, ADeletedLogCountsToo) {
   put(kLog, std::string(kSecret));
+  put_others(3, 100);
   world.store().remove(kLog);
   world.flush();
   run(kEraseSeconds);

@@ -19,8 +19,11 @@ class SegmentSpanTest : public SegmentTest {
   }
   // Retention looks at the log, but no snapshot lets it drop anything.
   void put(std::int64_t timestamp, std::int64_t now_ms) {
+    world.store().retain(kLog, kTenMinutes, now_ms, Index(0));
+    append(timestamp);
+  }
+  void append(std::int64_t timestamp) {
     Store& store = world.store();
-    store.retain(kLog, kTenMinutes, now_ms, Index(0));
     const std::uint64_t index = store.last(kLog).value + 1;
     store.append(kLog, std::vector{data_entry(index, 1, static_cast<std::int64_t>(index) - 1,
                                               filler(1000, index), 1, timestamp)});
@@ -33,7 +36,7 @@ class SegmentSpanTest : public SegmentTest {
 TEST_F(SegmentSpanTest, AQuietLogLosesItsOldRecordsInTime) {
   for (std::int64_t second = 0; second < 1800; second += 2) {
     const std::int64_t now_ms = kNowMs + second * 1000;
-    if (second % 100 == 0) world.restart_process().set_committed(kLog, world.store().last(kLog));
+    if (second % 100 == 50) world.restart_process().set_committed(kLog, world.store().last(kLog));
     put(now_ms, now_ms);
     const Offset start =
         world.store().retain(kLog, kTenMinutes, now_ms, world.store().last(kLog)).next_offset;
@@ -45,8 +48,9 @@ TEST_F(SegmentSpanTest, AQuietLogLosesItsOldRecordsInTime) {
 }
 
 TEST_F(SegmentSpanTest, EventsOfPastYearsShareASegment) {
-  for (std::int64_t day = 500; day > 0; --day) put(kNowMs - day * 1440 * kMinuteMs, kNowMs);
-  EXPECT_LE(segments_of(kLog), 40u) << "each look may complete the expired segment, but no record does";
+  put(kNowMs - 501 * 1440 * kMinuteMs, kNowMs);
+  for (std::int64_t day = 500; day > 0; --day) append(kNowMs - day * 1440 * kMinuteMs);
+  EXPECT_EQ(segments_of(kLog), 1u);
 }
 
 TEST_F(SegmentSpanTest, EventsOfComingYearsShareASegment) {
