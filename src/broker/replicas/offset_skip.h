@@ -24,7 +24,7 @@ class OffsetSkip {
   void answer(kafka::ErrorCode error);
   // While this is true, a leader serves only after advance() has returned true.
   bool may_be_due() const;
-  // Has the next gap proposed. Returns true if the leader has applied its whole log, and no gap is missing.
+  // Proposes the next gap, if one is needed. Returns true once the whole log is applied and all gaps are made.
   bool advance();
   // Returns true only the first time in each term, because each leader makes its own gap for a forced promotion.
   bool note_forced_promotion();

@@ -68,7 +68,7 @@ class ProduceQueue {
   };
   // Only few partitions have any of these at a time.
   struct Rare {
-    // The calls of coordinators bound these. A call comes again after a while.
+    // There is one for each unanswered call of a coordinator. A coordinator repeats a call that gets no answer.
     std::deque<QueuedEvent> events;
     std::vector<QueuedBatch> held;
     std::map<std::pair<ProducerId, std::int16_t>, Joining> joining;

@@ -23,7 +23,7 @@ class RetentionPolicy {
   void set_settings(const metadata::TopicSettings& settings);
   // Takes only the time for which a queue keeps its finished jobs.
   void set_keep(const metadata::TopicSettings& settings);
-  // Forgets the ends whose time is over.
+  // Forgets when jobs have ended, once that was longer ago than --keep.
   void upkeep();
 
   // The partition notes in these which jobs an entry finishes. The result is null unless the topic is a queue.
@@ -34,9 +34,9 @@ class RetentionPolicy {
 
   // Below this offset all share groups of the topic have finished all records, by what is committed.
   Offset unfinished_from() const;
-  // Returns the finished jobs that stay because of --keep, however old they are. The result is valid within this task.
+  // Returns the jobs that have ended within --keep, whenever they were added. The result is valid within this task.
   partition::RecentEnds::Since kept_ends() const;
-  // The log's start passes the records that wait, so they need not be carried.
+  // Returns true if the records that wait stay in held segments, so that nobody has to copy them to the log's end.
   bool holds_segments() const;
   // The leader finishes the jobs that are older than retention.ms.
   bool expires_jobs_itself() const;

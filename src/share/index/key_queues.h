@@ -65,7 +65,7 @@ class KeyQueues {
   void count_lock(IndexedJob& job, bool is_locked);
   // A job that has failed without a back-off lets the first fresh job of its key pass. The index ends at `end`.
   void step_back(const Window& window, JobNode& node, Offset end);
-  // Each change of jobs touches their queues. The index then decides whether their first jobs are ready, and settles them.
+  // Marks a queue as changed. The index then decides whether its first job is ready, and clears the mark with settle().
   void touch(KeyQueue& queue);
   const std::vector<KeyQueue*>& touched() const { return touched_; }
   void settle();
@@ -116,7 +116,7 @@ class KeyQueues {
   std::vector<KeyHash> take_freed() { return std::exchange(freed_, {}); }
   // Looks up where the key's parked jobs begin now. Returns null if the key has no job in memory.
   KeyQueue* parked_changed(KeyHash hash);
-  // The key needs its parked jobs now, which begin at this rank. If not, it is freed again when it does.
+  // Returns true if the key needs its parked jobs now, which begin at `first`. If not, freed() lists it when it does.
   bool wants_parked(KeyHash hash, Rank first, Offset end);
   // The key takes so many rows of a page that is being read.
   std::size_t rows_wanted(KeyHash hash, Rank first, bool is_freed, Offset end);
