@@ -23,12 +23,12 @@ import plots
 import rig
 import table
 from scenarios import builds, by_id, cluster, depth, failover, features, healing, in_turn, job_limits, job_rates, jobs, many_queues, mirror_checks, mirroring, nearest, over_http, peers, producing, queues, quotas, reading, schedules, schemas, scrubbing, shards, steady
-from scenarios import backups, job_cores, job_libraries, job_priorities, kept_results, mirror_links, outbox
+from scenarios import backups, compacted, job_cores, job_libraries, job_priorities, kept_results, mirror_links, outbox
 from scenarios.share_groups import share_groups
 
 SCENARIOS = {one.__name__: one for one in (producing.latency, producing.throughput, producing.small, producing.partitions,
                                             features.transactions, features.tls, reading.catch_up, reading.cold,
-                                            reading.compaction, nearest.nearest, cluster.idle, failover.failover, failover.clean_stop,
+                                            reading.compaction, compacted.compacted_size, nearest.nearest, cluster.idle, failover.failover, failover.clean_stop,
                                             healing.healing, healing.planning, healing.idle_beside,
                                             queues.workers, queues.rounds, queues.waiting, queues.due,
                                             jobs.ordered, jobs.backlog, jobs.http_rounds, jobs.idle_worker, jobs.sqs, job_rates.jobs, depth.depth,
