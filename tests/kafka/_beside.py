@@ -42,6 +42,18 @@ class Broker:
         return self.adapter.end(number)
 
 
+def start_kafka(tests, parent, version, **settings):
+    """Starts one broker of Kafka that ends with the class `tests`. Returns its address before it answers."""
+    address, controller = (f"127.0.0.1:{port}" for port in free_ports(2))
+    folder = Path(parent) / "kafka"
+    folder.mkdir()
+    command, = prepare_servers(folder, [address], [controller], version=version, group_initial_rebalance_delay_ms=0, **settings)
+    with open(Path(parent) / "kafka.log", "wb") as log:
+        process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, preexec_fn=die_with_parent)
+    tests.addClassCleanup(lambda: (process.kill(), process.wait()))
+    return address
+
+
 class BesideTest(unittest.TestCase):
     """A broker of each for all tests of the class; names of topics and groups are a test's own."""
 
@@ -52,14 +64,7 @@ class BesideTest(unittest.TestCase):
     def setUpClass(cls):
         cls.brokers = Brokers()
         cls.addClassCleanup(cls.brokers.remove)
-        ports = free_ports(2)
-        address, controller = (f"127.0.0.1:{port}" for port in ports)
-        folder = Path(cls.brokers.folder) / "kafka"
-        folder.mkdir()
-        command, = prepare_servers(folder, [address], [controller], version=cls.kafka_version, group_initial_rebalance_delay_ms=0)
-        with open(Path(cls.brokers.folder) / "kafka.log", "wb") as log:
-            process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, preexec_fn=die_with_parent)
-        cls.addClassCleanup(lambda: (process.kill(), process.wait()))
+        address = start_kafka(cls, cls.brokers.folder, cls.kafka_version)
         kontiki = cls.brokers.one_broker("--group.initial.rebalance.delay.ms", "0").kafka
         cls.kafka, cls.kontiki = (cls.connect(name, at) for name, at in (("Kafka", address), ("Kontiki", kontiki)))
         wait_until("Kafka answers", cls.is_kafka_up, START_SECONDS)
