@@ -2,6 +2,7 @@
 // it from the same two inputs: the options of the process and the cluster's metadata.
 
 #include "base/log.h"
+#include "broker/cluster/cluster_node.h"
 #include "broker/shard/live_settings.h"
 #include "broker/shard_broker.h"
 #include "metadata/levels.h"
@@ -44,7 +45,8 @@ void ShardBroker::follow_settings() {
       {.period_ms = options_.scrub_every_ms,
        .bytes_per_second_max = static_cast<std::uint64_t>(options_.scrub_bytes_per_second) / shard_count(),
        .may_save_marks = [this] { return cluster_.level() >= metadata::kLevelOfScrubbing; }});
-  if (options_.topic_defaults != before.topic_defaults)
+  if (options_.topic_defaults != before.topic_defaults ||
+      options_.default_cleanup_policy != before.default_cleanup_policy)
     for (const auto& [name, topic] : cluster_.topics()) configure(topic);
   if (number_ != 0) return;
   quota().set_limits(options_.limits.connections_max, options_.limits.connections_per_host_max);

@@ -1,7 +1,10 @@
 #include "kafka/compression.h"
 
+#include "kafka/compression_level.h"
+
 #include <isa-l/igzip_lib.h>
 #include <snappy.h>
+#include <zlib.h>
 #include <zstd.h>
 
 #include <algorithm>
@@ -167,9 +170,30 @@ std::optional<Slice> gzip(Bytes bytes) {
   });
 }
 
+// By zlib, whose levels are those of Kafka.
+std::optional<Slice> gzip_at(Bytes bytes, int level) {
+  constexpr int kWindowBitsWithGzipHeader = 15 + 16;
+  constexpr int kMemoryLevel = 8;
+  z_stream stream{};
+  if (deflateInit2(&stream, level, Z_DEFLATED, kWindowBitsWithGzipHeader, kMemoryLevel, Z_DEFAULT_STRATEGY) !=
+      Z_OK)
+    return std::nullopt;
+  const std::unique_ptr<z_stream, int (*)(z_stream*)> ending(&stream, &deflateEnd);
+  return compressed(deflateBound(&stream, bytes.size()), [&](Buffer& out) -> std::optional<std::size_t> {
+    stream.next_in = reinterpret_cast<std::uint8_t*>(const_cast<std::byte*>(bytes.data()));
+    stream.avail_in = static_cast<std::uint32_t>(bytes.size());
+    stream.next_out = reinterpret_cast<std::uint8_t*>(out.data());
+    stream.avail_out = static_cast<std::uint32_t>(out.size());
+    if (deflate(&stream, Z_FINISH) != Z_STREAM_END) return std::nullopt;
+    return out.size() - stream.avail_out;
+  });
+}
+
 // Java clients read no frame whose blocks depend on each other.
-std::optional<Slice> lz4(Bytes bytes) {
+std::optional<Slice> lz4(Bytes bytes, int level = kQuickLz4Level) {
+  constexpr int kThoroughLevelMin = 3;
   LZ4F_preferences_t preferences{};
+  if (level != kQuickLz4Level) preferences.compressionLevel = std::max(level, kThoroughLevelMin);
   preferences.frameInfo.blockMode = LZ4F_blockIndependent;
   return compressed(
       LZ4F_compressFrameBound(bytes.size(), &preferences), [&](Buffer& out) -> std::optional<std::size_t> {
@@ -179,10 +203,9 @@ std::optional<Slice> lz4(Bytes bytes) {
       });
 }
 
-std::optional<Slice> zstd(Bytes bytes) {
-  constexpr int kZstdLevel = 1;
+std::optional<Slice> zstd(Bytes bytes, int level = 1) {
   return compressed(ZSTD_compressBound(bytes.size()), [&](Buffer& out) -> std::optional<std::size_t> {
-    const std::size_t size = ZSTD_compress(out.data(), out.size(), bytes.data(), bytes.size(), kZstdLevel);
+    const std::size_t size = ZSTD_compress(out.data(), out.size(), bytes.data(), bytes.size(), level);
     return ZSTD_isError(size) != 0 ? std::nullopt : std::optional(size);
   });
 }
@@ -212,6 +235,12 @@ std::optional<Slice> compress(Codec codec, Bytes bytes) {
       return zstd(bytes);
   }
   return std::nullopt;
+}
+
+std::optional<Slice> compress_at(Codec codec, int level, Bytes bytes) {
+  if (codec == Codec::kGzip) return gzip_at(bytes, level);
+  if (codec == Codec::kLz4) return lz4(bytes, level);
+  return codec == Codec::kZstd ? zstd(bytes, level) : compress(codec, bytes);
 }
 
 Result<Slice, UnpackError> decompress(Codec codec, Bytes bytes, std::size_t bytes_max) {

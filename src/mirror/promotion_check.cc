@@ -11,6 +11,7 @@
 #include "metadata/settings/topic_configs.h"
 #include "mirror/keepers/companion.h"
 #include "mirror/keepers/group_survey.h"
+#include "mirror/lost_features.h"
 #include "mirror/source_ends.h"
 #include "mirror/writer_watch.h"
 
@@ -39,6 +40,8 @@ class PromotionCheck {
     const kafka::MetadataResponse listing = co_await surveying;
     sort_topics(listing);
     check_targets();
+    for (const auto& [name, topic] : topics_)
+      warn_of_ignored_settings(name, topic.settings, view_->level, list_);
     WriterWatch writers(work_, partitions_in(topics_));
     co_await writers.begin();
     co_await check_records(writers.ends());
@@ -212,6 +215,8 @@ class PromotionCheck {
     const std::vector<kafka_client::Group> groups = co_await kafka_client::list_every_group(source_);
     const GroupSurvey survey = co_await survey_groups(work_, topics_, groups);
     judge_groups(survey, list_);
+    warn_of_streams_groups(groups, survey, only_.empty(), list_);
+    co_await warn_of_ignored_group_settings(source_, list_);
     const auto is_queue = [](const auto& one) { return metadata::is_queue(one.second.settings); };
     if (survey.groups.empty() && std::ranges::none_of(topics_, is_queue))
       list_.warns(

@@ -55,6 +55,17 @@ ConfigResult set_path(std::string& into, const std::string& value) {
   return {};
 }
 
+ServerKey live_list_key(Spellings names, const broker::LiveSetting& live) {
+  const auto set = [&live](ServerConfig& config, const std::string& text, const Spelling&) {
+    if (live.set_text(config, metadata::tidy_value(&live.config, cli::lower_case(text))))
+      return ConfigResult();
+    return wrong(
+        fmt::format("must be a list of {}, not '{}'", fmt::join(live.config.allowed, " and "), text));
+  };
+  return {std::move(names),          "WORD,...", live.text(ServerConfig()),
+          live.config.documentation, set,        live.config.name};
+}
+
 }  // namespace
 
 ServerKey number_key(Spellings names, NumberRange range, const NumberField& field, std::string_view effect,
@@ -81,7 +92,7 @@ ServerKey choice_key(Spellings names, std::string_view type, const std::vector<s
   return {std::move(names), type, std::string(choices[static_cast<std::size_t>(field.get(ServerConfig()))]),
           effect,
           [choices, wanted, set = field.set](ServerConfig& config, const std::string& text, const Spelling&) {
-            const auto chosen = std::ranges::find(choices, cli::lower_case(text));
+            const auto chosen = std::ranges::find(choices, cli::lower_case(text), cli::lower_case);
             if (chosen == choices.end()) return wrong(fmt::format("must be {}, not '{}'", wanted, text));
             set(config, chosen - choices.begin());
             return ConfigResult();
@@ -98,6 +109,7 @@ ServerKey live_key(Spellings names, Quantity quantity, std::string_view default_
     if (live == nullptr) live = broker::find_live_setting(one.name);
   CHECK(live != nullptr, "a live key has the name of a live setting");
   const metadata::TopicConfig& config = live->config;
+  if (config.type == metadata::ConfigType::kList) return live_list_key(std::move(names), *live);
   const NumberField field{live->get, live->set};
   ServerKey key =
       config.allowed.empty()

@@ -100,6 +100,11 @@ std::vector<ServerKey> topic_keys() {
       live_key({{"log.segment.bytes"}}, kSize),
       live_key({{"message.max.bytes"}}, kSize),
       live_key({{"log.message.timestamp.after.max.ms"}}, kDuration),
+      live_key({{"log.message.timestamp.type"}}),
+      live_key({{"log.roll.ms"}, {"log.roll.hours", kHourMs}}, kDuration),
+      live_key({{"log.cleanup.policy"}}),
+      live_key({{"compression.type"}}),
+      live_key({{"min.insync.replicas"}}),
   };
 }
 

@@ -1,5 +1,6 @@
 #include "broker/admin/config_change.h"
 
+#include "broker/shard/default_policy.h"
 #include "broker/shard/live_settings.h"
 #include "metadata/move_targets.h"
 #include "metadata/queues.h"
@@ -46,6 +47,16 @@ std::string edited(std::string_view list, std::string_view change, bool add) {
   return text;
 }
 
+AdminResult<std::string> edited_policy(std::string_view policy, std::string_view items,
+                                       const ConfigChange& change) {
+  std::string list =
+      edited(policy, items, change.operation == static_cast<std::int8_t>(ConfigOperation::kAppend));
+  if (!list.empty()) return list;
+  return refused(ErrorCode::kInvalidConfig,
+                 fmt::format("Nothing would be left of {}. To keep all records, set it to an empty value.",
+                             change.name));
+}
+
 auto no_list(const ConfigChange& change) {
   return refused(ErrorCode::kInvalidConfig,
                  fmt::format("{} is not a list, so it can only be set or deleted.", change.name));
@@ -86,8 +97,8 @@ AdminResult<std::optional<std::string>> partitioner_after(const metadata::Topic&
 }
 
 // The value that the change leads to; none: the default.
-AdminResult<std::optional<std::string>> value_after(const metadata::Topic& topic,
-                                                    const ConfigChange& change) {
+AdminResult<std::optional<std::string>> value_after(const metadata::Topic& topic, const ConfigChange& change,
+                                                    CleanupPolicy default_policy) {
   const metadata::TopicConfig* config = metadata::find_topic_config(change.name);
   const auto operation = static_cast<ConfigOperation>(change.operation);
   if (change.name == metadata::kKeyPartitioner) return partitioner_after(topic, change);
@@ -95,12 +106,26 @@ AdminResult<std::optional<std::string>> value_after(const metadata::Topic& topic
   const std::string value = metadata::tidy_topic_config(change.name, *change.value);
   if (operation == ConfigOperation::kSet || config == nullptr) return value;
   if (config->type != ConfigType::kList) return no_list(change);
-  std::string list = edited(metadata::topic_config_value(topic.configs, change.name), value,
-                            operation == ConfigOperation::kAppend);
-  if (list.empty() && change.name == "cleanup.policy")
-    return refused(ErrorCode::kInvalidConfig,
-                   "Nothing would be left of cleanup.policy. To keep all records, set it to an empty value.");
-  return list;
+  if (change.name == "cleanup.policy")
+    return edited_policy(cleanup_policy_of(topic.configs, default_policy), value, change);
+  return edited(metadata::topic_config_value(topic.configs, change.name), value,
+                operation == ConfigOperation::kAppend);
+}
+
+// Nobody expects that another setting begins to delete or to compact the records of a topic.
+AdminResult<void> check_inherited_policy(const metadata::Topic& topic,
+                                         const metadata::SetTopicConfigs& command,
+                                         CleanupPolicy default_policy) {
+  if (topic.configs.contains("cleanup.policy") || command.set.contains("cleanup.policy")) return {};
+  const std::string_view before = inherited_cleanup_policy(topic.configs, default_policy);
+  const std::string_view after =
+      inherited_cleanup_policy(metadata::changed(topic.configs, command), default_policy);
+  if (before == after) return {};
+  return refused(
+      ErrorCode::kInvalidConfig,
+      fmt::format("This would change the topic's cleanup.policy from \"{}\" to \"{}\", because only plain "
+                  "topics follow the brokers' log.cleanup.policy. Set cleanup.policy, too.",
+                  before, after));
 }
 
 AdminResult<void> check_values(const metadata::Topic& topic, const metadata::Configs& set) {
@@ -115,7 +140,8 @@ AdminResult<void> check_values(const metadata::Topic& topic, const metadata::Con
   return {};
 }
 
-AdminResult<std::string> broker_value(const ConfigChange& change) {
+AdminResult<std::string> broker_value(const ConfigChange& change, const metadata::Configs& stored,
+                                      const BrokerOptions& own) {
   const LiveSetting* setting = find_live_setting(change.name);
   if (setting == nullptr) {
     std::vector<std::string_view> names;
@@ -127,8 +153,14 @@ AdminResult<std::string> broker_value(const ConfigChange& change) {
             "the configuration file and restart the broker. These need no restart: {}.",
             change.name, fmt::join(names, ", ")));
   }
-  if (change.operation != static_cast<std::int8_t>(ConfigOperation::kSet)) return no_list(change);
   std::string value = metadata::tidy_value(&setting->config, *change.value);
+  if (change.operation != static_cast<std::int8_t>(ConfigOperation::kSet)) {
+    if (setting->config.type != ConfigType::kList) return no_list(change);
+    const auto present = stored.find(change.name);
+    auto list = edited_policy(present == stored.end() ? setting->text(own) : present->second, value, change);
+    if (!list) return list;
+    value = std::move(*list);
+  }
   if (auto message = metadata::check_value(setting->config, value))
     return refused(ErrorCode::kInvalidConfig, std::move(*message));
   return value;
@@ -143,11 +175,12 @@ bool is_new_broker_value(std::string_view name, std::string_view value) {
 }  // namespace
 
 AdminResult<metadata::SetTopicConfigs> plan_change(const metadata::Topic& topic,
-                                                   std::span<const ConfigChange> changes) {
+                                                   std::span<const ConfigChange> changes,
+                                                   CleanupPolicy default_policy) {
   if (const auto form = check_form(changes); !form) return unexpected(form.error());
   metadata::SetTopicConfigs command{.id = topic.id, .set = {}, .remove = {}};
   for (const ConfigChange& change : changes) {
-    auto value = value_after(topic, change);
+    auto value = value_after(topic, change, default_policy);
     if (!value) return unexpected(value.error());
     // A list of several hundred replicas is longer than the metadata allows. All replicas are throttled anyway.
     if (change.is_throttle() && *value && (*value)->size() > limits::kMetadataTextBytesMax) *value = "*";
@@ -159,6 +192,8 @@ AdminResult<metadata::SetTopicConfigs> plan_change(const metadata::Topic& topic,
       command.remove.push_back(change.name);
   }
   if (const auto values = check_values(topic, command.set); !values) return unexpected(values.error());
+  if (const auto policy = check_inherited_policy(topic, command, default_policy); !policy)
+    return unexpected(policy.error());
   return command;
 }
 
@@ -232,8 +267,11 @@ AdminResult<metadata::SetBrokerConfigs> plan_broker_change(const metadata::Clust
       if (stored.contains(change.name)) command.remove.push_back(change.name);
       continue;
     }
-    auto value = broker_value(change);
+    auto value = broker_value(change, stored, own);
     if (!value) return unexpected(value.error());
+    if (const std::uint32_t level = find_live_setting(change.name)->level;
+        level > metadata::kLevelOfBrokerConfigs && cluster.level() < level)
+      return refused(ErrorCode::kInvalidConfig, metadata::level_refusal(change.name + " needs", level));
     if (is_new_broker_value(change.name, *value) && cluster.level() < metadata::kLevelOfKafkaValues)
       return refused(ErrorCode::kInvalidConfig,
                      metadata::level_refusal(fmt::format("{}={} needs", change.name, *value),

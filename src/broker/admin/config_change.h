@@ -33,7 +33,8 @@ struct ConfigChange {
 // Changes what is named and leaves the rest. The topic's settings after it must be ones that may be set; what
 // stands there already, and is not touched, is not judged.
 AdminResult<metadata::SetTopicConfigs> plan_change(const metadata::Topic& topic,
-                                                   std::span<const ConfigChange> changes);
+                                                   std::span<const ConfigChange> changes,
+                                                   CleanupPolicy default_policy);
 // Likewise of a share group.
 AdminResult<metadata::SetGroupConfigs> plan_group_change(const metadata::Cluster& cluster,
                                                          const BrokerOptions& own, const std::string& group,

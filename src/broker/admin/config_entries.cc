@@ -1,6 +1,7 @@
 #include "broker/admin/config_entries.h"
 
 #include "base/limits.h"
+#include "broker/shard/default_policy.h"
 #include "broker/shard/live_settings.h"
 #include "metadata/settings/group_configs.h"
 #include "metadata/settings/key_partitioner.h"
@@ -215,6 +216,10 @@ ConfigEntries entries_of(std::span<const metadata::TopicConfig> table, const met
     }
     if (config.name == "retention.unfinished")
       inherited.value = metadata::topic_config_value(configs, metadata::kTakesDeadLetters);
+    if (!follows_broker_default(configs, config.name)) {
+      inherited.value = config.default_value;
+      inherited.source = ConfigSource::kDefault;
+    }
     const auto source = set == configs.end() ? inherited.source : own;
     kafka::DescribeConfigsResponse::Config entry;
     entry.name = config.name;

@@ -32,8 +32,9 @@ bool is_kontikis(std::int8_t resource_type, std::string_view name) {
   if (resource_type == kGroupResource)
     return starts_with_any({metadata::kShareOrdered, "share.release.", "errors.deadletterqueue."});
   return name == "log.level" || name == metadata::kBackoffMaxOfBroker ||
-         !starts_with_any({"auto.create.", "connections.", "default.", "follower.", "group.", "leader.",
-                           "log.", "max.connections", "message.", "num.", "transaction."});
+         !starts_with_any({"auto.create.", "compression.", "connections.", "default.", "follower.", "group.",
+                           "leader.", "log.", "max.connections", "message.", "min.insync.", "num.",
+                           "transaction."});
 }
 
 // Kontiki chooses these settings of Kafka when it makes a queue and the topic of its dead letters.

@@ -2,6 +2,7 @@
 // all records behind it.
 
 #include "broker/intake/checks.h"
+#include "broker/shard/default_policy.h"
 #include "kafka/job_headers.h"
 #include "partition/record_times.h"
 
@@ -17,7 +18,7 @@ std::optional<Refusal> check_target(const OpenBatch& batch, const Arrival& arriv
   const auto setting = [&](std::string_view name) {
     return metadata::topic_config_value(target->configs, name);
   };
-  const bool needs_keys = setting("cleanup.policy").contains("compact");
+  const bool needs_keys = cleanup_policy_of(target->configs, arrival.default_policy).contains("compact");
   const bool obeys_ttl = setting("record.ttl.enable") == "true" || setting(metadata::kQueueEnable) == "true";
   if (!needs_keys && !obeys_ttl) return std::nullopt;
   const bool has_priorities = setting(metadata::kQueuePriorities) == "true";

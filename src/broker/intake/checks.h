@@ -6,6 +6,7 @@
 #include "broker/intake/open_batch.h"
 #include "broker/intake/refusal.h"
 #include "broker/intake/unique_batch.h"
+#include "broker/shard/options.h"
 #include "metadata/cluster.h"
 #include "partition/partition.h"
 
@@ -26,6 +27,7 @@ struct Arrival {
   std::int64_t now_ms;
   std::span<const storage::LostEntries> lost = {};  // no broker has a sound copy of them
   StateRoom room = {};
+  CleanupPolicy default_policy = CleanupPolicy::kDelete;
 };
 
 UniqueRule unique_rule(const Arrival& arrival);

@@ -1,5 +1,6 @@
 #include "broker/intake/intake.h"
 
+#include "broker/intake/recoding.h"
 #include "broker/intake/rewrite.h"
 #include "kafka/compression.h"
 
@@ -35,17 +36,37 @@ std::optional<Refusal> run_checks(std::uint16_t rows, const OpenBatch& batch, co
   return std::move(bad).refusal();
 }
 
+// Gives the accepted batch its stored form. `rewritten` has no compression.
+void pack(const OpenBatch& arrived, const std::optional<Slice>& rewritten, const Recoding& recoding,
+          Accepted& accepted) {
+  const RecordBatchView header = rewritten ? *RecordBatchView::parse(rewritten->bytes()) : arrived.header();
+  const Codec codec = arrived.header().codec();
+  Slice records = arrived.unpacked();
+  if (header.codec() == Codec::kNone)
+    records = rewritten.value_or(accepted.batch).sub(RecordBatchView::kHeaderBytes);
+  const bool is_stored = accepted.admission.offset_count > 0;
+  if (auto recoded =
+          is_stored && recoding.is_needed() ? recoding.recode(header, records.bytes()) : std::nullopt)
+    accepted.batch = std::move(*recoded);
+  else if (rewritten)
+    accepted.batch = kafka::compressed(*rewritten, codec);
+  if (RecordBatchView::parse(accepted.batch.bytes())->codec() != Codec::kNone)
+    accepted.unpacked = std::move(records);
+}
+
 }  // namespace
 
 Outcome take_in(const Slice& batch, partition::Admission admission, CheckList checks, const Arrival& arrival,
                 const Budget& budget) {
-  const Codec codec = RecordBatchView::parse(batch.bytes())->codec();
-  const std::uint16_t rows = checks.rows(arrival.origin, codec != Codec::kNone);
+  const RecordBatchView header = *RecordBatchView::parse(batch.bytes());
+  const std::uint16_t rows = checks.rows(arrival.origin, header.codec() != Codec::kNone);
+  const Recoding recoding(header, checks.compression, arrival, budget);
   Accepted accepted{batch, std::move(admission)};
-  if (rows == 0) return accepted;
+  if (rows == 0 && !recoding.is_needed()) return accepted;
+  if (recoding.must_wait()) return Postponed{};
 
   const UnderLoad under_load = under_load_of(rows);
-  const auto open = OpenBatch::unpack(batch, budget, under_load);
+  const auto open = OpenBatch::unpack(batch, budget, recoding.is_needed() ? UnderLoad::kWait : under_load);
   if (!open && open.error() == OpenError::kDamaged)
     return Refusal{kafka::ErrorCode::kInvalidRecord, "the compressed records cannot be read"};
   if (!open && under_load == UnderLoad::kSkip) return accepted;
@@ -61,13 +82,9 @@ Outcome take_in(const Slice& batch, partition::Admission admission, CheckList ch
     return std::move(*refusal);
   }
   if (accepted.facts.settings_first) return Postponed{std::move(accepted.facts.settings_first)};
-  accepted.unpacked = open->unpacked();
-  if (arrival.origin == Origin::kMove) return accepted;
-
-  if (const auto rewritten = rewrite(*open, accepted.facts, accepted.admission)) {
-    accepted.batch = kafka::compressed(*rewritten, codec);
-    if (codec != Codec::kNone) accepted.unpacked = rewritten->sub(RecordBatchView::kHeaderBytes);
-  }
+  const auto rewritten =
+      arrival.origin == Origin::kMove ? std::nullopt : rewrite(*open, accepted.facts, accepted.admission);
+  pack(*open, rewritten, recoding, accepted);
   return accepted;
 }
 

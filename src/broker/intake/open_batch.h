@@ -13,11 +13,14 @@
 
 namespace kontiki::broker::intake {
 
-// The bytes that a shard may unpack on arrival, for all its partitions together.
+// The bytes that a shard may unpack or compress on arrival, for all its partitions together.
 struct Budget {
   Allowance& allowance;
   std::int64_t now_us = 0;          // monotonic
   std::size_t batch_bytes_max = 0;  // of one batch without compression
+
+  // Whether the work on a batch may begin.
+  bool has_room() const { return allowance.left(now_us) >= batch_bytes_max; }
 };
 
 // The fate of a batch that the budget cannot unpack.

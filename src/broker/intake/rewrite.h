@@ -1,4 +1,4 @@
-// The last step of take_in(): it makes the batch that the log stores. Pure.
+// The step of take_in() that chooses the records that the log stores. Pure.
 #pragma once
 
 #include "broker/intake/checks.h"

@@ -26,7 +26,8 @@ intake::Arrival PartitionHost::arrival(intake::Origin origin) const {
           log_start(),
           shard_.dating_ms(),
           lost,
-          shard_.state_budget().room_of(id_)};
+          shard_.state_budget().room_of(id_),
+          shard_.options().default_cleanup_policy};
 }
 
 intake::Budget PartitionHost::unpacking_budget() const {
@@ -37,7 +38,8 @@ PartitionHost::Progress PartitionHost::take_in(const Slice& batch, partition::Ad
                                                intake::Origin origin, std::int64_t deadline_us,
                                                ProduceDone& done) {
   if (!has_room()) return Progress::kNoRoom;
-  if (checks_.rows(origin, RecordBatchView::parse(batch.bytes())->codec() != Codec::kNone) == 0)
+  if (checks_.rows(origin, RecordBatchView::parse(batch.bytes())->codec() != Codec::kNone) == 0 &&
+      checks_.compression.type == metadata::CompressionType::kProducer)
     return propose(batch, admission, done);
   if (rare_->awaits_settings) return Progress::kNoRoom;
   intake::Outcome outcome =

@@ -1,9 +1,12 @@
 #include "broker/shard/live_settings.h"
 
+#include "broker/shard/default_policy.h"
+
 #include <algorithm>
 #include <charconv>
 #include <iterator>
 #include <limits>
+#include <utility>
 #include <vector>
 
 namespace kontiki::broker {
@@ -14,6 +17,8 @@ constexpr std::int64_t kSettingLongMax = std::numeric_limits<std::int64_t>::max(
 constexpr std::int64_t kLearnerRateMin = 4096;  // leaves each of 256 shards a rate above 0
 constexpr std::int64_t kLearnerRateMax = 1ll << 40;
 constexpr std::string_view kMoveRate = "move.bytes.per.second";
+// It is the only list. Its number is a CleanupPolicy.
+constexpr std::string_view kCleanupPolicy = "cleanup.policy";
 
 // LiveSetting::get and LiveSetting::set of a field.
 #define KONTIKI_FIELD(field)                                                 \
@@ -36,8 +41,11 @@ metadata::TopicConfig switched(std::string_view name, std::string_view effect) {
 
 LiveSetting topic_default(std::string_view name, std::string_view of_topic, std::string_view effect,
                           decltype(LiveSetting::get) get, decltype(LiveSetting::set) set) {
-  const metadata::TopicConfig& config = *metadata::find_topic_config(of_topic);
-  return {ranged(name, config.min, config.max, effect), get, set, of_topic};
+  metadata::TopicConfig config = *metadata::find_topic_config(of_topic);
+  config.name = name;
+  config.default_value = "";
+  config.documentation = effect;
+  return {std::move(config), get, set, of_topic};
 }
 
 // The bounds are those of the group's own setting.
@@ -98,6 +106,36 @@ std::vector<LiveSetting> membership_settings() {
       {ranged("group.share.max.size", 1, limits::kGroupMembersMax, "The most members of one share group."),
        KONTIKI_FIELD(group_defaults.share_size_max)},
   };
+}
+
+std::vector<LiveSetting> newer_topic_defaults() {
+  // A majority of any number of replicas is two or all of them. So each topic can keep these values.
+  metadata::TopicConfig in_sync = ranged(
+      "min.insync.replicas", 1, 2,
+      "The value of all topics that do not set it: 1 or 2. With either, a record is acknowledged when a majority of its "
+      "replicas has it on disk.");
+  in_sync.why = "a record is acknowledged when a majority of its replicas has it, which is two of three";
+  std::vector<LiveSetting> settings = {
+      topic_default(
+          "compression.type", "compression.type",
+          "The codec of all topics that do not set compression.type: gzip, lz4, snappy, zstd, uncompressed "
+          "or producer.",
+          KONTIKI_FIELD(topic_defaults.compression.type)),
+      topic_default("log.roll.ms", "segment.ms", "The segment.ms of all topics that do not set it.",
+                    KONTIKI_FIELD(topic_defaults.segment_ms)),
+      topic_default(
+          "log.cleanup.policy", kCleanupPolicy,
+          "The cleanup.policy of all topics that do not set it: delete, compact or both. Queues, and topics "
+          "of dead letters or delayed records, keep delete.",
+          KONTIKI_FIELD(default_cleanup_policy)),
+      topic_default(
+          "log.message.timestamp.type", "message.timestamp.type",
+          "The message.timestamp.type of all topics that do not set it: CreateTime or LogAppendTime.",
+          KONTIKI_FIELD(topic_defaults.log_append_time)),
+      {in_sync, KONTIKI_FIELD(default_min_insync_replicas), "min.insync.replicas"},
+  };
+  for (LiveSetting& setting : settings) setting.level = metadata::kLevelOfTopicDefaults;
+  return settings;
 }
 
 std::vector<LiveSetting> healing_settings() {
@@ -234,6 +272,8 @@ std::vector<LiveSetting> make_live_settings() {
 
 std::string LiveSetting::text(const BrokerOptions& options) const {
   const std::int64_t value = get(options);
+  if (topic_config == kCleanupPolicy)
+    return std::string(cleanup_policy_text(static_cast<CleanupPolicy>(value)));
   return config.allowed.empty() ? std::to_string(value)
                                 : std::string(config.allowed[static_cast<std::size_t>(value)]);
 }
@@ -242,6 +282,7 @@ bool LiveSetting::set_text(BrokerOptions& options, std::string_view value) const
   if (metadata::check_value(config, value)) return false;
   std::int64_t number = std::ranges::find(config.allowed, value) - config.allowed.begin();
   if (config.allowed.empty()) std::from_chars(value.data(), value.data() + value.size(), number);
+  if (topic_config == kCleanupPolicy) number = static_cast<std::int64_t>(cleanup_policy_named(value));
   set(options, number);
   return true;
 }
@@ -249,6 +290,7 @@ bool LiveSetting::set_text(BrokerOptions& options, std::string_view value) const
 std::span<const LiveSetting> live_settings() {
   static const std::vector<LiveSetting> kTable = [] {
     std::vector<LiveSetting> table = make_live_settings();
+    std::ranges::move(newer_topic_defaults(), std::back_inserter(table));
     std::ranges::move(membership_settings(), std::back_inserter(table));
     std::ranges::move(healing_settings(), std::back_inserter(table));
     return table;
@@ -288,7 +330,7 @@ std::size_t learner_rate(const BrokerOptions& options) {
 
 metadata::TopicSettings topic_settings(metadata::Configs configs, const BrokerOptions& options) {
   for (const LiveSetting& setting : live_settings())
-    if (!setting.topic_config.empty())
+    if (!setting.topic_config.empty() && follows_broker_default(configs, setting.topic_config))
       configs.try_emplace(std::string(setting.topic_config), setting.text(options));
   return metadata::topic_settings(configs);
 }

@@ -108,8 +108,8 @@ class Restore {
     for (const SavedTopic& topic : manifest_.topics) {
       if (!goes_on()) return unexpected(*stop_);
       if (plan_.begun.contains(topic.name)) continue;
-      if (auto created = create_topic(
-              session_, {topic.name, topic.partitions, topic.replication_factor, loading_settings()});
+      if (auto created = create_topic(session_, {topic.name, topic.partitions, topic.replication_factor,
+                                                 first_settings(topic, plan_.defaults)});
           !created)
         return created;
     }

@@ -366,6 +366,15 @@ NamedValues loading_settings() {
           {"message.timestamp.after.max.ms", std::to_string(Syntax::kLongMax)}};
 }
 
+NamedValues first_settings(const SavedTopic& topic, const SettingValues& defaults) {
+  NamedValues settings = loading_settings();
+  const std::string codec = topic.value_of("compression.type");
+  const auto usual = defaults.find("compression.type");
+  if (!codec.empty() && (usual == defaults.end() || usual->second != codec))
+    settings.emplace_back("compression.type", codec);
+  return settings;
+}
+
 std::string restore_mark(const Manifest& manifest) {
   RecordTally all;
   for (const SavedTopic& topic : manifest.topics)

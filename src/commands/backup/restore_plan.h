@@ -30,6 +30,8 @@ struct RestoreOptions {
 
 // While the records are loaded, a topic accepts every one of them unchanged and deletes none.
 NamedValues loading_settings();
+// Those, and the topic's compression.type, because brokers compress only the records that come after it.
+NamedValues first_settings(const SavedTopic& topic, const SettingValues& defaults);
 // The mark is a huge value of this setting, which has no effect. It differs from backup to backup.
 inline constexpr const char* kRestoreMarkSetting = "flush.ms";
 std::string restore_mark(const Manifest& manifest);

@@ -13,7 +13,8 @@ namespace {
 // The other cluster may have defaults of its own for these.
 constexpr std::string_view kAlwaysInherited[] = {
     "cleanup.policy",         "retention.ms",    "retention.bytes", "max.message.bytes",
-    "message.timestamp.type", "key.partitioner", "segment.bytes",   "message.timestamp.after.max.ms"};
+    "message.timestamp.type", "key.partitioner", "segment.bytes",   "message.timestamp.after.max.ms",
+    "compression.type",       "segment.ms"};
 
 // The defaults of queues follow from other settings, and the replicas are the other cluster's affair.
 bool is_inherited(const std::string& name, const std::string& value) {

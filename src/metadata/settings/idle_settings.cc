@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <span>
 #include <string_view>
+#include <utility>
 
 namespace kontiki::metadata {
 namespace {
@@ -51,7 +52,25 @@ std::vector<std::string> idle_among(const Configs& set, const TopicConfig* (*fin
   return sentences;
 }
 
+// Kafka obeys these values.
+std::vector<IdleRule> rules_of_sizes(const Configs& all) {
+  const auto number = [&](std::string_view name) { return whole_number(readable_topic_config(all, name)); };
+  return {{{"segment.bytes"}, topic_settings(all).segment_bytes > number("segment.bytes"), "below 1 MiB"},
+          {{"max.message.bytes"},
+           number("max.message.bytes") > static_cast<std::int64_t>(limits::kRequestBytesMax),
+           "above 100 MiB, the size of the largest request"}};
+}
+
 }  // namespace
+
+std::vector<std::string> ignored_kafka_settings(Configs set) {
+  std::erase_if(set, [](const auto& one) { return is_own_topic_config(one.first); });
+  return idle_among(set, &find_topic_config, rules_of_sizes(set));
+}
+
+std::vector<std::string> ignored_group_settings(const Configs& set) {
+  return idle_among(set, &find_group_config, {});
+}
 
 std::vector<std::string> idle_topic_settings(const Configs& all, const Configs& set) {
   const auto value = [&](std::string_view name) { return readable_topic_config(all, name); };
@@ -63,7 +82,7 @@ std::vector<std::string> idle_topic_settings(const Configs& all, const Configs& 
   constexpr std::string_view kNoDeletion = "while cleanup.policy lacks delete";
   const bool keeps_jobs = is_queue(all) && value("retention.unfinished") == "true";
   constexpr std::string_view kJobsStay = "on unfinished jobs while retention.unfinished is true";
-  const std::vector<IdleRule> rules = {
+  std::vector<IdleRule> rules = {
       {{"delete.retention.ms", "max.compaction.lag.ms", "min.cleanable.dirty.ratio", "min.compaction.lag.ms"},
        !value("cleanup.policy").contains("compact"),
        "while cleanup.policy lacks compact"},
@@ -82,10 +101,9 @@ std::vector<std::string> idle_topic_settings(const Configs& all, const Configs& 
       {{"message.timestamp.after.max.ms", "message.timestamp.before.max.ms"},
        value("message.timestamp.type") == "LogAppendTime",
        "while message.timestamp.type is LogAppendTime"},
-      {{"segment.bytes"}, topic_settings(all).segment_bytes > number("segment.bytes"), "below 1 MiB"},
-      {{"max.message.bytes"},
-       number("max.message.bytes") > static_cast<std::int64_t>(limits::kRequestBytesMax),
-       "above 100 MiB, the size of the largest request"},
+      {{"compression.gzip.level"}, value("compression.type") != "gzip", "while compression.type is not gzip"},
+      {{"compression.lz4.level"}, value("compression.type") != "lz4", "while compression.type is not lz4"},
+      {{"compression.zstd.level"}, value("compression.type") != "zstd", "while compression.type is not zstd"},
       {{"record.ttl.enable"},
        is_queue(all) && value("record.ttl.enable") == "false",
        "in a queue, which always obeys the header ttl"},
@@ -97,6 +115,7 @@ std::vector<std::string> idle_topic_settings(const Configs& all, const Configs& 
        "while the topic is not an ordered queue"},
       {of_sqs, !is_queue(all), "while the topic is not a queue"},
   };
+  for (IdleRule& rule : rules_of_sizes(all)) rules.push_back(std::move(rule));
   return idle_among(set, &find_topic_config, rules);
 }
 

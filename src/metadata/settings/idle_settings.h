@@ -13,4 +13,8 @@ namespace kontiki::metadata {
 std::vector<std::string> idle_topic_settings(const Configs& all, const Configs& set);
 std::vector<std::string> idle_group_settings(const Configs& all, const Configs& set);
 
+// Only those that would have an effect in Kafka.
+std::vector<std::string> ignored_kafka_settings(Configs set);
+std::vector<std::string> ignored_group_settings(const Configs& set);
+
 }  // namespace kontiki::metadata

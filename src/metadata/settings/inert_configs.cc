@@ -5,7 +5,6 @@
 namespace kontiki::metadata {
 namespace {
 
-constexpr std::string_view kAsProduced = "No effect: records are stored as the producer compressed them.";
 constexpr std::string_view kAllThrottled =
     "No effect: a broker's throttled rate applies to all replicas that it fills.";
 
@@ -16,29 +15,6 @@ constexpr std::string_view kAllThrottled =
 // refused.
 std::vector<TopicConfig> settings_without_effect() {
   return {
-      {.name = "compression.gzip.level",
-       .type = ConfigType::kInt,
-       .default_value = "-1",
-       .documentation = kAsProduced,
-       .min = -1,
-       .max = 9},
-      {.name = "compression.lz4.level",
-       .type = ConfigType::kInt,
-       .default_value = "9",
-       .documentation = kAsProduced,
-       .min = 1,
-       .max = 17},
-      {.name = "compression.type",
-       .type = ConfigType::kString,
-       .default_value = "producer",
-       .documentation = kAsProduced,
-       .allowed = {"gzip", "lz4", "producer", "snappy", "uncompressed", "zstd"}},
-      {.name = "compression.zstd.level",
-       .type = ConfigType::kInt,
-       .default_value = "3",
-       .documentation = kAsProduced,
-       .min = -131072,
-       .max = 22},
       {.name = "file.delete.delay.ms",
        .type = ConfigType::kLong,
        .default_value = "60000",

@@ -50,7 +50,7 @@ std::vector<TopicConfig> settings() {
        .type = ConfigType::kInt,
        .default_value = "1048588",
        .documentation =
-           "The largest record batch that is accepted, after compression, in bytes. No batch is larger than a request, which has at most 100 MiB.",
+           "The largest record batch that is accepted, in bytes as its producer sends it. No batch is larger than a request, which has at most 100 MiB.",
        .min = 0,
        .max = kIntMax},
       {.name = "message.timestamp.after.max.ms",
@@ -126,6 +126,34 @@ std::vector<TopicConfig> settings() {
   };
 }
 
+std::vector<TopicConfig> compression_settings() {
+  return {
+      {.name = "compression.gzip.level",
+       .type = ConfigType::kInt,
+       .default_value = "-1",
+       .documentation = "The level for compression.type=gzip. -1 is level 6.",
+       .min = -1,
+       .max = 9},
+      {.name = "compression.lz4.level",
+       .type = ConfigType::kInt,
+       .default_value = "9",
+       .documentation = "The level for compression.type=lz4. As in Kafka, 9 is the quickest.",
+       .min = 1,
+       .max = 17},
+      {.name = "compression.type",
+       .type = ConfigType::kString,
+       .default_value = "producer",
+       .documentation = "The codec in which new batches are stored. With producer, each keeps its own.",
+       .allowed = {"gzip", "lz4", "producer", "snappy", "uncompressed", "zstd"}},
+      {.name = "compression.zstd.level",
+       .type = ConfigType::kInt,
+       .default_value = "3",
+       .documentation = "The level for compression.type=zstd.",
+       .min = -131072,
+       .max = 22},
+  };
+}
+
 TopicConfig queue_partitioners_setting() {
   return {
       .name = kQueuePartitioners,
@@ -151,6 +179,7 @@ TopicConfig partitioner_setting() {
 const std::vector<TopicConfig>& table() {
   static const std::vector<TopicConfig> kTable = [] {
     std::vector<TopicConfig> all = settings();
+    for (TopicConfig& config : compression_settings()) all.push_back(std::move(config));
     all.push_back(partitioner_setting());
     all.push_back(queue_partitioners_setting());
     all.push_back({kQueueRestoring, ConfigType::kBoolean, "false",
@@ -200,8 +229,8 @@ std::optional<std::string> check_number(const TopicConfig& config, std::string_v
   if (n && config.min <= *n && *n <= config.max) return std::nullopt;
   if (config.min == config.max)
     return fmt::format("{} must be {}, not \"{}\": {}", config.name, config.min, value, config.why);
-  return fmt::format("{} must be a whole number from {} to {}, not \"{}\"", config.name, config.min,
-                     config.max, value);
+  return fmt::format("{} must be a whole number from {} to {}, not \"{}\"{}{}", config.name, config.min,
+                     config.max, value, config.why.empty() ? "" : ": ", config.why);
 }
 
 std::optional<std::string> check_share(const TopicConfig& config, std::string_view value) {
@@ -230,6 +259,19 @@ std::optional<std::string> check_list(const TopicConfig& config, std::string_vie
     if (comma == std::string_view::npos) return std::nullopt;
     value.remove_prefix(comma + 1);
   }
+}
+
+Compression compression_of(const Configs& configs) {
+  const std::string_view codec = readable_topic_config(configs, "compression.type");
+  const auto& codecs = find_topic_config("compression.type")->allowed;
+  Compression compression{
+      .type = static_cast<CompressionType>(std::ranges::find(codecs, codec) - codecs.begin())};
+  const std::string level = fmt::format("compression.{}.level", codec);
+  // The levels of zstd below the range of the field hardly compress at all.
+  if (find_topic_config(level) != nullptr)
+    compression.level = static_cast<std::int8_t>(
+        std::max<std::int64_t>(number(readable_topic_config(configs, level)).value_or(0), INT8_MIN));
+  return compression;
 }
 
 }  // namespace
@@ -375,7 +417,8 @@ TopicSettings topic_settings(const Configs& configs) {
                     .retention_finished_ms = kept_ms("retention.finished.ms"),
                     .rules = rules,
                     .takes_results = !rules && readable(kTakesResults) == "true"},
-          .checks_schemas = checks_key_schemas(configs) || checks_value_schemas(configs)};
+          .checks_schemas = checks_key_schemas(configs) || checks_value_schemas(configs),
+          .compression = compression_of(configs)};
 }
 
 }  // namespace kontiki::metadata

@@ -20,7 +20,8 @@ OF_TOPICS = (
     ("sqs.delay.seconds=5", "", "queue.enable=true"),
     ("queue.partitioners=any", "", "queue.enable=true queue.ordered=true"),
     ("queue.partitioners=crc32", "queue.enable=true", None),
-    ("compression.type=zstd", "", None),
+    ("compression.zstd.level=5", "compression.type=gzip", "compression.type=zstd"),
+    ("segment.jitter.ms=5", "", None),
     ("segment.bytes=1000", "", None),
     ("max.message.bytes=2147483647", "", None),
 )

@@ -33,7 +33,8 @@ bool suits_internal_topic(const metadata::Topic& topic, std::span<const ConfigCh
 }
 
 AdminResult<metadata::SetTopicConfigs> plan_expecting(const metadata::Topic& topic,
-                                                      std::span<const ConfigChange> entries) {
+                                                      std::span<const ConfigChange> entries,
+                                                      const BrokerOptions& options) {
   metadata::Configs expected;
   std::vector<ConfigChange> changes;
   for (const ConfigChange& entry : entries) {
@@ -44,7 +45,7 @@ AdminResult<metadata::SetTopicConfigs> plan_expecting(const metadata::Topic& top
       return refused(ErrorCode::kInvalidRequest,
                      fmt::format("The expected setting \"{}\" is unknown, or named twice.", entry.name));
   }
-  auto command = plan_change(topic, changes);
+  auto command = plan_change(topic, changes, options.default_cleanup_policy);
   if (!command) return command;
   command->expected = std::move(expected);
   drop_copied_defaults(topic.configs, command->set);
@@ -99,7 +100,7 @@ PlannedCommand plan_for_topic(const RequestContext& context, const std::string& 
                               std::span<const ConfigChange> changes) {
   ShardContext& shard = context.shard;
   const metadata::Cluster& cluster = shard.cluster();
-  auto command = plan_expecting(*cluster.topic(name), changes);
+  auto command = plan_expecting(*cluster.topic(name), changes, shard.options());
   if (!command) return unexpected(command.error());
   if (auto message = metadata::check_queue_configs(cluster, name, command->set))
     return refused(ErrorCode::kInvalidConfig, std::move(*message));
@@ -148,8 +149,9 @@ bool ends_queue(const metadata::Configs& stored, const metadata::CommandBody& co
          !metadata::is_queue(metadata::changed(stored, *change));
 }
 
-bool risks_key_order(const metadata::Topic& topic, std::span<const ConfigChange> changes) {
-  const auto change = plan_expecting(topic, changes);
+bool risks_key_order(const metadata::Topic& topic, std::span<const ConfigChange> changes,
+                     const BrokerOptions& options) {
+  const auto change = plan_expecting(topic, changes, options);
   return change && metadata::order_risk(topic.configs, metadata::changed(topic.configs, *change),
                                         topic.partitions.size()) != metadata::OrderRisk::kNone;
 }
@@ -188,7 +190,8 @@ AdminResult<PlannedEdit> plan_resource(const RequestContext& context, std::int8_
         "The topic {} is not a queue any more, because {} has turned {} off. Its delayed jobs are ready "
         "now, and its failed jobs get no dead letter from the queue.",
         name, sender_of(context), metadata::kQueueEnable);
-  else if (edit.command && type == kTopicResource && risks_key_order(*cluster.topic(name), meant.changes))
+  else if (edit.command && type == kTopicResource &&
+           risks_key_order(*cluster.topic(name), meant.changes, context.shard.options()))
     edit.note = fmt::format(
         "The ordered queue {} places keys by another rule now, because {} has changed {} or {}. If it has "
         "unfinished jobs, new jobs of their keys can overtake them.",

@@ -4,6 +4,7 @@
 #include "broker/queue/share_host.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/replicas/replicas.h"
+#include "broker/shard/default_policy.h"
 #include "broker/shard/live_settings.h"
 #include "broker/shard/shard_context.h"
 #include "metadata/move_targets.h"
@@ -19,13 +20,13 @@ constexpr std::int64_t kLettersAtOnce = 4'096;
 
 // A letter that only points to its record would lose its content to these settings of the record's topic. The letter of
 // a letter would lose its origin.
-bool needs_copied_letters(const metadata::Configs& configs) {
+bool needs_copied_letters(const metadata::Configs& configs, const BrokerOptions& options) {
   using metadata::topic_config_value;
   const auto limits_own = [&](const char* name) {
     return configs.contains(name) && topic_config_value(configs, name) != "-1";
   };
   return limits_own("retention.ms") || limits_own("retention.bytes") || limits_own("retention.finished.ms") ||
-         topic_config_value(configs, "cleanup.policy").contains("compact") ||
+         cleanup_policy_of(configs, options.default_cleanup_policy).contains("compact") ||
          topic_config_value(configs, metadata::kTakesDeadLetters) == "true";
 }
 
@@ -167,8 +168,8 @@ void RecordMover::begin_dead_letters(const std::string& group, const share::Wind
   move.plan.target = target->partition;
   move.plan.group = last_group_ = group;
   const auto source = shard_.cluster().partition(host_.id());
-  move.plan.copies_records =
-      settings_of(group).copies_dead_letters || (source && needs_copied_letters(source->topic->configs));
+  move.plan.copies_records = settings_of(group).copies_dead_letters ||
+                             (source && needs_copied_letters(source->topic->configs, shard_.options()));
   std::int64_t left = kLettersAtOnce;
   for (const Offset first : window.archiving()) {
     const share::Window::Range& range = window.ranges().at(first);
