@@ -1,5 +1,6 @@
 """Contenders that are all up and take turns with the light client: the loads, the warm-up, and one turn."""
 import itertools
+import json
 import os
 import statistics
 import tempfile
@@ -42,6 +43,7 @@ class Load:
     to_redis: float | None = None
     has_p99_target: bool = False
     fills_the_disk: bool = False  # the disk's bandwidth has a turn, too
+    codec: str = ""  # the topic's compression.type; messages are JSON then, and a run tells the bytes that it stored
 
     def applies_to(self, contender: Contender) -> bool:
         """Batches and consumers are Kafka's; the other protocols have none that compare."""
@@ -126,7 +128,8 @@ class Field:
         common = {"topic": self.topic(servers, contender, load), "no_create": True, "set": contender.set,
                   "partitions": load.partitions, "size": load.size,
                   "watch": list(dict.fromkeys([*servers.pids, *self.pids]))}  # idle contenders are no noise
-        producing = {"producers": min(load.producers, self.bench.count(load.producers)), "batch": load.batch}
+        producing = {"producers": min(load.producers, self.bench.count(load.producers)), "batch": load.batch,
+                     "json": bool(load.codec)}
         if not is_warm_up:
             self.rest()
         if load.written_before:
@@ -139,6 +142,8 @@ class Field:
                                 warmup=0 if is_warm_up else self.bench.warmup(LEAD_SECONDS))
         if (used := machine.disk_bytes(tempfile.gettempdir())) > DISK_BYTES_MAX:
             raise OSError(f"the servers' data has grown to {used / 1e9:.0f} GB; use fewer --seconds")
+        if load.codec:
+            run["stored_bytes"] = self.stored_bytes(servers, self.topics[contender, load])
         if contender.is_kafka and load.batch * load.size > 10_000:  # such a load writes gigabytes
             self.command(servers, "delete", "--yes", self.topics.pop((contender, load)))
         return dict(run if is_warm_up else checked(run))
@@ -148,18 +153,25 @@ class Field:
         if (contender, load) not in self.topics:
             name = f"{load.name}{next(self.numbers)}"
             if contender.is_kafka:
+                settings = [*contender.topic_settings, *([f"compression.type={load.codec}"] if load.codec else [])]
                 self.command(servers, "create", name, "-p", str(load.partitions), "-r", str(servers.replicas),
-                             *rig.flags({"config": contender.topic_settings}))
+                             *rig.flags({"config": settings}))
             checked(servers.light(topic=name, no_create=True, set=contender.set, partitions=load.partitions,
                                   producers=load.partitions, messages=1, warmup=0))
             self.topics[contender, load] = name
         return self.topics[contender, load]
 
     @staticmethod
-    def command(servers: rig.Servers, *words: str) -> None:
-        code, _, error = rig.Brokers.try_kontiki("topic", *words, "-b", servers.addresses)
+    def command(servers: rig.Servers, *words: str) -> str:
+        code, out, error = rig.Brokers.try_kontiki("topic", *words, "-b", servers.addresses)
         if code != 0:
             raise RuntimeError(f"kontiki topic {' '.join(words)}: exit code {code}: {error}")
+        return str(out)
+
+    def stored_bytes(self, servers: rig.Servers, topic: str) -> int:
+        """Of one replica of each partition, as the brokers tell it."""
+        listed = json.loads(self.command(servers, "list", "--json", "--sizes"))
+        return int(next(one["bytes"] for one in listed if one["topic"] == topic))
 
     def rest(self) -> None:
         """Waits until the work that the turn before left behind is done: removals, compilation, writing back."""

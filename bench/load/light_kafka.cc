@@ -16,6 +16,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 namespace kontiki::bench {
@@ -90,12 +91,29 @@ std::vector<Led> wait_for_leaders(const LoadOptions& options) {
   fail(fmt::format("topic {} does not have {} partitions with a leader", options.topic, options.partitions));
 }
 
+// A click in a shop, with random ids and few different texts. Its last field fills it up to `bytes`.
+std::string json_event(Prng& random, std::size_t bytes) {
+  constexpr std::array<std::string_view, 4> kKinds = {"view", "search", "add_to_cart", "purchase"};
+  constexpr std::string_view kAgent =
+      "Mozilla/5.0 (X11; Linux x86_64) AppleWebKit/537.36 Chrome/131.0 Safari/537.36 ";
+  const std::string_view kind = kKinds.at(random.below(kKinds.size()));
+  const std::uint64_t user = random.below(1'000'000), session = random.next(), product = random.below(5000);
+  std::string event =
+      fmt::format(R"({{"kind":"{}","user":{},"session":"{:016x}","page":"/products/{}","agent":")", kind,
+                  user, session, product);
+  if (event.size() + 2 > bytes) fail("a message with --json needs a --size of 120 bytes or more");
+  while (event.size() + 2 < bytes) event += kAgent.substr(0, bytes - 2 - event.size());
+  return event + "\"}";
+}
+
 std::string produce_frame(const LoadOptions& options, std::int32_t partition) {
   Payloads payloads(options.message_bytes, static_cast<std::uint64_t>(partition));
+  Prng random(static_cast<std::uint64_t>(partition));
   const auto now = std::chrono::system_clock::now().time_since_epoch();
   std::vector<RecordToBuild> records(options.batch_messages);
   for (RecordToBuild& record : records) {
-    record.value = std::string(payloads.make({}));
+    record.value =
+        options.has_json ? json_event(random, options.message_bytes) : std::string(payloads.make({}));
     record.timestamp_ms = std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
   }
   kafka::ProduceRequest request;

@@ -45,6 +45,7 @@ struct LoadOptions {
   double kill_seconds = 0;           // ... after so much of the time that counts
   // Only the light client (light.h) has these.
   std::uint64_t batch_messages = 1;  // of each request
+  bool has_json = false;
   std::int64_t behind = 0;  // consumers read the last so many messages of their partition, again and again
   bool reads_once = false;  // the run ends when they have read these messages once
 };

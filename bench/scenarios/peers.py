@@ -107,9 +107,9 @@ def rows_of(load: Load, figures: dict[str, dict[str, Any]]) -> Iterator[Row]:
         yield Row(f"  p99 to {KAFKA.name}", ours["p99_ms"], "ms", figures[KAFKA.name]["p99_ms"], at_most=1)
 
 
-def compare(bench: Any, loads: list[Load]) -> Result:
+def compare(bench: Any, loads: list[Load], peers: list[Contender] = PEERS) -> Result:
     result = Result(plotted={"latency": [], "time": []})
-    wanted = [peer for peer in PEERS if any(load.applies_to(peer) for load in loads)]
+    wanted = [peer for peer in peers if any(load.applies_to(peer) for load in loads)]
     others = list(available(bench, result, wanted))
     seconds = bench.minutes * 60
     deadline = time.monotonic() + seconds
