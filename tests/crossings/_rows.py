@@ -384,7 +384,7 @@ class Backup(Way):
 
     def read(self):
         folder = tempfile.mkdtemp(dir=self.user.folder)
-        self.user.do(f"backup {folder} --records --topic {self.topic}")
+        self.user.do(f"backup {folder} --records --topic {self.topic} --only-named")
         self.spare.do(f"restore {folder} --replication-factor 1")
         restored = Counter(self.spare.values(self.topic))
         self.spare.do(f"topic delete {self.topic}")

@@ -2,6 +2,7 @@
 #include "cli/notice.h"
 #include "commands/backup/backup_folder.h"
 #include "commands/backup/backup_groups.h"
+#include "commands/backup/queue_parts.h"
 #include "commands/backup/record_saver.h"
 #include "commands/backup/saved_schemas.h"
 #include "commands/backup/saved_topics.h"
@@ -33,6 +34,7 @@ struct BackupOptions {
   std::string folder;
   bool with_records = false;
   std::vector<std::string> topics;  // empty: all
+  bool is_only_named = false;
   std::int64_t wait_ms = 30'000;
   bool json = false;
 };
@@ -109,7 +111,8 @@ void note_partition_ends(Session& session, Manifest& manifest, bool with_records
 }
 
 // Writes all files, and returns the number of schemas.
-Outcome<std::size_t> save_cluster(Io& io, BackupJob& job, bool with_records) {
+Outcome<std::size_t> save_cluster(Io& io, BackupJob& job, const BackupOptions& options) {
+  const bool with_records = options.with_records;
   Session& session = job.session;
   Manifest& manifest = job.manifest;
   for (const std::string& name : job.chosen) {
@@ -120,6 +123,9 @@ Outcome<std::size_t> save_cluster(Io& io, BackupJob& job, bool with_records) {
           "kontiki: the internal topic '{}' is left out; groups are saved with the topics that they read\n",
           name);
   }
+  if (!options.is_only_named)
+    if (const auto added = add_parts_to_backup(session, io.err, with_records, job.chosen); !added)
+      return unexpected(added.error());
   RecordSaver records(job);
   auto saved = update_saved_topics(session, job.chosen, manifest);
   std::optional<kafka_client::SchemaSet> first_schemas;
@@ -184,7 +190,7 @@ Outcome<void> run_backup(Io& io, Session& session, const BackupOptions& options)
       !std::filesystem::is_empty(options.folder, unreadable))
     return failed(ExitCode::kUsage, fmt::format("{} is not an empty folder; name a new one", options.folder));
   BackupJob job{session, io.err, options.folder, options.topics, options.wait_ms};
-  const auto schemas = save_cluster(io, job, options.with_records);
+  const auto schemas = save_cluster(io, job, options);
   if (!schemas) return unexpected(schemas.error());
   print_backup(io, options, job, *schemas);
   if (job.manifest.lacks.empty()) return {};
@@ -210,8 +216,10 @@ void add_backup_command(Syntax kontiki) {
       .duration("--wait DURATION", options.wait_ms,
                 "how long to wait for an open transaction or a redrive that hides messages (default: 30s)")
       .needs(records);
-  command.texts("-t,--topic TOPIC", options.topics,
-                "save only this topic and its offsets, without rules, quotas and users; may be repeated");
+  const auto topics = command.texts(
+      "-t,--topic TOPIC", options.topics,
+      "save only this topic or queue and its offsets, without rules, quotas and users; may be repeated");
+  command.boolean("--only-named", options.is_only_named, kOnlyNamedHelp).needs(topics);
   command.json(options.json);
 }
 

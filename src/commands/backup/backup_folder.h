@@ -61,7 +61,7 @@ struct SavedGroup {
 
 // Something that a backup should have, and has not.
 struct BackupLack {
-  std::string kind;   // one of those in docs/run/backup.md
+  std::string kind;   // one of those in docs/reference/backups.md
   std::string topic;  // empty: it is not about one topic
   std::string message;
 

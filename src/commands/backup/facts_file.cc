@@ -80,6 +80,10 @@ Outcome<void> for_each_fact_page(
   return {};
 }
 
+bool has_restored_job(const TopicPartition& at, const kafka::JobFact& row, const RestoredOffsets& offsets) {
+  return offsets.translate(at, row.first_offset) < offsets.translate(at, row.last_offset + 1);
+}
+
 }  // namespace
 
 Outcome<void> save_facts(Session& session, const std::string& folder, Manifest& manifest) {
@@ -125,13 +129,30 @@ Outcome<void> read_facts(const std::string& folder, const Manifest& manifest,
                           });
 }
 
+std::vector<kafka::SetFactsRequest> ids_in_gaps(const kafka::SetFactsRequest& saved,
+                                                const RestoredOffsets& offsets) {
+  std::vector<kafka::SetFactsRequest> pages;
+  if (saved.page.kind != kafka::kIdFacts) return pages;
+  const TopicPartition at{saved.topic, saved.partition};
+  for (const bool is_before : {true, false}) {
+    kafka::SetFactsRequest part = saved;
+    std::erase_if(part.page.rows, [&](const kafka::JobFact& row) {
+      return has_restored_job(at, row, offsets) || (row.first_offset < offsets.first(at)) != is_before;
+    });
+    if (part.page.rows.empty()) continue;
+    part.page.from_offset = part.page.rows.front().first_offset;
+    part.page.end_offset = part.page.rows.back().last_offset + 1;
+    pages.push_back(std::move(part));
+  }
+  return pages;
+}
+
 kafka::SetFactsRequest ids_without_jobs(kafka::SetFactsRequest saved, const RestoredOffsets& offsets,
                                         std::int64_t& next) {
   const TopicPartition at{saved.topic, saved.partition};
   kafka::FactPage& page = saved.page;
   std::erase_if(page.rows, [&](const kafka::JobFact& row) {
-    return page.kind != kafka::kIdFacts ||
-           offsets.translate(at, row.first_offset) < offsets.translate(at, row.last_offset + 1);
+    return page.kind != kafka::kIdFacts || has_restored_job(at, row, offsets);
   });
   page.from_offset = next;
   for (kafka::JobFact& row : page.rows) row.first_offset = row.last_offset = next++;

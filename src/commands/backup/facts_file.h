@@ -8,6 +8,7 @@
 
 #include <functional>
 #include <string>
+#include <vector>
 
 namespace kontiki::commands {
 
@@ -18,7 +19,11 @@ Outcome<void> save_facts(Session& session, const std::string& folder, Manifest& 
 Outcome<void> read_facts(const std::string& folder, const Manifest& manifest,
                          const std::function<Outcome<void>(const kafka::SetFactsRequest&)>& visit);
 
-// An id may outlast its job's record. This gives such ids of a page the reserved offsets from `next` on, and moves `next`.
+// An id may outlast its job's record. Such ids keep their offsets, as the results of their jobs do. These are the pages for the
+// gap before the restored records, and for the gap behind them. Requires RestoredOffsets::avoid_old_offsets().
+std::vector<kafka::SetFactsRequest> ids_in_gaps(const kafka::SetFactsRequest& saved,
+                                                const RestoredOffsets& offsets);
+// For a cluster without gaps. This gives such ids of a page the reserved offsets from `next` on, and moves `next`.
 kafka::SetFactsRequest ids_without_jobs(kafka::SetFactsRequest saved, const RestoredOffsets& offsets,
                                         std::int64_t& next);
 

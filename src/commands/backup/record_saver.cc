@@ -176,8 +176,9 @@ Outcome<void> RecordSaver::save_in_rounds(const std::function<Outcome<Savers>()>
     }
     with_missed_.insert(late.begin(), late.end());
     const BackupRounds::Next next = rounds.after_round(offsets, !late.empty());
-    if (next == BackupRounds::Next::kDone) return {};
     if (next == BackupRounds::Next::kAgain) continue;
+    for (TopicSaver* saver : *savers)
+      if (auto checked = saver->check_tombstones(); !checked) return checked;
     for (const std::string& name : late)
       job_.manifest.lacks.push_back(
           {"too_slow", name,

@@ -73,13 +73,14 @@ class RestorePlanner {
 
   Outcome<void> run() {
     if (auto checked = check_cluster(); !checked) return checked;
+    if (auto learnt = learn_skipping(); !learnt) return learnt;
     if (auto checked = check_facts(); !checked) return checked;
     if (auto looked = look_at_existing(); !looked) return looked;
     if (auto checked = check_unfinished(); !checked) return checked;
     if (auto checked = check_schedules(); !checked) return checked;
     for (SavedTopic& topic : topics_)
       if (auto checked = check_records(topic); !checked) return checked;
-    if (auto placed = place_records(); !placed) return placed;
+    if (plan_.skips_offsets) plan_.offsets.avoid_old_offsets(plan_.manifest);
     plan_.ranks.settle(plan_.offsets);
     plan_.manifest.has_job_details |= !plan_.ranks.is_empty();
     for (const SavedTopic& topic : topics_) {
@@ -124,12 +125,11 @@ class RestorePlanner {
     return {};
   }
 
-  Outcome<void> place_records() {
+  Outcome<void> learn_skipping() {
     const auto can_skip = session_.run(session_.client().has_level(metadata::kLevelOfSkippedNumbers),
                                        "list the features of the cluster");
     if (!can_skip) return unexpected(can_skip.error());
     plan_.skips_offsets = *can_skip;
-    if (*can_skip) plan_.offsets.avoid_old_offsets(plan_.manifest);
     return {};
   }
 
@@ -167,10 +167,12 @@ class RestorePlanner {
                                         "list the features of the cluster");
     if (!is_served) return unexpected(is_served.error());
     plan_.takes_facts = *is_served;
-    return plan_.takes_facts && !with_ids.empty() ? reserve_offsets(with_ids) : Outcome<void>{};
+    const bool needs_offsets = plan_.takes_facts && !plan_.skips_offsets && !with_ids.empty();
+    return needs_offsets ? reserve_offsets(with_ids) : Outcome<void>{};
   }
 
-  // A queue knows an id by an offset, also if retention has deleted its job.
+  // A queue knows an id by an offset, also if retention has deleted its job. A cluster that can skip offsets
+  // keeps the old one. Any other needs a new one.
   Outcome<void> reserve_offsets(const std::set<std::string>& with_ids) {
     RestoredOffsets present(topics_);
     const auto add = [&present](const RecordView& record) {
@@ -249,9 +251,7 @@ class RestorePlanner {
                        fmt::format("read the settings of topic '{}'", name));
       if (!settings) return unexpected(settings.error());
       SettingValues values = kafka_client::values_of(*settings);
-      if (!std::ranges::all_of(loading_settings(),
-                               [&](const auto& one) { return values[one.first] == one.second; }))
-        plan_.finished.insert(name);
+      if (!has_loading_settings(values)) plan_.finished.insert(name);
       if (values[kRestoreMarkSetting] != mark) continue;
       plan_.marked = name;
       plan_.finished.insert(name);
@@ -373,6 +373,13 @@ NamedValues first_settings(const SavedTopic& topic, const SettingValues& default
   if (!codec.empty() && (usual == defaults.end() || usual->second != codec))
     settings.emplace_back("compression.type", codec);
   return settings;
+}
+
+bool has_loading_settings(const SettingValues& values) {
+  return std::ranges::all_of(loading_settings(), [&](const auto& one) {
+    const auto found = values.find(one.first);
+    return found != values.end() && found->second == one.second;
+  });
 }
 
 std::string restore_mark(const Manifest& manifest) {

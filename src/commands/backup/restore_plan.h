@@ -23,6 +23,7 @@ struct RestoreOptions {
   std::string folder;
   std::vector<std::string> topics;      // empty: all
   std::int32_t replication_factor = 0;  // 0: as saved
+  bool is_only_named = false;
   bool keeps_expired = false;
   bool omits_schemas = false;
   bool json = false;
@@ -32,6 +33,7 @@ struct RestoreOptions {
 NamedValues loading_settings();
 // Those, and the topic's compression.type, because brokers compress only the records that come after it.
 NamedValues first_settings(const SavedTopic& topic, const SettingValues& defaults);
+bool has_loading_settings(const SettingValues& values);
 // The mark is a huge value of this setting, which has no effect. It differs from backup to backup.
 inline constexpr const char* kRestoreMarkSetting = "flush.ms";
 std::string restore_mark(const Manifest& manifest);

@@ -3,10 +3,12 @@
 #include "commands/backup/batch_census.h"
 #include "commands/terminal/progress.h"
 #include "commands/terminal/table.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <charconv>
 #include <chrono>
 #include <thread>
 #include <utility>
@@ -39,6 +41,17 @@ Outcome<std::int64_t> count_committed(Session& session, const TopicPartition& at
       kafka_client::Isolation::kUncommitted, &watch);
   if (!read) return unexpected(read.error());
   return committed.records() + lost.count() + deleted;
+}
+
+// None if the topic is not compacted.
+std::optional<std::int64_t> tombstone_life_ms(const SavedTopic& topic) {
+  constexpr std::string_view kSetting = "delete.retention.ms";
+  if (!topic.value_of("cleanup.policy").contains("compact")) return std::nullopt;
+  std::string text = topic.value_of(kSetting);
+  if (text.empty()) text = metadata::find_topic_config(kSetting)->default_value;
+  std::int64_t ms = 0;
+  std::from_chars(text.data(), text.data() + text.size(), ms);
+  return ms;
 }
 
 }  // namespace
@@ -119,10 +132,39 @@ Outcome<void> TopicSaver::save_ranges(const OffsetRanges& ranges) {
     has_missed_ |= has_removed_records(batches, read.begin, read.end);
   };
   const RangeWatch watch{lost_, on_deleted, on_batches};
+  const coro::Loop& loop = job_.session.loop();
+  const std::int64_t since_us = first_read_us_.value_or(loop.now_us());
+  first_read_us_ = since_us;
   const auto read =
       read_ranges(job_.session, saved.name, ranges, visit, kafka_client::Isolation::kCommitted, &watch);
   if (!read) return unexpected(read.error());
+  if (const auto life_ms = tombstone_life_ms(saved); life_ms && has_missed_)
+    has_outlasted_tombstones_ |= (loop.now_us() - since_us) / coro::kMillisecondUs >= *life_ms;
   return file->finish();
+}
+
+// A tombstone outlives the value that it deletes. So none is missing while the log still has every saved record.
+Outcome<void> TopicSaver::check_tombstones() {
+  if (!has_outlasted_tombstones_) return {};
+  const SavedTopic& saved = topic();
+  std::int64_t present = 0;
+  kafka_client::LostOffsets lost;
+  const RangeWatch watch{lost, [](std::int32_t, OffsetRange) {}, [](Bytes, OffsetRange) {}};
+  const auto count = [&present](const RecordView&) {
+    ++present;
+    return true;
+  };
+  const auto read =
+      read_ranges(job_.session, saved.name, saved.read, count, kafka_client::Isolation::kCommitted, &watch);
+  if (!read) return unexpected(read.error());
+  if (present >= saved.records.count) return {};
+  job_.manifest.lacks.push_back(
+      {"tombstones", saved.name,
+       fmt::format(
+           "the backup may have values of deleted keys, because it has read topic '{}' for longer than its "
+           "delete.retention.ms; raise that setting, and make a new backup",
+           saved.name)});
+  return {};
 }
 
 Outcome<NewFile> TopicSaver::open_file() {

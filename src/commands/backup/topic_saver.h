@@ -10,6 +10,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -45,6 +46,8 @@ class TopicSaver {
   bool has_missed() const { return has_missed_; }
   // Whether the rounds have passed the offset and found no record. Requires that the topic frees finished records.
   bool has_missed(std::int32_t partition, std::int64_t offset) const;
+  // Right after the last round. It enters a lack if compaction may have removed the tombstone of a saved value unseen.
+  Outcome<void> check_tombstones();
   // After the last round. It enters the lacks into the manifest.
   Outcome<void> finish();
 
@@ -68,6 +71,9 @@ class TopicSaver {
   kafka_client::LostOffsets lost_;
   std::int64_t deleted_ = 0;  // offsets that the backup owes
   bool has_missed_ = false;
+  std::optional<std::int64_t> first_read_us_;
+  // A round has missed a record when the reading had taken longer than the topic keeps its tombstones.
+  bool has_outlasted_tombstones_ = false;
   bool has_file_ = false;  // it is closed between rounds, since a cluster may have 10,000 queues
 };
 

@@ -76,8 +76,8 @@ class Whole(GateTest):
             self.do(f"topic trim jobs --before-offset {end} --yes")
         self.do("queue create jobs")
         self.do("produce jobs", stdin="bad\ngood\n")
-        self.back_up(at_first_fetch(lambda: work(65, 1)), "-t jobs", ("dead_letters", "jobs"))
-        self.back_up(at_first_fetch(lambda: work(0, 2)), "-t jobs")
+        self.back_up(at_first_fetch(lambda: work(65, 1)), "-t jobs --only-named", ("dead_letters", "jobs"))
+        self.back_up(at_first_fetch(lambda: work(0, 2)), "-t jobs --only-named")
 
     def test_a_backup_that_never_catches_up_ends(self) -> None:
         ends = itertools.count(1)

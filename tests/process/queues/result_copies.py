@@ -57,7 +57,7 @@ class ResultCopies(ResultTest, GateTest):
         self.start_without_results_leader("--tries 1")
         self.finish("planned")
         self.finish("waiting")
-        self.do(f"backup {self.home / 'saved'} --records --topic q")
+        self.do(f"backup {self.home / 'saved'} --records --topic q --only-named")
         self.restore()
         self.accept(self.take(2))
         self.assert_results("planned", "waiting")

@@ -1,0 +1,28 @@
+// A queue's name stands for the whole queue. Its parts are the topics dlq.NAME and results.NAME, as far as it uses them.
+// The functions that take a Session block the command's thread.
+#pragma once
+
+#include "commands/backup/backup_folder.h"
+#include "commands/connection/session.h"
+
+#include <cstdio>
+#include <string>
+#include <vector>
+
+namespace kontiki::commands {
+
+inline constexpr const char* kOnlyNamedHelp =
+    "leave out the dead letters and results of a queue that --topic names";
+
+// Empty if the topic is no queue. A dead-letter topic with another name may serve other queues, and is no part.
+std::vector<std::string> parts_of_queue(const std::string& name, const SettingValues& settings);
+
+// Both append the parts of the chosen queues to `chosen`, and name each part that they leave out on `err`.
+// A backup leaves out a part that its user may not read.
+Outcome<void> add_parts_to_backup(Session& session, std::FILE* err, bool with_records,
+                                  std::vector<std::string>& chosen);
+// A restore leaves out a part that the backup lacks, or that the cluster has in use.
+Outcome<void> add_parts_to_restore(Session& session, std::FILE* err, const Manifest& manifest,
+                                   std::vector<std::string>& chosen);
+
+}  // namespace kontiki::commands
