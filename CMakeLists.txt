@@ -46,6 +46,7 @@ kontiki_module(http LIBS spdlog prometheus)
 kontiki_module(posix LIBS spdlog asio openssl curl uring)
 kontiki_module(cli LIBS cli11 fmt COLD *.cc)
 kontiki_module(records LIBS json)
+kontiki_module(bucket LIBS json pugixml COLD *.cc)
 kontiki_module(coro)
 kontiki_module(kafka_client COLD *.cc
   HOT client.cc link.cc produce/producer.cc topic_mark.cc jobs/jobs.cc jobs/jobs_by_request.cc jobs/joined_calls.cc
@@ -58,7 +59,7 @@ kontiki_module(gateway LIBS json zlib pugixml COLD *.cc
     messages/job_json.cc messages/produce.cc messages/queue.cc messages/screening.cc messages/v2_records.cc messages/verdicts.cc
     sqs/actions.cc sqs/form.cc sqs/front.cc sqs/message.cc sqs/message_calls.cc sqs/queue.cc sqs/request.cc
     sqs/shapes.cc sqs/signature.cc sqs/xml.cc)
-kontiki_module(commands LIBS cli11 rdkafka json
+kontiki_module(commands LIBS cli11 rdkafka json zstd
   COLD *.cc HOT records/message_writer.cc records/record_format.cc
     messages/produce_command.cc sending/batch_buffer.cc sending/key_router.cc sending/library_sender.cc sending/own_sender.cc
     sending/sender.cc terminal/line_reader.cc)

@@ -1,17 +1,13 @@
 #include "commands/backup/backup_folder.h"
 
 #include "base/crc32c.h"
-#include "cli/text_file.h"
-#include "commands/terminal/files.h"
 #include "commands/terminal/json.h"
-#include "commands/terminal/line_reader.h"
 #include "kafka_client/jobs/schedules.h"
 #include "kafka_client/quotas.h"
 #include "metadata/names.h"
 #include "metadata/queues.h"
 #include "metadata/settings/group_configs.h"
 #include "metadata/settings/topic_configs.h"
-#include "records/json_record.h"
 
 #include <boost/json/serialize.hpp>
 #include <fmt/format.h>
@@ -26,8 +22,9 @@ namespace {
 constexpr std::int64_t kPlainBackupVersion = 2;
 constexpr std::int64_t kUnfinishedBackupVersion = 3;  // with pages of unfinished records
 constexpr std::int64_t kScheduleBackupVersion = 4;    // with schedules
-constexpr std::int64_t kBackupVersion = 5;            // with state of level 9
-constexpr const char* kManifestFile = "/cluster.json";
+constexpr std::int64_t kDetailedBackupVersion = 5;    // with state of level 9
+// The files of this version are in compressed parts.
+constexpr std::int64_t kBackupVersion = 6;
 
 json::object settings_json(const SettingValues& settings) {
   json::object all;
@@ -175,7 +172,7 @@ void Manifest::keep_only(const std::vector<std::string>& names) {
   quotas.clear();
 }
 
-Outcome<void> write_manifest(const std::string& folder, const Manifest& manifest) {
+std::string manifest_text(const Manifest& manifest, const PartCounts* parts) {
   json::array topics, groups, rules, users, schedules;
   for (const SavedTopic& topic : manifest.topics)
     topics.push_back({{"topic", topic.name},
@@ -212,31 +209,32 @@ Outcome<void> write_manifest(const std::string& folder, const Manifest& manifest
   for (const std::string& user : manifest.users) users.push_back(settings_json({{"user", user}}));
   for (const kafka::Schedule& schedule : manifest.schedules)
     schedules.push_back(kafka_client::schedule_json(kafka_client::Schedule{schedule}));
-  const std::int64_t version = manifest.has_job_details || manifest.schemas.count > 0 ? kBackupVersion
+  const std::int64_t version = manifest.has_job_details || manifest.schemas.count > 0 ? kDetailedBackupVersion
                                : !schedules.empty()                                   ? kScheduleBackupVersion
                                : manifest.unfinished.count > 0 ? kUnfinishedBackupVersion
                                                                : kPlainBackupVersion;
-  const json::value all{{"version", version},
-                        {"topics", topics},
-                        {"groups", groups},
-                        {"rules", rules},
-                        {"users", users},
-                        {"quotas", kafka_client::quotas_json(manifest.quotas)},
-                        {"schedules", schedules},
-                        {"unfinished", tally_json(manifest.unfinished)},
-                        {"schemas", tally_json(manifest.schemas)},
-                        {"lacks", lacks_json(manifest.lacks)},
-                        {"facts", tally_json(manifest.facts)}};
-  return write_file(folder + kManifestFile, json::serialize(all) + "\n");
+  json::object all{{"version", parts != nullptr ? kBackupVersion : version},
+                   {"topics", topics},
+                   {"groups", groups},
+                   {"rules", rules},
+                   {"users", users},
+                   {"quotas", kafka_client::quotas_json(manifest.quotas)},
+                   {"schedules", schedules},
+                   {"unfinished", tally_json(manifest.unfinished)},
+                   {"schemas", tally_json(manifest.schemas)},
+                   {"lacks", lacks_json(manifest.lacks)},
+                   {"facts", tally_json(manifest.facts)}};
+  if (parts != nullptr) {
+    json::array counts;
+    for (const auto& [file, count] : *parts) counts.push_back({{"file", file}, {"parts", count}});
+    all["files"] = std::move(counts);
+    all["scheduled"] = manifest.is_scheduled;
+  }
+  return json::serialize(all) + "\n";
 }
 
-Outcome<Manifest> read_manifest(const std::string& folder) {
-  const std::string path = folder + kManifestFile;
-  const auto text = cli::read_text(path, "the manifest of a backup");
-  if (!text)
-    return failed(ExitCode::kNotFound,
-                  fmt::format("{} is not a finished backup: {}: {}", folder, path, text.error()));
-  const auto parsed = parse_json(*text);
+Outcome<Manifest> parse_manifest(std::string_view text, const std::string& path) {
+  const auto parsed = parse_json(text);
   if (!parsed) return failed(ExitCode::kDamaged, fmt::format("{} is damaged: {}", path, parsed.error()));
   std::string error;
   const JsonFields fields(*parsed, error);
@@ -259,6 +257,14 @@ Outcome<Manifest> read_manifest(const std::string& folder) {
   if (fields.has("facts")) manifest.facts = saved_tally({fields.field("facts"), error});
   if (fields.has("schemas")) manifest.schemas = saved_tally({fields.field("schemas"), error});
   if (fields.has("unfinished")) manifest.unfinished = saved_tally({fields.field("unfinished"), error});
+  manifest.is_scheduled = fields.flag("scheduled");
+  if (fields.has("files")) {
+    PartCounts& parts = manifest.parts.emplace();
+    for (const json::value& one : fields.array("files")) {
+      const JsonFields file(one, error);
+      parts[std::string(file.text("file"))] = file.number("parts", 0, Syntax::kLongMax);
+    }
+  }
   if (!error.empty()) return failed(ExitCode::kDamaged, fmt::format("{} is damaged: {}", path, error));
   return manifest;
 }
@@ -267,49 +273,8 @@ Failure interruption() {
   return {ExitCode::kNotDelivered, "the command was interrupted"};
 }
 
-std::string records_path(const std::string& folder, const std::string& topic) {
-  return fmt::format("{}/records/{}.jsonl", folder, topic);
-}
-
-unexpected<Failure> damaged_line(const std::string& path, std::int64_t number, std::string_view why) {
-  return failed(ExitCode::kDamaged, fmt::format("line {} of {} is damaged: {}", number, path, why));
-}
-
-Outcome<void> read_saved_lines(const std::string& path, const RecordTally& saved,
-                               const std::function<Outcome<bool>(std::string_view, std::int64_t)>& visit) {
-  if (saved.count == 0) return {};
-  const auto file = open_input(path);
-  if (!file) return unexpected(file.error());
-  LineReader lines(fileno(file->get()), LineReader::Bytes::kText, kJsonLineBytesMax);
-  RecordTally tally;
-  while (const auto line = lines.next()) {
-    tally.add(*line);
-    const auto goes_on = visit(*line, tally.count);
-    if (!goes_on) return unexpected(goes_on.error());
-    if (!*goes_on) return {};
-    if (interrupted()) break;
-  }
-  if (interrupted()) return unexpected(interruption());  // it cuts the lines short
-  if (lines.error()) return failed(ExitCode::kInputOutput, fmt::format("{}: {}", path, *lines.error()));
-  if (tally == saved) return {};
-  return failed(ExitCode::kDamaged,
-                fmt::format("{} is damaged: its checksum is wrong ({} records, {} were saved)", path,
-                            tally.count, saved.count));
-}
-
-Outcome<void> read_saved_records(const std::string& folder, const SavedTopic& topic,
-                                 const RecordVisitor& visit) {
-  const std::string path = records_path(folder, topic.name);
-  records::JsonRecord parser;
-  return read_saved_lines(path, topic.records,
-                          [&](std::string_view line, std::int64_t number) -> Outcome<bool> {
-                            auto record = parser.parse(line);
-                            if (record && (record->partition < 0 || record->partition >= topic.partitions))
-                              record = unexpected("the topic has no such partition");
-                            if (!record) return damaged_line(path, number, record.error());
-                            record->topic = topic.name;
-                            return visit(*record);
-                          });
+std::string records_file(const std::string& topic) {
+  return fmt::format("records/{}.jsonl", topic);
 }
 
 }  // namespace kontiki::commands

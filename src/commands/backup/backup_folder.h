@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/uuid.h"
+#include "commands/backup/backup_parts.h"
 #include "commands/records/range_reader.h"
 #include "commands/terminal/json.h"
 #include "commands/terminal/shared.h"
@@ -12,7 +13,6 @@
 #include "metadata/security/quotas.h"
 
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -82,27 +82,24 @@ struct Manifest {
   RecordTally facts = {};        // the pages of facts_file.h
   bool has_job_details = false;  // a fact or a rank, which only level 9 takes
   std::vector<BackupLack> lacks = {};
+  // The brokers have made it, and may delete it.
+  bool is_scheduled = false;
+  // Only the manifest of a compressed backup has them, once it is read.
+  std::optional<PartCounts> parts = {};
 
   std::size_t messages() const;
   // Keeps these topics, their schedules, and the groups that have offsets or their dead letters in them. Drops rules, users and quotas.
   void keep_only(const std::vector<std::string>& names);
 };
 
-// The manifest is written last. A folder without one is an unfinished backup.
-Outcome<void> write_manifest(const std::string& folder, const Manifest& manifest);
-Outcome<Manifest> read_manifest(const std::string& folder);
+// The manifest is written last. A folder without one is an unfinished backup. `parts` is null if its files are plain.
+std::string manifest_text(const Manifest& manifest, const PartCounts* parts);
+// A failure names `path`.
+Outcome<Manifest> parse_manifest(std::string_view text, const std::string& path);
 
 Failure interruption();  // by SIGINT or SIGTERM
 
-// Visits the lines of a file with their numbers, until `visit` returns false. kDamaged if they do not match the tally. It fails
-// once interrupted().
-Outcome<void> read_saved_lines(const std::string& path, const RecordTally& saved,
-                               const std::function<Outcome<bool>(std::string_view, std::int64_t)>& visit);
-unexpected<Failure> damaged_line(const std::string& path, std::int64_t number, std::string_view why);
-
-std::string records_path(const std::string& folder, const std::string& topic);
-// Visits the saved records of a topic.
-Outcome<void> read_saved_records(const std::string& folder, const SavedTopic& topic,
-                                 const RecordVisitor& visit);
+// The name is relative to the backup's folder.
+std::string records_file(const std::string& topic);
 
 }  // namespace kontiki::commands

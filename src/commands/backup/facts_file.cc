@@ -1,6 +1,5 @@
 #include "commands/backup/facts_file.h"
 
-#include "commands/terminal/files.h"
 #include "commands/terminal/json.h"
 #include "kafka_client/mirrors/queue_state.h"
 #include "metadata/levels.h"
@@ -8,14 +7,13 @@
 
 #include <boost/json/serialize.hpp>
 
-#include <optional>
 #include <set>
 #include <utility>
 
 namespace kontiki::commands {
 namespace {
 
-constexpr const char* kFactsFile = "/facts.jsonl";
+constexpr const char* kFactsFile = "facts.jsonl";
 constexpr char kBeforeTrace = '\xff';  // in the text of a row. JSON cannot hold it
 
 std::string line_of_facts(const TopicPartition& at, const kafka::FactPage& page) {
@@ -86,23 +84,15 @@ bool has_restored_job(const TopicPartition& at, const kafka::JobFact& row, const
 
 }  // namespace
 
-Outcome<void> save_facts(Session& session, const std::string& folder, Manifest& manifest) {
+Outcome<void> save_facts(Session& session, BackupWriter& writer, Manifest& manifest) {
   const auto is_served = session.run(session.client().has_level(metadata::kLevelOfQueueState),
                                      "list the features of the cluster");
   if (!is_served) return unexpected(is_served.error());
-  std::optional<NewFile> file;
   const auto save = [&](const TopicPartition& at, const kafka::FactPage& page) -> Outcome<void> {
     // Outcomes without a row say that each finished job was accepted.
     if (page.rows.empty() && page.kind != kafka::kOutcomeFacts) return {};
     manifest.has_job_details |= !page.rows.empty();
-    if (!file) {
-      auto created = NewFile::create(folder + kFactsFile);
-      if (!created) return unexpected(created.error());
-      file.emplace(std::move(*created));
-    }
-    const std::string line = line_of_facts(at, page);
-    manifest.facts.add(line);
-    return file->write(line + "\n");
+    return writer.add_line(kFactsFile, manifest.facts, line_of_facts(at, page));
   };
   for (const SavedTopic& topic : manifest.topics) {
     if (!*is_served || !metadata::is_queue(topic.settings)) continue;
@@ -110,23 +100,22 @@ Outcome<void> save_facts(Session& session, const std::string& folder, Manifest& 
       if (auto saved = for_each_fact_page(session, {topic.name, partition}, range.end, save); !saved)
         return saved;
   }
-  return file ? file->finish() : Outcome<void>{};
+  return {};
 }
 
-Outcome<void> read_facts(const std::string& folder, const Manifest& manifest,
+Outcome<void> read_facts(const BackupReader& reader, const Manifest& manifest,
                          const std::function<Outcome<void>(const kafka::SetFactsRequest&)>& visit) {
   std::set<std::string> wanted;
   for (const SavedTopic& topic : manifest.topics) wanted.insert(topic.name);
-  const std::string path = folder + kFactsFile;
-  return read_saved_lines(path, manifest.facts,
-                          [&](std::string_view line, std::int64_t number) -> Outcome<bool> {
-                            const auto saved = facts_in_line(line);
-                            if (!saved) return damaged_line(path, number, saved.error());
-                            if (!wanted.contains(saved->topic)) return true;
-                            if (const auto visited = visit(*saved); !visited)
-                              return unexpected(visited.error());
-                            return true;
-                          });
+  return reader.read_lines(kFactsFile, manifest.facts,
+                           [&](std::string_view line, std::int64_t number) -> Outcome<bool> {
+                             const auto saved = facts_in_line(line);
+                             if (!saved) return reader.damaged_line(kFactsFile, number, saved.error());
+                             if (!wanted.contains(saved->topic)) return true;
+                             if (const auto visited = visit(*saved); !visited)
+                               return unexpected(visited.error());
+                             return true;
+                           });
 }
 
 std::vector<kafka::SetFactsRequest> ids_in_gaps(const kafka::SetFactsRequest& saved,

@@ -1,7 +1,8 @@
 // The file of a backup with the facts about single jobs (docs/format/backup.md). Each line is one page.
 #pragma once
 
-#include "commands/backup/backup_folder.h"
+#include "commands/backup/backup_reader.h"
+#include "commands/backup/backup_writer.h"
 #include "commands/backup/restored_offsets.h"
 #include "commands/connection/session.h"
 #include "kafka/messages/job_facts.h"
@@ -13,10 +14,10 @@
 namespace kontiki::commands {
 
 // Saves the pages of the manifest's queues, and enters their tally. A cluster below level 9 has none.
-Outcome<void> save_facts(Session& session, const std::string& folder, Manifest& manifest);
+Outcome<void> save_facts(Session& session, BackupWriter& writer, Manifest& manifest);
 
 // Visits the pages of the manifest's topics. kDamaged if the file is not what the manifest describes.
-Outcome<void> read_facts(const std::string& folder, const Manifest& manifest,
+Outcome<void> read_facts(const BackupReader& reader, const Manifest& manifest,
                          const std::function<Outcome<void>(const kafka::SetFactsRequest&)>& visit);
 
 // An id may outlast its job's record. Such ids keep their offsets, as the results of their jobs do. These are the pages for the

@@ -81,7 +81,7 @@ Outcome<void> RecordSaver::save() {
   if (auto saved = save_job_states(); !saved) return saved;
   if (auto saved = save_in_rounds([this] { return prepare_job_topics(); }); !saved) return saved;
   // The facts come after the jobs, so that each saved job has its id, and each finished one its outcome.
-  if (auto saved = save_facts(session_, job_.folder, job_.manifest); !saved) return saved;
+  if (auto saved = save_facts(session_, job_.writer, job_.manifest); !saved) return saved;
   for (const TopicSaver& saver : savers_) check_unsaved_letters(saver);
   if (auto saved = save_other_topics(); !saved) return saved;
   for (TopicSaver& saver : savers_)
@@ -138,7 +138,7 @@ Outcome<void> RecordSaver::save_job_states() {
       session_.run(session_.client().has_level(metadata::kLevelOfUnfinishedLists), kListingFeatures);
   if (!lists_unfinished) return unexpected(lists_unfinished.error());
   const auto with_jobs_aside =
-      *lists_unfinished ? save_unfinished(session_, job_.folder, job_.manifest) : std::set<std::string>{};
+      *lists_unfinished ? save_unfinished(session_, job_.writer, job_.manifest) : std::set<std::string>{};
   if (!with_jobs_aside) return unexpected(with_jobs_aside.error());
   for (TopicSaver& saver : savers_) {
     const SavedTopic& topic = saver.topic();

@@ -86,7 +86,7 @@ class RestorePlanner {
     for (const SavedTopic& topic : topics_) {
       if (auto checked = check_begun(topic); !checked) return checked;
       if (!plan_.offsets.needs_dates(topic.name)) continue;
-      auto read = read_saved_records(options_.folder, topic, [&](const RecordView& record) {
+      auto read = plan_.reader.read_records(topic, [&](const RecordView& record) {
         plan_.offsets.date(record);
         return true;
       });
@@ -136,7 +136,7 @@ class RestorePlanner {
   Outcome<void> check_unfinished() {
     std::map<std::string, std::size_t> runs;  // by topic
     auto read =
-        read_unfinished(options_.folder, plan_.manifest, [&](const UnfinishedPage& page) -> Outcome<void> {
+        read_unfinished(plan_.reader, plan_.manifest, [&](const UnfinishedPage& page) -> Outcome<void> {
           runs[page.topic] += page.runs.size();
           plan_.ranks.add(page);
           return {};
@@ -157,7 +157,7 @@ class RestorePlanner {
   Outcome<void> check_facts() {
     bool& has_details = plan_.manifest.has_job_details;
     std::set<std::string> with_ids;
-    auto read = read_facts(options_.folder, plan_.manifest, [&](const kafka::SetFactsRequest& saved) {
+    auto read = read_facts(plan_.reader, plan_.manifest, [&](const kafka::SetFactsRequest& saved) {
       has_details |= !saved.page.rows.empty();
       if (saved.page.kind == kafka::kIdFacts) with_ids.insert(saved.topic);
       return Outcome<void>{};
@@ -180,11 +180,10 @@ class RestorePlanner {
       return true;
     };
     for (const SavedTopic& topic : topics_)
-      if (auto read = with_ids.contains(topic.name) ? read_saved_records(options_.folder, topic, add)
-                                                    : Outcome<void>{};
+      if (auto read = with_ids.contains(topic.name) ? plan_.reader.read_records(topic, add) : Outcome<void>{};
           !read)
         return read;
-    return read_facts(options_.folder, plan_.manifest, [&](const kafka::SetFactsRequest& saved) {
+    return read_facts(plan_.reader, plan_.manifest, [&](const kafka::SetFactsRequest& saved) {
       std::int64_t next = plan_.offsets.reserved({saved.topic, saved.partition});
       ids_without_jobs(saved, present, next);
       plan_.offsets.reserve({saved.topic, saved.partition}, next);
@@ -292,7 +291,7 @@ class RestorePlanner {
   Outcome<void> check_records(SavedTopic& topic) {
     const std::int64_t retention_ms = topic.retention("retention.ms"), now_ms = wall_clock_ms();
     std::size_t expired = 0;
-    auto read = read_saved_records(options_.folder, topic, [&](const RecordView& record) {
+    auto read = plan_.reader.read_records(topic, [&](const RecordView& record) {
       plan_.offsets.add(record);
       if (!options_.topics.empty()) plan_.schema_marks.add(record);
       if (retention_ms >= 0 && record.timestamp_ms >= 0 && now_ms - record.timestamp_ms > retention_ms)
@@ -328,7 +327,7 @@ class RestorePlanner {
       return is_finished ? exists_already(topic.name) : holds_other_messages(topic.name);
     if (!is_finished) {
       if (auto read = read_last_records(topic.name, begun->second); !read) return read;
-      auto compared = read_saved_records(options_.folder, topic, [&](const RecordView& record) {
+      auto compared = plan_.reader.read_records(topic, [&](const RecordView& record) {
         compare(topic.name, record);
         return true;
       });
@@ -390,15 +389,14 @@ std::string restore_mark(const Manifest& manifest) {
 }
 
 Outcome<RestorePlan> plan_restore(Io& io, Session& session, const RestoreOptions& options,
-                                  Manifest manifest) {
+                                  const BackupReader& reader, Manifest manifest) {
   for (const std::string& name : options.topics)
     if (std::ranges::count(manifest.topics, name, &SavedTopic::name) == 0)
-      return failed(ExitCode::kNotFound,
-                    fmt::format("the backup {} has no topic '{}'", options.folder, name));
+      return failed(ExitCode::kNotFound, fmt::format("the backup {} has no topic '{}'", options.place, name));
   if (!options.topics.empty()) manifest.keep_only(options.topics);
   drop_redrives_of_queues(manifest);
   RestoredOffsets offsets(manifest.topics);
-  RestorePlan plan{std::move(manifest), std::move(offsets)};
+  RestorePlan plan{reader, std::move(manifest), std::move(offsets)};
   if (const auto checked = RestorePlanner(io, session, options, plan).run(); !checked)
     return unexpected(checked.error());
   return plan;

@@ -20,7 +20,8 @@
 namespace kontiki::commands {
 
 struct RestoreOptions {
-  std::string folder;
+  std::string place;
+  bucket::Access access;
   std::vector<std::string> topics;      // empty: all
   std::int32_t replication_factor = 0;  // 0: as saved
   bool is_only_named = false;
@@ -39,6 +40,7 @@ inline constexpr const char* kRestoreMarkSetting = "flush.ms";
 std::string restore_mark(const Manifest& manifest);
 
 struct RestorePlan {
+  const BackupReader& reader;
   Manifest manifest;  // with the options applied
   RestoredOffsets offsets;
   SettingValues defaults = {};             // of topics in this cluster
@@ -55,6 +57,7 @@ struct RestorePlan {
 };
 
 // Reads all files. Fails if one is damaged, or if a topic exists that no interrupted restore of this backup has created.
-Outcome<RestorePlan> plan_restore(Io& io, Session& session, const RestoreOptions& options, Manifest manifest);
+Outcome<RestorePlan> plan_restore(Io& io, Session& session, const RestoreOptions& options,
+                                  const BackupReader& reader, Manifest manifest);
 
 }  // namespace kontiki::commands

@@ -48,7 +48,7 @@ class Restore {
     if (!plan_.begun.empty()) cli::print_notice(io_.err, "kontiki: an interrupted restore is continued\n");
     if (!options_.omits_schemas) {
       const auto schemas =
-          restore_schemas(session_, options_.folder, options_.topics, plan_.schema_marks, manifest_.schemas);
+          restore_schemas(session_, plan_.reader, options_.topics, plan_.schema_marks, manifest_.schemas);
       if (!schemas) return unexpected(schemas.error());
       schemas_ = *schemas;
     }
@@ -154,7 +154,7 @@ class Restore {
                            ? topics_.find(metadata::queue_of_results(topic.name))
                            : topics_.end();
     std::string result_job;
-    auto read = read_saved_records(options_.folder, topic, [&](RecordView record) -> Outcome<bool> {
+    auto read = plan_.reader.read_records(topic, [&](RecordView record) -> Outcome<bool> {
       if (!plan_.offsets.translate_letter(record, ids)) ++lost_letters;
       drop_times_of_letter(record, topic);
       if (queue != topics_.end()) translate_result(record, *queue->second, plan_.offsets, ids, result_job);
@@ -230,7 +230,7 @@ class Restore {
 
   Outcome<void> restore_unfinished() {
     if (auto held = hold_deep_queues(); !held) return held;
-    return read_unfinished(options_.folder, manifest_, [&](const UnfinishedPage& saved) -> Outcome<void> {
+    return read_unfinished(plan_.reader, manifest_, [&](const UnfinishedPage& saved) -> Outcome<void> {
       UnfinishedPage page = translated(saved, plan_.offsets);
       plan_.ranks.translate(page);
       if (failed_groups_.contains(page.group_id) || page.from_offset == page.end_offset) return {};
@@ -250,7 +250,7 @@ class Restore {
           metadata::kLevelOfQueueState));
     if (!plan_.takes_facts) return {};
     kafka_client::Offsets next_reserved;
-    return read_facts(options_.folder, manifest_, [&](const kafka::SetFactsRequest& saved) -> Outcome<void> {
+    return read_facts(plan_.reader, manifest_, [&](const kafka::SetFactsRequest& saved) -> Outcome<void> {
       auto set = set_facts(translated(saved, plan_.offsets));
       if (!set || plan_.skips_offsets) return set;
       return set_facts(ids_without_jobs(saved, plan_.offsets, next_reserved[{saved.topic, saved.partition}]));
@@ -260,7 +260,7 @@ class Restore {
   // A partition takes only ids below its end, so these come after the gap behind the records.
   Outcome<void> restore_ids_in_gaps() {
     if (!plan_.skips_offsets) return {};
-    return read_facts(options_.folder, manifest_, [&](const kafka::SetFactsRequest& saved) -> Outcome<void> {
+    return read_facts(plan_.reader, manifest_, [&](const kafka::SetFactsRequest& saved) -> Outcome<void> {
       for (const kafka::SetFactsRequest& request : ids_in_gaps(saved, plan_.offsets))
         if (auto set = set_facts(request); !set) return set;
       return {};

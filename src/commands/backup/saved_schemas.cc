@@ -1,6 +1,5 @@
 #include "commands/backup/saved_schemas.h"
 
-#include "commands/terminal/files.h"
 #include "commands/terminal/json.h"
 #include "commands/terminal/times.h"
 #include "kafka_client/schemas/record_decoder.h"
@@ -13,7 +12,7 @@
 namespace kontiki::commands {
 namespace {
 
-constexpr const char* kSchemasFile = "/schemas.jsonl";
+constexpr const char* kSchemasFile = "schemas.jsonl";
 
 // The result is the damage; empty if there is none.
 std::string add_saved_schema_line(std::string_view line, kafka_client::SchemaSet& into) {
@@ -84,7 +83,7 @@ bool SchemaMarks::may_name(const StoredSchema& schema) const {
   return bits_[bit_of(id)] || bits_[bit_of(as_text(std::as_bytes(std::span(schema.guid.bytes))))];
 }
 
-Outcome<std::size_t> save_schemas(Session& session, const std::string& folder,
+Outcome<std::size_t> save_schemas(Session& session, BackupWriter& writer,
                                   const std::vector<std::string>& topics, const SchemaMarks& marks,
                                   const std::optional<kafka_client::SchemaSet>& earlier, Manifest& manifest) {
   constexpr std::string_view kWhat = "read the schemas";
@@ -97,12 +96,8 @@ Outcome<std::size_t> save_schemas(Session& session, const std::string& folder,
   keep_schemas_of(topics, marks, *all);
   if (earlier) note_unseen_versions(*earlier, *all, manifest.lacks);
   if (all->is_blank()) return 0;
-  auto file = NewFile::create(folder + kSchemasFile);
-  if (!file) return unexpected(file.error());
   const auto write = [&](const json::object& fields) {
-    const std::string line = json::serialize(fields);
-    manifest.schemas.add(line);
-    return file->write(line + '\n');
+    return writer.add_line(kSchemasFile, manifest.schemas, json::serialize(fields));
   };
   for (const auto& [name, head] : all->subjects) {
     json::object fields = kafka_client::schema_config_json(head.settings, "compatibilityLevel");
@@ -119,21 +114,20 @@ Outcome<std::size_t> save_schemas(Session& session, const std::string& folder,
     if (auto written = write(kafka_client::schema_json(found, *text)); !written)
       return unexpected(written.error());
   }
-  if (auto finished = file->finish(); !finished) return unexpected(finished.error());
   return all->schemas.size();
 }
 
-Outcome<std::size_t> restore_schemas(Session& session, const std::string& folder,
+Outcome<std::size_t> restore_schemas(Session& session, const BackupReader& reader,
                                      const std::vector<std::string>& topics, const SchemaMarks& marks,
                                      const RecordTally& tally) {
-  const std::string path = folder + kSchemasFile;
   kafka_client::SchemaSet saved;
-  const auto read =
-      read_saved_lines(path, tally, [&](std::string_view line, std::int64_t number) -> Outcome<bool> {
-        const std::string damage = add_saved_schema_line(line, saved);
-        if (!damage.empty()) return damaged_line(path, number, damage);
-        return true;
-      });
+  const auto read = reader.read_lines(kSchemasFile, tally,
+                                      [&](std::string_view line, std::int64_t number) -> Outcome<bool> {
+                                        const std::string damage = add_saved_schema_line(line, saved);
+                                        if (!damage.empty())
+                                          return reader.damaged_line(kSchemasFile, number, damage);
+                                        return true;
+                                      });
   if (!read) return unexpected(read.error());
   keep_schemas_of(topics, marks, saved);
   if (saved.is_blank()) return 0;

@@ -1,7 +1,8 @@
 // The schemas in a backup: the file schemas.jsonl (docs/format/backup.md). `topics` are those of --topic; none means all.
 #pragma once
 
-#include "commands/backup/backup_folder.h"
+#include "commands/backup/backup_reader.h"
+#include "commands/backup/backup_writer.h"
 #include "commands/connection/session.h"
 #include "kafka_client/schemas/schema_set.h"
 
@@ -28,11 +29,11 @@ class SchemaMarks {
 
 // Runs after the records are saved, so that it has the schemas of them all. `earlier` is the registry from before them. The
 // result is the number of schemas.
-Outcome<std::size_t> save_schemas(Session& session, const std::string& folder,
+Outcome<std::size_t> save_schemas(Session& session, BackupWriter& writer,
                                   const std::vector<std::string>& topics, const SchemaMarks& marks,
                                   const std::optional<kafka_client::SchemaSet>& earlier, Manifest& manifest);
 // Changes nothing if the file is damaged, or if an id names another schema in the cluster. It may be repeated.
-Outcome<std::size_t> restore_schemas(Session& session, const std::string& folder,
+Outcome<std::size_t> restore_schemas(Session& session, const BackupReader& reader,
                                      const std::vector<std::string>& topics, const SchemaMarks& marks,
                                      const RecordTally& tally);
 

@@ -106,9 +106,9 @@ Outcome<std::int64_t> TopicSaver::readable_end(std::int32_t partition, std::int6
 }
 
 Outcome<void> TopicSaver::save_ranges(const OffsetRanges& ranges) {
-  auto file = open_file();
-  if (!file) return unexpected(file.error());
   const SavedTopic& saved = topic();
+  if (auto turned = job_.writer.turn_to(records_file(saved.name)); !turned) return turned;
+  has_file_ = true;
   const bool frees_finished = saved.frees_finished();
   Progress progress(job_.err, "saved");
   const auto visit = [&](RecordView record) -> Outcome<bool> {
@@ -116,7 +116,7 @@ Outcome<void> TopicSaver::save_ranges(const OffsetRanges& ranges) {
     if (saved.has_only_waiting && !waiting_.select(record)) return true;
     if (!job_.chosen.empty()) job_.marks.add(record);
     const bool is_carried = !saved.has_only_waiting && waiting_.is_listed(record);
-    if (const auto kept = is_carried ? carried_.add(record) : write(*file, to_json_line(record)); !kept)
+    if (const auto kept = is_carried ? carried_.add(record) : write(to_json_line(record)); !kept)
       return unexpected(kept.error());
     progress.show(static_cast<std::uint64_t>(saved.records.count));
     return true;
@@ -140,7 +140,7 @@ Outcome<void> TopicSaver::save_ranges(const OffsetRanges& ranges) {
   if (!read) return unexpected(read.error());
   if (const auto life_ms = tombstone_life_ms(saved); life_ms && has_missed_)
     has_outlasted_tombstones_ |= (loop.now_us() - since_us) / coro::kMillisecondUs >= *life_ms;
-  return file->finish();
+  return {};
 }
 
 // A tombstone outlives the value that it deletes. So none is missing while the log still has every saved record.
@@ -167,14 +167,9 @@ Outcome<void> TopicSaver::check_tombstones() {
   return {};
 }
 
-Outcome<NewFile> TopicSaver::open_file() {
-  const std::string path = records_path(job_.folder, topic().name);
-  return std::exchange(has_file_, true) ? NewFile::extend(path) : NewFile::create(path);
-}
-
-Outcome<void> TopicSaver::write(NewFile& file, std::string_view line) {
+Outcome<void> TopicSaver::write(std::string_view line) {
   topic().records.add(line.substr(0, line.size() - 1));
-  return file.write(line);
+  return job_.writer.write(line);
 }
 
 bool TopicSaver::has_missed(std::int32_t partition, std::int64_t offset) const {
@@ -186,11 +181,9 @@ bool TopicSaver::has_missed(std::int32_t partition, std::int64_t offset) const {
 Outcome<void> TopicSaver::finish() {
   enter_lacks();
   if (carried_.is_empty()) return {};
-  auto file = open_file();
-  if (!file) return unexpected(file.error());
-  const auto saved = carried_.for_each_line(topic().name, topic().read,
-                                            [&](std::string_view line) { return write(*file, line); });
-  return saved ? file->finish() : saved;
+  if (auto turned = job_.writer.turn_to(records_file(topic().name)); !turned) return turned;
+  return carried_.for_each_line(topic().name, topic().read,
+                                [&](std::string_view line) { return write(line); });
 }
 
 void TopicSaver::enter_lacks() {

@@ -20,7 +20,7 @@ namespace kontiki::commands {
 struct BackupJob {
   Session& session;
   std::FILE* err;
-  std::string folder;
+  BackupWriter& writer;
   std::vector<std::string> chosen;  // the topics of --topic; none means all
   std::int64_t wait_ms;             // for an open transaction or a redrive; 0 once one has taken longer
   Manifest manifest = {};
@@ -59,8 +59,7 @@ class TopicSaver {
   };
   Outcome<std::int64_t> readable_end(std::int32_t partition, std::int64_t end);
   Outcome<void> save_ranges(const OffsetRanges& ranges);
-  Outcome<NewFile> open_file();
-  Outcome<void> write(NewFile& file, std::string_view line);
+  Outcome<void> write(std::string_view line);
   void enter_lacks();
 
   BackupJob& job_;
@@ -74,7 +73,7 @@ class TopicSaver {
   std::optional<std::int64_t> first_read_us_;
   // A round has missed a record when the reading had taken longer than the topic keeps its tombstones.
   bool has_outlasted_tombstones_ = false;
-  bool has_file_ = false;  // it is closed between rounds, since a cluster may have 10,000 queues
+  bool has_file_ = false;
 };
 
 }  // namespace kontiki::commands

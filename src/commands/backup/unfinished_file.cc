@@ -1,8 +1,6 @@
 #include "commands/backup/unfinished_file.h"
 
-#include "commands/terminal/files.h"
 #include "commands/terminal/json.h"
-#include "commands/terminal/line_reader.h"
 #include "metadata/settings/topic_configs.h"
 
 #include <boost/json/serialize.hpp>
@@ -16,9 +14,7 @@
 namespace kontiki::commands {
 namespace {
 
-std::string unfinished_path(const std::string& folder) {
-  return folder + "/unfinished.jsonl";
-}
+constexpr const char* kUnfinishedFile = "unfinished.jsonl";
 
 // A restored group has this state without a page.
 bool is_untouched(const UnfinishedPage& page) {
@@ -83,8 +79,8 @@ Result<UnfinishedPage, std::string> page_in(std::string_view line) {
 
 class UnfinishedSaver {
  public:
-  UnfinishedSaver(Session& session, const std::string& folder, RecordTally& tally)
-      : session_(session), path_(unfinished_path(folder)), tally_(tally) {}
+  UnfinishedSaver(Session& session, BackupWriter& writer, RecordTally& tally)
+      : session_(session), writer_(writer), tally_(tally) {}
 
   // Records that arrive meanwhile need no page, so the listing ends at the present end of the log.
   Outcome<void> save(const std::string& group, const TopicPartition& at, std::int64_t start) {
@@ -118,7 +114,6 @@ class UnfinishedSaver {
     if (!answer->runs.empty()) start = std::min(start, answer->runs.front().first_offset);
     return {};
   }
-  Outcome<void> finish() { return file_ ? file_->finish() : Outcome<void>{}; }
 
   std::set<std::string> with_jobs_aside;
   bool has_ranks = false;
@@ -127,27 +122,18 @@ class UnfinishedSaver {
   Outcome<void> write(const UnfinishedPage& page) {
     if (is_untouched(page)) return {};
     for (const kafka::UnfinishedRun& run : page.runs) has_ranks |= run.rank_offset >= 0;
-    if (!file_) {
-      auto created = NewFile::create(path_);
-      if (!created) return unexpected(created.error());
-      file_.emplace(std::move(*created));
-    }
-    const std::string line = line_of(page);
-    tally_.add(line);
-    return file_->write(line + "\n");
+    return writer_.add_line(kUnfinishedFile, tally_, line_of(page));
   }
 
   Session& session_;
-  const std::string path_;
+  BackupWriter& writer_;
   RecordTally& tally_;
-  std::optional<NewFile> file_;
 };
 
 }  // namespace
 
-Outcome<std::set<std::string>> save_unfinished(Session& session, const std::string& folder,
-                                               Manifest& manifest) {
-  UnfinishedSaver saver(session, folder, manifest.unfinished);
+Outcome<std::set<std::string>> save_unfinished(Session& session, BackupWriter& writer, Manifest& manifest) {
+  UnfinishedSaver saver(session, writer, manifest.unfinished);
   std::set<std::string> with_letters;
   for (const SavedTopic& topic : manifest.topics)
     if (topic.value_of(metadata::kTakesDeadLetters) == "true") with_letters.insert(topic.name);
@@ -160,27 +146,25 @@ Outcome<std::set<std::string>> save_unfinished(Session& session, const std::stri
       if (auto saved = saver.save(group.name, at, start.offset); !saved) return unexpected(saved.error());
     }
   }
-  if (auto finished = saver.finish(); !finished) return unexpected(finished.error());
   manifest.has_job_details |= saver.has_ranks;
   return std::move(saver.with_jobs_aside);
 }
 
-Outcome<void> read_unfinished(const std::string& folder, const Manifest& manifest,
+Outcome<void> read_unfinished(const BackupReader& reader, const Manifest& manifest,
                               const std::function<Outcome<void>(const UnfinishedPage&)>& visit) {
   std::set<std::pair<std::string, TopicPartition>> wanted;
   for (const SavedGroup& group : manifest.groups)
     for (const auto& [at, start] : group.offsets) wanted.emplace(group.name, at);
-  const std::string path = unfinished_path(folder);
-  return read_saved_lines(path, manifest.unfinished,
-                          [&](std::string_view line, std::int64_t number) -> Outcome<bool> {
-                            const auto page = page_in(line);
-                            if (!page) return damaged_line(path, number, page.error());
-                            if (!wanted.contains({page->group_id, {page->topic, page->partition}}))
-                              return true;
-                            if (const auto visited = visit(*page); !visited)
-                              return unexpected(visited.error());
-                            return true;
-                          });
+  return reader.read_lines(kUnfinishedFile, manifest.unfinished,
+                           [&](std::string_view line, std::int64_t number) -> Outcome<bool> {
+                             const auto page = page_in(line);
+                             if (!page) return reader.damaged_line(kUnfinishedFile, number, page.error());
+                             if (!wanted.contains({page->group_id, {page->topic, page->partition}}))
+                               return true;
+                             if (const auto visited = visit(*page); !visited)
+                               return unexpected(visited.error());
+                             return true;
+                           });
 }
 
 UnfinishedPage translated(UnfinishedPage page, const RestoredOffsets& offsets) {

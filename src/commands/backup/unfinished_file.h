@@ -2,7 +2,8 @@
 // one page, so neither command holds more than a page.
 #pragma once
 
-#include "commands/backup/backup_folder.h"
+#include "commands/backup/backup_reader.h"
+#include "commands/backup/backup_writer.h"
 #include "commands/backup/restored_offsets.h"
 #include "commands/connection/session.h"
 #include "kafka/messages/set_unfinished.h"
@@ -17,11 +18,10 @@ using UnfinishedPage = kafka::SetUnfinishedRequest;
 
 // Saves the pages of the manifest's share groups, and enters their tally. Requires a cluster of level 7. Returns the topics in
 // which an older level has set jobs aside.
-Outcome<std::set<std::string>> save_unfinished(Session& session, const std::string& folder,
-                                               Manifest& manifest);
+Outcome<std::set<std::string>> save_unfinished(Session& session, BackupWriter& writer, Manifest& manifest);
 
 // Visits the pages of the manifest's groups and topics. kDamaged if the file is not what the manifest describes.
-Outcome<void> read_unfinished(const std::string& folder, const Manifest& manifest,
+Outcome<void> read_unfinished(const BackupReader& reader, const Manifest& manifest,
                               const std::function<Outcome<void>(const UnfinishedPage&)>& visit);
 
 // The page with the offsets of the restored partition.

@@ -15,8 +15,10 @@ namespace kontiki::posix {
 namespace {
 
 constexpr std::size_t kWebAnswerBytesMax = 1u << 20;
-constexpr std::size_t kRegistryAnswerBytesMax = 64u << 20;
 constexpr long kWebTimeoutMs = 10'000;
+// A transfer of a bucket has stalled if it is slower than this for so long.
+constexpr long kStallBytesPerSecond = 1024;
+constexpr long kStallSeconds = 30;
 
 // Empty if the URL has no such part, or does not parse.
 std::string url_part(const std::string& url, CURLUPart which) {
@@ -55,7 +57,28 @@ int is_stop_requested(void* stop, curl_off_t, curl_off_t, curl_off_t, curl_off_t
   return static_cast<std::stop_token*>(stop)->stop_requested() ? 1 : 0;
 }
 
+CURL* open_curl() {
+  static const CURLcode kStarted = curl_global_init(CURL_GLOBAL_DEFAULT);
+  CURL* curl = curl_easy_init();
+  CHECK(kStarted == CURLE_OK && curl != nullptr, "libcurl starts");
+  return curl;
+}
+
+using HeaderList = std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)>;
+HeaderList header_list(const std::vector<std::string>& headers) {
+  curl_slist* list = nullptr;
+  for (const std::string& header : headers) {
+    list = curl_slist_append(list, header.c_str());
+    CHECK(list != nullptr, "libcurl has memory");
+  }
+  return {list, &curl_slist_free_all};
+}
+
 }  // namespace
+
+std::string host_of_url(const std::string& url) {
+  return url_part(url, CURLUPART_HOST);
+}
 
 Result<void, std::string> check_url(const std::string& url) {
   const std::string scheme = url_part(url, CURLUPART_SCHEME);
@@ -83,30 +106,48 @@ Result<void, std::string> check_registry_url(const std::string& url) {
 }
 
 Result<WebAnswer, std::string> send_web_request(const WebRequest& request, std::stop_token stop) {
-  if (const auto checked = request.is_for_registry ? check_registry_url(request.url) : check_url(request.url);
+  return WebClient().send(request, std::move(stop));
+}
+
+WebClient::WebClient() : curl_(open_curl(), &curl_easy_cleanup) {}
+
+Result<WebAnswer, std::string> WebClient::send(const WebRequest& request, std::stop_token stop) {
+  const bool is_signed = !request.signature.empty();
+  const bool is_for_store = request.is_for_registry || is_signed;
+  if (const auto checked =
+          is_for_store || request.is_for_agent ? check_registry_url(request.url) : check_url(request.url);
       !checked)
     return unexpected("the address " + checked.error());
-  static const CURLcode kStarted = curl_global_init(CURL_GLOBAL_DEFAULT);
-  const std::unique_ptr<CURL, decltype(&curl_easy_cleanup)> curl(curl_easy_init(), &curl_easy_cleanup);
-  CHECK(kStarted == CURLE_OK && curl != nullptr, "libcurl starts");
   CURLcode code = CURLE_OK;
   const auto set = [&](CURLoption option, auto value) {
-    if (code == CURLE_OK) code = curl_easy_setopt(curl.get(), option, value);
+    if (code == CURLE_OK) code = curl_easy_setopt(curl_.get(), option, value);
   };
   WebAnswer answer;
   std::array<char, CURL_ERROR_SIZE> error{};
   set(CURLOPT_URL, request.url.c_str());
   set(CURLOPT_USERAGENT, "kontiki");
   set(CURLOPT_NOSIGNAL, 1L);
-  set(CURLOPT_TIMEOUT_MS, kWebTimeoutMs);
+  set(is_signed ? CURLOPT_CONNECTTIMEOUT_MS : CURLOPT_TIMEOUT_MS, kWebTimeoutMs);
+  if (is_signed) {
+    set(CURLOPT_LOW_SPEED_LIMIT, kStallBytesPerSecond);
+    set(CURLOPT_LOW_SPEED_TIME, kStallSeconds);
+    set(CURLOPT_AWS_SIGV4, request.signature.c_str());
+  }
+  const HeaderList headers = header_list(request.headers);
+  if (headers) set(CURLOPT_HTTPHEADER, headers.get());
+  if (!request.method.empty()) set(CURLOPT_CUSTOMREQUEST, request.method.c_str());
+  if (request.method == "PUT") {
+    set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request.body.size()));
+    set(CURLOPT_POSTFIELDS, request.body.empty() ? "" : &request.body.front());
+  }
   set(CURLOPT_ERRORBUFFER, error.data());
   set(CURLOPT_WRITEFUNCTION,
-      request.is_for_registry ? &keep_body<kRegistryAnswerBytesMax> : &keep_body<kWebAnswerBytesMax>);
+      is_for_store ? &keep_body<kLargeAnswerBytesMax> : &keep_body<kWebAnswerBytesMax>);
   set(CURLOPT_WRITEDATA, &answer.body);
   set(CURLOPT_NOPROGRESS, 0L);
   set(CURLOPT_XFERINFOFUNCTION, &is_stop_requested);
   set(CURLOPT_XFERINFODATA, &stop);
-  if (is_on_loopback(request.url)) set(CURLOPT_PROXY, "");
+  if (request.is_for_agent || is_on_loopback(request.url)) set(CURLOPT_PROXY, "");
   const std::string authorities = request.authorities.empty() ? system_authorities() : request.authorities;
   if (!authorities.empty()) {
     set(CURLOPT_CAINFO, authorities.c_str());
@@ -124,18 +165,19 @@ Result<WebAnswer, std::string> send_web_request(const WebRequest& request, std::
     set(CURLOPT_XOAUTH2_BEARER, request.bearer.c_str());
   }
   if (!request.user.empty()) {  // for a provider, encoded as RFC 6749, 2.3.1 says
-    set(CURLOPT_USERNAME, (request.is_for_registry ? request.user : form_encoded(request.user)).c_str());
-    set(CURLOPT_PASSWORD,
-        (request.is_for_registry ? request.password : form_encoded(request.password)).c_str());
+    set(CURLOPT_USERNAME, (is_for_store ? request.user : form_encoded(request.user)).c_str());
+    set(CURLOPT_PASSWORD, (is_for_store ? request.password : form_encoded(request.password)).c_str());
   }
-  if (code == CURLE_OK) code = curl_easy_perform(curl.get());
-  if (code == CURLE_OK) code = curl_easy_getinfo(curl.get(), CURLINFO_RESPONSE_CODE, &answer.status);
+  if (code == CURLE_OK) code = curl_easy_perform(curl_.get());
+  if (code == CURLE_OK) code = curl_easy_getinfo(curl_.get(), CURLINFO_RESPONSE_CODE, &answer.status);
+  // The options point to local variables.
+  curl_easy_reset(curl_.get());
   if (code == CURLE_OK) return answer;
   if (code == CURLE_WRITE_ERROR)
-    return unexpected(
-        fmt::format("{} answers with more than {} MiB", request.url,
-                    (request.is_for_registry ? kRegistryAnswerBytesMax : kWebAnswerBytesMax) >> 20));
-  return unexpected(fmt::format("{} cannot be read: {}", request.url,
+    return unexpected(fmt::format("{} answers with more than {} MiB", request.url,
+                                  (is_for_store ? kLargeAnswerBytesMax : kWebAnswerBytesMax) >> 20));
+  return unexpected(fmt::format("{} cannot be {}: {}", request.url,
+                                request.method.empty() ? "read" : "reached",
                                 error[0] != '\0' ? error.data() : curl_easy_strerror(code)));
 }
 

@@ -1,0 +1,156 @@
+#include "bucket/bucket.h"
+
+#include "cli/command.h"
+#include "sasl/crypto.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <pugixml.hpp>
+#include <thread>
+
+namespace kontiki::bucket {
+namespace {
+
+// A wrong address fails soon. A bucket that has answered before gets a quarter of a minute.
+constexpr int kFirstTries = 3;
+constexpr int kTries = 9;
+constexpr std::chrono::milliseconds kFirstPause{50};
+// No try begins after this time, which only tries that hang use up.
+constexpr std::chrono::seconds kPatience{100};
+constexpr std::size_t kListedMax = 1'000'000;
+
+std::string region_of_variables() {
+  for (const char* name : {"AWS_REGION", "AWS_DEFAULT_REGION"})
+    if (std::string region = variable(name); !region.empty()) return region;
+  return "us-east-1";
+}
+
+Outcome<std::string> url_of_bucket(const std::string& name, std::string endpoint, const std::string& region) {
+  for (const char* source : {"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"}) {
+    if (!endpoint.empty() || variable(source).empty()) continue;
+    endpoint = variable(source);
+    if (const auto checked = check_endpoint(endpoint); !checked)
+      return failed(ExitCode::kUsage, fmt::format("{} {}", source, checked.error()));
+  }
+  if (endpoint.ends_with('/')) endpoint.pop_back();
+  if (!endpoint.empty()) return fmt::format("{}/{}/", endpoint, name);
+  // The certificate of AWS covers no name with a dot.
+  if (name.contains('.')) return fmt::format("https://s3.{}.{}/{}/", region, aws_domain(region), name);
+  return fmt::format("https://{}.s3.{}.{}/", name, region, aws_domain(region));
+}
+
+}  // namespace
+
+Outcome<Bucket> Bucket::open(Address address, const Access& access) {
+  std::string region = region_of_variables();
+  if (region.find_first_not_of("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_") !=
+      std::string::npos)
+    return failed(ExitCode::kUsage, "AWS_REGION must be the name of a region, such as eu-west-1");
+  auto url = url_of_bucket(address.name, access.endpoint, region);
+  if (!url) return unexpected(url.error());
+  auto source = choose_key_source(access, region);
+  if (!source) return unexpected(source.error());
+  return Bucket(std::move(address), std::move(*url), std::move(region), std::move(*source));
+}
+
+std::string Bucket::address_of(const std::string& name) const {
+  return fmt::format("s3://{}/{}{}", address_.name, address_.prefix, name);
+}
+
+Outcome<void> Bucket::put(const std::string& name, std::string_view bytes) {
+  const auto sent =
+      send("write " + address_of(name), {.url = url_ + address_.prefix + name,
+                                         .method = "PUT",
+                                         .headers = {"Content-MD5: " + sasl::to_base64(sasl::md5(bytes)),
+                                                     "Content-Type: application/octet-stream"},
+                                         .body = bytes});
+  if (!sent) return unexpected(sent.error());
+  return {};
+}
+
+Outcome<std::string> Bucket::get(const std::string& name) {
+  return send("read " + address_of(name), {.url = url_ + address_.prefix + name});
+}
+
+Outcome<void> Bucket::remove(const std::string& name) {
+  const auto sent =
+      send("delete " + address_of(name), {.url = url_ + address_.prefix + name, .method = "DELETE"});
+  if (!sent && sent.error().code != ExitCode::kNotFound) return unexpected(sent.error());
+  return {};
+}
+
+Outcome<std::vector<std::string>> Bucket::list(const std::string& start, bool only_folders) {
+  const std::string action = "list " + address_of(start), whole_start = address_.prefix + start;
+  std::vector<std::string> names;
+  std::string token;
+  for (std::size_t pages = 0; pages < kListedMax && names.size() <= kListedMax; ++pages) {
+    // libcurl signs the query as it is, so it must be sorted and encoded.
+    const std::string query =
+        fmt::format("?{}{}list-type=2&prefix={}",
+                    token.empty() ? "" : "continuation-token=" + posix::form_encoded(token) + "&",
+                    only_folders ? "delimiter=%2F&" : "", posix::form_encoded(whole_start));
+    const auto body = send(action, {.url = url_ + query});
+    if (!body) return unexpected(body.error());
+    pugi::xml_document document;
+    const bool is_xml = document.load_buffer(body->data(), body->size());
+    const pugi::xml_node page = document.child("ListBucketResult");
+    for (const pugi::xml_node& one : page.children(only_folders ? "CommonPrefixes" : "Contents")) {
+      std::string_view name = one.child_value(only_folders ? "Prefix" : "Key");
+      if (only_folders && name.ends_with('/')) name.remove_suffix(1);
+      if (name.starts_with(whole_start)) names.emplace_back(name.substr(address_.prefix.size()));
+    }
+    const bool has_more = page.child("IsTruncated").text().as_bool();
+    const std::string before = std::exchange(token, page.child_value("NextContinuationToken"));
+    if (!is_xml || page.empty() || (has_more && (token.empty() || token == before)))
+      return failed(
+          ExitCode::kRefused,
+          fmt::format("cannot {}: {} does not answer as S3 does; check --bucket-endpoint", action, url_));
+    if (!has_more) return names;
+  }
+  return failed(
+      ExitCode::kRefused,
+      fmt::format("cannot {}: it has more than {} entries; choose another prefix", action, kListedMax));
+}
+
+Outcome<std::string> Bucket::send(const std::string& action, posix::WebRequest request) {
+  request.signature = fmt::format("aws:amz:{}:s3", region_);
+  request.authorities = variable("AWS_CA_BUNDLE");
+  request.headers.push_back("x-amz-content-sha256: " +
+                            sasl::to_hex(sasl::hash(ScramMechanism::kSha256, request.body)));
+  const auto latest = std::chrono::steady_clock::now() + kPatience;
+  bool has_renewed = false;
+  for (int tries = 1;; ++tries) {
+    const auto keys = keys_.current();
+    auto body = keys ? send_once(request, *keys) : unexpected(keys.error());
+    if (body) return body;
+    // The keys may have expired, or their file may have new ones.
+    if (keys && body.error().code == ExitCode::kRefused && !std::exchange(has_renewed, true)) {
+      keys_.forget();
+      continue;
+    }
+    if (body.error().code != ExitCode::kUnreachable || tries >= (has_answered_ ? kTries : kFirstTries) ||
+        std::chrono::steady_clock::now() >= latest || cli::interrupted())
+      return failed(body.error().code, fmt::format("cannot {}: {}", action, body.error().message));
+    std::this_thread::sleep_for(kFirstPause * (1 << (tries - 1)));
+  }
+}
+
+Outcome<std::string> Bucket::send_once(posix::WebRequest request, const Keys& keys) {
+  request.user = keys.id;
+  request.password = keys.secret;
+  if (!keys.token.empty()) request.headers.push_back("x-amz-security-token: " + keys.token);
+  auto answer = web_.send(request);
+  if (!answer) return failed(ExitCode::kUnreachable, answer.error());
+  has_answered_ = true;
+  if (answer->status / 100 == 2) return std::move(answer->body);
+  Refusal refusal = Refusal::of(*answer, keys.token);
+  if (answer->status / 100 == 3 || refusal.code == "AuthorizationHeaderMalformed")
+    refusal.text += fmt::format("; check that the bucket is in {}, or set AWS_REGION", region_);
+  else if (refusal.exit_code == ExitCode::kRefused)
+    refusal.text += fmt::format("; check the key {} of {}, and its policy", keys.id, keys_.source_name());
+  return failed(refusal.exit_code, "the bucket answers with " + refusal.text);
+}
+
+}  // namespace kontiki::bucket

@@ -1,0 +1,56 @@
+// Bucket: the objects below one prefix of an S3-compatible bucket (docs/design/backup.md). Its functions block, and try again
+// after a failure that may pass. One thread uses it at a time.
+//
+// A name is relative to the prefix, and passes is_plain_name().
+#pragma once
+
+#include "bucket/address.h"
+#include "bucket/key_sources.h"
+
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace kontiki::bucket {
+
+class Bucket {
+ public:
+  // It checks the flags and the variables, and sends nothing. Requires that check_place() has accepted `access`.
+  static Outcome<Bucket> open(Address address, const Access& access);
+
+  std::string address_of(const std::string& name) const;
+  const std::string& key_source() const { return keys_.source_name(); }
+
+  Outcome<void> put(const std::string& name, std::string_view bytes);
+  // kNotFound if the object or the bucket does not exist.
+  Outcome<std::string> get(const std::string& name);
+  // It is no failure if the object does not exist.
+  Outcome<void> remove(const std::string& name);
+  // All objects whose names begin with `start`.
+  Outcome<std::vector<std::string>> objects(const std::string& start) { return list(start, false); }
+  // The folders directly below the prefix, without a slash.
+  Outcome<std::vector<std::string>> folders() { return list("", true); }
+
+ private:
+  Bucket(Address address, std::string url, std::string region, KeySource source)
+      : address_(std::move(address)),
+        url_(std::move(url)),
+        region_(std::move(region)),
+        keys_(std::move(source)) {}
+
+  Outcome<std::vector<std::string>> list(const std::string& start, bool only_folders);
+  // `action` follows "cannot" in a failure.
+  Outcome<std::string> send(const std::string& action, posix::WebRequest request);
+  Outcome<std::string> send_once(posix::WebRequest request, const Keys& keys);
+
+  Address address_;
+  // It is that of the whole bucket, and ends with a slash.
+  std::string url_;
+  std::string region_;
+  KeyCache keys_;
+  posix::WebClient web_;
+  bool has_answered_ = false;
+};
+
+}  // namespace kontiki::bucket

@@ -1,0 +1,86 @@
+#include "commands/backup/backup_list.h"
+
+#include "commands/backup/backup_folder.h"
+#include "commands/terminal/times.h"
+#include "sasl/crypto.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+#include <optional>
+#include <utility>
+
+namespace kontiki::commands {
+namespace {
+
+// As in "20261122T183000Z".
+constexpr std::size_t kNameTimeBytes = 16;
+constexpr std::size_t kNameRandomBytes = 8;
+
+// Kafka allows any text as the id of a cluster.
+std::string cluster_id_in_name(std::string id) {
+  constexpr std::size_t kBytesMax = 64;
+  std::erase_if(
+      id, [](char c) { return std::isalnum(static_cast<unsigned char>(c)) == 0 && c != '-' && c != '_'; });
+  return id.empty() ? "unknown" : id.substr(0, kBytesMax);
+}
+
+std::optional<ListedBackup> backup_named(const std::string& name) {
+  if (name.size() < kNameTimeBytes + kNameRandomBytes + 3 || !bucket::is_plain_name(name))
+    return std::nullopt;
+  const std::size_t id_end = name.size() - kNameRandomBytes - 1;
+  if (name[kNameTimeBytes] != '-' || name[id_end] != '-' ||
+      name.find_first_not_of("0123456789abcdef", id_end + 1) != std::string::npos)
+    return std::nullopt;
+  const auto begun_ms = parse_time(fmt::format("{}-{}-{}:{}:{}", name.substr(0, 4), name.substr(4, 2),
+                                               name.substr(6, 5), name.substr(11, 2), name.substr(13, 3)));
+  if (!begun_ms) return std::nullopt;
+  return ListedBackup{name, *begun_ms, name.substr(kNameTimeBytes + 1, id_end - kNameTimeBytes - 1)};
+}
+
+Outcome<void> read_listed_state(BackupStore& store, ListedBackup& backup) {
+  const std::string file = backup.name + "/" + kManifestFile;
+  const auto text = store.get(file);
+  if (!text) return text.error().code == ExitCode::kNotFound ? Outcome<void>{} : unexpected(text.error());
+  const auto manifest = parse_manifest(*text, store.address_of(file));
+  backup.state = ListedBackup::State::kUnreadable;
+  if (!manifest) return {};
+  backup.state = manifest->lacks.empty() ? ListedBackup::State::kWhole : ListedBackup::State::kIncomplete;
+  backup.is_scheduled = manifest->is_scheduled;
+  backup.topics = manifest->topics.size();
+  backup.messages = manifest->messages();
+  return {};
+}
+
+}  // namespace
+
+std::string_view name_of(ListedBackup::State state) {
+  constexpr auto kNames =
+      std::to_array<std::string_view>({"unfinished", "unreadable", "incomplete", "whole"});
+  return kNames.at(std::to_underlying(state));
+}
+
+std::string new_backup_name(const std::string& cluster_id, std::int64_t now_ms) {
+  std::string time = time_text(now_ms);
+  std::erase_if(time, [](char c) { return c == '-' || c == ':'; });
+  return fmt::format("{}Z-{}-{}", time.substr(0, kNameTimeBytes - 1), cluster_id_in_name(cluster_id),
+                     sasl::to_hex(sasl::random_bytes(kNameRandomBytes / 2)));
+}
+
+Outcome<std::vector<ListedBackup>> list_backups(BackupStore& store, const std::string& cluster_id) {
+  auto names = store.folders();
+  if (!names) return unexpected(names.error());
+  std::ranges::sort(*names);
+  std::vector<ListedBackup> listed;
+  for (const std::string& name : *names) {
+    auto backup = backup_named(name);
+    if (!backup || (!cluster_id.empty() && backup->cluster_id != cluster_id_in_name(cluster_id))) continue;
+    if (const auto read = read_listed_state(store, *backup); !read) return unexpected(read.error());
+    listed.push_back(std::move(*backup));
+  }
+  return listed;
+}
+
+}  // namespace kontiki::commands

@@ -1,0 +1,33 @@
+// The backups below one place, each in a folder TIME-CLUSTER_ID-RANDOM. The functions that take a store block.
+#pragma once
+
+#include "commands/backup/backup_store.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace kontiki::commands {
+
+struct ListedBackup {
+  // The manifest of an unreadable backup is damaged, or of a newer version.
+  enum class State : std::uint8_t { kUnfinished, kUnreadable, kIncomplete, kWhole };
+
+  std::string name = {};
+  std::int64_t begun_ms = 0;
+  std::string cluster_id = {};
+  State state = State::kUnfinished;
+  // Only a manifest tells these three.
+  bool is_scheduled = false;
+  std::size_t topics = 0;
+  std::size_t messages = 0;
+};
+std::string_view name_of(ListedBackup::State state);
+
+std::string new_backup_name(const std::string& cluster_id, std::int64_t now_ms);
+// The oldest comes first. An empty `cluster_id` lists those of all clusters. Folders with other names are left out.
+Outcome<std::vector<ListedBackup>> list_backups(BackupStore& store, const std::string& cluster_id);
+
+}  // namespace kontiki::commands
