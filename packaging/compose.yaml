@@ -14,6 +14,8 @@ x-settings: &settings
   KONTIKI_EXTERNAL: 0.0.0.0:19092
   # The host reaches the console through the network's gateway. Keep its port published on 127.0.0.1 only.
   KONTIKI_HTTP_LOCAL: localhost,gateway
+  # One backup a day, of which seven stay. The volume is on this machine, so copy it elsewhere, or name s3://NAME/PREFIX.
+  KONTIKI_BACKUP_TO: /var/lib/kontiki-backups
 
 services:
   kontiki-1:
@@ -26,7 +28,7 @@ services:
       KONTIKI_ADVERTISED: kontiki-1:9092
       KONTIKI_EXTERNAL_ADVERTISED: 127.0.0.1:9092
     ports: ["127.0.0.1:9092:19092", "127.0.0.1:9094:9094"]
-    volumes: ["data-1:/var/lib/kontiki"]
+    volumes: ["data-1:/var/lib/kontiki", "backups:/var/lib/kontiki-backups"]
   kontiki-2:
     <<: *broker
     hostname: kontiki-2
@@ -37,7 +39,7 @@ services:
       KONTIKI_ADVERTISED: kontiki-2:9092
       KONTIKI_EXTERNAL_ADVERTISED: 127.0.0.1:9192
     ports: ["127.0.0.1:9192:19092", "127.0.0.1:9194:9094"]
-    volumes: ["data-2:/var/lib/kontiki"]
+    volumes: ["data-2:/var/lib/kontiki", "backups:/var/lib/kontiki-backups"]
   kontiki-3:
     <<: *broker
     hostname: kontiki-3
@@ -48,9 +50,10 @@ services:
       KONTIKI_ADVERTISED: kontiki-3:9092
       KONTIKI_EXTERNAL_ADVERTISED: 127.0.0.1:9292
     ports: ["127.0.0.1:9292:19092", "127.0.0.1:9294:9094"]
-    volumes: ["data-3:/var/lib/kontiki"]
+    volumes: ["data-3:/var/lib/kontiki", "backups:/var/lib/kontiki-backups"]
 
 volumes:
+  backups:
   data-1:
   data-2:
   data-3:

@@ -11,7 +11,7 @@ cd "$(dirname "$0")"
 root=$folder/root
 user=10001
 
-mkdir -p "$root"/{bin,dev,proc,etc/kontiki,opt/kontiki,var/lib} "$folder/state/kontiki"
+mkdir -p "$root"/{bin,dev,proc,etc/kontiki,opt/kontiki,var/lib} "$folder"/state/{kontiki,kontiki-backups}
 packed=$(XZ_OPT=-0 ./tar.sh "$binary" "$folder")
 tar -C "$root/opt/kontiki" --strip-components=1 -xf "$packed" --wildcards '*/kontiki' '*/lib' '*/licenses'
 ln -s /opt/kontiki/kontiki "$root/bin/kontiki"

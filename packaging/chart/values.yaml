@@ -17,6 +17,7 @@ storage:
   className: ""  # the cluster's default
 
 # Keys of docs/reference/settings.md, such as `default-retention: 30d`. A change restarts the brokers one by one.
+# For backups, set `backup-to: s3://NAME/PREFIX`, and give the keys by `env` or `serviceAccount`.
 settings: {}
 
 # An existing Secret with certificates or users. Its files appear in /etc/kontiki-secret. If clients need TLS or a login,
@@ -41,14 +42,16 @@ networkPolicy:
   enabled: false
   clients: []  # further sources for these two ports, as in a NetworkPolicy's `from`
 
-# A CronJob that runs `kontiki backup --records`.
+# For backups without a bucket: a CronJob that runs `kontiki backup --records`.
 backup:
   schedule: ""  # such as "30 2 * * *"
   claimName: ""  # an existing PersistentVolumeClaim, with room for two more backups than `keep`
   keep: 7
 
 # An idle pod for `kontiki restore` and `kontiki recover`. It mounts each of these claims at /mnt/NAME.
+# It has the brokers' account and variables, and so reaches their bucket.
 toolbox:
+  enabled: false  # a claim also enables it
   claims: []
 
 # true: a pod waits until it has a machine without another broker. false: it only prefers one.

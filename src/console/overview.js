@@ -260,6 +260,7 @@ export function show(page) {
     update(
       health,
       known.cluster && problems(known.cluster, known.groups.length === 0 && known.areQueuesServed),
+      known.cluster?.newest_backup ? notice("plain", known.cluster.newest_backup) : null,
       [...known.queues, ...known.groups].map((one) => one.cloneNode(true)),
     );
 

@@ -115,6 +115,16 @@ void show_providers(Page& page, const std::vector<ProcessFacts::Provider>& provi
   for (const auto& one : providers) page.series({{"issuer", one.issuer}}, static_cast<double>(one.failures));
 }
 
+void show_backups(Page& page, const ProcessFacts::Backups& backups) {
+  page.gauge("kontiki_backup_interval_seconds", "The value of --backup-every.",
+             static_cast<double>(backups.every_ms) / 1000);
+  if (backups.age_ms)
+    page.gauge(
+        "kontiki_backup_age_seconds",
+        "Time since the newest whole backup began. Only the leader of the metadata shows it, once there is one.",
+        static_cast<double>(*backups.age_ms) / 1000);
+}
+
 void show_vitals(Page& page, const Vitals& vitals) {
   page.gauge("kontiki_ready", "1 if this broker can serve clients, else 0; /ready says what is missing.",
              vitals.ready ? 1.0 : 0.0);
@@ -136,6 +146,7 @@ void show_vitals(Page& page, const Vitals& vitals) {
                "Until the first of this broker's certificates, their chains and their authorities expires.",
                static_cast<double>(*vitals.process->certificate_days));
   show_providers(page, vitals.process->providers);
+  if (const auto& backups = vitals.process->backups) show_backups(page, *backups);
   auto& build = page.family("kontiki_build_info", "Always 1. The label has the version of this broker.",
                             MetricType::Gauge);
   ClientMetric metric;

@@ -32,6 +32,13 @@ struct ProcessFacts {
   std::uint64_t open_files_max = 0;
   std::int64_t started_ms = 0;           // by the wall clock
   std::vector<Provider> providers = {};  // of identities
+  struct Backups {
+    std::int64_t every_ms = 0;
+    // Only the metadata's leader knows it.
+    std::optional<std::int64_t> age_ms = {};
+  };
+  // None without --backup-to.
+  std::optional<Backups> backups = {};
 };
 
 struct Vitals {

@@ -100,6 +100,10 @@ constexpr AlertRule kAlertRules[] = {
     {"KontikiMirrorOvertaken", "warning", "1m",
      "sum by (job, mirror, topic) (increase(kontiki_mirror_lost_offsets_total[15m])) > 0",
      "The source of the mirror {{ $labels.mirror }} has deleted messages of {{ $labels.topic }} before they were copied."},
+    // KontikiFinding covers backups that fail, and a cluster that has none.
+    {"KontikiBackupOld", "critical", "5m",
+     "max by (job) (kontiki_backup_age_seconds) > 2 * max by (job) (kontiki_backup_interval_seconds)",
+     "The newest whole backup is {{ $value | humanizeDuration }} old. `kontiki cluster health` says why."},
     {"KontikiTransactionOpen", "warning", "1m", "kontiki_oldest_open_transaction_seconds > 120",
      "A transaction has been open for {{ $value | humanizeDuration }}. It blocks read_committed consumers."},
 };

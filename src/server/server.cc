@@ -21,6 +21,7 @@
 #include "posix/spare_memory.h"
 #include "posix/workers.h"
 #include "server/audit_log.h"
+#include "server/backup_watch.h"
 #include "server/broker_time.h"
 #include "server/http_port.h"
 #include "server/local_clients.h"
@@ -215,7 +216,7 @@ class Server {
     for (std::size_t i = 0; i < shards; ++i) executors_.push_back(std::make_unique<posix::AsioExecutor>());
   }
 
-  [[noreturn]] void run() {
+  [[noreturn]] void run(bucket::RunBackups run_backups) {
     started_us_ = clock_.monotonic_us();
     open_access();
     start_http();
@@ -235,6 +236,10 @@ class Server {
     puller_.emplace(mirror_executor_, broker_time_, networks_.plain(), networks_.peers(), *broker_,
                     mirror_options(config_, http_workers_));
     mirror_executor_.start("mirror");
+    if (!config_.backups.place.empty()) {
+      backups_.emplace(config_.backups, run_backups, *broker_, networks_.peers(), clock_);
+      executors_[0]->post([this] { look_after_backups(); });
+    }
     reload_.emplace(config_, networks_, *broker_);
     signals_ = std::make_unique<posix::SignalWait>(
         *executors_[0], [this](int number) { number == SIGHUP ? reload() : stop(); });
@@ -252,7 +257,8 @@ class Server {
     mirror_executor_.stop();
     mirror_executor_.join();
     puller_.reset();
-    broker_.reset();
+    // The thread of the backups may still use the broker.
+    if (!backups_) broker_.reset();
     audit_.reset();
     log(LogLevel::kInfo, "stopped");
     // Destructors would wait for a name service that may be silent, and removals of large files.
@@ -322,6 +328,7 @@ class Server {
       }
       facts.started_ms = started_wall_ms_;
       facts.certificate_days = networks_.certificate_days();
+      if (backups_) facts.backups = {config_.backups.every_ms, backups_->age_ms()};
       if (providers_)
         for (const sasl::KeysReport& one : providers_->report())
           facts.providers.push_back({one.issuer, one.keys, one.failures});
@@ -358,6 +365,11 @@ class Server {
   void look_after_certificates() {
     networks_.look_after_certificates(config_.node_id, broker_->shard(0).findings());
     executors_[0]->schedule(kCertificatesUs, [this] { look_after_certificates(); });
+  }
+
+  void look_after_backups() {
+    if (backups_) backups_->look();
+    executors_[0]->schedule(kSecondUs, [this] { look_after_backups(); });
   }
 
   void say_ready() {
@@ -414,6 +426,7 @@ class Server {
   std::optional<HttpPort> http_;
   posix::AsioExecutor mirror_executor_;
   std::optional<mirror::Puller> puller_;
+  std::optional<BackupWatch> backups_;
   std::unique_ptr<posix::SignalWait> signals_;
   const std::int64_t started_wall_ms_ = clock_.wall_ms();
   std::int64_t started_us_ = 0;
@@ -422,7 +435,7 @@ class Server {
 
 }  // namespace
 
-void run_server(const ServerConfig& config) {
+void run_server(const ServerConfig& config, bucket::RunBackups run_backups) {
   set_up_log(config.log_format, config.log_level);
   posix::try_optional_calls();
   raise_descriptor_limit();
@@ -430,7 +443,7 @@ void run_server(const ServerConfig& config) {
   ignore_signals();
   ::umask(S_IRWXG | S_IRWXO);  // messages, and what users log in with, are nobody else's on this machine
   end_at_signals();
-  Server(config).run();
+  Server(config).run(run_backups);
 }
 
 }  // namespace kontiki::server

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <filesystem>
 
 namespace kontiki::server {
 namespace {
@@ -15,6 +16,21 @@ namespace {
 // The client commands read these.
 bool is_client_variable(std::string_view name) {
   return name == "KONTIKI_CLIENT_CONFIG" || name == "KONTIKI_PROFILE";
+}
+
+ConfigResult check_backups(const ServerConfig& config) {
+  const std::string& place = config.backups.place;
+  if (place.empty() && (config.given.contains("backup-every") || config.given.contains("backup-keep")))
+    return wrong("--backup-every and --backup-keep need --backup-to FOLDER, or --backup-to s3://NAME/PREFIX");
+  if (auto checked = bucket::check_place(place, config.backups.access); !checked) return checked;
+  if (place.empty() || bucket::is_url(place)) return {};
+  const auto whole = [](const std::string& path) {
+    std::error_code no_working_folder;
+    return (std::filesystem::absolute(path, no_working_folder) / "").lexically_normal().string();
+  };
+  if (whole(place).starts_with(whole(config.data_dir)))
+    return wrong("--backup-to must not lie in the data folder; name a folder on another disk, or a bucket");
+  return {};
 }
 
 }  // namespace
@@ -70,6 +86,7 @@ ConfigResult finish(ServerConfig& config) {
   if (config.acls && config.users_file.empty())
     return wrong("--acls needs --users FILE, because rules apply only to clients that log in");
   if (auto checked = check_access(config); !checked) return checked;
+  if (auto checked = check_backups(config); !checked) return checked;
   const posix::TlsFiles& clients = config.client_tls;
   if (clients.certificate.empty() != clients.key.empty() ||
       (clients.certificate.empty() && !clients.authorities.empty()))

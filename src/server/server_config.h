@@ -4,6 +4,7 @@
 
 #include "base/result.h"
 #include "broker/shard/options.h"
+#include "bucket/backup_schedule.h"
 #include "env/network.h"
 #include "posix/tls/tls_context.h"
 #include "server/log_output.h"
@@ -45,6 +46,7 @@ struct ServerConfig : broker::BrokerOptions {
   std::string users_file;          // empty: clients need not log in
   OauthConfig oauth;
   std::string audit_file;  // empty: there is no audit log
+  bucket::BackupSchedule backups;
   std::size_t mirror_memory_bytes = 32U << 20;
   bool share_groups = true;  // false: the older way to say --feature-level 0
   std::size_t shards = 0;    // 0: as the data folder has, else one per processor

@@ -296,6 +296,38 @@ std::vector<ServerKey> group_keys() {
   };
 }
 
+ConfigResult set_backup_place(std::string& into, const std::string& text) {
+  if (!bucket::is_url(text)) return set_file(into, text);
+  if (const auto address = bucket::Address::parse(text); !address) return wrong(address.error());
+  into = text;
+  return {};
+}
+
+ConfigResult set_bucket_endpoint(std::string& into, const std::string& text) {
+  into = text;
+  return bucket::check_endpoint(text);
+}
+
+std::vector<ServerKey> backup_keys() {
+  return {
+      text_key(
+          {{"backup-to"}}, "PLACE", "none",
+          "Makes backups with all messages in this folder, or in the bucket s3://NAME/PREFIX. Give each broker the same.",
+          KONTIKI_TEXT(set_backup_place, backups.place)),
+      number_key({{"backup-every", Spelling::kNeedsUnit}}, {kDuration, 1000, 365 * kDayMs},
+                 KONTIKI_FIELD(backups.every_ms), "Makes a backup when the newest whole one is so old."),
+      number_key({{"backup-keep"}}, {kCount, 1, 1000}, KONTIKI_FIELD(backups.keep),
+                 "Keeps so many whole backups of this cluster, and deletes older ones."),
+      text_key({{"bucket-endpoint"}}, "URL", "AWS, in AWS_REGION", "The S3-compatible server of the bucket.",
+               KONTIKI_TEXT(set_bucket_endpoint, backups.access.endpoint)),
+      text_key({{"bucket-keys"}}, "FILE", "those of the AWS_ variables",
+               "The keys of the bucket, in the format of AWS's credentials file.",
+               KONTIKI_TEXT(set_file, backups.access.keys_file)),
+      bool_key({{"bucket-instance-role"}}, KONTIKI_FIELD(backups.access.uses_instance_role),
+               "Takes the keys of the bucket from the role of this EC2 instance."),
+  };
+}
+
 std::vector<ServerKey> monitoring_keys() {
   return {
       live_key({{"log-level"}, {"log.level"}}),
@@ -313,10 +345,15 @@ std::vector<ServerKey> monitoring_keys() {
 }  // namespace
 
 std::span<const KeySection> key_sections() {
-  static const std::vector<KeySection> kSections = {
-      {"Cluster", cluster_keys()},   {"Addresses", address_keys()},         {"Topics", topic_keys()},
-      {"Security", security_keys()}, {"Single sign-on", oauth_keys()},      {"Limits", limit_keys()},
-      {"Groups", group_keys()},      {"Log and metrics", monitoring_keys()}};
+  static const std::vector<KeySection> kSections = {{"Cluster", cluster_keys()},
+                                                    {"Addresses", address_keys()},
+                                                    {"Topics", topic_keys()},
+                                                    {"Security", security_keys()},
+                                                    {"Single sign-on", oauth_keys()},
+                                                    {"Limits", limit_keys()},
+                                                    {"Groups", group_keys()},
+                                                    {"Backups", backup_keys()},
+                                                    {"Log and metrics", monitoring_keys()}};
   return kSections;
 }
 

@@ -1,4 +1,4 @@
-"""The alerts about jobs, with their real durations, on series that promtool plays."""
+"""The alerts about jobs and backups, with their real durations, on series that promtool plays."""
 import json
 import unittest
 
@@ -8,6 +8,7 @@ FAILED = 'kontiki_queue_tries_total{queue="q",result="failed"}'
 SUCCEEDED = 'kontiki_queue_tries_total{queue="q",result="succeeded"}'
 RETRYING = 'kontiki_queue_retrying_jobs{queue="q"}'
 LOCKED = 'kontiki_queue_locked_jobs{queue="q"}'
+AGE, INTERVAL = "kontiki_backup_age_seconds", "kontiki_backup_interval_seconds"
 # The only alert that fires, at which minute, and a value for each minute.
 CASES = (("JobsFailing", 4, {FAILED: "0 500x90"}),
          ("JobsFailing", 10, {FAILED: "0+40x90", SUCCEEDED: "0+60x90"}),
@@ -15,6 +16,8 @@ CASES = (("JobsFailing", 4, {FAILED: "0 500x90"}),
          ("WorkersStuck", 70, {LOCKED: "4x90"}),
          ("SchedulesFailing", 15, {"kontiki_schedule_failures_total": "0+1x90"}),
          ("MovesFailing", 15, {"kontiki_move_failures_total": "0+1x90"}),
+         ("BackupOld", 30, {AGE: "0+60x90", INTERVAL: "600x90"}),
+         (None, 30, {AGE: "0+60x90", INTERVAL: "1200x90"}),
          (None, 80, {FAILED: "0+2x90", SUCCEEDED: "0+100x90", RETRYING: "20x90", LOCKED: "4x90"}),
          (None, 80, {RETRYING: "500x90"}),
          (None, 4, {FAILED: "0 1x90"}))
@@ -36,7 +39,7 @@ class JobAlerts(DeployTest):
         broker = self.one_broker()
         self.kontiki("queue", "create", "q", "-b", broker.kafka)
         metrics = broker.get("/metrics")[1]
-        for name in {name for _, _, series in CASES for name in series}:
+        for name in {name for _, _, series in CASES for name in series} - {AGE, INTERVAL}:
             self.assertIn(f"\n{name} 0", metrics)
 
 

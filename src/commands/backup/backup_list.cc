@@ -10,6 +10,7 @@
 #include <array>
 #include <cctype>
 #include <optional>
+#include <ranges>
 #include <utility>
 
 namespace kontiki::commands {
@@ -81,6 +82,35 @@ Outcome<std::vector<ListedBackup>> list_backups(BackupStore& store, const std::s
     listed.push_back(std::move(*backup));
   }
   return listed;
+}
+
+std::vector<ListedBackup> own_backups(std::vector<ListedBackup> listed, std::int64_t now_ms) {
+  constexpr std::int64_t kClockLeadMs = 5 * 60'000;
+  std::erase_if(listed, [&](const ListedBackup& one) {
+    return one.begun_ms > now_ms + kClockLeadMs ||
+           (one.state != ListedBackup::State::kUnfinished && !one.is_scheduled);
+  });
+  return listed;
+}
+
+std::vector<std::string> outdated_backups(const std::vector<ListedBackup>& own, const std::string& made,
+                                          std::int32_t keep, std::int64_t now_ms) {
+  using enum ListedBackup::State;
+  constexpr std::int64_t kUnfinishedMs = 7 * 86'400'000;
+  std::vector<std::string> names;
+  const auto newest = std::ranges::find(own, made, &ListedBackup::name);
+  if (newest == own.end() || newest->state == kUnfinished) return names;
+  // The new backup stays, even if a clock has put others behind it.
+  std::int32_t whole = newest->state == kWhole ? 1 : 0;
+  std::int32_t incomplete = 1 - whole;
+  for (const ListedBackup& one : std::views::reverse(own)) {
+    if (one.name == made || (newest->state != kWhole && one.state != kIncomplete)) continue;
+    const bool is_outdated = one.state == kWhole        ? ++whole > keep
+                             : one.state == kIncomplete ? ++incomplete > 1
+                                                        : now_ms - one.begun_ms > kUnfinishedMs;
+    if (is_outdated) names.push_back(one.name);
+  }
+  return names;
 }
 
 }  // namespace kontiki::commands

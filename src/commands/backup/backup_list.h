@@ -30,4 +30,11 @@ std::string new_backup_name(const std::string& cluster_id, std::int64_t now_ms);
 // The oldest comes first. An empty `cluster_id` lists those of all clusters. Folders with other names are left out.
 Outcome<std::vector<ListedBackup>> list_backups(BackupStore& store, const std::string& cluster_id);
 
+// Of one cluster's backups, those that its brokers count and may delete. That leaves out a backup that a user has made, one that
+// cannot be read, and one that a wrong clock has dated in the future.
+std::vector<ListedBackup> own_backups(std::vector<ListedBackup> listed, std::int64_t now_ms);
+// The names of those to delete after the backup `made`. An incomplete one replaces only older incomplete ones.
+std::vector<std::string> outdated_backups(const std::vector<ListedBackup>& own, const std::string& made,
+                                          std::int32_t keep, std::int64_t now_ms);
+
 }  // namespace kontiki::commands

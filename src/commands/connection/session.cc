@@ -69,6 +69,13 @@ Outcome<std::unique_ptr<Session>> Session::open(const std::string& named, std::F
   return session;
 }
 
+std::unique_ptr<Session> Session::through(const MakeDialer& make_dialer, std::FILE* err) {
+  std::unique_ptr<Session> session(new Session("", err));
+  session->client_ = std::make_shared<kafka_client::Client>(session->loop_, make_dialer(session->loop_),
+                                                            session->answers_, kSessionPatienceUs);
+  return session;
+}
+
 // It tries for a second even where nobody listens, because a script may have started the broker just now.
 coro::Task<> Session::reach() {
   const std::int64_t since_us = loop_.now_us();
@@ -135,6 +142,7 @@ Failure Session::failure(const coro::Problem& problem, std::string_view what, st
   else if (!what.empty() && spent_us >= kSessionPatienceUs)
     told.message = fmt::format("cannot {}: no broker has answered within {} s; see `kontiki cluster`", what,
                                kSessionPatienceUs / coro::kSecondUs);
+  if (dialer_ == nullptr) return told;
   const auto trouble = dialer_->trouble();
   const std::string cause =
       trouble && trouble->kind >= Trouble::Kind::kHandshake && trouble->kind != Trouble::Kind::kCloses
@@ -145,7 +153,7 @@ Failure Session::failure(const coro::Problem& problem, std::string_view what, st
 }
 
 Failure Session::without_metadata(const coro::Problem& problem, std::string_view what) {
-  if (!kafka_client::is_unanswered(problem)) return failure_of(problem, what);
+  if (!kafka_client::is_unanswered(problem) || dialer_ == nullptr) return failure_of(problem, what);
   return unreachable(what, "Timed out", dialer_->brokers());
 }
 

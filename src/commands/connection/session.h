@@ -39,6 +39,9 @@ class Session {
   static Outcome<std::unique_ptr<Session>> open(const std::string& brokers, std::FILE* err = stderr);
   // Also waits until a broker has answered, at most kReachTimeout; a second where nobody listens.
   static Outcome<std::unique_ptr<Session>> connect(const std::string& brokers, std::FILE* err = stderr);
+  // For a broker's way into its own cluster. Such a session must not call dialer(), or the functions that connect anew.
+  using MakeDialer = std::function<std::unique_ptr<kafka_client::Dialer>(const coro::Loop&)>;
+  static std::unique_ptr<Session> through(const MakeDialer& make_dialer, std::FILE* err);
 
   kafka_client::Client& client() { return *client_; }
   const kafka_client::ClientRef& shared_client() { return client_; }

@@ -48,14 +48,18 @@ bool has_finding(const ShownFindings& findings, FindingKind kind, std::int32_t b
       findings, [&](const auto& one) { return one.kind == name_of(kind) && one.broker_id == broker; });
 }
 
+std::string finding_sentence(const std::string& clause) {
+  std::string what = clause + ".";
+  what.front() = static_cast<char>(std::toupper(static_cast<unsigned char>(what.front())));
+  return what;
+}
+
 json::array problems_of(const ShownFindings& findings) {
   json::array problems;
   for (const auto& one : findings) {
     if (one.severity == name_of(Severity::kNote)) continue;
-    std::string what = one.what + ".";
-    what.front() = static_cast<char>(std::toupper(static_cast<unsigned char>(what.front())));
     problems.push_back(json::object{{"level", one.severity},
-                                    {"what", what},
+                                    {"what", finding_sentence(one.what)},
                                     {"advice", one.advice},
                                     {"kind", one.kind},
                                     {"broker", number_json(one.broker_id)},
@@ -63,6 +67,13 @@ json::array problems_of(const ShownFindings& findings) {
                                     {"partition", number_json(one.partition)}});
   }
   return problems;
+}
+
+json::value newest_backup_of(const ShownFindings& findings) {
+  for (const auto& one : findings)
+    if (one.kind == name_of(FindingKind::kNewestBackup))
+      return json::value(finding_sentence(one.what) + " " + one.advice);
+  return nullptr;
 }
 
 Task<Answer> show_cluster(Call& call, History& history) {
@@ -103,6 +114,7 @@ Task<Answer> show_cluster(Call& call, History& history) {
       {"internal_topics", survey.internal_topics},
       {"internal_partitions", survey.internal_partitions},
       {"problems", problems_of(findings)},
+      {"newest_backup", newest_backup_of(findings)},
       {"brokers", std::move(brokers)},
       {"clients", json::object{{"tls", options.clients_have_tls}, {"login", options.clients_log_in}}}});
 }

@@ -1,0 +1,178 @@
+#include "commands/backup/scheduled_backups.h"
+
+#include "base/log.h"
+#include "commands/backup/backup_list.h"
+#include "commands/backup/cluster_saver.h"
+#include "commands/terminal/files.h"
+#include "commands/terminal/times.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <thread>
+#include <utility>
+
+namespace kontiki::commands {
+namespace {
+
+constexpr std::chrono::milliseconds kScheduleStep{250};
+constexpr std::chrono::milliseconds kProbeAgain = std::chrono::seconds(10);
+constexpr std::chrono::milliseconds kListAgain = std::chrono::minutes(10);
+constexpr std::chrono::milliseconds kFirstBackupRetry = std::chrono::minutes(1);
+constexpr std::chrono::milliseconds kLastBackupRetry = std::chrono::hours(1);
+
+// The listing of the place is its only lasting state.
+class BackupScheduler {
+ public:
+  BackupScheduler(const bucket::BackupSchedule& schedule, const bucket::BackupHost& host)
+      : schedule_(schedule), host_(host), session_(Session::through(host.make_dialer, quiet())) {}
+
+  void step() {
+    bucket::BackupRole role = host_.role();
+    if (role.is_leader != role_.is_leader) {
+      status_.is_of_leader = false;
+      backup_failure_.clear();
+      next_listing_ = {};
+      report();
+    }
+    role_ = std::move(role);
+    if (role_.cluster_id.empty()) return;
+    if (SteadyClock::now() >= next_probe_) probe();
+    if (store_ == nullptr) return;
+    // Another broker may have made a backup since the last listing.
+    const bool may_back_up = is_due() && listing_failure_.empty();
+    if ((may_back_up || SteadyClock::now() >= next_listing_) && list() && is_due()) back_up();
+  }
+
+ private:
+  // Notices and progress are for a terminal.
+  std::FILE* quiet() const { return null_ ? null_.get() : stderr; }
+
+  SteadyClock::time_point after(std::chrono::milliseconds pause) const {
+    return SteadyClock::now() + std::min(pause, std::chrono::milliseconds(schedule_.every_ms));
+  }
+
+  bool is_due() const {
+    return role_.is_leader && SteadyClock::now() >= next_backup_ &&
+           (!status_.newest || wall_clock_ms() - status_.newest->begun_ms >= schedule_.every_ms);
+  }
+
+  void report() {
+    status_.failure = !backup_failure_.empty()  ? backup_failure_
+                      : !probe_failure_.empty() ? probe_failure_
+                                                : listing_failure_;
+    host_.report(status_);
+  }
+
+  Outcome<void> try_each_request() {
+    if (store_ == nullptr) {
+      auto opened = BackupStore::open(schedule_.place, schedule_.access);
+      if (!opened) return unexpected(opened.error());
+      store_ = std::move(*opened);
+      if (!store_->key_source().empty())
+        log(LogLevel::kInfo, "backups use the keys of {}", store_->key_source());
+    }
+    const std::string folder = fmt::format("probe-{}-{}", role_.cluster_id, host_.broker),
+                      file = folder + "/probe";
+    if (auto written = store_->put(file, folder); !written) return written;
+    const auto read = store_->get(file);
+    if (!read) return unexpected(read.error());
+    if (*read != folder)
+      return failed(ExitCode::kDamaged,
+                    store_->address_of(file) + " does not have the bytes that were written");
+    return store_->remove_folder(folder);
+  }
+
+  // A backup is tried even if this fails, since only the deletion may be refused.
+  void probe() {
+    const auto tried = try_each_request();
+    probe_failure_ = tried ? "" : tried.error().message;
+    next_probe_ = tried ? SteadyClock::time_point::max() : after(kProbeAgain);
+    if (store_ == nullptr) status_.is_of_leader = role_.is_leader;
+    report();
+  }
+
+  bool list() {
+    auto listed = list_backups(*store_, role_.cluster_id);
+    listing_failure_ = listed ? "" : listed.error().message;
+    next_listing_ = after(listed ? kListAgain : kProbeAgain);
+    status_.is_of_leader = role_.is_leader;
+    if (listed) {
+      own_ = own_backups(std::move(*listed), wall_clock_ms());
+      status_.newest.reset();
+      for (const ListedBackup& one : own_)
+        if (one.state == ListedBackup::State::kWhole)
+          status_.newest = {store_->address_of(one.name), one.begun_ms};
+    }
+    report();
+    return listing_failure_.empty();
+  }
+
+  // The result has the lacks.
+  Outcome<std::vector<BackupLack>> save(const std::string& name) {
+    const auto writer = BackupWriter::compressed(*store_, name);
+    BackupJob job{*session_, quiet(), *writer, {}, kBackupWaitMs};
+    job.manifest.is_scheduled = true;
+    const auto saved = save_cluster(job, true, false);
+    session_->client().close_idle_links();
+    session_->client().forget_topics();
+    if (!saved) return unexpected(saved.error());
+    log(LogLevel::kInfo, "saved {} and {} in {}", count_of(job.manifest.topics.size(), "topic"),
+        count_of(job.manifest.messages(), "message"), writer->address());
+    return std::move(job.manifest.lacks);
+  }
+
+  Outcome<void> remove_outdated(const std::string& made) {
+    if (!list()) return {};
+    for (const std::string& name : outdated_backups(own_, made, schedule_.keep, wall_clock_ms())) {
+      if (auto removed = store_->remove_folder(name); !removed) return removed;
+      log(LogLevel::kInfo, "deleted the old backup {}", store_->address_of(name));
+    }
+    return {};
+  }
+
+  void back_up() {
+    const std::string name = new_backup_name(role_.cluster_id, wall_clock_ms());
+    const auto next_whole = after(std::chrono::milliseconds(schedule_.every_ms / 2));
+    const auto lacks = save(name);
+    const bool is_whole = lacks && lacks->empty();
+    backup_failure_ =
+        is_whole ? ""
+        : lacks  ? fmt::format("{} is incomplete: {}", store_->address_of(name), lacks->front().message)
+                 : lacks.error().message;
+    // The pause after a whole backup matters only if the listing does not show it.
+    next_backup_ = is_whole ? next_whole : after(retry_);
+    retry_ = is_whole ? kFirstBackupRetry : std::min(2 * retry_, kLastBackupRetry);
+    if (const auto removed = lacks ? remove_outdated(name) : Outcome<void>{}; !removed && is_whole)
+      backup_failure_ = removed.error().message;
+    report();
+  }
+
+  const bucket::BackupSchedule& schedule_;
+  const bucket::BackupHost& host_;
+  const OpenFile null_{std::fopen("/dev/null", "we")};
+  // The broker may post to its loop at any time, so it stays for the life of the process.
+  const std::unique_ptr<Session> session_;
+  // It is null until the flags and the variables name its keys.
+  std::unique_ptr<BackupStore> store_;
+
+  bucket::BackupRole role_;
+  std::vector<ListedBackup> own_;
+  bucket::BackupStatus status_;
+  std::string probe_failure_, listing_failure_, backup_failure_;
+  SteadyClock::time_point next_probe_, next_listing_, next_backup_;
+  std::chrono::milliseconds retry_ = kFirstBackupRetry;
+};
+
+}  // namespace
+
+void run_scheduled_backups(const bucket::BackupSchedule& schedule, const bucket::BackupHost& host) {
+  BackupScheduler scheduler(schedule, host);
+  while (true) {
+    scheduler.step();
+    std::this_thread::sleep_for(kScheduleStep);
+  }
+}
+
+}  // namespace kontiki::commands

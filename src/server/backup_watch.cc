@@ -1,0 +1,137 @@
+#include "server/backup_watch.h"
+
+#include "base/log.h"
+#include "base/printable.h"
+#include "broker/broker.h"
+#include "broker/cluster/controller.h"
+#include "cli/units.h"
+#include "kafka_client/dialer.h"
+#include "local_client/local_broker.h"
+#include "posix/side_thread.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <sys/resource.h>
+#include <unistd.h>
+
+namespace kontiki::server {
+namespace {
+
+// It connects as a client that may do everything.
+class BackupDialer final : public kafka_client::Dialer {
+ public:
+  BackupDialer(const coro::Loop& loop, env::Network& peers, broker::Broker& broker) : broker_(loop, peers) {
+    broker_.open(broker);
+  }
+
+  std::int32_t home() const override { return broker_.id(); }
+  bool has_resting_loop() const override { return true; }
+  coro::Task<std::unique_ptr<kafka_client::Link>> dial(std::int32_t node) override {
+    return broker_.link_to(node, identity_, "kontiki-backup", links_);
+  }
+
+ private:
+  local_client::LocalBroker broker_;
+  const local_client::Identity identity_{"", "localhost:backup"};
+  std::size_t links_ = 0;
+};
+
+// Each change of a finding's text is a line of the log, so this counts whole hours.
+std::string backup_age_text(std::int64_t ms) {
+  constexpr std::int64_t kUnitMs = 3'600'000;
+  return ms < kUnitMs ? "less than 1h" : cli::duration_text(ms - ms % kUnitMs);
+}
+
+// On Linux the value is that of one thread, and the threads that it starts inherit it.
+void yield_to_shards() {
+  constexpr int kNiceness = 10;
+  const auto thread = static_cast<id_t>(::gettid());
+  if (::setpriority(PRIO_PROCESS, thread, ::getpriority(PRIO_PROCESS, thread) + kNiceness) != 0)
+    log(LogLevel::kWarning, "cannot lower the priority of backups, so they may slow clients down");
+}
+
+}  // namespace
+
+BackupWatch::BackupWatch(const bucket::BackupSchedule& schedule, bucket::RunBackups run,
+                         broker::Broker& broker, env::Network& peers, const env::Clock& clock)
+    : schedule_(schedule),
+      broker_(broker),
+      clock_(clock),
+      started_us_(clock.monotonic_us()),
+      last_followed_us_(started_us_) {
+  const bucket::BackupHost host{broker.options().node_id.value,
+                                [&broker, &peers](const coro::Loop& loop) {
+                                  return std::make_unique<BackupDialer>(loop, peers, broker);
+                                },
+                                [this] {
+                                  const std::scoped_lock lock(mutex_);
+                                  return role_;
+                                },
+                                [this](const bucket::BackupStatus& status) {
+                                  const std::scoped_lock lock(mutex_);
+                                  status_ = status;
+                                }};
+  posix::start_side_thread("backup", [run, &schedule, host](const std::stop_token&) {
+    yield_to_shards();
+    run(schedule, host);
+  }).detach();
+}
+
+bucket::BackupStatus BackupWatch::exchange(const bucket::BackupRole& role) {
+  const std::scoped_lock lock(mutex_);
+  role_ = role;
+  return status_;
+}
+
+void BackupWatch::look() {
+  // A new leader whose thread has not listed the backups by then is taken to hang.
+  constexpr std::int64_t kListingUs = 300'000'000;
+  constexpr std::size_t kFailureBytesMax = 1000;
+  broker::ShardContext& shard = broker_.shard(0);
+  const NodeId self = shard.self();
+  bucket::BackupRole role;
+  if (broker_.ready() && !shard.is_stopped() && !shard.cluster().cluster_id().is_zero())
+    role = {shard.cluster().cluster_id().text(), broker_.controller().leader() == self};
+  const bucket::BackupStatus status = exchange(role);
+  const std::int64_t now_us = clock_.monotonic_us();
+  if (!role.is_leader) last_followed_us_ = now_us;
+  const bool judges = role.is_leader && (status.is_of_leader || now_us - last_followed_us_ > kListingUs);
+
+  std::vector<Finding> failing, newest, late;
+  if (!status.failure.empty())
+    failing.push_back({FindingKind::kBackupFails,
+                       self,
+                       {},
+                       fmt::format("backups fail at broker {}: {}", self.value,
+                                   printable(status.failure.substr(0, kFailureBytesMax))),
+                       "Mend that. The broker tries again, and keeps the whole backups meanwhile."});
+  age_ms_.reset();
+  // A cluster without a backup gets two intervals from the broker's start.
+  std::int64_t waited_ms = (now_us - started_us_) / 1000;
+  if (judges && status.newest) {
+    waited_ms = std::max<std::int64_t>(clock_.wall_ms() - status.newest->begun_ms, 0);
+    age_ms_ = waited_ms;
+    newest.push_back({FindingKind::kNewestBackup,
+                      kNoNode,
+                      {},
+                      fmt::format("the newest whole backup is {} old", backup_age_text(waited_ms)),
+                      fmt::format("It is {}.", printable(status.newest->address))});
+  }
+  if (judges && waited_ms > 2 * schedule_.every_ms)
+    late.push_back(
+        {FindingKind::kBackupLate,
+         kNoNode,
+         {},
+         fmt::format("no whole backup is known from the last {}", cli::duration_text(2 * schedule_.every_ms)),
+         status.failure.empty()
+             ? fmt::format(
+                   "Broker {} is making one. If that takes so long, check the place of --backup-to, or raise --backup-every.",
+                   self.value)
+             : fmt::format("Mend the cause that the warning of broker {} names.", self.value)});
+  shard.findings().replace(FindingKind::kBackupFails, std::move(failing));
+  shard.findings().replace(FindingKind::kNewestBackup, std::move(newest));
+  shard.findings().replace(FindingKind::kBackupLate, std::move(late));
+}
+
+}  // namespace kontiki::server

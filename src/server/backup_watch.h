@@ -1,0 +1,49 @@
+// BackupWatch: starts the thread of the scheduled backups, tells it the broker's role, and turns its status into findings and
+// metrics. So a backup that hangs is still reported as late. Owned by the Server, and used on shard 0.
+//
+// The thread cannot be stopped. This object, the broker and the network must therefore stay until the process ends.
+#pragma once
+
+#include "bucket/backup_schedule.h"
+#include "env/clock.h"
+#include "env/network.h"
+
+#include <cstdint>
+#include <mutex>
+#include <optional>
+
+namespace kontiki::broker {
+class Broker;
+}
+
+namespace kontiki::server {
+
+class BackupWatch {
+ public:
+  // `peers` is the network of the brokers.
+  BackupWatch(const bucket::BackupSchedule& schedule, bucket::RunBackups run, broker::Broker& broker,
+              env::Network& peers, const env::Clock& clock);
+
+  // Call it once a second.
+  void look();
+  // None unless this broker leads the metadata and knows a whole backup.
+  std::optional<std::int64_t> age_ms() const { return age_ms_; }
+
+ private:
+  bucket::BackupStatus exchange(const bucket::BackupRole& role);
+
+  const bucket::BackupSchedule& schedule_;
+  broker::Broker& broker_;
+  const env::Clock& clock_;
+  const std::int64_t started_us_;
+
+  std::int64_t last_followed_us_;
+  std::optional<std::int64_t> age_ms_;
+
+  // It guards the two values that the thread shares.
+  std::mutex mutex_;
+  bucket::BackupRole role_;
+  bucket::BackupStatus status_;
+};
+
+}  // namespace kontiki::server
