@@ -78,7 +78,7 @@ unexpected<Failure> BackupReader::damaged_line(const std::string& file, std::int
 }
 
 Outcome<void> BackupReader::read_records(const SavedTopic& topic, const RecordVisitor& visit) const {
-  const std::string file = records_file(topic.name);
+  const std::string file = records_file(renaming_.saved_topic(topic.name));
   records::JsonRecord parser;
   return read_lines(file, topic.records, [&](std::string_view line, std::int64_t number) -> Outcome<bool> {
     auto record = parser.parse(line);
@@ -86,6 +86,7 @@ Outcome<void> BackupReader::read_records(const SavedTopic& topic, const RecordVi
       record = unexpected("the topic has no such partition");
     if (!record) return damaged_line(file, number, record.error());
     record->topic = topic.name;
+    renaming_.apply(*record);
     return visit(*record);
   });
 }

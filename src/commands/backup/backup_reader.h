@@ -4,6 +4,7 @@
 
 #include "commands/backup/backup_folder.h"
 #include "commands/backup/backup_store.h"
+#include "commands/backup/renaming.h"
 
 #include <cstdint>
 #include <functional>
@@ -16,8 +17,11 @@ namespace kontiki::commands {
 class BackupReader {
  public:
   // The place of `store` is the backup. `parts` are those of its manifest.
-  BackupReader(BackupStore& store, std::optional<PartCounts> parts)
-      : store_(store), parts_(std::move(parts)) {}
+  BackupReader(BackupStore& store, std::optional<PartCounts> parts, Renaming renaming)
+      : store_(store), parts_(std::move(parts)), renaming_(std::move(renaming)) {}
+
+  // The manifest has the new names already, and the files have the saved ones.
+  const Renaming& renaming() const { return renaming_; }
 
   // Returns whether the reading goes on.
   using LineVisitor = std::function<Outcome<bool>(std::string_view line, std::int64_t number)>;
@@ -34,6 +38,7 @@ class BackupReader {
 
   BackupStore& store_;
   const std::optional<PartCounts> parts_;
+  const Renaming renaming_;
 };
 
 }  // namespace kontiki::commands

@@ -109,8 +109,9 @@ Outcome<void> read_facts(const BackupReader& reader, const Manifest& manifest,
   for (const SavedTopic& topic : manifest.topics) wanted.insert(topic.name);
   return reader.read_lines(kFactsFile, manifest.facts,
                            [&](std::string_view line, std::int64_t number) -> Outcome<bool> {
-                             const auto saved = facts_in_line(line);
+                             auto saved = facts_in_line(line);
                              if (!saved) return reader.damaged_line(kFactsFile, number, saved.error());
+                             saved->topic = reader.renaming().topic(saved->topic);
                              if (!wanted.contains(saved->topic)) return true;
                              if (const auto visited = visit(*saved); !visited)
                                return unexpected(visited.error());

@@ -72,8 +72,8 @@ Outcome<void> add_parts_to_backup(Session& session, std::FILE* err, bool with_re
   return {};
 }
 
-Outcome<void> add_parts_to_restore(Session& session, std::FILE* err, const Manifest& manifest,
-                                   std::vector<std::string>& chosen) {
+std::vector<std::string> with_saved_parts(std::FILE* err, const Manifest& manifest,
+                                          const std::vector<std::string>& chosen) {
   std::vector<std::string> all = chosen;
   for (const SavedTopic& topic : manifest.topics) {
     if (std::ranges::count(chosen, topic.name) == 0) continue;
@@ -83,6 +83,12 @@ Outcome<void> add_parts_to_restore(Session& session, std::FILE* err, const Manif
       else if (std::ranges::count(all, part) == 0)
         all.push_back(part);
   }
+  return all;
+}
+
+Outcome<void> add_parts_to_restore(Session& session, std::FILE* err, const Manifest& manifest,
+                                   std::vector<std::string>& chosen) {
+  const std::vector<std::string> all = with_saved_parts(err, manifest, chosen);
   if (all.size() == chosen.size()) return {};
   const auto cluster = session.cluster();
   if (!cluster) return unexpected(cluster.error());

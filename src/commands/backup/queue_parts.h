@@ -17,6 +17,10 @@ inline constexpr const char* kOnlyNamedHelp =
 // Empty if the topic is no queue. A dead-letter topic with another name may serve other queues, and is no part.
 std::vector<std::string> parts_of_queue(const std::string& name, const SettingValues& settings);
 
+// The chosen topics, and then their parts. It names each part that the backup lacks on `err`.
+std::vector<std::string> with_saved_parts(std::FILE* err, const Manifest& manifest,
+                                          const std::vector<std::string>& chosen);
+
 // Both append the parts of the chosen queues to `chosen`, and name each part that they leave out on `err`.
 // A backup leaves out a part that its user may not read.
 Outcome<void> add_parts_to_backup(Session& session, std::FILE* err, bool with_records,

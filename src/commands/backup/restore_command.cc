@@ -1,5 +1,6 @@
 // `kontiki restore`: recreates the contents of a backup in a cluster that does not have its topics.
 #include "base/limits.h"
+#include "cli/notice.h"
 #include "commands/backup/backup_list.h"
 #include "commands/backup/queue_parts.h"
 #include "commands/backup/restorer.h"
@@ -47,18 +48,74 @@ Outcome<Manifest> read_manifest(Io& io, BackupStore& store, const RestoreOptions
                                               count_of(backups->size(), "backup")));
 }
 
+// It puts the new names into the manifest and the options.
+Outcome<Renaming> rename_chosen(Io& io, RestoreOptions& options, Manifest& manifest) {
+  if (options.new_name.empty()) return Renaming();
+  if (!options.is_only_named) options.topics = with_saved_parts(io.err, manifest, options.topics);
+  auto renaming = Renaming::of(manifest, options.topics, options.new_name);
+  if (!renaming) return renaming;
+  renaming->apply(manifest);
+  for (std::string& name : options.topics) name = renaming->topic(name);
+  // An import could change the versions of the original's subjects.
+  options.omits_schemas = true;
+  return renaming;
+}
+
+Outcome<void> show_restore_plan(Io& io, Session& session, const RestoreOptions& options,
+                                const RestorePlan& plan) {
+  const Manifest& manifest = plan.manifest;
+  const auto schemas = options.omits_schemas ? Outcome<std::size_t>(0)
+                                             : restore_schemas(session, plan.reader, options.topics,
+                                                               plan.schema_marks, manifest.schemas, true);
+  if (!schemas) return unexpected(schemas.error());
+  Table table({"TOPIC", "PARTITIONS", "MESSAGES"});
+  json::array names;
+  for (const SavedTopic& topic : manifest.topics) {
+    table.add({topic.name, number_text(topic.partitions), number_text(topic.records.count)});
+    names.emplace_back(topic.name);
+  }
+  if (options.json) {
+    print_json(io.out, {{"dry_run", true},
+                        {"topics", manifest.topics.size()},
+                        {"topic_names", names},
+                        {"messages", manifest.messages()},
+                        {"groups", manifest.groups.size()},
+                        {"rules", manifest.rules.size()},
+                        {"quotas", manifest.quotas.size()},
+                        {"schemas", *schemas},
+                        {"schedules", manifest.schedules.size()},
+                        {"lacks", lacks_json(manifest.lacks)}});
+    return {};
+  }
+  for (const BackupLack& lack : manifest.lacks)
+    cli::print_notice(io.err, "kontiki: this backup is incomplete: {}\n", printable(lack.message));
+  table.print(io.out);
+  fmt::print(io.out, "would restore these topics, {}, {}, {}, {} and {}; nothing was changed\n",
+             count_of(manifest.groups.size(), "group"), count_of(manifest.schedules.size(), "schedule"),
+             count_of(*schemas, "schema"), count_of(manifest.rules.size(), "rule"),
+             count_of(manifest.quotas.size(), "quota"));
+  return {};
+}
+
 int run_restore(Io& io, const RestoreOptions& given) {
   RestoreOptions options = given;
+  if (!options.new_name.empty() && options.topics.size() != 1)
+    return fail(io, {ExitCode::kUsage, "--as takes exactly one --topic; run the command once for each"});
   const auto store = BackupStore::open(options.place, options.access);
   if (!store) return fail(io, store.error());
   auto manifest = read_manifest(io, **store, options);
   if (!manifest) return fail(io, manifest.error());
-  const BackupReader reader(**store, manifest->parts);
+  if (const auto checked = check_chosen_topics(options, *manifest); !checked)
+    return fail(io, checked.error());
+  auto renaming = rename_chosen(io, options, *manifest);
+  if (!renaming) return fail(io, renaming.error());
+  const BackupReader reader(**store, manifest->parts, std::move(*renaming));
   return run_in_session(io, [&](Session& session) -> Outcome<void> {
-    if (!options.is_only_named)
+    if (!options.is_only_named && options.new_name.empty())
       if (auto added = add_parts_to_restore(session, io.err, *manifest, options.topics); !added) return added;
     auto plan = plan_restore(io, session, options, reader, std::move(*manifest));
     if (!plan) return unexpected(plan.error());
+    if (options.is_dry_run) return show_restore_plan(io, session, options, *plan);
     catch_interrupts();
     return carry_out_restore(io, session, options, *plan);
   });
@@ -71,7 +128,7 @@ void add_restore_command(Syntax kontiki) {
       "restore", "Load a backup into a cluster that lacks its topics, or continue an interrupted restore",
       "kontiki restore monday -b new1:9092\nkontiki restore monday --replication-factor 1 --keep-expired\n"
       "kontiki restore s3://my-bucket/kontiki\n"
-      "kontiki restore monday --topic jobs");
+      "kontiki restore monday --topic jobs --as jobs-monday --dry-run");
   auto& options = runs_on_cluster(command, run_restore);
   command
       .path("FOLDER", options.place,
@@ -81,6 +138,12 @@ void add_restore_command(Syntax kontiki) {
       "-t,--topic TOPIC", options.topics,
       "restore only this topic or queue and its groups, without rules, quotas and users; may be repeated");
   command.boolean("--only-named", options.is_only_named, kOnlyNamedHelp).needs(topics);
+  command
+      .name("--as NAME", options.new_name,
+            "give the topic or queue this name, and restore it beside the original")
+      .needs(topics);
+  command.boolean("--dry-run", options.is_dry_run,
+                  "check the backup and the cluster, show what would be restored, and change nothing");
   command.number("-r,--replication-factor N", options.replication_factor, 1, limits::kReplicasMax,
                  "replicas of each partition (default: as saved)");
   command.boolean("--without-schemas", options.omits_schemas,

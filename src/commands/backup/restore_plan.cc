@@ -34,8 +34,8 @@ unexpected<Failure> exists_already(const std::string& topic) {
   return failed(
       ExitCode::kRefused,
       fmt::format(
-          "topic '{}' exists already, so nothing was restored; restore into an empty cluster, or choose "
-          "other topics with --topic. A connected producer creates its topics, even while idle: stop it, or "
+          "topic '{}' exists already, so nothing was restored; restore into an empty cluster, choose "
+          "other topics with --topic, or give a new name with --as. A connected producer creates its topics, even while idle: stop it, or "
           "start the brokers with --auto-create-topics false",
           topic));
 }
@@ -388,11 +388,15 @@ std::string restore_mark(const Manifest& manifest) {
   return std::to_string(Syntax::kLongMax - 1 - all.crc);
 }
 
-Outcome<RestorePlan> plan_restore(Io& io, Session& session, const RestoreOptions& options,
-                                  const BackupReader& reader, Manifest manifest) {
+Outcome<void> check_chosen_topics(const RestoreOptions& options, const Manifest& manifest) {
   for (const std::string& name : options.topics)
     if (std::ranges::count(manifest.topics, name, &SavedTopic::name) == 0)
       return failed(ExitCode::kNotFound, fmt::format("the backup {} has no topic '{}'", options.place, name));
+  return {};
+}
+
+Outcome<RestorePlan> plan_restore(Io& io, Session& session, const RestoreOptions& options,
+                                  const BackupReader& reader, Manifest manifest) {
   if (!options.topics.empty()) manifest.keep_only(options.topics);
   drop_redrives_of_queues(manifest);
   RestoredOffsets offsets(manifest.topics);

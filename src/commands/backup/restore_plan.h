@@ -25,6 +25,8 @@ struct RestoreOptions {
   std::vector<std::string> topics;      // empty: all
   std::int32_t replication_factor = 0;  // 0: as saved
   bool is_only_named = false;
+  std::string new_name;
+  bool is_dry_run = false;
   bool keeps_expired = false;
   bool omits_schemas = false;
   bool json = false;
@@ -55,6 +57,9 @@ struct RestorePlan {
       {};                   // those with their own settings; then all records and offsets are restored
   std::string marked = {};  // the topic with the mark, which counts as finished; or empty
 };
+
+// kNotFound if the backup lacks a topic of --topic.
+Outcome<void> check_chosen_topics(const RestoreOptions& options, const Manifest& manifest);
 
 // Reads all files. Fails if one is damaged, or if a topic exists that no interrupted restore of this backup has created.
 Outcome<RestorePlan> plan_restore(Io& io, Session& session, const RestoreOptions& options,

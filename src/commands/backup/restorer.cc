@@ -47,8 +47,8 @@ class Restore {
       cli::print_notice(io_.err, "kontiki: this backup is incomplete: {}\n", printable(lack.message));
     if (!plan_.begun.empty()) cli::print_notice(io_.err, "kontiki: an interrupted restore is continued\n");
     if (!options_.omits_schemas) {
-      const auto schemas =
-          restore_schemas(session_, plan_.reader, options_.topics, plan_.schema_marks, manifest_.schemas);
+      const auto schemas = restore_schemas(session_, plan_.reader, options_.topics, plan_.schema_marks,
+                                           manifest_.schemas, false);
       if (!schemas) return unexpected(schemas.error());
       schemas_ = *schemas;
     }

@@ -119,7 +119,7 @@ Outcome<std::size_t> save_schemas(Session& session, BackupWriter& writer,
 
 Outcome<std::size_t> restore_schemas(Session& session, const BackupReader& reader,
                                      const std::vector<std::string>& topics, const SchemaMarks& marks,
-                                     const RecordTally& tally) {
+                                     const RecordTally& tally, bool only_checks) {
   kafka_client::SchemaSet saved;
   const auto read = reader.read_lines(kSchemasFile, tally,
                                       [&](std::string_view line, std::int64_t number) -> Outcome<bool> {
@@ -140,6 +140,7 @@ Outcome<std::size_t> restore_schemas(Session& session, const BackupReader& reade
   const auto missing = kafka_client::missing_schemas(saved, *own, kafka_client::SchemaImport::kOfBackup,
                                                      place_in_era(term_of_restore(wall_clock_ms())));
   if (!missing) return with_advice(session.failure(missing.error()));
+  if (only_checks) return saved.schemas.size();
   if (auto imported = session.run(kafka_client::import_schemas(session.client(), *missing, Uuid()),
                                   "restore the schemas");
       !imported)

@@ -35,6 +35,6 @@ Outcome<std::size_t> save_schemas(Session& session, BackupWriter& writer,
 // Changes nothing if the file is damaged, or if an id names another schema in the cluster. It may be repeated.
 Outcome<std::size_t> restore_schemas(Session& session, const BackupReader& reader,
                                      const std::vector<std::string>& topics, const SchemaMarks& marks,
-                                     const RecordTally& tally);
+                                     const RecordTally& tally, bool only_checks);
 
 }  // namespace kontiki::commands

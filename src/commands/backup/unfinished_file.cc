@@ -157,8 +157,10 @@ Outcome<void> read_unfinished(const BackupReader& reader, const Manifest& manife
     for (const auto& [at, start] : group.offsets) wanted.emplace(group.name, at);
   return reader.read_lines(kUnfinishedFile, manifest.unfinished,
                            [&](std::string_view line, std::int64_t number) -> Outcome<bool> {
-                             const auto page = page_in(line);
+                             auto page = page_in(line);
                              if (!page) return reader.damaged_line(kUnfinishedFile, number, page.error());
+                             page->topic = reader.renaming().topic(page->topic);
+                             page->group_id = reader.renaming().group(page->group_id);
                              if (!wanted.contains({page->group_id, {page->topic, page->partition}}))
                                return true;
                              if (const auto visited = visit(*page); !visited)
