@@ -1,4 +1,4 @@
-"""docs/run/backup.md: a client with an old offset skips no restored message, and reaches no wrong job."""
+"""docs/reference/backups.md: a client with an old offset skips no restored message, and reaches no wrong job."""
 import json
 import unittest
 
