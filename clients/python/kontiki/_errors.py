@@ -49,19 +49,29 @@ class JobFailed(KontikiError):
         self.reason = reason
 
 
-class Aborted(KontikiError):
-    """The worker has aborted a handler. The job is not accepted."""
+class Aborted(BaseException):
+    """The worker has aborted a handler. The job is not accepted. Only some subclasses are also an `Exception`."""
+
+    status: int | None = None
+    code: int | None = None
 
 
-class HandlerTimeout(Aborted):
+class CallAborted(KontikiError, Aborted):
+    """A wait or a handler was aborted for a reason that has no class of its own."""
+
+
+class HandlerTimeout(KontikiError, Aborted):
     """The handler has exceeded its timeout. The try has failed."""
 
 
 class GraceEnded(Aborted):
-    """The handler has not ended within the grace of a stop. The job is given back."""
+    """The handler has not ended within the grace of a stop. The job is given back.
+
+    It is no failure of the job, so `except Exception` does not catch it.
+    """
 
 
-class LockLost(Aborted):
+class LockLost(KontikiError, Aborted):
     """The job was cancelled, or its lock has ended."""
 
 

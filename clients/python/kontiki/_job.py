@@ -99,6 +99,14 @@ class Snooze(Exception):
         self.wait = _checks.wait("wait", wait)
 
 
+def ungrouped(error: BaseException) -> BaseException:
+    """A group, as of `asyncio.TaskGroup`, counts as its first member if each of its members chooses a verdict."""
+    if not isinstance(error, BaseExceptionGroup):
+        return error
+    members = [ungrouped(member) for member in error.exceptions]
+    return members[0] if all(isinstance(member, (Reject, Retry, Snooze)) for member in members) else error
+
+
 def abort(job: Job[Any], reason: Aborted) -> None:
     object.__setattr__(job, "abort_reason", reason)
     job.aborted.set()

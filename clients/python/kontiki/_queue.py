@@ -4,6 +4,8 @@ import logging
 import math
 import threading
 from collections.abc import Iterable, Iterator, Mapping
+from contextlib import contextmanager
+from contextvars import copy_context
 from datetime import timedelta
 from typing import Any, Unpack, cast
 from urllib.parse import quote, urlencode
@@ -100,6 +102,18 @@ class Queue:
         """Like `add_many`, without blocking the event loop."""
         with hooked(self._hooks, self.name, checked_jobs(list(jobs))) as jobs:
             return await self._adder.add_async(self.name, await asyncio.to_thread(pack_jobs, jobs, self._encoder))
+
+    @contextmanager
+    def staging(self, job: NewJob) -> Iterator[NewJob]:
+        """For an outbox: runs the hooks around the block, which stores the job with their headers elsewhere."""
+        with hooked(self._hooks, self.name, checked_jobs([job])) as jobs:
+            [staged] = jobs
+            pack_jobs([staged], self._encoder)
+            yield staged
+
+    def add_staged(self, jobs: Iterable[NewJob]) -> list[Added]:
+        """Like `add_many`, for the jobs of `staging`. It runs no hooks."""
+        return self._adder.add(self.name, pack_jobs(checked_jobs(jobs), self._encoder))
 
     def ensure(self, **rules: Unpack[QueueRules]) -> None:
         """Creates the queue, or alters only the given rules. Many processes may call it at once."""
@@ -201,16 +215,17 @@ class Queue:
             WaitTimeout: The job has not ended after `timeout` seconds.
             KontikiError: The result could not be stored. With status 404, the queue has forgotten the job.
         """
-        waiting = Waiting(self._show, self.name, added, timeout)
-        while (pause := waiting.poll()) is not None:
-            waiting.sleep(pause, aborted)
+        with Waiting(self._poll, self.name, added, timeout) as waiting:
+            while (pause := waiting.poll()) is not None:
+                waiting.sleep(pause, aborted)
         return waiting.result
 
     async def wait_async(self, added: Place | str, timeout: Duration = 60) -> Any:
         """Like `wait`, without blocking the event loop. Cancel its task to end it early."""
-        waiting = Waiting(self._show, self.name, added, timeout)
-        while (pause := await asyncio.to_thread(waiting.poll)) is not None:
-            await asyncio.sleep(pause)
+        loop, threads = asyncio.get_running_loop(), self._transport.rooms.poll_threads
+        with Waiting(self._poll, self.name, added, timeout) as waiting:
+            while (pause := await loop.run_in_executor(threads, copy_context().run, waiting.poll)) is not None:
+                await asyncio.sleep(pause)
         return waiting.result
 
     def schedule(
@@ -269,9 +284,12 @@ class Queue:
                         return dict(queue)
             raise
 
-    def _show(self, job: Place | str, timeout: float = math.inf) -> JobInfo:
+    def _poll(self, job: Place | str, timeout: float) -> JobInfo:
+        return self._show(job, timeout, is_poll=True)
+
+    def _show(self, job: Place | str, timeout: float = math.inf, *, is_poll: bool = False) -> JobInfo:
         name = f"id={quote(job, safe='')}" if isinstance(job, str) else f"partition={job.partition}&offset={job.offset}"
-        request = Request("GET", f"{self._path}/job?{name}", since="0.3.0")
+        request = Request("GET", f"{self._path}/job?{name}", since="0.3.0", is_poll=is_poll)
         return self._decoded(self._transport.call(request, min(timeout, self._transport.timeout)))
 
     def _decoded(self, job: dict[str, Any]) -> JobInfo:

@@ -1,10 +1,12 @@
 """Requests to a cluster: the choice of the broker, the login, JSON and repeats."""
 import json
+import logging
 import math
 import os
 import re
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any, NamedTuple
 
 from ._address import Address
@@ -16,6 +18,8 @@ from ._login import Login
 from ._time import clock
 
 CALLS_MAX = 32  # under way; further ones wait
+POLLS_MAX = 16
+NOTICE_SECONDS = 1
 SILENCE_SECONDS_FIRST = 1
 SLOW_LINK_BYTES_PER_SECOND = 100_000
 ATTEMPT_SECONDS_MAX = 60
@@ -31,6 +35,7 @@ class Request(NamedTuple):
     since: str = "0.2.0"  # the first version of the broker that is sure to have the route
     has_tokens: bool = False
     may_repeat: bool = True  # also after it may have taken effect
+    is_poll: bool = False
 
     @property
     def first_silence(self) -> float:
@@ -48,6 +53,15 @@ class Answer(NamedTuple):
     error: KontikiError | None = None
 
 
+class Rooms:
+    """Bounds the requests of one process. Polls have their own room and threads, so they hold up no other call."""
+
+    def __init__(self) -> None:
+        self.calls = threading.Semaphore(CALLS_MAX)
+        self.polls = threading.Semaphore(POLLS_MAX)
+        self.poll_threads = ThreadPoolExecutor(POLLS_MAX, "kontiki-poll")
+
+
 class Transport:
     """Stays with one address until it fails. Threads may share it."""
 
@@ -58,7 +72,12 @@ class Transport:
         self._addresses = addresses
         self._login = login
         self._current = 0
-        self._rooms: dict[int, threading.Semaphore] = {}  # by process, because a fork does not copy the callers
+        self._rooms: dict[int, Rooms] = {}  # by process, because a fork does not copy the callers
+        self._may_warn = True
+
+    @property
+    def rooms(self) -> Rooms:
+        return self._rooms.get(os.getpid()) or self._rooms.setdefault(os.getpid(), Rooms())
 
     def new_backoff(self) -> Backoff:
         return Backoff(len(self._addresses))
@@ -79,6 +98,9 @@ class Transport:
             if not isinstance(error, Unavailable) or (error.may_have_effect and not request.may_repeat):
                 raise error
             refusal.note(error)
+            if self._may_warn and clock() >= deadline - timeout + NOTICE_SECONDS:
+                self._may_warn = False
+                logging.getLogger("kontiki").warning("Waiting up to %g s for a broker. %s", timeout, error)
             silence = math.inf
             may_have_effect |= error.may_have_effect
             time.sleep(max(0, min(backoff.after(error), deadline - clock())))
@@ -96,6 +118,9 @@ class Transport:
             answer = self._exchange(address, request, clock() + timeout, silence)
         except KontikiError as error:
             return Answer({}, error)
+        # Only a client that has never reached a broker warns, because its address may be wrong.
+        if not isinstance(answer.error, Unavailable):
+            self._may_warn = False
         if answer.error is not None and not is_final(answer.error) and self._current == index:
             self._current = (index + 1) % len(self._addresses)
         return answer
@@ -105,9 +130,9 @@ class Transport:
             address.close()
 
     def _attempt_in_turn(self, request: Request, timeout: float, silence: float, deadline: float) -> Answer:
-        room = self._rooms.get(os.getpid()) or self._rooms.setdefault(os.getpid(), threading.Semaphore(CALLS_MAX))
+        room, size = (self.rooms.polls, POLLS_MAX) if request.is_poll else (self.rooms.calls, CALLS_MAX)
         if not room.acquire(timeout=max(0, min(deadline - clock(), ATTEMPT_SECONDS_MAX))):
-            failure = Unavailable(f"{CALLS_MAX} other calls of this client are under way.")
+            failure = Unavailable(f"{size} other calls of this client are under way.")
             failure.may_have_effect = False
             return Answer({}, failure)
         try:

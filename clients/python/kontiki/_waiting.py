@@ -5,12 +5,20 @@ from collections.abc import Callable
 from typing import Any
 
 from . import _checks
-from ._errors import NOT_FOUND, Aborted, JobFailed, KontikiError, Unavailable, WaitTimeout
+from ._errors import NOT_FOUND, CallAborted, GraceEnded, JobFailed, KontikiError, Unavailable, WaitTimeout
+from ._job import current_job
 from ._time import Duration, clock
 from ._types import JobInfo, Place
 
 POLL_SECONDS_MIN = 0.02
 POLL_SECONDS_MAX = 1.0
+
+_open_waits: "set[Waiting]" = set()
+
+
+def is_awaited(queue: str, place: Place) -> bool:
+    """Whether this process waits for the job. Any thread may ask."""
+    return any((wait._queue, wait._job) == (queue, place) for wait in tuple(_open_waits))
 
 
 class Waiting:
@@ -22,6 +30,7 @@ class Waiting:
             raise TypeError(f"wait() takes the result of add(), an id or a Place, not {type(job).__name__}.")
         self.result: Any = None
         self._show = show
+        self._queue = queue
         self._job = job
         # The job that a repeat names may have another id beside its unique one.
         self._id: str | None = None if getattr(job, "is_repeat", False) else getattr(job, "id", None)
@@ -29,6 +38,13 @@ class Waiting:
         self._began = clock()
         name = repr(job) if isinstance(job, str) else f"{job.partition}-{job.offset}"
         self._subject = f"The job {name} of the queue '{queue}'"
+
+    def __enter__(self) -> "Waiting":
+        _open_waits.add(self)
+        return self
+
+    def __exit__(self, *exception: object) -> None:
+        _open_waits.remove(self)
 
     def poll(self) -> float | None:
         """Returns the pause before the next poll, or None once `result` is set."""
@@ -55,7 +71,10 @@ class Waiting:
         if aborted is None:
             time.sleep(pause)
         elif aborted.wait(pause):
-            raise Aborted(f"{self._subject} has not ended, and the wait is aborted.")
+            job = current_job()
+            ends_grace = job is not None and job.aborted is aborted and isinstance(job.abort_reason, GraceEnded)
+            kind = GraceEnded if ends_grace else CallAborted
+            raise kind(f"{self._subject} has not ended, and the wait is aborted.")
 
     def _is_accepted(self, job: JobInfo) -> bool:
         """Returns False for a job that has not ended. Raises for every end without a result."""

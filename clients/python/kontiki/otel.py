@@ -6,6 +6,7 @@ from typing import Any
 from opentelemetry import context, propagate, trace
 
 from . import Adding, Hook, Job, Snooze, __version__
+from ._job import ungrouped
 
 __all__ = ["Tracing"]
 
@@ -50,7 +51,7 @@ def _span(operation: str, kind: trace.SpanKind, queue: str, facts: Any) -> Itera
         try:
             yield
         except BaseException as error:
-            if not isinstance(error, Snooze):
+            if not isinstance(ungrouped(error), Snooze):
                 span.set_status(trace.StatusCode.ERROR)
                 span.set_attribute("error.type", type(error).__name__)
                 span.record_exception(error)

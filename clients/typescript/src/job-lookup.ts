@@ -14,6 +14,20 @@ export interface WaitLimit {
     endsAt: number;
 }
 
+interface Wait {
+    queue: string;
+    place?: Place;
+}
+
+/** The open waits of this process. */
+const waits = new Set<Wait>();
+
+export function isAwaited(queue: string, { partition, offset }: Place): boolean {
+    return [...waits].some(
+        (one) => one.queue === queue && one.place?.partition === partition && one.place.offset === offset,
+    );
+}
+
 export function lookupOf(queue: string, job: Place | string): Request {
     const query =
         typeof job === "string"
@@ -28,12 +42,22 @@ export function decoded(job: JobInfo): JobInfo {
     return { ...job, progress: decode(progress), result: decode(result), result_error, priority };
 }
 
-export async function awaitResult(
+type Wanted = (Place & { id?: string | null; isRepeat?: boolean }) | string;
+type Patience = { timeoutMs: number; signal?: AbortSignal; limit: WaitLimit };
+
+export function awaitResult(caller: Caller, queue: string, wanted: Wanted, patience: Patience): Promise<unknown> {
+    const wait = { queue };
+    waits.add(wait);
+    return poll(caller, wait, wanted, patience).finally(() => waits.delete(wait));
+}
+
+async function poll(
     caller: Caller,
-    queue: string,
-    wanted: (Place & { id?: string | null; isRepeat?: boolean }) | string,
-    { timeoutMs, signal, limit }: { timeoutMs: number; signal?: AbortSignal; limit: WaitLimit },
+    wait: Wait,
+    wanted: Wanted,
+    { timeoutMs, signal, limit }: Patience,
 ): Promise<unknown> {
+    const { queue } = wait;
     const beganAt = nowMs();
     const label = typeof wanted === "string" ? `'${wanted}'` : `${wanted.partition}-${wanted.offset}`;
     const subject = `The job ${label} of the queue '${queue}'`;
@@ -43,7 +67,7 @@ export async function awaitResult(
             deadline === limit.endsAt ? "at the application's shutdown" : `${word} ${timeoutMs} ms`;
         const patienceMs = Math.min(Math.max(deadline - nowMs(), POLL_MS_MAX), caller.timeoutMs);
         const isLastCall = deadline - nowMs() <= patienceMs;
-        const request = { ...lookupOf(queue, wanted), signal };
+        const request = { ...lookupOf(queue, wanted), signal, isPoll: true };
         const job = await unlessAborted(signal, () => caller.call<JobInfo>(request, patienceMs)).catch(
             (cause: unknown) => {
                 if (!(cause instanceof Unavailable && isLastCall)) throw cause;
@@ -62,6 +86,7 @@ export async function awaitResult(
             throw new KontikiError(`${subject} is accepted, but has no result: ${job.result_error}`);
         }
         if (typeof wanted === "string") wanted = job; // a later job may get the same id
+        wait.place = wanted;
         const leftMs = deadline - nowMs();
         if (leftMs <= 0) throw new WaitTimeout(`${subject} is still ${job.state} ${when("after")}.`);
         const pauseMs = jittered(Math.min((nowMs() - beganAt) / 4, POLL_MS_MAX), 0.75, 1);

@@ -60,14 +60,19 @@ export class KontikiModule {
     /** Creates the queue, before any provider that injects it. */
     static registerQueue(name: string, options: QueueOptions = {}): DynamicModule {
         const { rules, worker } = checkOptions(options, ["rules", "worker"]);
-        const useFactory = async (client: Client, workers: KontikiWorkers) => {
-            workers.register(name, worker);
+        const useFactory = async (client: Client) => {
             const queue = client.queue(name);
             if (rules !== false) await queue.ensure(rules);
             return queue;
         };
-        const provider = { provide: getQueueToken(name), inject: [Client, KontikiWorkers], useFactory };
-        return { module: KontikiQueueModule, global: true, providers: [provider], exports: [provider] };
+        const provider = { provide: getQueueToken(name), inject: [Client], useFactory };
+        // It is a provider of its own, because a test may replace the queue's.
+        const registration = {
+            provide: Symbol(`KontikiRegistration:${name}`),
+            inject: [KontikiWorkers],
+            useFactory: (workers: KontikiWorkers) => (workers.register(name, worker), name),
+        };
+        return { module: KontikiQueueModule, global: true, providers: [provider, registration], exports: [provider] };
     }
 }
 

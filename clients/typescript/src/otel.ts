@@ -4,7 +4,7 @@ import type { Attributes, Context } from "@opentelemetry/api";
 
 import { firstLineOf } from "./engine/reason.js";
 import type { Hook } from "./hooks.js";
-import { Snooze } from "./job.js";
+import { Snooze, ungrouped } from "./job.js";
 
 /** Uses the global tracer provider and propagator: `new Client(urls, { hooks: [tracing()] })`. */
 export function tracing(): Hook {
@@ -53,7 +53,7 @@ async function inSpan(
     try {
         await context.with(active, () => work(active));
     } catch (error) {
-        if (error instanceof Snooze) throw error;
+        if (ungrouped(error) instanceof Snooze) throw error;
         const message = firstLineOf(error);
         span.setStatus({ code: SpanStatusCode.ERROR, message });
         span.setAttribute("error.type", error instanceof Error ? error.constructor.name : "_OTHER");

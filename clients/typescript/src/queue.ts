@@ -87,6 +87,34 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
         return this.#addWithHooks([...jobs].map(({ name, data, ...options }) => ({ name, data, options })));
     }
 
+    /**
+     * For an outbox: runs the hooks around `store`, which keeps the job with their headers elsewhere, and gives its id.
+     * The hooks see -1 as the job's partition and offset.
+     */
+    stage<Data = unknown>(
+        job: NewJobOf<Jobs, Data>,
+        store: (job: NewJobOf<Jobs, Data>) => Promise<string>,
+    ): Promise<string>;
+    async stage({ name, data, ...options }: NewJob, store: (job: never) => Promise<string>): Promise<string> {
+        const shown = { name, data, headers: headersIn(options) };
+        const keep = async () => {
+            const staged = { ...options, headers: shown.headers };
+            packJob(name, data, staged);
+            return [
+                { id: await store({ name, data, ...staged } as never), partition: -1, offset: -1, isRepeat: false },
+            ];
+        };
+        const [added] = await around(this.#hooks, (hook, next) => hook.aroundAdd?.(this.name, [shown], next), keep);
+        return added!.id;
+    }
+
+    /** Like `addMany`, for the jobs of `stage`. It runs no hooks. */
+    addStaged<Data = unknown>(jobs: Iterable<NewJobOf<Jobs, Data>>): Promise<Added[]>;
+    async addStaged(jobs: Iterable<NewJob>): Promise<Added[]> {
+        const packed = [...jobs].map(({ name, data, ...options }) => packJob(name, data, options));
+        return this.#adder.addMany(this.name, packed);
+    }
+
     /** Creates the queue, or alters only the given rules. Many processes may call it at once. */
     async ensure(rules: QueueRules & { replication_factor?: number } = {}): Promise<void> {
         if (typeof rules !== "object") throw new TypeError("Give the rules as an object, such as { tries: 7 }.");

@@ -8,10 +8,13 @@ import type { Certificates } from "./http/certificates.js";
 import type { OverdueAnswer } from "./http/overdue-answer.js";
 import { parseObject } from "./json.js";
 import { LastRefusal } from "./last-refusal.js";
+import { STDERR } from "./logger.js";
 import { Login, type Credentials } from "./login.js";
 import { Semaphore } from "./semaphore.js";
 
 const CALLS_MAX = 32; // under way at once, which bounds a client's connections
+const POLLS_MAX = 16;
+const NOTICE_MS = 1000;
 const FIRST_BYTE_MS = 1000;
 const SLOW_LINK_BYTES_PER_MS = 100;
 const ATTEMPT_MS_MAX = 60_000;
@@ -35,6 +38,8 @@ export interface Request {
     isIdempotent?: boolean;
     /** A repeat could do harm, so the call ends once a request may have been sent. */
     isSentOnce?: boolean;
+    /** Polls wait only for each other, so they hold up no other call. */
+    isPoll?: boolean;
     /** No attempt begins after its abort. */
     signal?: AbortSignal;
 }
@@ -54,6 +59,9 @@ export class Transport {
     readonly #addresses: Address[];
     readonly #login: Login;
     readonly #calls = new Semaphore(CALLS_MAX);
+    readonly #polls = new Semaphore(POLLS_MAX);
+    /** Only a client that has never reached a broker warns, because its address may be wrong. */
+    #mayWarn = true;
     /** The index of the address in use. */
     current = 0;
 
@@ -78,15 +86,17 @@ export class Transport {
         const backoff = this.newBackoff();
         let last: Unavailable | undefined;
         let mayHaveEffect = false;
-        while (await this.#calls.enter(deadline)) {
+        const [room, size] = request.isPoll ? [this.#polls, POLLS_MAX] : [this.#calls, CALLS_MAX];
+        while (await room.enter(deadline)) {
             let answer;
             try {
                 request.signal?.throwIfAborted();
                 const firstByteMs = last ? Infinity : firstByteMsOf(request);
                 answer = await this.attempt<Fields>(request, Math.min(shareMs, deadline - nowMs()), firstByteMs);
             } finally {
-                this.#calls.leave();
+                room.leave();
             }
+            if (!(answer.error instanceof Unavailable)) this.#mayWarn = false;
             if (!answer.error) return answer.fields;
             if (!(answer.error instanceof Unavailable)) throw answer.error;
             last = answer.error;
@@ -99,11 +109,15 @@ export class Transport {
             }
             mayHaveEffect ||= last.mayHaveEffect;
             refusal.note(last);
+            if (this.#mayWarn && nowMs() >= deadline - timeoutMs + NOTICE_MS) {
+                this.#mayWarn = false;
+                STDERR.warn(`Waiting up to ${Math.round(timeoutMs / 1000)} s for a broker. ${last.message}`);
+            }
             const nextAt = nowMs() + backoff.pauseMsAfter(answer);
             await sleep(timerMsUntil(Math.min(nextAt, deadline)));
             if (nextAt >= deadline) break;
         }
-        const reason = last?.message ?? `It has waited behind ${CALLS_MAX} other calls of this client.`;
+        const reason = last?.message ?? `It has waited behind ${size} other calls of this client.`;
         const message = `No broker has served the call within ${Math.round(timeoutMs)} ms. ${reason}`;
         throw refusal.explain(reworded(last ?? {}, message, mayHaveEffect), deadline - timeoutMs);
     }

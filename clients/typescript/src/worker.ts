@@ -139,6 +139,12 @@ export class Worker<Jobs extends JobTypes<Jobs> = Untyped> {
         this.#runner.stop();
     }
 
+    /** @internal For a framework that owns the process. */
+    withoutCleanup(): this {
+        this.#runner.plan.hasNoCleanup = true;
+        return this;
+    }
+
     /** @internal For a FakeClient. */
     get inline() {
         return {

@@ -6,6 +6,9 @@ import { addWithCommit, relay } from "./outbox.mjs";
 
 const [url, command, argument] = process.argv.slice(2);
 const pool = new pg.Pool({ allowExitOnIdle: true }).on("error", console.error);
+const tenants = { aroundAdd: (_queue, [job], next) => ((job.headers.tenant = command), next()) };
+const client = new Client(url, { hooks: [tenants], timeoutMs: 5000 });
+const queue = client.queue("ledger");
 const step = (name) => name === argument && process.kill(process.pid, "SIGKILL");
 
 const COMMANDS = {
@@ -17,32 +20,34 @@ const COMMANDS = {
         const db = await pool.connect();
         for (let number = 0; number < 90; number++) {
             await db.query("BEGIN");
-            const id = await addWithCommit(db, "ledger", { name: "job", data: "Zoë\0", delayMs: number % 2 });
+            const id = await addWithCommit(db, queue, { name: "job", data: "Zoë\0", delayMs: number % 2 });
             await db.query(number % 3 ? "COMMIT" : "ROLLBACK");
             if (number % 3) console.log(id);
         }
         db.release();
     },
-    spoil: () => addWithCommit(pool, "ledger", { name: "job", priority: "high" }),
-    work: () =>
-        new Worker(new Client(url), "ledger", { concurrency: 20 }).handle("job", (job) => console.log(job.id)).run(),
+    spoil: () => addWithCommit(pool, queue, { name: "job", priority: "high" }),
+    /** A job counts only if it has the header of the command that has added it. */
+    work() {
+        const note = (job) => job.headers.tenant === "order" && console.log(job.id);
+        return new Worker(client, "ledger", { concurrency: 20 }).handle("job", note).run();
+    },
     relay() {
         let adds = 0;
-        const hook = {
-            async aroundAdd(_queue, _jobs, next) {
-                step("before the add");
-                if (argument === "within the adds" && adds++ % 2) await new Promise(() => {});
-                await next();
-                step("within the adds");
-            },
+        const addStaged = async (jobs) => {
+            step("before the add");
+            if (argument === "within the adds" && adds++ % 2) await new Promise(() => {});
+            await queue.addStaged(jobs);
+            step("within the adds");
         };
+        const stepping = { queue: () => ({ addStaged, get: (id) => queue.get(id) }) };
         const query = async (text, values) => {
             if (values) step("before the delete");
             const result = await pool.query(text, values);
             if (values) step("after the delete");
             return result;
         };
-        return relay({ query }, new Client(url, { hooks: [hook], timeoutMs: 5000 }), new AbortController().signal);
+        return relay({ query }, stepping, new AbortController().signal);
     },
 };
 await COMMANDS[command]();

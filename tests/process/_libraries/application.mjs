@@ -7,7 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import * as kontiki from "../../../clients/typescript/dist/index.js";
 
 const plan = JSON.parse(process.argv[2]);
-let worker;
+let client, worker;
 let tokensGiven = 0;
 
 function plain(_, value) {
@@ -70,6 +70,12 @@ function work(job) {
         case "Retry":
         case "Snooze":
             throw new kontiki[how](argument * 1000);
+        case "group":
+            throw new AggregateError(
+                job.data.slice(1).map((kind) => (kind === "Reject" ? new kontiki.Reject("blocked") : new Error(kind))),
+            );
+        case "await":
+            return client.queue(job.queue).wait(argument, { timeoutMs: 600_000 });
         case "hold and stop":
             return hold(job, false).then(() => worker.stop());
     }
@@ -83,6 +89,10 @@ async function onError(error, job) {
 
 async function call(client, queue, method, values, options) {
     if (method === "add_many") values = [values[0].map(translated)];
+    if (method === "wait_in_background") {
+        const wait = (_, offset) => client.queue(queue).wait({ partition: 0, offset }, { timeoutMs: 600_000 });
+        return say("answer", { value: Array.from({ length: values[0] }, wait).length });
+    }
     if (method === "add_at_once") {
         const add = ({ name, data, ...rest }) => client.queue(queue).add(name, data, translated(rest)).catch(shown);
         return say("answer", { value: await Promise.all(values[0].map(add)) });
@@ -96,7 +106,7 @@ async function call(client, queue, method, values, options) {
 }
 
 try {
-    const client = new kontiki.Client(plan.urls, translated(plan.client));
+    client = new kontiki.Client(plan.urls, translated(plan.client));
     if (plan.queues) {
         worker = new kontiki.Worker(client, plan.queues, { onError, ...translated(plan.worker) });
         for (const [name, choices] of Object.entries(plan.handlers)) worker.handle(name, work, translated(choices));

@@ -61,6 +61,11 @@ def work(job):
             sys.exit()
         case ["Reject" | "Retry" | "Snooze" as kind, argument]:
             raise getattr(kontiki, kind)(argument)
+        case ["group", *kinds]:
+            raise ExceptionGroup("all", [kontiki.Reject("blocked") if kind == "Reject" else ValueError(kind)
+                                         for kind in kinds])
+        case ["await", id]:
+            client.queue(job.queue).wait(id, 600)
         case ["hold and stop"]:
             hold(job, False)
             worker.stop()
@@ -84,9 +89,16 @@ async def add_at_once(queue, jobs):
     return [shown(answer) if isinstance(answer, Exception) else answer for answer in answers]
 
 
+def wait_in_background(queue, count):
+    for offset in range(count):
+        threading.Thread(target=client.queue(queue).wait, args=(kontiki.Place(0, offset), 600), daemon=True).start()
+
+
 def call(queue, method, arguments, options):
     if method == "add_at_once":
         return say("answer", value=asyncio.run(add_at_once(queue, *arguments)))
+    if method == "wait_in_background":
+        return say("answer", value=wait_in_background(queue, *arguments))
     if method == "wait":
         arguments = [kontiki.Place(arguments[0]["partition"], arguments[0]["offset"])]
     try:

@@ -14,4 +14,6 @@ def check_lifecycle(test):
     test.assertIn('registerQueue("tpyo")', typo.ends(1).log())
     test.save("nest_scopes.mjs", (HERE / "nest_scopes.mjs").read_text())
     Program(test, "node", "nest_scopes.mjs", test.url).ends()
+    test.save("nest_rules.mjs", (HERE / "nest_rules.mjs").read_text())
+    Program(test, "node", "nest_rules.mjs", test.url).ends(-signal.SIGTERM)
     test.assertIn("WorkerStuck", hang.ends(1).log())

@@ -37,14 +37,17 @@ export async function theLimitOfADrainGrowsUpToAMinute() {
     }
 }
 
-export async function aRunningSuspectStaysAloneAndTheSingleTakesAfterItEnd() {
+export async function aRunningSuspectIsAloneForAWhileAndTheSingleTakesAfterItEnd() {
     const lease = deliver();
     other.jobsAtRisk = 0;
     assert.deepEqual(fate(lease, Infinity, 0), ["start", true]);
-    lease.slot = 0;
-    assert(drains(0, 900));
+    Object.assign(lease, { slot: 0, startedAt: 0 });
+    assert(drains(0, 4));
     lease.slot = undefined;
-    assert.deepEqual([drains(901, 904), drains(901, 905)], [true, false]);
+    assert.deepEqual([drains(5, 8), drains(5, 9)], [true, false]);
+    assert.deepEqual(fate(lease, Infinity, 0), ["start", true]);
+    lease.slot = 0;
+    assert(!drains(0, 5));
 }
 
 export async function pausesSpreadOverTheirRange() {

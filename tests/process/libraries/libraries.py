@@ -12,7 +12,8 @@ from pathlib import Path
 from _certificates import Certificates
 from _cluster import HANG_SECONDS, ProcessTest
 from _http import Http
-from _libraries import WITH_PYTHON_LIBRARY, adding, calls, compile_typescript, crashes, jobs, outages, refusals
+from _libraries import WITH_PYTHON_LIBRARY, compile_typescript
+from _libraries import adding, calls, crashes, jobs, neighbours, outages, refusals
 from _libraries.scene import LANGUAGES, play, until
 from _provider import Provider
 
@@ -36,6 +37,11 @@ SITUATIONS = {
     crashes.a_crash_costs_no_last_try_after_an_ordinary_failure: SHARED,
     crashes.a_job_that_crashes_its_spare_try_is_dead: SHARED,
     crashes.only_a_take_that_asks_gets_a_spare_try: SHARED,
+    neighbours.a_long_rerun_lets_other_jobs_start: SHARED,
+    neighbours.a_rerun_starts_beside_another_only_if_the_process_waits_for_it: SHARED,
+    neighbours.a_group_of_verdicts_counts_as_its_first: SHARED,
+    neighbours.waits_hold_up_no_add: SHARED,
+    neighbours.a_client_without_a_broker_says_so: SHARED,
     jobs.a_killed_worker_repeats_only_running_jobs: SHARED,
     jobs.sigterm_lets_running_jobs_end: SHARED,
     jobs.the_end_of_the_grace_costs_no_try: SHARED,

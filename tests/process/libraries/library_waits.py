@@ -67,14 +67,16 @@ class PythonRules(unittest.TestCase):
             self.assertEqual(self.fate(lease, began, began + limit - 1), ("wait", True))
             self.assertEqual(self.fate(lease, began + 2, began + limit), ("later", False))
 
-    def test_a_running_suspect_stays_alone_and_the_single_takes_after_it_end(self):
+    def test_a_running_suspect_is_alone_for_a_while_and_the_single_takes_after_it_end(self):
         lease = self.deliver()
-        self.assertEqual(self.fate(lease, math.inf, 0, is_alone=True), ("start", True))
-        for is_running, busy_since, now, limits in ((True, 0, 900, True), (False, 901, 904, True),
-                                                    (False, 901, 905, False)):
-            lease.is_running = is_running
-            self.suspects.tick(busy_since, now)
-            self.assertEqual(self.suspects.limits_takes, limits)
+        lease.started_at = 0
+        for steps in (((True, 0, 4, True), (False, 5, 8, True), (False, 5, 9, False)), ((True, 0, 5, False),)):
+            lease.is_running = False
+            self.assertEqual(self.fate(lease, math.inf, 0, is_alone=True), ("start", True))
+            for is_running, busy_since, now, limits in steps:
+                lease.is_running = is_running
+                self.suspects.tick(busy_since, now)
+                self.assertEqual(self.suspects.limits_takes, limits)
 
     def test_pauses_spread_over_their_range(self):
         backoffs, error = [Backoff(1) for _ in range(200)], Unavailable("busy", 429)

@@ -16,6 +16,25 @@ function processor(job) {
   if (job.attempt === 4) process.kill(process.pid, "SIGKILL");
 }
 """
+# BullMQ has no time limit, and reruns a stalled job beside all others. The clock jumps by a day in the rerun.
+CLOCK = "const now = performance.now.bind(performance); performance.now = () => now() + (globalThis.jumpMs ?? 0);"
+BEFORE_A_LONG_JOB = """
+import { Client, Worker } from "kontiki";
+const client = new Client("http://localhost:9094");
+const pages = client.queue("pages");
+await pages.ensure();
+const second = new Worker(client, ["pages"]).handle("*", () => {});
+void second.run();
+async function processor(job) {
+  if (job.attempt < 4) throw new Error("no mailbox");
+  if (job.attempt === 4) process.kill(process.pid, "SIGKILL");
+  await pages.wait(await pages.add("page"), { timeoutMs: Infinity });
+  globalThis.jumpMs = 86_400_000;
+  second.concurrency = 2;
+  await pages.wait(await pages.add("page", null, { delayMs: 1000 }), { timeoutMs: Infinity });
+  console.log("aborted:", job.signal.aborted);
+}
+"""
 
 
 class NodeManual(NodeTest):
@@ -24,8 +43,9 @@ class NodeManual(NodeTest):
         link_typescript(self.folder)
         self.serve()
 
-    def node(self, text):
-        return Program(self, "node", "--input-type=module", "-e", text.replace("http://localhost:9094", self.url),
+    def node(self, text, *flags):
+        return Program(self, "node", *flags, "--input-type=module", "-e",
+                       text.replace("http://localhost:9094", self.url),
                        env={**os.environ, "KONTIKI": os.path.abspath(BROKER)})
 
     def test_the_page_of_the_library(self):
@@ -46,6 +66,14 @@ class NodeManual(NodeTest):
         self.assertEqual(first.ends(-signal.SIGKILL).said(),
                          [f"{job} {attempt}" for job in ("fails", "crashes") for attempt in (1, 2, 3, 4)])
         self.node(recipe).awaits("crashes 5")
+
+    def test_a_rerun_may_wait_for_another_job_and_has_no_time_limit(self):
+        recipe = BEFORE_A_LONG_JOB + printed("learn/from-bullmq-and-sidekiq.md", "Attempts")
+        self.http.post("/api/queues", {"name": "emails", "lock_ms": 6000, "backoff_ms": 0, "backoff_max_ms": 0})
+        self.http.produce("emails", ["long"])
+        self.save("clock.cjs", CLOCK)
+        self.node(recipe).ends(-signal.SIGKILL)
+        self.node(recipe, "--require", "./clock.cjs").awaits("aborted: false")
 
 
 if __name__ == "__main__":

@@ -6,9 +6,9 @@ from typing import Any
 
 from .._encoder import Encoder, bounded_json
 from .._errors import KontikiError
-from .._job import Job, Snooze
+from .._job import Job, Snooze, ungrouped
 from .coroutines import Coroutines
-from .handlers import Handlers
+from .handlers import Handler, Handlers
 from .reasons import reason_of, summary_of
 from .verdict import ACCEPT, GIVE_BACK, RESULT_BYTES_MAX, Verdict, snooze, without_result
 
@@ -39,19 +39,23 @@ class Caller:
             result = self.coroutines.run(job, start) if handler.is_async else start()
         except NotBegun:
             return GIVE_BACK
-        except Snooze as snoozed:
-            return snooze(snoozed.wait)
         except BaseException as error:
-            if job.aborted.is_set():
-                return GIVE_BACK  # the abort was reported, and has chosen the real verdict
-            if isinstance(error, asyncio.CancelledError) and self.is_stopping():
-                return GIVE_BACK  # asyncio.run cancels all tasks at its end
-            verdict = handler.failure(job, reason_of(error), error)
-            on_failure(error, verdict)
-            return verdict
+            return self._verdict_after(ungrouped(error), handler, job, on_failure)
         verdict = acceptance(result, self.handlers.encoder) if keeps_result else ACCEPT
         if verdict.result_error is not None:
             on_failure(KontikiError(verdict.result_error), verdict)
+        return verdict
+
+    def _verdict_after(self, error: BaseException, handler: Handler, job: Job[Any],
+                       on_failure: Callable[[BaseException, Verdict], None]) -> Verdict:
+        if isinstance(error, Snooze):
+            return snooze(error.wait)
+        if job.aborted.is_set():
+            return GIVE_BACK  # the abort was reported, and has chosen the real verdict
+        if isinstance(error, asyncio.CancelledError) and self.is_stopping():
+            return GIVE_BACK  # asyncio.run cancels all tasks at its end
+        verdict = handler.failure(job, reason_of(error), error)
+        on_failure(error, verdict)
         return verdict
 
 

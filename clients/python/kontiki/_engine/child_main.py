@@ -8,8 +8,8 @@ import pickle
 import signal
 import sys
 import threading
-from collections.abc import Callable
 from contextlib import suppress
+from functools import partial
 from multiprocessing.connection import Connection
 from types import FrameType
 from typing import Any, NamedTuple
@@ -18,7 +18,7 @@ from .._errors import Aborted
 from .._job import Job, abort, job_in
 from .caller import Caller
 from .coroutines import Coroutines
-from .handlers import Handlers
+from .handlers import Handlers, Rebuild
 from .progress_cell import ProgressCell
 from .reasons import summary_of, trace_of
 from .verdict import Verdict
@@ -72,7 +72,7 @@ class Answer(NamedTuple):
     stops_worker: bool
 
 
-def main(pipe: Connection, lifeline: Connection, progress: ProgressCell, source: Handlers | Callable[[], Handlers],
+def main(pipe: Connection, lifeline: Connection, progress: ProgressCell, source: Handlers | Rebuild,
          max_memory: int | None) -> None:
     global _is_child
     _is_child = True
@@ -80,7 +80,14 @@ def main(pipe: Connection, lifeline: Connection, progress: ProgressCell, source:
     _end_with_parent(lifeline)
     _leave_stops_to_parent()
     os.set_inheritable(pipe.fileno(), False)
-    handlers = source if isinstance(source, Handlers) else source()
+    serve = partial(_serve, pipe, progress, max_memory)
+    if isinstance(source, Handlers):
+        serve(source)
+    else:
+        source(serve)
+
+
+def _serve(pipe: Connection, progress: ProgressCell, max_memory: int | None, handlers: Handlers) -> None:
     caller = Caller(handlers, Coroutines(None), lambda: False)
     job: Job[Any] | None = None
 

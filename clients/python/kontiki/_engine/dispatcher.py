@@ -4,7 +4,7 @@ import math
 from dataclasses import dataclass
 from functools import partial
 
-from .._errors import Aborted, KontikiError, LockLost, Unavailable, WorkerStuck, is_final
+from .._errors import CallAborted, KontikiError, LockLost, Unavailable, WorkerStuck, is_final
 from .._job import abort
 from .._time import between, clock
 from .children import Children, ProcessOptions
@@ -86,7 +86,7 @@ class Dispatcher:
         finally:
             WORKERS.remove(self)
             for lease in self._leases:
-                abort(lease.job, lease.job.abort_reason or Aborted("The worker has ended."))
+                abort(lease.job, lease.job.abort_reason or CallAborted("The worker has ended."))
                 self._runner.interrupt(lease)
             self._runner.close()
             self._slots.close()
@@ -116,6 +116,10 @@ class Dispatcher:
     @property
     def is_draining(self) -> bool:
         return self._suspects.is_draining
+
+    @property
+    def runs_suspect(self) -> bool:
+        return any(one.is_suspect and one.is_running and not one.is_stuck for one in tuple(self._leases))
 
     @property
     def runs_handlers(self) -> bool:
@@ -233,7 +237,8 @@ class Dispatcher:
             step = lease.put_back
         elif self._shares_process and lease.is_last_try and lease.job.attempt > 1:
             with WORKERS.deciding:
-                step = self._suspects.judge(lease, WORKERS.busy_since, now, is_alone=WORKERS.jobs_at_risk == 1)
+                step = self._suspects.judge(lease, WORKERS.busy_since, now, is_alone=WORKERS.jobs_at_risk == 1,
+                                            has_rival=WORKERS.runs_suspect)
         if isinstance(step, Verdict):
             self._settler.add(lease, step)
         elif step == "start":

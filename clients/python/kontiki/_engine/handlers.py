@@ -15,6 +15,8 @@ from .journal import logger
 from .verdict import Verdict, failure
 
 Backoff = Duration | Callable[[Job[Any], BaseException], Wait | None] | None
+# A spawned child calls it, and needs no pickled handler. It makes the handlers, and calls its argument with them.
+Rebuild = Callable[[Callable[["Handlers"], None]], None]
 
 
 class Handler:
@@ -51,7 +53,7 @@ class Handlers:
 
     def __init__(self, extensions: Extensions) -> None:
         self.encoder, self.hooks = extensions
-        self.rebuild: Callable[[], Handlers] | None = None  # a spawned child calls it, and needs no pickled handler
+        self.rebuild: Rebuild | None = None
         self._by_name: dict[str | None, Handler] = {}
 
     def __len__(self) -> int:

@@ -36,7 +36,7 @@ class Journal:
             logger.error("The worker %s has stopped: %s", self.worker, failure)
 
     def suspect(self, lease: Lease) -> None:
-        logger.warning("%s has its last try after a crash. It runs alone, once no other job runs.",
+        logger.warning("%s has its last try after a crash. It starts once no other job runs.",
                        subject_of(lease.job))
 
     def error(self, error: BaseException, lease: Lease | None = None, verdict: Verdict | None = None) -> None:

@@ -18,6 +18,9 @@ class Member(Protocol):
     def is_draining(self) -> bool: ...
 
     @property
+    def runs_suspect(self) -> bool: ...
+
+    @property
     def runs_handlers(self) -> bool: ...
 
 
@@ -48,6 +51,10 @@ class ProcessWorkers:
     @property
     def is_draining(self) -> bool:
         return any(one.is_draining for one in self.members)
+
+    @property
+    def runs_suspect(self) -> bool:
+        return any(one.runs_suspect for one in self.members)
 
     @property
     def can_crash_each_other(self) -> bool:

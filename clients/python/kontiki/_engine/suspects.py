@@ -2,12 +2,15 @@
 
 A suspect is a job in its last try whose previous try has ended without a verdict. It has crashed its worker, or it ran
 beside the job that did. So it runs alone. For that the process drains: it lets its other jobs end, for a limited time.
+The suspect is alone only at its start, because it may be long, or may wait for another job.
 """
 from dataclasses import dataclass, field
 from functools import partial
 from typing import Literal
 
 from .._time import between
+from .._types import Place
+from .._waiting import is_awaited
 from .lease import Lease
 from .loop import Pool
 from .reporter import Reporter
@@ -58,11 +61,14 @@ class Suspects:
         """Ends a drain that takes too long. `busy_since` is the start of the oldest running job."""
         if self._chosen is not None and self._chosen.is_running and not self._chosen.is_stuck:
             self._drain_began_at = now
+            if now >= self._chosen.started_at + DRAIN_SECONDS_FIRST:
+                self._single_takes = 0
         elif now >= min(self._drain_began_at, busy_since) + self._drain_seconds:
             self._single_takes = 0
 
-    def judge(self, lease: Lease, busy_since: float, now: float, *, is_alone: bool) -> Step:
-        """For a last try that is not the first."""
+    def judge(self, lease: Lease, busy_since: float, now: float, *, is_alone: bool,
+              has_rival: bool = False) -> Step:
+        """For a last try that is not the first. A rival is another suspect that runs in this process."""
         if lease.is_suspect is None:
             if lease not in self._asking:
                 self._asking.add(lease)
@@ -78,8 +84,11 @@ class Suspects:
             return "wait"
         waited = self._note(lease, now)
         seconds = min(DRAIN_SECONDS_FIRST + DRAIN_GROWTH * (waited or 0), DRAIN_SECONDS_MAX)
-        if lease is self._chosen or now >= busy_since + seconds:
-            return snooze(seconds * between(1, 2))
+        if has_rival or lease is self._chosen or now >= busy_since + seconds:
+            # A running job may be waiting for this one, and then no drain can succeed.
+            if is_awaited(lease.job.queue, Place(lease.job.partition, lease.job.offset)):
+                return "start"
+            return snooze((DRAIN_SECONDS_FIRST if has_rival else seconds) * between(1, 2))
         if self._chosen is None or self._chosen.is_decided or self._chosen.is_stuck:
             self._drain(seconds, now)
             # A crash would also cost a waiting job its try. But an older broker puts a job that is given back behind

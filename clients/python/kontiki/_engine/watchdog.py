@@ -3,7 +3,7 @@ import math
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from .._errors import Aborted, GraceEnded, HandlerStuck, HandlerTimeout, LockLost
+from .._errors import Aborted, CallAborted, GraceEnded, HandlerStuck, HandlerTimeout, LockLost
 from .._job import abort
 from .handlers import Handlers
 from .lease import Lease
@@ -63,4 +63,4 @@ class Watchdog:
             verdict = self.handlers[lease.job.name].failure(lease.job, "timeout")
             self.abort(lease, HandlerTimeout("The handler has exceeded its timeout."), verdict)
         else:
-            self.abort(lease, Aborted("The handler could not start within its timeout. The job is given back."))
+            self.abort(lease, CallAborted("The handler could not start within its timeout. The job is given back."))

@@ -2,6 +2,7 @@
 import copy
 import inspect
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import nullcontext
 from functools import update_wrapper
 from typing import Any, Generic, ParamSpec, Self, TypedDict, TypeVar, Unpack, cast, overload
 
@@ -13,6 +14,7 @@ from .._queue import Queue
 from .._time import Duration, Wait
 from .._types import Priority, QueueRules
 from .._worker import Worker
+from .connections import check_pools, fresh_connections, has_django, own_connections
 from .queues import Queues, default_urls
 from .spec import TaskSpec, arguments_of
 
@@ -77,10 +79,13 @@ class Task(Generic[Arguments, Result]):
 
     def _run(self, job: Job[Any]) -> Any:
         args, kwargs = arguments_of(job)
-        return self._function(*args, **kwargs)
+        with fresh_connections(job) if self._app._cares_for_django else nullcontext():
+            return self._function(*args, **kwargs)
 
     async def _run_async(self, job: Job[Any]) -> object:
-        return await self._run(job)
+        args, kwargs = arguments_of(job)
+        async with own_connections() if self._app._cares_for_django else nullcontext():
+            return await cast(Any, self._function)(*args, **kwargs)
 
 
 class App:
@@ -139,11 +144,18 @@ class App:
         """Returns a `Worker` with all tasks, and with these options. By default all queues have the same weight."""
         if not self._tasks:
             raise ValueError("The app has no task. Import the modules of its tasks.")
+        if self._cares_for_django:
+            check_pools()
         worker = Worker(self.client, queues or [f"{name}:1" for name in self._queue_names()], **options)
         for task in self._tasks.values():
             is_async = inspect.iscoroutinefunction(task._function)
             self._queues.handle(worker, task._spec, task._run_async if is_async else task._run)
         return worker
+
+    @property
+    def _cares_for_django(self) -> bool:
+        """A FakeClient runs tasks within the transaction of a test, whose connection must stay."""
+        return has_django() and self.client._transport.has_rules
 
     def _queue_names(self) -> list[str]:
         return sorted({task._spec.queue for task in self._tasks.values()} | set(self._queues.rules))

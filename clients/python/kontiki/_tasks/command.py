@@ -1,6 +1,7 @@
 """The flags and the life of a worker command."""
 import argparse
 import logging
+import operator
 import os
 import re
 import signal
@@ -11,9 +12,10 @@ from contextlib import AbstractContextManager, contextmanager, nullcontext
 from functools import partial
 from typing import Any, Protocol
 
+from .._client import Client
 from .._engine.handlers import Handlers
 from .._engine.journal import logger, subject_of
-from .._errors import Unavailable
+from .._errors import NO_QUEUE, KontikiError, Unavailable
 from .._hooks import Hook
 from .._job import Job
 from .._time import between, clock
@@ -21,8 +23,17 @@ from .._worker import Worker
 
 PROCESSES_USUAL_MAX = 8  # a container often sees all cores of its host
 
+SetUp = Callable[[Callable[[], None]], None]
+
 
 class Tasks(Protocol):
+    @property
+    def client(self) -> Client:
+        """The worker's client."""
+
+    def _queue_names(self) -> list[str]:
+        """The queues that the application names."""
+
     def declare(self, queues: Sequence[str] | None = None) -> None:
         """Sends the requests that must precede the worker's start."""
 
@@ -59,8 +70,8 @@ def add_flags(parser: argparse.ArgumentParser) -> None:
 
 
 def run(load: Callable[[], Tasks], flags: Mapping[str, Any],
-        beside: AbstractContextManager[object] = nullcontext()) -> None:
-    """Each child calls `load` again. A fork would inherit the parent's connections and threads."""
+        beside: AbstractContextManager[object] = nullcontext(), set_up: SetUp = operator.call) -> None:
+    """Each child calls `load` again, within `set_up`. A fork would inherit the parent's connections and threads."""
     options = {name: flags[name] for name in ("queues", "max_jobs", "max_memory", "grace", "name")}
     if flags["threads"] is not None:
         options["concurrency"] = flags["threads"]
@@ -69,7 +80,7 @@ def run(load: Callable[[], Tasks], flags: Mapping[str, Any],
         options.update(processes=usual if flags["processes"] is None else flags["processes"], start_method="spawn")
     tasks = load()
     worker = _logging_worker(tasks, flags["log_level"], options)
-    worker._handlers.rebuild = partial(_handlers, load, flags["log_level"], options)
+    worker._handlers.rebuild = partial(_rebuild, set_up, load, flags["log_level"], options)
     logger.info("Declaring the queues %s.", ", ".join(worker._routes.names))
     _declare(tasks, worker._routes.names)
     with beside:
@@ -82,6 +93,7 @@ def _declare(tasks: Tasks, queues: list[str]) -> None:
     try:
         while True:
             try:
+                _check_spelling(tasks, queues)
                 return tasks.declare(queues)
             except Unavailable as error:
                 logger.warning("%s", error)
@@ -92,8 +104,22 @@ def _declare(tasks: Tasks, queues: list[str]) -> None:
         signal.signal(signal.SIGTERM, earlier)
 
 
-def _handlers(load: Callable[[], Tasks], level: str | None, options: dict[str, Any]) -> Handlers:
-    return _logging_worker(load(), level, options)._handlers
+def _check_spelling(tasks: Tasks, queues: list[str]) -> None:
+    """Only a queue that the application names is created. Any other one must exist."""
+    known = tasks._queue_names()
+    for name in sorted(set(queues) - set(known)):
+        try:
+            tasks.client.queue(name)._rules()
+        except KontikiError as error:
+            if error.code != NO_QUEUE:
+                raise
+            raise ValueError(f"The queue {name!r} does not exist, and the application names only {', '.join(known)}. "
+                             "Correct --queues, or name the queue in the option rules.") from None
+
+
+def _rebuild(set_up: SetUp, load: Callable[[], Tasks], level: str | None, options: dict[str, Any],
+             serve: Callable[[Handlers], None]) -> None:
+    set_up(lambda: serve(_logging_worker(load(), level, options)._handlers))
 
 
 def _logging_worker(tasks: Tasks, level: str | None, options: dict[str, Any]) -> Worker:

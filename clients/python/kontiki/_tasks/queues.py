@@ -63,7 +63,7 @@ class Queues:
         """Declares all that a worker of the queue needs."""
         with self.using(name) as queue:
             if self.client._transport.has_rules:
-                self._allow_tries(queue, [task for task in tasks if task.queue == name])
+                self._allow_tries(queue, tasks)
                 self._schedule(queue, tasks)
 
     def _declare(self, name: str) -> None:
@@ -82,15 +82,18 @@ class Queues:
     def _tries_of(self, task: TaskSpec) -> int | None:
         return task.tries or (None if "tries" in self.rules.get(task.queue, {}) else TRIES_USUAL)
 
-    def _allow_tries(self, queue: Queue, tasks: list[TaskSpec]) -> None:
-        """The queue gets a spare try, so that the death of a worker costs no task its last one."""
+    def _allow_tries(self, queue: Queue, tasks: Sequence[TaskSpec]) -> None:
+        """The queue gets a spare try, so that the death of a worker costs no task its last one.
+
+        All tasks count, because `using` can send each to this queue.
+        """
         most = max((self._tries_of(task) or 0 for task in tasks), default=0)
         if "tries" not in self.rules.get(queue.name, {}) and (queue._rules()["tries"] or TRIES_MAX) <= most:
             with _warning(f"The queue {queue.name!r} keeps its tries"):
                 queue.ensure(tries=min(most + 1, TRIES_MAX))
         tries = queue._rules()["tries"]
         for task in tasks:
-            if tries is not None and (task.tries or 0) > tries:
+            if task.queue == queue.name and tries is not None and (task.tries or 0) > tries:
                 raise KontikiError(f"The task {task.name!r} has {task.tries} tries, but the queue {queue.name!r} "
                                    f"allows only {tries}. Raise the queue's tries.")
 

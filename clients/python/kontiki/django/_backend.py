@@ -2,6 +2,7 @@
 import json
 import os
 import re
+from collections.abc import Callable
 from typing import Any
 
 from django.db import transaction
@@ -16,12 +17,13 @@ from django.utils.json import normalize_json
 from .. import _checks
 from .._client import Client
 from .._encoder import bounded_json
-from .._errors import NO_QUEUE, KontikiError
+from .._errors import NO_QUEUE, KontikiError, is_final
 from .._new_job import NewJob
+from .._transport import Request
 from .._types import JobInfo
 from . import _declared, _outbox
 from ._options import options_of
-from ._results import AnyResult, AnyTask, as_enqueued, data_of, level_of, new_result, update, with_state
+from ._results import AnyResult, AnyTask, as_enqueued, data_of, level_of, new_result, time_at, update, with_state
 
 
 class Backend(BaseTaskBackend):
@@ -60,16 +62,23 @@ class Backend(BaseTaskBackend):
         result = new_result(task, token, data)
 
         def finish() -> None:
-            if options.enqueue != "outbox":
-                job["delay"] = task.run_after
-                options.queues.add(task.queue_name, job)
             task_enqueued.send(type(self), task_result=update(result, enqueued_at=timezone.now()))
+
+        def add_at_commit(staged: NewJob) -> None:
+            with options.queues.using(task.queue_name) as queue:
+                queue.add_staged([{**staged, "delay": task.run_after}])
+            finish()
 
         if options.enqueue == "outbox":
             _outbox.store(options, task.queue_name, job, task.run_after)
-        if options.enqueue != "immediately" and transaction.get_connection(options.database).in_atomic_block:
-            transaction.on_commit(finish, options.database)
+            _after_commit(options.database, finish)
+        elif options.enqueue == "on_commit" and transaction.get_connection(options.database).in_atomic_block:
+            # The hooks run now, because the caller's tenant, language and span may be gone at the commit.
+            with self.client.queue(task.queue_name).staging(job) as staged:
+                pass
+            transaction.on_commit(lambda: add_at_commit(staged), options.database)
         else:
+            options.queues.add(task.queue_name, {**job, "delay": task.run_after})
             finish()
         return result
 
@@ -90,7 +99,9 @@ class Backend(BaseTaskBackend):
         result = new_result(as_enqueued(task, self.alias, queue, data), id, data)
         if job is None and row is not None and row.error:
             result.errors.append(TaskError(exception_class_path="kontiki.KontikiError", traceback=row.error))
-        return result if job is None else with_state(result, job)
+        if job is not None and with_state(result, job).is_finished and result.finished_at is None:
+            update(result, finished_at=time_at(self._death_of(job)))
+        return result
 
     def get_progress(self, result_id: str) -> Any:
         """Returns the newest progress of a running task, or None."""
@@ -111,6 +122,19 @@ class Backend(BaseTaskBackend):
             raise TaskResultDoesNotExist(result_id)
         return parts[1], parts[2]
 
+    def _death_of(self, job: JobInfo) -> float | None:
+        """A dead job has ended at the time of its letter. None if there is no letter that this user may read."""
+        if (letter := job["letter"]) is None:
+            return None
+        path = "/api/topics/{topic}/messages?partition={partition}&from={offset}&limit=1".format(**letter)
+        try:
+            found = self.client._transport.call(Request("GET", path))["messages"]
+        except KontikiError as error:
+            if is_final(error):
+                return None
+            raise
+        return next((one["timestamp_ms"] / 1000 for one in found if one["offset"] == letter["offset"]), None)
+
     def _find(self, queue: str, id: str) -> JobInfo | None:
         try:
             return self.client.queue(queue).get(id)
@@ -118,3 +142,10 @@ class Backend(BaseTaskBackend):
             if error.code == NO_QUEUE:
                 return None
             raise
+
+
+def _after_commit(database: str, function: Callable[[], None]) -> None:
+    if transaction.get_connection(database).in_atomic_block:
+        transaction.on_commit(function, database)
+    else:
+        function()

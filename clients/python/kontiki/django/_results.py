@@ -71,10 +71,13 @@ def with_state(result: AnyResult, job: JobInfo) -> AnyResult:
         result.errors.append(TaskError(exception_class_path=classes[-1] if classes else other, traceback=trace))
     if job["state"] not in ("dead", "finished"):
         return update(result, status=TaskResultStatus.RUNNING if job["state"] == "locked" else TaskResultStatus.READY)
-    if "value" in stored:
+    if "finished_at" in stored:
         started_at = time_at(stored["started_at"])
-        return update(result, status=TaskResultStatus.SUCCESSFUL, _return_value=stored["value"], started_at=started_at,
-                      last_attempted_at=started_at, finished_at=time_at(stored["finished_at"]))
+        update(result, started_at=started_at, last_attempted_at=started_at, finished_at=time_at(stored["finished_at"]))
+        if "value" in stored:
+            return update(result, status=TaskResultStatus.SUCCESSFUL, _return_value=stored["value"])
+        result.errors.append(TaskError(exception_class_path=stored["error"], traceback=stored["traceback"]))
+        return update(result, status=TaskResultStatus.FAILED)
     if job["state"] == "finished" and job["outcome"] in ("accepted", None):
         why = job["result_error"] or "Its queue needs the rule results_ms."
         raise KontikiError(f"The task {result.id} has ended, but has no result. {why}")

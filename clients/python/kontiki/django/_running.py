@@ -3,24 +3,28 @@ import inspect
 import os
 import socket
 import time
-from collections.abc import Callable, Sequence
-from contextlib import ExitStack
+from collections.abc import Sequence
 from functools import partial
 from typing import Any
 
 import django
-from asgiref.sync import ThreadSensitiveContext, sync_to_async
+from asgiref.sync import sync_to_async
 from django.apps import apps
 from django.core.exceptions import ImproperlyConfigured
-from django.db import close_old_connections, connections, reset_queries
 from django.tasks import TaskContext, TaskResultStatus, task_backends
 from django.tasks.base import TaskError
 from django.tasks.signals import task_finished, task_started
 from django.utils import timezone, translation
+from django.utils.json import normalize_json
 
+from .._client import Client
+from .._encoder import bounded_json
+from .._engine.journal import logger, subject_of
 from .._engine.reasons import trace_of
+from .._engine.verdict import REASON_BYTES_MAX, RESULT_BYTES_MAX
 from .._errors import HandlerTimeout
-from .._job import Job, Reject, Snooze
+from .._job import Job, Reject, Snooze, ungrouped
+from .._tasks.connections import check_pools, fresh_connections, own_connections
 from .._tasks.spec import arguments_of
 from .._worker import Worker
 from . import _declared
@@ -38,7 +42,7 @@ class Project:
         if not isinstance(backend, Backend):
             raise ImproperlyConfigured(f"TASKS[{alias!r}] must have the BACKEND 'kontiki.django.Backend'.")
         self.options, self._backend = backend._options, backend
-        _check_pooled_connections()
+        check_pools()
         _declared.discover([*self.options.imports, *modules])
         self._tasks = dict(_declared.TASKS)
         if not self._tasks:
@@ -50,6 +54,13 @@ class Project:
         for spec in self._specs:
             if spec.cron is not None:
                 _check_takes_no_arguments(self._tasks[spec.name])
+
+    @property
+    def client(self) -> Client:
+        return self._backend.client
+
+    def _queue_names(self) -> list[str]:
+        return sorted(self._backend.queues or {spec.queue for spec in self._specs} | set(self.options.queues.rules))
 
     def declare(self, queues: Sequence[str] | None = None) -> None:
         for name in queues or ():
@@ -73,6 +84,7 @@ class Attempt:
     def __init__(self, backend: Backend, task: AnyTask, job: Job[Any]) -> None:
         args, kwargs = arguments_of(job)
         self._sender, self._job, self._started_at = type(backend), job, time.time()
+        self._encoder = backend.client._extensions.encoder
         self._result = update(
             new_result(as_enqueued(task, backend.alias, job.queue, job.data), job.id, job.data),
             status=TaskResultStatus.RUNNING, enqueued_at=time_at(job.added_at.timestamp()),
@@ -83,25 +95,38 @@ class Attempt:
         task_started.send_robust(self._sender, task_result=self._result)
 
     def succeed(self, value: object) -> dict[str, object]:
-        """Returns the job's result."""
+        """Returns the job's result. A value that cannot be stored fails the task, but does not make it run again."""
+        result: dict[str, object] = {"started_at": self._started_at, "finished_at": time.time(),
+                                     "worker": self._result.worker_ids[-1]}
         if self._job.abort_reason is not None:
             self.fail(self._job.abort_reason)
-        else:
-            self._finish(status=TaskResultStatus.SUCCESSFUL, _return_value=value)
-        return {"value": value, "started_at": self._started_at, "finished_at": time.time(),
-                "worker": self._result.worker_ids[-1]}
+            return result
+        try:
+            encoded = normalize_json(self._encoder.encode(value))
+            bounded_json("A task's result", {**result, "value": encoded}, RESULT_BYTES_MAX)
+            value = self._encoder.decode(encoded)
+        except Exception as error:
+            logger.error("%s has returned a value that cannot be stored: %s", subject_of(self._job), error)
+            noted = self._note(error)
+            self._finish(status=TaskResultStatus.FAILED)
+            return {**result, "error": noted.exception_class_path, "traceback": noted.traceback[-REASON_BYTES_MAX:]}
+        self._finish(status=TaskResultStatus.SUCCESSFUL, _return_value=value)
+        return {"value": value, **result}
 
     def fail(self, error: BaseException) -> None:
         """A task that will run again has not finished."""
-        error = self._job.abort_reason or error
-        # Django cannot import a nested class, such as a model's DoesNotExist.
-        kind = next(base for base in type(error).__mro__ if "." not in base.__qualname__)
-        path = f"{kind.__module__}.{kind.__qualname__}"
-        self._result.errors.append(TaskError(exception_class_path=path, traceback=trace_of(error)))
-        error.add_note(CLASS_NOTE + path)
+        error = self._job.abort_reason or ungrouped(error)
+        error.add_note(CLASS_NOTE + self._note(error).exception_class_path)
         has_failed = isinstance(error, HandlerTimeout) if self._job.abort_reason else not isinstance(error, Snooze)
         if isinstance(error, Reject) or (has_failed and self._job.is_last_try):
             self._finish(status=TaskResultStatus.FAILED)
+
+    def _note(self, error: BaseException) -> TaskError:
+        # Django cannot import a nested class, such as a model's DoesNotExist.
+        kind = next(base for base in type(error).__mro__ if "." not in base.__qualname__)
+        noted = TaskError(exception_class_path=f"{kind.__module__}.{kind.__qualname__}", traceback=trace_of(error))
+        self._result.errors.append(noted)
+        return noted
 
     def _finish(self, **fields: object) -> None:
         update(self._result, finished_at=time_at(time.time()), **fields)
@@ -109,49 +134,29 @@ class Attempt:
 
 
 def _run(backend: Backend, task: AnyTask, job: Job[Any]) -> object:
-    _drop_stale_connections()
     try:
-        attempt = Attempt(backend, task, job)
-        try:
-            with ExitStack() as wrappers:
-                for connection in connections.all():
-                    if connection.vendor == "postgresql":
-                        wrappers.enter_context(connection.execute_wrapper(partial(_execute, job)))
+        with fresh_connections(job):
+            attempt = Attempt(backend, task, job)
+            try:
                 value = attempt.call()
-        except BaseException as error:
-            attempt.fail(error)
-            raise
-        return attempt.succeed(value)
+            except BaseException as error:
+                attempt.fail(error)
+                raise
+            return attempt.succeed(value)
     finally:
-        close_old_connections()
-        reset_queries()
         translation.deactivate()  # the next task has the same thread
         timezone.deactivate()
 
 
-def _execute(job: Job[Any], execute: Callable[..., Any], sql: str, params: Any, many: bool, context: Any) -> Any:
-    """An abort interrupts only the client. PostgreSQL would finish the statement, and commit it."""
-    try:
-        return execute(sql, params, many, context)
-    except BaseException as error:
-        if error is job.abort_reason:
-            context["connection"].connection.cancel()
-        raise
-
-
 async def _run_async(backend: Backend, task: AnyTask, job: Job[Any]) -> object:
-    """Like a request under ASGI, each job has its own thread for the database."""
-    async with ThreadSensitiveContext():
+    async with own_connections():
+        attempt = await sync_to_async(Attempt)(backend, task, job)
         try:
-            attempt = await sync_to_async(Attempt)(backend, task, job)
-            try:
-                value = await attempt.call()
-            except BaseException as error:
-                await sync_to_async(attempt.fail)(error)
-                raise
-            return await sync_to_async(attempt.succeed)(value)
-        finally:
-            await sync_to_async(connections.close_all)()
+            value = await attempt.call()
+        except BaseException as error:
+            await sync_to_async(attempt.fail)(error)
+            raise
+        return await sync_to_async(attempt.succeed)(value)
 
 
 def _check_takes_no_arguments(task: AnyTask) -> None:
@@ -160,22 +165,3 @@ def _check_takes_no_arguments(task: AnyTask) -> None:
     except TypeError as error:
         raise ImproperlyConfigured(f"The task {task.module_path!r} has a cron, and so gets no arguments: "
                                    f"{error}.") from None
-
-
-def _check_pooled_connections() -> None:
-    """A pool hands out the connections that a restart of the database has ended, unless it checks them."""
-    for connection in connections.all():
-        close_pool = getattr(connection, "close_pool", None)
-        given = connection.settings_dict
-        if close_pool and given["OPTIONS"].get("pool") and not given["CONN_HEALTH_CHECKS"]:
-            given["CONN_HEALTH_CHECKS"] = True
-            connection.close()
-            close_pool()  # the next one has the check
-
-
-def _drop_stale_connections() -> None:
-    """Without CONN_HEALTH_CHECKS, Django notices a restart of the database only by a failed query."""
-    close_old_connections()
-    for connection in connections.all(initialized_only=True):
-        if connection.connection is not None and not connection.is_usable():
-            connection.close()

@@ -99,6 +99,8 @@ export class Dispatcher {
                 return this.#collectSuccesses(message.slots);
             case "ended":
                 return this.#onEnded(message.slot, message.verdict);
+            case "awaited":
+                return this.isolation.noteAwaited(message.delivery, message.isAwaited);
             case "resize":
                 this.#slots.attach(message.slots);
                 this.#plan.concurrency = message.concurrency;

@@ -3,7 +3,7 @@ import { types } from "node:util";
 import { checkWait } from "../checks.js";
 import { KontikiError } from "../errors.js";
 import { around, type Hook } from "../hooks.js";
-import { Reject, Retry, Snooze, type Job } from "../job.js";
+import { Reject, Retry, Snooze, ungrouped, type Job } from "../job.js";
 import { encode } from "../json.js";
 import { ResultLost, UnknownName } from "../worker-errors.js";
 import { DeliveredJob, type Delivery } from "./delivery.js";
@@ -73,7 +73,8 @@ export class Handlers {
         try {
             const result = await work(job);
             return keepsResult ? this.#accept(job, result) : ACCEPT;
-        } catch (error) {
+        } catch (thrown) {
+            const error = ungrouped(thrown);
             if (job.signal.aborted) return GIVE_BACK; // the abort was reported, and has chosen the real verdict
             if (error instanceof Snooze) return snooze(error.waitMs);
             const isLast = error instanceof Reject || job.attempt >= tries;

@@ -1,4 +1,5 @@
 import { jittered } from "../clock.js";
+import type { Delivery } from "./delivery.js";
 import type { Lease } from "./lease.js";
 import { KEEP_PLACE, snooze, type Verdict } from "./verdict.js";
 
@@ -19,12 +20,16 @@ export interface Member {
 /**
  * A suspect is a last try whose previous try has ended without a verdict. It has crashed its process, or has run beside
  * a job that did. It runs alone in the process, so all workers share this class. For that they drain: they let their
- * other jobs end, for a limited time.
+ * other jobs end, for a limited time. The suspect is alone only at its start, because it may be long, or may wait for
+ * another job.
  */
 export class Isolation {
     /** The workers that have seen a suspect, with the number of their further takes of one job. */
     readonly #singleTakes = new Map<Member, number>();
     readonly #firstSeenAt = new Map<string, number>(); // of the suspects that were given back
+    /** The suspects that were given back, and for which this process waits. */
+    readonly #awaited = new Set<string>();
+    readonly #started = new Set<Lease>();
     #chosen?: Lease; // runs alone, or waits for that
     #drain = { beganAt: 0, limitMs: 0 };
 
@@ -43,12 +48,21 @@ export class Isolation {
             this.#singleTakes.set(member, SINGLE_TAKES);
             this.#drain = { beganAt: now, limitMs: DRAIN_MS_FIRST };
             this.#chosen = suspect;
+            this.#started.add(suspect);
             return "start";
         }
         if (suspect === this.#chosen && this.isActive) return "wait";
         const waitedMs = this.#note(suspect, now);
         const limitMs = Math.min(DRAIN_MS_FIRST + DRAIN_GROWTH * (waitedMs ?? 0), DRAIN_MS_MAX);
-        if (suspect === this.#chosen || now >= this.#busySince() + limitMs) return snooze(jittered(limitMs, 1, 2));
+        const hasRival = [...this.#started].some((lease) => lease.slot !== undefined && !lease.isStuck(now));
+        if (hasRival || suspect === this.#chosen || now >= this.#busySince() + limitMs) {
+            // A running job may be waiting for this one, and then no drain can succeed.
+            if (!this.#awaited.delete(placeOf(suspect.delivery))) {
+                return snooze(jittered(hasRival ? DRAIN_MS_FIRST : limitMs, 1, 2));
+            }
+            this.#started.add(suspect);
+            return "start";
+        }
         this.#singleTakes.set(member, SINGLE_TAKES);
         if (!this.#chosen || this.#chosen.isDecided || this.#chosen.isStuck(now)) {
             this.#drain = { beganAt: now, limitMs };
@@ -58,12 +72,24 @@ export class Isolation {
         return suspect === this.#chosen ? "wait" : snooze(GIVE_BACK_WAIT_MS);
     }
 
-    /** Ends a drain that takes too long. */
+    /** The Runner says this after each delivery of a suspect, so it counts at the next one. */
+    noteAwaited(suspect: Delivery, isAwaited: boolean): void {
+        if (!isAwaited) return void this.#awaited.delete(placeOf(suspect));
+        const [oldest = ""] = this.#awaited.add(placeOf(suspect));
+        if (this.#awaited.size > GIVEN_BACK_MAX) this.#awaited.delete(oldest);
+    }
+
+    /** Ends a drain that takes too long, and the time in which a suspect is alone. */
     tick(now: number): void {
+        for (const lease of this.#started) if (lease.isDecided) this.#started.delete(lease);
         if (!this.isActive) return;
         const { beganAt, limitMs } = this.#drain;
-        if (this.#chosen?.slot !== undefined && !this.#chosen.isStuck(now)) this.#drain.beganAt = now;
-        else if (now >= Math.min(beganAt, this.#busySince()) + limitMs) this.#singleTakes.clear();
+        if (this.#chosen?.slot !== undefined && !this.#chosen.isStuck(now)) {
+            this.#drain.beganAt = now;
+            if (now >= this.#chosen.startedAt + DRAIN_MS_FIRST) this.#singleTakes.clear();
+        } else if (now >= Math.min(beganAt, this.#busySince()) + limitMs) {
+            this.#singleTakes.clear();
+        }
     }
 
     /** The number of jobs that a worker with free slots may take now. It must then send that take. */
@@ -83,8 +109,8 @@ export class Isolation {
     }
 
     /** Returns the time since the suspect first came, or nothing for a new one. */
-    #note({ delivery: { queue, partition, offset } }: Lease, now: number): number | undefined {
-        const place = `${queue} ${partition} ${offset}`;
+    #note({ delivery }: Lease, now: number): number | undefined {
+        const place = placeOf(delivery);
         const seenAt = this.#firstSeenAt.get(place);
         if (seenAt !== undefined) return now - seenAt;
         const [oldest = ""] = this.#firstSeenAt.set(place, now).keys();
@@ -99,4 +125,8 @@ export class Isolation {
     #jobsAtRisk(): number {
         return [...this.members].reduce((sum, member) => sum + member.jobsAtRisk, 0);
     }
+}
+
+function placeOf({ queue, partition, offset }: Delivery): string {
+    return `${queue} ${partition} ${offset}`;
 }

@@ -13,6 +13,8 @@ export interface Plan {
     concurrency: number;
     graceMs: number;
     signals: boolean;
+    /** The application has no code after `run()`, so a signal may end the process as soon as the worker has ended. */
+    hasNoCleanup?: boolean;
 }
 
 export interface Opening {
@@ -29,6 +31,7 @@ export type ToDispatcher =
     | { type: "succeeded"; slots: number[] }
     | { type: "ended"; slot: number; verdict: Verdict }
     | { type: "shortcutEnded"; unsettled?: Verdict; taken: Taken[]; error?: PackedError }
+    | { type: "awaited"; delivery: Delivery; isAwaited: boolean }
     | { type: "resize"; concurrency: number; slots: SharedArrayBuffer }
     | { type: "token"; token: string }
     | { type: "noToken"; reason: string }

@@ -2,6 +2,7 @@ import { AsyncResource } from "node:async_hooks";
 
 import { nowMs, setImmediate } from "../clock.js";
 import { isFinal, type KontikiError } from "../errors.js";
+import { isAwaited } from "../job-lookup.js";
 import { Transport, type Settings } from "../transport.js";
 import { Aborted, HandlerTimeout } from "../worker-errors.js";
 import { DeliveredJob, type Delivery } from "./delivery.js";
@@ -103,8 +104,11 @@ export class Runner {
                 this.#routes.transport.current = message.address;
                 this.#routes.useLock(message.taken.lockMs);
                 return startInTurn(() => void this.#runByShortcut(this.#shortcut!, message.taken), nowMs());
-            case "isolating":
-                return this.log.isolating(new DeliveredJob(message.delivery, this.handlers));
+            case "isolating": {
+                const { delivery } = message;
+                this.#link?.post({ type: "awaited", delivery, isAwaited: isAwaited(delivery.queue, delivery) });
+                return this.log.isolating(new DeliveredJob(delivery, this.handlers));
+            }
             case "abort": {
                 const job = this.#running.get(message.slot);
                 return job && DeliveredJob.abort(job, unpack(message.error));

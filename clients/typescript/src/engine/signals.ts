@@ -10,6 +10,8 @@ const OURS = Symbol.for("kontiki.listener"); // also marks the listener of anoth
 const ECHO_MS = 200; // npm forwards a Ctrl-C that the process has got already
 const CLEANUP_MS = 5000; // for the application's code after run()
 const HURRIED_CLEANUP_MS = 1000;
+/** A process without cleanup gets this time to write its last lines. */
+const LOG_MS = 100;
 const NOTICE_MS = 1000; // a process that ends sooner needs no explanation
 
 interface Shutdown {
@@ -18,6 +20,7 @@ interface Shutdown {
     graceMs: number;
     /** Without our listener, the signal would have ended the process. */
     endsProcess: boolean;
+    hasCleanup: boolean;
     isHurried: boolean;
 }
 
@@ -46,6 +49,7 @@ function onSignal(signal: NodeJS.Signals): void {
         at: nowMs(),
         graceMs: Math.max(...[...runners].map(({ plan }) => plan.graceMs)),
         endsProcess: process.listeners(signal).every((listener) => OURS in listener),
+        hasCleanup: [...runners].some(({ plan }) => !plan.hasNoCleanup),
         isHurried: false,
     };
     shutdown.isHurried ||= signal === "SIGINT" && nowMs() >= shutdown.at + ECHO_MS;
@@ -56,7 +60,8 @@ function onSignal(signal: NodeJS.Signals): void {
 }
 
 /** The timers do not keep the process alive. They fire only if something else does, such as a web server. */
-function endProcessLater({ signal, at, graceMs, isHurried }: Shutdown, log: WorkerLog): void {
+function endProcessLater({ signal, at, graceMs, hasCleanup, isHurried }: Shutdown, log: WorkerLog): void {
+    if (!hasCleanup) return void setTimeout(() => raise(signal), LOG_MS).unref();
     const endsAt = isHurried ? nowMs() + HURRIED_CLEANUP_MS : Math.max(at + graceMs, nowMs()) + CLEANUP_MS;
     setTimeout(() => raise(signal), timerMsUntil(endsAt)).unref();
     if (isHurried) return;

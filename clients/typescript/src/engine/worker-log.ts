@@ -43,7 +43,7 @@ export class WorkerLog {
     }
 
     isolating(job: Job): void {
-        const news = "has its last try after a crash. It runs alone, once no other job runs.";
+        const news = "has its last try after a crash. It starts once no other job runs.";
         this.#write("warn", `${subjectOf(job)} ${news}`);
     }
 

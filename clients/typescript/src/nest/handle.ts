@@ -19,6 +19,7 @@ interface Wrapper {
     isFactory: boolean;
     isTransient: boolean;
     isDependencyTreeStatic(): boolean;
+    isDependencyTreeDurable(): boolean;
 }
 
 type Decorator<Method> = (prototype: object, method: string | symbol, descriptor: { value?: Method }) => void;
@@ -61,9 +62,7 @@ export function* findHandlers(modules: ModulesContainer): Iterable<Mark & { work
             for (const mark of marksOf(prototype)) {
                 const injector = module.getProviderByKey<ModuleRef>(ModuleRef).instance;
                 const work = async (job: Job) => {
-                    const owner = isShared(wrapper)
-                        ? instance!
-                        : await instanceFor(job, injector, wrapper.token as Type);
+                    const owner = isShared(wrapper) ? instance! : await instanceFor(job, injector, wrapper);
                     return owner[mark.method]!(job);
                 };
                 yield { ...mark, work };
@@ -94,9 +93,10 @@ function marksOf(prototype: unknown): Mark[] {
     return [...own, ...inherited.filter(({ method }) => !own.some((mark) => mark.method === method))];
 }
 
-/** In the request scope, the job is the request. */
-function instanceFor(job: Job, injector: ModuleRef, token: Type): Promise<Methods> {
-    const context = ContextIdFactory.create();
-    injector.registerRequestByContextId(job, context);
-    return injector.resolve<unknown, Methods>(token, context);
+/** In the request scope, the job is the request. As in Nest's router, a durable tree gets the strategy's payload. */
+function instanceFor(job: Job, injector: ModuleRef, wrapper: Wrapper): Promise<Methods> {
+    const context = ContextIdFactory.getByRequest(job);
+    const request = wrapper.isDependencyTreeDurable() ? (context.payload ?? job) : Object.assign(job, context.payload);
+    injector.registerRequestByContextId(request, context);
+    return injector.resolve<unknown, Methods>(wrapper.token as Type, context);
 }

@@ -63,9 +63,11 @@ export class KontikiWorkers {
     async stop(): Promise<void> {
         // Nest waits for open requests. Their waits get the whole grace, because another process may run their jobs.
         const graces = [...this.#options.values()].map((options) => options?.graceMs ?? GRACE_MS);
-        this.client.waitLimit.endsAt = nowMs() + (graces.length > 0 ? Math.max(...graces) : GRACE_MS);
+        const endsAt = nowMs() + (graces.length > 0 ? Math.max(...graces) : GRACE_MS);
         for (const worker of this.#workers.values()) worker.stop();
         await Promise.all(this.#runs);
+        // A handler's wait must not end before its abort, because that would fail its try.
+        this.client.waitLimit.endsAt = endsAt;
     }
 
     #newWorker(queue: string): Worker {
@@ -74,7 +76,7 @@ export class KontikiWorkers {
         }
         const log = this.#log;
         const logger = { info: log.log.bind(log), warn: log.warn.bind(log), error: log.error.bind(log) };
-        return new Worker(this.client, queue, { logger, ...this.#options.get(queue) });
+        return new Worker(this.client, queue, { logger, ...this.#options.get(queue) }).withoutCleanup();
     }
 
     /** An application without its worker would look healthy. The uncaught error lets a supervisor restart it. */
