@@ -21,7 +21,8 @@ class DjangoProjects(DjangoTest):
         manage = Path(self.folder, "manage.py")
         manage.write_text(manage.read_text().replace("    main()", "    sys.is_set_up = True\n    main()"))
         self.configure('TASKS["default"]["QUEUES"] = ["default", "bulk"]', imports=["shop.project", "shop.work"],
-                       hooks=["shop.project.Tenants"], tasks={"*": {"tries": 1}, "shop.work.flaky": {"tries": 8}})
+                       hooks=["shop.project.Tenants"], tasks={"*": {"tries": 1}, "shop.work.flaky": {"tries": 8}},
+                       prefix="shop.", rules={"default": {"unique_until": "finished"}})
         for mode in ("on_commit", "outbox"):
             self.configure(enqueue=mode)
             worker = self.manage("kontiki_worker", "--processes", "1")
@@ -29,7 +30,7 @@ class DjangoProjects(DjangoTest):
             self.shell("import unittest; unittest.main('shop.project_checks', argv=['checks'])").ends()
             worker.terminate()
             worker.ends()
-        self.assertEqual(self.library.queue("bulk").describe()["tries"], 9)
+        self.assertEqual(self.library.queue("shop.bulk").describe()["tries"], 9)
 
     def test_an_app_replaces_an_ended_connection(self):
         self.save("jobs.py", APP)

@@ -8,6 +8,7 @@ from importlib.util import find_spec
 from ._errors import KontikiError
 from ._tasks import command
 from ._tasks.app import App
+from ._tasks.reloading import supervise_if_asked
 
 
 def main() -> None:
@@ -21,6 +22,7 @@ def main() -> None:
         worker.error(f"{flags.app!r} must name a module and its App, such as shop.tasks:app")
     if find_spec(module.partition(".")[0]) is None:
         worker.error(f"there is no module {module!r}. Start the worker in its folder, or set PYTHONPATH")
+    supervise_if_asked(vars(flags))
     if not isinstance(getattr(pkgutil.resolve_name(f"{module}:"), name, None), App):
         worker.error(f"the module {module!r} has no kontiki.App called {name!r}")
     try:

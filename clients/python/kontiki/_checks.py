@@ -66,6 +66,12 @@ def is_reserved_header(name: str) -> bool:
     return name.startswith(("x-opt-", "__", "kafka_")) or name == "ttl"
 
 
+def prefix(value: str) -> str:
+    if not isinstance(value, str) or not re.fullmatch(r"[A-Za-z0-9._-]*", value):
+        raise ValueError(f"prefix must be a string of letters, digits, '.', '_' and '-', unlike {value!r}.")
+    return value
+
+
 def queue_name(name: str) -> str:
     if not re.fullmatch(r"[A-Za-z0-9._-]+", text("The name of a queue", name)):
         raise ValueError(f"{name!r} is not the name of a queue. Use letters, digits, '.', '_' and '-'.")

@@ -29,6 +29,7 @@ class Client:
         key_file: A PEM file with its key, unless `cert_file` has it.
         encoder: Carries further types in data, results and progress. Producers and workers need the same.
         hooks: They surround this client's adds, and its workers' runs. The first is the outermost.
+        prefix: The cluster's names of this client's queues, topics and schedules begin with it, such as `"shop."`.
     """
 
     def __init__(
@@ -44,13 +45,15 @@ class Client:
         key_file: File = None,
         encoder: Encoder | None = None,
         hooks: Sequence[Hook] = (),
+        prefix: str = "",
     ) -> None:
         tls = Tls(ca_file, cert_file, key_file)
         addresses = [Address(url, tls) for url in ([urls] if isinstance(urls, str) else urls)]
         if not addresses:
             raise ValueError("Give at least one URL, such as http://localhost:9094.")
         timeout = _checks.seconds("timeout", timeout, may_be_zero=False)
-        self._set_up(Transport(addresses, Login(user, password, token), timeout), encoder, hooks)
+        transport = Transport(addresses, Login(user, password, token), timeout, _checks.prefix(prefix))
+        self._set_up(transport, encoder, hooks)
 
     def _set_up(self, transport: Transport, encoder: Encoder | None, hooks: Sequence[Hook]) -> None:
         if encoder is not None and not isinstance(encoder, Encoder):

@@ -17,6 +17,7 @@ from ._engine.reasons import summary_of
 from ._errors import CONFLICT, NOT_FOUND, KontikiError, UnknownName
 from ._hooks import Hook
 from ._job import Job
+from ._limits import pop_limits
 from ._login import Login
 from ._transport import Answer, Request, Transport
 from ._types import PRIORITIES, JobInfo, Priority
@@ -164,11 +165,13 @@ class FakeClient(Client):
         try:
             if value["name"] not in worker._handlers:
                 raise UnknownName(f"This worker has no handler for the name {value['name']!r}.")
+            headers = dict(entry["headers"])
+            pop_limits(headers)
             job = Job(entry["id"], value["name"], value["data"], entry["key"], entry["topic"], attempt=1, partition=0,
-                      offset=entry["offset"], headers=entry["headers"], priority=entry["priority"], is_last_try=True,
+                      offset=entry["offset"], headers=headers, priority=entry["priority"], is_last_try=True,
                       added_at=datetime.fromtimestamp(entry["timestamp_ms"] / 1000, timezone.utc))
             job._progress.send = lambda text: entry.update(progress=text)
-            yield worker._handlers[job.name], job
+            yield worker._handlers.of(job), job
         except BaseException as error:
             entry.update(state="dead", last_error=summary_of(error))
             raise

@@ -11,6 +11,7 @@ from typing import Any, Generic, TypeVar
 from . import _checks
 from ._encoder import Encoder, Plain, bounded_json
 from ._errors import Aborted
+from ._limits import Limits, pop_limits
 from ._time import Wait
 from ._types import Priority
 
@@ -58,6 +59,7 @@ class Job(Generic[Data]):
     is_last_try: bool = False
     """A failure makes the job a dead letter, by the tries of its handler or of its queue."""
     _progress: Progress = field(default_factory=Progress, repr=False)
+    _limits: Limits | None = field(default=None, repr=False)
 
     def progress(self, value: object) -> None:
         """Shows up to 1 KiB of JSON within a second, until this try ends. It never blocks."""
@@ -117,6 +119,8 @@ def job_in(message: dict[str, Any], is_last_try: bool = False) -> Job[Any]:
     headers = {header["name"]: header for header in message["headers"] if "name" in header}
     id_header = headers.get("x-opt-delivery-id") or headers.get("x-opt-unique-id") or {}
     name, data = _name_and_data(message)
+    texts = {name: header["value"] for name, header in headers.items()
+             if header.get("value") is not None and not _checks.is_reserved_header(name)}
     return Job(
         id=_text_or_hex(id_header, "value") or f"{message['partition']}-{message['offset']}",
         name=name,
@@ -127,10 +131,10 @@ def job_in(message: dict[str, Any], is_last_try: bool = False) -> Job[Any]:
         partition=message["partition"],
         offset=message["offset"],
         added_at=datetime.fromtimestamp(min(max(message["timestamp_ms"] / 1000, 0), LATEST_SECONDS), timezone.utc),
-        headers={name: header["value"] for name, header in headers.items()
-                 if header.get("value") is not None and not _checks.is_reserved_header(name)},
+        headers=texts,
         priority=message.get("priority", "normal"),
         is_last_try=is_last_try,
+        _limits=pop_limits(texts),
     )
 
 

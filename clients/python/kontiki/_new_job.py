@@ -9,7 +9,8 @@ from typing import NamedTuple, NotRequired, TypedDict
 from . import _checks
 from ._encoder import Encoder, json_of
 from ._hooks import Adding, Hook, surrounded
-from ._time import Wait
+from ._limits import limit_headers
+from ._time import Duration, Wait
 from ._types import Place, Priority
 
 quoted = json.JSONEncoder().encode
@@ -27,6 +28,9 @@ class NewJob(TypedDict):
     headers: NotRequired[Mapping[str, str] | None]
     id: NotRequired[str | None]
     token: NotRequired[str | None]
+    tries: NotRequired[int | None]
+    timeout: NotRequired[Duration | None]
+    backoff: NotRequired[Duration | None]
 
 
 @dataclass(frozen=True)
@@ -102,6 +106,9 @@ def _pack(job: NewJob, encoder: Encoder) -> PackedJob:
         raise ValueError("Give either id or unique_id.")
     if (priority := job.get("priority")) is not None:
         fields += f',"priority":"{_checks.priority(priority)}"'
-    if headers := job.get("headers"):
-        fields += f',"headers":{json.dumps(_checks.headers(headers))}'
+    headers = limit_headers(job.get("tries"), job.get("timeout"), job.get("backoff"))
+    if given := job.get("headers"):
+        headers = _checks.headers(given) | headers
+    if headers:
+        fields += f',"headers":{json.dumps(headers)}'
     return with_delay(PackedJob(unique_id or id or token, key, "{" + fields + "}"), job.get("delay"))

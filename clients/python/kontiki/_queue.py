@@ -1,12 +1,14 @@
 """The calls that concern one queue."""
 import asyncio
+import json
 import logging
 import math
 import threading
 from collections.abc import Iterable, Iterator, Mapping
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from contextvars import copy_context
 from datetime import timedelta
+from itertools import islice
 from typing import Any, Unpack, cast
 from urllib.parse import quote, urlencode
 
@@ -15,6 +17,7 @@ from ._adder import Adder
 from ._encoder import value_in
 from ._errors import CONFLICT, NO_QUEUE, NOT_FOUND, TOPIC_EXISTS, KontikiError
 from ._hooks import Extensions
+from ._letters import Action, letter_topic, move_letters
 from ._new_job import Added, NewJob, checked_jobs, hooked, job_value, pack_jobs
 from ._rules import changed_rules
 from ._time import Duration, Wait
@@ -36,7 +39,8 @@ class Queue:
         self._transport = transport
         self._adder = adder
         self._encoder, self._hooks = extensions
-        self._path = f"/api/queues/{name}"
+        self._topic = transport.prefix + name
+        self._path = f"/api/queues/{self._topic}"
 
     def __repr__(self) -> str:
         return f"<kontiki.Queue {self.name!r}>"
@@ -53,6 +57,9 @@ class Queue:
         headers: Mapping[str, str] | None = None,
         id: str | None = None,
         token: str | None = None,
+        tries: int | None = None,
+        timeout: Duration | None = None,
+        backoff: Duration | None = None,
     ) -> Added:
         """Stores a job, and returns once it is on disk. The queue gets one job, also if an answer is lost.
 
@@ -66,18 +73,21 @@ class Queue:
             headers: The handler gets them as `job.headers`.
             id: Names the job for `get`, `cancel` and `wait`. It drops no repeats.
             token: Replaces the random token. Adds with the same token within two minutes store one job.
+            tries: Replaces the handler's `tries` for this job. The queue's tries stay the upper bound.
+            timeout: Replaces the handler's `timeout`.
+            backoff: Replaces the handler's and the queue's wait after a failure.
 
         Raises:
             Unavailable: The job may be stored all the same, if the error has `may_have_effect`.
         """
         job = NewJob(name=name, data=data, key=key, delay=delay, unique_id=unique_id, priority=priority,
-                     headers=headers, id=id, token=token)
+                     headers=headers, id=id, token=token, tries=tries, timeout=timeout, backoff=backoff)
         return self.add_many([job])[0]
 
     def add_many(self, jobs: Iterable[NewJob]) -> list[Added]:
         """Stores any number of jobs in their order, in requests of up to 1,000. An error says how many are stored."""
         with hooked(self._hooks, self.name, checked_jobs(jobs)) as jobs:
-            return self._adder.add(self.name, pack_jobs(jobs, self._encoder))
+            return self._adder.add(self._topic, pack_jobs(jobs, self._encoder))
 
     async def add_async(
         self,
@@ -91,17 +101,20 @@ class Queue:
         headers: Mapping[str, str] | None = None,
         id: str | None = None,
         token: str | None = None,
+        tries: int | None = None,
+        timeout: Duration | None = None,
+        backoff: Duration | None = None,
     ) -> Added:
         """Like `add`, without blocking the event loop. A cancelled call may still store its job."""
         job = NewJob(name=name, data=data, key=key, delay=delay, unique_id=unique_id, priority=priority,
-                     headers=headers, id=id, token=token)
+                     headers=headers, id=id, token=token, tries=tries, timeout=timeout, backoff=backoff)
         with hooked(self._hooks, self.name, [job]) as jobs:
-            return (await self._adder.add_async(self.name, pack_jobs(jobs, self._encoder)))[0]
+            return (await self._adder.add_async(self._topic, pack_jobs(jobs, self._encoder)))[0]
 
     async def add_many_async(self, jobs: Iterable[NewJob]) -> list[Added]:
         """Like `add_many`, without blocking the event loop."""
         with hooked(self._hooks, self.name, checked_jobs(list(jobs))) as jobs:
-            return await self._adder.add_async(self.name, await asyncio.to_thread(pack_jobs, jobs, self._encoder))
+            return await self._adder.add_async(self._topic, await asyncio.to_thread(pack_jobs, jobs, self._encoder))
 
     @contextmanager
     def staging(self, job: NewJob) -> Iterator[NewJob]:
@@ -113,7 +126,7 @@ class Queue:
 
     def add_staged(self, jobs: Iterable[NewJob]) -> list[Added]:
         """Like `add_many`, for the jobs of `staging`. It runs no hooks."""
-        return self._adder.add(self.name, pack_jobs(checked_jobs(jobs), self._encoder))
+        return self._adder.add(self._topic, pack_jobs(checked_jobs(jobs), self._encoder))
 
     def ensure(self, **rules: Unpack[QueueRules]) -> None:
         """Creates the queue, or alters only the given rules. Many processes may call it at once."""
@@ -121,12 +134,15 @@ class Queue:
             return
         wanted = {rule: _checks.seconds_as_ms(rule, value) if isinstance(value, timedelta) and rule.endswith("_ms")
                   else value for rule, value in rules.items()}
+        if isinstance(letters := rules.get("dead_letters"), str) and letters:
+            wanted["dead_letters"] = letter_topic(self._transport.prefix, letters)
         try:
             found = self._rules()
         except KontikiError as error:
             if error.code != NO_QUEUE:
                 raise
-            if self._call_unless(Request("POST", "/api/queues", dict(wanted, name=self.name)), TOPIC_EXISTS):
+            creation = Request("POST", "/api/queues", dict(wanted, name=self._topic))
+            if self._transport.call_unless(creation, TOPIC_EXISTS):
                 return
             found = self._rules()
         changes = changed_rules(wanted, found)
@@ -154,26 +170,25 @@ class Queue:
 
     def get(self, id: str) -> JobInfo | None:
         """Returns the newest job with this id, or None. A finished job is known for the queue's `keep_ms`."""
-        try:
-            return self._show(_checks.text("The id of a job", id))
-        except KontikiError as error:
-            if error.code == NOT_FOUND:
-                return None
-            raise
+        return self._find(_checks.text("The id of a job", id))
 
-    def jobs(self, state: str, *, key: str | None = None, error: str | None = None) -> Iterator[JobInfo]:
+    def jobs(self, state: str, *, key: str | None = None, error: str | None = None,
+             whole: bool = False) -> Iterator[JobInfo]:
         """Lists jobs, and fetches further pages as you iterate. Keys and values are cut at 1 KiB.
 
         Args:
             state: `ready`, `locked`, `waiting`, `retrying`, `unfinished`, `dead` or `finished`.
             key: Only jobs with this key. It needs the state `waiting`, `retrying` or `unfinished`.
             error: Only waiting or retrying jobs with exactly this last error.
+            whole: Reads each cut job by a further request, so that it has its `data` too.
         """
         query = {"state": _checks.text("state", state), "key": key, "error": error, "limit": PAGE_JOBS}
         while True:
             given = urlencode({name: value for name, value in query.items() if value is not None}, quote_via=quote)
             page = self._transport.call(Request("GET", f"{self._path}/jobs?{given}", since="0.3.0"))
-            yield from map(self._decoded, page["jobs"])
+            for job in page["jobs"]:
+                read = self._find(Place(job["partition"], job["offset"])) if whole and job.get("is_cut") else None
+                yield read or self._decoded(job)
             if page["cursor"] is None:
                 return
             query["cursor"] = page["cursor"]
@@ -187,15 +202,27 @@ class Queue:
         topic = self.describe()["dead_letters"]
         if topic is None:
             raise KontikiError(f"The queue '{self.name}' keeps no dead letters. Give it the rule dead_letters.")
-        chosen = {"topic": self.name} | ({} if reason is None else {"reason": _checks.text("reason", reason)})
-        request = Request("POST", f"/api/topics/{topic}/dead-letters/redrive", chosen, may_repeat=False)
+        return move_letters(self._transport, topic, "redrive", self._topic, reason=reason)
+
+    def redrive_job(self, job: Place | str) -> bool:
+        """Makes a new job of one dead letter, by its job's id or place. Returns False unless that job is dead."""
+        return self._move_letter("redrive", job)
+
+    def drop_job(self, job: Place | str) -> bool:
+        """Deletes one dead letter, by its job's id or place. Returns False unless that job is dead."""
+        return self._move_letter("drop", job)
+
+    def cancel_ready(self) -> int:
+        """Ends the ready jobs of a paused queue, and returns their number. Running and waiting jobs stay."""
+        if not self.describe()["paused"]:
+            raise KontikiError(f"Pause the queue '{self.name}' first, so that no job starts before it is cancelled.",
+                               409, CONFLICT)
         count = 0
-        while True:
-            handled = self._transport.call(request)
-            count += int(handled["count"])
-            if handled["is_complete"]:
-                return count
-            chosen["ranges"] = handled["rest"]
+        places = ({"partition": job["partition"], "offset": job["offset"]} for job in self.jobs("ready"))
+        while chosen := list(islice(places, PAGE_JOBS)):
+            request = Request("POST", f"{self._path}/jobs/cancel", {"jobs": chosen}, since="0.3.0")
+            count += (self._transport.call_unless(request, NOT_FOUND, CONFLICT) or {"count": 0})["count"]
+        return count
 
     def cancel(self, id: str) -> bool:
         """Ends the jobs with this id, and returns False if all are unknown or over. It needs the right `delete`.
@@ -204,7 +231,7 @@ class Queue:
         """
         _checks.text("The id of a job", id)
         request = Request("POST", f"{self._path}/jobs/cancel", {"ids": [id]}, since="0.3.0")
-        return self._call_unless(request, NOT_FOUND, CONFLICT) is not None
+        return self._transport.call_unless(request, NOT_FOUND, CONFLICT) is not None
 
     def wait(self, added: Place | str, timeout: Duration = 60, *, aborted: threading.Event | None = None) -> Any:
         """Returns the job's result once it is accepted, or None without the rule `results_ms`. It also takes an id.
@@ -241,7 +268,7 @@ class Queue:
         """Creates or replaces a schedule, so an application may call it at each start. A pause stays.
 
         Args:
-            id: Names the schedule in the whole cluster, and is the key of its jobs.
+            id: Names the schedule among all with the client's prefix, and is the key of its jobs.
             name: Chooses the handler.
             data: Any value that JSON can hold.
             cron: The times, such as `"30 2 * * *"`.
@@ -252,25 +279,25 @@ class Queue:
         if (cron is None) == (every is None):
             raise ValueError("Give either cron or every.")
         body = {
-            "queue": self.name,
+            "queue": self._topic,
             "value": job_value(name, data, self._encoder),
             "cron": cron,
             "zone": zone,
             "every_ms": None if every is None else _checks.seconds_as_ms("every", every),
             "skip_unfinished": skip_unfinished,
         }
-        self._transport.call(Request("PUT", _schedule_path(id), body, since="0.4.0"))
+        self._transport.call(Request("PUT", self._schedule_path(id), body, since="0.4.0"))
 
     def unschedule(self, id: str) -> None:
         """Deletes a schedule of this queue. An unknown id is no error, but a schedule of another queue is."""
-        request = Request("GET", _schedule_path(id), since="0.3.0")
-        schedule = self._call_unless(request, NOT_FOUND)
+        request = Request("GET", self._schedule_path(id), since="0.3.0")
+        schedule = self._transport.call_unless(request, NOT_FOUND)
         if schedule is None:
             return
-        if schedule["queue"] != self.name:
-            message = f"The schedule '{id}' belongs to the queue '{schedule['queue']}', not to '{self.name}'."
+        if schedule["queue"] != self._topic:
+            message = f"The schedule '{id}' belongs to the queue '{schedule['queue']}', not to '{self._topic}'."
             raise KontikiError(message, 409, CONFLICT)
-        self._call_unless(request._replace(method="DELETE"), NOT_FOUND, NO_QUEUE)
+        self._transport.call_unless(request._replace(method="DELETE"), NOT_FOUND, NO_QUEUE)
 
     def _rules(self) -> Mapping[str, Any]:
         """Like `describe`, also for a user who may not count the jobs. The list of queues lacks `keep_ms`."""
@@ -278,9 +305,9 @@ class Queue:
             return self.describe()
         except KontikiError as error:
             if error.status == 403:
-                listed = self._transport.call(Request("GET", f"/api/queues?filter={self.name}&limit={PAGE_JOBS}"))
+                listed = self._transport.call(Request("GET", f"/api/queues?filter={self._topic}&limit={PAGE_JOBS}"))
                 for queue in listed["queues"]:
-                    if queue["name"] == self.name:
+                    if queue["name"] == self._topic:
                         return dict(queue)
             raise
 
@@ -296,17 +323,26 @@ class Queue:
         """Brokers before 0.5.0 lack these fields."""
         for name in ("result", "progress"):
             job[name] = value_in(job.get(name), self._encoder)
+        if job.get("name") is not None:
+            # A cut value is no JSON, and a job with bad data must still show. Both lack the field.
+            with suppress(Exception):
+                job["data"] = self._encoder.decode(json.loads(job["value"]).get("data"))
         return cast(JobInfo, {"priority": None, "result_error": None, "ended_ms": None, **job})
 
-    def _call_unless(self, request: Request, *codes: int) -> Any:
-        """Returns None in place of an error with one of these codes."""
+    def _find(self, job: Place | str) -> JobInfo | None:
         try:
-            return self._transport.call(request)
+            return self._show(job if isinstance(job, Place) else _checks.text("The id of a job", job))
         except KontikiError as error:
-            if error.code in codes:
+            if error.code == NOT_FOUND:
                 return None
             raise
 
+    def _move_letter(self, action: Action, job: Place | str) -> bool:
+        found = self._find(job)
+        if found is None or found["state"] != "dead" or (letter := found["letter"]) is None:
+            return False
+        place = {"partition": letter["partition"], "first": letter["offset"], "last": letter["offset"]}
+        return move_letters(self._transport, letter["topic"], action, self._topic, ranges=[place]) > 0
 
-def _schedule_path(id: str) -> str:
-    return "/api/schedules/" + quote(_checks.text("The id of a schedule", id), safe="")
+    def _schedule_path(self, id: str) -> str:
+        return "/api/schedules/" + quote(self._transport.prefix + _checks.text("The id of a schedule", id), safe="")

@@ -67,8 +67,9 @@ class Transport:
 
     has_rules = True  # unlike the transport of FakeClient
 
-    def __init__(self, addresses: list[Address], login: Login, timeout: float) -> None:
+    def __init__(self, addresses: list[Address], login: Login, timeout: float, prefix: str = "") -> None:
         self.timeout = timeout
+        self.prefix = prefix
         self._addresses = addresses
         self._login = login
         self._current = 0
@@ -109,6 +110,15 @@ class Transport:
                 failure = refusal.explain(Unavailable(message, error.status, error.code), deadline - timeout)
                 failure.may_have_effect, failure.retry_after = may_have_effect, error.retry_after
                 raise failure from error.__cause__
+
+    def call_unless(self, request: Request, *codes: int) -> Any:
+        """Returns None in place of an error with one of these codes."""
+        try:
+            return self.call(request)
+        except KontikiError as error:
+            if error.code in codes:
+                return None
+            raise
 
     def attempt(self, request: Request, timeout: float, silence: float = math.inf) -> Answer:
         """Asks one broker. If that broker cannot serve, the next attempt goes to the next address."""

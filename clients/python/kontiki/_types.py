@@ -75,6 +75,7 @@ class JobInfo(TypedDict):
     last_error: str | None
     trace: str | None
     name: str | None
+    data: NotRequired[Any]
     priority: Priority | None
     progress: Any
     result: Any

@@ -8,7 +8,7 @@ import threading
 from collections.abc import Callable, Sequence
 from concurrent.futures import Future
 from contextlib import nullcontext
-from typing import Any
+from typing import Any, Literal, overload
 
 from . import _checks, _signals
 from ._client import Client
@@ -40,6 +40,7 @@ class Worker:
         start_method: `fork`, `spawn` or `forkserver`. The default is that of `multiprocessing`.
         signals: False leaves SIGTERM and SIGINT to the application.
         unknown_name_wait: For so many seconds, the jobs of a name without a handler wait for another worker.
+        burst: The worker stops once it has no job, and none has come for 2 seconds.
     """
 
     def __init__(
@@ -57,18 +58,20 @@ class Worker:
         start_method: str | None = None,
         signals: bool = True,
         unknown_name_wait: Duration = 900,
+        burst: bool = False,
     ) -> None:
         if on_error is not None and (not callable(on_error) or inspect.iscoroutinefunction(on_error)):
             raise TypeError("on_error must be a function that is not async.")
-        if not isinstance(signals, bool):
-            raise TypeError(f"signals must be True or False, not {signals!r}.")
+        for option, value in (("signals", signals), ("burst", burst)):
+            if not isinstance(value, bool):
+                raise TypeError(f"{option} must be True or False, not {value!r}.")
         if processes is None and (max_jobs, max_memory, start_method) != (None, None, None):
             raise ValueError("max_jobs, max_memory and start_method need processes.")
         if processes is not None and concurrency not in (1, processes):
             raise ValueError("Each process runs one job at a time. Give either processes or concurrency.")
         children = None if processes is None else ProcessOptions(processes, max_jobs, max_memory, start_method)
         self._options = Options(processes or _checks.count("concurrency", concurrency),
-                                _checks.seconds("unknown_name_wait", unknown_name_wait), children)
+                                _checks.seconds("unknown_name_wait", unknown_name_wait), children, burst)
         served = _checked_queues([queues] if isinstance(queues, str) else list(queues))
         name = _checked_name(name)
         self._routes = Routes(client._transport, served, name)
@@ -105,6 +108,27 @@ class Worker:
         if self._has_run and self._options.processes:
             raise RuntimeError("The child processes have started. Call handle() before run().")
         self._handlers.add(name, Handler(function, tries, timeout, backoff))
+
+    @overload
+    def on(self, event: Literal["completed"], listener: Callable[[Job[Any]], object]) -> None:
+        ...
+
+    @overload
+    def on(self, event: Literal["failed"], listener: Callable[[Job[Any], BaseException, bool], object]) -> None:
+        ...
+
+    def on(self, event: str, listener: Callable[..., object]) -> None:
+        """Adds a listener for the end of each try. It runs in this process, and several threads may call it at once.
+
+        Args:
+            event: `completed` gives the job. `failed` gives the job, the error, and whether the job is now dead.
+            listener: Its own error is logged, and changes nothing.
+        """
+        if event not in self._journal.listeners:
+            raise ValueError(f"A worker has the events 'completed' and 'failed', and not {event!r}.")
+        if not callable(listener) or inspect.iscoroutinefunction(listener):
+            raise TypeError("A listener must be a function that is not async.")
+        self._journal.listeners[event].append(listener)
 
     def run(self) -> None:
         """Works until `stop`, and outlasts outages. On the main thread, SIGTERM and SIGINT also stop it.

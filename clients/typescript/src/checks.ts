@@ -35,6 +35,11 @@ export function checkQueueName(name: string): string {
     throw new TypeError(`${inspect(name)} is not the name of a queue. Use letters, digits, '.', '_' and '-'.`);
 }
 
+export function checkPrefix(prefix: string): string {
+    if (typeof prefix === "string" && /^[\w.-]*$/.test(prefix)) return prefix;
+    throw new TypeError(`prefix must be a string of letters, digits, '.', '_' and '-', unlike ${inspect(prefix)}.`);
+}
+
 export function checkOptions<Options extends object>(options: Options, known: (keyof Options & string)[]): Options {
     if (typeof options !== "object") throw new TypeError(`Give the options as an object with ${known.join(", ")}.`);
     const unknown = Object.keys(options).find((name) => !(known as string[]).includes(name));

@@ -1,5 +1,5 @@
 import { Adder } from "./adder.js";
-import { checkMs, checkOptions } from "./checks.js";
+import { checkMs, checkOptions, checkPrefix } from "./checks.js";
 import { checkHooks, type Hook } from "./hooks.js";
 import { readCertificates, type CertificateFiles } from "./http/certificates.js";
 import type { WaitLimit } from "./job-lookup.js";
@@ -15,6 +15,8 @@ export interface ClientOptions extends Credentials, CertificateFiles {
     timeoutMs?: number;
     /** They run around this client's adds, and around the handlers of its workers. The first is the outermost. */
     hooks?: readonly Hook[];
+    /** The cluster's names of this client's queues, topics and schedules begin with it, such as `"shop."`. */
+    prefix?: string;
 }
 
 /** The addresses of a cluster, and a login. It connects when it is used, and does not keep the process alive. */
@@ -31,14 +33,25 @@ export class Client {
 
     /** @param urls The HTTP addresses of the brokers, such as `["http://localhost:9094"]`. Any broker serves any call. */
     constructor(urls: string | readonly string[], options: ClientOptions = {}) {
-        checkOptions(options, ["user", "password", "token", "caFile", "certFile", "keyFile", "timeoutMs", "hooks"]);
-        const { caFile, certFile, keyFile, timeoutMs = 30_000, hooks = [], ...credentials } = options;
+        checkOptions(options, [
+            "user",
+            "password",
+            "token",
+            "caFile",
+            "certFile",
+            "keyFile",
+            "timeoutMs",
+            "hooks",
+            "prefix",
+        ]);
+        const { caFile, certFile, keyFile, timeoutMs = 30_000, hooks = [], prefix = "", ...credentials } = options;
         this.hooks = checkHooks(hooks);
         this.#settings = {
             ...credentials,
             urls: [urls].flat().map(String),
             certificates: readCertificates({ caFile, certFile, keyFile }),
             timeoutMs: checkMs("timeoutMs", timeoutMs, 1),
+            prefix: checkPrefix(prefix),
         };
         this.#transport = new Transport(this.#settings);
         this.#adder = new Adder(this.#transport);

@@ -2,7 +2,7 @@
 import { checkText } from "./checks.js";
 import { jittered, nowMs, sleep } from "./clock.js";
 import { JobFailed, KontikiError, NOT_FOUND, Unavailable, WaitTimeout } from "./errors.js";
-import { decode } from "./json.js";
+import { decode, parseObject } from "./json.js";
 import type { Caller, Request } from "./transport.js";
 import type { JobInfo, Place } from "./types.js";
 
@@ -39,7 +39,15 @@ export function lookupOf(queue: string, job: Place | string): Request {
 /** Brokers before 0.5.0 lack these four fields. */
 export function decoded(job: JobInfo): JobInfo {
     const { progress, result, result_error = null, priority = null } = job;
-    return { ...job, progress: decode(progress), result: decode(result), result_error, priority };
+    const value = job.name ? parseObject(job.value ?? "") : undefined;
+    return {
+        ...job,
+        ...(value && { data: value.data }),
+        progress: decode(progress),
+        result: decode(result),
+        result_error,
+        priority,
+    };
 }
 
 type Wanted = (Place & { id?: string | null; isRepeat?: boolean }) | string;
@@ -67,7 +75,7 @@ async function poll(
             deadline === limit.endsAt ? "at the application's shutdown" : `${word} ${timeoutMs} ms`;
         const patienceMs = Math.min(Math.max(deadline - nowMs(), POLL_MS_MAX), caller.timeoutMs);
         const isLastCall = deadline - nowMs() <= patienceMs;
-        const request = { ...lookupOf(queue, wanted), signal, isPoll: true };
+        const request = { ...lookupOf(caller.prefix + queue, wanted), signal, isPoll: true };
         const job = await unlessAborted(signal, () => caller.call<JobInfo>(request, patienceMs)).catch(
             (cause: unknown) => {
                 if (!(cause instanceof Unavailable && isLastCall)) throw cause;

@@ -5,11 +5,23 @@ import { inspect } from "node:util";
 import { checkDuration, checkOptions, checkText, checkWait } from "./checks.js";
 import type { DataOf, NameOf } from "./job-types.js";
 import { checkJson } from "./json.js";
+import { limitHeaders, type Limits } from "./limits.js";
 import { PRIORITIES, RESERVED_HEADER, type Place, type Priority } from "./types.js";
 
-const OPTIONS: (keyof AddOptions)[] = ["key", "delayMs", "uniqueId", "priority", "headers", "id", "token"];
+const OPTIONS: (keyof AddOptions)[] = [
+    "key",
+    "delayMs",
+    "uniqueId",
+    "priority",
+    "headers",
+    "id",
+    "token",
+    "tries",
+    "timeoutMs",
+    "backoffMs",
+];
 
-export interface AddOptions {
+export interface AddOptions extends Limits {
     /** The customer or account of the job, for the queue's order, limits and fairness. */
     key?: string;
     /** No worker gets the job before this time has passed. A time in the past means now. */
@@ -82,9 +94,8 @@ export function packJob(name: string, data: unknown, options: AddOptions): Packe
     if (key !== undefined) json += `,"key":${quoted("key", key)}`;
     if (delayMs !== undefined) json += `,"delay":"${checkDuration("delayMs", checkWait("delayMs", delayMs))}ms"`;
     if (priority !== undefined) json += `,"priority":"${checkPriority(priority)}"`;
-    if (headers !== undefined && Object.keys(checkHeaders(headers)).length > 0) {
-        json += `,"headers":${JSON.stringify(headers)}`;
-    }
+    const all = headers === undefined ? limitHeaders(options) : { ...checkHeaders(headers), ...limitHeaders(options) };
+    if (Object.keys(all).length > 0) json += `,"headers":${JSON.stringify(all)}`;
     if (uniqueId !== undefined) json += `,"unique_id":${quoted("uniqueId", uniqueId)}}`;
     else json += `,"id":${id === undefined ? tokenJson : quoted("id", id)}}`;
     return { id: uniqueId ?? id ?? token, key, json };

@@ -4,11 +4,12 @@ import { CONFLICT, KontikiError, NO_QUEUE, NOT_FOUND, TOPIC_EXISTS } from "./err
 import { around, type Hook } from "./hooks.js";
 import { awaitResult, decoded, lookupOf, type WaitLimit } from "./job-lookup.js";
 import type { DataOf, JobTypes, NameOf, ResultOf, Untyped } from "./job-types.js";
+import { letterTopic, moveLetters, type Action } from "./letters.js";
 import { STDERR } from "./logger.js";
 import { headersIn, jobValue, packJob } from "./new-job.js";
 import type { AddArguments, Added, AddOptions, Awaitable, NewJob, NewJobOf } from "./new-job.js";
 import { changedRules, shownRules } from "./rules.js";
-import type { Caller, Request } from "./transport.js";
+import { callUnless, type Caller, type Request } from "./transport.js";
 import type { JobInfo, Place, QueueInfo, QueueRules } from "./types.js";
 
 const PAGE_JOBS = 200;
@@ -18,6 +19,8 @@ export interface JobFilter {
     key?: string;
     /** The whole last error. It serves the states `waiting` and `retrying`. */
     error?: string;
+    /** Reads each cut job by a further request, so that it has its `data` too. */
+    whole?: boolean;
 }
 
 export interface WaitOptions {
@@ -45,6 +48,8 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
     readonly #adder: Pick<Adder, "add" | "addMany">;
     readonly #hooks: Hook[];
     readonly #waitLimit: WaitLimit;
+    /** The cluster's name for the queue. */
+    readonly #topic: string;
     readonly #path: string;
 
     /** @internal */
@@ -60,7 +65,8 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
         this.#adder = adder;
         this.#hooks = hooks.filter((hook) => hook.aroundAdd !== undefined);
         this.#waitLimit = waitLimit;
-        this.#path = `/api/queues/${name}`;
+        this.#topic = transport.prefix + name;
+        this.#path = `/api/queues/${this.#topic}`;
     }
 
     /**
@@ -77,7 +83,7 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
     async add(name: string, data?: unknown, options: AddOptions = {}): Promise<Added> {
         const added = await (this.#hooks.length > 0
             ? this.#addWithHooks([{ name, data, options }])
-            : this.#adder.add(this.name, [packJob(name, data, options)]));
+            : this.#adder.add(this.#topic, [packJob(name, data, options)]));
         return added[0]!;
     }
 
@@ -112,7 +118,7 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
     addStaged<Data = unknown>(jobs: Iterable<NewJobOf<Jobs, Data>>): Promise<Added[]>;
     async addStaged(jobs: Iterable<NewJob>): Promise<Added[]> {
         const packed = [...jobs].map(({ name, data, ...options }) => packJob(name, data, options));
-        return this.#adder.addMany(this.name, packed);
+        return this.#adder.addMany(this.#topic, packed);
     }
 
     /** Creates the queue, or alters only the given rules. Many processes may call it at once. */
@@ -122,14 +128,17 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
             // JSON would turn it into null, which lifts the limit.
             if (Number.isNaN(value)) throw new RangeError(`${rule} must be a number, not NaN.`);
         }
-        let found = await shownRules(this.#transport, this.name).catch((error: unknown) => {
+        const letters = rules.dead_letters;
+        if (letters && typeof letters === "string")
+            rules = { ...rules, dead_letters: letterTopic(this.#transport.prefix, letters) };
+        let found = await shownRules(this.#transport, this.#topic).catch((error: unknown) => {
             if (error instanceof KontikiError && error.code === NO_QUEUE) return null;
             throw error;
         });
         if (!found) {
-            const body = { ...rules, name: this.name };
+            const body = { ...rules, name: this.#topic };
             if (await this.#callUnless({ method: "POST", path: "/api/queues", body }, TOPIC_EXISTS)) return;
-            found = await shownRules(this.#transport, this.name);
+            found = await shownRules(this.#transport, this.#topic);
         }
         const body = changedRules(rules, found);
         const changed = Object.keys(body).join();
@@ -169,34 +178,52 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
     /** Adds the queue's dead letters again, or only those with this whole reason. Gives their number. */
     async redrive(options: { reason?: string } = {}): Promise<number> {
         const { reason } = checkOptions(options, ["reason"]);
-        if (reason !== undefined) checkText("reason", reason);
         const { dead_letters } = await this.describe();
         if (!dead_letters) throw new KontikiError(`The queue '${this.name}' keeps no dead letters.`);
-        const path = `/api/topics/${dead_letters}/dead-letters/redrive`;
-        for (let count = 0, ranges: unknown; ;) {
-            const request: Request = {
-                method: "POST",
-                path,
-                body: { topic: this.name, reason, ranges },
-                isSentOnce: true,
-            };
-            const done = await this.#transport.call<{ count: number; is_complete: boolean; rest?: unknown }>(request);
-            count += done.count;
-            if (done.is_complete) return count;
-            ranges = done.rest;
+        return moveLetters(this.#transport, dead_letters, "redrive", { topic: this.#topic, reason });
+    }
+
+    /** Makes a new job of one dead letter, by its job's id or place. Gives `false` unless that job is dead. */
+    redriveJob(job: Place | string): Promise<boolean> {
+        return this.#moveLetter("redrive", job);
+    }
+
+    /** Deletes one dead letter, by its job's id or place. Gives `false` unless that job is dead. */
+    dropJob(job: Place | string): Promise<boolean> {
+        return this.#moveLetter("drop", job);
+    }
+
+    /** Ends the ready jobs of a paused queue, and gives their number. Running and waiting jobs stay. */
+    async cancelReady(): Promise<number> {
+        if (!(await this.describe()).paused) {
+            const message = `Pause the queue '${this.name}' first, so that no job starts before it is cancelled.`;
+            throw new KontikiError(message, { status: 409, code: CONFLICT });
         }
+        let count = 0;
+        for await (const page of this.#pages("ready", {})) {
+            const jobs = page.map(({ partition, offset }) => ({ partition, offset }));
+            const request: Request = { method: "POST", path: `${this.#path}/jobs/cancel`, body: { jobs } };
+            if (jobs.length > 0)
+                count += (await this.#callUnless<{ count: number }>(request, NOT_FOUND, CONFLICT))?.count ?? 0;
+        }
+        return count;
     }
 
     /** Lists the jobs in one state, and reads further pages on demand. Keys and values are cut at 1 KiB. */
     async *jobs(state: JobInfo["state"] | "retrying" | "unfinished", filter: JobFilter = {}): AsyncGenerator<JobInfo> {
-        const { key, error } = checkOptions(filter, ["key", "error"]);
+        for await (const page of this.#pages(state, checkOptions(filter, ["key", "error", "whole"]))) {
+            for (const job of page) yield (filter.whole && job.is_cut && (await this.#find(job))) || decoded(job);
+        }
+    }
+
+    async *#pages(state: string, { key, error }: JobFilter): AsyncGenerator<JobInfo[]> {
         let path = `${this.#path}/jobs?limit=${PAGE_JOBS}${parameter("state", state)}`;
         if (key !== undefined) path += parameter("key", key);
         if (error !== undefined) path += parameter("error", error);
         for (let cursor = ""; ;) {
             const request: Request = { method: "GET", path: path + cursor, since: "0.3.0" };
             const page = await this.#transport.call<{ jobs: JobInfo[]; cursor: string | null }>(request);
-            yield* page.jobs.map(decoded);
+            yield page.jobs;
             if (!page.cursor) return;
             cursor = parameter("cursor", page.cursor);
         }
@@ -204,8 +231,7 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
 
     /** Gives the newest job with this id, or `null`. A finished job is known for `keep_ms` or `results_ms`. */
     async get(id: string): Promise<JobInfo | null> {
-        const job = await this.#callUnless<JobInfo>(lookupOf(this.name, checkText("The id of a job", id)), NOT_FOUND);
-        return job && decoded(job);
+        return this.#find(checkText("The id of a job", id));
     }
 
     /**
@@ -248,7 +274,7 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
     /**
      * Creates or replaces a schedule, so an application may call it at each start. A pause stays.
      *
-     * @param id Names the schedule in the whole cluster, and is the key of its jobs.
+     * @param id Names the schedule among all with the client's prefix, and is the key of its jobs.
      * @param name Chooses the handler.
      */
     async schedule<Data = unknown, Name extends NameOf<Jobs> = NameOf<Jobs>>(
@@ -266,23 +292,23 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
         if ((cron === undefined) === (everyMs === undefined)) throw new TypeError("Give either cron or everyMs.");
         const every_ms = everyMs === undefined ? undefined : checkDuration("everyMs", everyMs);
         const body = {
-            queue: this.name,
+            queue: this.#topic,
             value: jobValue(name, data),
             cron,
             zone,
             every_ms,
             skip_unfinished: skipUnfinished,
         };
-        await this.#transport.call({ method: "PUT", path: schedulePath(id), body, since: "0.4.0" });
+        await this.#transport.call({ method: "PUT", path: this.#schedulePath(id), body, since: "0.4.0" });
     }
 
     /** Deletes a schedule of this queue. An unknown id is no error, but a schedule of another queue is. */
     async unschedule(id: string): Promise<void> {
-        const request: Request = { method: "GET", path: schedulePath(id), since: "0.3.0" };
+        const request: Request = { method: "GET", path: this.#schedulePath(id), since: "0.3.0" };
         const schedule = await this.#callUnless<{ queue: string }>(request, NOT_FOUND);
         if (!schedule) return;
-        if (schedule.queue !== this.name) {
-            const message = `The schedule '${id}' belongs to the queue '${schedule.queue}', not to '${this.name}'.`;
+        if (schedule.queue !== this.#topic) {
+            const message = `The schedule '${id}' belongs to the queue '${schedule.queue}', not to '${this.#topic}'.`;
             throw new KontikiError(message, { status: 409, code: CONFLICT });
         }
         await this.#callUnless({ ...request, method: "DELETE" }, NOT_FOUND, NO_QUEUE);
@@ -295,26 +321,35 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
             const packed = jobs.map(({ name, data, options }, index) =>
                 packJob(name, data, { ...options, headers: shown[index]!.headers }),
             );
-            return this.#adder.addMany(this.name, packed);
+            return this.#adder.addMany(this.#topic, packed);
         };
         return around(this.#hooks, (hook, next) => hook.aroundAdd?.(this.name, shown, next), send);
     }
 
-    /** Gives `null` in place of an error with one of these codes. */
-    async #callUnless<Fields>(request: Request, ...codes: number[]): Promise<Fields | null> {
-        try {
-            return await this.#transport.call<Fields>(request);
-        } catch (error) {
-            if (error instanceof KontikiError && codes.includes(error.code ?? 0)) return null;
-            throw error;
-        }
+    async #find(job: Place | string): Promise<JobInfo | null> {
+        const found = await this.#callUnless<JobInfo>(lookupOf(this.#topic, job), NOT_FOUND);
+        return found && decoded(found);
+    }
+
+    async #moveLetter(action: Action, job: Place | string): Promise<boolean> {
+        const found = await this.#find(
+            Number.isInteger((job as Place)?.offset) ? job : checkText("The id of a job", job as string),
+        );
+        if (found?.state !== "dead" || !found.letter) return false;
+        const { topic, partition, offset } = found.letter;
+        const ranges = [{ partition, first: offset, last: offset }];
+        return (await moveLetters(this.#transport, topic, action, { topic: this.#topic, ranges })) > 0;
+    }
+
+    #schedulePath(id: string): string {
+        return `/api/schedules/${encodeURIComponent(this.#transport.prefix + checkText("The id of a schedule", id))}`;
+    }
+
+    #callUnless<Fields>(request: Request, ...codes: number[]): Promise<Fields | null> {
+        return callUnless(this.#transport, request, ...codes);
     }
 }
 
 function parameter(name: string, value: string): string {
     return `&${name}=${encodeURIComponent(checkText(name, value))}`;
-}
-
-function schedulePath(id: string): string {
-    return `/api/schedules/${encodeURIComponent(checkText("The id of a schedule", id))}`;
 }

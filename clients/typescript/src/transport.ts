@@ -25,6 +25,7 @@ export interface Settings extends Credentials {
     urls: string[];
     certificates: Certificates;
     timeoutMs: number;
+    prefix?: string;
 }
 
 export interface Request {
@@ -47,6 +48,7 @@ export interface Request {
 /** The part of a Transport that a Queue uses. */
 export interface Caller {
     readonly timeoutMs: number;
+    readonly prefix: string;
     call<Fields>(request: Request, timeoutMs?: number): Promise<Fields>;
 }
 
@@ -56,6 +58,7 @@ export type Answer<Fields> = { fields: Fields; error?: undefined } | ({ fields?:
 /** Stays with one address until it fails. */
 export class Transport {
     readonly timeoutMs: number;
+    readonly prefix: string;
     readonly #addresses: Address[];
     readonly #login: Login;
     readonly #calls = new Semaphore(CALLS_MAX);
@@ -68,6 +71,7 @@ export class Transport {
     constructor(settings: Settings, overdue?: OverdueAnswer) {
         if (settings.urls.length === 0) throw new TypeError("Give at least one URL, such as http://localhost:9094.");
         this.timeoutMs = settings.timeoutMs;
+        this.prefix = settings.prefix ?? "";
         this.#addresses = settings.urls.map((url) => new Address(url, settings.certificates, overdue));
         this.#login = new Login(settings);
     }
@@ -165,6 +169,16 @@ export class Transport {
         const incoming = await address.exchange({ method, path, login, json }, deadline, firstByteMs);
         const hasNewToken = incoming.status === 401 && this.#login.discard(login);
         return hasNewToken && mayRenew ? this.#exchange(address, request, deadline, firstByteMs, false) : incoming;
+    }
+}
+
+/** Gives `null` in place of an error with one of these codes. */
+export async function callUnless<Fields>(caller: Caller, request: Request, ...codes: number[]): Promise<Fields | null> {
+    try {
+        return await caller.call<Fields>(request);
+    } catch (error) {
+        if (error instanceof KontikiError && codes.includes(error.code ?? 0)) return null;
+        throw error;
     }
 }
 

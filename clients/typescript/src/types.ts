@@ -97,6 +97,9 @@ export interface JobInfo extends Message {
     worker: string | null;
     lock_ends_ms: number | null;
     name: string | null;
+    /** A job without a name lacks it, and so does a job of a list whose value is cut. */
+    data?: unknown;
+    is_cut?: boolean;
     /** `null` in a queue without priorities. */
     priority: Priority | null;
     /** The newest value of `job.progress` in the running try. */

@@ -8,7 +8,7 @@ import { Handlers } from "./engine/handlers.js";
 import { Runner } from "./engine/runner.js";
 import { watchSignals } from "./engine/signals.js";
 import { UnknownNames } from "./engine/unknown-names.js";
-import { WorkerLog } from "./engine/worker-log.js";
+import { WorkerLog, type Listeners } from "./engine/worker-log.js";
 import { needsBroker } from "./errors.js";
 import type { HandlerOf, JobTypes, NameOf, Untyped } from "./job-types.js";
 import type { Job } from "./job.js";
@@ -32,6 +32,8 @@ export interface WorkerOptions {
     signals?: boolean;
     /** Jobs of a name without a handler wait so long for a newer worker, and then fail. Default: 900,000. */
     unknownNameWaitMs?: number;
+    /** The worker stops once it has no job, and none has come for 2 seconds. Default: false. */
+    burst?: boolean;
 }
 
 export interface HandleOptions {
@@ -60,11 +62,21 @@ export class Worker<Jobs extends JobTypes<Jobs> = Untyped> {
 
     /** @param queues In strict order, as `["urgent", "mail"]`, or all with weights, as `["urgent:3", "mail:1"]`. */
     constructor(client: Client, queues: string | readonly string[], options: WorkerOptions = {}) {
-        checkOptions(options, ["concurrency", "graceMs", "onError", "name", "logger", "signals", "unknownNameWaitMs"]);
+        checkOptions(options, [
+            "concurrency",
+            "graceMs",
+            "onError",
+            "name",
+            "logger",
+            "signals",
+            "unknownNameWaitMs",
+            "burst",
+        ]);
         const { concurrency = 1, graceMs = GRACE_MS, onError, logger = STDERR } = options;
-        const { signals = true, unknownNameWaitMs = 900_000 } = options;
+        const { signals = true, unknownNameWaitMs = 900_000, burst = false } = options;
         if (onError !== undefined && typeof onError !== "function") throw new TypeError("onError must be a function.");
         if (typeof signals !== "boolean") throw new TypeError("signals must be true or false.");
+        if (typeof burst !== "boolean") throw new TypeError("burst must be true or false.");
         const settings = Client.settingsOf(client);
         const plan = {
             name: checkName(options.name),
@@ -72,6 +84,7 @@ export class Worker<Jobs extends JobTypes<Jobs> = Untyped> {
             concurrency: checkCount("concurrency", concurrency),
             graceMs: checkMs("graceMs", graceMs),
             signals,
+            burst,
         };
         const log = new WorkerLog(plan, checkLogger(logger), onError);
         this.#handlers = new Handlers(
@@ -111,6 +124,22 @@ export class Worker<Jobs extends JobTypes<Jobs> = Untyped> {
             timeoutMs: checkMs("timeoutMs", timeoutMs, 1),
             backoffMs,
         });
+        return this;
+    }
+
+    /**
+     * Adds a listener for the end of each try. Its own error is logged, and changes nothing.
+     *
+     * @param event `completed` gives the job. `failed` gives the job, the error, and whether the job is now dead.
+     */
+    on(event: "completed", listener: (job: Job) => unknown): this;
+    on(event: "failed", listener: (job: Job, error: unknown, isDead: boolean) => unknown): this;
+    on(event: keyof Listeners, listener: Listeners["failed"]): this {
+        if (event !== "completed" && event !== "failed") {
+            throw new TypeError(`A worker has the events 'completed' and 'failed', and not '${String(event)}'.`);
+        }
+        if (typeof listener !== "function") throw new TypeError("A listener must be a function.");
+        this.#runner.log.listeners[event].push(listener as Listeners["completed"]);
         return this;
     }
 

@@ -1,11 +1,16 @@
 """Runs in the project's shell, beside a worker with one process."""
 import unittest
+from datetime import timedelta
+from uuid import uuid4
 
 from django.db import transaction
-from django.utils import translation
+from django.tasks import default_task_backend
+from django.utils import timezone, translation
+from kontiki.django import using
 
 from . import checks
 from .project import give, surroundings
+from .work import echo, flaky
 
 once = checks.once
 
@@ -24,3 +29,19 @@ class Checks(unittest.TestCase):
             result = once(give.enqueue(kind))
             self.assertEqual((result.status, result.errors[-1].exception_class), ("FAILED", error))
             self.assertLessEqual(result.enqueued_at, result.finished_at)
+
+    def test_a_job_has_options(self):
+        id = f"Zoë {uuid4()}"
+        result = using(surroundings, key="ada", id=id, queue="bulk").using(priority=1).enqueue()
+        self.assertEqual((result.id, once(result).return_value["key"]), (f"bulk:{id}", "ada"))
+        self.assertEqual(once(using(flaky, tries=2, backoff=0).enqueue(9)).attempts, 2)
+        self.assertRaisesRegex(TypeError, "no option 'ttl'", using, echo, ttl=1)
+
+    def test_an_id_names_its_newest_job_and_a_unique_id_drops_repeats(self):
+        named = using(echo, id=uuid4().hex)
+        self.assertEqual([once(named.enqueue(number)).return_value for number in (1, 2)], [1, 2])
+        unique = using(echo, unique_id=uuid4().hex).using(run_after=timezone.now() + timedelta(hours=1))
+        with transaction.atomic():
+            first, second = unique.enqueue("first"), unique.enqueue("second")
+        self.assertEqual(once(second, lambda result: echo.get_result(result.id).args == ["first"]).status, "READY")
+        self.assertTrue(default_task_backend.cancel(first.id))

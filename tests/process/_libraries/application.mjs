@@ -35,7 +35,7 @@ const camelCase = (name) => name.replace(/_(.)/g, (_, letter) => letter.toUpperC
 function translated({ token_file, ...given }) {
     const options = token_file ? { token: () => nextToken(token_file) } : {};
     for (const [name, value] of Object.entries(given)) {
-        if (/^(timeout|grace|delay|every|unknown_name_wait)$/.test(name)) options[`${camelCase(name)}Ms`] = value * 1000;
+        if (/^(timeout|backoff|grace|delay|every|unknown_name_wait)$/.test(name)) options[`${camelCase(name)}Ms`] = value * 1000;
         else if (/_file|unique_id|skip_unfinished/.test(name)) options[camelCase(name)] = value ?? undefined;
         else options[name] = value;
     }
@@ -98,7 +98,10 @@ async function call(client, queue, method, values, options) {
         return say("answer", { value: await Promise.all(values[0].map(add)) });
     }
     try {
-        say("answer", { value: await client.queue(queue)[camelCase(method)](...values, translated(options)) });
+        const value = await client.queue(queue)[camelCase(method)](...values, translated(options));
+        const listed = [];
+        if (method === "jobs") for await (const job of value) listed.push(job);
+        say("answer", { value: method === "jobs" ? listed : value });
     } catch (error) {
         if (![kontiki.KontikiError, TypeError, RangeError].some((Kind) => error instanceof Kind)) throw error;
         say("answer", shown(error));
@@ -110,6 +113,8 @@ try {
     if (plan.queues) {
         worker = new kontiki.Worker(client, plan.queues, { onError, ...translated(plan.worker) });
         for (const [name, choices] of Object.entries(plan.handlers)) worker.handle(name, work, translated(choices));
+        worker.on("completed", ({ id }) => say("completed", { id }));
+        worker.on("failed", ({ id }, error, is_dead) => say("failed", { id, is_dead, message: error?.message }));
         await worker.run();
     } else {
         for await (const line of createInterface(process.stdin)) await call(client, ...JSON.parse(line));

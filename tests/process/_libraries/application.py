@@ -47,7 +47,8 @@ async def fail_later(message):
 
 
 def work(job):
-    say("start", id=job.id, name=job.name, data=job.data, key=job.key, queue=job.queue, attempt=job.attempt)
+    say("start", id=job.id, name=job.name, data=job.data, key=job.key, queue=job.queue, attempt=job.attempt,
+        headers=job.headers)
     match job.data:
         case ["hold" | "block" | "obey" as how]:
             hold(job, how == "obey")
@@ -113,6 +114,8 @@ try:
     client = kontiki.Client(PLAN["urls"], **PLAN["client"])
     if "queues" in PLAN:
         worker = kontiki.Worker(client, PLAN["queues"], on_error=on_error, **PLAN["worker"])
+        worker.on("completed", lambda job: say("completed", id=job.id))
+        worker.on("failed", lambda job, error, is_dead: say("failed", id=job.id, is_dead=is_dead, message=str(error)))
         for job_name, choices in PLAN["handlers"].items():
             worker.handle(job_name, work, **choices)
         worker.run()

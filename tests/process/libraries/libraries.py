@@ -13,7 +13,7 @@ from _certificates import Certificates
 from _cluster import HANG_SECONDS, ProcessTest
 from _http import Http
 from _libraries import WITH_PYTHON_LIBRARY, compile_typescript
-from _libraries import adding, calls, crashes, jobs, neighbours, outages, refusals
+from _libraries import adding, calls, crashes, jobs, neighbours, options, outages, refusals
 from _libraries.scene import LANGUAGES, play, until
 from _provider import Provider
 
@@ -62,6 +62,11 @@ SITUATIONS = {
     adding.a_schedule_is_declared_at_each_start: SHARED,
     adding.a_worker_has_a_name: SHARED,
     adding.an_older_broker_serves_workers_and_names_the_version: SHARED,
+    options.a_prefix_parts_two_sites: SHARED,
+    options.a_job_has_its_own_tries_timeout_and_backoff: SHARED,
+    options.listeners_get_each_end_and_a_burst_ends_the_worker: SHARED,
+    options.listed_jobs_have_data_and_only_ready_ones_are_cancelled: SHARED,
+    options.one_letter_is_redriven_or_dropped: SHARED,
     calls.every_form_of_an_answer_is_read: SHARED,
     calls.ensure_alters_only_its_rules: SHARED,
     calls.jobs_are_found_and_cancelled_by_id: SHARED,
@@ -122,11 +127,11 @@ class Libraries(ProcessTest):
         self.addCleanup(self.provider.stop)
         users = Path(self.folder, "users")
         users.write_text("admin:s3:crét\n")
-        options = ["--users", users, "--acls", "true", "--peer-tls-ca", self.ca_file,
-                   "--oauth-issuer", self.provider.issuer, "--oauth-audience", "kontiki", "--oauth-clock-skew", "1s"]
+        flags = ["--users", users, "--acls", "true", "--peer-tls-ca", self.ca_file,
+                 "--oauth-issuer", self.provider.issuer, "--oauth-audience", "kontiki", "--oauth-clock-skew", "1s"]
         for prefix in ("--tls", "--peer-tls"):
-            options += [f"{prefix}-certificate", made.file("broker"), f"{prefix}-key", made.key("broker")]
-        brokers = self.make_brokers(1, 2, 3, options=options)
+            flags += [f"{prefix}-certificate", made.file("broker"), f"{prefix}-key", made.key("broker")]
+        brokers = self.make_brokers(1, 2, 3, options=flags)
         for broker in brokers:
             broker.start()
         tls = ssl.create_default_context(cafile=self.ca_file)

@@ -19,6 +19,14 @@ def newsletter(waits):
     except kontiki.Aborted as error:
         print("cut off by", type(error).__name__, flush=True)
 """
+SITE = """
+import kontiki
+app = kontiki.App(prefix="shop.", rules={"bulk": {}})
+
+@app.task(cron="30 2 * * *")
+def greet():
+    print("hello from", kontiki.current_job().queue, flush=True)
+"""
 
 
 class PythonCommand(PythonTest):
@@ -46,6 +54,31 @@ class PythonCommand(PythonTest):
         self.assertEqual(Http(self.broker).get("/api/queues")["queues"], [])
         self.library.queue("bulk").ensure()
         self.command("--queues", "bulk", "--threads", "1").logs("has started")
+
+    def test_a_burst_runs_the_jobs_of_its_prefix(self):
+        self.save("tasks.py", SITE)
+        self.program("-c", "import tasks; tasks.greet.using(queue='bulk').add()").ends()
+        self.assertIn("hello from bulk", self.command("--burst", "--processes", "1").ends())
+        http = Http(self.broker)
+        self.assertCountEqual([one["name"] for one in http.get("/api/queues")["queues"]], ["shop.bulk", "shop.default"])
+        self.assertEqual(http.get("/api/schedules/shop.task.default.tasks.greet")["queue"], "shop.default")
+        self.save("tasks.py", SITE.replace('cron="30 2 * * *"', ""))
+        self.command("--burst", "--threads", "1").ends()
+        self.assertEqual(http.get("/api/schedules")["schedules"], [])
+
+    def test_a_reload_survives_a_syntax_error(self):
+        self.save("tasks.py", SITE)
+        worker = self.command("--reload", "--threads", "1")
+        self.addCleanup(worker.wait)
+        self.addCleanup(worker.terminate)
+        worker.logs("has started")
+        self.save("tasks.py", "def", "a")
+        worker.logs("SyntaxError")
+        self.save("tasks.py", SITE.replace("hello", "welcome"))
+        self.library.queue("shop.bulk").add("tasks.greet")
+        worker.logs("welcome from bulk")
+        worker.terminate()
+        self.assertTrue(worker.ends().endswith("has stopped.\n"))
 
 
 if __name__ == "__main__":

@@ -26,7 +26,7 @@ class Caller:
     def call(self, job: Job[Any], keeps_result: bool, begin: Callable[[], bool],
              on_failure: Callable[[BaseException, Verdict], None]) -> Verdict:
         """Blocks until the handler ends. If `begin` returns False, the handler is not called."""
-        handler = self.handlers[job.name]
+        handler = self.handlers.of(job)
 
         def start() -> Any:
             if not begin():

@@ -40,6 +40,7 @@ class Options:
     concurrency: int  # any thread may change it
     unknown_name_wait: float
     processes: ProcessOptions | None
+    burst: bool
 
 
 class Dispatcher:
@@ -200,15 +201,19 @@ class Dispatcher:
                 return
             self._reserved = 1 if self._suspects.limits_takes else min(self._free, BATCH_MAX)
             self._suspects.on_take(clock())
-        self._requests.spawn(partial(self._routes.take, self._reserved), self._on_taken)
+        # A job that ends during the take may have added another one.
+        ends_burst = self._options.burst and not self._leases
+        self._requests.spawn(partial(self._routes.take, self._reserved), partial(self._on_taken, ends_burst))
 
-    def _on_taken(self, reply: Reply) -> None:
+    def _on_taken(self, ends_burst: bool, reply: Reply) -> None:
         self._hold(reply.taken)
         self._reserved = 0
         if reply.error is None:
             self._routes.backoff.reset()
             if not self.jobs_at_risk:
                 self._suspects.on_empty_take()
+            if ends_burst and not reply.taken:
+                self._stop.begin()
         elif is_final(reply.error):
             self._fail(reply.error)
         else:
@@ -242,7 +247,7 @@ class Dispatcher:
         if isinstance(step, Verdict):
             self._settler.add(lease, step)
         elif step == "start":
-            handler = self._handlers[lease.job.name]
+            handler = self._handlers.of(lease.job)
             if lease.is_last_try or handler.is_last_try(lease.job):
                 object.__setattr__(lease.job, "is_last_try", True)
             self._running += 1
@@ -261,7 +266,10 @@ class Dispatcher:
             self._fail(outcome.fatal)
         if outcome.error is not None and lease.abort_verdict is None:
             self._reporter.report(outcome.error, lease, outcome.verdict)
-        self._settler.add(lease, lease.abort_verdict or outcome.verdict)
+        verdict = lease.abort_verdict or outcome.verdict
+        if verdict.kind == "accept" and self._journal.listeners["completed"]:
+            self._reporter.write(partial(self._journal.tell, "completed", lease.job))
+        self._settler.add(lease, verdict)
         if lease.is_settled:
             self._leases.remove(lease)
 

@@ -10,6 +10,7 @@ from typing import Any
 from .. import _checks
 from .._hooks import Extensions, surrounded
 from .._job import Job, Reject, Retry, running_job
+from .._limits import Limits
 from .._time import Duration, Wait
 from .journal import logger
 from .verdict import Verdict, failure
@@ -27,6 +28,10 @@ class Handler:
         self.timeout = _checks.seconds("timeout", timeout, may_be_zero=False)
         self._tries = None if tries is None else _checks.count("tries", tries)
         self._backoff = backoff if backoff is None or callable(backoff) else _checks.seconds("backoff", backoff)
+
+    def within(self, limits: Limits) -> "Handler":
+        return Handler(self.function, limits.tries or self._tries, limits.timeout or self.timeout,
+                       self._backoff if limits.backoff is None else limits.backoff)
 
     def is_last_try(self, job: Job[Any]) -> bool:
         return self._tries is not None and job.attempt >= self._tries
@@ -71,8 +76,9 @@ class Handlers:
     def __contains__(self, name: str | None) -> bool:
         return name in self._by_name or "*" in self._by_name
 
-    def __getitem__(self, name: str | None) -> Handler:
-        return self._by_name.get(name) or self._by_name["*"]
+    def of(self, job: Job[Any]) -> Handler:
+        handler = self._by_name.get(job.name) or self._by_name["*"]
+        return handler if job._limits is None else handler.within(job._limits)
 
     def call(self, handler: Handler, job: Job[Any], finish: Callable[[Awaitable[object]], object]) -> object:
         """Returns the handler's result. `finish` waits for a result that is awaitable."""

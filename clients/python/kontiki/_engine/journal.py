@@ -1,7 +1,7 @@
 """A worker's log, and its calls of `on_error`."""
 import logging
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from signal import SIGINT
 from typing import Any
 
@@ -19,6 +19,14 @@ class Journal:
 
     worker: str
     on_error: Callable[[BaseException, Job[Any] | None], object] | None
+    listeners: dict[str, list[Callable[..., object]]] = field(default_factory=lambda: {"completed": [], "failed": []})
+
+    def tell(self, event: str, *arguments: object) -> None:
+        for listener in self.listeners[event]:
+            try:
+                listener(*arguments)
+            except BaseException:
+                logger.exception("A listener for %r has failed", event)
 
     def started(self, queues: list[str], concurrency: int) -> None:
         logger.info("The worker %s has started: queues %s; concurrency %d.",
@@ -40,6 +48,8 @@ class Journal:
                        subject_of(lease.job))
 
     def error(self, error: BaseException, lease: Lease | None = None, verdict: Verdict | None = None) -> None:
+        if lease is not None and verdict is not None and verdict.kind in ("release", "reject"):
+            self.tell("failed", lease.job, error, verdict.kind == "reject" or lease.is_last_try)
         is_chosen = isinstance(error, (Reject, Retry))
         if self.on_error is not None and not is_chosen:
             try:

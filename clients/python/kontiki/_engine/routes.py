@@ -51,7 +51,8 @@ class Routes:
         self.tries: dict[str, int | None] = {}  # by queue
         self.backoff = transport.new_backoff()  # of takes
         self._transport = transport
-        self._from = ",".join(queues)
+        self._prefix = transport.prefix
+        self._from = ",".join(self._prefix + queue for queue in queues)
         self._optional = {"worker": worker, "spare": "true"}  # parameters of takes, since 0.4.0 and 0.5.0
         self._refused_until = dict.fromkeys(self._optional, 0.0)
         self._no_progress_until = 0.0
@@ -62,7 +63,7 @@ class Routes:
         """A take alone would also work on a plain topic."""
         locks_ms = []
         for name in self.names:
-            queue, error = self._transport.attempt(Request("GET", f"/api/queues/{name}"), timeout)
+            queue, error = self._transport.attempt(Request("GET", f"/api/queues/{self._prefix}{name}"), timeout)
             if error is not None:
                 return error
             locks_ms.append(queue["lock_ms"])
@@ -78,8 +79,8 @@ class Routes:
             return bool(lease.message["is_suspect"])
         # Brokers before 0.6.0 lack the field, and tell it only in the text of the last error.
         job = lease.job
-        request = Request("GET", f"/api/queues/{job.queue}/job?partition={job.partition}&offset={job.offset}")
-        last_error: str | None = self._transport.attempt(request, timeout).fields.get("last_error")
+        path = f"/api/queues/{self._prefix}{job.queue}/job?partition={job.partition}&offset={job.offset}"
+        last_error: str | None = self._transport.attempt(Request("GET", path), timeout).fields.get("last_error")
         return last_error is None or last_error.endswith("without a verdict")
 
     def take(self, count: int) -> Reply:
@@ -92,7 +93,7 @@ class Routes:
         for lease, verdict in verdicts:
             choices = {name: text for name, text in (("reason", verdict.reason), ("wait", verdict.wait)) if text}
             body[verdict.kind].append(_entry(lease, verdict.own_fields | choices))
-        path = f"{_path_of(verdicts[0][0])}/next?max={len(verdicts)}{self._lock}"
+        path = f"{self._path_of(verdicts[0][0])}/next?max={len(verdicts)}{self._lock}"
         return _reply(clock(), self._post_take(path, body, self._take_timeout), [lease for lease, _ in verdicts])
 
     def settle(self, verdicts: Sequence[tuple[Lease, Verdict]], timeout: float) -> Reply:
@@ -118,7 +119,7 @@ class Routes:
         return self._send(action, leases, {"receipts": [one.receipt for one in leases]}, timeout)._replace(note=refusal)
 
     def _send(self, action: str, leases: list[Lease], body: object, timeout: float) -> Reply:
-        return _reply(clock(), self._post(f"{_path_of(leases[0])}/{action}", body, timeout), leases)
+        return _reply(clock(), self._post(f"{self._path_of(leases[0])}/{action}", body, timeout), leases)
 
     def _post_take(self, path: str, body: object, timeout: float) -> Answer:
         """Leaves out the parameters that an older broker refuses."""
@@ -133,15 +134,19 @@ class Routes:
             self._refused_until[refused[0]] = clock() + OLD_BROKER_SECONDS
 
     def _post(self, path: str, body: object, timeout: float) -> Answer:
-        return self._transport.attempt(Request("POST", path, body), timeout)
+        answer = self._transport.attempt(Request("POST", path, body), timeout)
+        # The rest of the worker knows only the application's names.
+        for message in answer.fields.get("messages", ()):
+            message["topic"] = message["topic"].removeprefix(self._prefix)
+        return answer
+
+    def _path_of(self, lease: Lease) -> str:
+        topic = self._prefix + lease.job.queue
+        return f"/queues/{topic}/{topic}"
 
 
 def _entry(lease: Lease, fields: dict[str, object]) -> object:
     return {"receipt": lease.receipt, **fields} if fields else lease.receipt
-
-
-def _path_of(lease: Lease) -> str:
-    return f"/queues/{lease.job.queue}/{lease.job.queue}"
 
 
 def _reply(sent_at: float, answer: Answer, sent: list[Lease]) -> Reply:

@@ -60,7 +60,7 @@ class Watchdog:
             message = "The handler has not ended within the grace of the stop. The job is given back."
             self.abort(lease, GraceEnded(message))
         elif lease.has_begun:
-            verdict = self.handlers[lease.job.name].failure(lease.job, "timeout")
+            verdict = self.handlers.of(lease.job).failure(lease.job, "timeout")
             self.abort(lease, HandlerTimeout("The handler has exceeded its timeout."), verdict)
         else:
             self.abort(lease, CallAborted("The handler could not start within its timeout. The job is given back."))

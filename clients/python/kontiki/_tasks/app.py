@@ -3,6 +3,7 @@ import copy
 import inspect
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import nullcontext
+from dataclasses import replace
 from functools import update_wrapper
 from typing import Any, Generic, ParamSpec, Self, TypedDict, TypeVar, Unpack, cast, overload
 
@@ -29,6 +30,9 @@ class AddOptions(TypedDict, total=False):
     priority: Priority | None
     headers: Mapping[str, str] | None
     id: str | None
+    tries: int | None
+    timeout: Duration | None
+    backoff: Duration | None
 
 
 class Task(Generic[Arguments, Result]):
@@ -54,11 +58,13 @@ class Task(Generic[Arguments, Result]):
         """For `wait`, `get` and `cancel`."""
         return self._app.client.queue(self._spec.queue)
 
-    def using(self, **options: Unpack[AddOptions]) -> Self:
-        """Returns a copy that adds its jobs with these options of `Queue.add`."""
+    def using(self, *, queue: str | None = None, **options: Unpack[AddOptions]) -> Self:
+        """Returns a copy that adds its jobs to this queue, and with these options of `Queue.add`."""
         if unknown := options.keys() - AddOptions.__annotations__.keys():
-            raise TypeError(f"using() has no option {unknown.pop()!r}. Use {', '.join(AddOptions.__annotations__)}.")
+            raise TypeError(f"using() has no option {unknown.pop()!r}. "
+                            f"Use queue, {', '.join(AddOptions.__annotations__)}.")
         task = copy.copy(self)
+        task._spec = self._spec if queue is None else replace(self._spec, queue=queue)
         task._options = {**self._options, **options}
         return task
 
@@ -94,12 +100,16 @@ class App:
     Args:
         client: By default it has the addresses in `KONTIKI_URL`, or else `http://localhost:9094`.
         rules: The arguments of `Queue.ensure`, by queue. By default a queue has priorities, and results for a day.
+        prefix: For the default client.
     """
 
-    def __init__(self, client: Client | None = None, *, rules: Mapping[str, QueueRules] | None = None) -> None:
+    def __init__(self, client: Client | None = None, *, rules: Mapping[str, QueueRules] | None = None,
+                 prefix: str = "") -> None:
         if client is not None and not isinstance(client, Client):
             raise TypeError(f"App() takes a kontiki.Client, not {type(client).__name__}.")
-        self._queues = Queues(client or Client(default_urls()), rules or {})
+        if client is not None and prefix:
+            raise ValueError("Give the prefix to your own Client, and not to the App.")
+        self._queues = Queues(client or Client(default_urls(), prefix=prefix), rules or {})
         self._tasks: dict[str, Task[..., Any]] = {}
 
     @property

@@ -64,15 +64,19 @@ def add_flags(parser: argparse.ArgumentParser) -> None:
                         help="replace a child that is larger after a job, such as 500M")
     parser.add_argument("--grace", type=float, default=25, metavar="SECONDS",
                         help="the time that running jobs get after SIGTERM (default: 25)")
+    ends = parser.add_mutually_exclusive_group()
+    ends.add_argument("--burst", action="store_true", help="exit once no job is ready or running")
+    ends.add_argument("--reload", action="store_true",
+                      help="for development: restart when a Python file below the current folder changes")
     parser.add_argument("--name", help="the worker's name in the console (default: HOST:PID)")
     parser.add_argument("--log-level", type=str.upper, choices=("INFO", "WARNING", "ERROR"),
                         help="of the logger kontiki (default: INFO)")
 
 
 def run(load: Callable[[], Tasks], flags: Mapping[str, Any],
-        beside: AbstractContextManager[object] = nullcontext(), set_up: SetUp = operator.call) -> None:
+        beside: AbstractContextManager[object] = nullcontext(), set_up: SetUp | None = None) -> None:
     """Each child calls `load` again, within `set_up`. A fork would inherit the parent's connections and threads."""
-    options = {name: flags[name] for name in ("queues", "max_jobs", "max_memory", "grace", "name")}
+    options = {name: flags[name] for name in ("queues", "max_jobs", "max_memory", "grace", "name", "burst")}
     if flags["threads"] is not None:
         options["concurrency"] = flags["threads"]
     else:
@@ -80,7 +84,7 @@ def run(load: Callable[[], Tasks], flags: Mapping[str, Any],
         options.update(processes=usual if flags["processes"] is None else flags["processes"], start_method="spawn")
     tasks = load()
     worker = _logging_worker(tasks, flags["log_level"], options)
-    worker._handlers.rebuild = partial(_rebuild, set_up, load, flags["log_level"], options)
+    worker._handlers.rebuild = partial(_rebuild, set_up or operator.call, load, flags["log_level"], options)
     logger.info("Declaring the queues %s.", ", ".join(worker._routes.names))
     _declare(tasks, worker._routes.names)
     with beside:

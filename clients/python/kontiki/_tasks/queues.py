@@ -108,13 +108,16 @@ class Queues:
             except KontikiError as error:
                 error.args = (f"The task {task.name!r} cannot be scheduled. {error}",)
                 raise
-        for schedule in self.client._transport.call(Request("GET", "/api/schedules", since="0.3.0"))["schedules"]:
-            if schedule["queue"] != queue.name or not (id := schedule["name"]).startswith(prefix) or id in wanted:
+        transport = self.client._transport
+        for schedule in transport.call(Request("GET", "/api/schedules", since="0.3.0"))["schedules"]:
+            name = schedule["name"]
+            id = name.removeprefix(transport.prefix)
+            if schedule["queue"] != queue._topic or not name.startswith(transport.prefix + prefix) or id in wanted:
                 continue
             if id in known:
                 queue.unschedule(id)
             else:  # a newer worker may know it
-                logger.warning("The schedule %s has no task here. To end it: kontiki schedule delete %s", id, id)
+                logger.warning("The schedule %s has no task here. To end it: kontiki schedule delete %s", name, name)
 
 
 @contextmanager

@@ -1,4 +1,5 @@
 """A backend for the tasks of Django 6. As an installed app, it brings `manage.py kontiki_worker` and the outbox."""
 from ._backend import Backend
+from ._using import using
 
-__all__ = ["Backend"]
+__all__ = ["Backend", "using"]

@@ -3,7 +3,7 @@ import json
 import os
 import re
 from collections.abc import Callable
-from typing import Any
+from typing import Any, cast
 
 from django.db import transaction
 from django.tasks import TaskResult
@@ -24,6 +24,9 @@ from .._types import JobInfo
 from . import _declared, _outbox
 from ._options import options_of
 from ._results import AnyResult, AnyTask, as_enqueued, data_of, level_of, new_result, time_at, update, with_state
+from ._using import options_in
+
+ID_BYTES_MAX = 1024
 
 
 class Backend(BaseTaskBackend):
@@ -53,13 +56,15 @@ class Backend(BaseTaskBackend):
     def enqueue(self, task: AnyTask, args: Any, kwargs: dict[str, Any]) -> "TaskResult[Any, Any]":
         self.validate_task(task)
         options, encoder = self._options, self.client._extensions.encoder
+        token, chosen = os.urandom(16).hex(), options_in(task)
+        own_id = chosen.get("unique_id") or chosen.get("id")
         # Bad arguments fail here, before the commit. The copy ignores later changes of the arguments.
-        encoded = normalize_json(encoder.encode(data_of(task, args, kwargs)))
+        encoded = normalize_json(encoder.encode(data_of(task, args, kwargs, own_id and token)))
         what = f"By the option max_bytes, the arguments of {task.module_path}"
         data = encoder.decode(json.loads(bounded_json(what, encoded, options.max_bytes)))
-        token = os.urandom(16).hex()
         job = NewJob(name=task.module_path, data=data, token=token, priority=level_of(task.priority))
-        result = new_result(task, token, data)
+        job.update(cast(NewJob, chosen))
+        result = new_result(task, own_id or token, data)
 
         def finish() -> None:
             task_enqueued.send(type(self), task_result=update(result, enqueued_at=timezone.now()))
@@ -85,8 +90,10 @@ class Backend(BaseTaskBackend):
     def get_result(self, result_id: str) -> AnyResult:
         queue, id = self._split(result_id)
         # The row comes first, because a relay deletes it only after the add.
-        row = _outbox.rows_of(self._options).filter(token=id).first() if self._options.enqueue == "outbox" else None
+        row = _outbox.rows_by_id(self._options, queue, id).last() if self._options.enqueue == "outbox" else None
         job = self._find(queue, id) if row is None or row.claims else None
+        if row is not None and job is not None and not _outbox.is_job_of(row.job, job):
+            job = None
         text = job.get("value") if job is not None else row and json.loads(row.job)["value"]
         if not text or (job is not None and job["name"] is None):
             raise TaskResultDoesNotExist(result_id)
@@ -111,14 +118,16 @@ class Backend(BaseTaskBackend):
     def cancel(self, result_id: str) -> bool:
         """Ends a task, also one in the outbox. Returns False if it is unknown or over."""
         queue, id = self._split(result_id)
-        claims = _outbox.withdraw(self._options, id) if self._options.enqueue == "outbox" else None
-        if claims == 0 or self._find(queue, id) is None:
-            return claims is not None
-        return self.client.queue(queue).cancel(id)
+        row = _outbox.withdraw(self._options, queue, id) if self._options.enqueue == "outbox" else None
+        # Several jobs may share an id that the caller has chosen.
+        is_shared = row is not None and row.token != id
+        if (row is not None and not row.claims and not is_shared) or self._find(queue, id) is None:
+            return row is not None
+        return self.client.queue(queue).cancel(id) or is_shared
 
     def _split(self, result_id: str) -> tuple[str, str]:
-        parts = re.fullmatch(r"([\w.-]{1,249}):([!-~]{1,1024})", str(result_id), re.ASCII)
-        if parts is None or (self.queues and parts[1] not in self.queues):
+        parts = re.fullmatch(r"([\w.-]{1,249}):([^\ud800-\udfff]+)", str(result_id), re.ASCII)
+        if parts is None or len(parts[2].encode()) > ID_BYTES_MAX or (self.queues and parts[1] not in self.queues):
             raise TaskResultDoesNotExist(result_id)
         return parts[1], parts[2]
 

@@ -1,4 +1,6 @@
 """Stores jobs in the caller's transaction, and relays them. docs/design/libraries.md says why each is added once."""
+import hashlib
+import json
 import secrets
 import threading
 import time
@@ -20,6 +22,7 @@ from .._errors import KontikiError, is_final
 from .._new_job import NewJob, PackedJob, hooked, pack_jobs, with_delay
 from .._queue import Queue
 from .._time import clock
+from .._types import JobInfo
 from ._options import Options
 
 POLL_SECONDS = 0.2
@@ -37,26 +40,51 @@ def rows_of(options: Options) -> "QuerySet[Any]":
     return QuerySet(model, using=options.database).filter(backend=options.alias)
 
 
+def rows_by_id(options: Options, queue: str, id: str) -> "QuerySet[Any]":
+    # PostgreSQL refuses some characters, which no token has.
+    tokens = [_digest(id), *([id] if id.isalnum() else [])]
+    return rows_of(options).filter(queue=queue, token__in=tokens).order_by("id")
+
+
+def is_job_of(packed: str, job: JobInfo) -> bool:
+    """Jobs may share an id that the caller has chosen. Their values then differ by their tokens."""
+    fields = json.loads(packed)
+    return bool(fields["token"] == job["id"] or fields["value"] == job.get("value"))
+
+
 def store(options: Options, queue: str, job: NewJob, run_after: datetime | None) -> None:
     encoder, hooks = options.queues.client._extensions
     with hooked(hooks, queue, [job]) as jobs:
         [packed] = pack_jobs(jobs, encoder)
-        rows_of(options).create(backend=options.alias, queue=queue, token=packed.id, job=packed.json,
+        token = packed.id if packed.id == job["token"] else _digest(packed.id)
+        rows_of(options).create(backend=options.alias, queue=queue, token=token, job=packed.json,
                                 size=len(packed.json), run_after=run_after)
 
 
-def withdraw(options: Options, token: str) -> int | None:
-    """Deletes a row once no relay has it. Returns how often relays had claimed it, or None if it is gone."""
-    rows, ends_at = rows_of(options).filter(token=token), clock() + 2 * CLAIM_SECONDS
-    while (row := rows.only("claims").first()) is not None:
+def withdraw(options: Options, queue: str, id: str) -> Any:
+    """Deletes each row with this id once no relay has it. Returns the last of them, or None."""
+    rows, ends_at, deleted = rows_by_id(options, queue, id), clock() + 2 * CLAIM_SECONDS, None
+    while (row := rows.only("claims", "token").first()) is not None:
         is_free = Q(claimed_by=0) | Q(claimed_until__lte=int(time.time()))
-        if rows.filter(is_free, claims=row.claims).update(claimed_until=int(time.time()) + CLAIM_SECONDS):
-            rows.delete()
-            return int(row.claims)
-        if clock() >= ends_at:
-            raise KontikiError(f"A worker is still relaying the job {token}. Try again when a broker answers.")
-        time.sleep(POLL_SECONDS)
-    return None
+        if rows.filter(is_free, id=row.id, claims=row.claims).update(claimed_until=int(time.time()) + CLAIM_SECONDS):
+            rows.filter(id=row.id).delete()
+            deleted = row
+        elif clock() >= ends_at:
+            raise KontikiError(f"A worker is still relaying the job {id}. Try again when a broker answers.")
+        else:
+            time.sleep(POLL_SECONDS)
+    return deleted
+
+
+def _digest(id: str) -> str:
+    """It fits into the column `token`."""
+    return hashlib.sha256(id.encode()).hexdigest()[:32]
+
+
+def _has_job(queue: Queue, packed: str) -> bool:
+    fields = json.loads(packed)
+    job = queue.get(fields.get("unique_id") or fields["id"])
+    return job is not None and is_job_of(packed, job)
 
 
 class Row(NamedTuple):
@@ -127,7 +155,7 @@ class Round:
         for row in rows:
             if row.claims > 1 and clock() >= ends_at:
                 return
-            if row.claims > 1 and queue.get(row.token) is not None:
+            if row.claims > 1 and _has_job(queue, row.job):
                 self._done.append(row.id)
             else:
                 yield row
@@ -140,7 +168,7 @@ class Round:
                 return
             chosen, sent = rows[sent:sent + len(part)], sent + len(part)
             try:
-                queue._adder.add(queue.name, part)
+                queue._adder.add(queue._topic, part)
                 self._done += [row.id for row in chosen]
             except KontikiError as error:
                 if error.status not in (400, 413):

@@ -27,9 +27,11 @@ def level_of(priority: int) -> Priority | None:
     return ("highest" if priority > 50 else "high") if priority > 0 else ("lowest" if priority < -50 else "low")
 
 
-def data_of(task: AnyTask, args: object, kwargs: object) -> dict[str, object]:
+def data_of(task: AnyTask, args: object, kwargs: object, token: str | None) -> dict[str, object]:
+    """The token tells the jobs with the same id apart."""
     run_after = task.run_after and task.run_after.timestamp()
-    return {"args": args, "kwargs": kwargs, "options": {"priority": task.priority, "run_after": run_after}}
+    options = {"priority": task.priority, "run_after": run_after, **({"token": token} if token else {})}
+    return {"args": args, "kwargs": kwargs, "options": options}
 
 
 def as_enqueued(task: AnyTask, backend: str, queue: str, data: Any) -> AnyTask:

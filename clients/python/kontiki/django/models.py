@@ -9,7 +9,8 @@ class OutboxJob(models.Model):
     id = models.BigAutoField(primary_key=True)
     backend = models.CharField(max_length=100)
     queue = models.CharField(max_length=249)
-    token = models.CharField(max_length=32)  # also the job's id
+    # It is the job's id, or a digest of an id that the caller has chosen.
+    token = models.CharField(max_length=32)
     job = models.TextField()  # its JSON for the route `add`, without the delay
     size = models.IntegerField()  # of `job`
     run_after = models.DateTimeField(null=True)

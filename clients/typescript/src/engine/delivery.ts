@@ -1,6 +1,7 @@
 // The way from a message of a take to a Job.
 import type { Job } from "../job.js";
 import { encode, parseObject } from "../json.js";
+import { limitIn, type Limits } from "../limits.js";
 import { RESERVED_HEADER, type Priority, type TakenMessage } from "../types.js";
 
 export const PROGRESS_BYTES_MAX = 1024;
@@ -14,23 +15,28 @@ export interface Delivery extends Pick<Job, "id" | "key" | "queue" | "partition"
     isSuspect?: boolean;
     addedAtMs: number;
     headers?: [name: string, value: string][];
+    limits?: Limits;
     priority?: Priority;
     keepsResult: boolean;
 }
 
-export function deliveryOf(message: TakenMessage, keepsResult: boolean): Delivery {
-    let id, uniqueId, headers: Delivery["headers"];
+export function deliveryOf(message: TakenMessage, keepsResult: boolean, prefix = ""): Delivery {
+    let id, uniqueId, headers: Delivery["headers"], limits: Limits | undefined;
     for (const header of message.headers) {
         const { name, value } = header;
         if (name === "x-opt-delivery-id") id = header;
         else if (name === "x-opt-unique-id") uniqueId = header;
-        else if (typeof value === "string" && !RESERVED_HEADER.test(name)) (headers ??= []).push([name, value]);
+        else if (typeof value === "string" && !RESERVED_HEADER.test(name)) {
+            const limit = limitIn(name, value);
+            if (limit) limits = { ...limits, ...limit };
+            else (headers ??= []).push([name, value]);
+        }
     }
     id ??= uniqueId;
     return {
         id: textOrHex(id?.value, id?.value_base64) || `${message.partition}-${message.offset}`,
         key: textOrHex(message.key, message.key_base64),
-        queue: message.topic,
+        queue: message.topic.slice(prefix.length),
         partition: message.partition,
         offset: message.offset,
         attempt: message.delivery_count,
@@ -40,6 +46,7 @@ export function deliveryOf(message: TakenMessage, keepsResult: boolean): Deliver
         isSuspect: message.is_suspect,
         addedAtMs: message.timestamp_ms,
         headers,
+        limits,
         priority: message.priority,
         keepsResult,
     };
@@ -73,7 +80,8 @@ export class DeliveredJob implements Job {
         this.partition = delivery.partition;
         this.offset = delivery.offset;
         this.attempt = delivery.attempt;
-        this.isLastTry = delivery.isLastTry || this.attempt >= handlers.find(this.name).tries;
+        this.isLastTry =
+            delivery.isLastTry || this.attempt >= (delivery.limits?.tries ?? handlers.find(this.name).tries);
         this.addedAt = new Date(delivery.addedAtMs);
         this.headers = delivery.headers ? Object.fromEntries(delivery.headers) : {};
         this.priority = delivery.priority ?? "normal";

@@ -182,12 +182,15 @@ export class Dispatcher {
         const isSingle = this.isolation.isActive;
         this.#reserved = this.isolation.grantTake(this, Math.min(this.#free, BATCH_MAX), nowMs());
         if (this.#reserved === 0) return;
+        // A job that ends during the take may have added another one.
+        const endsBurst = this.#plan.burst && this.#held.all.size === 0;
         const { taken, error, retryAfterMs } = await this.routes.take(this.#reserved);
         this.#reserved = 0;
         if (isSingle && taken.length === 0) this.isolation.end(this);
         if (!error) {
             this.#backoff.reset();
             this.#onTaken(taken);
+            if (endsBurst && taken.length === 0) this.#stop(nowMs());
         } else if (isFinal(error)) {
             this.#fail(error);
         } else {

@@ -13,6 +13,7 @@ export interface Plan {
     concurrency: number;
     graceMs: number;
     signals: boolean;
+    burst: boolean;
     /** The application has no code after `run()`, so a signal may end the process as soon as the worker has ended. */
     hasNoCleanup?: boolean;
 }

@@ -55,15 +55,19 @@ export class Routes {
     }
 
     describe(queue: string, timeoutMs: number): Promise<Answer<QueueInfo>> {
-        return this.transport.attempt({ method: "GET", path: `/api/queues/${queue}` }, timeoutMs);
+        return this.transport.attempt(
+            { method: "GET", path: `/api/queues/${this.transport.prefix}${queue}` },
+            timeoutMs,
+        );
     }
 
     show(delivery: Delivery, timeoutMs: number): Promise<Answer<JobInfo>> {
-        return this.transport.attempt(lookupOf(delivery.queue, delivery), timeoutMs);
+        return this.transport.attempt(lookupOf(this.transport.prefix + delivery.queue, delivery), timeoutMs);
     }
 
     take(count: number): Promise<Reply> {
-        const path = `/queues/take?from=${this.queues.join(",")}&max=${count}&wait=${TAKE_WAIT_MS}ms${this.#lock}`;
+        const from = this.queues.map((queue) => this.transport.prefix + queue).join();
+        const path = `/queues/take?from=${from}&max=${count}&wait=${TAKE_WAIT_MS}ms${this.#lock}`;
         return this.#postTake(path, undefined, TAKE_WAIT_MS + this.#takeTimeoutMs);
     }
 
@@ -75,14 +79,14 @@ export class Routes {
             body[kind] ??= [];
             body[kind].push(reason || wait ? { receipt: lease.receipt, reason, wait } : entryOf(lease, verdict));
         }
-        const path = `${pathOf(decisions[0].lease)}/next?max=${decisions.length}${this.#lock}`;
+        const path = `${this.#pathOf(decisions[0].lease)}/next?max=${decisions.length}${this.#lock}`;
         return this.#postTake(path, body, this.#takeTimeoutMs);
     }
 
     /** The decisions are of one queue, and have the same kind, reason and wait. */
     settle(decisions: Batch<Decision>, timeoutMs: number): Promise<Reply> {
         const { kind, reason, wait } = decisions[0].verdict;
-        const path = `${pathOf(decisions[0].lease)}/${kind.replace("_", "-")}${wait ? `?wait=${wait}` : ""}`;
+        const path = `${this.#pathOf(decisions[0].lease)}/${kind.replace("_", "-")}${wait ? `?wait=${wait}` : ""}`;
         return this.#post(
             path,
             { receipts: decisions.map(({ lease, verdict }) => entryOf(lease, verdict)), reason },
@@ -92,7 +96,7 @@ export class Routes {
 
     /** The leases are of one queue, and have the same length of lock. */
     async extend(leases: Batch<Lease>, timeoutMs: number, onNoProgress: (error: KontikiError) => void): Promise<Reply> {
-        const path = `${pathOf(leases[0])}/extend?lock=${leases[0].lockMs}ms`;
+        const path = `${this.#pathOf(leases[0])}/extend?lock=${leases[0].lockMs}ms`;
         if (nowMs() >= this.#withoutProgressUntil && leases.some(({ progress }) => progress)) {
             const receipts = leases.map(({ receipt, progress }) => ({ receipt, progress }));
             const reply = await this.#post(path, { receipts }, timeoutMs);
@@ -101,6 +105,11 @@ export class Routes {
             onNoProgress(reply.error);
         }
         return this.#post(path, { receipts: leases.map((lease) => lease.receipt) }, timeoutMs);
+    }
+
+    #pathOf({ delivery }: Taken): string {
+        const topic = this.transport.prefix + delivery.queue;
+        return `/queues/${topic}/${topic}`;
     }
 
     /** Leaves out the parameters that an older broker refuses. */
@@ -125,7 +134,7 @@ export class Routes {
         const { failed, problems = [] } = fields ?? {};
         const refused = new Map(problems.map((problem, index) => [failed?.[index], errorIn(problem)]));
         return {
-            taken: takenIn(fields, renewedAt),
+            taken: takenIn(fields, renewedAt, this.transport.prefix),
             error,
             retryAfterMs: answer.error && answer.retryAfterMs,
             refusalOf: (lease) => (failed ? refused.get(lease.receipt) : error),
@@ -133,10 +142,10 @@ export class Routes {
     }
 }
 
-export function takenIn(fields: Fields | undefined, renewedAt: number): Taken[] {
+export function takenIn(fields: Fields | undefined, renewedAt: number, prefix = ""): Taken[] {
     const { messages = [], lock_ms: lockMs = LOCK_MS_USUAL, keeps_results = false } = fields ?? {};
     return messages.map((one) => ({
-        delivery: deliveryOf(one, keeps_results),
+        delivery: deliveryOf(one, keeps_results, prefix),
         receipt: one.receipt,
         lockMs,
         renewedAt,
@@ -145,8 +154,4 @@ export function takenIn(fields: Fields | undefined, renewedAt: number): Taken[] 
 
 function entryOf({ receipt }: Taken, { result, result_error, keep_place }: Verdict): unknown {
     return (result ?? result_error ?? keep_place) ? { receipt, result, result_error, keep_place } : receipt;
-}
-
-function pathOf({ delivery }: Taken): string {
-    return `/queues/${delivery.queue}/${delivery.queue}`;
 }

@@ -137,13 +137,15 @@ export class Runner {
         const job = new DeliveredJob(delivery, this.handlers, (progress) => {
             if (this.#running.get(slot) === job) this.#slots.at(slot).noteProgress(progress);
         });
-        const handler = this.handlers.find(job.name);
+        const named = this.handlers.find(job.name);
+        const handler = delivery.limits ? { ...named, ...delivery.limits } : named;
         if (this.#isStopping || !this.#slots.at(slot).start(nowMs(), job.attempt, handler)) {
             return GIVE_BACK;
         }
         this.#running.set(slot, job);
         const verdict = await this.handlers.run(handler, job, delivery.keepsResult);
         this.#running.delete(slot);
+        if (verdict.kind === "accept" && !this.#slots.at(slot).isAborted) this.log.completed(job);
         return verdict;
     }
 

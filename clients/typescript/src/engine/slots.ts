@@ -95,6 +95,10 @@ export class Slot {
         return this.#change(State.Running, State.Succeeded);
     }
 
+    get isAborted(): boolean {
+        return this.#state === State.Aborted;
+    }
+
     /** Returns false if the job was aborted. */
     end(): boolean {
         return this.#change(State.Running, State.Ended);

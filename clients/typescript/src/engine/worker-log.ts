@@ -7,8 +7,15 @@ import { reasonOf } from "./reason.js";
 
 const REASON_LENGTH_MAX = 16_384;
 
+export interface Listeners {
+    completed: (job: Job) => unknown;
+    failed: (job: Job, error: unknown, isDead: boolean) => unknown;
+}
+
 /** Tells the application what its worker does, by `onError` or else by the logger. No method throws. */
 export class WorkerLog {
+    readonly listeners = { completed: [] as Listeners["completed"][], failed: [] as Listeners["failed"][] };
+
     constructor(
         private readonly plan: Plan,
         private readonly logger: Logger,
@@ -47,7 +54,12 @@ export class WorkerLog {
         this.#write("warn", `${subjectOf(job)} ${news}`);
     }
 
+    completed(job: Job): void {
+        for (const listener of this.listeners.completed) guarded("A listener", () => listener(job));
+    }
+
     failed(job: Job, error: unknown, reason: string, isDead: boolean): void {
+        for (const listener of this.listeners.failed) guarded("A listener", () => listener(job, error, isDead));
         if (this.onError && !(error instanceof Reject || error instanceof Retry)) return this.report(error, job);
         const [summary = "", ...trace] = reason.slice(0, REASON_LENGTH_MAX).split("\n");
         const fate = `${isDead ? "is dead after" : "has failed in"} try ${job.attempt}`;

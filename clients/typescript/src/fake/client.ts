@@ -29,6 +29,7 @@ export class FakeClient extends Client {
     override queue<Jobs extends JobTypes<Jobs> = Untyped>(name: string): Queue<Jobs> {
         const caller: Caller = {
             timeoutMs: Infinity,
+            prefix: "",
             call: <Fields>(request: Request) =>
                 new Promise<Fields>((resolve) => resolve(this.#answer(name, request) as Fields)),
         };

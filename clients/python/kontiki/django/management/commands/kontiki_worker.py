@@ -1,5 +1,4 @@
 """manage.py kontiki_worker"""
-import operator
 import sys
 from contextlib import nullcontext
 from functools import partial
@@ -10,6 +9,7 @@ from django.core.management.base import BaseCommand, CommandError, CommandParser
 
 from ...._errors import KontikiError
 from ...._tasks import command
+from ...._tasks.reloading import supervise_if_asked
 from ..._children import run_pending, within_main
 from ..._outbox import relaying
 from ..._running import Project
@@ -17,7 +17,7 @@ from ..._running import Project
 
 class Command(BaseCommand):
     help = "Runs the tasks of Kontiki's backend, and relays its outbox."
-    _set_up: command.SetUp = staticmethod(operator.call)
+    _set_up: command.SetUp | None = None
 
     def run_from_argv(self, argv: list[str]) -> None:
         """A program that calls the command with arguments of its own may do anything else too, so no child runs it."""
@@ -25,7 +25,7 @@ class Command(BaseCommand):
             return
         main = sys.modules["__main__"]
         if argv[1:] == sys.argv[1:] and (path := getattr(main, "__file__", None)):
-            self._set_up = partial(within_main, main.__spec__ and main.__spec__.name, path)
+            self._set_up = partial(within_main, main.__spec__.name if main.__spec__ else None, path)
         super().run_from_argv(argv)
 
     def add_arguments(self, parser: CommandParser) -> None:
@@ -33,6 +33,7 @@ class Command(BaseCommand):
         command.add_flags(parser)
 
     def handle(self, *args: Any, **flags: Any) -> None:
+        supervise_if_asked(flags)
         try:
             project = Project(flags["backend"])
             relay = relaying(project.options) if project.options.enqueue == "outbox" else nullcontext()

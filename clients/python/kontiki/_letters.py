@@ -1,0 +1,30 @@
+"""Dead letters."""
+from typing import Literal
+
+from . import _checks
+from ._transport import Request, Transport
+
+Action = Literal["redrive", "drop"]
+
+
+def letter_topic(prefix: str, name: str) -> str:
+    """The cluster's name for the rule `dead_letters`. A broker wants `dlq.` at its start."""
+    return f"dlq.{prefix}{name.removeprefix('dlq.')}" if name.startswith("dlq.") else prefix + name
+
+
+def move_letters(transport: Transport, topic: str, action: Action, origin: str, *, reason: str | None = None,
+                 ranges: object = None) -> int:
+    """Returns the number of the chosen letters in the topic that have come from `origin`."""
+    chosen: dict[str, object] = {"topic": origin}
+    if reason is not None:
+        chosen["reason"] = _checks.text("reason", reason)
+    if ranges is not None:
+        chosen["ranges"] = ranges
+    request = Request("POST", f"/api/topics/{topic}/dead-letters/{action}", chosen, may_repeat=False)
+    count = 0
+    while True:
+        handled = transport.call(request)
+        count += int(handled["count"])
+        if handled["is_complete"]:
+            return count
+        chosen["ranges"] = handled["rest"]
