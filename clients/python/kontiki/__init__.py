@@ -28,6 +28,7 @@ from ._job import Job, Reject, Retry, Snooze, current_job
 from ._new_job import Added, NewJob
 from ._queue import Queue
 from ._tasks.app import App, Task
+from ._topic import Subscription, Topic
 from ._types import JobInfo, Place, Priority, QueueInfo, QueueRules
 from ._worker import Worker
 
@@ -59,7 +60,9 @@ __all__ = [
     "Reject",
     "Retry",
     "Snooze",
+    "Subscription",
     "Task",
+    "Topic",
     "Unavailable",
     "UnknownName",
     "WaitTimeout",

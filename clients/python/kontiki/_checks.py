@@ -72,7 +72,7 @@ def prefix(value: str) -> str:
     return value
 
 
-def queue_name(name: str) -> str:
-    if not re.fullmatch(r"[A-Za-z0-9._-]+", text("The name of a queue", name)):
-        raise ValueError(f"{name!r} is not the name of a queue. Use letters, digits, '.', '_' and '-'.")
+def queue_name(name: str, kind: str = "queue") -> str:
+    if not re.fullmatch(r"[A-Za-z0-9._-]+", text(f"The name of a {kind}", name)):
+        raise ValueError(f"{name!r} is not the name of a {kind}. Use letters, digits, '.', '_' and '-'.")
     return name

@@ -11,6 +11,7 @@ from ._login import Login
 from ._queue import Queue
 from ._time import Duration
 from ._tls import File, Tls
+from ._topic import Topic
 from ._transport import Transport
 
 
@@ -67,6 +68,10 @@ class Client:
     def queue(self, name: str) -> Queue:
         """Names a queue. This sends no request, and creates nothing."""
         return Queue(self._transport, self._adder, name, self._extensions)
+
+    def topic(self, name: str) -> Topic:
+        """Names a topic for events. This sends no request, and creates nothing."""
+        return Topic(self._transport, name, self._extensions)
 
     def close(self) -> None:
         """Closes the idle connections. A later call connects again."""

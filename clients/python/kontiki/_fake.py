@@ -1,6 +1,7 @@
 """A client that records jobs in memory, and runs them inline."""
 import asyncio
 import json
+from base64 import b64decode
 from collections import deque
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
@@ -54,6 +55,16 @@ class Memory(Transport):
         self.entries: list[dict[str, Any]] = []
         self.lines: dict[tuple[str, str], deque[dict[str, Any]]] = {}  # the ready entries, by queue and priority
         self._by_id: dict[tuple[str, str], dict[str, Any]] = {}
+        self.events: list[dict[str, Any]] = []
+        self._read: dict[str, int] = {}
+
+    def next_event(self, topic: str, group: str) -> dict[str, Any] | None:
+        """Each subscription starts at the oldest event, and gets a copy."""
+        for place in range(self._read.get(group, 0), len(self.events)):
+            self._read[group] = place + 1
+            if self.events[place]["topic"] == topic:
+                return dict(self.events[place])
+        return None
 
     def attempt(self, *arguments: Any, **options: Any) -> Answer:
         return Answer({}, KontikiError(NEEDS_BROKER))
@@ -62,6 +73,8 @@ class Memory(Transport):
         path, _, query = request.path.partition("?")
         _, queue, *route = path.removeprefix("/api").split("/")[1:]
         body: Any = request.body
+        if path.startswith("/topics/"):
+            return {"offsets": [self._publish(queue, record) for record in body["records"]]}
         if route == ["add"]:
             return {"jobs": [self._add(queue, job) for job in json.loads(body)["jobs"]]}
         if route == ["job"]:
@@ -87,6 +100,14 @@ class Memory(Transport):
             self.entries.append(entry)
             self.lines.setdefault((queue, entry["priority"]), deque()).append(entry)
         return {"partition": 0, "offset": entry["offset"], "is_repeat": is_repeat}
+
+    def _publish(self, topic: str, record: dict[str, Any]) -> dict[str, int]:
+        headers = {header["key"]: b64decode(header["value"]).decode() for header in record["headers"]}
+        place = {"partition": 0, "offset": len(self.events)}
+        self.events.append({**record, **place, "id": headers.pop("x-opt-delivery-id"), "headers": headers,
+                            "topic": topic, "priority": "normal",
+                            "timestamp_ms": round(datetime.now().timestamp() * 1000)})
+        return place
 
     def _show(self, queue: str, query: dict[str, str]) -> dict[str, Any]:
         try:
@@ -116,8 +137,13 @@ class FakeClient(Client):
         """The jobs that have not run yet, in the order of their adds."""
         return [self._recorded(entry) for entry in self._memory.entries if entry["state"] == "ready"]
 
+    @property
+    def events(self) -> list[Recorded]:
+        """All published events, in their order. `queue` has the name of the topic."""
+        return [self._recorded(event) for event in self._memory.events]
+
     def clear(self) -> None:
-        """Forgets all jobs."""
+        """Forgets all jobs and events."""
         self._memory.clear()
 
     def drain(self, worker: Worker) -> int:
@@ -153,6 +179,8 @@ class FakeClient(Client):
                         entry["key"], delay, entry.get("unique_id"), entry["priority"], entry["headers"])
 
     def _next(self, worker: Worker) -> dict[str, Any] | None:
+        if worker._routes.group is not None:
+            return self._memory.next_event(worker._routes.names[0], worker._routes.group)
         for level in PRIORITIES:
             if lines := [line for queue in worker._routes.names if (line := self._memory.lines.get((queue, level)))]:
                 return min(lines, key=lambda line: int(line[0]["offset"])).popleft()

@@ -36,6 +36,7 @@ class Request(NamedTuple):
     has_tokens: bool = False
     may_repeat: bool = True  # also after it may have taken effect
     is_poll: bool = False
+    media_type: str = "application/json"
 
     @property
     def first_silence(self) -> float:
@@ -70,6 +71,7 @@ class Transport:
     def __init__(self, addresses: list[Address], login: Login, timeout: float, prefix: str = "") -> None:
         self.timeout = timeout
         self.prefix = prefix
+        self.seen_topics: set[str] = set()
         self._addresses = addresses
         self._login = login
         self._current = 0
@@ -155,7 +157,7 @@ class Transport:
         encoded = body if isinstance(body, bytes) else ENCODER.encode(body).encode()
         for _ in range(2):  # the second time with a new token
             login = self._login.header()
-            sent = address.encode(request.method, request.path, encoded, login)
+            sent = address.encode(request.method, request.path, encoded, login, request.media_type)
             response = address.exchange(sent, min(clock() + silence, deadline), deadline)
             if isinstance(response, KontikiError):
                 return Answer({}, response)

@@ -21,6 +21,7 @@ from ._engine.routes import Routes
 from ._engine.stop import Stop
 from ._job import Data, Job
 from ._time import Duration
+from ._topic import Subscription
 
 
 class Worker:
@@ -29,6 +30,7 @@ class Worker:
     Args:
         client: The cluster and the login.
         queues: In strict order, as `["urgent", "mail"]`, or all with weights, as `["urgent:3", "mail:1"]`.
+            One subscription may stand in their place.
         concurrency: The number of handlers that run at once, each on a daemon thread.
         grace: The seconds that running jobs get after a stop, before they are aborted and given back.
         on_error: Gets the errors of handlers and of requests, each with its job or None. Several threads may
@@ -46,7 +48,7 @@ class Worker:
     def __init__(
         self,
         client: Client,
-        queues: str | Sequence[str],
+        queues: str | Subscription | Sequence[str] | Sequence[Subscription],
         concurrency: int = 1,
         grace: Duration = 25,
         on_error: Callable[[BaseException, Job[Any] | None], object] | None = None,
@@ -72,9 +74,8 @@ class Worker:
         children = None if processes is None else ProcessOptions(processes, max_jobs, max_memory, start_method)
         self._options = Options(processes or _checks.count("concurrency", concurrency),
                                 _checks.seconds("unknown_name_wait", unknown_name_wait), children, burst)
-        served = _checked_queues([queues] if isinstance(queues, str) else list(queues))
         name = _checked_name(name)
-        self._routes = Routes(client._transport, served, name)
+        self._routes = _routes_of(client, [queues] if isinstance(queues, (str, Subscription)) else list(queues), name)
         self._journal = Journal(name, on_error)
         self._handlers = Handlers(client._extensions)
         self._stop = Stop(_checks.seconds("grace", grace))
@@ -186,6 +187,16 @@ class Worker:
         self._has_run = True
         # Its queues and locks are made only now, because gevent may have replaced their classes since the import.
         return Dispatcher(self._routes, self._handlers, self._journal, self._stop, self._options, event_loop)
+
+
+def _routes_of(client: Client, sources: list[Any], worker: str) -> Routes:
+    if not any(isinstance(source, Subscription) for source in sources):
+        return Routes(client._transport, _checked_queues(sources), worker)
+    if len(sources) > 1:
+        raise ValueError("A subscription needs a worker of its own. A process can run several workers.")
+    if sources[0]._transport.prefix != client._transport.prefix:
+        raise ValueError("The subscription is of a client with another prefix than the worker's.")
+    return Routes(client._transport, [sources[0].topic.name], worker, sources[0]._group)
 
 
 def _checked_name(name: str | None) -> str:

@@ -30,9 +30,9 @@ export function checkCount(name: string, value: number): number {
     throw new RangeError(`${name} must be a whole number of at least 1, not ${inspect(value)}.`);
 }
 
-export function checkQueueName(name: string): string {
+export function checkQueueName(name: string, kind = "queue"): string {
     if (typeof name === "string" && /^[\w.-]+$/.test(name)) return name;
-    throw new TypeError(`${inspect(name)} is not the name of a queue. Use letters, digits, '.', '_' and '-'.`);
+    throw new TypeError(`${inspect(name)} is not the name of a ${kind}. Use letters, digits, '.', '_' and '-'.`);
 }
 
 export function checkPrefix(prefix: string): string {

@@ -6,6 +6,7 @@ import type { WaitLimit } from "./job-lookup.js";
 import type { JobTypes, Untyped } from "./job-types.js";
 import type { Credentials } from "./login.js";
 import { Queue } from "./queue.js";
+import { Topic } from "./topic.js";
 import { Transport, type Settings } from "./transport.js";
 
 const SETTINGS = Symbol.for("kontiki.settings"); // the same in each copy of the package
@@ -30,6 +31,7 @@ export class Client {
     readonly #settings: Settings;
     readonly #transport: Transport;
     readonly #adder: Adder;
+    readonly #seenTopics = new Set<string>();
 
     /** @param urls The HTTP addresses of the brokers, such as `["http://localhost:9094"]`. Any broker serves any call. */
     constructor(urls: string | readonly string[], options: ClientOptions = {}) {
@@ -60,6 +62,11 @@ export class Client {
     /** Names a queue. This sends no request, and creates nothing. For `Jobs`, see `JobTypes`. */
     queue<Jobs extends JobTypes<Jobs> = Untyped>(name: string): Queue<Jobs> {
         return new Queue(this.#transport, this.#adder, this.hooks, this.waitLimit, name);
+    }
+
+    /** Names a topic for events. This sends no request, and creates nothing. For `Events`, see `JobTypes`. */
+    topic<Events extends JobTypes<Events> = Untyped>(name: string): Topic<Events> {
+        return new Topic({ caller: this.#transport, hooks: this.hooks, seen: this.#seenTopics, isFake: false }, name);
     }
 
     /** Closes the idle connections. A later call connects again. */

@@ -3,6 +3,7 @@ import { brand } from "./brand.js";
 
 export const TOPIC_EXISTS = 40002;
 export const NO_QUEUE = 40401;
+export const NO_GROUP = 40405;
 export const NOT_FOUND = 40406;
 export const CONFLICT = 40903;
 

@@ -6,6 +6,7 @@ export { Reject, Retry, Snooze, type Job } from "./job.js";
 export type { Logger } from "./logger.js";
 export type { Added, AddOptions, NewJob, NewJobOf } from "./new-job.js";
 export { Queue, type JobFilter, type ScheduleOptions, type WaitOptions } from "./queue.js";
+export { Subscription, Topic, type PublishOptions, type TopicOptions } from "./topic.js";
 export type { JobInfo, Place, Priority, QueueInfo, QueueRules } from "./types.js";
 export {
     Aborted,

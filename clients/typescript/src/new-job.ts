@@ -106,7 +106,7 @@ export function headersIn(options: AddOptions): Record<string, string> {
     return { ...checkHeaders(headers) };
 }
 
-function checkHeaders(headers: Record<string, string>): Record<string, string> {
+export function checkHeaders(headers: Record<string, string>): Record<string, string> {
     if (typeof headers !== "object" || headers === null || Symbol.iterator in headers) {
         throw new TypeError('headers must be a plain object of strings, such as { tenant: "acme" }.');
     }

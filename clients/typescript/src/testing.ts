@@ -13,6 +13,7 @@ import { KontikiError } from "./errors.js";
 import { Address } from "./http/address.js";
 
 export { FakeClient } from "./fake/client.js";
+export type { RecordedEvent } from "./fake/events.js";
 export type { RecordedJob } from "./fake/store.js";
 
 export interface BrokerOptions {

@@ -33,6 +33,7 @@ export interface Request {
     path: string;
     /** A string is JSON already. */
     body?: object | string;
+    mediaType?: string;
     /** The first version of the broker that is sure to have the route, if that is later than 0.2.0. */
     since?: string;
     /** A repeat gets the same answer, also while the first request is under way. Every GET counts as such. */
@@ -163,10 +164,10 @@ export class Transport {
         firstByteMs: number,
         mayRenew = true,
     ): Promise<Incoming> {
-        const { method, path, body } = request;
+        const { method, path, body, mediaType } = request;
         const json = typeof body === "object" ? JSON.stringify(body) : body;
         const login = await this.#login.header(deadline);
-        const incoming = await address.exchange({ method, path, login, json }, deadline, firstByteMs);
+        const incoming = await address.exchange({ method, path, login, json, mediaType }, deadline, firstByteMs);
         const hasNewToken = incoming.status === 401 && this.#login.discard(login);
         return hasNewToken && mayRenew ? this.#exchange(address, request, deadline, firstByteMs, false) : incoming;
     }

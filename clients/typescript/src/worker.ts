@@ -13,6 +13,7 @@ import { needsBroker } from "./errors.js";
 import type { HandlerOf, JobTypes, NameOf, Untyped } from "./job-types.js";
 import type { Job } from "./job.js";
 import { checkLogger, STDERR, type Logger } from "./logger.js";
+import type { Subscription } from "./topic.js";
 
 /** @internal */
 export const GRACE_MS = 25_000;
@@ -60,8 +61,15 @@ export class Worker<Jobs extends JobTypes<Jobs> = Untyped> {
     readonly #isFake: boolean;
     #hasRun = false;
 
-    /** @param queues In strict order, as `["urgent", "mail"]`, or all with weights, as `["urgent:3", "mail:1"]`. */
-    constructor(client: Client, queues: string | readonly string[], options: WorkerOptions = {}) {
+    /**
+     * @param queues In strict order, as `["urgent", "mail"]`, or all with weights, as `["urgent:3", "mail:1"]`.
+     * One subscription may stand in their place.
+     */
+    constructor(
+        client: Client,
+        queues: string | Subscription | readonly string[] | readonly Subscription[],
+        options: WorkerOptions = {},
+    ) {
         checkOptions(options, [
             "concurrency",
             "graceMs",
@@ -80,7 +88,7 @@ export class Worker<Jobs extends JobTypes<Jobs> = Untyped> {
         const settings = Client.settingsOf(client);
         const plan = {
             name: checkName(options.name),
-            queues: checkQueues([queues].flat()),
+            ...sourcesOf([queues].flat(), settings.prefix ?? ""),
             concurrency: checkCount("concurrency", concurrency),
             graceMs: checkMs("graceMs", graceMs),
             signals,
@@ -178,6 +186,7 @@ export class Worker<Jobs extends JobTypes<Jobs> = Untyped> {
     get inline() {
         return {
             queues: this.#runner.plan.queues.map((queue) => queue.replace(/:.*/, "")),
+            group: this.#runner.plan.group,
             run: (delivery: Delivery, onProgress: (text: string) => void) =>
                 this.#handlers.runInline(delivery, onProgress),
         };
@@ -189,6 +198,16 @@ function checkName(name: string | undefined): string {
     if (name === undefined) return `${hostname().split(".")[0]}:${process.pid}`.replace(/[^\w:-]/g, "-").slice(-40);
     if (/^[\w.:@-]{1,40}$/.test(checkText("name", name))) return name;
     throw new TypeError(`The name of a worker has 1 to 40 letters, digits and characters of ._-:@, unlike '${name}'.`);
+}
+
+function sourcesOf(sources: (string | Subscription)[], prefix: string): { queues: string[]; group?: string } {
+    const [source] = sources.flatMap((one) => (one as Subscription | undefined)?.source ?? []);
+    if (!source) return { queues: checkQueues(sources as string[]) };
+    if (sources.length > 1)
+        throw new TypeError("A subscription needs a worker of its own. A process can run several workers.");
+    if (source.prefix !== prefix)
+        throw new TypeError("The subscription is of a client with another prefix than the worker's.");
+    return { queues: [source.topic], group: source.group };
 }
 
 function checkQueues(queues: string[]): string[] {

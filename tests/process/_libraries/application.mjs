@@ -35,7 +35,7 @@ const camelCase = (name) => name.replace(/_(.)/g, (_, letter) => letter.toUpperC
 function translated({ token_file, ...given }) {
     const options = token_file ? { token: () => nextToken(token_file) } : {};
     for (const [name, value] of Object.entries(given)) {
-        if (/^(timeout|backoff|grace|delay|every|unknown_name_wait)$/.test(name)) options[`${camelCase(name)}Ms`] = value * 1000;
+        if (/^(timeout|backoff|retention|grace|delay|every|unknown_name_wait)$/.test(name)) options[`${camelCase(name)}Ms`] = value * 1000;
         else if (/_file|unique_id|skip_unfinished/.test(name)) options[camelCase(name)] = value ?? undefined;
         else options[name] = value;
     }
@@ -87,6 +87,13 @@ async function onError(error, job) {
     throw new Error("onError fails too");
 }
 
+/** The forms are QUEUE, TOPIC/ and TOPIC/SUBSCRIPTION. */
+function named(name) {
+    const [topic, subscription] = name.split("/");
+    if (subscription === undefined) return client.queue(name);
+    return subscription ? client.topic(topic).subscription(subscription) : client.topic(topic);
+}
+
 async function call(client, queue, method, values, options) {
     if (method === "add_many") values = [values[0].map(translated)];
     if (method === "wait_in_background") {
@@ -98,7 +105,7 @@ async function call(client, queue, method, values, options) {
         return say("answer", { value: await Promise.all(values[0].map(add)) });
     }
     try {
-        const value = await client.queue(queue)[camelCase(method)](...values, translated(options));
+        const value = await named(queue)[camelCase(method)](...values, translated(options));
         const listed = [];
         if (method === "jobs") for await (const job of value) listed.push(job);
         say("answer", { value: method === "jobs" ? listed : value });
@@ -111,7 +118,8 @@ async function call(client, queue, method, values, options) {
 try {
     client = new kontiki.Client(plan.urls, translated(plan.client));
     if (plan.queues) {
-        worker = new kontiki.Worker(client, plan.queues, { onError, ...translated(plan.worker) });
+        const sources = plan.queues.map((name) => (name.includes("/") ? named(name) : name));
+        worker = new kontiki.Worker(client, sources, { onError, ...translated(plan.worker) });
         for (const [name, choices] of Object.entries(plan.handlers)) worker.handle(name, work, translated(choices));
         worker.on("completed", ({ id }) => say("completed", { id }));
         worker.on("failed", ({ id }, error, is_dead) => say("failed", { id, is_dead, message: error?.message }));

@@ -95,6 +95,14 @@ def wait_in_background(queue, count):
         threading.Thread(target=client.queue(queue).wait, args=(kontiki.Place(0, offset), 600), daemon=True).start()
 
 
+def named(name):
+    """The forms are QUEUE, TOPIC/ and TOPIC/SUBSCRIPTION."""
+    topic, slash, subscription = name.partition("/")
+    if not slash:
+        return client.queue(name)
+    return client.topic(topic).subscription(subscription) if subscription else client.topic(topic)
+
+
 def call(queue, method, arguments, options):
     if method == "add_at_once":
         return say("answer", value=asyncio.run(add_at_once(queue, *arguments)))
@@ -103,7 +111,7 @@ def call(queue, method, arguments, options):
     if method == "wait":
         arguments = [kontiki.Place(arguments[0]["partition"], arguments[0]["offset"])]
     try:
-        say("answer", value=getattr(client.queue(queue), method)(*arguments, **options))
+        say("answer", value=getattr(named(queue), method)(*arguments, **options))
     except (kontiki.KontikiError, TypeError, ValueError) as error:
         say("answer", **shown(error))
 
@@ -113,7 +121,8 @@ try:
         PLAN["client"]["token"] = next_token
     client = kontiki.Client(PLAN["urls"], **PLAN["client"])
     if "queues" in PLAN:
-        worker = kontiki.Worker(client, PLAN["queues"], on_error=on_error, **PLAN["worker"])
+        sources = [named(name) if "/" in name else name for name in PLAN["queues"]]
+        worker = kontiki.Worker(client, sources, on_error=on_error, **PLAN["worker"])
         worker.on("completed", lambda job: say("completed", id=job.id))
         worker.on("failed", lambda job, error, is_dead: say("failed", id=job.id, is_dead=is_dead, message=str(error)))
         for job_name, choices in PLAN["handlers"].items():

@@ -61,7 +61,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if old:
             status, text = old[0]
         elif fate in (None, CUT_ANSWER, OLD_BROKER):
-            with self.server.broker.open(self.command, self.path, body, Content_Type="application/json") as answer:
+            media_type = self.headers.get("Content-Type", "application/json")
+            with self.server.broker.open(self.command, self.path, body, Content_Type=media_type) as answer:
                 status, text = answer.status, answer.read()
         self.send_response(status)
         if any(route in self.path for route in ("/extend", "/accept")):  # a lock cannot wait

@@ -51,3 +51,20 @@ export async function mistakesReachTheTest() {
     await assert.rejects(queue.add("job", 1, { id: "a", uniqueId: "b" }), /either/);
     assert.equal(client.jobs.length, 1);
 }
+
+export async function eachSubscriptionGetsEachEvent() {
+    const orders = client.topic("orders");
+    await orders.ensure();
+    const { id } = await orders.publish("placed", 17, { key: "ada" });
+    await client.topic("other").publish("placed");
+    const event = { queue: "orders", id, name: "placed", data: 17, key: "ada", headers: { tenant: "acme" } };
+    assert.deepEqual([client.events[0], client.jobs], [event, []]);
+    for (const name of ["billing", "shipping"]) {
+        await orders.subscription(name).ensure();
+        const reader = new kontiki.Worker(client, [orders.subscription(name)]);
+        reader.handle("placed", (job) => assert.deepEqual([job.id, job.data, job.headers], [id, 17, event.headers]));
+        assert.deepEqual([await client.drain(reader), await client.drain(reader)], [1, 0]);
+    }
+    client.clear();
+    assert.deepEqual(client.events, []);
+}

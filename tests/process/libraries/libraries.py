@@ -13,7 +13,7 @@ from _certificates import Certificates
 from _cluster import HANG_SECONDS, ProcessTest
 from _http import Http
 from _libraries import WITH_PYTHON_LIBRARY, compile_typescript
-from _libraries import adding, calls, crashes, jobs, neighbours, options, outages, refusals
+from _libraries import adding, calls, crashes, events, jobs, neighbours, options, outages, refusals
 from _libraries.scene import LANGUAGES, play, until
 from _provider import Provider
 
@@ -67,6 +67,9 @@ SITUATIONS = {
     options.listeners_get_each_end_and_a_burst_ends_the_worker: SHARED,
     options.listed_jobs_have_data_and_only_ready_ones_are_cancelled: SHARED,
     options.one_letter_is_redriven_or_dropped: SHARED,
+    events.each_subscription_has_its_own_tries_and_letters: SHARED,
+    events.a_failed_event_has_a_backoff: SHARED,
+    events.a_topic_keeps_unfinished_events_and_a_slip_creates_nothing: SHARED,
     calls.every_form_of_an_answer_is_read: SHARED,
     calls.ensure_alters_only_its_rules: SHARED,
     calls.jobs_are_found_and_cancelled_by_id: SHARED,
@@ -75,6 +78,7 @@ SITUATIONS = {
     calls.calls_try_each_address_until_their_timeout: SHARED,
     calls.a_missing_route_names_its_version: SHARED,
     calls.mistakes_are_refused_at_once: SHARED,
+    events.the_acls_of_a_prefix_confine_a_site: SECURED,
     calls.passwords_work_over_tls: SECURED,
     calls.an_expired_token_is_replaced: SECURED,
 }

@@ -89,6 +89,34 @@ class PythonExtensions(unittest.TestCase):
         self.assertRaisesRegex(TypeError, "instances", FakeClient, hooks=[kontiki.Hook])
         self.assertRaisesRegex(ValueError, "1024 bytes", kontiki.Job("a", "b", None, None, "q", 1).progress, "ü" * 512)
 
+    def test_each_subscription_gets_each_event(self):
+        client, seen = FakeClient(), []
+        orders = client.topic("orders")
+        orders.ensure()
+        id = asyncio.run(orders.publish_async("placed", 17, headers={"to": "é"})).id
+        client.topic("other").publish("placed")
+        self.assertEqual(([(one.queue, one.data) for one in client.events], client.jobs),
+                         ([("orders", 17), ("other", None)], []))
+        for name in ("billing", "shipping"):
+            orders.subscription(name).ensure()
+            worker = kontiki.Worker(client, [orders.subscription(name)])
+            worker.handle("placed", lambda job: seen.append((job.id, job.data, job.headers)))
+            self.assertEqual([client.drain(worker), client.drain(worker)], [1, 0])
+        self.assertEqual(seen, [(id, 17, {"to": "é"})] * 2)
+
+    def test_a_staged_job_keeps_the_headers_of_its_caller(self):
+        class Counting(kontiki.Hook, list):
+            def around_add(self, queue, jobs):
+                jobs[0].headers["number"] = str(len(self))
+                self.append(queue)
+                return suppress()
+
+        client = FakeClient(hooks=[Counting()])
+        with client.queue("q").staging({"name": "job"}) as staged:
+            self.assertEqual(client.jobs, [])
+        client.queue("q").add_staged([staged])
+        self.assertEqual(client.jobs[0].headers, {"number": "0"})
+
     def test_tasks(self):
         app = kontiki.App()
         app.client = FakeClient()

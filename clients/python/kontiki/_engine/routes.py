@@ -5,12 +5,12 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple, TypeVar
 
 from .._adder import BYTES_MAX
-from .._errors import KontikiError, error_in
+from .._errors import NO_GROUP, KontikiError, error_in
 from .._job import job_in
 from .._time import clock
 from .._transport import Answer, Request, Transport
 from .lease import Lease
-from .verdict import Verdict
+from .verdict import Verdict, failure
 
 BATCH_MAX = 1000
 ENTRY_BYTES = 200  # a receipt, and the names of its fields
@@ -18,6 +18,8 @@ ENTRY_BYTES = 200  # a receipt, and the names of its fields
 TAKE_WAIT_SECONDS = 2
 LOCK_MS_MIN = 1000  # a queue of SQS can have less, which is too short to renew
 LOCK_MS_USUAL = 30_000
+EVENT_BACKOFF_FACTOR = 5
+EVENT_BACKOFF_STEPS_MAX = 3
 OLD_BROKER_SECONDS = 60  # then a refused field is tried again
 
 Item = TypeVar("Item")
@@ -46,7 +48,9 @@ def batches(items: list[Item], text_of: Callable[[Item], str | None]) -> Iterato
 class Routes:
     """Threads may share it once `check_queues` has succeeded."""
 
-    def __init__(self, transport: Transport, queues: list[str], worker: str) -> None:
+    def __init__(self, transport: Transport, queues: list[str], worker: str, group: str | None = None) -> None:
+        """With the group of a subscription, its topic is the one queue."""
+        self.group = group
         self.names = [queue.partition(":")[0] for queue in queues]
         self.tries: dict[str, int | None] = {}  # by queue
         self.backoff = transport.new_backoff()  # of takes
@@ -61,6 +65,12 @@ class Routes:
 
     def check_queues(self, timeout: float) -> KontikiError | None:
         """A take alone would also work on a plain topic."""
+        if self.group is not None:
+            self.tries[self.names[0]] = None
+            error = self._transport.attempt(Request("GET", f"/api/group?name={self.group}&limit=1"), timeout).error
+            if error is not None and error.code == NO_GROUP:
+                error.args = (f"The subscription '{self.group}' does not exist. Call its ensure() first.",)
+            return error
         locks_ms = []
         for name in self.names:
             queue, error = self._transport.attempt(Request("GET", f"/api/queues/{self._prefix}{name}"), timeout)
@@ -77,14 +87,25 @@ class Routes:
         """True also if the last error is unknown."""
         if "is_suspect" in lease.message:
             return bool(lease.message["is_suspect"])
+        # No broker shows the last error of an event.
+        if self.group is not None:
+            return False
         # Brokers before 0.6.0 lack the field, and tell it only in the text of the last error.
         job = lease.job
         path = f"/api/queues/{self._prefix}{job.queue}/job?partition={job.partition}&offset={job.offset}"
         last_error: str | None = self._transport.attempt(Request("GET", path), timeout).fields.get("last_error")
         return last_error is None or last_error.endswith("without a verdict")
 
+    def with_backoff(self, lease: Lease, verdict: Verdict) -> Verdict:
+        """A subscription has no back-off of its own, so a short outage would use up the tries of its events."""
+        if self.group is None or verdict.kind != "release" or verdict.wait is not None:
+            return verdict
+        wait = EVENT_BACKOFF_FACTOR ** min(lease.job.attempt - 1, EVENT_BACKOFF_STEPS_MAX)
+        return failure(verdict.reason or "", is_last=False, wait=wait)
+
     def take(self, count: int) -> Reply:
-        path = f"/queues/take?from={self._from}&max={count}&wait={TAKE_WAIT_SECONDS}s{self._lock}"
+        route = f"take?from={self._from}&" if self.group is None else f"{self._from}/{self.group}/take?"
+        path = f"/queues/{route}max={count}&wait={TAKE_WAIT_SECONDS}s{self._lock}"
         return _reply(clock(), self._post_take(path, None, TAKE_WAIT_SECONDS + self._take_timeout), [])
 
     def settle_and_take(self, verdicts: Sequence[tuple[Lease, Verdict]]) -> Reply:
@@ -115,7 +136,8 @@ class Routes:
             if reply.error is None or reply.error.status not in (400, 413):
                 return reply
             self._no_progress_until = clock() + OLD_BROKER_SECONDS
-            refusal = KontikiError(f"Progress does not show. It needs Kontiki 0.5.0 at feature level 10. {reply.error}")
+            need = "It needs Kontiki 0.5.0 at feature level 10." if self.group is None else "An event has none."
+            refusal = KontikiError(f"Progress does not show. {need} {reply.error}")
         return self._send(action, leases, {"receipts": [one.receipt for one in leases]}, timeout)._replace(note=refusal)
 
     def _send(self, action: str, leases: list[Lease], body: object, timeout: float) -> Reply:
@@ -142,7 +164,7 @@ class Routes:
 
     def _path_of(self, lease: Lease) -> str:
         topic = self._prefix + lease.job.queue
-        return f"/queues/{topic}/{topic}"
+        return f"/queues/{topic}/{self.group or topic}"
 
 
 def _entry(lease: Lease, fields: dict[str, object]) -> object:

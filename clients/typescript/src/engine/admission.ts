@@ -88,6 +88,8 @@ export class Admission {
 
     async #mayHaveCrashed(delivery: Delivery): Promise<boolean> {
         if (delivery.isSuspect !== undefined) return delivery.isSuspect;
+        // No broker shows the last error of an event.
+        if (this.routes.group) return false;
         // Brokers before 0.6.0 lack the field, and tell it only in the text of the last error.
         const { fields } = await this.routes.show(delivery, LOOKUP_MS);
         return fields?.last_error?.endsWith(CRASH_REASON_END) ?? true;

@@ -10,6 +10,8 @@ import type { Verdict } from "./verdict.js";
 export interface Plan {
     name: string;
     queues: string[];
+    /** With the group of a subscription, its topic is the one queue. */
+    group?: string;
     concurrency: number;
     graceMs: number;
     signals: boolean;

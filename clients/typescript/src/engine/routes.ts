@@ -1,17 +1,19 @@
 import { nowMs } from "../clock.js";
-import { errorIn, isAboutBody, type KontikiError, type Problem } from "../errors.js";
+import { errorIn, isAboutBody, KontikiError, NO_GROUP, type Problem } from "../errors.js";
 import { lookupOf } from "../job-lookup.js";
 import type { Answer, Transport } from "../transport.js";
 import type { JobInfo, QueueInfo, TakenMessage } from "../types.js";
 import type { Batch } from "./batches.js";
 import { deliveryOf, type Delivery } from "./delivery.js";
 import type { Lease, Taken } from "./lease.js";
-import type { Verdict } from "./verdict.js";
+import { failure, type Verdict } from "./verdict.js";
 
 // A take whose answer is not read costs its jobs a try. So a stop waits for the last take, which must be short.
 const TAKE_WAIT_MS = 2000;
 const LOCK_MS_MIN = 1000; // a queue of SQS can have less, which is too short to renew
 const LOCK_MS_USUAL = 30_000;
+const EVENT_BACKOFF_FACTOR = 5;
+const EVENT_BACKOFF_STEPS_MAX = 3;
 const FALLBACK_MS = 60_000; // then a field that a broker has refused is sent again
 
 export interface Decision {
@@ -46,6 +48,7 @@ export class Routes {
         readonly transport: Transport,
         readonly queues: string[],
         private readonly worker: string,
+        readonly group?: string,
     ) {}
 
     /** Fits the takes to the shortest lock of the queues. */
@@ -54,7 +57,22 @@ export class Routes {
         this.#takeTimeoutMs = Math.min(Math.max(lockMs / 3, 5000), 30_000);
     }
 
-    describe(queue: string, timeoutMs: number): Promise<Answer<QueueInfo>> {
+    /** A subscription has no back-off of its own, so a short outage would use up the tries of its events. */
+    withBackoff({ delivery }: Taken, verdict: Verdict): Verdict {
+        if (!this.group || verdict.kind !== "release" || verdict.wait) return verdict;
+        const waitMs = 1000 * EVENT_BACKOFF_FACTOR ** Math.min(delivery.attempt - 1, EVENT_BACKOFF_STEPS_MAX);
+        return failure(verdict.reason ?? "", { isLast: false, waitMs });
+    }
+
+    async describe(queue: string, timeoutMs: number): Promise<Answer<Pick<QueueInfo, "tries" | "lock_ms">>> {
+        if (this.group) {
+            const path = `/api/group?name=${this.group}&limit=1`;
+            const answer = await this.transport.attempt<object>({ method: "GET", path }, timeoutMs);
+            if (!answer.error) return { fields: { tries: null, lock_ms: LOCK_MS_USUAL } };
+            if (answer.error.code !== NO_GROUP) return answer;
+            const message = `The subscription '${this.group}' does not exist. Call its ensure() first.`;
+            return { error: new KontikiError(message, answer.error) };
+        }
         return this.transport.attempt(
             { method: "GET", path: `/api/queues/${this.transport.prefix}${queue}` },
             timeoutMs,
@@ -67,7 +85,8 @@ export class Routes {
 
     take(count: number): Promise<Reply> {
         const from = this.queues.map((queue) => this.transport.prefix + queue).join();
-        const path = `/queues/take?from=${from}&max=${count}&wait=${TAKE_WAIT_MS}ms${this.#lock}`;
+        const route = this.group ? `${from}/${this.group}/take?` : `take?from=${from}&`;
+        const path = `/queues/${route}max=${count}&wait=${TAKE_WAIT_MS}ms${this.#lock}`;
         return this.#postTake(path, undefined, TAKE_WAIT_MS + this.#takeTimeoutMs);
     }
 
@@ -109,7 +128,7 @@ export class Routes {
 
     #pathOf({ delivery }: Taken): string {
         const topic = this.transport.prefix + delivery.queue;
-        return `/queues/${topic}/${topic}`;
+        return `/queues/${topic}/${this.group ?? topic}`;
     }
 
     /** Leaves out the parameters that an older broker refuses. */

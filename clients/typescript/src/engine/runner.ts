@@ -42,6 +42,7 @@ export class Runner {
             new Transport({ ...settings, token }, this.#shortcut?.overdue),
             plan.queues,
             plan.name,
+            plan.group,
         );
     }
 

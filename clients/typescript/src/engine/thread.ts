@@ -36,7 +36,13 @@ function open(worker: number, opening: Opening): void {
     }
 
     const transport = new Transport(asksForTokens ? { ...settings, token: askForToken } : settings);
-    const dispatcher = new Dispatcher(opening, new Routes(transport, plan.queues, plan.name), isolation, loop, post);
+    const dispatcher = new Dispatcher(
+        opening,
+        new Routes(transport, plan.queues, plan.name, plan.group),
+        isolation,
+        loop,
+        post,
+    );
     dispatchers.add(dispatcher);
     receivers.set(worker, (message) => {
         if (message.type === "token") wantedToken?.resolve(message.token);

@@ -5,8 +5,10 @@ import { firstLineOf } from "../engine/reason.js";
 import { KontikiError, needsBroker, NOT_FOUND } from "../errors.js";
 import type { JobTypes, Untyped } from "../job-types.js";
 import { Queue } from "../queue.js";
+import { Topic } from "../topic.js";
 import type { Caller, Request } from "../transport.js";
 import type { Worker } from "../worker.js";
+import { Events, type RecordedEvent, type SentRecord } from "./events.js";
 import { Store, type RecordedJob } from "./store.js";
 
 const FOLLOW_UPS_MAX = 10_000; // of one drain
@@ -16,6 +18,7 @@ export class FakeClient extends Client {
     /** @internal */
     override readonly isFake = true;
     readonly #store = new Store();
+    readonly #events = new Events();
 
     constructor(options: Pick<ClientOptions, "hooks"> = {}) {
         super("http://unused.invalid", checkOptions(options, ["hooks"]));
@@ -24,6 +27,21 @@ export class FakeClient extends Client {
     /** The jobs that have not run, in the order of their adds. */
     get jobs(): RecordedJob[] {
         return this.#store.ready.map(({ job }) => job);
+    }
+
+    /** All published events, in their order. */
+    get events(): RecordedEvent[] {
+        return this.#events.recorded;
+    }
+
+    override topic<Types extends JobTypes<Types> = Untyped>(name: string): Topic<Types> {
+        const call = <Fields>({ method, path, body }: Request) => {
+            if (!path.startsWith("/topics/")) return Promise.reject(needsBroker(`${method} ${path}`));
+            const { records } = body as { records: SentRecord[] };
+            return Promise.resolve({ offsets: records.map((one) => this.#events.publish(name, one)) } as Fields);
+        };
+        const caller = { timeoutMs: Infinity, prefix: "", call };
+        return new Topic({ caller, hooks: this.hooks, seen: new Set(), isFake: true }, name);
     }
 
     override queue<Jobs extends JobTypes<Jobs> = Untyped>(name: string): Queue<Jobs> {
@@ -43,9 +61,15 @@ export class FakeClient extends Client {
      * It rejects with the first error of a handler, and that job is then dead.
      */
     async drain(worker: Worker): Promise<number> {
-        const { queues, run } = worker.inline;
-        const countMax = this.jobs.length + FOLLOW_UPS_MAX;
+        const { queues, group, run } = worker.inline;
+        const countMax = (group ? this.events : this.jobs).length + FOLLOW_UPS_MAX;
         for (let count = 0; count <= countMax; count++) {
+            if (group) {
+                const event = this.#events.take(queues[0]!, group);
+                if (!event) return count;
+                await run(deliveryOf(event, false), () => {});
+                continue;
+            }
             const entry = this.#store.take(queues);
             if (!entry) return count;
             const {
@@ -66,9 +90,10 @@ export class FakeClient extends Client {
         );
     }
 
-    /** Forgets all jobs. */
+    /** Forgets all jobs and events. */
     clear(): void {
         this.#store.clear();
+        this.#events.clear();
     }
 
     #answer(queue: string, { method, path, body }: Request): object {
