@@ -25,9 +25,9 @@ export function checkText(name: string, value: string): string {
     return value;
 }
 
-export function checkCount(name: string, value: number): number {
-    if (Number.isInteger(value) && value >= 1) return value;
-    throw new RangeError(`${name} must be a whole number of at least 1, not ${inspect(value)}.`);
+export function checkCount(name: string, value: number, least = 1): number {
+    if (Number.isInteger(value) && value >= least) return value;
+    throw new RangeError(`${name} must be a whole number of at least ${least}, not ${inspect(value)}.`);
 }
 
 export function checkQueueName(name: string, kind = "queue"): string {

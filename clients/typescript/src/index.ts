@@ -1,11 +1,13 @@
 export { Client, type ClientOptions } from "./client.js";
 export { JobFailed, KontikiError, Unavailable, WaitTimeout } from "./errors.js";
 export type { Hook, OutgoingJob } from "./hooks.js";
+export type { JobFilter, WaitOptions } from "./job-lookup.js";
 export type { HandlerOf, JobOf, JobTypes } from "./job-types.js";
 export { Reject, Retry, Snooze, type Job } from "./job.js";
 export type { Logger } from "./logger.js";
 export type { Added, AddOptions, NewJob, NewJobOf } from "./new-job.js";
-export { Queue, type JobFilter, type ScheduleOptions, type WaitOptions } from "./queue.js";
+export { Queue } from "./queue.js";
+export type { ScheduleOptions } from "./schedules.js";
 export { Subscription, Topic, type PublishOptions, type TopicOptions } from "./topic.js";
 export type { JobInfo, Place, Priority, QueueInfo, QueueRules } from "./types.js";
 export {

@@ -1,4 +1,4 @@
-// Reads one job, and polls for its end.
+// Reads and lists jobs, and polls for the end of one.
 import { checkText } from "./checks.js";
 import { jittered, nowMs, sleep } from "./clock.js";
 import { JobFailed, KontikiError, NOT_FOUND, Unavailable, WaitTimeout } from "./errors.js";
@@ -6,8 +6,25 @@ import { decode, parseObject } from "./json.js";
 import type { Caller, Request } from "./transport.js";
 import type { JobInfo, Place } from "./types.js";
 
+const PAGE_JOBS = 200;
 const POLL_MS_MIN = 20;
 const POLL_MS_MAX = 1000;
+
+export interface JobFilter {
+    /** It serves the states `waiting`, `retrying` and `unfinished`. */
+    key?: string;
+    /** The whole last error. It serves the states `waiting` and `retrying`. */
+    error?: string;
+    /** Reads each cut job by a further request, so that it has its `data` too. */
+    whole?: boolean;
+}
+
+export interface WaitOptions {
+    /** Default: 60,000. */
+    timeoutMs?: number;
+    /** Its abort rejects the wait with the signal's reason. The job stays in its queue. */
+    signal?: AbortSignal;
+}
 
 /** Shared by the queues of a client. While the application shuts down, no wait goes beyond this time. */
 export interface WaitLimit {
@@ -48,6 +65,24 @@ export function decoded(job: JobInfo): JobInfo {
         result_error,
         priority,
     };
+}
+
+export async function* pagesOf(
+    caller: Caller,
+    topic: string,
+    state: string,
+    { key, error }: JobFilter,
+): AsyncGenerator<JobInfo[]> {
+    let path = `/api/queues/${topic}/jobs?limit=${PAGE_JOBS}${parameter("state", state)}`;
+    if (key !== undefined) path += parameter("key", key);
+    if (error !== undefined) path += parameter("error", error);
+    for (let cursor = ""; ;) {
+        const request: Request = { method: "GET", path: path + cursor, since: "0.3.0" };
+        const page = await caller.call<{ jobs: JobInfo[]; cursor: string | null }>(request);
+        yield page.jobs;
+        if (!page.cursor) return;
+        cursor = parameter("cursor", page.cursor);
+    }
 }
 
 type Wanted = (Place & { id?: string | null; isRepeat?: boolean }) | string;
@@ -129,4 +164,8 @@ function isAccepted(job: JobInfo, subject: string): boolean {
         throw new JobFailed(`${subject} is ${outcome}${reason ? `: ${reason}` : "."}`, outcome, reason);
     }
     return outcome === "accepted";
+}
+
+function parameter(name: string, value: string): string {
+    return `&${name}=${encodeURIComponent(checkText(name, value))}`;
 }

@@ -1,45 +1,24 @@
 import type { Adder } from "./adder.js";
-import { checkDuration, checkMs, checkOptions, checkQueueName, checkText } from "./checks.js";
-import { CONFLICT, KontikiError, NO_QUEUE, NOT_FOUND, TOPIC_EXISTS } from "./errors.js";
+import { checkMs, checkOptions, checkQueueName, checkText } from "./checks.js";
+import { CONFLICT, KontikiError, NOT_FOUND } from "./errors.js";
 import { around, type Hook } from "./hooks.js";
-import { awaitResult, decoded, lookupOf, type WaitLimit } from "./job-lookup.js";
+import {
+    awaitResult,
+    decoded,
+    lookupOf,
+    pagesOf,
+    type JobFilter,
+    type WaitLimit,
+    type WaitOptions,
+} from "./job-lookup.js";
 import type { DataOf, JobTypes, NameOf, ResultOf, Untyped } from "./job-types.js";
-import { letterTopic, moveLetters, type Action } from "./letters.js";
-import { STDERR } from "./logger.js";
+import { moveLetters, type Action } from "./letters.js";
 import { headersIn, jobValue, packJob } from "./new-job.js";
 import type { AddArguments, Added, AddOptions, Awaitable, NewJob, NewJobOf } from "./new-job.js";
-import { changedRules, shownRules } from "./rules.js";
+import { ensureQueue } from "./rules.js";
+import { deleteSchedule, putSchedule, type ScheduleOptions } from "./schedules.js";
 import { callUnless, type Caller, type Request } from "./transport.js";
 import type { JobInfo, Place, QueueInfo, QueueRules } from "./types.js";
-
-const PAGE_JOBS = 200;
-
-export interface JobFilter {
-    /** It serves the states `waiting`, `retrying` and `unfinished`. */
-    key?: string;
-    /** The whole last error. It serves the states `waiting` and `retrying`. */
-    error?: string;
-    /** Reads each cut job by a further request, so that it has its `data` too. */
-    whole?: boolean;
-}
-
-export interface WaitOptions {
-    /** Default: 60,000. */
-    timeoutMs?: number;
-    /** Its abort rejects the wait with the signal's reason. The job stays in its queue. */
-    signal?: AbortSignal;
-}
-
-export interface ScheduleOptions {
-    /** The times, such as `"30 2 * * *"`. */
-    cron?: string;
-    /** The time zone of `cron`, such as `"Europe/Berlin"`. Default: UTC. */
-    zone?: string;
-    /** The time between two jobs, in place of `cron`. */
-    everyMs?: number;
-    /** Leaves a time out while the schedule's last job is not finished. */
-    skipUnfinished?: boolean;
-}
 
 /** A queue, from `Client.queue`. Every call can fail with a `KontikiError`, with status 404 if the queue is missing. */
 export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
@@ -123,35 +102,7 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
 
     /** Creates the queue, or alters only the given rules. Many processes may call it at once. */
     async ensure(rules: QueueRules & { replication_factor?: number } = {}): Promise<void> {
-        if (typeof rules !== "object") throw new TypeError("Give the rules as an object, such as { tries: 7 }.");
-        for (const [rule, value] of Object.entries(rules)) {
-            // JSON would turn it into null, which lifts the limit.
-            if (Number.isNaN(value)) throw new RangeError(`${rule} must be a number, not NaN.`);
-        }
-        const letters = rules.dead_letters;
-        if (letters && typeof letters === "string")
-            rules = { ...rules, dead_letters: letterTopic(this.#transport.prefix, letters) };
-        let found = await shownRules(this.#transport, this.#topic).catch((error: unknown) => {
-            if (error instanceof KontikiError && error.code === NO_QUEUE) return null;
-            throw error;
-        });
-        if (!found) {
-            const body = { ...rules, name: this.#topic };
-            if (await this.#callUnless({ method: "POST", path: "/api/queues", body }, TOPIC_EXISTS)) return;
-            found = await shownRules(this.#transport, this.#topic);
-        }
-        const body = changedRules(rules, found);
-        const changed = Object.keys(body).join();
-        try {
-            if (changed) await this.#transport.call({ method: "PATCH", path: this.#path, body });
-        } catch (error) {
-            const isHidden = changed === "keep_ms" && !("keep_ms" in found);
-            if (!(isHidden && error instanceof KontikiError && error.status === 403)) throw error;
-            STDERR.warn(
-                `keep_ms of the queue '${this.name}' stays as it is, because this user may neither read nor alter it. ` +
-                    "To have it checked, allow describe-configs on the topic.",
-            );
-        }
+        await ensureQueue(this.#transport, this.name, rules);
     }
 
     /** Gives the queue's rules, and the counts of its jobs. */
@@ -200,32 +151,25 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
             throw new KontikiError(message, { status: 409, code: CONFLICT });
         }
         let count = 0;
-        for await (const page of this.#pages("ready", {})) {
+        for await (const page of pagesOf(this.#transport, this.#topic, "ready", {})) {
             const jobs = page.map(({ partition, offset }) => ({ partition, offset }));
             const request: Request = { method: "POST", path: `${this.#path}/jobs/cancel`, body: { jobs } };
-            if (jobs.length > 0)
+            if (jobs.length > 0) {
                 count += (await this.#callUnless<{ count: number }>(request, NOT_FOUND, CONFLICT))?.count ?? 0;
+            }
         }
         return count;
     }
 
     /** Lists the jobs in one state, and reads further pages on demand. Keys and values are cut at 1 KiB. */
     async *jobs(state: JobInfo["state"] | "retrying" | "unfinished", filter: JobFilter = {}): AsyncGenerator<JobInfo> {
-        for await (const page of this.#pages(state, checkOptions(filter, ["key", "error", "whole"]))) {
+        for await (const page of pagesOf(
+            this.#transport,
+            this.#topic,
+            state,
+            checkOptions(filter, ["key", "error", "whole"]),
+        )) {
             for (const job of page) yield (filter.whole && job.is_cut && (await this.#find(job))) || decoded(job);
-        }
-    }
-
-    async *#pages(state: string, { key, error }: JobFilter): AsyncGenerator<JobInfo[]> {
-        let path = `${this.#path}/jobs?limit=${PAGE_JOBS}${parameter("state", state)}`;
-        if (key !== undefined) path += parameter("key", key);
-        if (error !== undefined) path += parameter("error", error);
-        for (let cursor = ""; ;) {
-            const request: Request = { method: "GET", path: path + cursor, since: "0.3.0" };
-            const page = await this.#transport.call<{ jobs: JobInfo[]; cursor: string | null }>(request);
-            yield page.jobs;
-            if (!page.cursor) return;
-            cursor = parameter("cursor", page.cursor);
         }
     }
 
@@ -283,35 +227,12 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
         data: DataOf<Jobs, Name, Data>,
         options: ScheduleOptions,
     ): Promise<void> {
-        const { cron, zone, everyMs, skipUnfinished } = checkOptions(options, [
-            "cron",
-            "zone",
-            "everyMs",
-            "skipUnfinished",
-        ]);
-        if ((cron === undefined) === (everyMs === undefined)) throw new TypeError("Give either cron or everyMs.");
-        const every_ms = everyMs === undefined ? undefined : checkDuration("everyMs", everyMs);
-        const body = {
-            queue: this.#topic,
-            value: jobValue(name, data),
-            cron,
-            zone,
-            every_ms,
-            skip_unfinished: skipUnfinished,
-        };
-        await this.#transport.call({ method: "PUT", path: this.#schedulePath(id), body, since: "0.4.0" });
+        await putSchedule(this.#transport, this.#topic, id, jobValue(name, data), options);
     }
 
     /** Deletes a schedule of this queue. An unknown id is no error, but a schedule of another queue is. */
     async unschedule(id: string): Promise<void> {
-        const request: Request = { method: "GET", path: this.#schedulePath(id), since: "0.3.0" };
-        const schedule = await this.#callUnless<{ queue: string }>(request, NOT_FOUND);
-        if (!schedule) return;
-        if (schedule.queue !== this.#topic) {
-            const message = `The schedule '${id}' belongs to the queue '${schedule.queue}', not to '${this.#topic}'.`;
-            throw new KontikiError(message, { status: 409, code: CONFLICT });
-        }
-        await this.#callUnless({ ...request, method: "DELETE" }, NOT_FOUND, NO_QUEUE);
+        await deleteSchedule(this.#transport, this.#topic, id);
     }
 
     async #addWithHooks(jobs: { name: string; data: unknown; options: AddOptions }[]): Promise<Added[]> {
@@ -341,15 +262,7 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
         return (await moveLetters(this.#transport, topic, action, { topic: this.#topic, ranges })) > 0;
     }
 
-    #schedulePath(id: string): string {
-        return `/api/schedules/${encodeURIComponent(this.#transport.prefix + checkText("The id of a schedule", id))}`;
-    }
-
     #callUnless<Fields>(request: Request, ...codes: number[]): Promise<Fields | null> {
         return callUnless(this.#transport, request, ...codes);
     }
-}
-
-function parameter(name: string, value: string): string {
-    return `&${name}=${encodeURIComponent(checkText(name, value))}`;
 }

@@ -1,6 +1,8 @@
-// Compares the rules of `ensure` with those that a broker shows, which it may spell differently.
-import { KontikiError } from "./errors.js";
-import type { Caller } from "./transport.js";
+// Declares a queue. It compares the rules of `ensure` with those that a broker shows, which it may spell differently.
+import { KontikiError, NO_QUEUE, TOPIC_EXISTS } from "./errors.js";
+import { letterTopic } from "./letters.js";
+import { STDERR } from "./logger.js";
+import { callUnless, type Caller } from "./transport.js";
 import type { QueueInfo, QueueRules } from "./types.js";
 
 const PAGE_QUEUES = 200;
@@ -13,8 +15,40 @@ const WORDS_FOR_NULL: Record<string, string> = {
 };
 const UNIT_SECONDS: Record<string, number> = { s: 1, m: 60, h: 3600, d: 86_400 };
 
+export async function ensureQueue(caller: Caller, name: string, rules: QueueRules): Promise<void> {
+    const topic = caller.prefix + name;
+    if (typeof rules !== "object") throw new TypeError("Give the rules as an object, such as { tries: 7 }.");
+    for (const [rule, value] of Object.entries(rules)) {
+        // JSON would turn it into null, which lifts the limit.
+        if (Number.isNaN(value)) throw new RangeError(`${rule} must be a number, not NaN.`);
+    }
+    const letters = rules.dead_letters;
+    if (letters && typeof letters === "string") rules = { ...rules, dead_letters: letterTopic(caller.prefix, letters) };
+    let found = await shownRules(caller, topic).catch((error: unknown) => {
+        if (error instanceof KontikiError && error.code === NO_QUEUE) return null;
+        throw error;
+    });
+    if (!found) {
+        const body = { ...rules, name: topic };
+        if (await callUnless(caller, { method: "POST", path: "/api/queues", body }, TOPIC_EXISTS)) return;
+        found = await shownRules(caller, topic);
+    }
+    const body = changedRules(rules, found);
+    const changed = Object.keys(body).join();
+    try {
+        if (changed) await caller.call({ method: "PATCH", path: `/api/queues/${topic}`, body });
+    } catch (error) {
+        const isHidden = changed === "keep_ms" && !("keep_ms" in found);
+        if (!(isHidden && error instanceof KontikiError && error.status === 403)) throw error;
+        STDERR.warn(
+            `keep_ms of the queue '${name}' stays as it is, because this user may neither read nor alter it. ` +
+                "To have it checked, allow describe-configs on the topic.",
+        );
+    }
+}
+
 /** Like `Queue.describe`, also for a user who may not count the jobs. The list of queues lacks `keep_ms`. */
-export async function shownRules(transport: Caller, queue: string): Promise<QueueInfo> {
+async function shownRules(transport: Caller, queue: string): Promise<QueueInfo> {
     try {
         return await transport.call({ method: "GET", path: `/api/queues/${queue}` });
     } catch (error) {
@@ -27,7 +61,7 @@ export async function shownRules(transport: Caller, queue: string): Promise<Queu
     }
 }
 
-export function changedRules(wanted: QueueRules, found: QueueRules): QueueRules {
+function changedRules(wanted: QueueRules, found: QueueRules): QueueRules {
     const shown = new Map(Object.entries(found));
     const given = Object.entries(wanted).filter(
         ([rule, value]) => value !== undefined && !ONLY_AT_CREATION.includes(rule),

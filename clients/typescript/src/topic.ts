@@ -100,7 +100,7 @@ export class Topic<Events extends JobTypes<Events> = Untyped> {
             (hook, next) => hook.aroundAdd?.(this.name, [shown], next),
             async () => [await this.#send(jobValue(name, data), { ...options, headers: shown.headers })],
         );
-        return added!;
+        return added;
     }
 
     /** Names a subscription of this topic. This sends no request, and creates nothing. */
@@ -162,8 +162,9 @@ export class Subscription {
                 path: `${path}/take`,
             });
             const receipts = messages.map(({ receipt }) => ({ receipt, keep_place: true }));
-            if (receipts.length > 0)
+            if (receipts.length > 0) {
                 await caller.call({ method: "POST", path: `${path}/give-back`, body: { receipts } });
+            }
         }
         if (!(await callUnless(caller, { method: "GET", path: `/api/topics/dlq.${group}?limit=1` }, NO_QUEUE))) {
             throw new KontikiError(

@@ -5,7 +5,6 @@ import { errorIn, errorOf, isFinal, KontikiError, reworded, Unavailable, withSen
 import { Address } from "./http/address.js";
 import type { Incoming } from "./http/answer-reader.js";
 import type { Certificates } from "./http/certificates.js";
-import type { OverdueAnswer } from "./http/overdue-answer.js";
 import { parseObject } from "./json.js";
 import { LastRefusal } from "./last-refusal.js";
 import { STDERR } from "./logger.js";
@@ -67,13 +66,13 @@ export class Transport {
     /** Only a client that has never reached a broker warns, because its address may be wrong. */
     #mayWarn = true;
     /** The index of the address in use. */
-    current = 0;
+    #current = 0;
 
-    constructor(settings: Settings, overdue?: OverdueAnswer) {
+    constructor(settings: Settings) {
         if (settings.urls.length === 0) throw new TypeError("Give at least one URL, such as http://localhost:9094.");
         this.timeoutMs = settings.timeoutMs;
         this.prefix = settings.prefix ?? "";
-        this.#addresses = settings.urls.map((url) => new Address(url, settings.certificates, overdue));
+        this.#addresses = settings.urls.map((url) => new Address(url, settings.certificates));
         this.#login = new Login(settings);
     }
 
@@ -133,7 +132,7 @@ export class Transport {
 
     /** Asks one broker. If that broker cannot serve, the next attempt goes to the next address. */
     async attempt<Fields>(request: Request, timeoutMs: number, firstByteMs = Infinity): Promise<Answer<Fields>> {
-        const index = this.current;
+        const index = this.#current;
         const address = this.#addresses[index]!;
         let answer: Answer<Fields>;
         try {
@@ -142,8 +141,8 @@ export class Transport {
             if (!(error instanceof KontikiError)) throw error;
             answer = { error };
         }
-        if (answer.error && !isFinal(answer.error) && this.current === index) {
-            this.current = (index + 1) % this.#addresses.length;
+        if (answer.error && !isFinal(answer.error) && this.#current === index) {
+            this.#current = (index + 1) % this.#addresses.length;
         }
         return answer;
     }

@@ -35,6 +35,8 @@ export interface WorkerOptions {
     unknownNameWaitMs?: number;
     /** The worker stops once it has no job, and none has come for 2 seconds. Default: false. */
     burst?: boolean;
+    /** The worker locks so many jobs beyond its slots. A stop gives them back, and a crash costs them a try. Default: 0. */
+    prefetch?: number;
 }
 
 export interface HandleOptions {
@@ -79,9 +81,10 @@ export class Worker<Jobs extends JobTypes<Jobs> = Untyped> {
             "signals",
             "unknownNameWaitMs",
             "burst",
+            "prefetch",
         ]);
         const { concurrency = 1, graceMs = GRACE_MS, onError, logger = STDERR } = options;
-        const { signals = true, unknownNameWaitMs = 900_000, burst = false } = options;
+        const { signals = true, unknownNameWaitMs = 900_000, burst = false, prefetch = 0 } = options;
         if (onError !== undefined && typeof onError !== "function") throw new TypeError("onError must be a function.");
         if (typeof signals !== "boolean") throw new TypeError("signals must be true or false.");
         if (typeof burst !== "boolean") throw new TypeError("burst must be true or false.");
@@ -90,6 +93,7 @@ export class Worker<Jobs extends JobTypes<Jobs> = Untyped> {
             name: checkName(options.name),
             ...sourcesOf([queues].flat(), settings.prefix ?? ""),
             concurrency: checkCount("concurrency", concurrency),
+            prefetch: checkCount("prefetch", prefetch, 0),
             graceMs: checkMs("graceMs", graceMs),
             signals,
             burst,
@@ -203,10 +207,12 @@ function checkName(name: string | undefined): string {
 function sourcesOf(sources: (string | Subscription)[], prefix: string): { queues: string[]; group?: string } {
     const [source] = sources.flatMap((one) => (one as Subscription | undefined)?.source ?? []);
     if (!source) return { queues: checkQueues(sources as string[]) };
-    if (sources.length > 1)
+    if (sources.length > 1) {
         throw new TypeError("A subscription needs a worker of its own. A process can run several workers.");
-    if (source.prefix !== prefix)
+    }
+    if (source.prefix !== prefix) {
         throw new TypeError("The subscription is of a client with another prefix than the worker's.");
+    }
     return { queues: [source.topic], group: source.group };
 }
 

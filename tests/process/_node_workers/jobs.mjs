@@ -45,7 +45,7 @@ export async function aStuckHandlerKeepsItsKey() {
     await worker.end();
 }
 
-/** Jobs that follow each other quickly go by the shortcut. One of them blocks until its lock is renewed. */
+/** The jobs follow each other quickly. One of them blocks until its lock is renewed. */
 export async function oneSlotRunsEachJobOnceAndRenewsItsLock() {
     await queue.ensure(RULES);
     const added = await fill(200);

@@ -1,6 +1,5 @@
 // Hooks, back-offs, the concurrency, and the calls for many jobs. They need no new feature of the broker.
 import { once } from "node:events";
-import { Socket } from "node:net";
 
 import {
     assert,
@@ -156,26 +155,18 @@ export async function aQueueListsRedrivesAndPurges() {
     await assert.rejects(queue.redrive(), /keeps no dead letters/);
 }
 
-/** The blocking code runs right after the application's thread has sent a take. */
 export async function otherCodeThatBlocksTheLoopDuringATakeCostsNoTry() {
-    await queue.ensure(RULES);
-    const added = await fill(40);
+    await queue.ensure({ ...RULES, lock_ms: 6000 });
+    const [, second] = await fill(2);
     const attempts = [];
-    const blockUntilTheJobIsFree = ({ id }) => {
-        for (const state of ["locked", "ready"]) while (showNow(id).state !== state) block(500);
-    };
-    const { write } = Socket.prototype;
-    Socket.prototype.write = function (...parts) {
-        const isFlushed = write.apply(this, parts);
-        if (String(parts[0]).includes("/next?")) {
-            Socket.prototype.write = write;
-            process.nextTick(blockUntilTheJobIsFree, added[attempts.length]);
+    const blockBeyondItsLock = () => {
+        while (showNow(second.id).state !== "locked") block(200);
+        for (const { lock_ends_ms } = showNow(second.id); showNow(second.id).lock_ends_ms <= lock_ends_ms + 6000; ) {
+            block(500);
         }
-        return isFlushed;
     };
-    const worker = work((job) => attempts.push(job.attempt));
-    await until(() => attempts.length === added.length);
+    const worker = work((job) => attempts.push(job.attempt) === 1 && setImmediate(blockBeyondItsLock) && null);
+    await queue.wait(second);
     await worker.end();
-    assert.equal(Socket.prototype.write, write);
-    assert.deepEqual(attempts, Array(added.length).fill(1));
+    assert.deepEqual(attempts, [1, 1]);
 }

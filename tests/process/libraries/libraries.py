@@ -13,7 +13,7 @@ from _certificates import Certificates
 from _cluster import HANG_SECONDS, ProcessTest
 from _http import Http
 from _libraries import WITH_PYTHON_LIBRARY, compile_typescript
-from _libraries import adding, calls, crashes, events, jobs, neighbours, options, outages, refusals
+from _libraries import adding, calls, crashes, events, jobs, neighbours, options, outages, prefetching, refusals
 from _libraries.scene import LANGUAGES, play, until
 from _provider import Provider
 
@@ -70,6 +70,9 @@ SITUATIONS = {
     events.each_subscription_has_its_own_tries_and_letters: SHARED,
     events.a_failed_event_has_a_backoff: SHARED,
     events.a_topic_keeps_unfinished_events_and_a_slip_creates_nothing: SHARED,
+    prefetching.prefetched_jobs_are_renewed_and_a_stop_costs_them_no_try: SHARED,
+    prefetching.prefetched_jobs_run_once_in_their_order: SHARED,
+    prefetching.a_last_try_is_not_prefetched_and_does_not_starve: SHARED,
     calls.every_form_of_an_answer_is_read: SHARED,
     calls.ensure_alters_only_its_rules: SHARED,
     calls.jobs_are_found_and_cancelled_by_id: SHARED,

@@ -12,7 +12,7 @@ from .handlers import Handlers
 from .journal import Journal
 from .lease import Lease
 from .loop import Loop, Pool
-from .prefetch import Prefetch
+from .prefetch import ChosenPrefetch, Prefetch
 from .process_workers import WORKERS
 from .renewer import Renewer
 from .reporter import Reporter
@@ -41,6 +41,7 @@ class Options:
     unknown_name_wait: float
     processes: ProcessOptions | None
     burst: bool
+    prefetch: int
 
 
 class Dispatcher:
@@ -68,6 +69,8 @@ class Dispatcher:
         self._unknown_names = UnknownNames(self._reporter, options.unknown_name_wait)
         self._watchdog = Watchdog(handlers, self._runner, self._reporter, stop)
         self._prefetch = Prefetch()
+        if options.prefetch:
+            self._prefetch = ChosenPrefetch(options.prefetch, lambda: options.concurrency)
 
         self._leases: set[Lease] = set()
         self._waiting: list[Lease] = []  # those that are not running, decided or prefetched
@@ -128,7 +131,8 @@ class Dispatcher:
 
     @property
     def _shares_process(self) -> bool:
-        return (self.runs_handlers and self._options.concurrency > 1) or WORKERS.can_crash_each_other
+        holds_several = self._options.concurrency + self._options.prefetch > 1
+        return (self.runs_handlers and holds_several) or WORKERS.can_crash_each_other
 
     @property
     def _may_refill(self) -> bool:
@@ -151,6 +155,8 @@ class Dispatcher:
         self._loop.turn(tick_at - clock())
         now = clock()
         self._waiting[:0] = self._prefetch.pop(self._options.concurrency - self._running)
+        if self._stop.has_begun:
+            self._waiting += self._prefetch.pop_all()
         if self._waiting:
             self._waiting = [lease for lease in self._waiting if not self._admit(lease, now)]
         if now >= tick_at:
@@ -237,7 +243,7 @@ class Dispatcher:
         elif lease.lock_used(now) > LOCK_USED_MAX:
             step = "wait"
         elif self._running >= self._options.concurrency:
-            if self._options.processes and self._prefetch.hold(lease, now):
+            if (self._options.processes or self._options.prefetch) and self._prefetch.hold(lease, now):
                 return True
             step = lease.put_back
         elif self._shares_process and lease.is_last_try and lease.job.attempt > 1:
@@ -251,6 +257,7 @@ class Dispatcher:
             if lease.is_last_try or handler.is_last_try(lease.job):
                 object.__setattr__(lease.job, "is_last_try", True)
             self._running += 1
+            self._prefetch.on_start()
             lease.is_running = True
             lease.started_at = now
             lease.times_out_at = now + max(handler.timeout, BEGIN_SECONDS_MIN)

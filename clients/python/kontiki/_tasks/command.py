@@ -59,6 +59,7 @@ def add_flags(parser: argparse.ArgumentParser) -> None:
     slots.add_argument("--processes", type=int, metavar="N",
                        help=f"child processes (default: one for each core, at most {PROCESSES_USUAL_MAX})")
     slots.add_argument("--threads", type=int, metavar="N", help="run so many jobs at once in this process instead")
+    parser.add_argument("--prefetch", type=int, default=0, metavar="N", help="lock so many jobs beyond the slots")
     parser.add_argument("--max-jobs", type=int, metavar="N", help="replace a child after so many jobs")
     parser.add_argument("--max-memory", type=_size, metavar="SIZE",
                         help="replace a child that is larger after a job, such as 500M")
@@ -76,7 +77,8 @@ def add_flags(parser: argparse.ArgumentParser) -> None:
 def run(load: Callable[[], Tasks], flags: Mapping[str, Any],
         beside: AbstractContextManager[object] = nullcontext(), set_up: SetUp | None = None) -> None:
     """Each child calls `load` again, within `set_up`. A fork would inherit the parent's connections and threads."""
-    options = {name: flags[name] for name in ("queues", "max_jobs", "max_memory", "grace", "name", "burst")}
+    names = "queues", "max_jobs", "max_memory", "grace", "name", "burst", "prefetch"
+    options = {name: flags[name] for name in names}
     if flags["threads"] is not None:
         options["concurrency"] = flags["threads"]
     else:

@@ -9,12 +9,12 @@ import { Holdings } from "./holdings.js";
 import type { Isolation } from "./isolation.js";
 import type { Lease, Taken } from "./lease.js";
 import type { LoopWatch } from "./loop-watch.js";
-import { pack, unpack, type Opening, type Plan, type ToDispatcher, type ToRunner } from "./messages.js";
+import { pack, type Opening, type Plan, type ToDispatcher, type ToRunner } from "./messages.js";
+import { Prefetch } from "./prefetch.js";
 import { Renewer } from "./renewer.js";
 import { Reporter } from "./reporter.js";
 import type { Routes } from "./routes.js";
 import { Settler, TIMEOUT_MS_FIRST, TIMEOUT_MS_MAX } from "./settler.js";
-import { ONLY_SLOT, Shortcut, SHORTCUT_LOCK_MS_MIN } from "./shortcut.js";
 import { Slots } from "./slots.js";
 import { GIVE_BACK, KEEP_PLACE, type Verdict } from "./verdict.js";
 import { Watchdog } from "./watchdog.js";
@@ -28,7 +28,7 @@ const CLOSING_MS = 4000; // after the grace, for the aborts and the last verdict
 export class Dispatcher {
     readonly #plan: Plan;
     readonly #slots = new Slots();
-    readonly #shortcut?: Shortcut;
+    readonly #prefetch: Prefetch;
     readonly #held: Holdings;
     readonly #reporter: Reporter;
     readonly #admission: Admission;
@@ -46,7 +46,7 @@ export class Dispatcher {
     #isDone = false;
 
     constructor(
-        { plan, slots, shortcut }: Opening,
+        { plan, slots }: Opening,
         private readonly routes: Routes,
         private readonly isolation: Isolation,
         loop: LoopWatch,
@@ -54,7 +54,7 @@ export class Dispatcher {
     ) {
         this.#plan = plan;
         this.#slots.attach(slots);
-        this.#shortcut = shortcut && new Shortcut(...shortcut);
+        this.#prefetch = new Prefetch(plan);
         this.#held = new Holdings(this.#slots);
         this.#reporter = new Reporter(post);
         const judge = (lease: Lease) => isolation.judge(this, lease, nowMs());
@@ -93,10 +93,11 @@ export class Dispatcher {
     }
 
     receive(message: Exclude<ToDispatcher, { type: "token" | "noToken" }>): void {
-        this.#closeShortcut();
         switch (message.type) {
             case "succeeded":
-                return this.#collectSuccesses(message.slots);
+                this.#collectSuccesses(message.slots);
+                // A free slot must not wait for the step, which sends requests.
+                return this.#isStopping ? undefined : this.#handOver([]);
             case "ended":
                 return this.#onEnded(message.slot, message.verdict);
             case "awaited":
@@ -107,18 +108,12 @@ export class Dispatcher {
                 return this.#stepSoon();
             case "stop":
                 return this.#stop(message.graceEndsAt);
-            case "shortcutEnded": {
-                const lease = this.#held.vacate(ONLY_SLOT);
-                if (message.error) this.#reporter.reportRepeated(unpack(message.error));
-                if (message.unsettled) this.#settler.repeat(lease, message.unsettled);
-                return this.#onSettled(message.unsettled ? [] : [lease], message.taken);
-            }
         }
     }
 
     /** Negative after a lowered concurrency, or if a request has taken jobs although some of its verdicts have failed. */
     get #free(): number {
-        return this.#plan.concurrency - this.#held.all.size - this.#reserved;
+        return this.#plan.concurrency + this.#prefetch.room - this.#held.all.size - this.#reserved;
     }
 
     /** Whether a request with verdicts may also take jobs. */
@@ -129,8 +124,6 @@ export class Dispatcher {
     #tick(): void {
         if (this.#isDone) return;
         const now = nowMs();
-        this.#closeShortcut();
-        for (const taken of this.#shortcut?.rescue(now) ?? []) this.#settler.add(this.#held.add(taken), KEEP_PLACE);
         this.#collectSuccesses(this.#held.bySlot.keys());
         this.#watchHandlers(now);
         this.isolation.tick(now);
@@ -147,6 +140,7 @@ export class Dispatcher {
         this.#isStepDue = true;
         setImmediate(() => {
             this.#isStepDue = false;
+            if (!this.#isStopping) this.#handOver([]);
             this.#releaseAdmitted();
             this.#settler.flush(this.#mayRefill);
             if (this.#isStopping) this.#endIfOver();
@@ -156,6 +150,7 @@ export class Dispatcher {
 
     #stop(graceEndsAt: number): void {
         this.#isStopping = true;
+        for (const lease of this.#prefetch.popAll()) this.#settler.add(lease, KEEP_PLACE);
         this.#graceEndsAt = Math.min(this.#graceEndsAt, graceEndsAt);
         this.#stepSoon();
     }
@@ -224,26 +219,18 @@ export class Dispatcher {
         }
     }
 
+    /** Starts the prefetched jobs first, and then these. */
     #handOver(leases: Lease[]): void {
         // The concurrency may have been lowered during the take.
         const room = Math.max(this.#plan.concurrency - this.#held.bySlot.size, 0);
-        for (const lease of leases.splice(room)) this.#settler.add(lease, KEEP_PLACE);
-        const [first] = leases;
-        if (!first) return;
-        const isPlain = this.#slots.count === 1 && !first.isRenewing && !first.delivery.isLastTry && this.#mayRefill;
-        if (this.#shortcut && isPlain && Math.min(first.lockMs, this.#admission.lockMs) >= SHORTCUT_LOCK_MS_MIN) {
-            this.#held.place(first);
-            this.#shortcut.open();
-            this.post({ type: "shortcut", taken: first, address: this.routes.transport.current });
-        } else {
-            this.post({ type: "start", jobs: leases.map((lease) => [this.#held.place(lease), lease.delivery]) });
+        const starting = this.#prefetch.pop(room, nowMs());
+        for (const lease of leases) {
+            if (starting.length < room && this.#prefetch.isEmpty) starting.push(lease);
+            else if (!this.#prefetch.hold(lease)) this.#settler.add(lease, KEEP_PLACE);
         }
-    }
-
-    /** While the shortcut is open, the lease in its slot may be out of date. */
-    #closeShortcut(): void {
-        const taken = this.#shortcut?.close();
-        if (taken) this.#held.replace(ONLY_SLOT, taken);
+        if (starting.length === 0) return;
+        this.#prefetch.onStarts(starting.length);
+        this.post({ type: "start", jobs: starting.map((lease) => [this.#held.place(lease), lease.delivery]) });
     }
 
     /** The slots are only hints: a tick may have collected a success before its message. */
@@ -274,7 +261,8 @@ export class Dispatcher {
         if (lease.slot !== undefined) {
             this.#watchdog.onLost(lease, lease.slot, error, nowMs());
         } else if (!lease.isDecided && !lease.isSettled) {
-            lease.abortVerdict = GIVE_BACK; // the Admission holds it
+            lease.abortVerdict = GIVE_BACK; // the Admission or the Prefetch holds it
+            if (this.#prefetch.remove(lease)) this.#settler.add(lease, GIVE_BACK);
             this.#reporter.report(error, lease);
         }
     }

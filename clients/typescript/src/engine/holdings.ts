@@ -49,23 +49,8 @@ export class Holdings {
         return lease.slot;
     }
 
-    /** For a slot in which the Runner has settled a job and begun another one. */
-    replace(slot: number, taken: Taken): void {
-        this.settle(this.#remove(slot));
-        this.place(this.add(taken));
-    }
-
     vacate(slot: number): Lease {
         this.slots.at(slot).reset();
-        return this.#remove(slot);
-    }
-
-    settle(lease: Lease): void {
-        lease.isSettled = true;
-        if (lease.slot === undefined) this.all.delete(lease);
-    }
-
-    #remove(slot: number): Lease {
         const lease = this.bySlot.get(slot);
         assert(lease, "A handler has ended in an empty slot.");
         lease.slot = undefined;
@@ -73,5 +58,10 @@ export class Holdings {
         this.#emptySlots.push(slot);
         if (lease.isSettled) this.all.delete(lease);
         return lease;
+    }
+
+    settle(lease: Lease): void {
+        lease.isSettled = true;
+        if (lease.slot === undefined) this.all.delete(lease);
     }
 }

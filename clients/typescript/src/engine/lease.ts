@@ -1,7 +1,7 @@
 import type { Delivery } from "./delivery.js";
 import type { Verdict } from "./verdict.js";
 
-/** What a take brings for one job. It can pass between threads. */
+/** What a take brings for one job. */
 export interface Taken {
     delivery: Delivery;
     receipt: string;

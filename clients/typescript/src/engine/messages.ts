@@ -3,7 +3,6 @@ import { KontikiError, Unavailable } from "../errors.js";
 import type { Settings } from "../transport.js";
 import { WORKER_ERRORS } from "../worker-errors.js";
 import type { Delivery } from "./delivery.js";
-import type { Taken } from "./lease.js";
 import { summaryOf } from "./reason.js";
 import type { Verdict } from "./verdict.js";
 
@@ -13,6 +12,7 @@ export interface Plan {
     /** With the group of a subscription, its topic is the one queue. */
     group?: string;
     concurrency: number;
+    prefetch: number;
     graceMs: number;
     signals: boolean;
     burst: boolean;
@@ -26,14 +26,11 @@ export interface Opening {
     /** The token is a function, which only the application's thread can call. */
     asksForTokens: boolean;
     slots: SharedArrayBuffer;
-    /** Only for a worker that can use a Shortcut. */
-    shortcut?: [job: SharedArrayBuffer, overdue: SharedArrayBuffer];
 }
 
 export type ToDispatcher =
     | { type: "succeeded"; slots: number[] }
     | { type: "ended"; slot: number; verdict: Verdict }
-    | { type: "shortcutEnded"; unsettled?: Verdict; taken: Taken[]; error?: PackedError }
     | { type: "awaited"; delivery: Delivery; isAwaited: boolean }
     | { type: "resize"; concurrency: number; slots: SharedArrayBuffer }
     | { type: "token"; token: string }
@@ -42,7 +39,6 @@ export type ToDispatcher =
 
 export type ToRunner =
     | { type: "ready" }
-    | { type: "shortcut"; taken: Taken; address: number }
     | { type: "isolating"; delivery: Delivery }
     | { type: "start"; jobs: [slot: number, delivery: Delivery][] }
     | { type: "abort"; slot: number; error: PackedError }

@@ -161,7 +161,7 @@ export class Routes {
     }
 }
 
-export function takenIn(fields: Fields | undefined, renewedAt: number, prefix = ""): Taken[] {
+function takenIn(fields: Fields | undefined, renewedAt: number, prefix: string): Taken[] {
     const { messages = [], lock_ms: lockMs = LOCK_MS_USUAL, keeps_results = false } = fields ?? {};
     return messages.map((one) => ({
         delivery: deliveryOf(one, keeps_results, prefix),

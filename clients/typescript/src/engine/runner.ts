@@ -1,17 +1,14 @@
 import { AsyncResource } from "node:async_hooks";
 
 import { nowMs, setImmediate } from "../clock.js";
-import { isFinal, type KontikiError } from "../errors.js";
+import type { KontikiError } from "../errors.js";
 import { isAwaited } from "../job-lookup.js";
-import { Transport, type Settings } from "../transport.js";
+import type { Settings } from "../transport.js";
 import { Aborted, HandlerTimeout } from "../worker-errors.js";
 import { DeliveredJob, type Delivery } from "./delivery.js";
 import type { Handlers } from "./handlers.js";
-import { isFresh, type Taken } from "./lease.js";
-import { pack, unpack, type Opening, type Plan, type ToRunner } from "./messages.js";
-import { Routes } from "./routes.js";
+import { unpack, type Opening, type Plan, type ToRunner } from "./messages.js";
 import { SharedThread, type Link } from "./shared-thread.js";
-import { ONLY_SLOT, Shortcut, SHORTCUT_LOCK_MS_MIN } from "./shortcut.js";
 import { Slots } from "./slots.js";
 import { startInTurn } from "./turns.js";
 import { GIVE_BACK, TIMEOUT_REASON, type Verdict } from "./verdict.js";
@@ -20,14 +17,10 @@ import type { WorkerLog } from "./worker-log.js";
 /** The half of a worker on the application's thread. It runs the jobs that its Dispatcher hands over. */
 export class Runner {
     readonly #slots = new Slots();
-    readonly #shortcut?: Shortcut;
-    readonly #routes: Routes; // for the shortcut
-
     readonly #waiting: [slot: number, delivery: Delivery][] = [];
     readonly #running = new Map<number, DeliveredJob>();
     readonly #succeeded: number[] = [];
     #link?: Link;
-    #token = ""; // the newest that the Dispatcher has got
     #isStopping = false;
 
     constructor(
@@ -35,16 +28,7 @@ export class Runner {
         private readonly settings: Settings,
         private readonly handlers: Handlers,
         readonly log: WorkerLog,
-    ) {
-        if (Shortcut.serves(plan, settings.urls)) this.#shortcut = new Shortcut();
-        const token = typeof settings.token === "function" ? () => this.#token : settings.token;
-        this.#routes = new Routes(
-            new Transport({ ...settings, token }, this.#shortcut?.overdue),
-            plan.queues,
-            plan.name,
-            plan.group,
-        );
-    }
+    ) {}
 
     async run(): Promise<void> {
         if (this.#isStopping) return;
@@ -59,7 +43,6 @@ export class Runner {
         const link = this.#link;
         this.#link = undefined;
         this.#isStopping = true;
-        this.#routes.transport.destroy();
         for (const job of this.#running.values()) DeliveredJob.abort(job, new Aborted("The worker has ended."));
         await link?.close();
         this.log.stopped(error);
@@ -86,13 +69,7 @@ export class Runner {
     #opening(): Opening {
         const asksForTokens = typeof this.settings.token === "function";
         const settings = asksForTokens ? { ...this.settings, token: undefined } : this.settings;
-        return {
-            plan: this.plan,
-            settings,
-            asksForTokens,
-            slots: this.#slots.growTo(this.plan.concurrency),
-            shortcut: this.#shortcut && [this.#shortcut.memory, this.#shortcut.overdue.memory],
-        };
+        return { plan: this.plan, settings, asksForTokens, slots: this.#slots.growTo(this.plan.concurrency) };
     }
 
     #receive(message: Exclude<ToRunner, { type: "done" }>): void {
@@ -101,10 +78,6 @@ export class Runner {
                 return this.log.started();
             case "start":
                 return this.#enqueue(message.jobs);
-            case "shortcut":
-                this.#routes.transport.current = message.address;
-                this.#routes.useLock(message.taken.lockMs);
-                return startInTurn(() => void this.#runByShortcut(this.#shortcut!, message.taken), nowMs());
             case "isolating": {
                 const { delivery } = message;
                 this.#link?.post({ type: "awaited", delivery, isAwaited: isAwaited(delivery.queue, delivery) });
@@ -161,30 +134,6 @@ export class Runner {
         }
     }
 
-    /** Goes from one successful first try to the next. Everything else is left to the Dispatcher. */
-    async #runByShortcut(shortcut: Shortcut, lease: Taken): Promise<void> {
-        for (;;) {
-            const verdict = await this.#runJob(ONLY_SLOT, lease.delivery);
-            // The handler of another worker could block the event loop while the answer is unread.
-            const goesOn =
-                verdict.kind === "accept" && shortcut.isOpen && !this.#isStopping && this.#link?.isOnlyWorker();
-            if (!goesOn || !this.#slots.at(ONLY_SLOT).end()) return this.#finish(ONLY_SLOT, verdict);
-            const reply = await this.#routes.settleAndTake([{ lease, verdict }]);
-            const refusal = reply.refusalOf(lease);
-            const [next] = reply.taken;
-            if (refusal || !next || !isPlain(next) || !shortcut.moveOn(next, this.#slots)) {
-                const error = refusal && !isFinal(refusal) ? pack(refusal) : undefined;
-                return this.#link?.post({
-                    type: "shortcutEnded",
-                    unsettled: refusal && verdict,
-                    taken: reply.taken,
-                    error,
-                });
-            }
-            lease = next;
-        }
-    }
-
     #report(error: KontikiError, delivery: Delivery | undefined): void {
         if (!delivery) return this.log.report(error);
         const job = new DeliveredJob(delivery, this.handlers);
@@ -195,14 +144,10 @@ export class Runner {
     async #sendToken(): Promise<void> {
         const { token } = this.settings;
         try {
-            if (typeof token === "function") this.#token = await token();
-            this.#link?.post({ type: "token", token: this.#token });
+            const fresh = typeof token === "function" ? await token() : "";
+            this.#link?.post({ type: "token", token: fresh });
         } catch (error) {
             this.#link?.post({ type: "noToken", reason: error instanceof Error ? error.message : "" });
         }
     }
-}
-
-function isPlain(taken: Taken): boolean {
-    return taken.delivery.attempt === 1 && taken.lockMs >= SHORTCUT_LOCK_MS_MIN && isFresh(taken, nowMs());
 }

@@ -18,7 +18,7 @@ interface Entry extends Decision {
 
 /**
  * Sends a verdict at once. While REQUESTS_USUAL are under way, verdicts collect and share the next request.
- * Each entry counts against the worker's concurrency, which bounds the lists and the requests.
+ * Each entry counts against the worker's concurrency and prefetch, which bound the lists and the requests.
  */
 export class Settler {
     readonly #new: Entry[] = [];
@@ -36,12 +36,6 @@ export class Settler {
         if (lease.isDecided) return;
         lease.isDecided = true;
         this.#new.push({ lease, verdict: this.routes.withBackoff(lease, verdict), timeoutMs: TIMEOUT_MS_FIRST });
-    }
-
-    /** For a verdict that has failed on the Shortcut. */
-    repeat(lease: Lease, verdict: Verdict): void {
-        lease.isDecided = true;
-        this.#failed.push({ lease, verdict, timeoutMs: TIMEOUT_MS_FIRST });
     }
 
     /** With `mayTake`, the request also refills the slots of its verdicts. */

@@ -13,7 +13,6 @@ const LOADING_FLAGS =
 /** One worker's use of the thread. */
 export interface Link {
     post(message: ToDispatcher): void;
-    isOnlyWorker(): boolean;
     close(): Promise<void>;
 }
 
@@ -51,7 +50,6 @@ export class SharedThread {
         this.#receivers.set(worker, receive);
         return {
             post: (message) => this.#post({ worker, sentAt: nowMs(), ...message }),
-            isOnlyWorker: () => this.#receivers.size === 1,
             close: async () => {
                 this.#receivers.delete(worker);
                 if (this.#receivers.size > 0) return;

@@ -99,9 +99,8 @@ export class Slot {
         return this.#state === State.Aborted;
     }
 
-    /** Returns false if the job was aborted. */
-    end(): boolean {
-        return this.#change(State.Running, State.Ended);
+    end(): void {
+        this.#change(State.Running, State.Ended);
     }
 
     // For the Dispatcher.

@@ -1,7 +1,6 @@
 import type { Incoming } from "./answer-reader.js";
 import type { Certificates } from "./certificates.js";
 import { CONNECT_MS_FIRST, Connection, type Target } from "./connection.js";
-import type { OverdueAnswer } from "./overdue-answer.js";
 
 const IDLE_CONNECTIONS_MAX = 32; // further ones are closed
 
@@ -25,7 +24,6 @@ export class Address {
     constructor(
         readonly url: string,
         certificates: Certificates = {},
-        overdue?: OverdueAnswer,
     ) {
         if (/:\/\/.*:\/\//s.test(url)) throw new TypeError("Give several URLs as a list, not in one string.");
         if (/@/.test(url)) throw new TypeError("A URL must not contain a login. Give user and password as options.");
@@ -42,7 +40,6 @@ export class Address {
             host: parts.hostname.replace(/^\[|\]$/g, ""),
             port: Number(parts.port || (isSecure ? 443 : 80)),
             certificates: isSecure ? certificates : undefined,
-            overdue,
             connectMs: CONNECT_MS_FIRST,
         };
         this.#host = parts.host;

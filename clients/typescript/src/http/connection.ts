@@ -5,7 +5,6 @@ import { atDeadline, nowMs } from "../clock.js";
 import { KontikiError, Unavailable } from "../errors.js";
 import { AnswerReader, type Incoming } from "./answer-reader.js";
 import type { Certificates } from "./certificates.js";
-import type { OverdueAnswer } from "./overdue-answer.js";
 
 const KAFKA_PORT = 9092;
 const IDLE_MS_MAX = 30_000; // a broker closes a connection after 60 s
@@ -19,7 +18,6 @@ export interface Target {
     readonly port: number;
     /** Only for https. */
     readonly certificates?: Certificates;
-    readonly overdue?: OverdueAnswer;
     /** The time for the TCP handshake. A timeout doubles it, so that a slow link works too. */
     connectMs: number;
 }
@@ -89,9 +87,8 @@ export class Connection {
 
     #send(): void {
         if (!this.#exchange) return;
-        const { request, deadline, firstByteMs } = this.#exchange;
+        const { request, firstByteMs } = this.#exchange;
         this.#socket.write(request);
-        this.target.overdue?.offer(this.#socket, deadline);
         this.#limit(firstByteMs);
     }
 
@@ -148,7 +145,6 @@ export class Connection {
 
     #takeExchange(): Exchange | undefined {
         const exchange = this.#exchange;
-        if (exchange) this.target.overdue?.withdraw();
         this.#exchange = undefined;
         this.#cancelTimer?.();
         this.#cancelTimer = undefined;
