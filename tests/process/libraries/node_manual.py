@@ -49,8 +49,9 @@ class NodeManual(NodeTest):
                        env={**os.environ, "KONTIKI": os.path.abspath(BROKER)})
 
     def test_the_page_of_the_library(self):
-        for heading in ("The TypeScript library", "Signals"):
-            program = self.node(printed("build/typescript.md", heading)).awaits("has started")
+        for page, heading in (("libraries", "Libraries for Python and TypeScript"), ("typescript", "Signals")):
+            text = printed(f"build/{page}.md", heading).replace("<{ to: string }>", "")
+            program = self.node(text).awaits("has started")
             program.terminate()
             self.assertIn("has stopped", program.ends().log())
         self.node(printed("build/typescript.md", "Test with a real broker")).ends().awaits("pass 1")

@@ -1,4 +1,4 @@
-"""POST /queues/{queue}/add, --unique-until and `produce --id`. See docs/build/adding-jobs.md and unique-jobs.md."""
+"""POST /queues/{queue}/add, --unique-until and `produce --id`. See docs/build/libraries.md and unique-jobs.md."""
 import unittest
 
 from _cluster import HANG_SECONDS, wait_until
