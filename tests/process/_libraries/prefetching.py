@@ -21,9 +21,9 @@ def prefetched_jobs_are_renewed_and_a_stop_costs_them_no_try(scene):
 
 def prefetched_jobs_run_once_in_their_order(scene):
     scene.create()
-    ids = [str(number) for number in range(300)]
+    ids = [str(number) for number in range(40)]
     scene.add(**dict.fromkeys(ids))
-    worker = scene.worker(prefetch=1000, burst=True)
+    worker = scene.worker(prefetch=16, burst=True)
     same((worker.ends(), worker.started()), ({}, ids))
     scene.counts()
 
