@@ -30,10 +30,10 @@ def about_partition_0(broker, key, version, head, topic, rest):
     return answer[answer.index(text(topic)) + len(text(topic)) + 8:]
 
 
-def stored_codecs(broker, topic):
+def stored_codecs(broker, topic, offset=0):
     """Of the batches with messages, in their order, each run of them once."""
     answer = about_partition_0(broker, 1, 4, struct.pack(">iiiib", -1, 0, 0, 50 << 20, 0), topic,
-                               struct.pack(">qi", 0, 50 << 20))
+                               struct.pack(">qi", offset, 50 << 20))
     error, _, _, aborted = struct.unpack_from(">hqqi", answer)
     batches, found = answer[26 + 16 * max(aborted, 0):], []
     while batches and not error:
@@ -113,14 +113,14 @@ class ObeyedSettings(MirrorTest):
             return len(jobs) == 2
         self.eventually("both jobs are taken", has_both)
         receipts = {job["value"]: job["receipt"] for job in jobs}
-        http.post("/queues/jobs/jobs/accept", {"receipts": [receipts["good"]], "result": "done"})
+        http.post("/queues/jobs/jobs/accept", {"receipts": [{"receipt": receipts["good"], "result": "fine"}]})
         http.post("/queues/jobs/jobs/reject", {"receipts": [receipts["bad"]], "reason": "no"})
         for topic in "jobs", "dlq.jobs", "results.jobs":
             self.await_codecs(topic, "zstd")
             self.assertEqual(Tool(self.broker).describe(TOPIC, topic)[0]["cleanup.policy"], "delete")
-        self.eventually("the result is found", lambda: "done" in json.dumps(http.get("/api/queues/jobs/job?id=a")))
-        self.do("dlq redrive dlq.jobs --yes")
-        self.assertEqual([job["value"] for job in http.post("/queues/jobs/jobs/take?wait=60s")["messages"]], ["bad"])
+        self.eventually("the result is found", lambda: "fine" in json.dumps(http.get("/api/queues/jobs/job?id=a")))
+        self.do("dlq redrive dlq.jobs")
+        self.assertEqual([job["value"] for job in http.post("/queues/jobs/jobs/take?wait=30s")["messages"]], ["bad"])
 
         self.do("topic create plain -c compression.type=gzip")
         self.do("topic create later -c delivery.topic=plain")
@@ -188,10 +188,10 @@ class ObeyedSettings(MirrorTest):
         self.start()
         self.do("topic create saved -c compression.type=zstd")
         self.feed("saved")
-        self.do(f"backup {self.home / 'backup'}")
+        self.do(f"backup {self.home / 'backup'} --records")
         self.do("topic delete saved --yes")
         self.do(f"restore {self.home / 'backup'}")
-        self.assertEqual(stored_codecs(self.broker, "saved")[0], "zstd")
+        self.assertEqual(stored_codecs(self.broker, "saved", self.ranges("saved")[0][0])[0], "zstd")
         self.assertEqual(self.settings("saved"), {"compression.type": "zstd"})
 
     def test_a_copy_has_the_sources_codec_and_the_check_names_what_is_ignored(self):
