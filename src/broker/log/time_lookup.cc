@@ -41,7 +41,7 @@ TimeLookup::Step TimeLookup::search(const PartitionLog& partition_log) {
 }
 
 // False if the next batch has to be found as well. A deletion may have cut this one, and taken the record that it
-// was found for.
+// was found for. So may compaction, which keeps the batch's timestamp.
 bool TimeLookup::look_into(ShardContext& shard, const storage::TimestampOffset& batch) {
   const Effort effort{shard.options().limits.decompressed_bytes_max, shard.decompression(),
                       shard.clock().monotonic_us()};
@@ -49,6 +49,8 @@ bool TimeLookup::look_into(ShardContext& shard, const storage::TimestampOffset& 
   auto record = is_newest ? broker::newest_record(batch, from_, effort)
                           : first_record_since(batch, time_ms_, from_, effort);
   const bool is_cut = batch.header.base_offset < from_;
+  const auto view = RecordBatchView::parse(batch.batch.bytes());
+  if (!record && !is_newest && view && view->record_count() <= view->last_offset_delta()) return false;
   if (!record && !is_cut) record = whole_batch(batch, from_);  // its header promised more than it holds
   if (record && (!best_ || record->timestamp > best_->timestamp)) best_ = record;
   return !is_cut || (best_ && !is_newest);
