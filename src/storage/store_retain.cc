@@ -17,7 +17,7 @@ bool is_expired(const Segment& segment, const Retention& retention, std::int64_t
   if (retention.below > Offset(0) && segment.next_offset <= retention.below) return true;
   const bool has_data = segment.next_offset > segment.prev.next_offset;
   return has_data ? retention.has_expired(segment.max_timestamp, segment.next_offset, wall_ms)
-                  : retention.time_ms >= 0;
+                  : retention.time_ms >= 0 || retention.finished_ms >= 0;
 }
 
 // The last of the expired entries that have no other before them, up to `last`. None (0) if these are less

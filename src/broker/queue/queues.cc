@@ -10,9 +10,34 @@
 #include "broker/shard/shard_context.h"
 #include "metadata/queues.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace kontiki::broker {
+namespace {
+
+constexpr std::int64_t kForgetErrorsPatienceUs = 5'000'000;
+
+// An error often quotes its job, so it must leave the snapshot when retention takes the job. The next upkeep repeats a
+// command that fails.
+void forget_errors_of_deleted_jobs(ShardContext& shard, PartitionHost& host) {
+  const share::JobNotes& notes = host.partition().job_notes();
+  if (!notes.next_with_error(Offset(0)) || !host.serves() || host.is_copy() ||
+      shard.cluster().level() < metadata::kLevelOfQueueState)
+    return;
+  const share::Window* window = host.partition().share_groups().find(host.name().topic);
+  const Offset start = host.log_start();
+  const Offset end = window == nullptr ? start : std::max(start, host.replica()->held_only_below());
+  const partition::RecentEnds::Since kept = host.retention_policy().kept_ends();
+  share::AdoptNotes adopted{.group = host.name().topic};
+  for (auto job = notes.next_with_error(Offset(0)); job && *job < end; job = notes.next_with_error(*job + 1))
+    if (*job < start || (window->part_from(*job).state == share::State::kFinished && kept.next(*job) != *job))
+      adopted.gone_errors.push_back(*job);
+  if (!adopted.gone_errors.empty())
+    host.propose(adopted, shard.clock().monotonic_us() + kForgetErrorsPatienceUs, [](kafka::ErrorCode) {});
+}
+
+}  // namespace
 
 Queues::Queues(ShardContext& shard)
     : shard_(shard),
@@ -113,6 +138,7 @@ void Queues::changed(PartitionHost& host) {
 void Queues::upkeep(PartitionHost& host) {
   begin_holding_groups(host);  // for which there was no room
   scheduler_->upkeep(host);
+  forget_errors_of_deleted_jobs(shard_, host);
   if (JobIds* kept = kept_ids(host)) kept->applied();
   if (const auto at = ids_.find(host.id()); at != ids_.end()) at->second->upkeep();
 }

@@ -9,7 +9,7 @@ from _commands import CommandTest
 
 # The brokers have three minutes to notice an expired message. A restart shortens that.
 SLOW_SECONDS = 200
-PLACES = ("visits", "users", "jobs", "letters", "results", "deleted")
+PLACES = ("visits", "users", "jobs", "letters", "results", "errors", "deleted")
 
 
 class ErasedBytes(CommandTest):
@@ -51,7 +51,7 @@ class ErasedBytes(CommandTest):
             self.do(f"produce {place}", stdin=f"secret of {place}\n")
         self.send("users", {"key": "ada", "value": "secret of users"}, {"key": "ada", "value": None})
         self.work("jobs", "--result", "--exec", "echo secret of results")
-        self.work("letters", "--exec", "false")
+        self.work("letters", "--exec", "echo secret of errors >&2; false")
         wait_until("the letter is there", lambda: self.values("dlq.letters"))
         self.do("produce photos", stdin="\n".join(photos[20:]))
         self.assertEqual(self.secrets_in(broker), set(PLACES))
