@@ -86,6 +86,10 @@ std::vector<std::string> idle_topic_settings(const Configs& all, const Configs& 
       {{"delete.retention.ms", "max.compaction.lag.ms", "min.cleanable.dirty.ratio", "min.compaction.lag.ms"},
        !value("cleanup.policy").contains("compact"),
        "while cleanup.policy lacks compact"},
+      {{"max.compaction.lag.ms"},
+       value("cleanup.policy").contains("compact") &&
+           number("max.compaction.lag.ms") < number("min.compaction.lag.ms"),
+       "while min.compaction.lag.ms is longer"},
       {{"segment.ms"},
        !value("cleanup.policy").contains("compact") && number("retention.ms") < 0 &&
            number("retention.finished.ms") < 0,
