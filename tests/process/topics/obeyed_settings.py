@@ -142,7 +142,7 @@ class ObeyedSettings(MirrorTest):
                              tool.describe(TOPIC, "old")[0].items())
         self.assertIn("needs a key", self.attempt("produce old", stdin="second")[2])
         before_ms = time.time() * 1000
-        self.send("old", {"key": "k", "value": "third", "timestamp": 1000})
+        self.send("old", {"key": "k", "value": "third", "timestamp_ms": 1000})
         stamp = self.kcat(self.broker.kafka, "-C", "-t", "old", "-o", "1", "-e", "-f", "%T")
         self.assertGreater(int(stamp), before_ms - 60_000)
         self.await_codecs("old", "uncompressed", "lz4")

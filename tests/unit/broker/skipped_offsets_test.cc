@@ -33,7 +33,11 @@ TEST(SkippedOffsets, TheFilterAsksNothingAboutABatchWithoutRecords) {
     ++questions;
     return partition::NeededOffsets::Rules{.keeps_unfinished = true, .awaits_group = true};
   };
-  const Entry gap{{.index = Index(1), .term = Term(1), .offset_count = kOffsets, .kind = EntryKind::kData},
+  const Entry gap{{.index = Index(1),
+                   .term = Term(1),
+                   .base_offset = Offset(0),
+                   .offset_count = kOffsets,
+                   .kind = EntryKind::kData},
                   empty_batch(Offset(0), kOffsets, 1)};
   EXPECT_FALSE(JobRecordFilter(state, rules, 1000).sift(gap, true).payload);
   EXPECT_EQ(questions, 0);
