@@ -37,7 +37,8 @@ class Rclone(BucketTest):
         server = subprocess.Popen([rclone, "serve", "s3", "-q", "--config", "", "--cache-dir", self.home / "cache",
                                    "--addr", f"127.0.0.1:{port}", "--auth-key", f"{KEY},{SECRET}", self.home / "s3"],
                                   preexec_fn=die_with_parent)
-        self.addCleanup(self.end_process, server)
+        self.addCleanup(server.wait)
+        self.addCleanup(server.kill)
         wait_until("rclone listens", lambda: listens(port), HANG_SECONDS)
         os.environ["AWS_ENDPOINT_URL"] = f"http://127.0.0.1:{port}"
 

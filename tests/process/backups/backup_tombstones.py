@@ -13,8 +13,8 @@ class Tombstones(GateTest):
     def write(self, keys):
         self.do("produce users -K :", stdin="".join(f"{key}:{'v' * 20_000}\n" for key in keys))
 
-    def first_key(self):
-        return json.loads(self.do("consume users -n 1 --json"))["key"]
+    def lacks_first_record(self):
+        return json.loads(self.do("consume users -n 1 --json"))["offset"] > 0
 
     def back_up_beside_a_deletion(self, life):
         """The backup has read the key's value, and is held until compaction has removed it."""
@@ -25,7 +25,7 @@ class Tombstones(GateTest):
             self.send("users", {"key": "gone", "value": None})
             for _ in range(3):
                 self.write(range(120))
-            wait_until("the value is gone", lambda: self.first_key() != "gone", HANG_SECONDS, 0.3)
+            wait_until("the value is gone", self.lacks_first_record, HANG_SECONDS, 0.3)
             self.process.send_signal(signal.SIGCONT)
         fetches = itertools.count()
         self.create(life)
@@ -51,7 +51,7 @@ class Tombstones(GateTest):
         self.write(["gone"])
         self.send("users", {"key": "gone", "value": None})
         self.write(range(240))
-        wait_until("the value is gone", lambda: self.first_key() != "gone", HANG_SECONDS, 0.3)
+        wait_until("the value is gone", self.lacks_first_record, HANG_SECONDS, 0.3)
         self.assertEqual(self.ask(f"backup {self.home}/saved --records")["lacks"], [])
 
 

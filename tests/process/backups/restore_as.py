@@ -15,7 +15,7 @@ class RestoreAs(GateTest):
         self.saved = self.home / "saved"
 
     def names(self):
-        return {one["name"] for one in self.ask("topic list")}
+        return {one["topic"] for one in self.ask("topic list")}
 
     def counts(self, queue):
         described = self.ask(f"queue describe {queue}")

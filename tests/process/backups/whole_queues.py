@@ -35,7 +35,7 @@ class Parts(QueueTest):
     def setUp(self):
         super().setUp()
         self.start()
-        self.do("queue create jobs --results 1d")
+        self.do("queue create jobs --results 1d --unique-for 12h")
         self.finish("good")
         self.add("bad")
         self.do("consume jobs --share jobs -n 1 --exec", "exit 65")
