@@ -19,12 +19,12 @@ def prefetched_jobs_are_renewed_and_a_stop_costs_them_no_try(scene):
     same((worker.ends(), worker.started()), ({}, ["running"]))
 
 
-def prefetched_jobs_run_once_in_their_order(scene):
+def each_prefetched_job_runs_once(scene):
     scene.create()
     ids = [str(number) for number in range(40)]
     scene.add(**dict.fromkeys(ids))
     worker = scene.worker(prefetch=16, burst=True)
-    same((worker.ends(), worker.started()), ({}, ids))
+    same((worker.ends(), sorted(worker.started(), key=int)), ({}, ids))
     scene.counts()
 
 

@@ -71,7 +71,7 @@ SITUATIONS = {
     events.a_failed_event_has_a_backoff: SHARED,
     events.a_topic_keeps_unfinished_events_and_a_slip_creates_nothing: SHARED,
     prefetching.prefetched_jobs_are_renewed_and_a_stop_costs_them_no_try: SHARED,
-    prefetching.prefetched_jobs_run_once_in_their_order: SHARED,
+    prefetching.each_prefetched_job_runs_once: SHARED,
     prefetching.a_last_try_is_not_prefetched_and_does_not_starve: SHARED,
     calls.every_form_of_an_answer_is_read: SHARED,
     calls.ensure_alters_only_its_rules: SHARED,
