@@ -3,7 +3,8 @@
 
     KONTIKI=build/released/ca227f1/kontiki /usr/bin/python3 -B tests/released/write_jobs.py ca227f1
 
-makes tests/released/jobs/ca227f1-stopped.tar.xz and ca227f1-killed.tar.xz. tests/process/releases/released_jobs.py opens them.
+makes tests/released/jobs/ca227f1-stopped.tar.xz and ca227f1-killed.tar.xz.
+tests/process/releases/released_jobs.py opens them.
 """
 import sys
 import urllib.parse
