@@ -11,7 +11,7 @@ class RestoredLists(CommandTest):
         broker, = self.use(self.one_broker())
         self.do("queue create jobs --keep 1d --tries 1")
         self.do("produce jobs", stdin="good-1\nbad-1\ngood-2\n")
-        self.do("queue work jobs --exit-at-end -- grep -q good")
+        self.do("queue work jobs --exit-at-end --exec", "grep -q good")
         wait_until("the letter is there", lambda: self.values("dlq.jobs"))
         self.do(f"backup {self.home}/backup --records")
         broker.kill()
@@ -20,7 +20,7 @@ class RestoredLists(CommandTest):
         broker, = self.use(self.one_broker())
         self.do(f"restore {self.home}/backup")
         self.do("produce jobs", stdin="good-3\nbad-2\n")
-        self.do("queue work jobs --exit-at-end -- grep -q good")
+        self.do("queue work jobs --exit-at-end --exec", "grep -q good")
         wait_until("both letters are there", lambda: len(self.values("dlq.jobs")) == 2)
         for state, values in (("finished", ["good-1", "good-2", "good-3"]), ("dead", ["bad-1", "bad-2"])):
             with self.subTest(state=state):

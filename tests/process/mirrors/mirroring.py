@@ -48,7 +48,7 @@ class Mirroring(MirrorTest):
             self.await_copy(topic)
             self.assert_same_messages(topic)
         self.assertEqual(self.settings("orders")["retention.ms"], str(500 * 86_400_000))
-        self.assertNotIn("segment.ms", self.settings("orders"))
+        self.assertEqual(self.settings("orders")["segment.ms"], str(7 * 86_400_000))
         self.eventually("the group has gone back", lambda: self.committed("readers") == [4, 0, 0])
         status = self.await_status("no lag is left", lambda found: found["lag"] == 0)
         self.assertEqual({name: one["state"] for name, one in status["topics"].items()},
