@@ -27,8 +27,10 @@ void forget_errors_of_deleted_jobs(ShardContext& shard, PartitionHost& host) {
     return;
   const share::Window* window = host.partition().share_groups().find(host.name().topic);
   const Offset start = host.log_start();
-  const Offset end = window == nullptr ? start : std::max(start, host.replica()->held_only_below());
   const partition::RecentEnds::Since kept = host.retention_policy().kept_ends();
+  Offset end = window == nullptr ? start : std::max(start, host.replica()->held_only_below());
+  // Behind a job that waits, each finished one goes when --keep is over.
+  if (end > start && kept.ends != nullptr) end = share::kOffsetMax;
   share::AdoptNotes adopted{.group = host.name().topic};
   for (auto job = notes.next_with_error(Offset(0)); job && *job < end; job = notes.next_with_error(*job + 1))
     if (*job < start || (window->part_from(*job).state == share::State::kFinished && kept.next(*job) != *job))
