@@ -150,10 +150,10 @@ class ObeyedSettings(MirrorTest):
         self.assertIsNone(tool.change(BROKER, "", [("log.cleanup.policy", DELETE, None)]))
         self.do("produce old", stdin="fourth")
         self.assertIsNone(tool.change(BROKER, "", [("log.cleanup.policy", APPEND, "compact")]))
-        self.assertEqual(tool.stored(BROKER, "")["log.cleanup.policy"], "delete,compact")
+        self.assertEqual(tool.describe(BROKER, "")[0]["log.cleanup.policy"], "delete,compact")
         self.assertIn("majority", tool.change(BROKER, "", [("min.insync.replicas", SET, "3")]))
         self.assertIsNone(tool.replace(BROKER, "", {}))
-        self.assertEqual(tool.stored(BROKER, ""), {})
+        self.assertEqual(tool.describe(BROKER, "")[0], {})
 
     def test_the_file_takes_kafkas_spellings(self):
         config = self.home / "kontiki.yaml"
