@@ -93,6 +93,11 @@ Index StoreParts::droppable_as_counted(const Log& log, const Retention& retentio
   const Index last =
       log.tail.last_below(std::min({log.rested, log.committed, log.last()}), retention.keep_from);
   if (last < log.tail.first()) return end;
+  // The commands behind a queue's last job may quote it. They go as a segment of commands would, with a new snapshot.
+  const bool has_only_commands = log.tail.command_bytes() > 0 && end == log.segments_end().index &&
+                                 log.next_offset() == log.segments_end().next_offset;
+  if (has_only_commands && retention.finished_ms >= 0 && log.next_offset() > Offset(0))
+    return last <= up_to ? last : end;
   const std::size_t surplus_min =
       std::min(segment_bytes_of(log), hurries(log) ? kHurriedSurplusBytes : SIZE_MAX);
   const Index in_tail =

@@ -58,6 +58,8 @@ class ErasedBytes(CommandTest):
         self.do("topic delete deleted --yes")
 
         self.restart(broker)
+        wait_until("only the error may be left", lambda: self.secrets_in(broker) <= {"errors"}, SLOW_SECONDS)
+        self.restart(broker)
         wait_until("no file has a secret", lambda: not self.secrets_in(broker), SLOW_SECONDS, 0.5)
         self.assertIn(".kept", {path.suffix for path in broker.files()})
         self.restart(broker)
