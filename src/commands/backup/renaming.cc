@@ -44,7 +44,7 @@ std::string Renaming::new_name(const Names& names, const std::string& saved) con
   return found == names.end() ? "" : found->second;
 }
 
-const std::string& Renaming::saved_topic(const std::string& renamed) const {
+std::string Renaming::saved_topic(const std::string& renamed) const {
   for (const auto& [saved, name] : topics_)
     if (name == renamed) return saved;
   CHECK(from_.empty());

@@ -22,7 +22,7 @@ class Renaming {
   std::string topic(const std::string& saved) const { return new_name(topics_, saved); }
   std::string group(const std::string& saved) const { return new_name(groups_, saved); }
   // Requires a name that topic() gives.
-  const std::string& saved_topic(const std::string& renamed) const;
+  std::string saved_topic(const std::string& renamed) const;
 
   void apply(Manifest& manifest) const;
   // A dead letter of the queue then names the copy, so that a redrive goes there. The record points into this object.

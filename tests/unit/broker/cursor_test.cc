@@ -157,17 +157,23 @@ TEST_F(CursorTest, AFailedLoadIsAnErrorAndTheNextReadTriesAgain) {
   expect_only_loads();
 }
 
+// Only compaction in place leaves a row of empty batches.
 TEST_F(CursorTest, PassesAGapAndRemembersIt) {
-  world.create_topic(
-      "c", 1, 1,
+  World old(
+      {.nodes = 3, .small_wal = true, .old_brokers = 3, .old_level = metadata::kLevelOfHeldCompaction - 1});
+  old.create_topic(
+      "c", 1, 3,
       {{"cleanup.policy", "compact"}, {"segment.ms", "1000"}, {"min.cleanable.dirty.ratio", "0.01"}});
+  ASSERT_TRUE(old.wait_leader("c", 0));
+  const std::size_t leader = old.leader("c", 0).value();
+  PartitionHost& compacted = *old.host(leader, "c", 0);
   for (int i = 0; i < 20; ++i) {
     const std::vector<RecordToBuild> records = {{"key", std::string(1000, 'v'), sim::SimClock::kWallStartMs}};
-    world.client(0).call(produce_of("c", 0, build_batch(records)), kProduceVersion);
+    old.client(leader).call(produce_of("c", 0, build_batch(records)), kProduceVersion);
   }
-  ASSERT_TRUE(world.wait([&] { return host("c").replica()->size_bytes() < 5'000; }, 200 * kSecond));
+  ASSERT_TRUE(old.wait([&] { return compacted.replica()->size_bytes() < 5'000; }, 200 * kSecond));
   const auto step = [&](std::size_t bytes) {
-    return Cursor(host("c").partition_log(), Offset(0), Isolation::kReadUncommitted).next({bytes});
+    return Cursor(compacted.partition_log(), Offset(0), Isolation::kReadUncommitted).next({bytes});
   };
   const Stretch first = step(1);
   EXPECT_TRUE(first.batches.empty() && first.more && first.skipped_bytes > 0);
