@@ -13,7 +13,8 @@ from scenarios.reading import MIB
 WRITES = 10_000_000
 KEYS = 1000
 VALUE_BYTES = 100
-PRODUCERS = 2
+# Each producer has only five batches under way, so few of them would wait for the flushes.
+PRODUCERS = 40
 # The load generator takes the key of a message from its place in the window.
 WINDOW = 2 * KEYS
 TARGET_MB = 50
