@@ -50,8 +50,8 @@ void ProduceQueue::enqueue(QueuedBatch next) {
   if (!can_take(next.batch)) {
     host_.shard().refusals().note(Bound::kProduceQueue);
     host_.note_refused(sequence_of(next.batch));
-    next.done(
-        host_.failure(kafka::ErrorCode::kRequestTimedOut, "the partition commits slower than it is written to"));
+    next.done(host_.failure(kafka::ErrorCode::kRequestTimedOut,
+                            "the partition commits slower than it is written to"));
     return;
   }
   count_bytes(static_cast<std::int64_t>(next.batch.size()));
@@ -84,7 +84,8 @@ void ProduceQueue::drain() {
     if (next.deadline_us <= now) {
       host_.note_refused(sequence_of(next.batch));
       next.done(host_.failure(kafka::ErrorCode::kRequestTimedOut));
-    } else if (!rare_->events.empty() || !host_.has_room() || host_.try_produce(next) == ProduceProgress::kNoRoom) {
+    } else if (!rare_->events.empty() || !host_.has_room() ||
+               host_.try_produce(next) == ProduceProgress::kNoRoom) {
       waiting_.front() = std::move(next);
       return;
     }

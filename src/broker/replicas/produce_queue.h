@@ -36,8 +36,8 @@ class ProduceQueue {
   // As add(), for a request with a transactional id. A batch whose transaction is not open here waits for its
   // coordinator, and so do the batches behind it. If there is a result, the caller asks the coordinator and passes the
   // answer to joined(). With `is_version2`, the batch adds this partition to its transaction (KIP-890).
-  std::optional<JoinTicket> add_in_transaction(const Slice& batch, bool is_version2,
-                                               std::int64_t deadline_us, ProduceDone done);
+  std::optional<JoinTicket> add_in_transaction(const Slice& batch, bool is_version2, std::int64_t deadline_us,
+                                               ProduceDone done);
   // Takes the transaction's beginning, or the error for the batch. With kNone, the partition judges the batch alone.
   void joined(const JoinTicket& ticket, const Result<TransactionEvent, kafka::ErrorCode>& answer);
   void transaction_ended(ProducerId producer);

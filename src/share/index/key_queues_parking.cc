@@ -58,8 +58,7 @@ std::vector<Offset> KeyQueues::choose_to_park(const IndexedJobs& indexed, std::s
   };
   std::vector<Offset> chosen;
   const auto shorten = [&](Run& run, std::int64_t jobs) {
-    for (; run.jobs > jobs && chosen.size() < count;
-         --run.jobs, run.last = run.last->second.before)
+    for (; run.jobs > jobs && chosen.size() < count; --run.jobs, run.last = run.last->second.before)
       if (run.last->second.wait == Wait::kKey) chosen.push_back(run.last->first);
   };
   std::vector<Run> runs;
