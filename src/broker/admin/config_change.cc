@@ -112,7 +112,7 @@ AdminResult<std::optional<std::string>> value_after(const metadata::Topic& topic
                 operation == ConfigOperation::kAppend);
 }
 
-// Nobody expects that another setting begins to delete or to compact the records of a topic.
+// A change of another setting must not begin to delete or to compact the records of a topic.
 AdminResult<void> check_inherited_policy(const metadata::Topic& topic,
                                          const metadata::SetTopicConfigs& command,
                                          CleanupPolicy default_policy) {

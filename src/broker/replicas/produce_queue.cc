@@ -77,7 +77,7 @@ void ProduceQueue::drain() {
   try_held();
   const std::int64_t now = host_.shard().clock().monotonic_us();
   while (!waiting_.empty()) {
-    // What is told may call back and add to the queue, so nothing in it is held meanwhile.
+    // The callback of a batch may add to the queue, so the batch leaves the queue first.
     QueuedBatch next = std::move(waiting_.front());
     const std::size_t bytes = next.batch.size();
     // Room is asked for first, since judging reads the whole batch.

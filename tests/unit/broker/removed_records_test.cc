@@ -1,4 +1,4 @@
-// What a partition knows of a record goes with the record: its place in lookups by time, and the error of its job.
+// A removed record no longer shows in lookups by time, and a removed job loses its error.
 
 #include "broker/log/time_lookup.h"
 #include "broker/queue/share_host.h"
