@@ -106,12 +106,14 @@ std::string json_event(Prng& random, std::size_t bytes) {
   return event + "\"}";
 }
 
-std::string produce_frame(const LoadOptions& options, std::int32_t partition) {
+std::string produce_frame(const LoadOptions& options, std::int32_t partition,
+                          const std::optional<std::string>& key) {
   Payloads payloads(options.message_bytes, static_cast<std::uint64_t>(partition));
   Prng random(static_cast<std::uint64_t>(partition));
   const auto now = std::chrono::system_clock::now().time_since_epoch();
   std::vector<RecordToBuild> records(options.batch_messages);
   for (RecordToBuild& record : records) {
+    record.key = key;
     record.value =
         options.has_json ? json_event(random, options.message_bytes) : std::string(payloads.make({}));
     record.timestamp_ms = std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
@@ -233,7 +235,11 @@ std::vector<LightConnection> connect_light_kafka(const LoadOptions& options) {
   std::vector<LightConnection> connections;
   for (int i = 0; i < options.producers; ++i) {
     const auto place = static_cast<std::size_t>(i % options.partitions);
-    if (!frames[place]) frames[place] = std::make_shared<std::string>(produce_frame(options, i));
+    std::optional<std::string> key;
+    if (options.queue.keys > 0)
+      key = fmt::format("{:08}", static_cast<std::uint64_t>(i) % options.queue.keys);
+    if (!frames[place] || key)
+      frames[place] = std::make_shared<std::string>(produce_frame(options, i % options.partitions, key));
     connections.push_back(connect_producer(
         partitions[place].leader, std::make_unique<LightProduce>(frames[place], options.batch_messages)));
   }

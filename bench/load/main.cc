@@ -38,6 +38,8 @@ struct LoadCommand {
     define_run(app);
     app.add_option("--set", settings, "of redis: wait=REPLICAS or waitaof=REPLICAS");
     app.add_option("--batch", options.batch_messages, "messages of a request");
+    app.add_option("--keys", options.queue.keys,
+                   "each producer has one of so many keys (kafka only); 0: none");
     app.add_flag("--json", options.has_json, "messages are events in JSON, which compress (kafka only)");
     app.add_option("--window", options.queue.window, "requests under way, of each producer");
     app.add_option("--consumers", options.consumers, "each reads one partition, from its end");

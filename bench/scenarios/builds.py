@@ -44,7 +44,7 @@ def other_build(bench: Any) -> Result:
                 turn(is_warm_up=True)
             turns.runs |= take_turns(bench, TURNS, dict(sides)).runs
             ours, others = ([load.rate(run) for run in turns.runs[side]] for side in sides)
-            rows += rows_of(f"{load.name}, messages", "1/s", ours, others, other.name, at_least=0.95)
+            rows += rows_of(f"{load.name}, messages", "1/s", ours, others, other.name, at_least=0.97)
             ours, others = ([load.servers_us(run) for run in turns.runs[side]] for side in sides)
             rows += rows_of(f"{load.name}, CPU of brokers", "us/message", ours, others, other.name, at_most=1.05)
     return without_plots(turns, rows)

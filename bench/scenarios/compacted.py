@@ -13,10 +13,8 @@ from scenarios.reading import MIB
 WRITES = 10_000_000
 KEYS = 1000
 VALUE_BYTES = 100
-# Each producer has only five batches under way, so few of them would wait for the flushes.
-PRODUCERS = 40
-# The load generator takes the key of a message from its place in the window.
-WINDOW = 2 * KEYS
+# Each key has a connection with so many requests under way.
+WINDOW = 5
 TARGET_MB = 50
 WRITE_SECONDS_MAX = 1800
 # This is longer than the minute for which a broker lets new entries rest.
@@ -28,9 +26,10 @@ TOPIC = "changes"
 
 
 def write_singly(servers: Kontiki, count: int) -> Run:
-    run = checked(servers.load(topic=TOPIC, no_create=True, partitions=1, size=VALUE_BYTES, keys=KEYS, window=WINDOW,
-                               producers=PRODUCERS, messages=count // PRODUCERS, linger_ms=0, warmup=0,
-                               seconds=WRITE_SECONDS_MAX, set=["batch.num.messages=1"]))
+    before = servers.counters()
+    run = checked(servers.light(topic=TOPIC, no_create=True, partitions=1, size=VALUE_BYTES, keys=KEYS, window=WINDOW,
+                                producers=KEYS, batch=1, messages=count // KEYS, warmup=0, seconds=WRITE_SECONDS_MAX))
+    run["counters"] = {name: value - before[name] for name, value in servers.counters().items()}
     written, batches = run["produced"]["messages_in_all"], run["counters"]["kontiki_produced_batches_total"]
     if written < count or batches < written:
         raise RuntimeError(f"{written} of {count} messages were written, in {batches:.0f} batches")
