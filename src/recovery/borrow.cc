@@ -10,18 +10,6 @@
 namespace kontiki::recovery {
 namespace {
 
-// A repaired segment looks like a compacted one, so the topic decides. A damaged header tells nothing.
-Index compacted_end_of(const LogSource& source, const metadata::Topic& topic) {
-  const auto policy = topic.configs.find("cleanup.policy");
-  if (policy == topic.configs.end() || !policy->second.contains("compact")) return Index(0);
-  const std::vector<storage::SegmentFile>& files = source.segments;
-  Index end;
-  for (std::size_t i = 0; i < files.size(); ++i)
-    if (files[i].is_compacted() || !files[i].header)
-      end = i + 1 < files.size() ? files[i + 1].first - 1 : source.state.end.last.index;
-  return end;
-}
-
 Outcome<std::vector<Entry>> borrow_for(const LogSource& keeper, const std::vector<Lost>& holes,
                                        Index compacted, const std::vector<Folder>& folders,
                                        std::size_t& room) {
@@ -129,6 +117,23 @@ Outcome<Borrower::TermEnds> Borrower::term_ends_of(const LogSource& source) {
   });
   if (!walked) return unexpected(walked.error());
   return ends;
+}
+
+// A repaired segment looks like a compacted one, and a damaged header tells nothing, so the topic decides for those.
+// A segment with a time of compaction counts in any topic: its policy may have changed, or be the brokers' default.
+Index compacted_end_of(const LogSource& source, const metadata::Topic& topic) {
+  const auto policy = topic.configs.find("cleanup.policy");
+  const bool is_compacted = policy != topic.configs.end() && policy->second.contains("compact");
+  const auto may_lack_deletions = [&](const storage::SegmentFile& file) {
+    if (is_compacted) return file.is_compacted() || !file.header;
+    return file.is_compacted() && file.header->compacted_ms > 0;
+  };
+  const std::vector<storage::SegmentFile>& files = source.segments;
+  Index end;
+  for (std::size_t i = 0; i < files.size(); ++i)
+    if (may_lack_deletions(files[i]))
+      end = i + 1 < files.size() ? files[i + 1].first - 1 : source.state.end.last.index;
+  return end;
 }
 
 Outcome<Borrower> Borrower::open(const LogSource& keeper, const std::vector<Lost>& holes, Index compacted,

@@ -42,4 +42,7 @@ class Borrower {
 // `folders` are those of all of the case's reports. Adds what it finds to `the_case.filled`, and returns the plan.
 Outcome<Plan> plan_with_borrowing(std::vector<Folder> folders, Case& the_case);
 
+// Up to this entry, the log may have lost the deletion of a key.
+Index compacted_end_of(const LogSource& source, const metadata::Topic& topic);
+
 }  // namespace kontiki::recovery
