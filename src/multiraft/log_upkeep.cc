@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <limits>
 #include <utility>
 #include <vector>
 
@@ -19,6 +20,8 @@ constexpr std::size_t kUpkeepSavesMax = 4;        // each is a file and its sync
 constexpr std::size_t kReplayPerLog = 4;          // less would have busy replicas saved all the time
 constexpr std::size_t kSaveBytesMin = 64u << 10;  // applied since the last snapshot: less is not worth a file
 constexpr std::int64_t kCompactionPauseUs = 300'000'000;  // after one that the disk did not allow
+constexpr std::int64_t kDeletionsPauseMsMin = 60'000;
+constexpr std::int64_t kFirstRenewalUs = 300'000'000;
 
 // Takes the logs of one upkeep from the queue. Only the first few of them may save, so their order changes: half of the
 // time the largest come first, since they free most room, and otherwise chance decides.
@@ -35,6 +38,15 @@ std::vector<LogId> next_in_turn(ShardParts& shard, std::vector<LogId>& queue, st
   return ids;
 }
 
+// A topic with a longest lag loses its deletions also if nothing more is written. Each try reads the whole log, and a
+// replica that is down makes it fail, so the tries are half of that lag apart.
+bool has_overdue_deletions(const CompactionRule& rule, const storage::CompactionShare& share,
+                           std::int64_t now_ms) {
+  if (!rule.holds_first || rule.lag_max_ms == std::numeric_limits<std::int64_t>::max()) return false;
+  if (!share.deletions_since_ms || now_ms - *share.deletions_since_ms <= rule.deletions_stay_ms) return false;
+  return !share.read_ms || now_ms - *share.read_ms > std::max(rule.lag_max_ms / 2, kDeletionsPauseMsMin);
+}
+
 }  // namespace
 
 storage::Retention LogUpkeep::retention_of(const Replica& replica) {
@@ -47,7 +59,8 @@ storage::Retention LogUpkeep::retention_of(const Replica& replica) {
 LogUpkeep::LogUpkeep(ShardParts& shard)
     : shard_(shard),
       settled_clock_(shard.options.clock_window_ms, shard.options.known_time_ms, shard.clock.wall_ms(),
-                     shard.clock.monotonic_us() / 1000) {}
+                     shard.clock.monotonic_us() / 1000),
+      renewal_due_us_(shard.clock.monotonic_us() + kFirstRenewalUs) {}
 
 void LogUpkeep::count_applied(Replica& replica, std::size_t bytes) {
   replica.state.bytes_since_snapshot += bytes;
@@ -76,6 +89,7 @@ void LogUpkeep::visit_next_replicas() {
     std::erase_if(compacted_from_us_,
                   [&](const auto& paused) { return paused.second <= shard_.clock.monotonic_us(); });
     for (const auto& [id, replica] : shard_.replicas) upkeep_queue_.push_back(id);
+    renew_old_snapshots();
   }
   const std::size_t share = std::max(kUpkeepReplicasMin, shard_.replicas.size() / kUpkeepRounds);
   std::size_t saves = 0, saves_to_cut = 0, completed = 0;
@@ -103,6 +117,7 @@ bool LogUpkeep::save_snapshot(Replica& replica) {
   if (replica.state.applied > replica.core().commit()) return false;
   if (first_round_ || shard_.loop.is_disk_stalled()) return false;
   replica.state.snapshot_under_way = true;
+  replica.state.is_snapshot_old = false;
   forget_applied(replica);
   const LogId id = replica.id();
   const Index applied = replica.state.applied;
@@ -128,10 +143,27 @@ bool LogUpkeep::save_anew(Replica& replica, const storage::Error& error) {
   return true;
 }
 
+// A snapshot may quote jobs that were deleted since. Retention replaces it when the log's start moves. But jobs leave
+// held segments while the start stays, so those logs get a new snapshot twice within the time for erasing.
+void LogUpkeep::renew_old_snapshots() {
+  if (!erase_ms_) return;
+  const std::int64_t now_us = shard_.clock.monotonic_us();
+  const std::int64_t next_us = now_us + *erase_ms_ / 2 * 1000;
+  renewal_due_us_ = std::min(renewal_due_us_, next_us);
+  if (now_us < renewal_due_us_) return;
+  renewal_due_us_ = next_us;
+  for (const auto& [id, replica] : shard_.replicas) {
+    ReplicaState& state = replica->state;
+    state.is_snapshot_old = !state.damaged && state.applied > state.snapshot_applied && replica->has_held() &&
+                            !state.machine.compaction_rule();
+  }
+}
+
 // A start applies again what came after the newest snapshots. All replicas together keep that near a few times
 // what the write-ahead log may hold: those with more than their share are saved, if their state is not
 // larger.
 bool LogUpkeep::is_snapshot_due(const Replica& replica) const {
+  if (replica.state.is_snapshot_old && replica.state.applied > replica.state.snapshot_applied) return true;
   if (replica.state.snapshot_under_way ||
       replay_bytes_ <= kReplayPerLog * shard_.options.storage.wal_bytes_max)
     return false;
@@ -201,7 +233,8 @@ bool LogUpkeep::compact(Replica& replica, bool may_complete) {
   const auto all_bytes = static_cast<double>(share.clean_bytes + share.dirty_bytes);
   const bool is_worth_it = static_cast<double>(share.dirty_bytes) >= rule->dirty_share_min * all_bytes;
   const bool is_late = share.dirty_since_ms >= 0 && now_ms - share.dirty_since_ms > late_ms;
-  if (share.dirty_bytes == 0 || !(is_worth_it || is_late)) return completes;
+  const bool is_due = share.dirty_bytes > 0 && (is_worth_it || is_late);
+  if (!is_due && !has_overdue_deletions(*rule, share, retention_now_ms_)) return completes;
   if (had_compaction_.contains(replica.id()) || compacted_from_us_.contains(replica.id())) return completes;
   if (shard_.store->is_cleaning_held(replica.id())) return completes;
   const auto holding = replica.state.machine.holding();

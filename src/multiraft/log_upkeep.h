@@ -21,6 +21,8 @@ class LogUpkeep {
   WallAhead wall_ahead();
   // Once in each upkeep: fixes the time that retention uses until the next one.
   void read_clock(std::int64_t now_us) { retention_now_ms_ = now_us / 1000 + wall_ahead().expiring_ms; }
+  // Snapshots lose what they have of deleted records within this time.
+  void set_erase_ms(std::int64_t ms) { erase_ms_ = ms; }
   // Visits the next replicas of the round.
   void visit_next_replicas();
 
@@ -41,6 +43,7 @@ class LogUpkeep {
 
  private:
   static storage::Retention retention_of(const Replica& replica);
+  void renew_old_snapshots();
   bool is_snapshot_due(const Replica& replica) const;
   bool retain(Replica& replica, bool may_save = true);
   storage::CompactionReach reach_of(const CompactionRule& rule) const;
@@ -54,6 +57,8 @@ class LogUpkeep {
   ShardParts& shard_;
   SettledClock settled_clock_;
   std::int64_t retention_now_ms_ = 0;
+  std::optional<std::int64_t> erase_ms_;
+  std::int64_t renewal_due_us_;
   std::vector<LogId> upkeep_queue_;  // the rest of this round
   bool first_round_ = true;
   std::size_t replay_bytes_ = 0;  // Invariant: the sum of bytes_since_snapshot of all replicas

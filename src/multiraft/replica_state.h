@@ -41,6 +41,8 @@ struct ReplicaState {
   bool is_snapshot_found : 1 = false;  // at the start; its name may not be durable yet
   // Retention has left a record that should be gone, so the machine is asked for its holding().
   bool has_overdue : 1 = false;
+  // The snapshot may quote deleted records, so the next upkeep replaces it.
+  bool is_snapshot_old : 1 = false;
 
   // Repairs
   bool damaged : 1 = false;       // the core gets no more events

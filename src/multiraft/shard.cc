@@ -321,6 +321,7 @@ void Shard::mark_flushes() {
 
 void Shard::set_erase_ms(std::int64_t ms) {
   parts_->store->set_erase_ms(ms);
+  parts_->upkeep.set_erase_ms(ms);
 }
 
 void Shard::accept_old_copy() {

@@ -91,6 +91,13 @@ struct HeldMeasure {
   std::optional<std::int64_t> erased_ms = {};
 };
 
+// What the last whole compaction has found in the held segments. The times are of the wall clock.
+struct LastCompaction {
+  Index to;
+  std::int64_t at_ms = 0;
+  std::optional<std::int64_t> deletions_since_ms = {};
+};
+
 class SegmentWriter;
 
 // The segments outside of the raft log: docs/design/held-segments.md.
@@ -102,6 +109,7 @@ struct Held {
   Index fetched_to;                         // the segments hold all that is needed up to here
   std::shared_ptr<SegmentWriter> fetching;  // the file that fetched entries go into; null: none
   Index fetching_to;                        // with that file
+  std::optional<LastCompaction> last_compaction;
 };
 
 struct IndexRange {

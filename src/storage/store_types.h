@@ -153,6 +153,8 @@ class Compaction {
   virtual std::optional<Slice> reduce(const Entry& entry, std::optional<std::int64_t> compacted_ms) = 0;
   // False if something that is replaced may have been left.
   virtual bool is_thorough() const = 0;
+  // The earliest `compacted_ms` of the deletions that reduce() has left. None if it has left none.
+  virtual std::optional<std::int64_t> deletions_since_ms() const { return std::nullopt; }
 };
 using CompactionDone = std::move_only_function<void(Result<void, Error>)>;
 // Which segments a compaction may take: complete ones, from the first on, as long as both hold.
@@ -175,6 +177,10 @@ struct CompactionShare {          // of a log, as far as it can be compacted now
   std::uint64_t dirty_bytes = 0;
   // This is the time of the first record that is not compacted.
   std::int64_t dirty_since_ms = -1;
+  // The clean segments may have deletions that have stayed since this time.
+  std::optional<std::int64_t> deletions_since_ms = {};
+  // A compaction has read these segments at this time. None: not since the start, or since they came.
+  std::optional<std::int64_t> read_ms = {};
 };
 
 // Where a batch of records is found; for ListOffsets.

@@ -5,6 +5,7 @@
 
 #include <xxhash.h>
 
+#include <algorithm>
 #include <utility>
 
 namespace kontiki::broker {
@@ -96,12 +97,15 @@ std::optional<Slice> KeyCompaction::reduce(const Entry& entry, std::optional<std
   const auto records = records_of(entry.payload, *batch);
   if (!records) return std::nullopt;
   const bool deletions_go = compacted_ms && options_.now_ms - *compacted_ms > options_.delete_retention_ms;
+  const std::int64_t since_ms = compacted_ms.value_or(options_.now_ms);
   std::vector<Bytes> left;
   const bool readable = batch->for_each(records->bytes(), [&](const RecordBatchView::Record& record) {
     const Offset offset = entry.header.base_offset + record.offset_delta;
     const bool is_replaced = record.key && newest_.find(*record.key).value_or(offset) > offset;
     const bool is_over = record.key && !record.value && deletions_go && !is_needed(offset);
     if (!is_replaced && !is_over) left.push_back(record.whole);
+    if (!is_replaced && !is_over && record.key && !record.value)
+      deletions_since_ms_ = std::min(deletions_since_ms_.value_or(since_ms), since_ms);
     return true;
   });
   if (!readable) thorough_ = false;

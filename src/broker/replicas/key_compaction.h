@@ -76,6 +76,7 @@ class KeyCompaction final : public storage::Compaction {
   void next_round() override { newest_.clear(); }
   std::optional<Slice> reduce(const Entry& entry, std::optional<std::int64_t> compacted_ms) override;
   bool is_thorough() const override { return thorough_; }
+  std::optional<std::int64_t> deletions_since_ms() const override { return deletions_since_ms_; }
 
  private:
   bool is_needed(Offset deletion) const {
@@ -87,6 +88,7 @@ class KeyCompaction final : public storage::Compaction {
   const Options options_;
   KeyTable newest_;
   bool thorough_ = true;
+  std::optional<std::int64_t> deletions_since_ms_;
 };
 
 }  // namespace kontiki::broker

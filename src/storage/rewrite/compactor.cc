@@ -51,6 +51,7 @@ const Segment* Compactor::first_dirty(const Log& log) {
 CompactionShare Compactor::share(const Log& log, const CompactionReach& reach) const {
   CompactionShare share;
   const Index end = end_of(log, reach);
+  Index clean_to;
   visit_segments(log, [&](const Segment& segment) {
     if (segment.last > end) return false;
     // One without records has nothing to lose, and replaces nothing. If it were reason enough to compact the
@@ -59,8 +60,16 @@ CompactionShare Compactor::share(const Log& log, const CompactionReach& reach) c
     if (!segment.is_clean() && share.dirty_since_ms < 0)
       share.dirty_since_ms = segment.first_timestamp >= 0 ? segment.first_timestamp : segment.max_timestamp;
     (segment.is_clean() ? share.clean_bytes : share.dirty_bytes) += segment.bytes;
+    if (!segment.is_clean()) return true;
+    clean_to = segment.last;
+    share.deletions_since_ms =
+        std::min(share.deletions_since_ms.value_or(Segment::kNever), segment.clean_since_ms());
     return true;
   });
+  if (const auto& last = log.held->last_compaction; last && last->to >= clean_to) {
+    share.deletions_since_ms = last->deletions_since_ms;
+    share.read_ms = last->at_ms;
+  }
   return share;
 }
 
@@ -127,7 +136,12 @@ void Compactor::step() {
   if (log == nullptr) return stop();
   if (!run.compaction->is_ready()) return run.scan.schedule({.us_min = kUnreadyUs}, [this] { step(); });
   Segment* segment = run.is_full ? nullptr : come_to_segment(run, *log);
-  if (segment == nullptr) return turn_back(run) ? rest() : end({});
+  if (segment == nullptr) {
+    if (turn_back(run)) return rest();
+    if (Held* held = log->held.find())
+      held->last_compaction = {run.noted_to, run.wall_ms, run.compaction->deletions_since_ms()};
+    return end({});
+  }
   if (std::exchange(run.wants_copy, false)) return begin_copy(run, *log, *segment);
   read_some(run, *log, *segment);
 }

@@ -65,6 +65,9 @@ TEST_F(RemovedRecords, AnErrorGoesWithItsJob) {
 TEST_F(RemovedRecords, SoDoesOneBehindAJobThatWaits) {
   fail_jobs(1);
   expect_error_goes_with(1);
+  run(1800);
+  EXPECT_FALSE(any_segment_has("no mailbox for ada"));
+  EXPECT_TRUE(any_segment_has("timeout"));
 }
 
 }  // namespace
