@@ -13,11 +13,13 @@ class Tombstones(GateTest):
     def write(self, keys):
         self.do("produce users -K :", stdin="".join(f"{key}:{'v' * 20_000}\n" for key in keys))
 
-    def lacks_first_record(self):
-        return json.loads(self.do("consume users -n 1 --json"))["offset"] > 0
+    def await_removal(self, last_offset):
+        wait_until(f"the records up to offset {last_offset} are gone",
+                   lambda: json.loads(self.do("consume users -n 1 --json"))["offset"] > last_offset, HANG_SECONDS, 0.3)
 
     def back_up_beside_a_deletion(self, life):
-        """The backup has read the key's value, and is held until compaction has removed it."""
+        """The backup has read the key's value, and is held until compaction has removed its unread records too.
+        An earlier pass may remove only that value. The backup would then have the whole topic as of its start."""
         def delete(key, _):
             if key != FETCH or next(fetches) != 1:
                 return
@@ -25,7 +27,7 @@ class Tombstones(GateTest):
             self.send("users", {"key": "gone", "value": None})
             for _ in range(3):
                 self.write(range(120))
-            wait_until("the value is gone", self.lacks_first_record, HANG_SECONDS, 0.3)
+            self.await_removal(120)
             self.process.send_signal(signal.SIGCONT)
         fetches = itertools.count()
         self.create(life)
@@ -51,7 +53,7 @@ class Tombstones(GateTest):
         self.write(["gone"])
         self.send("users", {"key": "gone", "value": None})
         self.write(range(240))
-        wait_until("the value is gone", self.lacks_first_record, HANG_SECONDS, 0.3)
+        self.await_removal(0)
         self.assertEqual(self.ask(f"backup {self.home}/saved --records")["lacks"], [])
 
 
