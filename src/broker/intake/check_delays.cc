@@ -2,6 +2,7 @@
 
 #include "broker/intake/checks.h"
 #include "kafka/dead_letter.h"
+#include "kafka/first_place.h"
 #include "kafka/job_headers.h"
 #include "partition/record_times.h"
 
@@ -28,7 +29,8 @@ bool has_name_header(const RecordBatchView::Record& record) {
   bool has_one = false;
   for_each_header(record, [&has_one](const RecordHeader& header) {
     has_one |= header.name == kDeliveryIdHeader || header.name == kafka::kUniqueIdHeader ||
-               header.name == kafka::kLetterOffsetHeader || kafka::is_token_header(header.name);
+               header.name == kafka::kLetterOffsetHeader || header.name == kafka::kFirstPlaceHeader ||
+               kafka::is_token_header(header.name);
   });
   return has_one;
 }

@@ -11,6 +11,7 @@
 #include "broker/replicas/state_budget.h"
 #include "broker/shard/shard_context.h"
 #include "kafka/dead_letter.h"
+#include "kafka/first_place.h"
 #include "kafka/job_result.h"
 #include "kafka/messages/list_jobs.h"
 
@@ -48,10 +49,12 @@ std::optional<std::string> origin_of_letter(const RecordBatchView::Record& recor
 }  // namespace
 
 RecordNames RecordNames::of(const PartitionHost& host, const RecordBatchView::Record& record) {
-  if (!host.queue_settings().takes_results) return {delivery_id(record), origin_of_letter(record)};
+  const auto header = kafka::last_header(record, kafka::kFirstPlaceHeader);
+  const auto first = header ? header->value.transform(as_text) : std::nullopt;
+  if (!host.queue_settings().takes_results) return {delivery_id(record), origin_of_letter(record), first};
   const auto job = kafka::ResultJob::of(record);
   if (!job) return {};
-  return {record.key.transform(as_text), kafka::result_origin(job->partition, job->offset)};
+  return {record.key.transform(as_text), kafka::result_origin(job->partition, job->offset), first};
 }
 
 bool JobIds::is_kept_ready(const PartitionHost& host) {
@@ -179,7 +182,7 @@ void JobIds::probe() {
   probe_at_.reset();
   const auto has_no_id = [this](const RecordBatchView::Record& record) {
     const RecordNames names = RecordNames::of(host_, record);
-    is_reading_ |= names.id || names.origin;
+    is_reading_ |= names.id || names.origin || names.first_place;
     return !is_reading_;
   };
   for (const Entry& entry : stretch.batches)  // one that cannot be unpacked has no ids
@@ -216,6 +219,8 @@ std::size_t JobIds::add(const Entry& entry, const Unread& unread) {
     if (offset < unread.from) return true;
     const RecordNames names = RecordNames::of(host_, record);
     if (names.id) index_.add(offset, share::hash_of_id(*names.id), entry.header.max_timestamp);
+    if (names.first_place)
+      index_.add(offset, share::hash_of_id(*names.first_place), entry.header.max_timestamp);
     if (names.origin) index_.add(offset, share::hash_of_id(*names.origin), entry.header.max_timestamp);
     return true;
   };

@@ -27,7 +27,10 @@ class ShardContext;
 struct RecordNames {
   std::optional<std::string_view> id = {};
   std::optional<std::string> origin = {};  // kafka::letter_origin() or kafka::result_origin()
+  // This is the value of kafka::kFirstPlaceHeader. It counts as a further origin, and points into the record.
+  std::optional<std::string_view> first_place = {};
 
+  bool has_origin(std::string_view name) const { return origin == name || first_place == name; }
   static RecordNames of(const PartitionHost& host, const RecordBatchView::Record& record);
 };
 

@@ -294,7 +294,7 @@ class JobSearch : public std::enable_shared_from_this<JobSearch> {
     if (at == chosen_.end()) return true;
     PartitionHost& host = *shard_.host(partition_);
     if ((query_.id && RecordNames::of(host, record).id != *query_.id) ||
-        (query_.origin && RecordNames::of(host, record).origin != query_.origin))
+        (query_.origin && !RecordNames::of(host, record).has_origin(*query_.origin)))
       return true;
     if (!query_.of_letters && partition::move_number(*batch_) && !kafka::is_for_group(record, query_.group))
       return true;

@@ -4,6 +4,7 @@
 
 #include "base/printable.h"
 #include "kafka/dead_letter.h"
+#include "kafka/first_place.h"
 #include "kafka/job_result.h"
 #include "kafka_client/partition_requests.h"
 #include "metadata/result_topics.h"
@@ -197,6 +198,70 @@ Task<> find_result(Client& client, const Queue& queue, const JobName& name, std:
     job = std::move(stored);
 }
 
+Task<std::optional<QueueJob>> job_named(Client& client, const Queue& queue, const JobName& name,
+                                        std::string_view action) {
+  ListJobsRequest request;
+  request.topic = queue.name;
+  request.id = name.id;
+  request.jobs_max = 1;
+  request.value_bytes_max = INT32_MAX;
+  std::optional<QueueJob> job;
+  if (name.id) {
+    job = co_await newest_of_all(client, queue, request, queue.partitions, action);
+  } else {
+    request.partition = name.place.partition;
+    request.offset = name.place.offset;
+    job = co_await newest_in(client, queue, request, action);
+    request.offset = -1;
+    request.origin = kafka::letter_origin(queue.name, name.place.partition, name.place.offset);
+  }
+  const bool has_ended = !job || job->facts.state >= ListJobsRequest::kDead;
+  std::optional<QueueJob> letter;
+  if (name.id || has_ended) letter = co_await newest_letter(client, queue, request, action);
+  if (letter && job && letter->place == job->place) {
+    // An earlier queue of this name may have left the letter.
+    const bool is_its_own =
+        job->facts.state == ListJobsRequest::kDead || (has_ended && job->facts.outcome < 0);
+    if (is_its_own) {
+      letter->facts.timestamp_ms = job->facts.timestamp_ms;
+      job = std::move(letter);
+    }
+  } else if (letter && letter->letter &&
+             (!job ||
+              (is_newer_job(*letter, *job) && letter->facts.timestamp_ms >= job->facts.timestamp_ms))) {
+    job = std::move(letter);
+  }
+  if (queue.rules.results_ms > 0) co_await find_result(client, queue, name, job, action);
+  co_return job;
+}
+
+// A restore or a merge may have given the job another place. Its record, its letter and its result name the first one.
+Task<std::optional<QueueJob>> job_moved_from(Client& client, const Queue& queue, JobPlace first,
+                                             std::string_view action) {
+  ListJobsRequest request;
+  request.topic = queue.name;
+  request.origin = kafka::first_place(queue.name, first.partition, first.offset);
+  request.jobs_max = 1;
+  std::optional<QueueJob> newest = co_await newest_of_all(client, queue, request, queue.partitions, action);
+  std::vector<std::string> targets(1, queue.rules.dead_letter_topic);
+  if (queue.rules.results_ms > 0) targets.push_back(metadata::results_topic(queue.name));
+  request.of_letters = true;
+  for (const std::string& target : targets) {
+    request.topic = target;
+    const auto searching = newest_in_target(client, queue, request, action);
+    auto found = co_await attempt(searching);
+    if (!found && found.error().code == Code::kForbidden) continue;
+    std::optional<QueueJob> ended = co_await std::move(found);
+    if (ended && (!newest || is_newer_job(*ended, *newest))) newest = std::move(ended);
+  }
+  if (!newest || newest->place.partition >= queue.partitions) co_return std::nullopt;
+  const JobName present{.place = newest->place};
+  std::optional<QueueJob> job = co_await job_named(client, queue, present, action);
+  // An earlier queue of this name may have left the letter.
+  if (job && job->facts.id != newest->facts.id) job.reset();
+  co_return job;
+}
+
 }  // namespace
 
 Task<JobPage> list_jobs(Client& client, const Queue& queue, std::string_view state, std::int32_t limit,
@@ -284,38 +349,13 @@ Task<QueueJob> find_job(Client& client, const Queue& queue, const JobName& name)
   const std::string action =
       fmt::format("find the job {} in the queue '{}'", job_name_text(name), queue.name);
   co_await require_jobs_by_id(client, action);
-  ListJobsRequest request;
-  request.topic = queue.name;
-  request.id = name.id;
-  request.jobs_max = 1;
-  request.value_bytes_max = INT32_MAX;
-  std::optional<QueueJob> job;
-  if (name.id) {
-    job = co_await newest_of_all(client, queue, request, queue.partitions, action);
-  } else {
-    request.partition = name.place.partition;
-    request.offset = name.place.offset;
-    job = co_await newest_in(client, queue, request, action);
-    request.offset = -1;
-    request.origin = kafka::letter_origin(queue.name, name.place.partition, name.place.offset);
+  std::optional<QueueJob> job = co_await job_named(client, queue, name, action);
+  const bool may_have_moved = !job || (job->facts.state == ListJobsRequest::kFinished &&
+                                       job->facts.outcome != ListedFacts::kAccepted);
+  if (!name.id && may_have_moved) {
+    std::optional<QueueJob> moved = co_await job_moved_from(client, queue, name.place, action);
+    if (moved) job = std::move(moved);
   }
-  const bool has_ended = !job || job->facts.state >= ListJobsRequest::kDead;
-  std::optional<QueueJob> letter;
-  if (name.id || has_ended) letter = co_await newest_letter(client, queue, request, action);
-  if (letter && job && letter->place == job->place) {
-    // An earlier queue of this name may have left the letter.
-    const bool is_its_own =
-        job->facts.state == ListJobsRequest::kDead || (has_ended && job->facts.outcome < 0);
-    if (is_its_own) {
-      letter->facts.timestamp_ms = job->facts.timestamp_ms;
-      job = std::move(letter);
-    }
-  } else if (letter && letter->letter &&
-             (!job ||
-              (is_newer_job(*letter, *job) && letter->facts.timestamp_ms >= job->facts.timestamp_ms))) {
-    job = std::move(letter);
-  }
-  if (queue.rules.results_ms > 0) co_await find_result(client, queue, name, job, action);
   if (!job) {
     const std::vector<JobName> unknown(1, name);
     co_await refuse(Code::kNotFound, unknown_jobs_text(queue, unknown));

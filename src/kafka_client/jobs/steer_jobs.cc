@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstring>
 #include <map>
 #include <optional>
@@ -57,8 +58,10 @@ struct DoubtedName {
   bool is_surely_absent = false;  // from the queue's partitions
 };
 
+// `moved` gets the present places of the jobs that a restore has moved.
 Task<std::vector<JobName>> unknown_among(Client& client, const Queue& queue,
-                                         const std::vector<DoubtedName>& doubted) {
+                                         const std::vector<DoubtedName>& doubted,
+                                         std::vector<JobPlace>& moved) {
   std::vector<JobName> unknown;
   std::optional<Code> failure;  // it would come again for each further name
   for (const DoubtedName& one : doubted) {
@@ -66,6 +69,7 @@ Task<std::vector<JobName>> unknown_among(Client& client, const Queue& queue,
     if (!failure) {
       const auto finding = find_job(client, queue, one.name);
       const Outcome<QueueJob> job = co_await attempt(finding);
+      if (job && !one.name.id && job->place != one.name.place) moved.push_back(job->place);
       if (job) continue;
       code = job.error().code;
       if (code != Code::kNotFound) failure = code;
@@ -151,11 +155,19 @@ Task<SteeredJobs> steer_jobs(Client& client, const Queue& queue, Steer how,
       request.offsets = std::move(list);
       const SteeredJobs one = co_await ask(in_partition.first);
       add(one);
-      if (one.found >= std::ssize(request.offsets)) continue;
+      if (one.changed >= std::ssize(request.offsets)) continue;
       for (const std::int64_t offset : request.offsets)
         doubted.push_back({{.place = {in_partition.first, offset}}, one.found == 0});
     }
-  all.unknown = co_await unknown_among(client, queue, doubted);
+  std::vector<JobPlace> moved;
+  all.unknown = co_await unknown_among(client, queue, doubted, moved);
+  for (const JobPlace& place : moved) {
+    request.offsets.assign(1, place.offset);
+    const SteeredJobs one = co_await ask(place.partition);
+    all.changed += one.changed;
+    // Its cancelled original may be counted already.
+    all.found = std::max(all.found, all.changed);
+  }
   if (all.changed == 0 && !all.unknown.empty())
     co_await refuse(Code::kNotFound, unknown_jobs_text(queue, all.unknown) + " No job has changed.");
   if (all.changed == 0) co_await refuse_unchanged(client, queue, how, names.front());

@@ -4,6 +4,7 @@
 #include "broker/queue/moves/delivery_id.h"
 #include "kafka/compression.h"
 #include "kafka/dead_letter.h"
+#include "kafka/first_place.h"
 #include "kafka/job_headers.h"
 #include "kafka/job_result.h"
 #include "model/chosen_records.h"
@@ -149,6 +150,8 @@ NewRecord MovedBatch::result_record(const Item& item, const RecordBatchView::Rec
   const kafka::ResultJob origin{source_id_, source_.partition, item.offset.value,
                                 job == nullptr ? -1 : job->timestamp, item.deliveries};
   record.add({kafka::kResultJobHeader, as_bytes(origin.text())});
+  if (const auto first = job == nullptr ? std::nullopt : kafka::last_header(*job, kafka::kFirstPlaceHeader))
+    record.add(*first);
   if (!result.error().empty()) record.add({kafka::kResultErrorHeader, as_bytes(result.error())});
   return record;
 }
