@@ -18,6 +18,7 @@ std::uint32_t level_of_queue_config(std::string_view name) {
   for (const QueueRule& rule : queue_rule_table())
     if (rule.config.name == name) return rule.level;
   if (name == kTakesResults) return kLevelOfResults;
+  if (name == kQueueMerged) return kLevelOfMerges;
   return name == kQueueRestoring ? kLevelOfQueueLimits : kLevelOfShareGroups;
 }
 

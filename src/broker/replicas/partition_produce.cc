@@ -6,6 +6,7 @@
 #include "broker/replicas/early_expiry.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/replicas/queue_events.h"
+#include "broker/replicas/saved_times.h"
 #include "broker/shard/shard_context.h"
 
 #include <algorithm>
@@ -99,6 +100,9 @@ PartitionHost::Progress PartitionHost::try_produce(QueuedBatch& next) {
         done(success(admission.base_offset, admission.log_append_time_ms));
       return Progress::kHandled;
     case partition::Admission::Verdict::kAppend:
+      if (admission.log_append_time_ms >= 0 && keeps_saved_append_times(shard_.cluster(), name_.topic))
+        admission.max_timestamp = admission.log_append_time_ms =
+            std::max<std::int64_t>(RecordBatchView::parse(batch.bytes())->max_timestamp(), 0);
       return take_in(batch, std::move(admission), intake::Origin::kProducer, next.deadline_us, done);
   }
   return Progress::kHandled;

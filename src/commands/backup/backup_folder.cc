@@ -1,6 +1,8 @@
 #include "commands/backup/backup_folder.h"
 
 #include "base/crc32c.h"
+#include "base/printable.h"
+#include "cli/notice.h"
 #include "commands/terminal/json.h"
 #include "kafka_client/jobs/schedules.h"
 #include "kafka_client/quotas.h"
@@ -75,7 +77,10 @@ SavedTopic saved_topic(const JsonFields& fields) {
           id,
           fields.flag("only_waiting"),
           std::move(earlier_ids),
-          std::move(ends)};
+          std::move(ends),
+          {},
+          static_cast<Codec>(fields.has("codec") ? fields.number("codec", 0, static_cast<int>(Codec::kZstd))
+                                                 : 0)};
 }
 
 SavedGroup saved_group(const JsonFields& fields, std::string& error) {
@@ -172,6 +177,11 @@ void Manifest::keep_only(const std::vector<std::string>& names) {
   quotas.clear();
 }
 
+void tell_lacks(std::FILE* err, const Manifest& manifest) {
+  for (const BackupLack& lack : manifest.lacks)
+    cli::print_notice(err, "kontiki: this backup is incomplete: {}\n", printable(lack.message));
+}
+
 std::string manifest_text(const Manifest& manifest, const PartCounts* parts) {
   json::array topics, groups, rules, users, schedules;
   for (const SavedTopic& topic : manifest.topics)
@@ -185,6 +195,7 @@ std::string manifest_text(const Manifest& manifest, const PartCounts* parts) {
                       {"topic_id", topic.id ? json::value(topic.id->text()) : json::value()},
                       {"earlier_ids", topic_ids_json(topic.earlier_ids)},
                       {"ends", json::array(topic.ends.begin(), topic.ends.end())},
+                      {"codec", static_cast<int>(topic.codec)},
                       {"only_waiting", topic.has_only_waiting}});
   for (const SavedGroup& group : manifest.groups) {
     json::array offsets;

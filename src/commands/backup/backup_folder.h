@@ -11,8 +11,10 @@
 #include "kafka_client/offsets.h"
 #include "kafka_client/settings.h"
 #include "metadata/security/quotas.h"
+#include "model/record_batch.h"
 
 #include <cstdint>
+#include <cstdio>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -43,6 +45,8 @@ struct SavedTopic {
   std::vector<Uuid> earlier_ids = {};   // of the topics from which mirrors had copied it
   std::vector<std::int64_t> ends = {};  // of its partitions; 0 or missing where one is not known
   OffsetRanges read = {};               // while a backup runs: the offsets whose records it has saved
+  // Most of its records had this compression.
+  Codec codec = Codec::kNone;
 
   std::vector<TopicPartition> all_partitions() const;
   std::string value_of(std::string_view setting) const;  // its own or the inherited one; else empty
@@ -91,6 +95,8 @@ struct Manifest {
   // Keeps these topics, their schedules, and the groups that have offsets or their dead letters in them. Drops rules, users and quotas.
   void keep_only(const std::vector<std::string>& names);
 };
+
+void tell_lacks(std::FILE* err, const Manifest& manifest);
 
 // The manifest is written last. A folder without one is an unfinished backup. `parts` is null if its files are plain.
 std::string manifest_text(const Manifest& manifest, const PartCounts* parts);

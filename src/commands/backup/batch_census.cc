@@ -2,6 +2,8 @@
 
 #include "model/record_batch.h"
 
+#include <algorithm>
+
 namespace kontiki::commands {
 namespace {
 
@@ -28,6 +30,17 @@ bool has_removed_records(Bytes batches, std::int64_t from, std::int64_t to) {
     batches = batches.subspan(batch->size());
   }
   return false;
+}
+
+void CodecCount::add(Bytes batches) {
+  while (const auto batch = RecordBatchView::parse(batches)) {
+    if (!batch->is_control()) records_[batch->codec()] += batch->record_count();
+    batches = batches.subspan(batch->size());
+  }
+}
+
+Codec CodecCount::usual() const {
+  return std::ranges::max_element(records_, {}, [](const auto& one) { return one.second; })->first;
 }
 
 void CommittedCount::add(Bytes batches, std::int64_t to) {

@@ -64,10 +64,16 @@ Result<kafka::SetFactsRequest, std::string> facts_in_line(std::string_view line)
   return saved;
 }
 
+bool has_restored_job(const TopicPartition& at, const kafka::JobFact& row, const RestoredOffsets& offsets) {
+  return offsets.translate(at, row.first_offset) < offsets.translate(at, row.last_offset + 1);
+}
+
+}  // namespace
+
 Outcome<void> for_each_fact_page(
-    Session& session, const TopicPartition& at, std::int64_t end,
+    Session& session, const TopicPartition& at, std::int64_t end, const std::vector<std::string>& kinds,
     const std::function<Outcome<void>(const TopicPartition&, const kafka::FactPage&)>& visit) {
-  for (const std::string& kind : kafka_client::fact_kinds())
+  for (const std::string& kind : kinds)
     for (kafka::ListFactsRequest request{at.topic, at.partition, kind, 0, end}; request.from_offset < end;) {
       const auto listed = session.run(kafka_client::list_facts(session.client(), request),
                                       "read the state of queue '" + at.topic + "'");
@@ -77,12 +83,6 @@ Outcome<void> for_each_fact_page(
     }
   return {};
 }
-
-bool has_restored_job(const TopicPartition& at, const kafka::JobFact& row, const RestoredOffsets& offsets) {
-  return offsets.translate(at, row.first_offset) < offsets.translate(at, row.last_offset + 1);
-}
-
-}  // namespace
 
 Outcome<void> save_facts(Session& session, BackupWriter& writer, Manifest& manifest) {
   const auto is_served = session.run(session.client().has_level(metadata::kLevelOfQueueState),
@@ -97,7 +97,9 @@ Outcome<void> save_facts(Session& session, BackupWriter& writer, Manifest& manif
   for (const SavedTopic& topic : manifest.topics) {
     if (!*is_served || !metadata::is_queue(topic.settings)) continue;
     for (const auto& [partition, range] : topic.read)
-      if (auto saved = for_each_fact_page(session, {topic.name, partition}, range.end, save); !saved)
+      if (auto saved = for_each_fact_page(session, {topic.name, partition}, range.end,
+                                          kafka_client::fact_kinds(), save);
+          !saved)
         return saved;
   }
   return {};

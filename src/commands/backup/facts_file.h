@@ -13,6 +13,11 @@
 
 namespace kontiki::commands {
 
+// Visits the cluster's pages of these kinds, for the offsets below `end`.
+Outcome<void> for_each_fact_page(
+    Session& session, const TopicPartition& at, std::int64_t end, const std::vector<std::string>& kinds,
+    const std::function<Outcome<void>(const TopicPartition&, const kafka::FactPage&)>& visit);
+
 // Saves the pages of the manifest's queues, and enters their tally. A cluster below level 9 has none.
 Outcome<void> save_facts(Session& session, BackupWriter& writer, Manifest& manifest);
 

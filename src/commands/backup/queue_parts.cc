@@ -4,7 +4,6 @@
 #include "commands/backup/restore_plan.h"
 #include "metadata/queues.h"
 #include "metadata/result_topics.h"
-#include "metadata/security/acl_advice.h"
 #include "metadata/settings/topic_configs.h"
 
 #include <fmt/format.h>
@@ -63,7 +62,7 @@ Outcome<void> add_parts_to_backup(Session& session, std::FILE* err, bool with_re
       }
       // Any other failure comes again when the topic is saved, unless that step can deal with it.
       const auto tried = try_reading_part(session, part, with_records);
-      if (!tried && tried.error().message.contains(metadata::kLacksPermission))
+      if (!tried && tried.error().is_denied)
         tell_left_out_part(err, part, tried.error().message);
       else
         chosen.push_back(part);

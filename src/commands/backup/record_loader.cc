@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <charconv>
 
 namespace kontiki::commands {
 namespace {
@@ -17,12 +18,25 @@ constexpr std::int64_t kLoaderPatienceUs = 5 * coro::kMinuteUs;
 
 }  // namespace
 
+BatchForm batch_form_of(const SavedTopic& topic, Codec codec) {
+  constexpr std::size_t kCodecFrameBytes = 64;
+  const std::string stored = topic.value_of("compression.type"), limit = topic.value_of("max.message.bytes");
+  BatchForm form{stored == "uncompressed" ? Codec::kNone : codec};
+  std::from_chars(limit.data(), limit.data() + limit.size(), form.bytes_max);
+  form.bytes_max = std::min(form.bytes_max, limits::kMessageBytesMax);
+  // Compression makes random bytes a little longer.
+  form.bytes_max -= std::min(form.bytes_max, form.bytes_max / 100 + kCodecFrameBytes);
+  return form;
+}
+
 Outcome<void> RecordLoader::add(const RecordView& record) {
   if (!outbox_)
     if (auto opened = open_outbox(); !opened) return opened;
   const std::int64_t timestamp_ms =
       record.timestamp_ms >= 0 ? record.timestamp_ms : session_.loop().clock.wall_ms();
-  const auto added = outbox_->add(record.partition, timestamp_ms, record.key, record.value);
+  const auto partition =
+      record.partition == kByKey ? std::nullopt : std::optional<std::int64_t>(record.partition);
+  const auto added = outbox_->add(partition, timestamp_ms, record.key, record.value);
   if (!added) return not_loaded(added.error());
   for (const auto& [name, value] : record.headers) (*added)->add({name, value.transform(as_bytes)});
   outbox_bytes_ += (*added)->size() + kLoaderBytesPerRecord;
@@ -35,10 +49,10 @@ Outcome<void> RecordLoader::flush() {
   outbox_.reset();
   outbox_bytes_ = 0;
   if (!outcomes) return not_loaded(outcomes.error());
-  for (const auto& outcome : *outcomes)
+  for (const auto& outcome : *outcomes) {
     if (!outcome) return not_loaded(outcome.error());
-  loaded_ += outcomes->size();
-  progress_.show(loaded_);
+    if (outcome->is_repeat) ++repeats_;
+  }
   return {};
 }
 
@@ -47,10 +61,12 @@ Outcome<void> RecordLoader::open_outbox() {
   const auto topic = session_.wait(session_.client().insist(find, kLoaderPatienceUs), "find the topic");
   if (!topic) return not_loaded(topic.error());
   outbox_.emplace(session_.client(), *topic, 0);
-  outbox_->set_options({.codec = Codec::kLz4,
+  outbox_->set_options({.codec = form_.codec,
                         .patience_us = kLoaderPatienceUs,
                         .leaves_no_gap = true,
-                        .throttle_ms = &throttle_ms_});
+                        .throttle_ms = &throttle_ms_,
+                        .batch_bytes_max = form_.bytes_max,
+                        .splits_by_time = form_.has_one_time});
   return {};
 }
 

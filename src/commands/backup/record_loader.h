@@ -1,32 +1,44 @@
-// RecordLoader: writes saved records to their partitions of one topic, compressed and in order. After a failure each
+// RecordLoader: writes saved records to their partitions of one topic, in order. After a failure each
 // partition has a first part of its records, so a later run can go on. Owned by one command, whose thread it blocks.
 #pragma once
 
+#include "base/limits.h"
 #include "commands/backup/backup_folder.h"
 #include "commands/connection/session.h"
 #include "commands/records/record_format.h"
-#include "commands/terminal/progress.h"
 #include "kafka_client/produce/producer.h"
 
 #include <cstddef>
 #include <cstdint>
-#include <cstdio>
 #include <optional>
 #include <string>
 #include <utility>
 
 namespace kontiki::commands {
 
+// The fields are those of kafka_client::Producer::Options.
+struct BatchForm {
+  Codec codec = Codec::kNone;
+  std::size_t bytes_max = limits::kMessageBytesMax;
+  bool has_one_time = false;
+};
+// Batches with this codec, unless the topic stores none, and within its max.message.bytes.
+BatchForm batch_form_of(const SavedTopic& topic, Codec codec);
+
 class RecordLoader {
  public:
-  // `err` shows the progress.
-  RecordLoader(Session& session, std::string topic, std::FILE* err)
-      : session_(session), topic_(std::move(topic)), progress_(err, "restored") {}
+  // As the partition of a record, it lets the key choose.
+  static constexpr std::int32_t kByKey = -1;
+
+  RecordLoader(Session& session, std::string topic, BatchForm form)
+      : session_(session), topic_(std::move(topic)), form_(form) {}
 
   // Copies the record, and flushes when some megabytes wait. A record without a timestamp gets the current time.
   Outcome<void> add(const RecordView& record);
   // kNotDelivered if a record was not acknowledged. The loader must not be used after a failure.
   Outcome<void> flush();
+  // A queue has left out so many records because of their unique ids.
+  std::size_t repeats() const { return repeats_; }
 
  private:
   Outcome<void> open_outbox();
@@ -34,10 +46,10 @@ class RecordLoader {
 
   Session& session_;
   const std::string topic_;
-  Progress progress_;
+  const BatchForm form_;
   std::optional<kafka_client::Producer> outbox_;
   std::size_t outbox_bytes_ = 0;
-  std::uint64_t loaded_ = 0;
+  std::size_t repeats_ = 0;
   std::int32_t throttle_ms_ = 0;
 };
 

@@ -34,7 +34,8 @@ Outcome<Renaming> Renaming::of(const Manifest& manifest, const std::vector<std::
     renaming.groups_[kafka::redrive_group(saved)] = kafka::redrive_group(renamed);
   }
   for (const SavedTopic& one : manifest.topics)
-    if (one.name == renaming.from_ && metadata::is_queue(one.settings)) renaming.groups_[one.name] = name;
+    if (renaming.topics_.contains(one.name) && metadata::is_queue(one.settings))
+      renaming.groups_[one.name] = renaming.topic(one.name);
   return renaming;
 }
 
@@ -54,10 +55,10 @@ std::string Renaming::saved_topic(const std::string& renamed) const {
 // The copy writes to no topic that exists, and takes the results of no other queue.
 void Renaming::detach(SavedTopic& topic) const {
   SettingValues& settings = topic.settings;
-  settings.erase(std::string(metadata::kTakesResults));
+  if (topic.name == to_) settings.erase(std::string(metadata::kTakesResults));
   if (const auto letters = settings.find(std::string(metadata::kQueueDeadLetters));
       letters != settings.end() && !letters->second.empty())
-    letters->second = metadata::own_dead_letter_topic(to_);
+    letters->second = metadata::own_dead_letter_topic(topic.name);
   if (topic.value_of(metadata::kDeliveryTopic).empty()) return;
   settings.erase(std::string(metadata::kDeliveryTopic));
   // Retention spares waiting messages only in a topic that delivers them.
@@ -70,8 +71,8 @@ void Renaming::apply(Manifest& manifest) const {
   manifest.keep_only({saved.begin(), saved.end()});
   manifest.schedules.clear();
   for (SavedTopic& one : manifest.topics) {
-    if (one.name == from_) detach(one);
     one.name = topic(one.name);
+    detach(one);
   }
   for (BackupLack& lack : manifest.lacks) lack.topic = topic(lack.topic);
   std::erase_if(manifest.groups, [&](const SavedGroup& one) { return group(one.name).empty(); });

@@ -1,7 +1,8 @@
-// `kontiki restore`: recreates the contents of a backup in a cluster that does not have its topics.
+// `kontiki restore`: recreates the contents of a backup in a cluster that does not have its topics, or merges a queue.
 #include "base/limits.h"
 #include "cli/notice.h"
 #include "commands/backup/backup_list.h"
+#include "commands/backup/merger.h"
 #include "commands/backup/queue_parts.h"
 #include "commands/backup/restorer.h"
 #include "commands/common/client_commands.h"
@@ -54,6 +55,11 @@ Outcome<Renaming> rename_chosen(Io& io, RestoreOptions& options, Manifest& manif
   if (!options.is_only_named) options.topics = with_saved_parts(io.err, manifest, options.topics);
   auto renaming = Renaming::of(manifest, options.topics, options.new_name);
   if (!renaming) return renaming;
+  for (const kafka::Schedule& schedule : manifest.schedules)
+    if (!renaming->topic(schedule.queue).empty())
+      cli::print_notice(io.err,
+                        "kontiki: the copy does not get schedule '{}', so that its jobs do not run twice\n",
+                        printable(schedule.name));
   renaming->apply(manifest);
   for (std::string& name : options.topics) name = renaming->topic(name);
   // An import could change the versions of the original's subjects.
@@ -87,8 +93,7 @@ Outcome<void> show_restore_plan(Io& io, Session& session, const RestoreOptions& 
                         {"lacks", lacks_json(manifest.lacks)}});
     return {};
   }
-  for (const BackupLack& lack : manifest.lacks)
-    cli::print_notice(io.err, "kontiki: this backup is incomplete: {}\n", printable(lack.message));
+  tell_lacks(io.err, manifest);
   table.print(io.out);
   fmt::print(io.out, "would restore these topics, {}, {}, {}, {} and {}; nothing was changed\n",
              count_of(manifest.groups.size(), "group"), count_of(manifest.schedules.size(), "schedule"),
@@ -99,8 +104,10 @@ Outcome<void> show_restore_plan(Io& io, Session& session, const RestoreOptions& 
 
 int run_restore(Io& io, const RestoreOptions& given) {
   RestoreOptions options = given;
-  if (!options.new_name.empty() && options.topics.size() != 1)
-    return fail(io, {ExitCode::kUsage, "--as takes exactly one --topic; run the command once for each"});
+  if ((options.merges || !options.new_name.empty()) && options.topics.size() != 1)
+    return fail(io,
+                {ExitCode::kUsage, fmt::format("{} takes exactly one --topic; run the command once for each",
+                                               options.merges ? "--merge" : "--as")});
   const auto store = BackupStore::open(options.place, options.access);
   if (!store) return fail(io, store.error());
   auto manifest = read_manifest(io, **store, options);
@@ -111,6 +118,7 @@ int run_restore(Io& io, const RestoreOptions& given) {
   if (!renaming) return fail(io, renaming.error());
   const BackupReader reader(**store, manifest->parts, std::move(*renaming));
   return run_in_session(io, [&](Session& session) -> Outcome<void> {
+    if (options.merges) return merge_queue(io, session, options, reader, std::move(*manifest));
     if (!options.is_only_named && options.new_name.empty())
       if (auto added = add_parts_to_restore(session, io.err, *manifest, options.topics); !added) return added;
     auto plan = plan_restore(io, session, options, reader, std::move(*manifest));
@@ -128,7 +136,8 @@ void add_restore_command(Syntax kontiki) {
       "restore", "Load a backup into a cluster that lacks its topics, or continue an interrupted restore",
       "kontiki restore monday -b new1:9092\nkontiki restore monday --replication-factor 1 --keep-expired\n"
       "kontiki restore s3://my-bucket/kontiki\n"
-      "kontiki restore monday --topic jobs --as jobs-monday --dry-run");
+      "kontiki restore monday --topic jobs --as jobs-monday --dry-run\n"
+      "kontiki restore monday --topic jobs --merge");
   auto& options = runs_on_cluster(command, run_restore);
   command
       .path("FOLDER", options.place,
@@ -138,18 +147,31 @@ void add_restore_command(Syntax kontiki) {
       "-t,--topic TOPIC", options.topics,
       "restore only this topic or queue and its groups, without rules, quotas and users; may be repeated");
   command.boolean("--only-named", options.is_only_named, kOnlyNamedHelp).needs(topics);
+  const auto merge =
+      command
+          .boolean("--merge", options.merges,
+                   "undo a purge: add the unfinished jobs and dead letters that the queue lacks")
+          .needs(topics);
+  command
+      .boolean("--again", options.merges_again, "merge a backup that was merged before, after another purge")
+      .needs(merge);
   command
       .name("--as NAME", options.new_name,
             "give the topic or queue this name, and restore it beside the original")
-      .needs(topics);
+      .needs(topics)
+      .excludes(merge);
   command.boolean("--dry-run", options.is_dry_run,
                   "check the backup and the cluster, show what would be restored, and change nothing");
-  command.number("-r,--replication-factor N", options.replication_factor, 1, limits::kReplicasMax,
-                 "replicas of each partition (default: as saved)");
+  command
+      .number("-r,--replication-factor N", options.replication_factor, 1, limits::kReplicasMax,
+              "replicas of each partition (default: as saved)")
+      .excludes(merge);
   command.boolean("--without-schemas", options.omits_schemas,
                   "leave the schemas out; the ids in the records may then name other schemas");
-  command.boolean("--keep-expired", options.keeps_expired,
-                  "set retention.ms=-1 on topics with messages that are older than their retention");
+  command
+      .boolean("--keep-expired", options.keeps_expired,
+               "set retention.ms=-1 on topics with messages that are older than their retention")
+      .excludes(merge);
   add_bucket_flags(command, options.access);
   command.json(options.json);
 }

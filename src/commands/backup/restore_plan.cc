@@ -5,10 +5,12 @@
 #include "cli/units.h"
 #include "commands/backup/facts_file.h"
 #include "commands/backup/unfinished_file.h"
+#include "commands/terminal/progress.h"
 #include "commands/terminal/table.h"
 #include "commands/terminal/times.h"
 #include "kafka_client/jobs/schedules.h"
 #include "metadata/levels.h"
+#include "metadata/settings/queue_restoring.h"
 #include "metadata/settings/queue_rules.h"
 #include "metadata/settings/topic_configs.h"
 
@@ -20,6 +22,9 @@
 
 namespace kontiki::commands {
 namespace {
+
+constexpr const char* kTimestampType = "message.timestamp.type";
+constexpr const char* kAppendTime = "LogAppendTime";
 
 // After a redrive from a queue, brokers show the queue's own offsets under the name of the redrive's group too. Restored, that
 // group would never go on, and so keep every job on the disk.
@@ -76,6 +81,7 @@ class RestorePlanner {
     if (auto learnt = learn_skipping(); !learnt) return learnt;
     if (auto checked = check_facts(); !checked) return checked;
     if (auto looked = look_at_existing(); !looked) return looked;
+    if (auto fitted = fit_settings(); !fitted) return fitted;
     if (auto checked = check_unfinished(); !checked) return checked;
     if (auto checked = check_schedules(); !checked) return checked;
     for (SavedTopic& topic : topics_)
@@ -130,6 +136,32 @@ class RestorePlanner {
                                        "list the features of the cluster");
     if (!can_skip) return unexpected(can_skip.error());
     plan_.skips_offsets = *can_skip;
+    return {};
+  }
+
+  // It names what the cluster cannot keep, where that is no reason to fail.
+  Outcome<void> fit_settings() {
+    const auto keeps_times = session_.run(session_.client().has_level(metadata::kLevelOfMerges),
+                                          "list the features of the cluster");
+    if (!keeps_times) return unexpected(keeps_times.error());
+    for (SavedTopic& topic : topics_) {
+      topic.settings.erase(std::string(metadata::kQueueMerged));
+      if (const auto refusal = metadata::check_replica_configs(
+              topic.inherited, static_cast<std::size_t>(topic.replication_factor))) {
+        cli::print_notice(io_.err, "kontiki: topic '{}' does not get a default of its old brokers: {}\n",
+                          topic.name, *refusal);
+        topic.inherited.erase("min.insync.replicas");
+      }
+      if (topic.records.count == 0 || topic.value_of(kTimestampType) != kAppendTime) continue;
+      // An older version may have begun the topic.
+      if (plan_.with_append_times.contains(topic.name) || (*keeps_times && !plan_.begun.contains(topic.name)))
+        plan_.with_append_times.insert(topic.name);
+      else
+        cli::print_notice(
+            io_.err,
+            "kontiki: the messages of topic '{}' keep their times, but as CreateTime; LogAppendTime needs a Kontiki of feature level {}\n",
+            topic.name, metadata::kLevelOfMerges);
+    }
     return {};
   }
 
@@ -251,6 +283,7 @@ class RestorePlanner {
       if (!settings) return unexpected(settings.error());
       SettingValues values = kafka_client::values_of(*settings);
       if (!has_loading_settings(values)) plan_.finished.insert(name);
+      if (values[kTimestampType] == kAppendTime) plan_.with_append_times.insert(name);
       if (values[kRestoreMarkSetting] != mark) continue;
       plan_.marked = name;
       plan_.finished.insert(name);
@@ -290,14 +323,17 @@ class RestorePlanner {
 
   Outcome<void> check_records(SavedTopic& topic) {
     const std::int64_t retention_ms = topic.retention("retention.ms"), now_ms = wall_clock_ms();
-    std::size_t expired = 0;
+    std::size_t expired = 0, count = 0;
+    std::optional<Progress> progress(std::in_place, io_.err, "checked");
     auto read = plan_.reader.read_records(topic, [&](const RecordView& record) {
+      progress->show(++count);
       plan_.offsets.add(record);
       if (!options_.topics.empty()) plan_.schema_marks.add(record);
       if (retention_ms >= 0 && record.timestamp_ms >= 0 && now_ms - record.timestamp_ms > retention_ms)
         ++expired;
       return true;
     });
+    progress.reset();
     if (!read || expired == 0) return read;
     if (options_.keeps_expired) topic.settings["retention.ms"] = "-1";
     cli::print_notice(io_.err, "kontiki: topic '{}' has {} older than its retention of {}; {}\n", topic.name,
@@ -357,16 +393,19 @@ class RestorePlanner {
 }  // namespace
 
 NamedValues loading_settings() {
-  return {{"cleanup.policy", "delete"},
-          {"retention.ms", "-1"},
-          {"retention.bytes", "-1"},
-          {"max.message.bytes", std::to_string(limits::kRequestBytesMax)},
-          {"message.timestamp.type", "CreateTime"},
-          {"message.timestamp.after.max.ms", std::to_string(Syntax::kLongMax)}};
+  return {
+      {"cleanup.policy", "delete"},   {"retention.ms", "-1"},
+      {"retention.bytes", "-1"},      {"max.message.bytes", std::to_string(limits::kRequestBytesMax)},
+      {kTimestampType, "CreateTime"}, {"message.timestamp.after.max.ms", std::to_string(Syntax::kLongMax)}};
 }
 
-NamedValues first_settings(const SavedTopic& topic, const SettingValues& defaults) {
+NamedValues first_settings(const SavedTopic& topic, const SettingValues& defaults, bool keeps_append_times) {
   NamedValues settings = loading_settings();
+  if (keeps_append_times) {
+    std::erase_if(settings, [](const auto& one) { return one.first == kTimestampType; });
+    settings.emplace_back(kTimestampType, kAppendTime);
+    settings.emplace_back(metadata::kQueueRestoring, "true");
+  }
   const std::string codec = topic.value_of("compression.type");
   const auto usual = defaults.find("compression.type");
   if (!codec.empty() && (usual == defaults.end() || usual->second != codec))
@@ -375,7 +414,9 @@ NamedValues first_settings(const SavedTopic& topic, const SettingValues& default
 }
 
 bool has_loading_settings(const SettingValues& values) {
+  const bool is_restoring = metadata::topic_config_value(values, metadata::kQueueRestoring) == "true";
   return std::ranges::all_of(loading_settings(), [&](const auto& one) {
+    if (is_restoring && one.first == kTimestampType) return true;
     const auto found = values.find(one.first);
     return found != values.end() && found->second == one.second;
   });

@@ -26,6 +26,8 @@ struct RestoreOptions {
   std::int32_t replication_factor = 0;  // 0: as saved
   bool is_only_named = false;
   std::string new_name;
+  bool merges = false;
+  bool merges_again = false;
   bool is_dry_run = false;
   bool keeps_expired = false;
   bool omits_schemas = false;
@@ -35,7 +37,8 @@ struct RestoreOptions {
 // While the records are loaded, a topic accepts every one of them unchanged and deletes none.
 NamedValues loading_settings();
 // Those, and the topic's compression.type, because brokers compress only the records that come after it.
-NamedValues first_settings(const SavedTopic& topic, const SettingValues& defaults);
+// With `keeps_append_times`, the brokers mark the time of each batch as LogAppendTime.
+NamedValues first_settings(const SavedTopic& topic, const SettingValues& defaults, bool keeps_append_times);
 bool has_loading_settings(const SettingValues& values);
 // The mark is a huge value of this setting, which has no effect. It differs from backup to backup.
 inline constexpr const char* kRestoreMarkSetting = "flush.ms";
@@ -47,6 +50,8 @@ struct RestorePlan {
   RestoredOffsets offsets;
   SettingValues defaults = {};             // of topics in this cluster
   std::set<std::string> deep_queues = {};  // the state of their jobs is too large for the memory
+  // These topics have LogAppendTime, and the cluster can keep that.
+  std::set<std::string> with_append_times = {};
   RestoredRanks ranks = {};
   SchemaMarks schema_marks = {};                   // of the records, if topics are chosen
   bool skips_offsets = false;                      // the cluster can

@@ -8,13 +8,6 @@
 namespace kontiki::commands {
 namespace {
 
-std::optional<kafka::DeadLetter> share_letter_in(const RecordView& record) {
-  if (std::ranges::none_of(record.headers,
-                           [](const auto& header) { return header.first == kafka::kLetterOffsetHeader; }))
-    return std::nullopt;
-  return kafka::read_dead_letter(record.headers, record.key || record.value);
-}
-
 void set_header(RecordView& record, std::string_view name, std::string_view value) {
   bool is_set = false;
   for (auto& header : record.headers) {
@@ -26,6 +19,20 @@ void set_header(RecordView& record, std::string_view name, std::string_view valu
 }
 
 }  // namespace
+
+std::optional<std::string_view> header_in(const RecordView& record, std::string_view name) {
+  std::optional<std::string_view> value;
+  for (const auto& header : record.headers)
+    if (header.first == name) value = header.second;
+  return value;
+}
+
+std::optional<kafka::DeadLetter> share_letter_in(const RecordView& record) {
+  if (std::ranges::none_of(record.headers,
+                           [](const auto& header) { return header.first == kafka::kLetterOffsetHeader; }))
+    return std::nullopt;
+  return kafka::read_dead_letter(record.headers, record.key || record.value);
+}
 
 RestoredOffsets::RestoredOffsets(const std::vector<SavedTopic>& topics) {
   for (const SavedTopic& topic : topics) {

@@ -13,9 +13,15 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace kontiki::commands {
+
+// The value of the last header with this name.
+std::optional<std::string_view> header_in(const RecordView& record, std::string_view name);
+// None unless the record is the dead letter of a share group.
+std::optional<kafka::DeadLetter> share_letter_in(const RecordView& record);
 
 class RestoredOffsets {
  public:

@@ -2,12 +2,14 @@
 
 #include "cli/notice.h"
 #include "commands/backup/facts_file.h"
+#include "commands/backup/first_places.h"
 #include "commands/backup/record_loader.h"
 #include "commands/backup/restore_skips.h"
 #include "commands/backup/restored_results.h"
 #include "commands/backup/saved_schemas.h"
 #include "commands/backup/unfinished_file.h"
 #include "commands/terminal/json.h"
+#include "commands/terminal/progress.h"
 #include "commands/terminal/table.h"
 #include "commands/topics/topic_command.h"
 #include "kafka_client/groups.h"
@@ -43,8 +45,7 @@ class Restore {
   }
 
   Outcome<void> run() {
-    for (const BackupLack& lack : manifest_.lacks)
-      cli::print_notice(io_.err, "kontiki: this backup is incomplete: {}\n", printable(lack.message));
+    tell_lacks(io_.err, manifest_);
     if (!plan_.begun.empty()) cli::print_notice(io_.err, "kontiki: an interrupted restore is continued\n");
     if (!options_.omits_schemas) {
       const auto schemas = restore_schemas(session_, plan_.reader, options_.topics, plan_.schema_marks,
@@ -108,8 +109,10 @@ class Restore {
     for (const SavedTopic& topic : manifest_.topics) {
       if (!goes_on()) return unexpected(*stop_);
       if (plan_.begun.contains(topic.name)) continue;
-      if (auto created = create_topic(session_, {topic.name, topic.partitions, topic.replication_factor,
-                                                 first_settings(topic, plan_.defaults)});
+      const auto settings =
+          first_settings(topic, plan_.defaults, plan_.with_append_times.contains(topic.name));
+      if (auto created =
+              create_topic(session_, {topic.name, topic.partitions, topic.replication_factor, settings});
           !created)
         return created;
     }
@@ -139,7 +142,10 @@ class Restore {
     }
     if (topic.records.count == 0 && starts.empty()) return {};
     if (auto skipped = skip_offsets(session_, bases); !skipped) return skipped;
-    RecordLoader loader(session_, topic.name, io_.err);
+    BatchForm form = batch_form_of(topic, topic.codec);
+    form.has_one_time = plan_.with_append_times.contains(topic.name);
+    RecordLoader loader(session_, topic.name, form);
+    Progress progress(io_.err, "restored");
     // Empty records take the reserved offsets, and are deleted below.
     for (const auto& [at, start] : starts) {
       RecordView empty;
@@ -149,12 +155,14 @@ class Restore {
         if (present[at.partition].end-- <= 0)
           if (const auto added = loader.add(empty); !added) return unexpected(added.error());
     }
-    std::size_t lost_letters = 0;
+    std::size_t lost_letters = 0, count = 0;
     const auto queue = metadata::takes_results(topic.settings)
                            ? topics_.find(metadata::queue_of_results(topic.name))
                            : topics_.end();
     std::string result_job;
     auto read = plan_.reader.read_records(topic, [&](RecordView record) -> Outcome<bool> {
+      progress.show(++count);
+      first_places_.mark(record);
       if (!plan_.offsets.translate_letter(record, ids)) ++lost_letters;
       drop_times_of_letter(record, topic);
       if (queue != topics_.end()) translate_result(record, *queue->second, plan_.offsets, ids, result_job);
@@ -365,6 +373,8 @@ class Restore {
     for (const auto& [name, value] : loading_settings()) changes[name] = std::nullopt;
     if (plan_.deep_queues.contains(topic.name))
       for (const auto& [name, value] : holding_settings()) changes[name] = std::nullopt;
+    if (plan_.with_append_times.contains(topic.name))
+      changes[std::string(metadata::kQueueRestoring)] = std::nullopt;
     SettingValues inherited = topic.inherited;
     // A topic of a cluster without this setting left the choice to each writer. No key may move to another partition.
     inherited.emplace("key.partitioner", "per-writer");
@@ -458,6 +468,7 @@ class Restore {
   const RestoreOptions& options_;
   RestorePlan& plan_;
   const Manifest& manifest_;
+  FirstPlaces first_places_{manifest_, plan_.offsets, plan_.reader.renaming()};
   std::map<std::string_view, const SavedTopic*> topics_;  // by name
   std::string marked_;                                    // the topic with the mark
   SettingChanges unmarking_;                              // gives it its saved value

@@ -129,6 +129,7 @@ Outcome<void> TopicSaver::save_ranges(const OffsetRanges& ranges) {
     has_missed_ |= owed_from > gone.begin;
   };
   const auto on_batches = [&](Bytes batches, OffsetRange read) {
+    codecs_.add(batches);
     has_missed_ |= has_removed_records(batches, read.begin, read.end);
   };
   const RangeWatch watch{lost_, on_deleted, on_batches};
@@ -180,6 +181,7 @@ bool TopicSaver::has_missed(std::int32_t partition, std::int64_t offset) const {
 
 Outcome<void> TopicSaver::finish() {
   enter_lacks();
+  topic().codec = codecs_.usual();
   if (carried_.is_empty()) return {};
   if (auto turned = job_.writer.turn_to(records_file(topic().name)); !turned) return turned;
   return carried_.for_each_line(topic().name, topic().read,

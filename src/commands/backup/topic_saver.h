@@ -4,6 +4,7 @@
 
 #include "commands/backup/backup_folder.h"
 #include "commands/backup/backup_rounds.h"
+#include "commands/backup/batch_census.h"
 #include "commands/backup/carried_jobs.h"
 #include "commands/backup/saved_schemas.h"
 #include "commands/records/waiting_messages.h"
@@ -67,6 +68,7 @@ class TopicSaver {
   std::map<std::int32_t, Partition> partitions_;
   WaitingMessages waiting_;
   CarriedJobs carried_;
+  CodecCount codecs_;
   kafka_client::LostOffsets lost_;
   std::int64_t deleted_ = 0;  // offsets that the backup owes
   bool has_missed_ = false;

@@ -84,23 +84,13 @@ class UnfinishedSaver {
 
   // Records that arrive meanwhile need no page, so the listing ends at the present end of the log.
   Outcome<void> save(const std::string& group, const TopicPartition& at, std::int64_t start) {
-    const std::string what = fmt::format("list the unfinished messages of group '{}'", group);
     const auto ranges = log_ranges(session_, at.topic, {at.partition});
     if (!ranges) return unexpected(ranges.error());
-    kafka::ListUnfinishedRequest request{
-        .group_id = group, .topic = at.topic, .partition = at.partition, .from_offset = start};
-    do {
-      auto answer = session_.run(
-          session_.client().ask_leader(at, request, what, kafka_client::Wait(request.timeout_ms)), what);
-      if (!answer) return unexpected(answer.error());
-      if (answer->has_jobs_aside) with_jobs_aside.insert(at.topic);
-      if (answer->end_offset <= request.from_offset) break;
-      if (auto written = write({group, at.topic, at.partition, request.from_offset, answer->end_offset,
-                                std::move(answer->runs)});
-          !written)
-        return written;
-      request.from_offset = answer->end_offset;
-    } while (request.from_offset < ranges->begin()->second.end);
+    const auto has_jobs_aside =
+        for_each_unfinished_page(session_, group, at, {start, ranges->begin()->second.end},
+                                 [this](const UnfinishedPage& page) { return write(page); });
+    if (!has_jobs_aside) return unexpected(has_jobs_aside.error());
+    if (*has_jobs_aside) with_jobs_aside.insert(at.topic);
     return {};
   }
   // The start of a queue passes a letter whose redrive is still on its way. A page from offset 0 lists that letter.
@@ -131,6 +121,28 @@ class UnfinishedSaver {
 };
 
 }  // namespace
+
+Outcome<bool> for_each_unfinished_page(Session& session, const std::string& group, const TopicPartition& at,
+                                       OffsetRange range,
+                                       const std::function<Outcome<void>(const UnfinishedPage&)>& visit) {
+  const std::string what = fmt::format("list the unfinished messages of group '{}'", group);
+  bool has_jobs_aside = false;
+  kafka::ListUnfinishedRequest request{
+      .group_id = group, .topic = at.topic, .partition = at.partition, .from_offset = range.begin};
+  do {
+    auto answer = session.run(
+        session.client().ask_leader(at, request, what, kafka_client::Wait(request.timeout_ms)), what);
+    if (!answer) return unexpected(answer.error());
+    has_jobs_aside |= answer->has_jobs_aside;
+    if (answer->end_offset <= request.from_offset) break;
+    if (const auto visited = visit({group, at.topic, at.partition, request.from_offset, answer->end_offset,
+                                    std::move(answer->runs)});
+        !visited)
+      return unexpected(visited.error());
+    request.from_offset = answer->end_offset;
+  } while (request.from_offset < range.end);
+  return has_jobs_aside;
+}
 
 Outcome<std::set<std::string>> save_unfinished(Session& session, BackupWriter& writer, Manifest& manifest) {
   UnfinishedSaver saver(session, writer, manifest.unfinished);

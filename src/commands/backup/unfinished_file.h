@@ -16,6 +16,11 @@ namespace kontiki::commands {
 
 using UnfinishedPage = kafka::SetUnfinishedRequest;
 
+// Visits the cluster's pages that cover the range. Returns whether an older level has set jobs aside.
+Outcome<bool> for_each_unfinished_page(Session& session, const std::string& group, const TopicPartition& at,
+                                       OffsetRange range,
+                                       const std::function<Outcome<void>(const UnfinishedPage&)>& visit);
+
 // Saves the pages of the manifest's share groups, and enters their tally. Requires a cluster of level 7. Returns the topics in
 // which an older level has set jobs aside.
 Outcome<std::set<std::string>> save_unfinished(Session& session, BackupWriter& writer, Manifest& manifest);

@@ -16,11 +16,10 @@ constexpr std::string_view kAlwaysInherited[] = {
     "message.timestamp.type", "key.partitioner", "segment.bytes",   "message.timestamp.after.max.ms",
     "compression.type",       "segment.ms"};
 
-// The defaults of queues follow from other settings, and the replicas are the other cluster's affair.
+// The defaults of queues follow from other settings.
 bool is_inherited(const std::string& name, const std::string& value) {
   if (std::ranges::count(kAlwaysInherited, name) > 0) return true;
-  return !metadata::is_queue_config(name) && name != "min.insync.replicas" &&
-         value != metadata::find_topic_config(name)->default_value;
+  return !metadata::is_queue_config(name) && value != metadata::find_topic_config(name)->default_value;
 }
 
 SettingValues usable_values_of(const std::vector<Setting>& settings) {

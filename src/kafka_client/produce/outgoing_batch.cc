@@ -24,6 +24,24 @@ OutgoingBatch::Attempt OutgoingBatch::next() {
   return {batch, is_nearly_full ? memory : Slice()};
 }
 
+std::vector<Slice> OutgoingBatch::split_by_time() {
+  const Slice whole = records_.finish(producer_);
+  std::vector<std::vector<NewRecord>> runs;
+  RecordBatchView::parse(whole.bytes())->for_each([&runs](const RecordBatchView::Record& record) {
+    if (runs.empty() || runs.back().back().timestamp_ms() != record.timestamp) runs.emplace_back();
+    NewRecord& copy = runs.back().emplace_back(record.timestamp, record.key, record.value);
+    for_each_header(record, [&copy](const RecordHeader& header) { copy.add(header); });
+    return true;
+  });
+  std::vector<Slice> batches;
+  ProducerStamp stamp = producer_;
+  for (const std::vector<NewRecord>& run : runs) {
+    batches.push_back(kafka::compressed(batch_from(run, stamp), codec_));
+    stamp.base_sequence = static_cast<std::int32_t>((stamp.base_sequence + std::ssize(run)) & INT32_MAX);
+  }
+  return batches;
+}
+
 std::vector<Slice> joined_in(const Slice& memory, std::vector<Slice> frame) {
   const std::less<> is_before;
   const auto inside = std::ranges::find_if(frame, [&](const Slice& piece) {

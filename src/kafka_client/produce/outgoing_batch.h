@@ -26,6 +26,8 @@ class OutgoingBatch {
       : records_(records), producer_(producer), codec_(codec) {}
 
   Attempt next();
+  // In place of next(): a new batch for each run of records with the same timestamp.
+  std::vector<Slice> split_by_time();
 
  private:
   RecordBatchBuilder& records_;

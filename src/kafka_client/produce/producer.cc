@@ -17,6 +17,7 @@ namespace {
 using Produced = kafka::ProduceResponse::Partition;
 
 constexpr std::size_t kPartsAtOnce = 16;
+constexpr std::size_t kSplitRecordsMax = 1000;
 constexpr std::size_t kSequencesMax = 10'000;  // a producer that has written to more partitions is replaced
 constexpr std::int32_t kProduceMs = 5000;
 constexpr std::int32_t kThrottleMsMax = 3'600'000;
@@ -54,6 +55,18 @@ Producer::Written written_at(std::size_t place, const Produced& answer, std::int
   written.offset = answer.records[place].offset;
   written.is_repeat = answer.records[place].is_repeat;
   return written;
+}
+
+// A broker takes the batches in the order of their sequences, so the last one answers for all. At a repeat it no longer
+// knows the earlier ones, and calls them out of order.
+Produced answer_to_split(const std::vector<Produced>& answers) {
+  const auto cause = std::ranges::find_if(answers, [](const Produced& one) {
+    return one.error_code != kafka::ErrorCode::kNone &&
+           one.error_code != kafka::ErrorCode::kOutOfOrderSequenceNumber;
+  });
+  Produced answer = cause == answers.end() ? answers.back() : *cause;
+  answer.base_offset = answer.log_append_time_ms = -1;
+  return answer;
 }
 
 // A broker refuses a whole batch, and names the records that caused that, in the order of their places.
@@ -135,10 +148,10 @@ Producer::Part& Producer::part_for(std::int32_t partition, const Bytes* key, std
   const std::size_t partitions = topic_->partitions.size();
   Part& part = parts_[key != nullptr ? kafka::partition_of_key(*partitioner_, *key, partitions) : partition];
   if (part.batches.empty() ||
-      part.batches.back().bytes_with(timestamp_ms, bytes) > limits::kMessageBytesMax) {
+      part.batches.back().bytes_with(timestamp_ms, bytes) > options_.batch_bytes_max) {
     const std::size_t shares = key != nullptr || parts_.size() > 1 ? partitions : 1;
     part.batches.push_back(
-        OutgoingBatch::builder_for(std::min(bytes_expected_ / shares, limits::kMessageBytesMax)));
+        OutgoingBatch::builder_for(std::min(bytes_expected_ / shares, options_.batch_bytes_max)));
   }
   return part;
 }
@@ -158,11 +171,16 @@ Task<Produced> Producer::call_within_quota(Client& client, Delivery& delivery, O
     ++batches_not_denied_;
     std::int32_t* const throttle_ms = options_.throttle_ms;
     const Wait wait(kProduceMs + (throttle_ms == nullptr ? 0 : 2 * *throttle_ms));
-    const OutgoingBatch::Attempt outgoing = batch.next();
+    const OutgoingBatch::Attempt outgoing = options_.splits_by_time ? OutgoingBatch::Attempt() : batch.next();
     kafka::ProduceRequest request;
     request.acks = -1;
     request.timeout_ms = kProduceMs;
     request.topic_data.push_back({*topic_->name, {{delivery.partition, outgoing.batch}}});
+    if (options_.splits_by_time) {
+      auto& entries = request.topic_data.front().partition_data;
+      entries.clear();
+      for (Slice& one : batch.split_by_time()) entries.push_back({delivery.partition, std::move(one)});
+    }
     const auto response = co_await client.call(delivery.leader, request, wait, outgoing.memory);
     const std::int32_t pause_ms = std::clamp(response.throttle_time_ms, 0, kThrottleMsMax);
     if (throttle_ms != nullptr) {
@@ -170,6 +188,8 @@ Task<Produced> Producer::call_within_quota(Client& client, Delivery& delivery, O
       paused_until_us_ = std::max(paused_until_us_, client.loop().now_us() + pause_ms * kMillisecondUs);
     }
     const auto* of_topic = co_await only_entry(response.responses);
+    if (options_.splits_by_time && !of_topic->partition_responses.empty())
+      co_return answer_to_split(of_topic->partition_responses);
     const Produced& answer = *co_await only_entry(of_topic->partition_responses);
     if (answer.error_code != kafka::ErrorCode::kThrottlingQuotaExceeded) co_return answer;
     denied_ms_ = pause_ms;
@@ -235,7 +255,7 @@ Task<bool> Producer::send_part(Client& client, ProducerState& producer, std::int
   std::int32_t& sequence = producer.sequences[{topic_->topic_id, partition}];
   std::vector<RecordBatchBuilder>& unsent = part.batches;
   std::ranges::reverse(unsent);  // the next one is the last
-  std::size_t count_max = part.records.size();
+  std::size_t count_max = options_.splits_by_time ? kSplitRecordsMax : part.records.size();
   for (std::size_t first = 0; first < part.records.size();) {
     if (unsent.back().count() > count_max) {
       std::vector<RecordBatchBuilder> smaller = unsent.back().split(count_max);

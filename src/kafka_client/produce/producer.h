@@ -1,6 +1,7 @@
 // produce: writes records with acks=all, as an idempotent producer. A change of leaders repeats no record.
 #pragma once
 
+#include "base/limits.h"
 #include "kafka/messages/produce.h"
 #include "kafka_client/client.h"
 #include "kafka_client/produce/outgoing_batch.h"
@@ -41,6 +42,11 @@ class Producer {
     std::int32_t* throttle_ms = nullptr;
     bool waits_for_quota = false;  // also while nothing is written
     Trouble* trouble = nullptr;    // of all Producers of one request; null: it has only this one
+    // It counts the bytes without compression. A larger record gets a batch of its own.
+    std::size_t batch_bytes_max = limits::kMessageBytesMax;
+    // Each batch then has one timestamp, and a request has many batches of a partition. Only Kontiki takes such a request.
+    // The outcomes have no offsets.
+    bool splits_by_time = false;
   };
 
   // Records without a key and a partition all go to one partition; `turn` chooses it.

@@ -1,10 +1,16 @@
-// The setting by which a restore holds a queue while it sets the state of its jobs. The queue parks jobs, and ends none.
+// The topic settings that belong to `kontiki restore`.
 #pragma once
 
+#include <cstdint>
 #include <string_view>
 
 namespace kontiki::metadata {
 
+// It holds a paused queue while a restore sets the state of its jobs. The queue parks jobs, and ends none.
+// From kLevelOfMerges on, a topic with LogAppendTime also takes the time of each batch as the time of its append.
 inline constexpr std::string_view kQueueRestoring = "queue.restoring";
+// It says how far `restore --merge` has come. Brokers only store it.
+inline constexpr std::string_view kQueueMerged = "queue.merged";
+inline constexpr std::uint32_t kLevelOfMerges = 11;
 
 }  // namespace kontiki::metadata

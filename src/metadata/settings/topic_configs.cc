@@ -183,7 +183,10 @@ const std::vector<TopicConfig>& table() {
     all.push_back(partitioner_setting());
     all.push_back(queue_partitioners_setting());
     all.push_back({kQueueRestoring, ConfigType::kBoolean, "false",
-                   "Whether no job of a paused queue expires. `kontiki restore` sets it for a while."});
+                   "Whether no job of a paused queue expires, and LogAppendTime keeps the time of a batch. "
+                   "`kontiki restore` sets it for a while."});
+    all.push_back({kQueueMerged, ConfigType::kString, "",
+                   "How far `kontiki restore --merge` has come. The command sets it."});
     all.push_back(
         {kTakesResults, ConfigType::kBoolean, "false",
          "Whether the topic results.NAME takes the results of the queue NAME. The brokers set it."});

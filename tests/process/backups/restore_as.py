@@ -6,6 +6,7 @@ from _cluster import wait_until
 from _commands import NOT_FOUND, REFUSED, USAGE
 from _gate import PRODUCE, GateTest
 from _http import Http
+from _unfinished import await_finished
 
 
 class RestoreAs(GateTest):
@@ -38,6 +39,8 @@ class RestoreAs(GateTest):
                 wait_until("the result is stored", lambda: self.values("results.jobs"))
             if name == "bad":
                 self.fail_one("jobs", "dlq.jobs")
+        for offset in 0, 1:
+            await_finished(self.brokers[0], "jobs", offset)
         self.do(f"backup {self.saved} --records")
         self.do("queue purge jobs")
 
@@ -101,6 +104,16 @@ class RestoreAs(GateTest):
         self.do(f"restore {self.saved} -t later --as earlier")
         self.assertNotIn("delivery.topic", self.settings("earlier"))
         self.assertEqual(self.values("earlier"), ["waits"])
+
+    def test_a_part_that_is_a_queue_keeps_its_state_and_gets_its_own_letters(self):
+        self.do("queue create dlq.jobs")
+        self.do("queue create jobs")
+        self.do("produce dlq.jobs", stdin="done\nopen\n")
+        self.do("consume dlq.jobs --share dlq.jobs -n 1")
+        self.do(f"backup {self.saved} --records")
+        self.do(f"restore {self.saved} -t jobs --as old")
+        self.fail_one("dlq.old", "dlq.dlq.old")
+        self.assertEqual((self.values("dlq.dlq.old"), self.values("dlq.dlq.jobs")), (["open"], []))
 
     def test_wrong_names_are_refused(self):
         self.do("queue create jobs")

@@ -5,6 +5,7 @@ import unittest
 from _cluster import wait_until
 from _commands import NOT_FOUND, CommandTest
 from _http import Http
+from _unfinished import await_finished
 
 
 class QueueTest(CommandTest):
@@ -25,7 +26,7 @@ class QueueTest(CommandTest):
             job, = self.http.post("/queues/jobs/jobs/take?max=1&wait=30s")["messages"]
             self.http.post("/queues/jobs/jobs/accept",
                            {"receipts": [{"receipt": job["receipt"], "result": f"of-{name}"}]})
-            wait_until("the result is stored", lambda: f"of-{name}" in self.values("results.jobs"))
+            await_finished(self.brokers[-1], "jobs", job["offset"])
 
     def result(self, query):
         return self.http.get(f"/api/queues/jobs/job?{query}")["result"]
@@ -39,7 +40,7 @@ class Parts(QueueTest):
         self.finish("good")
         self.add("bad")
         self.do("consume jobs --share jobs -n 1 --exec", "exit 65")
-        wait_until("the letter is written", lambda: self.values("dlq.jobs"))
+        await_finished(self.brokers[-1], "jobs", 1)
 
     def assert_whole(self):
         self.assertEqual((self.result("id=good"), self.ask("queue describe jobs")["dead"]), ("of-good", 1))
@@ -105,6 +106,7 @@ class Identity(QueueTest):
             for name in names:
                 offset = self.add(name)
                 self.assertEqual(self.result(f"partition=0&offset={offset}"), f"of-{name}")
+                self.assertEqual(self.result(f"partition=0&offset={offsets[name]}"), f"of-{name}")
                 if name not in kept:
                     self.assertEqual(offset, offsets[name])
             self.do(f"backup {self.home / again} --records")
@@ -123,6 +125,31 @@ class Identity(QueueTest):
 
     def test_ids_between_jobs_that_move(self):
         self.check_without_jobs("b", "d")
+
+    def test_moved_jobs_answer_at_their_first_offsets(self):
+        self.start()
+        self.do("queue create jobs --results 1d --unique-for 12h")
+        for name in "dead", "hole", "good", "cancelled":
+            self.add(name)
+        job, = self.http.post("/queues/jobs/jobs/take?max=1&wait=30s")["messages"]
+        self.http.post("/queues/jobs/jobs/reject", {"receipts": [job["receipt"]]})
+        await_finished(self.brokers[-1], "jobs", 0)
+        self.do(f"backup {self.saved} --records")
+        self.keep_jobs(["dead", "good", "cancelled"])
+        self.do(f"restore {self.saved} -t jobs --as old")
+        self.do(f"backup {self.home}/again --records -t old")
+        self.do(f"restore {self.home}/again -t old --as older")
+        for queue in "old", "older":
+            def job_at(offset):
+                return self.http.get(f"/api/queues/{queue}/job?partition=0&offset={offset}")
+            self.assertGreater(job_at(2)["offset"], 1 << 30)
+            self.do(f"queue job cancel {queue} --offset 3")
+            self.assertEqual(job_at(3)["outcome"], "cancelled")
+            self.do(f"queue work {queue} --result -e --exec", "grep good || exit 65")
+            wait_until("the result is stored", lambda: self.values(f"results.{queue}"))
+            self.do(f"queue purge {queue}")
+            self.assertEqual((job_at(0)["state"], job_at(2)["result"].strip()), ("dead", "good"))
+            self.assertEqual(self.http.ask("GET", f"/api/queues/{queue}/job?partition=0&offset=1")[0], 404)
 
     def test_ids_of_an_empty_queue(self):
         self.check_without_jobs()

@@ -21,7 +21,7 @@ SettingValues copied_defaults(const SettingValues& defaults) {
 TEST(CopiedSettings, EachNumberOfTheTableHasTheValueOfTheSource) {
   SettingValues source;
   for (const metadata::TopicConfig& config : metadata::topic_configs()) {
-    if (metadata::is_queue_config(config.name) || config.name == "min.insync.replicas") continue;
+    if (metadata::is_queue_config(config.name)) continue;
     source[std::string(config.name)] =
         config.min < config.max ? std::to_string(config.max - 1) : std::string(config.default_value);
   }

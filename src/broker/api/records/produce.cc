@@ -10,6 +10,7 @@
 #include "broker/cluster/cluster_node.h"
 #include "broker/cluster/cluster_view.h"
 #include "broker/cluster/gone_topics.h"
+#include "broker/replicas/saved_times.h"
 #include "broker/shard/shard_context.h"
 #include "metadata/names.h"
 
@@ -138,7 +139,8 @@ void handle(const RequestContext& context, kafka::ProduceRequest request,
       if (metadata::is_internal_topic(topic.name)) error = kafka::ErrorCode::kInvalidTopicException;
       if (!acks_known) error = kafka::ErrorCode::kInvalidRequiredAcks;
       // One batch per partition and request: the protocol says so since version 3.
-      if (error == kafka::ErrorCode::kNone && !is_one_batch && !seen.insert(info->log_id).second)
+      if (error == kafka::ErrorCode::kNone && !is_one_batch && !seen.insert(info->log_id).second &&
+          !keeps_saved_append_times(shard.cluster(), topic.name))
         error = kafka::ErrorCode::kInvalidRecord;
       if (error != kafka::ErrorCode::kNone)
         refused.emplace_back(place, error);

@@ -1,0 +1,39 @@
+// FirstPlaces: gives kafka::kFirstPlaceHeader to each job that a restore moves, and to its letter and its result. Pure; owned
+// by one `kontiki restore`.
+#pragma once
+
+#include "commands/backup/renaming.h"
+#include "commands/backup/restored_offsets.h"
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace kontiki::commands {
+
+// None if the record has no such header for this queue. The result points into the record.
+std::optional<std::string_view> first_place_in(const RecordView& record, std::string_view queue);
+// It replaces the header for this queue. The record then points into `place`.
+void set_first_place(RecordView& record, std::string_view queue, std::string_view place);
+
+class FirstPlaces {
+ public:
+  // All three outlive it.
+  FirstPlaces(const Manifest& manifest, const RestoredOffsets& offsets, const Renaming& renaming);
+
+  // The record must still name the saved offsets. It is valid until the next call.
+  void mark(RecordView& record);
+
+ private:
+  void mark_as(RecordView& record, const TopicPartition& at, std::int64_t offset, std::string& text) const;
+
+  const RestoredOffsets& offsets_;
+  // These map the name of each queue to its name in the backup.
+  std::map<std::string, std::string, std::less<>> queues_;
+  // A letter in a queue is a job too, so a record may need both.
+  std::string of_job_, of_origin_;
+};
+
+}  // namespace kontiki::commands

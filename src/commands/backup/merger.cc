@@ -1,0 +1,214 @@
+#include "commands/backup/merger.h"
+
+#include "cli/notice.h"
+#include "commands/backup/first_places.h"
+#include "commands/backup/merge_plan.h"
+#include "commands/backup/record_loader.h"
+#include "commands/terminal/progress.h"
+#include "commands/terminal/table.h"
+#include "commands/terminal/times.h"
+#include "kafka/job_headers.h"
+#include "metadata/settings/queue_restoring.h"
+#include "metadata/settings/queue_rules.h"
+#include "model/time_headers.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace kontiki::commands {
+namespace {
+
+constexpr std::size_t kMergedBetweenMarks = 10'000;
+
+std::optional<std::int64_t> time_header_in(const RecordView& job, std::string_view name) {
+  const auto value = header_in(job, name);
+  return value ? read_milliseconds(as_bytes(*value)) : std::nullopt;
+}
+
+// A relative delay would begin anew, so the job gets its due time. The job then points into `text`.
+void keep_due_time(RecordView& job, const kafka::UnfinishedRun& state, bool is_ordered, std::string& text) {
+  std::int64_t due_ms = time_header_in(job, kDeliveryTimeHeader).value_or(0);
+  if (const auto delay_ms = time_header_in(job, kDeliveryDelayHeader))
+    due_ms = std::max(due_ms, job.timestamp_ms + *delay_ms);
+  const std::int64_t now_ms = wall_clock_ms();
+  // With a delay, a job that has had its turn would fall behind the later jobs of its key.
+  const bool keeps_turn = is_ordered && job.key;
+  if (state.delivery_count > 0 || state.due_ms > 0) {
+    // A ttl counts from the end of the delay.
+    job.timestamp_ms = std::max(job.timestamp_ms, std::min(due_ms, now_ms));
+    due_ms = state.due_ms > now_ms && !keeps_turn ? state.due_ms : 0;
+  }
+  std::erase_if(job.headers, [](const auto& header) {
+    return header.first == kDeliveryTimeHeader || header.first == kDeliveryDelayHeader;
+  });
+  text = std::to_string(due_ms);
+  if (due_ms > 0) job.headers.emplace_back(kDeliveryTimeHeader, text);
+}
+
+Outcome<void> store_merge_mark(Session& session, const MergePlan& plan, bool only_checks) {
+  const std::string& queue = plan.jobs.target.name;
+  const kafka_client::SettingChanges mark{{std::string(metadata::kQueueMerged), plan.mark.text()}};
+  return session.run(kafka_client::change_settings(session.client(), kafka_client::SettingsOf::kTopic, queue,
+                                                   mark, only_checks),
+                     fmt::format("note the merge in the settings of queue '{}'", queue));
+}
+
+// Merges the jobs or the letters.
+class PartMerger {
+ public:
+  struct Counts {
+    std::size_t added = 0;
+    std::size_t present = 0;
+    std::size_t merged_before = 0;
+    std::size_t repeats = 0;
+  };
+
+  PartMerger(Io& io, Session& session, const BackupReader& reader, MergePlan& plan,
+             const MergePlan::Part& part)
+      : io_(io),
+        session_(session),
+        reader_(reader),
+        plan_(plan),
+        part_(part),
+        has_jobs_(&part == &plan.jobs),
+        is_ordered_(part.target.value_of(metadata::kQueueOrdered) == "true"),
+        moves_keys_(part.target.partitions != part.saved.partitions ||
+                    part.target.value_of("key.partitioner") != part.saved.value_of("key.partitioner")),
+        merged_lines_(has_jobs_ ? plan.mark.jobs : plan.mark.letters),
+        loader_(session, part.target.name, batch_form_of(part.target, part.saved.codec)) {}
+
+  // Without `writes` it only counts, and so checks the file.
+  Outcome<Counts> run(bool writes) {
+    Progress progress(io_.err, writes ? "merged" : "checked");
+    const auto read = reader_.read_records(part_.saved, [&](const RecordView& record) -> Outcome<bool> {
+      progress.show(static_cast<std::uint64_t>(++line_));
+      const auto state = part_.states.unfinished(record);
+      if (!state || !count_if_lacking(record) || !writes) return true;
+      auto done = add(record, *state);
+      if (done && counts_.added % kMergedBetweenMarks == 0) done = flush_and_mark();
+      if (!done) return unexpected(done.error());
+      return true;
+    });
+    if (!read) return unexpected(read.error());
+    // A killed run may have added the last jobs, and not its mark.
+    if (writes && line_ > merged_lines_ && (counts_.added > 0 || (has_jobs_ && plan_.has_copies)))
+      if (const auto marked = flush_and_mark(); !marked) return unexpected(marked.error());
+    counts_.repeats = loader_.repeats();
+    counts_.added -= counts_.repeats;
+    return counts_;
+  }
+
+ private:
+  bool count_if_lacking(const RecordView& record) {
+    const auto letter = has_jobs_ ? std::nullopt : share_letter_in(record);
+    if (!has_jobs_ && (!letter || letter->topic != plan_.jobs.saved.name)) return false;
+    const bool is_present =
+        letter ? plan_.present.has_letter(record, *letter) : plan_.present.has_job(record);
+    const bool is_new = line_ > merged_lines_;
+    ++(is_present ? counts_.present : is_new ? counts_.added : counts_.merged_before);
+    return !is_present && is_new;
+  }
+
+  Outcome<void> add(RecordView record, const kafka::UnfinishedRun& state) {
+    std::string place, due, token;
+    drop_times_of_letter(record, part_.target);
+    if (has_jobs_) {
+      place = plan_.present.first_place_of(record);
+      set_first_place(record, part_.target.name, place);
+      keep_due_time(record, state, is_ordered_, due);
+      // A batch of a killed run may arrive after the next run has read the queue.
+      token = fmt::format("merge/{}/{}/{}", plan_.mark.round, plan_.mark.backup, line_);
+      record.headers.emplace_back(kafka::kAddTokenHeader, token);
+    }
+    if (moves_keys_)
+      record.partition = record.key ? RecordLoader::kByKey : record.partition % part_.target.partitions;
+    return loader_.add(record);
+  }
+
+  Outcome<void> flush_and_mark() {
+    if (auto flushed = loader_.flush(); !flushed) return flushed;
+    merged_lines_ = line_;
+    return store_merge_mark(session_, plan_, false);
+  }
+
+  Io& io_;
+  Session& session_;
+  const BackupReader& reader_;
+  MergePlan& plan_;
+  const MergePlan::Part& part_;
+  const bool has_jobs_;
+  const bool is_ordered_;
+  const bool moves_keys_;
+  // It lies in the plan's mark.
+  std::int64_t& merged_lines_;
+  RecordLoader loader_;
+  std::int64_t line_ = 0;
+  Counts counts_;
+};
+
+void print_merge(Io& io, const RestoreOptions& options, const Manifest& manifest,
+                 const PartMerger::Counts& jobs, const PartMerger::Counts& letters) {
+  const std::size_t present = jobs.present + letters.present,
+                    before = jobs.merged_before + letters.merged_before;
+  if (options.json)
+    return print_json(io.out, {{"dry_run", options.is_dry_run},
+                               {"queue", options.topics.front()},
+                               {"jobs", jobs.added},
+                               {"letters", letters.added},
+                               {"present", present},
+                               {"merged_before", before},
+                               {"repeats", options.is_dry_run ? json::value() : json::value(jobs.repeats)},
+                               {"lacks", lacks_json(manifest.lacks)}});
+  fmt::print(io.out, "{} {} and {} to queue '{}'{}\n", options.is_dry_run ? "would add" : "added",
+             count_of(jobs.added, "job"), count_of(letters.added, "dead letter"), options.topics.front(),
+             options.is_dry_run ? "; nothing was changed" : "");
+  if (present > 0) fmt::print(io.out, "left out {} that the queue has, or has accepted\n", present);
+  if (jobs.repeats > 0) fmt::print(io.out, "left out {} whose unique id is taken\n", jobs.repeats);
+  if (before > 0)
+    fmt::print(io.out,
+               "left out {} because this backup was merged before; after another purge, add --again\n",
+               before);
+  if (jobs.added > 0) fmt::print(io.out, "jobs that have ended since the backup may run again\n");
+}
+
+}  // namespace
+
+Outcome<void> merge_queue(Io& io, Session& session, const RestoreOptions& options, const BackupReader& reader,
+                          Manifest manifest) {
+  auto plan = plan_merge(io, session, options, reader, manifest);
+  if (!plan) return unexpected(plan.error());
+  const std::optional<MergePlan::Part>& of_letters = plan->letters;
+  manifest.keep_only({plan->jobs.saved.name, of_letters ? of_letters->saved.name : ""});
+  tell_lacks(io.err, manifest);
+  if (manifest.messages() == 0)
+    cli::print_notice(
+        io.err,
+        "kontiki: the backup has no messages of this queue; it was empty, or the backup was made without --records\n");
+  PartMerger::Counts jobs, letters;
+  const auto merge_parts = [&](bool writes) -> Outcome<void> {
+    auto counts = PartMerger(io, session, reader, *plan, plan->jobs).run(writes);
+    if (!counts) return unexpected(counts.error());
+    jobs = *counts;
+    if (!of_letters) return {};
+    counts = PartMerger(io, session, reader, *plan, *of_letters).run(writes);
+    if (!counts) return unexpected(counts.error());
+    letters = *counts;
+    return {};
+  };
+  if (auto allowed = store_merge_mark(session, *plan, true); !allowed) return allowed;
+  if (auto checked = merge_parts(false); !checked) return checked;
+  catch_interrupts();
+  if (const auto merged = options.is_dry_run ? Outcome<void>{} : merge_parts(true); !merged)
+    return failed(
+        merged.error().code,
+        merged.error().message + "; the merge is incomplete: run the same command again to continue it");
+  print_merge(io, options, manifest, jobs, letters);
+  return {};
+}
+
+}  // namespace kontiki::commands

@@ -1,0 +1,103 @@
+#include "commands/backup/present_jobs.h"
+
+#include "base/check.h"
+#include "base/crc32c.h"
+#include "commands/backup/first_places.h"
+#include "kafka/first_place.h"
+#include "kafka/job_headers.h"
+#include "model/time_headers.h"
+
+#include <algorithm>
+#include <charconv>
+#include <functional>
+#include <string_view>
+
+namespace kontiki::commands {
+namespace {
+
+std::string_view job_id_in(const RecordView& record) {
+  return header_in(record, kDeliveryIdHeader)
+      .value_or(header_in(record, kafka::kUniqueIdHeader).value_or(""));
+}
+
+std::int64_t redrives_in(const RecordView& record) {
+  const std::string_view digits = header_in(record, kafka::kRedrivesHeader).value_or("0");
+  std::int64_t count = 0;
+  std::from_chars(digits.data(), digits.data() + digits.size(), count);
+  return count;
+}
+
+}  // namespace
+
+// The content counts too, because a client may pass the headers of a job on to another one.
+PresentJobs::Print PresentJobs::print_of(const RecordView& record, const std::string& place) {
+  const std::hash<std::string_view> hash;
+  const std::string name = place + ' ' + std::string(job_id_in(record));
+  return {hash(name), hash(record.value.value_or("")) ^
+                          crc32c(as_bytes(record.key.value_or("")), crc32c(as_bytes(name)))};
+}
+
+// A place in an earlier queue ends with that queue's id, so that no look-up of an offset finds it.
+std::string PresentJobs::place_of(const RecordView& record, std::int32_t partition, std::int64_t offset,
+                                  bool is_saved) const {
+  const auto named = first_place_in(record, queue_);
+  std::string place = named ? std::string(*named) : kafka::first_place(queue_, partition, offset);
+  if (is_saved && earlier_id_) place += '/' + earlier_id_->text();
+  return place;
+}
+
+PresentJobs::Print PresentJobs::print_of_letter(const RecordView& record,
+                                                const kafka::DeadLetter& letter) const {
+  const std::string place = place_of(record, letter.partition, letter.offset, letter.topic_id == earlier_id_);
+  // The letter of another group says nothing about the queue's own job.
+  return print_of(record, letter.group == queue_ ? place : place + ' ' + letter.group);
+}
+
+std::string PresentJobs::first_place_of(const RecordView& job) const {
+  return place_of(job, job.partition, job.offset, true);
+}
+
+void PresentJobs::add(std::vector<Print>& into, const RecordView& record, Print print) {
+  CHECK(!is_sealed_);
+  into.push_back(print);
+  if (redrives_in(record) == 0 || job_id_in(record).empty()) return;
+  std::int64_t& highest = redrives_[print_of(record, "")];
+  highest = std::max(highest, redrives_in(record));
+}
+
+void PresentJobs::add_unfinished(const RecordView& job) {
+  add(open_, job, print_of(job, place_of(job, job.partition, job.offset, false)));
+}
+
+void PresentJobs::add_accepted(const RecordView& job) {
+  add(accepted_, job, print_of(job, place_of(job, job.partition, job.offset, false)));
+}
+
+void PresentJobs::add_open(const RecordView& record, const kafka::DeadLetter& letter) {
+  add(open_, record, print_of_letter(record, letter));
+}
+
+void PresentJobs::seal() {
+  std::ranges::sort(open_);
+  std::ranges::sort(accepted_);
+  is_sealed_ = true;
+}
+
+bool PresentJobs::was_redriven(const RecordView& record) const {
+  const auto highest = redrives_.find(print_of(record, ""));
+  return highest != redrives_.end() && highest->second > redrives_in(record);
+}
+
+bool PresentJobs::has_job(const RecordView& job) const {
+  CHECK(is_sealed_);
+  const Print print = print_of(job, first_place_of(job));
+  return std::ranges::binary_search(open_, print) || std::ranges::binary_search(accepted_, print) ||
+         was_redriven(job);
+}
+
+bool PresentJobs::has_letter(const RecordView& record, const kafka::DeadLetter& letter) const {
+  CHECK(is_sealed_);
+  return std::ranges::binary_search(open_, print_of_letter(record, letter)) || was_redriven(record);
+}
+
+}  // namespace kontiki::commands

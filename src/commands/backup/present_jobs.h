@@ -1,0 +1,56 @@
+// PresentJobs: the jobs and letters of a backup that a queue in the cluster still has. A job is known by its first place and
+// its content, wherever it lies now. Pure; owned by one `kontiki restore --merge`.
+//
+// It takes 16 bytes for each record of the queue and each open letter, and a map entry for each redriven job.
+#pragma once
+
+#include "base/uuid.h"
+#include "commands/records/record_format.h"
+#include "kafka/dead_letter.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace kontiki::commands {
+
+class PresentJobs {
+ public:
+  // A queue that was made anew uses the saved offsets for other jobs. `earlier_id` is then the id of the saved queue.
+  PresentJobs(std::string queue, std::optional<Uuid> earlier_id)
+      : queue_(std::move(queue)), earlier_id_(earlier_id) {}
+
+  // These take the records of the cluster. seal() follows them.
+  void add_unfinished(const RecordView& job);
+  void add_accepted(const RecordView& job);
+  void add_open(const RecordView& record, const kafka::DeadLetter& letter);
+  void seal();
+
+  // These take the records of the backup, after seal().
+  bool has_job(const RecordView& job) const;
+  bool has_letter(const RecordView& record, const kafka::DeadLetter& letter) const;
+  std::string first_place_of(const RecordView& job) const;
+
+ private:
+  using Print = std::pair<std::size_t, std::size_t>;
+  static Print print_of(const RecordView& record, const std::string& place);
+  std::string place_of(const RecordView& record, std::int32_t partition, std::int64_t offset,
+                       bool is_saved) const;
+  Print print_of_letter(const RecordView& record, const kafka::DeadLetter& letter) const;
+  void add(std::vector<Print>& into, const RecordView& record, Print print);
+  bool was_redriven(const RecordView& record) const;
+
+  const std::string queue_;
+  const std::optional<Uuid> earlier_id_;
+  // Invariant: both are sorted once is_sealed_.
+  std::vector<Print> open_, accepted_;
+  // A redriven job does not name its earlier place. So this has the highest count of redrives for each id and content.
+  std::map<Print, std::int64_t> redrives_;
+  bool is_sealed_ = false;
+};
+
+}  // namespace kontiki::commands
