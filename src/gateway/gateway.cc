@@ -94,6 +94,7 @@ class Gateway::Parts {
     add_cluster_routes(routes_, history_);
     add_topic_routes(routes_);
     add_group_routes(routes_, history_);
+    add_subscription_route(routes_);
     add_queue_history_route(routes_, history_);
     add_schedule_routes(routes_);
     add_security_routes(routes_);

@@ -13,7 +13,8 @@ void Cluster::note_partitioner(Topic& topic, const Configs& next) const {
   // An ordered queue narrows its list only to partitioners that leave its keys in their places.
   const bool learns =
       topic_config_value(next, kQueuePartitioners) != topic_config_value(topic.configs, kQueuePartitioners);
-  if (!learns && level_ >= kLevelOfGrownQueues && topic.partitions.size() > 1 && is_queue(topic.configs) &&
+  const bool routes_tokens = level_ >= (is_queue(topic.configs) ? kLevelOfGrownQueues : kLevelOfEvents);
+  if (!learns && routes_tokens && topic.partitions.size() > 1 &&
       key_partitioner_of(next) != key_partitioner_of(topic.configs))
     ++topic.partitioner_changes;
 }

@@ -153,7 +153,7 @@ struct Topic {
   Configs configs;
   SharedList<PartitionInfo> partitions;  // by partition number
   std::optional<Copy> copy = {};
-  std::uint32_t partitioner_changes = 0;  // of a queue with several partitions, since kLevelOfGrownQueues
+  std::uint32_t partitioner_changes = 0;  // of a topic with several partitions; see note_partitioner()
 
   // It rises whenever a key or a token may lead to another partition.
   std::size_t routing() const { return partitions.size() + partitioner_changes; }

@@ -82,7 +82,8 @@ class OpenApi(ConsoleTest):
     def test_the_file_names_every_route_of_the_gateway(self):
         sources = "".join(file.read_text() for file in (ROOT / "src" / "gateway").rglob("*.cc"))
         documented = {re.sub(r"{\w+}", "{}", line) for line in OPERATIONS}
-        routes = re.findall(r'(?:"([A-Z]+)",\s*)?(?<!== )"(/(?:api/|queues/|topics/{}/messages)[^" ]*)(?<!/)"', sources)
+        starts = "api/|queues/|topics/{}/messages|topics/{}/publish"
+        routes = re.findall(rf'(?:"([A-Z]+)",\s*)?(?<!== )"(/(?:{starts})[^" ]*)(?<!/)"', sources)
         registry = "".join(file.read_text() for file in (ROOT / "src" / "gateway" / "schemas").glob("*.cc"))
         routes += re.findall(r'"([A-Z]+)",\s*"(/[^"]*)"', registry)
         routes += [(method, path) for method in re.findall(r'"([A-Z]+)", path,', registry)
@@ -93,7 +94,7 @@ class OpenApi(ConsoleTest):
         self.secured_cluster()
         self.called = set()
         for part in (self.access, self.topics, self.queues, self.groups, self.dead_letters, self.waiting,
-                     self.named_queues, self.schedules, self.schemas, self.mirrors, self.whole):
+                     self.named_queues, self.schedules, self.schemas, self.mirrors, self.events, self.whole):
             part()
         self.assertEqual(set(OPERATIONS) - self.called, set(), "these were never called")
 
@@ -170,7 +171,7 @@ class OpenApi(ConsoleTest):
         self.filled("messages", "POST /queues/{topic}/{group}/take", topic="mail", group="mail", wait="20s", lock="1h")
         self.call("POST /api/queues/{queue}/jobs/release", {"jobs": [{"partition": 0, "offset": 0}]}, queue="mail")
         self.call("POST /api/queues/{queue}/jobs/cancel", {"jobs": [{"partition": 0, "offset": 1}]}, queue="mail")
-        job = {"value": "v", "key": "k", "id": "b", "delay": "1h", "token": "t"}
+        job = {"value": "v", "key": "k", "id": "b", "delay": "1h", "token": "t", "ttl": "1h"}
         self.call("POST /queues/{queue}/add", {"jobs": [job]}, queue="mail")
         self.call("GET /api/queues/{queue}/stats", queue="mail")
         self.call("DELETE /api/queues/{queue}", queue="mail", status=409)
@@ -251,6 +252,12 @@ class OpenApi(ConsoleTest):
         self.filled("messages", "GET /api/topics/{topic}/waiting", topic="later", limit=1)
         self.call("POST /api/topics/{topic}/waiting/cancel", {"id": "a"}, topic="later")
         self.call("DELETE /api/topics/{topic}", topic="later")
+
+    def events(self):
+        self.call("POST /api/topics", {"name": "news"})
+        self.call("PUT /api/topics/{topic}/subscriptions/{subscription}", {"start": "latest", "tries": 3},
+                  topic="news", subscription="readers")
+        self.call("POST /topics/{topic}/publish", {"jobs": [{"value": "v", "token": "t"}]}, topic="news")
 
     def whole(self):
         self.do("topic create moving -r 1")

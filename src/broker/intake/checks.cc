@@ -1,5 +1,7 @@
 #include "broker/intake/checks.h"
 
+#include "kafka/job_headers.h"
+
 #include <array>
 #include <limits>
 
@@ -44,6 +46,17 @@ static_assert(kChecks.size() <= std::numeric_limits<decltype(CheckList::of_moved
 
 std::span<const Check> all_checks() {
   return kChecks;
+}
+
+CheckList checks_of_batch(CheckList of_topic, const RecordBatchView& batch) {
+  static_assert(kChecks.back().run == check_ids);
+  constexpr std::uint16_t kIdsRow = 1u << (kChecks.size() - 1);
+  if ((of_topic.of_uncompressed & kIdsRow) != 0 || batch.codec() != Codec::kNone) return of_topic;
+  batch.for_each([&of_topic](const RecordBatchView::Record& first) {
+    if (kafka::last_header(first, kafka::kRoutedTokenHeader)) of_topic.of_uncompressed |= kIdsRow;
+    return false;
+  });
+  return of_topic;
 }
 
 CheckList CheckList::of(const metadata::TopicSettings& topic) {

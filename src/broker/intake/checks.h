@@ -68,4 +68,8 @@ struct Check {
 };
 std::span<const Check> all_checks();  // in the order in which they run
 
+// Adds check_ids for a batch of published events. The gateway sends them uncompressed, and each has a routed token. So
+// only the first record is read.
+CheckList checks_of_batch(CheckList of_topic, const RecordBatchView& batch);
+
 }  // namespace kontiki::broker::intake

@@ -38,12 +38,14 @@ PartitionHost::Progress PartitionHost::take_in(const Slice& batch, partition::Ad
                                                intake::Origin origin, std::int64_t deadline_us,
                                                ProduceDone& done) {
   if (!has_room()) return Progress::kNoRoom;
-  if (checks_.rows(origin, RecordBatchView::parse(batch.bytes())->codec() != Codec::kNone) == 0 &&
+  const RecordBatchView header = *RecordBatchView::parse(batch.bytes());
+  const intake::CheckList checks = intake::checks_of_batch(checks_, header);
+  if (checks.rows(origin, header.codec() != Codec::kNone) == 0 &&
       checks_.compression.type == metadata::CompressionType::kProducer)
     return propose(batch, admission, done);
   if (rare_->awaits_settings) return Progress::kNoRoom;
   intake::Outcome outcome =
-      intake::take_in(batch, std::move(admission), checks_, arrival(origin), unpacking_budget());
+      intake::take_in(batch, std::move(admission), checks, arrival(origin), unpacking_budget());
   if (auto* refusal = std::get_if<intake::Refusal>(&outcome)) return refuse(batch, std::move(*refusal), done);
   if (auto* postponed = std::get_if<intake::Postponed>(&outcome)) {
     if (postponed->until_change) change_settings(std::move(*postponed->until_change));

@@ -122,7 +122,8 @@ Outcome<void> run_job_sweep(Io& io, Session& session, const SelectionOptions& op
   if (options.selection.is_empty())
     return failed(ExitCode::kUsage, "choose the jobs by --state, --why, --key, --name or --error-contains");
   const bool cancels = options.how == kafka_client::Steer::kCancel;
-  if (const auto& why = options.selection.why; !cancels && why && why != "delay" && why != "backoff")
+  const auto& why = options.selection.why;
+  if (!cancels && (options.selection.state == "ready" || (why && why != "delay" && why != "backoff")))
     return failed(ExitCode::kUsage, "only a job that waits for a delay or a back-off can be run now");
   const auto counted = count_selection(io, session, options);
   if (!counted) return unexpected(counted.error());
@@ -157,8 +158,8 @@ SelectionOptions& runs_on_selection(Syntax command,
                                     Outcome<void> (*run)(Io&, Session&, const SelectionOptions&)) {
   SelectionOptions& options = runs_connected(command, run);
   command.name("QUEUE", options.queue, "name of the queue").required();
-  add_selection_flags(command, options.selection, {"retrying", "waiting", "unfinished"},
-                      "retrying, waiting or unfinished");
+  add_selection_flags(command, options.selection, {"ready", "retrying", "waiting", "unfinished"},
+                      "ready, retrying, waiting or unfinished");
   command.json(options.json);
   return options;
 }

@@ -15,6 +15,7 @@ void add_cluster_routes(Routes& routes, History& history);
 void add_topic_routes(Routes& routes);
 void add_group_routes(Routes& routes, History& history);
 void add_queue_history_route(Routes& routes, History& history);
+void add_subscription_route(Routes& routes);
 void add_security_routes(Routes& routes);
 void add_client_routes(Routes& routes);
 void add_mirror_routes(Routes& routes);

@@ -1,4 +1,5 @@
 // POST /queues/{queue}/add: stores jobs in a queue. A caller may repeat the request if its jobs have tokens.
+// POST /topics/{topic}/publish does the same with events, in any topic.
 #include "base/bytes_io.h"
 #include "base/utf8.h"
 #include "gateway/messages/delay.h"
@@ -33,8 +34,10 @@ constexpr std::size_t kJobHeadersMax = 64;
 constexpr std::size_t kJobHeaderNameBytesMax = 255;
 constexpr std::size_t kJobHeadersBytesMax = 16u << 10;  // all names and values
 constexpr std::array<std::string_view, 1> kAddFields = {"jobs"};
-constexpr std::array<std::string_view, 8> kAddedJobFields = {"value", "key",   "id",       "unique_id",
-                                                             "delay", "token", "priority", "headers"};
+constexpr std::array<std::string_view, 9> kAddedJobFields = {
+    "value", "key", "id", "unique_id", "delay", "token", "priority", "headers", "ttl"};
+
+enum class AddTarget : std::uint8_t { kQueue, kAnyTopic };
 
 struct JobToAdd {
   std::string_view value = {};
@@ -43,13 +46,14 @@ struct JobToAdd {
   std::string_view unique_id = {};
   std::string_view token = {};
   Delay delay = {};
+  std::string ttl_ms = {};
   std::optional<Priority> priority = {};
   std::vector<RecordHeader> headers = {};
 };
 
 struct QueueToWrite : TopicToWrite {
   bool takes_routed_tokens = false;
-  bool has_grown = false;
+  bool may_have_grown = false;
   std::uint32_t partitioner_changes = 0;
   PartitionsOfTokens stored = {};  // those of this request, while a growth has not settled
 };
@@ -93,6 +97,21 @@ std::vector<RecordHeader> headers_to_add(const JsonFields& fields, std::string& 
   return headers;
 }
 
+// Returns the digits for the header, or nothing if the field is missing.
+std::string milliseconds_to_add(const JsonFields& fields, std::string_view name, std::string_view header,
+                                std::string& error) {
+  if (!fields.has(name)) return {};
+  const json::string* text = fields.field(name).if_string();
+  auto time = delay_in(text == nullptr ? std::string() : std::string(text->data(), text->size()));
+  if (!time) {
+    fields.reject(name, "a time with its unit, such as \"500ms\" or \"10m\"");
+    return {};
+  }
+  if (const auto mistake = mistake_in_time({header, as_bytes(time->ms)}, true); mistake && error.empty())
+    error = *mistake;
+  return std::move(time->ms);
+}
+
 JobToAdd job_to_add(const json::value& value, std::string& error) {
   const JsonFields fields = only_fields(value, kAddedJobFields, error);
   const auto id_in = [&fields](std::string_view name) {
@@ -113,16 +132,19 @@ JobToAdd job_to_add(const json::value& value, std::string& error) {
       job.priority = parse_priority(*level);
     if (!job.priority) fields.reject("priority", kPriorityForms);
   }
-  if (!fields.has("delay")) return job;
-  const json::string* text = fields.field("delay").if_string();
-  const auto delay = delay_in(text == nullptr ? std::string() : std::string(text->data(), text->size()));
-  if (delay)
-    job.delay = *delay;
-  else
-    fields.reject("delay", "a time with its unit, such as \"500ms\" or \"10m\"");
-  for (const RecordHeader& header : job.delay.headers())
-    if (const auto mistake = mistake_in_time(header, true); mistake && error.empty()) error = *mistake;
+  job.delay.ms = milliseconds_to_add(fields, "delay", kDeliveryDelayHeader, error);
+  job.ttl_ms = milliseconds_to_add(fields, "ttl", kTtlHeader, error);
+  if (job.ttl_ms == "0") fields.reject("ttl", "at least 1ms");
   return job;
+}
+
+// The topic is no queue.
+std::optional<std::string> objection_to_event(const JobToAdd& event, const metadata::TopicSettings& topic,
+                                              std::int64_t now_ms) {
+  if (event.token.empty()) return "needs a token, which is a new random text";
+  if (event.priority || !event.delay.ms.empty() || !event.ttl_ms.empty())
+    return "has a priority, a delay or a ttl, which need a queue";
+  return objection_to_fields(topic, event.key.has_value(), now_ms, now_ms);
 }
 
 // Every broker has to send a repeat to the partition that knows its token.
@@ -144,6 +166,9 @@ void add_token(std::string_view token, const QueueToWrite& queue, NewRecord& rec
 
 Outcome<> pack_job(const JobToAdd& job, std::size_t place, const QueueToWrite& queue, std::int64_t now_ms,
                    Producer& outbox) {
+  if (!queue.settings->queue.rules)
+    if (const auto objection = objection_to_event(job, *queue.settings, now_ms))
+      return refuse(Code::kBadRequest, fmt::format("Event {} {}.", place, *objection));
   if (!job.unique_id.empty())
     if (auto unique = check_is_unique(queue.settings); !unique) return unique;
   if (job.priority && !queue.settings->queue.rules->has_priorities)
@@ -161,6 +186,7 @@ Outcome<> pack_job(const JobToAdd& job, std::size_t place, const QueueToWrite& q
   for (const RecordHeader& header : job.headers) record.add(header);
   if (job.priority) record.add({kPriorityHeader, as_bytes(priority_name(*job.priority))});
   job.delay.add_to(record);
+  if (!job.ttl_ms.empty()) record.add({kTtlHeader, as_bytes(job.ttl_ms)});
   if (!job.id.empty()) record.add({kDeliveryIdHeader, as_bytes(job.id)});
   if (!job.unique_id.empty()) record.add({kafka::kUniqueIdHeader, as_bytes(job.unique_id)});
   if (!job.token.empty()) add_token(job.token, queue, record);
@@ -203,16 +229,21 @@ Outcome<> list_tokens(std::string_view body, std::vector<std::string>& tokens) {
 }
 
 // Unlike topic_to_write(), it creates nothing.
-Task<QueueToWrite> queue_to_write(Client& client, const std::string& name) {
+Task<QueueToWrite> queue_to_write(Client& client, const std::string& name, AddTarget target) {
   AppliedTopic applied = co_await applied_topic(client, name);
-  if (!applied.settings || !applied.settings->queue.rules) {
+  const bool needs_queue = target == AddTarget::kQueue;
+  const auto is_queue = [&applied] { return applied.settings && applied.settings->queue.rules; };
+  if (needs_queue && !is_queue()) {
     co_await kafka_client::find_queue(client, name);  // it tells a missing queue from a missing right
     applied = co_await applied_topic(client, name);
   }
   TopicRef topic = co_await client.topic(name);
   if (!applied.is_described_by(topic)) topic = co_await client.current_topic(name);
-  if (!applied.settings || !applied.settings->queue.rules || !applied.is_described_by(topic))
-    co_await refuse(Code::kUnavailable, fmt::format("The queue '{}' is being changed. Try again.", name));
+  if (!applied.settings || (needs_queue && !is_queue()) || !applied.is_described_by(topic))
+    co_await refuse(Code::kUnavailable, fmt::format("The topic '{}' is being changed. Try again.", name));
+  if (!needs_queue && applied.level < metadata::kLevelOfEvents)
+    co_await refuse(Code::kConflict,
+                    metadata::level_refusal("Publishing events needs", metadata::kLevelOfEvents));
   if (applied.level < metadata::kLevelOfAddTokens)
     co_await refuse(Code::kConflict,
                     metadata::level_refusal("Adding jobs by this route needs", metadata::kLevelOfAddTokens));
@@ -220,9 +251,11 @@ Task<QueueToWrite> queue_to_write(Client& client, const std::string& name) {
   const auto named = kafka::partitioner_named(metadata::key_partitioner_of(applied.configs));
   const auto cached = client.known_partitioner_of(*topic);
   if (cached && *cached != named.value_or(kafka::Partitioner::kMurmur2)) client.forget_topics();
+  // The metadata notes only the growth of queues.
+  const bool may_have_grown = is_queue() ? applied.has_grown : topic->partitions.size() > 1;
   QueueToWrite found{{std::move(topic), std::move(applied.settings)},
                      applied.level >= metadata::kLevelOfGrownQueues,
-                     applied.has_grown,
+                     may_have_grown,
                      applied.partitioner_changes};
   co_return found;
 }
@@ -253,11 +286,11 @@ Outcome<std::string> report_of_adding(const std::vector<Outcome<Producer::Writte
   return text + "}";
 }
 
-Task<Answer> add_jobs(Call& call, std::size_t turn, GrownQueues& grown) {
+Task<Answer> add_jobs(Call& call, AddTarget target, std::size_t turn, GrownQueues& grown) {
   const Slice body = co_await call.uncounted_body();
   co_await call.hold_for_all_values(body);
-  QueueToWrite queue = co_await queue_to_write(*call.client, call.arguments[0]);
-  if ((queue.has_grown || queue.partitioner_changes > 0) &&
+  QueueToWrite queue = co_await queue_to_write(*call.client, call.arguments[0], target);
+  if ((queue.may_have_grown || queue.partitioner_changes > 0) &&
       !grown.is_settled(queue.topic, queue.partitioner_changes)) {
     std::vector<std::string> tokens;
     const Task<> listing = call.work_on_body(body.size(), [&] { return list_tokens(body.text(), tokens); });
@@ -281,10 +314,13 @@ Task<Answer> add_jobs(Call& call, std::size_t turn, GrownQueues& grown) {
 }  // namespace
 
 void add_adding_route(Routes& routes) {
-  routes.add({"POST", "/queues/{}/add", Effect::kMessages, "",
-              [turn = std::size_t{0}, grown = GrownQueues()](Call& call) mutable {
-                return add_jobs(call, turn++, grown);
-              }});
+  const auto adding = [](AddTarget target) {
+    return [target, turn = std::size_t{0}, grown = GrownQueues()](Call& call) mutable {
+      return add_jobs(call, target, turn++, grown);
+    };
+  };
+  routes.add({"POST", "/queues/{}/add", Effect::kMessages, "", adding(AddTarget::kQueue)});
+  routes.add({"POST", "/topics/{}/publish", Effect::kMessages, "", adding(AddTarget::kAnyTopic)});
 }
 
 }  // namespace kontiki::gateway

@@ -31,6 +31,8 @@ struct SteerJobsRequest {
   std::int32_t timeout_ms = 4000;
   // In place of a run: ends the locks of the jobs, at no cost of a try. It needs level 9, and the right to write.
   bool releases = false;
+  // A cancellation leaves the jobs that a worker has by now. Leaders may ignore it below level 11.
+  bool spares_locked = false;
 
   friend bool operator==(const SteerJobsRequest&, const SteerJobsRequest&) = default;
   template <class V>
@@ -44,6 +46,7 @@ struct SteerJobsRequest {
     v("token", token);
     v("timeout_ms", timeout_ms);
     v.tagged("releases", releases, 0, since(0));
+    v.tagged("spares_locked", spares_locked, 1, since(0));
   }
 };
 

@@ -85,8 +85,19 @@ Task<> require_job_filter(Client& client, const ListJobsRequest& request, std::s
   if (request.state != ListJobsRequest::kWaiting && request.state != ListJobsRequest::kUnfinished)
     co_await refuse(
         Code::kBadRequest,
-        "Choose the state waiting, retrying or unfinished. Jobs of other states cannot be chosen by key, counted, or changed all at once.");
+        "Choose the state waiting, retrying or unfinished. Jobs of other states cannot be listed by key. Of those, only ready jobs can be counted, or cancelled all at once.");
   co_await require_level_for(client, metadata::kLevelOfJobFilters, action);
+}
+
+// The brokers' filter lacks the state ready. So the request asks for unfinished jobs, and the caller drops the others.
+bool widen_ready_request(ListJobsRequest& request) {
+  if (request.state != ListJobsRequest::kReady) return false;
+  request.state = ListJobsRequest::kUnfinished;
+  return true;
+}
+
+void keep_ready_jobs(ListJobsResponse& answer) {
+  std::erase_if(answer.jobs, [](const auto& job) { return job.state != ListJobsRequest::kReady; });
 }
 
 // Leaves the first `jobs_max` jobs that pass the filter in the answer. Returns JobTally::without_error for them.
@@ -230,10 +241,11 @@ Task<JobPage> list_selected_jobs(Client& client, const Queue& queue, const JobSe
 Task<> count_selected_jobs(Client& client, const Queue& queue, const JobSelection& selection,
                            JobTally& tally) {
   ListJobsRequest request = co_await request_of_selection(queue, selection);
+  const bool only_ready = widen_ready_request(request);
   SelectionCursor next = co_await SelectionCursor::of(tally.cursor);
   const std::string action = fmt::format("count the jobs of the queue '{}'", queue.name);
   co_await require_job_filter(client, request, action);
-  request.only_counts = selection.text.is_empty();
+  request.only_counts = selection.text.is_empty() && !only_ready;
   request.jobs_max = ListJobsRequest::kJobsMax;
   request.value_bytes_max = 0;
   const auto add = [&tally](const std::string& error, std::int64_t jobs) {
@@ -243,8 +255,9 @@ Task<> count_selected_jobs(Client& client, const Queue& queue, const JobSelectio
   };
   const std::int64_t until_us = client.loop().now_us() + kSelectionTurnUs;
   while (next.partition < queue.partitions && client.loop().now_us() < until_us) {
-    const ListJobsResponse answer =
+    ListJobsResponse answer =
         co_await ask_at_cursor(client, request, selection.text, next, action, &tally.without_error);
+    if (only_ready) keep_ready_jobs(answer);
     for (const ListJobsResponse::Count& one : answer.counts) add(one.error, one.jobs);
     for (const ListJobsResponse::Job& job : answer.jobs) add(job.last_error, 1);
   }
@@ -258,22 +271,28 @@ Task<> steer_selected_jobs(Client& client, const Queue& queue, Steer how, const 
   if (selection.is_empty())
     co_await refuse(Code::kBadRequest, "Choose the jobs by state, why, key, name or error.");
   ListJobsRequest request = co_await request_of_selection(queue, selection);
-  if (how == Steer::kRun && request.why > ListJobsResponse::Job::kBackOff)
+  // A worker may take a job between its listing and its cancellation.
+  const bool spares_locked = how == Steer::kCancel && request.state != ListJobsRequest::kUnfinished;
+  const bool only_ready = widen_ready_request(request);
+  if (how == Steer::kRun && (only_ready || request.why > ListJobsResponse::Job::kBackOff))
     co_await refuse(Code::kBadRequest, "Only a job that waits for a delay or a back-off can be run now.");
   SelectionCursor next = co_await SelectionCursor::of(sweep.cursor);
   const std::string action = fmt::format("find the jobs of the queue '{}'", queue.name);
   co_await require_job_filter(client, request, action);
+  if (only_ready) co_await require_level_for(client, metadata::kLevelOfCancelReady, "cancel all ready jobs");
   request.value_bytes_max = 0;
   const std::int64_t until_us = client.loop().now_us() + kSelectionTurnUs;
   while (next.partition < queue.partitions && limit > 0 && client.loop().now_us() < until_us) {
     request.jobs_max = static_cast<std::int32_t>(std::min<std::int64_t>(limit, ListJobsRequest::kJobsMax));
-    const ListJobsResponse answer =
+    ListJobsResponse answer =
         co_await ask_at_cursor(client, request, selection.text, next, action, &sweep.without_error);
+    if (only_ready) keep_ready_jobs(answer);
     if (answer.jobs.empty()) continue;
     std::vector<std::int64_t> offsets;
     offsets.reserve(answer.jobs.size());
     for (const ListJobsResponse::Job& job : answer.jobs) offsets.push_back(job.offset);
-    const SteeredJobs steered = co_await steer_offsets(client, queue, how, request.partition, offsets);
+    const SteeredJobs steered =
+        co_await steer_offsets(client, queue, how, request.partition, offsets, spares_locked);
     sweep.steered.found += std::ssize(offsets);
     sweep.steered.changed += steered.changed;
     limit -= std::ssize(offsets);

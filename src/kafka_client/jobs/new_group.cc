@@ -1,5 +1,6 @@
 #include "kafka_client/jobs/new_group.h"
 
+#include "kafka/messages/alter_share_group_offsets.h"
 #include "kafka_client/jobs/queues.h"
 #include "kafka_client/offsets.h"
 #include "kafka_client/settings.h"
@@ -9,6 +10,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <cctype>
 #include <utility>
 
@@ -19,6 +21,11 @@ constexpr std::string_view kShareStart = "share.auto.offset.reset";
 constexpr std::string_view kShareIsolation = "share.isolation.level";
 constexpr std::string_view kCopiesRecords = "errors.deadletterqueue.copy.record.enable";
 constexpr std::size_t kLetterGroupBytesMax = 200;
+// Without a back-off, a short outage would use up the tries of all events.
+constexpr std::array<std::pair<std::string_view, std::string_view>, 3> kSubscriptionDefaults{
+    {{kShareIsolation, "read_committed"},
+     {"share.release.backoff.mode", "exponential"},
+     {"share.release.backoff.ms", "10000"}}};
 
 const Setting* setting_named(const std::vector<Setting>& all, std::string_view name) {
   const auto found = std::ranges::find(all, name, &Setting::name);
@@ -72,6 +79,36 @@ Task<> give_dead_letters(Client& client, const std::string& group, const std::st
   if (!created && created.error().code != Code::kTopicExists) co_await unexpected(created.error());
   changes[std::string(metadata::kDeadLetterTopic)] = name;
   co_await change_everywhere(client, group, changes);
+}
+
+Task<std::int64_t> count_begun_partitions(Client& client, const QueueName& name) {
+  const Task<GroupOffsets> asking = offsets_of_group(client, name.group, true);
+  const auto offsets = co_await attempt(asking);
+  if (!offsets && offsets.error().code != Code::kNoGroup) co_await unexpected(offsets.error());
+  if (!offsets) co_return 0;
+  const auto has_begun = [&name](const auto& one) {
+    return one.first.topic == name.topic && one.second.offset >= 0;
+  };
+  co_return std::ranges::count_if(*offsets, has_begun);
+}
+
+// The request names no partition. So a repeat moves no offset, and each leader begins the group by its settings.
+Task<> hold_topic_for(Client& client, const QueueName& name) {
+  kafka::AlterShareGroupOffsetsRequest request;
+  request.group_id = name.group;
+  request.topics.emplace_back().topic_name = name.topic;
+  const std::string action = fmt::format("create the subscription '{}'", name.group);
+  const Need need(AclOperation::kRead, name.topic, name.group);
+  auto step = [&]() -> Task<> {
+    const std::int32_t coordinator = co_await client.coordinator_of(name.group);
+    const auto response = co_await client.call(coordinator, request);
+    co_await check(response.error_code, action, response.error_message);
+    // Only partitions have an error code. A refused topic lacks its id.
+    for (const auto& topic : response.responses)
+      if (topic.topic_id == TopicId())
+        co_await client.check_needing(kafka::ErrorCode::kTopicAuthorizationFailed, action, need);
+  };
+  co_await client.insist(step);
 }
 
 }  // namespace
@@ -130,6 +167,31 @@ Task<> prepare_group(Client& client, const QueueName& queue) {
   if (!made || (begun && !begun->empty())) co_return;
   const auto rules = co_await rules_of_topic(client, queue.topic);
   if (!rules) co_await set_up_group(client, queue, std::nullopt);
+}
+
+Task<> declare_subscription(Client& client, const QueueName& name, const std::string& start,
+                            SettingChanges wanted) {
+  const TopicRef topic = co_await client.current_topic(name.topic);
+  const std::int64_t begun = co_await count_begun_partitions(client, name);
+  const std::vector<Setting> stored = co_await read_settings(client, SettingsOf::kGroup, name.group);
+  if (begun == 0) wanted[std::string(kShareStart)] = start;
+  for (const auto& one : kSubscriptionDefaults)
+    if (is_unset(stored, one.first)) wanted.emplace(one.first, one.second);
+  std::erase_if(wanted, [&stored](const auto& one) {
+    return !is_unset(stored, one.first) && value_named(stored, one.first) == one.second;
+  });
+  if (!wanted.empty()) co_await change_everywhere(client, name.group, wanted);
+  const std::string letters = letter_topic_for(name);
+  if (is_unset(stored, metadata::kDeadLetterTopic))
+    co_await give_dead_letters(client, name.group, letters, is_unset(stored, kCopiesRecords));
+  if (begun >= std::ssize(topic->partitions)) co_return;
+  if (begun == 0) co_await hold_topic_for(client, name);
+  const std::string action = fmt::format("begin the subscription '{}' in each partition", name.group);
+  auto step = [&]() -> Task<> {
+    const std::int64_t count = co_await count_begun_partitions(client, name);
+    if (count < std::ssize(topic->partitions)) co_await check(kafka::ErrorCode::kRequestTimedOut, action);
+  };
+  co_await client.insist(step);
 }
 
 Task<std::string> start_of_group(Client& client, const std::string& group) {

@@ -4,6 +4,7 @@
 
 #include "kafka_client/client.h"
 #include "kafka_client/jobs/receipt.h"
+#include "kafka_client/settings.h"
 #include "metadata/settings/queue_rules.h"
 
 #include <optional>
@@ -26,6 +27,12 @@ Task<NewGroup> set_up_group(Client& client, const QueueName& queue, std::optiona
 // The same for a worker that is no member. It also creates the group, and does nothing to one that has begun to read. A
 // group of a queue needs no settings.
 Task<> prepare_group(Client& client, const QueueName& queue);
+
+// Gives a subscription the `wanted` settings, and dead letters. Unlike set_up_group(), it fails at each refusal. It changes
+// nothing that is right already, and returns once the group has its place in each partition. `start` is the
+// share.auto.offset.reset of a new group.
+Task<> declare_subscription(Client& client, const QueueName& name, const std::string& start,
+                            SettingChanges wanted);
 
 Task<std::string> start_of_group(Client& client, const std::string& group);
 // None for an ordinary topic.

@@ -70,7 +70,7 @@ Task<SteeredJobs> steer_jobs(Client& client, const Queue& queue, Steer how,
                              const std::vector<JobName>& names);
 // Up to 1,000 jobs of one partition. It also succeeds if none has changed, and leaves `unknown` empty.
 Task<SteeredJobs> steer_offsets(Client& client, const Queue& queue, Steer how, std::int32_t partition,
-                                const std::vector<std::int64_t>& offsets);
+                                const std::vector<std::int64_t>& offsets, bool spares_locked);
 
 struct QueueStats {
   struct Worker {

@@ -92,11 +92,14 @@ Task<> refuse_unchanged(Client& client, const Queue& queue, Steer how, const Job
 }  // namespace
 
 Task<SteeredJobs> steer_offsets(Client& client, const Queue& queue, Steer how, std::int32_t partition,
-                                const std::vector<std::int64_t>& offsets) {
+                                const std::vector<std::int64_t>& offsets, bool spares_locked) {
   const std::string action =
       fmt::format("{} jobs of the queue '{}'", how == Steer::kCancel ? "cancel" : "run", queue.name);
-  const kafka::SteerJobsRequest request{
-      .topic = queue.name, .partition = partition, .cancels = how == Steer::kCancel, .offsets = offsets};
+  const kafka::SteerJobsRequest request{.topic = queue.name,
+                                        .partition = partition,
+                                        .cancels = how == Steer::kCancel,
+                                        .offsets = offsets,
+                                        .spares_locked = spares_locked};
   const auto steering = steer_in(client, request, action);
   co_return co_await steering;
 }

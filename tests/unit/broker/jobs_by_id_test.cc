@@ -116,6 +116,17 @@ class JobsByIdTest : public QueuesTest {
   int takes = 0;  // each is a member of its own
 };
 
+TEST_F(JobsByIdTest, ACancellationCanSpareAJobThatHasStartedSinceItsListing) {
+  add(1);
+  EXPECT_THAT(take(), ElementsAre(0));
+  add(1);
+  const kafka::SteerJobsRequest request{
+      .topic = "t", .cancels = true, .offsets = {0, 1}, .spares_locked = true};
+  EXPECT_EQ(ask(request).changed, 1);
+  EXPECT_EQ(show(0).state, Listing::kLocked);
+  EXPECT_EQ(show(1).state, Listing::kFinished);
+}
+
 TEST_F(JobsByIdTest, ListsHaveEachJobOnceWhetherParkedOrNot) {
   set_topic("queue.ordered", "true");
   add(60);

@@ -100,10 +100,11 @@ void answer_steer_jobs(ShardContext& at, LogId partition, kafka::SteerJobsReques
                  .deadline_us = deadline_us};
   for (const std::int64_t offset : request.offsets) query.offsets.emplace_back(offset);
   auto steer = [cancels = request.cancels, releases = request.releases, token = request.token,
-                answer_to = std::move(done)](PartitionHost* host,
-                                             const kafka::ListJobsResponse& found) mutable {
+                spares_locked = request.spares_locked, answer_to = std::move(done)](
+                   PartitionHost* host, const kafka::ListJobsResponse& found) mutable {
     if (host == nullptr) return answer_to({.error_code = found.error_code});
-    JobAdmin::Request job_admin{.cancels = cancels, .token = token, .releases = releases};
+    JobAdmin::Request job_admin{
+        .cancels = cancels, .token = token, .releases = releases, .spares_locked = spares_locked};
     for (const auto& job : found.jobs) job_admin.jobs.emplace_back(job.offset);
     std::ranges::sort(job_admin.jobs);
     host->share()->job_admin().steer(std::move(job_admin), [jobs = found.jobs.size(), cursor = found.cursor,

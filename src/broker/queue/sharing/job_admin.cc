@@ -131,6 +131,12 @@ void JobAdmin::steer(Request job_admin, SteeredDone done) {
   if (known == nullptr || !log_.may_propose() || is_cancelling(job_admin.token) ||
       (!job_admin.cancels && !job_admin.releases && !knows_all))
     return done(ErrorCode::kRequestTimedOut, 0);
+  const auto is_locked = [this](Offset job) {
+    return std::ranges::any_of(log_.live().windows(), [job](const auto& one) {
+      return one.second.part_from(job).state == share::State::kAcquired;
+    });
+  };
+  if (job_admin.spares_locked) std::erase_if(job_admin.jobs, is_locked);
   std::vector<Offset> parked = job_admin.jobs;
   std::erase_if(parked, [known](Offset job) { return !known->parked().offsets().contains(job); });
   if (!parked.empty() && !job_admin.releases) {

@@ -36,6 +36,8 @@ class JobAdmin : SharePart {
     std::int64_t token = 0;
     std::vector<Offset> jobs = {};  // rising; each offset holds a job of the queue's own group
     bool releases = false;          // in place of a run
+    // A cancellation leaves the jobs that any group has locked.
+    bool spares_locked = false;
   };
   // `done` runs after the commit, with the number of jobs that have changed. REQUEST_TIMED_OUT: call again.
   // POLICY_VIOLATION: the windows have no room for further gaps.
