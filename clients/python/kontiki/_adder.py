@@ -21,7 +21,20 @@ JOBS_MAX = 1000  # of a request
 BYTES_MAX = 900_000  # of a request with several jobs, which then passes a proxy's usual bound of 1 MiB
 REQUESTS_MAX = 2  # of a queue
 PATIENCE_SECONDS_MAX = 100  # a broker knows a token for two minutes, so a later repeat could store a second job
-MAY_BE_STORED = "The jobs may be stored all the same, now or later. Only a unique id makes a new add safe."
+
+
+class Route(NamedTuple):
+    path: str
+    since: str
+    may_be_stored: str
+    not_stored: str
+
+
+JOBS = Route("/queues/{}/add", "0.4.0",
+             "The jobs may be stored all the same, now or later. Only a unique id makes a new add safe.",
+             "The jobs are not stored.")
+EVENTS = Route("/topics/{}/publish", "0.6.0", "The event may be stored all the same, now or later.",
+               "The event is not stored.")
 
 
 class Call(NamedTuple):
@@ -35,18 +48,19 @@ class Call(NamedTuple):
 class Adder:
     """Threads and event loops may share it. It sends the requests of one call one after the other."""
 
-    def __init__(self, transport: Transport) -> None:
+    def __init__(self, transport: Transport, route: Route = JOBS) -> None:
+        self._route = route
         self._transport = transport
         self._lanes: WeakValueDictionary[tuple[int, str], Lane] = WeakValueDictionary()  # only those with work
 
     def add(self, queue: str, jobs: list[PackedJob]) -> list[Added]:
-        with _collecting() as added:
+        with _collecting(self._route) as added:
             for part in parts(jobs):
                 added += self._lane(queue).submit(part, may_block=True).result()
         return added
 
     async def add_async(self, queue: str, jobs: list[PackedJob]) -> list[Added]:
-        with _collecting() as added:
+        with _collecting(self._route) as added:
             for part in parts(jobs):
                 stored = asyncio.wrap_future(self._lane(queue).submit(part, may_block=False))
                 added += await stored
@@ -54,15 +68,15 @@ class Adder:
 
     def _lane(self, queue: str) -> "Lane":
         name = os.getpid(), queue  # a fork copies a lane's lock and jobs, but not its threads
-        return self._lanes.get(name) or self._lanes.setdefault(name, Lane(self._transport, queue))
+        return self._lanes.get(name) or self._lanes.setdefault(name, Lane(self._transport, self._route, queue))
 
 
 class Lane:
     """The adds to one queue. While REQUESTS_MAX are under way, calls collect. Their deadlines bound them."""
 
-    def __init__(self, transport: Transport, queue: str) -> None:
+    def __init__(self, transport: Transport, route: Route, queue: str) -> None:
         self._transport = transport
-        self._path = f"/queues/{queue}/add"
+        self._path, self._since = route.path.format(queue), route.since
         self._patience = min(transport.timeout, PATIENCE_SECONDS_MAX)
         self._refusal = LastRefusal()
         self._lock = threading.Lock()
@@ -142,7 +156,7 @@ class Lane:
             failure.may_have_effect = False
             raise failure
         body = '{"jobs":[' + ",".join(job.json for call in calls for job in call.jobs) + "]}"
-        request = Request("POST", self._path, body.encode(), since="0.4.0", has_tokens=True)
+        request = Request("POST", self._path, body.encode(), since=self._since, has_tokens=True)
         places = self._transport.call(request, self._patience, calls[0].deadline, self._refusal)["jobs"]
         pairs = zip((job for call in calls for job in call.jobs), places, strict=True)
         added = iter([Added(place["partition"], place["offset"], job.id, place["is_repeat"]) for job, place in pairs])
@@ -151,14 +165,14 @@ class Lane:
 
 
 @contextmanager
-def _collecting() -> Iterator[list[Added]]:
+def _collecting(route: Route) -> Iterator[list[Added]]:
     added: list[Added] = []
     try:
         yield added
     except KontikiError as error:
         if isinstance(error, Unavailable):
-            unsent = "The other jobs are not stored." if added else "The jobs are not stored."
-            error.args = (with_sentence(error, MAY_BE_STORED if error.may_have_effect else unsent),)
+            unsent = "The other jobs are not stored." if added else route.not_stored
+            error.args = (with_sentence(error, route.may_be_stored if error.may_have_effect else unsent),)
             error.may_have_effect |= bool(added)
         if added:
             error.args = (f"The first {len(added)} jobs are stored, and the next request has failed. {error}",)

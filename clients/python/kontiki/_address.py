@@ -46,7 +46,7 @@ class Address:
         self._idle: deque[Connection] = deque()
         self._connect_seconds = CONNECT_SECONDS_FIRST
 
-    def encode(self, method: str, path: str, body: bytes, login: str | None, media_type: str) -> bytes:
+    def encode(self, method: str, path: str, body: bytes, login: str | None) -> bytes:
         """The body is JSON, or empty."""
         if UNFIT_FOR_URLS.search(path):
             raise ValueError(f"{path!r} cannot be a part of a URL.")
@@ -54,7 +54,7 @@ class Address:
         if login:
             head += f"Authorization: {login}\r\n"
         if body:
-            head += f"Content-Type: {media_type}\r\n"
+            head += "Content-Type: application/json\r\n"
         if method != "GET":
             head += f"Content-Length: {len(body)}\r\n"
         return f"{head}\r\n".encode() + body

@@ -3,7 +3,7 @@ from collections.abc import Callable, Sequence
 from typing import Self
 
 from . import _checks
-from ._adder import Adder
+from ._adder import EVENTS, Adder
 from ._address import Address
 from ._encoder import Encoder, Plain
 from ._hooks import Extensions, Hook
@@ -63,6 +63,7 @@ class Client:
             raise TypeError(f"hooks must be a list of instances of kontiki.Hook, not {hooks!r}.")
         self._transport = transport
         self._adder = Adder(transport)
+        self._publisher = Adder(transport, EVENTS)
         self._extensions = Extensions(encoder or Plain(), tuple(hooks))
 
     def queue(self, name: str) -> Queue:
@@ -71,7 +72,7 @@ class Client:
 
     def topic(self, name: str) -> Topic:
         """Names a topic for events. This sends no request, and creates nothing."""
-        return Topic(self._transport, name, self._extensions)
+        return Topic(self._transport, self._publisher, name, self._extensions)
 
     def close(self) -> None:
         """Closes the idle connections. A later call connects again."""

@@ -1,9 +1,8 @@
 """A client that records jobs in memory, and runs them inline."""
 import asyncio
 import json
-from base64 import b64decode
 from collections import deque
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
 from datetime import datetime, timezone
@@ -40,6 +39,7 @@ class Recorded:
     unique_id: str | None
     priority: Priority
     headers: dict[str, str]
+    ttl: float | None = None
 
 
 class Memory(Transport):
@@ -57,9 +57,10 @@ class Memory(Transport):
         self._by_id: dict[tuple[str, str], dict[str, Any]] = {}
         self.events: list[dict[str, Any]] = []
         self._read: dict[str, int] = {}
+        self._published: dict[tuple[str, str], int] = {}
 
     def next_event(self, topic: str, group: str) -> dict[str, Any] | None:
-        """Each subscription starts at the oldest event, and gets a copy."""
+        """Each subscription gets a copy."""
         for place in range(self._read.get(group, 0), len(self.events)):
             self._read[group] = place + 1
             if self.events[place]["topic"] == topic:
@@ -73,16 +74,21 @@ class Memory(Transport):
         path, _, query = request.path.partition("?")
         _, queue, *route = path.removeprefix("/api").split("/")[1:]
         body: Any = request.body
-        if path.startswith("/topics/"):
-            return {"offsets": [self._publish(queue, record) for record in body["records"]]}
+        if route == ["publish"]:
+            return {"jobs": [self._publish(queue, event) for event in json.loads(body)["jobs"]]}
+        if route[:1] == ["subscriptions"]:
+            self._read.setdefault(f"{queue}.{route[1]}", len(self.events) if body.get("start") == "latest" else 0)
+            return {}
         if route == ["add"]:
             return {"jobs": [self._add(queue, job) for job in json.loads(body)["jobs"]]}
         if route == ["job"]:
             return self._show(queue, dict(parse_qsl(query)))
         if route == ["purge"]:
-            return {"purged": self._end(queue, None, "dropped")}
+            return {"purged": self._end(queue, "dropped", lambda job: True)}
+        if route == ["jobs", "cancel-all"]:
+            return {"count": self._end(queue, "cancelled", lambda job: not _seconds_in(job, "delay")), "cursor": None}
         if route == ["jobs", "cancel"]:
-            if not self._end(queue, body["ids"][0], "cancelled"):
+            if not self._end(queue, "cancelled", lambda job: job["id"] in body["ids"]):
                 raise KontikiError("The job is unknown or over.", 409, CONFLICT)
         elif request.method != "PUT" and route not in (["pause"], ["resume"]):
             raise KontikiError(NEEDS_BROKER)
@@ -96,18 +102,17 @@ class Memory(Transport):
             entry = self._by_id[queue, id] = {
                 **dict.fromkeys(JobInfo.__required_keys__), "key": None, "headers": {}, "priority": "normal", **job,
                 "id": id, "topic": queue, "partition": 0, "offset": len(self.entries), "state": "ready",
-                "timestamp_ms": round(datetime.now().timestamp() * 1000)}
+                "name": json.loads(job["value"])["name"], "timestamp_ms": round(datetime.now().timestamp() * 1000)}
             self.entries.append(entry)
             self.lines.setdefault((queue, entry["priority"]), deque()).append(entry)
         return {"partition": 0, "offset": entry["offset"], "is_repeat": is_repeat}
 
-    def _publish(self, topic: str, record: dict[str, Any]) -> dict[str, int]:
-        headers = {header["key"]: b64decode(header["value"]).decode() for header in record["headers"]}
-        place = {"partition": 0, "offset": len(self.events)}
-        self.events.append({**record, **place, "id": headers.pop("x-opt-delivery-id"), "headers": headers,
-                            "topic": topic, "priority": "normal",
-                            "timestamp_ms": round(datetime.now().timestamp() * 1000)})
-        return place
+    def _publish(self, topic: str, event: dict[str, Any]) -> dict[str, Any]:
+        offset = self._published.setdefault((topic, event["token"]), len(self.events))
+        if offset == len(self.events):
+            self.events.append({"key": None, "headers": {}, **event, "topic": topic, "offset": offset,
+                                "priority": "normal", "timestamp_ms": round(datetime.now().timestamp() * 1000)})
+        return {"partition": 0, "offset": offset, "is_repeat": False}
 
     def _show(self, queue: str, query: dict[str, str]) -> dict[str, Any]:
         try:
@@ -116,13 +121,16 @@ class Memory(Transport):
             raise KontikiError("The job is unknown.", 404, NOT_FOUND) from None
         return {**entry, "headers": [{"name": name, "value": value} for name, value in entry["headers"].items()]}
 
-    def _end(self, queue: str, id: str | None, outcome: str) -> int:
-        ended = [one for one in self.entries
-                 if one["topic"] == queue and one["state"] == "ready" and id in (None, one["id"])]
+    def _end(self, queue: str, outcome: str, is_chosen: Callable[[dict[str, Any]], bool]) -> int:
+        ended = [one for one in self.entries if one["topic"] == queue and one["state"] == "ready" and is_chosen(one)]
         for entry in ended:
             self.lines[queue, entry["priority"]].remove(entry)
             entry.update(state="finished", outcome=outcome)
         return len(ended)
+
+
+def _seconds_in(entry: dict[str, Any], field: str) -> float | None:
+    return int(entry[field].removesuffix("ms")) / 1000 if field in entry else None
 
 
 class FakeClient(Client):
@@ -149,7 +157,7 @@ class FakeClient(Client):
     def drain(self, worker: Worker) -> int:
         """Runs the jobs of the worker's queues on this thread, follow-up jobs too, and returns their number.
 
-        It ignores delays. Each job gets one try, and a handler's exception is raised here.
+        It ignores delays and expiry. Each job gets one try, and a handler's exception is raised here.
         """
         count = 0
         loop = asyncio.Runner(loop_factory=asyncio.new_event_loop)
@@ -174,9 +182,9 @@ class FakeClient(Client):
 
     def _recorded(self, entry: dict[str, Any]) -> Recorded:
         value = json.loads(entry["value"])
-        delay = int(entry["delay"].removesuffix("ms")) / 1000 if "delay" in entry else None
         return Recorded(entry["topic"], entry["id"], value["name"], self._extensions.encoder.decode(value["data"]),
-                        entry["key"], delay, entry.get("unique_id"), entry["priority"], entry["headers"])
+                        entry["key"], _seconds_in(entry, "delay"), entry.get("unique_id"), entry["priority"],
+                        entry["headers"], _seconds_in(entry, "ttl"))
 
     def _next(self, worker: Worker) -> dict[str, Any] | None:
         if worker._routes.group is not None:
@@ -190,19 +198,22 @@ class FakeClient(Client):
     def _trying(self, worker: Worker, entry: dict[str, Any]) -> Iterator[tuple[Handler, Job[Any]]]:
         value = json.loads(entry["value"])
         entry.update(state="locked", delivery_count=1)
+        headers = dict(entry["headers"])
+        pop_limits(headers)
+        job = Job(entry["id"], value["name"], value["data"], entry["key"], entry["topic"], attempt=1, partition=0,
+                  offset=entry["offset"], headers=headers, priority=entry["priority"], is_last_try=True,
+                  added_at=datetime.fromtimestamp(entry["timestamp_ms"] / 1000, timezone.utc))
+        job._progress.send = lambda text: entry.update(progress=text)
         try:
             if value["name"] not in worker._handlers:
                 raise UnknownName(f"This worker has no handler for the name {value['name']!r}.")
-            headers = dict(entry["headers"])
-            pop_limits(headers)
-            job = Job(entry["id"], value["name"], value["data"], entry["key"], entry["topic"], attempt=1, partition=0,
-                      offset=entry["offset"], headers=headers, priority=entry["priority"], is_last_try=True,
-                      added_at=datetime.fromtimestamp(entry["timestamp_ms"] / 1000, timezone.utc))
-            job._progress.send = lambda text: entry.update(progress=text)
             yield worker._handlers.of(job), job
         except BaseException as error:
             entry.update(state="dead", last_error=summary_of(error))
+            worker._journal.tell("failed", job, error, True)
             raise
+        else:
+            worker._journal.tell("completed", job)
         finally:
             entry["progress"] = None
 

@@ -31,6 +31,7 @@ class NewJob(TypedDict):
     tries: NotRequired[int | None]
     timeout: NotRequired[Duration | None]
     backoff: NotRequired[Duration | None]
+    ttl: NotRequired[Duration | None]
 
 
 @dataclass(frozen=True)
@@ -106,6 +107,9 @@ def _pack(job: NewJob, encoder: Encoder) -> PackedJob:
         raise ValueError("Give either id or unique_id.")
     if (priority := job.get("priority")) is not None:
         fields += f',"priority":"{_checks.priority(priority)}"'
+    if (ttl := job.get("ttl")) is not None:
+        ttl_ms = _checks.seconds_as_ms("ttl", _checks.seconds("ttl", ttl, may_be_zero=False))
+        fields += f',"ttl":"{max(ttl_ms, 1)}ms"'
     headers = limit_headers(job.get("tries"), job.get("timeout"), job.get("backoff"))
     if given := job.get("headers"):
         headers = _checks.headers(given) | headers

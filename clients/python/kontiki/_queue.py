@@ -8,7 +8,6 @@ from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager, suppress
 from contextvars import copy_context
 from datetime import timedelta
-from itertools import islice
 from typing import Any, Unpack, cast
 from urllib.parse import quote, urlencode
 
@@ -60,6 +59,7 @@ class Queue:
         tries: int | None = None,
         timeout: Duration | None = None,
         backoff: Duration | None = None,
+        ttl: Duration | None = None,
     ) -> Added:
         """Stores a job, and returns once it is on disk. The queue gets one job, also if an answer is lost.
 
@@ -76,12 +76,13 @@ class Queue:
             tries: Replaces the handler's `tries` for this job. The queue's tries stay the upper bound.
             timeout: Replaces the handler's `timeout`.
             backoff: Replaces the handler's and the queue's wait after a failure.
+            ttl: No try starts later than so many seconds after the job is due. The job is then a dead letter.
 
         Raises:
             Unavailable: The job may be stored all the same, if the error has `may_have_effect`.
         """
         job = NewJob(name=name, data=data, key=key, delay=delay, unique_id=unique_id, priority=priority,
-                     headers=headers, id=id, token=token, tries=tries, timeout=timeout, backoff=backoff)
+                     headers=headers, id=id, token=token, tries=tries, timeout=timeout, backoff=backoff, ttl=ttl)
         return self.add_many([job])[0]
 
     def add_many(self, jobs: Iterable[NewJob]) -> list[Added]:
@@ -104,10 +105,11 @@ class Queue:
         tries: int | None = None,
         timeout: Duration | None = None,
         backoff: Duration | None = None,
+        ttl: Duration | None = None,
     ) -> Added:
         """Like `add`, without blocking the event loop. A cancelled call may still store its job."""
         job = NewJob(name=name, data=data, key=key, delay=delay, unique_id=unique_id, priority=priority,
-                     headers=headers, id=id, token=token, tries=tries, timeout=timeout, backoff=backoff)
+                     headers=headers, id=id, token=token, tries=tries, timeout=timeout, backoff=backoff, ttl=ttl)
         with hooked(self._hooks, self.name, [job]) as jobs:
             return (await self._adder.add_async(self._topic, pack_jobs(jobs, self._encoder)))[0]
 
@@ -213,16 +215,16 @@ class Queue:
         return self._move_letter("drop", job)
 
     def cancel_ready(self) -> int:
-        """Ends the ready jobs of a paused queue, and returns their number. Running and waiting jobs stay."""
-        if not self.describe()["paused"]:
-            raise KontikiError(f"Pause the queue '{self.name}' first, so that no job starts before it is cancelled.",
-                               409, CONFLICT)
+        """Ends the ready jobs, and returns their number. Running and waiting jobs stay."""
         count = 0
-        places = ({"partition": job["partition"], "offset": job["offset"]} for job in self.jobs("ready"))
-        while chosen := list(islice(places, PAGE_JOBS)):
-            request = Request("POST", f"{self._path}/jobs/cancel", {"jobs": chosen}, since="0.3.0")
-            count += (self._transport.call_unless(request, NOT_FOUND, CONFLICT) or {"count": 0})["count"]
-        return count
+        body: dict[str, object] = {"where": {"state": "ready"}}
+        request = Request("POST", f"{self._path}/jobs/cancel-all", body, since="0.6.0", may_repeat=False)
+        while True:
+            swept = self._transport.call(request)
+            count += int(swept["count"])
+            if swept["cursor"] is None:
+                return count
+            body["cursor"] = swept["cursor"]
 
     def cancel(self, id: str) -> bool:
         """Ends the jobs with this id, and returns False if all are unknown or over. It needs the right `delete`.

@@ -24,7 +24,7 @@ SILENCE_SECONDS_FIRST = 1
 SLOW_LINK_BYTES_PER_SECOND = 100_000
 ATTEMPT_SECONDS_MAX = 60
 ATTEMPT_SHARE_MAX = 0.8  # of the timeout. A single address may be a load balancer, so it gets a second attempt
-NEWER_FIELD = re.compile(r'field "(headers|priority|priorities|results_ms)" is unknown')
+NEWER_FIELD = re.compile(r'field "(headers|priority|priorities|results_ms|ttl)" is unknown')
 ENCODER = json.JSONEncoder(separators=(",", ":"))
 
 
@@ -36,7 +36,6 @@ class Request(NamedTuple):
     has_tokens: bool = False
     may_repeat: bool = True  # also after it may have taken effect
     is_poll: bool = False
-    media_type: str = "application/json"
 
     @property
     def first_silence(self) -> float:
@@ -71,7 +70,6 @@ class Transport:
     def __init__(self, addresses: list[Address], login: Login, timeout: float, prefix: str = "") -> None:
         self.timeout = timeout
         self.prefix = prefix
-        self.seen_topics: set[str] = set()
         self._addresses = addresses
         self._login = login
         self._current = 0
@@ -157,7 +155,7 @@ class Transport:
         encoded = body if isinstance(body, bytes) else ENCODER.encode(body).encode()
         for _ in range(2):  # the second time with a new token
             login = self._login.header()
-            sent = address.encode(request.method, request.path, encoded, login, request.media_type)
+            sent = address.encode(request.method, request.path, encoded, login)
             response = address.exchange(sent, min(clock() + silence, deadline), deadline)
             if isinstance(response, KontikiError):
                 return Answer({}, response)
@@ -179,8 +177,9 @@ def _read(address: Address, request: Request, response: Response) -> Answer:
         if status == 200:
             return Answer(fields)
         if status != 405 and isinstance(fields.get("error_code"), int) and "message" in fields:
-            if status == 400 and NEWER_FIELD.search(str(fields["message"])):
-                fields["message"] = f"This option needs Kontiki 0.5.0 or later. {fields['message']}"
+            if status == 400 and (newer := NEWER_FIELD.search(str(fields["message"]))):
+                since = "0.6.0" if newer[1] == "ttl" else "0.5.0"
+                fields["message"] = f"This option needs Kontiki {since} or later. {fields['message']}"
             return Answer(fields, error_in(fields))
     route = f"{request.method} {request.path.partition('?')[0]}"
     if status in (404, 405):

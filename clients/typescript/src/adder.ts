@@ -10,8 +10,20 @@ const CHARACTERS_MAX = 300_000; // of a request with several jobs, which then pa
 const REQUESTS_MAX = 2; // of a queue
 const HALVED_CALLS_MIN = 32;
 const PATIENCE_MS_MAX = 100_000; // a broker knows a token for two minutes, so a later repeat could store a second job
-const MAY_BE_STORED = "The jobs may be stored all the same, now or later. Only a unique id makes a new add safe.";
-const NOT_STORED = "The jobs are not stored.";
+
+const JOBS = {
+    pathOf: (queue: string) => `/queues/${queue}/add`,
+    since: "0.4.0",
+    mayBeStored: "The jobs may be stored all the same, now or later. Only a unique id makes a new add safe.",
+    notStored: "The jobs are not stored.",
+};
+type Route = typeof JOBS;
+export const EVENTS: Route = {
+    pathOf: (topic) => `/topics/${topic}/publish`,
+    since: "0.6.0",
+    mayBeStored: "The event may be stored all the same, now or later.",
+    notStored: "The event is not stored.",
+};
 
 /** The jobs of one caller. They fit into one request. */
 interface Call {
@@ -37,7 +49,10 @@ export class Adder {
     readonly #lanes = new Map<string, Lane>(); // only those with work
     readonly #patienceMs: number;
 
-    constructor(private readonly transport: Transport) {
+    constructor(
+        private readonly transport: Transport,
+        private readonly route = JOBS,
+    ) {
         this.#patienceMs = Math.min(transport.timeoutMs, PATIENCE_MS_MAX);
     }
 
@@ -69,7 +84,7 @@ export class Adder {
             }
         } catch (error) {
             if (!(error instanceof KontikiError) || added.length === 0) throw error;
-            const reason = error.message.replace(NOT_STORED, "The other jobs are not stored.");
+            const reason = error.message.replace(JOBS.notStored, "The other jobs are not stored.");
             const message = `The first ${added.length} jobs are stored, and the next request has failed. ${reason}`;
             throw error instanceof Unavailable ? reworded(error, message, true) : new KontikiError(message, error);
         }
@@ -109,7 +124,7 @@ export class Adder {
                     await this.#send(lane, calls.splice(0, calls.length >> 1));
                     continue;
                 }
-                if (error instanceof Unavailable) failOverdue(calls, error, Math.max(deadline, nowMs()));
+                if (error instanceof Unavailable) failOverdue(this.route, calls, error, Math.max(deadline, nowMs()));
                 else for (const call of calls.splice(0)) call.reject(error);
             }
         }
@@ -126,9 +141,9 @@ export class Adder {
         for (const { jobs } of calls) for (const { json } of jobs) texts.push(json);
         const request: Request = {
             method: "POST",
-            path: `/queues/${queue}/add`,
+            path: this.route.pathOf(queue),
             body: `{"jobs":[${texts.join()}]}`,
-            since: "0.4.0",
+            since: this.route.since,
             isIdempotent: true,
         };
         const answer = await this.transport.call<{ jobs: (Place & { is_repeat: boolean })[] }>(
@@ -150,11 +165,11 @@ export class Adder {
 }
 
 /** Removes the calls whose deadlines have passed. The error is that of a request with all the calls. */
-function failOverdue(calls: Call[], error: Unavailable, now: number): void {
+function failOverdue(route: Route, calls: Call[], error: Unavailable, now: number): void {
     for (const call of calls) call.mayBeStored ||= error.mayHaveEffect;
     while (calls[0] && calls[0].deadline <= now) {
         const { mayBeStored, reject } = calls.shift()!;
-        reject(reworded(error, withSentence(error, mayBeStored ? MAY_BE_STORED : NOT_STORED), mayBeStored));
+        reject(reworded(error, withSentence(error, mayBeStored ? route.mayBeStored : route.notStored), mayBeStored));
     }
 }
 

@@ -1,4 +1,4 @@
-import { Adder } from "./adder.js";
+import { Adder, EVENTS } from "./adder.js";
 import { checkMs, checkOptions, checkPrefix } from "./checks.js";
 import { checkHooks, type Hook } from "./hooks.js";
 import { readCertificates, type CertificateFiles } from "./http/certificates.js";
@@ -31,7 +31,7 @@ export class Client {
     readonly #settings: Settings;
     readonly #transport: Transport;
     readonly #adder: Adder;
-    readonly #seenTopics = new Set<string>();
+    readonly #publisher: Adder;
 
     /** @param urls The HTTP addresses of the brokers, such as `["http://localhost:9094"]`. Any broker serves any call. */
     constructor(urls: string | readonly string[], options: ClientOptions = {}) {
@@ -57,6 +57,7 @@ export class Client {
         };
         this.#transport = new Transport(this.#settings);
         this.#adder = new Adder(this.#transport);
+        this.#publisher = new Adder(this.#transport, EVENTS);
     }
 
     /** Names a queue. This sends no request, and creates nothing. For `Jobs`, see `JobTypes`. */
@@ -66,7 +67,7 @@ export class Client {
 
     /** Names a topic for events. This sends no request, and creates nothing. For `Events`, see `JobTypes`. */
     topic<Events extends JobTypes<Events> = Untyped>(name: string): Topic<Events> {
-        return new Topic({ caller: this.#transport, hooks: this.hooks, seen: this.#seenTopics, isFake: false }, name);
+        return new Topic({ caller: this.#transport, hooks: this.hooks, adder: this.#publisher, isFake: false }, name);
     }
 
     /** Closes the idle connections. A later call connects again. */

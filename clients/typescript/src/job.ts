@@ -70,7 +70,7 @@ export class Snooze extends Error {
 /** @internal An `AggregateError` counts as its first member if each of its members chooses a verdict. */
 export function ungrouped(error: unknown): unknown {
     if (!(error instanceof AggregateError) || !Array.isArray(error.errors)) return error;
-    const members: unknown[] = error.errors;
+    const members = error.errors.map(ungrouped);
     const isVerdict = (one: unknown) => one instanceof Reject || one instanceof Retry || one instanceof Snooze;
     return members.length > 0 && members.every(isVerdict) ? members[0] : error;
 }

@@ -2,7 +2,7 @@
 import { randomUUID } from "node:crypto";
 import { inspect } from "node:util";
 
-import { checkDuration, checkOptions, checkText, checkWait } from "./checks.js";
+import { checkDuration, checkMs, checkOptions, checkText, checkWait } from "./checks.js";
 import type { DataOf, NameOf } from "./job-types.js";
 import { checkJson } from "./json.js";
 import { limitHeaders, type Limits } from "./limits.js";
@@ -19,6 +19,7 @@ const OPTIONS: (keyof AddOptions)[] = [
     "tries",
     "timeoutMs",
     "backoffMs",
+    "ttlMs",
 ];
 
 export interface AddOptions extends Limits {
@@ -36,6 +37,8 @@ export interface AddOptions extends Limits {
     id?: string;
     /** Adds with the same token within two minutes store one job. Default: a random text. */
     token?: string;
+    /** No try starts later than this after the job is due. The job is then a dead letter. */
+    ttlMs?: number;
 }
 
 /** One job of `Queue.addMany`. */
@@ -86,13 +89,14 @@ export function jobValue(name: string, data: unknown): string {
 }
 
 export function packJob(name: string, data: unknown, options: AddOptions): PackedJob {
-    const { key, delayMs, uniqueId, priority, headers, id } = checkOptions(options, OPTIONS);
+    const { key, delayMs, uniqueId, priority, headers, id, ttlMs } = checkOptions(options, OPTIONS);
     if (id !== undefined && uniqueId !== undefined) throw new TypeError("Give either id or uniqueId.");
     const token = options.token ?? randomUUID();
     const tokenJson = options.token === undefined ? `"${token}"` : quoted("token", token);
     let json = `{"value":${JSON.stringify(jobValue(name, data))},"token":${tokenJson}`;
     if (key !== undefined) json += `,"key":${quoted("key", key)}`;
     if (delayMs !== undefined) json += `,"delay":"${checkDuration("delayMs", checkWait("delayMs", delayMs))}ms"`;
+    if (ttlMs !== undefined) json += `,"ttl":"${checkDuration("ttlMs", checkMs("ttlMs", ttlMs, 1))}ms"`;
     if (priority !== undefined) json += `,"priority":"${checkPriority(priority)}"`;
     const all = headers === undefined ? limitHeaders(options) : { ...checkHeaders(headers), ...limitHeaders(options) };
     if (Object.keys(all).length > 0) json += `,"headers":${JSON.stringify(all)}`;

@@ -144,20 +144,18 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
         return this.#moveLetter("drop", job);
     }
 
-    /** Ends the ready jobs of a paused queue, and gives their number. Running and waiting jobs stay. */
+    /** Ends the ready jobs, and gives their number. Running and waiting jobs stay. */
     async cancelReady(): Promise<number> {
-        if (!(await this.describe()).paused) {
-            const message = `Pause the queue '${this.name}' first, so that no job starts before it is cancelled.`;
-            throw new KontikiError(message, { status: 409, code: CONFLICT });
-        }
+        const path = `${this.#path}/jobs/cancel-all`;
         let count = 0;
-        for await (const page of pagesOf(this.#transport, this.#topic, "ready", {})) {
-            const jobs = page.map(({ partition, offset }) => ({ partition, offset }));
-            const request: Request = { method: "POST", path: `${this.#path}/jobs/cancel`, body: { jobs } };
-            if (jobs.length > 0) {
-                count += (await this.#callUnless<{ count: number }>(request, NOT_FOUND, CONFLICT))?.count ?? 0;
-            }
-        }
+        let cursor: string | null = null;
+        do {
+            const body = { where: { state: "ready" }, cursor };
+            const request: Request = { method: "POST", path, body, since: "0.6.0", isSentOnce: true };
+            const swept: { count: number; cursor: string | null } = await this.#transport.call(request);
+            count += swept.count;
+            cursor = swept.cursor;
+        } while (cursor !== null);
         return count;
     }
 

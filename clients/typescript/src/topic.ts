@@ -1,23 +1,17 @@
 // Events: a topic, and its subscriptions. A subscription is a share group.
-import { randomUUID } from "node:crypto";
-
-import { checkCount, checkDuration, checkOptions, checkQueueName, checkText } from "./checks.js";
-import { KontikiError, NO_GROUP, NO_QUEUE, TOPIC_EXISTS } from "./errors.js";
+import type { Adder } from "./adder.js";
+import { checkCount, checkDuration, checkOptions, checkQueueName } from "./checks.js";
+import { KontikiError, NO_QUEUE, TOPIC_EXISTS } from "./errors.js";
 import { around, type Hook } from "./hooks.js";
 import type { DataOf, JobTypes, NameOf, Untyped } from "./job-types.js";
 import { moveLetters } from "./letters.js";
-import { checkHeaders, jobValue, type Added } from "./new-job.js";
+import { checkHeaders, packJob, type Added } from "./new-job.js";
 import { callUnless, type Caller, type Request } from "./transport.js";
-import type { Place, TakenMessage } from "./types.js";
-
-const TEXT_RECORDS = "application/vnd.kafka.text.v2+json";
-/** A broker names the dead letters of a longer group after its topic, so subscriptions would share them. */
-const GROUP_LENGTH_MAX = 200;
 
 export interface TopicOptions {
     /** The least number. An existing topic with fewer is an error. */
     partitions?: number;
-    /** Finished events stay so long after their publication. A new topic has the brokers' default. */
+    /** Events stay so long, and longer while a subscription has not finished them. */
     retentionMs?: number;
 }
 
@@ -26,16 +20,31 @@ export interface PublishOptions {
     key?: string;
     /** The handler gets them as `job.headers`. */
     headers?: Readonly<Record<string, string>>;
-    /** The handler gets it as `job.id`. Default: a random text. */
+    /** The handler gets it as `job.id`. Default: the token. */
     id?: string;
+    /** Calls with the same token within two minutes store one event. Default: a random text. */
+    token?: string;
+}
+
+/** All but `start` are named like the rules of a queue. */
+export interface SubscriptionRules {
+    /** A new subscription starts at the topic's oldest event, or gets only later ones. Default: `"earliest"`. */
+    start?: "earliest" | "latest";
+    /** From 2 to 10. Default: 5. */
+    tries?: number;
+    /** The wait after the first failed try. It doubles with each further one. Default: 10,000. */
+    backoff_ms?: number;
+    backoff_max_ms?: number;
+    lock_ms?: number;
+    /** The events of each key run one after the other. */
+    ordered?: boolean;
 }
 
 /** @internal The topics of one client share it. */
 export interface Publisher {
     caller: Caller;
     hooks: Hook[];
-    /** The topics that are known to exist. */
-    seen: Set<string>;
+    adder: Pick<Adder, "add">;
     isFake: boolean;
 }
 
@@ -54,11 +63,11 @@ export class Topic<Events extends JobTypes<Events> = Untyped> {
         this.#listing = { method: "GET", path: `/api/topics/${this.#topic}?limit=1` };
     }
 
-    /** Creates the topic, or alters it. It keeps each event until all its subscriptions have finished it. */
+    /** Creates the topic, or alters it. Many processes may call it at once. */
     async ensure(options: TopicOptions = {}): Promise<void> {
         const { partitions, retentionMs } = checkOptions(options, ["partitions", "retentionMs"]);
         const { caller, isFake } = this.#publisher;
-        const settings: Record<string, string> = { "retention.unfinished": "true" };
+        const settings: Record<string, string> = {};
         if (retentionMs !== undefined) settings["retention.ms"] = String(checkDuration("retentionMs", retentionMs));
         if (partitions !== undefined) checkCount("partitions", partitions);
         if (isFake) return;
@@ -76,6 +85,7 @@ export class Topic<Events extends JobTypes<Events> = Untyped> {
                     `To add them: kontiki topic alter ${this.#topic} --partitions ${partitions}`,
             );
         }
+        if (retentionMs === undefined) return;
         const path = `/api/topics/${this.#topic}/settings`;
         const shown = await caller.call<{ settings: { name: string; value: string }[] }>({ method: "GET", path });
         for (const { name, value } of shown.settings) if (settings[name] === value) delete settings[name];
@@ -83,7 +93,7 @@ export class Topic<Events extends JobTypes<Events> = Untyped> {
     }
 
     /**
-     * Stores an event, and resolves once it is on disk. After a lost answer it may be stored twice, with one id.
+     * Stores an event, and resolves once it is on disk. The topic gets one event, also if an answer is lost.
      *
      * @param name Chooses the handler.
      * @param data Any value that JSON can hold.
@@ -93,38 +103,19 @@ export class Topic<Events extends JobTypes<Events> = Untyped> {
         data?: DataOf<Events, Name, Data>,
         options: PublishOptions = {},
     ): Promise<Added> {
-        const { headers = {} } = checkOptions(options, ["key", "headers", "id"]);
+        const { headers = {} } = checkOptions(options, ["key", "headers", "id", "token"]);
         const shown = { name, data, headers: { ...checkHeaders(headers) } };
         const [added] = await around(
             this.#publisher.hooks.filter((hook) => hook.aroundAdd !== undefined),
             (hook, next) => hook.aroundAdd?.(this.name, [shown], next),
-            async () => [await this.#send(jobValue(name, data), { ...options, headers: shown.headers })],
+            () => this.#publisher.adder.add(this.#topic, [packJob(name, data, { ...options, headers: shown.headers })]),
         );
-        return added;
+        return added!;
     }
 
     /** Names a subscription of this topic. This sends no request, and creates nothing. */
     subscription(name: string): Subscription {
         return new Subscription(this.#publisher, this.name, name);
-    }
-
-    async #send(value: string, { key, headers = {}, id = randomUUID() }: PublishOptions): Promise<Added> {
-        const { caller, seen, isFake } = this.#publisher;
-        const pairs = Object.entries({ ...checkHeaders(headers), "x-opt-delivery-id": checkText("id", id) });
-        const record = {
-            key: key === undefined ? null : checkText("key", key),
-            value,
-            headers: pairs.map(([name, text]) => ({ key: name, value: Buffer.from(text).toString("base64") })),
-        };
-        // The route below would create a misspelled topic.
-        if (!isFake && !seen.has(this.#topic)) {
-            await caller.call(this.#listing);
-            seen.add(this.#topic);
-        }
-        const body = { records: [record] };
-        const request: Request = { method: "POST", path: `/topics/${this.#topic}`, body, mediaType: TEXT_RECORDS };
-        const [{ partition, offset }] = (await caller.call<{ offsets: [Place] }>(request)).offsets;
-        return { id, partition, offset, isRepeat: false };
     }
 }
 
@@ -139,40 +130,20 @@ export class Subscription {
     constructor(publisher: Publisher, topic: string, name: string) {
         const { prefix } = publisher.caller;
         const group = `${prefix}${topic}.${checkQueueName(name, "subscription")}`;
-        if (group.length > GROUP_LENGTH_MAX) {
-            throw new RangeError(`The name '${group}' is longer than ${GROUP_LENGTH_MAX} characters.`);
-        }
+        if (name.includes(".")) throw new TypeError(`The name of a subscription has no dot, unlike '${name}'.`);
         this.name = name;
         this.source = { prefix, topic, group };
         this.#publisher = publisher;
     }
 
-    /** Creates the subscription, which starts at the topic's oldest event. Many processes may call it at once. */
-    async ensure(options: Record<string, never> = {}): Promise<void> {
-        if (Object.keys(options).length > 0) throw new TypeError("The ensure() of a subscription has no options.");
-        const { caller, isFake } = this.#publisher;
-        const { prefix, topic, group } = this.source;
-        if (isFake) return;
-        const shown: Request = { method: "GET", path: `/api/group?name=${group}&limit=1` };
-        // A broker sets a group up at its first take. The event that is given back has used no try.
-        if (!(await callUnless<{ total: number }>(caller, shown, NO_GROUP))?.total) {
-            const path = `/queues/${prefix}${topic}/${group}`;
-            const { messages } = await caller.call<{ messages: TakenMessage[] }>({
-                method: "POST",
-                path: `${path}/take`,
-            });
-            const receipts = messages.map(({ receipt }) => ({ receipt, keep_place: true }));
-            if (receipts.length > 0) {
-                await caller.call({ method: "POST", path: `${path}/give-back`, body: { receipts } });
-            }
-        }
-        if (!(await callUnless(caller, { method: "GET", path: `/api/topics/dlq.${group}?limit=1` }, NO_QUEUE))) {
-            throw new KontikiError(
-                `The subscription lacks the topic dlq.${group}, so it would drop failed events. Allow this user ` +
-                    `describe-configs and alter-configs on the group ${group}, and create on that topic. ` +
-                    `Then run \`kontiki group delete ${group}\`, and call ensure again.`,
-            );
-        }
+    /**
+     * Creates the subscription, or alters only the given rules. Many processes may call it at once.
+     * The topic then keeps each event until the subscription has finished it.
+     */
+    async ensure(rules: SubscriptionRules = {}): Promise<void> {
+        const body = checkOptions(rules, ["start", "tries", "backoff_ms", "backoff_max_ms", "lock_ms", "ordered"]);
+        const path = `/api/topics/${this.source.prefix}${this.source.topic}/subscriptions/${this.name}`;
+        await this.#publisher.caller.call({ method: "PUT", path, body, since: "0.6.0" });
     }
 
     /** Gives its dead letters, or those with this whole reason, to this subscription again. Gives their number. */

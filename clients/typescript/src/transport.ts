@@ -18,7 +18,7 @@ const FIRST_BYTE_MS = 1000;
 const SLOW_LINK_BYTES_PER_MS = 100;
 const ATTEMPT_MS_MAX = 60_000;
 const ATTEMPT_SHARE_MAX = 0.8; // of the timeout. A single address may be a load balancer, so it gets a second attempt
-const NEWER_FIELD = /field "(headers|priority|priorities|results_ms)" is unknown/;
+const NEWER_FIELD = /field "(headers|priority|priorities|results_ms|ttl)" is unknown/;
 
 export interface Settings extends Credentials {
     urls: string[];
@@ -32,7 +32,6 @@ export interface Request {
     path: string;
     /** A string is JSON already. */
     body?: object | string;
-    mediaType?: string;
     /** The first version of the broker that is sure to have the route, if that is later than 0.2.0. */
     since?: string;
     /** A repeat gets the same answer, also while the first request is under way. Every GET counts as such. */
@@ -163,10 +162,10 @@ export class Transport {
         firstByteMs: number,
         mayRenew = true,
     ): Promise<Incoming> {
-        const { method, path, body, mediaType } = request;
+        const { method, path, body } = request;
         const json = typeof body === "object" ? JSON.stringify(body) : body;
         const login = await this.#login.header(deadline);
-        const incoming = await address.exchange({ method, path, login, json, mediaType }, deadline, firstByteMs);
+        const incoming = await address.exchange({ method, path, login, json }, deadline, firstByteMs);
         const hasNewToken = incoming.status === 401 && this.#login.discard(login);
         return hasNewToken && mayRenew ? this.#exchange(address, request, deadline, firstByteMs, false) : incoming;
     }
@@ -193,7 +192,8 @@ function read<Fields>(address: Address, request: Request, { status, text, retryA
     if (fields && status === 200) return { fields: fields as Fields };
     const { error_code, message } = fields ?? {};
     if (status !== 405 && typeof error_code === "number" && typeof message === "string") {
-        const hint = status === 400 && NEWER_FIELD.test(message) ? " This field needs Kontiki 0.5.0 or later." : "";
+        const newer = status === 400 && NEWER_FIELD.exec(message)?.[1];
+        const hint = newer ? ` This field needs Kontiki ${newer === "ttl" ? "0.6.0" : "0.5.0"} or later.` : "";
         return {
             fields: fields as Partial<Fields>,
             error: errorIn({ error_code, message: message + hint }),

@@ -26,7 +26,7 @@ class Checks(unittest.TestCase):
     def test_each_ended_task_has_a_result(self):
         self.assertEqual(once(give.enqueue("bytes")).return_value, "done")
         for kind, error in (("decimal", TypeError), ("long", ValueError), ("unknown", KeyError)):
-            result = once(give.enqueue(kind))
+            result = once(give.enqueue(kind), lambda result: result.finished_at)
             self.assertEqual((result.status, result.errors[-1].exception_class), ("FAILED", error))
             self.assertLessEqual(result.enqueued_at, result.finished_at)
 
@@ -35,7 +35,9 @@ class Checks(unittest.TestCase):
         result = using(surroundings, key="ada", id=id, queue="bulk").using(priority=1).enqueue()
         self.assertEqual((result.id, once(result).return_value["key"]), (f"bulk:{id}", "ada"))
         self.assertEqual(once(using(flaky, tries=2, backoff=0).enqueue(9)).attempts, 2)
-        self.assertRaisesRegex(TypeError, "no option 'ttl'", using, echo, ttl=1)
+        self.assertRaisesRegex(TypeError, "no option 'expires'", using, echo, expires=1)
+        # The first try fails, and the second one would be late.
+        self.assertEqual(once(using(flaky, tries=2, backoff=1, ttl=0.5).enqueue(1)).status, "FAILED")
 
     def test_an_id_names_its_newest_job_and_a_unique_id_drops_repeats(self):
         named = using(echo, id=uuid4().hex)

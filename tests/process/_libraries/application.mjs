@@ -35,7 +35,7 @@ const camelCase = (name) => name.replace(/_(.)/g, (_, letter) => letter.toUpperC
 function translated({ token_file, ...given }) {
     const options = token_file ? { token: () => nextToken(token_file) } : {};
     for (const [name, value] of Object.entries(given)) {
-        if (/^(timeout|backoff|retention|grace|delay|every|unknown_name_wait)$/.test(name)) options[`${camelCase(name)}Ms`] = value * 1000;
+        if (/^(timeout|backoff|ttl|retention|grace|delay|every|unknown_name_wait)$/.test(name)) options[`${camelCase(name)}Ms`] = value * 1000;
         else if (/_file|unique_id|skip_unfinished/.test(name)) options[camelCase(name)] = value ?? undefined;
         else options[name] = value;
     }
@@ -72,7 +72,7 @@ function work(job) {
             throw new kontiki[how](argument * 1000);
         case "group":
             throw new AggregateError(
-                job.data.slice(1).map((kind) => (kind === "Reject" ? new kontiki.Reject("blocked") : new Error(kind))),
+                job.data.slice(1).map((kind) => (kind === "Reject" ? new AggregateError([new kontiki.Reject("blocked")]) : new Error(kind))),
             );
         case "await":
             return client.queue(job.queue).wait(argument, { timeoutMs: 600_000 });

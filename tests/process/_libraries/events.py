@@ -16,9 +16,9 @@ def each_subscription_has_its_own_tries_and_letters(scene):
     has(call("ensure", queue="orders/billing"), value=None)
     first = call("publish", "placed", ["fail", "no stamp"], queue="orders/", key="Zoë", headers={"to": "é"})["value"]
     for _ in range(2):
-        has(call("ensure", queue="orders/shipping"), value=None)
+        has(call("ensure", queue="orders/shipping", tries=2, backoff_ms=0), value=None)
     billing = scene.worker(queues=["orders/billing"], client=client, handlers={"placed": {"backoff": 0}})
-    shipping = scene.worker(queues=["orders/shipping"], client=client, handlers={"placed": {"tries": 2}})
+    shipping = scene.worker(queues=["orders/shipping"], client=client)
     billing.awaits("failed", is_dead=True)
     shipping.awaits("failed", is_dead=True)
     for worker, tries in ((billing, 5), (shipping, 2)):
@@ -35,14 +35,21 @@ def each_subscription_has_its_own_tries_and_letters(scene):
          {"name": "placed", "data": ["fail", "no stamp"]})
 
 
-def a_failed_event_has_a_backoff(scene):
-    proxy, call = scene.proxy(), scene.caller().call
-    for name in ("", "billing"):
-        call("ensure", queue=f"{scene.queue}/{name}")
-    call("publish", "placed", ["fail", "no stamp"], queue=f"{scene.queue}/")
-    scene.worker([proxy.url], [f"{scene.queue}/billing"])
-    for wait in (b"1000ms", b"5000ms"):
-        until(f"a try waits {wait}", lambda: any(wait in one.body + one.path.encode() for one in proxy.requests))
+def a_subscription_starts_where_it_is_told_and_only_once(scene):
+    call, topic = scene.caller().call, f"{scene.queue}/"
+    call("ensure", queue=topic, partitions=3)
+    call("publish", "placed", None, queue=topic, id="old", key="ada")
+    for name, start in (("all", "earliest"), ("new", "latest")):
+        has(call("ensure", queue=topic + name, start=start, ordered=True), value=None)
+    call("publish", "placed", None, queue=topic, id="new", key="ada")
+    for name, ids in (("all", ["old", "new"]), ("new", ["new"])):
+        has(call("ensure", queue=topic + name, start="latest"), value=None)
+        worker = scene.worker(queues=[topic + name])
+        worker.awaits("completed", id="new")
+        same(worker.started(), ids)
+    has(call("ensure", queue=f"{topic}all", start="middle"), status=400)
+    assert "no option 'rate'" in call("ensure", queue=f"{topic}all", rate="1/s")["message"]
+    assert "no dot" in call("ensure", queue=f"{topic}a.b")["message"]
 
 
 def a_topic_keeps_unfinished_events_and_a_slip_creates_nothing(scene):
@@ -55,6 +62,7 @@ def a_topic_keeps_unfinished_events_and_a_slip_creates_nothing(scene):
     has(call("ensure", queue=f"{topic}billing"), status=404)
     scene.http.post("/api/topics", {"name": scene.queue, "partitions": 1})
     has(call("ensure", queue=topic, retention=3600), value=None)
+    has(call("ensure", queue=f"{topic}billing"), value=None)
     has(settings(), **{"retention.unfinished": "true", "retention.ms": "3600000"})
     assert "has only 1 partition" in call("ensure", queue=topic, partitions=2)["message"]
     assert "ensure() first" in scene.worker(queues=[f"{topic}biling"]).ends()["message"]
@@ -63,7 +71,9 @@ def a_topic_keeps_unfinished_events_and_a_slip_creates_nothing(scene):
     fates = iter([CUT_ANSWER])
     proxy.fate = lambda path: next(fates, None) if path.startswith("/topics/") else None
     id = call("publish", "placed", None, queue=topic)["value"]["id"]
-    same({header["value"] for one in scene.http.messages(scene.queue) for header in one["headers"]}, {id})
+    for _ in range(2):
+        call("publish", "placed", None, queue=topic, token="own")
+    same([header["value"] for one in scene.http.messages(scene.queue) for header in one["headers"]], [id, "own"])
 
 
 def the_acls_of_a_prefix_confine_a_site(scene):

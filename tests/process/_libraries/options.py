@@ -45,6 +45,19 @@ def a_job_has_its_own_tries_timeout_and_backoff(scene):
     has(worker.awaits("start", id="two"), headers={"own": "two"})
 
 
+def a_job_expires(scene):
+    scene.create()
+    call = scene.caller().call
+    call("add", "job", None, id="fresh", ttl=3600)
+    call("add", "job", None, id="later", ttl=0.001, delay=3600)
+    stale = call("add", "job", None, id="stale", ttl=0.001)["value"]
+    scene.counts(ready=1, waiting=1, dead=1)
+    has(call("wait", stale), kind="JobFailed", outcome="dead")
+    has(scene.worker().awaits("start"), id="fresh", headers={})
+    for wrong in (0, -1):
+        assert " must be " in call("add", "job", None, ttl=wrong)["message"]
+
+
 def listeners_get_each_end_and_a_burst_ends_the_worker(scene):
     scene.create(tries=2)
     scene.add(fine=None, bad=["fail", "no stamp"], spam=["Reject", "spam"], later=["Snooze", 3600])
@@ -67,10 +80,8 @@ def listed_jobs_have_data_and_only_ready_ones_are_cancelled(scene):
     scene.add(short={"to": "ada"}, long="x" * 5000)
     same([job.get("data", "unknown") for job in call("jobs", "ready")["value"]], [{"to": "ada"}, "unknown"])
     same([job["data"] for job in call("jobs", "ready", whole=True)["value"]], [{"to": "ada"}, "x" * 5000])
-    scene.add(**dict.fromkeys(map(str, range(600))))
-    has(call("cancel_ready"), status=409)
-    call("pause")
-    same([call("cancel_ready")["value"] for _ in range(2)], [602, 0])
+    scene.add(**dict.fromkeys(map(str, range(1100))))
+    same([call("cancel_ready")["value"] for _ in range(2)], [1102, 0])
     scene.counts(locked=1, waiting=1)
 
 

@@ -68,3 +68,24 @@ export async function eachSubscriptionGetsEachEvent() {
     client.clear();
     assert.deepEqual(client.events, []);
 }
+
+export async function aLateSubscriptionARepeatAndListeners() {
+    const own = new FakeClient();
+    const orders = own.topic("orders");
+    await orders.publish("placed", 2);
+    await orders.subscription("late").ensure({ start: "latest" });
+    for (const number of [1, 1, 0]) await orders.publish("placed", number, { token: String(number) });
+    const ends = [];
+    const reader = new kontiki.Worker(own, [orders.subscription("late")]);
+    reader.handle("placed", ({ data }) => data || Promise.reject(new RangeError("no")));
+    reader.on("completed", ({ data }) => ends.push(data));
+    reader.on("failed", ({ data }, _, isDead) => ends.push([data, isDead]));
+    await assert.rejects(own.drain(reader), RangeError);
+    assert.deepEqual(ends, [1, [0, true]]);
+}
+
+export async function onlyReadyJobsAreCancelled() {
+    const own = new FakeClient();
+    await own.queue("codes").addMany([{ name: "now" }, { name: "later", delayMs: 60_000, ttlMs: 5000 }]);
+    assert.deepEqual([await own.queue("codes").cancelReady(), own.jobs.map(({ ttlMs }) => ttlMs)], [1, [5000]]);
+}

@@ -104,6 +104,28 @@ class PythonExtensions(unittest.TestCase):
             self.assertEqual([client.drain(worker), client.drain(worker)], [1, 0])
         self.assertEqual(seen, [(id, 17, {"to": "é"})] * 2)
 
+    def test_a_late_subscription_a_repeat_and_listeners(self):
+        client, ends = FakeClient(), []
+        orders = client.topic("orders")
+        orders.publish("placed", 2)
+        orders.subscription("late").ensure(start="latest")
+        for number in (1, 1, 0):
+            orders.publish("placed", number, token=str(number))
+        worker = kontiki.Worker(client, [orders.subscription("late")])
+        worker.handle("placed", lambda job: 1 / job.data)
+        worker.on("completed", lambda job: ends.append(job.data))
+        worker.on("failed", lambda job, error, is_dead: ends.append((job.data, is_dead)))
+        self.assertRaises(ZeroDivisionError, client.drain, worker)
+        self.assertEqual(ends, [1, (0, True)])
+
+    def test_only_ready_jobs_are_cancelled(self):
+        app = kontiki.App(FakeClient())
+        task = app.task(name="code")(lambda: None)
+        task.add()
+        task.using(delay=60, ttl=5, id="later").add()
+        self.assertEqual((task.queue.cancel_ready(), [job.ttl for job in app.client.jobs]), (1, [5]))
+        self.assertEqual(task.queue.get("later")["data"], {"args": [], "kwargs": {}})
+
     def test_a_staged_job_keeps_the_headers_of_its_caller(self):
         class Counting(kontiki.Hook, list):
             def around_add(self, queue, jobs):

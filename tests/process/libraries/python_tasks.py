@@ -65,6 +65,15 @@ class PythonTasks(PythonTest):
         self.assertEqual(schedules(), [])
         self.assertEqual(self.program("tasks.py").ends(), "6\n")
 
+    def test_a_removed_cron_ends_behind_a_page_of_other_schedules(self):
+        queue = self.queue()
+        for id in (*map(str, range(100)), "task.q.tidy"):
+            queue.schedule(id, "tidy", every=86400)
+        app = kontiki.App(self.library)
+        app.task(name="tidy", queue="q")(lambda: None)
+        app.declare()
+        self.assertEqual(Http(self.broker).ask("GET", "/api/schedules/task.q.tidy")[0], 404)
+
     def test_the_command_refuses_slips(self):
         self.save("tasks.py", recipe("python-tasks.md", "App").replace("App()", "App(rules={'sums': {'tries': 3}})"))
         for words, code, text in (("task:app", 2, "no module"), ("tasks:ap", 2, "no kontiki.App"),

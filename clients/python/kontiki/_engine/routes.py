@@ -10,7 +10,7 @@ from .._job import job_in
 from .._time import clock
 from .._transport import Answer, Request, Transport
 from .lease import Lease
-from .verdict import Verdict, failure
+from .verdict import Verdict
 
 BATCH_MAX = 1000
 ENTRY_BYTES = 200  # a receipt, and the names of its fields
@@ -18,8 +18,6 @@ ENTRY_BYTES = 200  # a receipt, and the names of its fields
 TAKE_WAIT_SECONDS = 2
 LOCK_MS_MIN = 1000  # a queue of SQS can have less, which is too short to renew
 LOCK_MS_USUAL = 30_000
-EVENT_BACKOFF_FACTOR = 5
-EVENT_BACKOFF_STEPS_MAX = 3
 OLD_BROKER_SECONDS = 60  # then a refused field is tried again
 
 Item = TypeVar("Item")
@@ -95,13 +93,6 @@ class Routes:
         path = f"/api/queues/{self._prefix}{job.queue}/job?partition={job.partition}&offset={job.offset}"
         last_error: str | None = self._transport.attempt(Request("GET", path), timeout).fields.get("last_error")
         return last_error is None or last_error.endswith("without a verdict")
-
-    def with_backoff(self, lease: Lease, verdict: Verdict) -> Verdict:
-        """A subscription has no back-off of its own, so a short outage would use up the tries of its events."""
-        if self.group is None or verdict.kind != "release" or verdict.wait is not None:
-            return verdict
-        wait = EVENT_BACKOFF_FACTOR ** min(lease.job.attempt - 1, EVENT_BACKOFF_STEPS_MAX)
-        return failure(verdict.reason or "", is_last=False, wait=wait)
 
     def take(self, count: int) -> Reply:
         route = f"take?from={self._from}&" if self.group is None else f"{self._from}/{self.group}/take?"

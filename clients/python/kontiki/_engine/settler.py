@@ -47,7 +47,7 @@ class Settler:
         """Only the first verdict of a lease counts."""
         if not lease.is_decided:
             lease.is_decided = True
-            self._new.append(Entry(lease, self.routes.with_backoff(lease, verdict)))
+            self._new.append(Entry(lease, verdict))
 
     def flush(self, *, may_take: bool) -> None:
         """With `may_take`, the request also refills the slots of its verdicts."""

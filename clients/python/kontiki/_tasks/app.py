@@ -33,6 +33,7 @@ class AddOptions(TypedDict, total=False):
     tries: int | None
     timeout: Duration | None
     backoff: Duration | None
+    ttl: Duration | None
 
 
 class Task(Generic[Arguments, Result]):

@@ -109,15 +109,25 @@ class Queues:
                 error.args = (f"The task {task.name!r} cannot be scheduled. {error}",)
                 raise
         transport = self.client._transport
-        for schedule in transport.call(Request("GET", "/api/schedules", since="0.3.0"))["schedules"]:
-            name = schedule["name"]
+        for name in _schedules_of(queue):
             id = name.removeprefix(transport.prefix)
-            if schedule["queue"] != queue._topic or not name.startswith(transport.prefix + prefix) or id in wanted:
+            if not name.startswith(transport.prefix + prefix) or id in wanted:
                 continue
             if id in known:
                 queue.unschedule(id)
             else:  # a newer worker may know it
                 logger.warning("The schedule %s has no task here. To end it: kontiki schedule delete %s", name, name)
+
+
+def _schedules_of(queue: Queue) -> list[str]:
+    """Returns the cluster's names. A broker lists them in pages."""
+    names: list[str] = []
+    while True:
+        path = f"/api/schedules?queue={queue._topic}&skip={len(names)}"
+        page = queue._transport.call(Request("GET", path, since="0.3.0"))
+        names += [schedule["name"] for schedule in page["schedules"]]
+        if len(names) >= page["total"] or not page["schedules"]:
+            return names
 
 
 @contextmanager

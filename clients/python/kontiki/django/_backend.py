@@ -2,6 +2,7 @@
 import json
 import os
 import re
+import time
 from collections.abc import Callable
 from typing import Any, cast
 
@@ -20,13 +21,14 @@ from .._encoder import bounded_json
 from .._errors import NO_QUEUE, KontikiError, is_final
 from .._new_job import NewJob
 from .._transport import Request
-from .._types import JobInfo
+from .._types import JobInfo, Place
 from . import _declared, _outbox
 from ._options import options_of
 from ._results import AnyResult, AnyTask, as_enqueued, data_of, level_of, new_result, time_at, update, with_state
 from ._using import options_in
 
 ID_BYTES_MAX = 1024
+LETTER_PAUSES = 0.01, 0.04, 0.15, 0.3
 
 
 class Backend(BaseTaskBackend):
@@ -107,7 +109,7 @@ class Backend(BaseTaskBackend):
         if job is None and row is not None and row.error:
             result.errors.append(TaskError(exception_class_path="kontiki.KontikiError", traceback=row.error))
         if job is not None and with_state(result, job).is_finished and result.finished_at is None:
-            update(result, finished_at=time_at(self._death_of(job)))
+            update(result, finished_at=time_at(self._death_of(queue, job)))
         return result
 
     def get_progress(self, result_id: str) -> Any:
@@ -131,9 +133,20 @@ class Backend(BaseTaskBackend):
             raise TaskResultDoesNotExist(result_id)
         return parts[1], parts[2]
 
-    def _death_of(self, job: JobInfo) -> float | None:
+    def _letter_of(self, name: str, job: JobInfo) -> dict[str, Any] | None:
+        """A broker writes the letter a moment after the job's death. A user who may not count letters does not wait."""
+        queue = self.client.queue(name)
+        if job["letter"] is not None or job["state"] != "dead" or queue._rules().get("dead") is None:
+            return job["letter"]
+        for pause in LETTER_PAUSES:
+            time.sleep(pause)
+            if (found := queue._find(Place(job["partition"], job["offset"]))) and found["letter"] is not None:
+                return found["letter"]
+        return None
+
+    def _death_of(self, queue: str, job: JobInfo) -> float | None:
         """A dead job has ended at the time of its letter. None if there is no letter that this user may read."""
-        if (letter := job["letter"]) is None:
+        if (letter := self._letter_of(queue, job)) is None:
             return None
         path = "/api/topics/{topic}/messages?partition={partition}&from={offset}&limit=1".format(**letter)
         try:

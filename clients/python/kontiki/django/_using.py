@@ -19,6 +19,7 @@ class JobOptions(TypedDict, total=False):
     tries: int | None
     timeout: Duration | None
     backoff: Duration | None
+    ttl: Duration | None
 
 
 # Django's class is frozen, unlike its stub.

@@ -90,8 +90,15 @@ export class Handlers {
     async runInline(delivery: Delivery, onProgress: (text: string) => void): Promise<Verdict> {
         const job = new DeliveredJob(delivery, this, onProgress);
         const handler = this.find(job.name);
-        if (handler === this.#missing) throw new UnknownName(noHandlerFor(job));
-        return this.#accept(job, await handler.work(job));
+        try {
+            if (handler === this.#missing) throw new UnknownName(noHandlerFor(job));
+            const verdict = this.#accept(job, await handler.work(job));
+            this.log.completed(job);
+            return verdict;
+        } catch (error) {
+            this.log.tellFailure(job, error, true);
+            throw error;
+        }
     }
 
     #accept(job: Job, result: unknown): Verdict {

@@ -6,14 +6,12 @@ import type { JobInfo, QueueInfo, TakenMessage } from "../types.js";
 import type { Batch } from "./batches.js";
 import { deliveryOf, type Delivery } from "./delivery.js";
 import type { Lease, Taken } from "./lease.js";
-import { failure, type Verdict } from "./verdict.js";
+import type { Verdict } from "./verdict.js";
 
 // A take whose answer is not read costs its jobs a try. So a stop waits for the last take, which must be short.
 const TAKE_WAIT_MS = 2000;
 const LOCK_MS_MIN = 1000; // a queue of SQS can have less, which is too short to renew
 const LOCK_MS_USUAL = 30_000;
-const EVENT_BACKOFF_FACTOR = 5;
-const EVENT_BACKOFF_STEPS_MAX = 3;
 const FALLBACK_MS = 60_000; // then a field that a broker has refused is sent again
 
 export interface Decision {
@@ -55,13 +53,6 @@ export class Routes {
     useLock(lockMs: number): void {
         if (lockMs < LOCK_MS_MIN) this.#lock = `&lock=${LOCK_MS_USUAL}ms`;
         this.#takeTimeoutMs = Math.min(Math.max(lockMs / 3, 5000), 30_000);
-    }
-
-    /** A subscription has no back-off of its own, so a short outage would use up the tries of its events. */
-    withBackoff({ delivery }: Taken, verdict: Verdict): Verdict {
-        if (!this.group || verdict.kind !== "release" || verdict.wait) return verdict;
-        const waitMs = 1000 * EVENT_BACKOFF_FACTOR ** Math.min(delivery.attempt - 1, EVENT_BACKOFF_STEPS_MAX);
-        return failure(verdict.reason ?? "", { isLast: false, waitMs });
     }
 
     async describe(queue: string, timeoutMs: number): Promise<Answer<Pick<QueueInfo, "tries" | "lock_ms">>> {

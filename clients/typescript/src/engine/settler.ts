@@ -35,7 +35,7 @@ export class Settler {
     add(lease: Lease, verdict: Verdict): void {
         if (lease.isDecided) return;
         lease.isDecided = true;
-        this.#new.push({ lease, verdict: this.routes.withBackoff(lease, verdict), timeoutMs: TIMEOUT_MS_FIRST });
+        this.#new.push({ lease, verdict, timeoutMs: TIMEOUT_MS_FIRST });
     }
 
     /** With `mayTake`, the request also refills the slots of its verdicts. */

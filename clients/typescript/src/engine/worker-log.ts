@@ -58,8 +58,13 @@ export class WorkerLog {
         for (const listener of this.listeners.completed) guarded("A listener", () => listener(job));
     }
 
-    failed(job: Job, error: unknown, reason: string, isDead: boolean): void {
+    /** Calls only the listeners. */
+    tellFailure(job: Job, error: unknown, isDead: boolean): void {
         for (const listener of this.listeners.failed) guarded("A listener", () => listener(job, error, isDead));
+    }
+
+    failed(job: Job, error: unknown, reason: string, isDead: boolean): void {
+        this.tellFailure(job, error, isDead);
         if (this.onError && !(error instanceof Reject || error instanceof Retry)) return this.report(error, job);
         const [summary = "", ...trace] = reason.slice(0, REASON_LENGTH_MAX).split("\n");
         const fate = `${isDead ? "is dead after" : "has failed in"} try ${job.attempt}`;

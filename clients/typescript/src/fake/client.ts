@@ -5,10 +5,10 @@ import { firstLineOf } from "../engine/reason.js";
 import { KontikiError, needsBroker, NOT_FOUND } from "../errors.js";
 import type { JobTypes, Untyped } from "../job-types.js";
 import { Queue } from "../queue.js";
-import { Topic } from "../topic.js";
+import { Topic, type SubscriptionRules } from "../topic.js";
 import type { Caller, Request } from "../transport.js";
 import type { Worker } from "../worker.js";
-import { Events, type RecordedEvent, type SentRecord } from "./events.js";
+import { Events, type RecordedEvent } from "./events.js";
 import { Store, type RecordedJob } from "./store.js";
 
 const FOLLOW_UPS_MAX = 10_000; // of one drain
@@ -36,12 +36,12 @@ export class FakeClient extends Client {
 
     override topic<Types extends JobTypes<Types> = Untyped>(name: string): Topic<Types> {
         const call = <Fields>({ method, path, body }: Request) => {
-            if (!path.startsWith("/topics/")) return Promise.reject(needsBroker(`${method} ${path}`));
-            const { records } = body as { records: SentRecord[] };
-            return Promise.resolve({ offsets: records.map((one) => this.#events.publish(name, one)) } as Fields);
+            if (method !== "PUT") return Promise.reject(needsBroker(`${method} ${path}`));
+            this.#events.subscribe(`${name}.${path.replace(/.*\//, "")}`, body as SubscriptionRules);
+            return Promise.resolve({} as Fields);
         };
         const caller = { timeoutMs: Infinity, prefix: "", call };
-        return new Topic({ caller, hooks: this.hooks, seen: new Set(), isFake: true }, name);
+        return new Topic({ caller, hooks: this.hooks, adder: this.#events, isFake: true }, name);
     }
 
     override queue<Jobs extends JobTypes<Jobs> = Untyped>(name: string): Queue<Jobs> {
@@ -103,6 +103,9 @@ export class FakeClient extends Client {
         if (route === "/job") {
             const parameters = new URLSearchParams(query);
             return this.#store.show(queue, parameters.get("id") ?? Number(parameters.get("offset")));
+        }
+        if (route === "/jobs/cancel-all") {
+            return { count: this.#store.end("cancelled", (job) => job.queue === queue && !job.delayMs), cursor: null };
         }
         if (route !== "/jobs/cancel") throw needsBroker(`${method} ${path}`);
         const { ids } = body as { ids: string[] };

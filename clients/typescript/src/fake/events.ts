@@ -1,19 +1,22 @@
-import type { Place, TakenMessage } from "../types.js";
+import type { Added, PackedJob } from "../new-job.js";
+import type { SubscriptionRules } from "../topic.js";
+import type { TakenMessage } from "../types.js";
 import type { RecordedJob } from "./store.js";
 
-export interface SentRecord {
-    key: string | null;
+interface Sent {
     value: string;
-    headers: { key: string; value: string }[];
+    token: string;
+    headers?: Record<string, string>;
 }
 
 /** An event that a FakeClient has got. `queue` has the name of its topic. */
 export type RecordedEvent = Pick<RecordedJob, "queue" | "id" | "name" | "data" | "key" | "headers">;
 
-/** The events of a FakeClient. Offsets count over all topics. */
+/** The events of a FakeClient. It stands in for the Adder. Offsets count over all topics. */
 export class Events {
     readonly #messages: TakenMessage[] = [];
     readonly #read = new Map<string, number>();
+    readonly #byToken = new Map<string, Added>();
 
     get recorded(): RecordedEvent[] {
         return this.#messages.map(({ topic, key, value, headers: pairs }) => {
@@ -24,15 +27,14 @@ export class Events {
         });
     }
 
-    publish(topic: string, { key, value, headers: sent }: SentRecord): Place {
-        const place = { partition: 0, offset: this.#messages.length };
-        const headers = sent.map(({ key, value }) => ({ name: key, value: Buffer.from(value, "base64").toString() }));
-        const delivery = { timestamp_ms: Date.now(), delivery_count: 1, receipt: "" };
-        this.#messages.push({ ...place, ...delivery, topic, key, value, headers });
-        return place;
+    add(topic: string, events: PackedJob[]): Promise<Added[]> {
+        return Promise.resolve(events.map((event) => this.#publish(topic, event)));
     }
 
-    /** Each subscription starts at the oldest event. */
+    subscribe(group: string, { start }: SubscriptionRules): void {
+        if (!this.#read.has(group)) this.#read.set(group, start === "latest" ? this.#messages.length : 0);
+    }
+
     take(topic: string, group: string): TakenMessage | undefined {
         for (let offset = this.#read.get(group) ?? 0; offset < this.#messages.length; offset++) {
             this.#read.set(group, offset + 1);
@@ -44,5 +46,19 @@ export class Events {
     clear(): void {
         this.#messages.length = 0;
         this.#read.clear();
+        this.#byToken.clear();
+    }
+
+    #publish(topic: string, { id, key, json }: PackedJob): Added {
+        const { value, token, headers: given } = JSON.parse(json) as Sent;
+        const known = this.#byToken.get(`${topic} ${token}`);
+        if (known) return known;
+        const place = { partition: 0, offset: this.#messages.length };
+        const headers = Object.entries({ ...given, "x-opt-delivery-id": id }).map(([name, value]) => ({ name, value }));
+        const delivery = { timestamp_ms: Date.now(), delivery_count: 1, receipt: "" };
+        this.#messages.push({ ...place, ...delivery, topic, key: key ?? null, value, headers });
+        const added = { ...place, id, isRepeat: false };
+        this.#byToken.set(`${topic} ${token}`, added);
+        return added;
     }
 }

@@ -14,6 +14,7 @@ export interface RecordedJob {
     uniqueId: string | undefined;
     priority: Priority;
     headers: Record<string, string>;
+    ttlMs?: number;
 }
 
 export interface Entry {
@@ -25,6 +26,7 @@ type Sent = Partial<Pick<RecordedJob, "priority" | "headers">> & {
     value: string;
     token: string;
     delay?: string;
+    ttl?: string;
     unique_id?: string;
 };
 
@@ -99,7 +101,7 @@ export class Store {
     }
 
     #add(queue: string, { id, key, json }: PackedJob): Added {
-        const { value, token, delay, unique_id, priority = "normal", headers = {} } = JSON.parse(json) as Sent;
+        const { value, token, delay, ttl, unique_id, priority = "normal", headers = {} } = JSON.parse(json) as Sent;
         const known = this.#byToken.get(`${queue} ${token}`);
         if (known) return known;
         const last = this.#newest.get(`${queue} ${id}`);
@@ -111,10 +113,11 @@ export class Store {
         const delayMs = delay === undefined ? undefined : parseInt(delay);
         const pairs = Object.entries(headers).map(([name, value]) => ({ name, value }));
         const message = { topic: queue, offset, timestamp_ms: Date.now(), key: key ?? null, value, headers: pairs };
-        const entry = {
+        const entry: Entry = {
             job: { queue, id, name, data, key, delayMs, uniqueId: unique_id, priority, headers },
             info: { ...UNTOUCHED, ...message, id, name, priority },
         };
+        if (ttl !== undefined) entry.job.ttlMs = parseInt(ttl);
         const added = { id, partition: 0, offset, isRepeat: false };
         this.#all.push(entry);
         this.#newest.set(`${queue} ${id}`, entry);

@@ -10,7 +10,6 @@ export interface Outgoing {
     /** The header `Authorization`. */
     login?: string;
     json?: string;
-    mediaType?: string;
 }
 
 /** HTTP with one broker. It uses plain sockets, because `node:http` takes much more CPU time for a request. */
@@ -48,14 +47,14 @@ export class Address {
 
     /** Fails with a KontikiError if no whole answer comes before the deadline. */
     async exchange(
-        { method, path, login, json = "", mediaType = "application/json" }: Outgoing,
+        { method, path, login, json = "" }: Outgoing,
         deadline: number,
         firstByteMs = Infinity,
     ): Promise<Incoming> {
         if (/[^!-~]/.test(path)) throw new TypeError(`${JSON.stringify(path)} cannot be a part of a URL.`);
         let head = `${method} ${this.#prefix}${path} HTTP/1.1\r\nHost: ${this.#host}\r\n`;
         if (login) head += `Authorization: ${login}\r\n`;
-        if (json) head += `Content-Type: ${mediaType}\r\n`;
+        if (json) head += "Content-Type: application/json\r\n";
         if (method !== "GET") head += `Content-Length: ${Buffer.byteLength(json)}\r\n`;
         const connection = this.#reuse() ?? new Connection(this.#target);
         this.#busy.add(connection);
