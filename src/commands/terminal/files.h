@@ -28,8 +28,13 @@ class NewFile {
   Outcome<void> finish();
 
  private:
+  struct Remover {
+    void operator()(std::string* path) const;
+  };
+
   std::string path_;
-  std::string partial_path_;
+  // The temporary name, until finish() has replaced it. A file that keeps it is deleted with this object.
+  std::unique_ptr<std::string, Remover> partial_path_;
   OpenFile file_;
 };
 
