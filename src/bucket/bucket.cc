@@ -148,6 +148,8 @@ Outcome<std::string> Bucket::send_once(posix::WebRequest request, const Keys& ke
   Refusal refusal = Refusal::of(*answer, keys.token);
   if (answer->status / 100 == 3 || refusal.code == "AuthorizationHeaderMalformed")
     refusal.text += fmt::format("; check that the bucket is in {}, or set AWS_REGION", region_);
+  else if (refusal.code == "RequestTimeTooSkewed")
+    refusal.text += "; set the clock of this machine";
   else if (refusal.exit_code == ExitCode::kRefused)
     refusal.text += fmt::format("; check the key {} of {}, and its policy", keys.id, keys_.source_name());
   return failed(refusal.exit_code, "the bucket answers with " + refusal.text);

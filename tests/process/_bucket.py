@@ -5,6 +5,7 @@ import hmac
 import os
 import re
 import socket
+import ssl
 import threading
 from collections.abc import Callable
 from contextlib import suppress
@@ -46,7 +47,7 @@ class Handler(BaseHTTPRequestHandler):
     do_GET = do_PUT = do_POST = do_DELETE = serve
 
     def handle(self) -> None:
-        with suppress(ConnectionError):  # tests kill the clients
+        with suppress(ConnectionError, ssl.SSLError):  # tests kill the clients
             super().handle()
 
     def log_message(self, *_: Any) -> None:
@@ -54,10 +55,12 @@ class Handler(BaseHTTPRequestHandler):
 
 
 class Mock(ThreadingHTTPServer):
-    def __init__(self, answer: Callable[[Any], Answer]) -> None:
+    def __init__(self, answer: Callable[[Any], Answer], tls: ssl.SSLContext | None = None) -> None:
         port, = free_ports(1)
         super().__init__(("127.0.0.1", port), Handler)
-        self.answer, self.url = answer, f"http://127.0.0.1:{port}"
+        if tls:
+            self.socket = tls.wrap_socket(self.socket, server_side=True)
+        self.answer, self.url = answer, f"{'https' if tls else 'http'}://127.0.0.1:{port}"
         threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True).start()
 
     def close(self) -> None:
@@ -68,8 +71,8 @@ class Mock(ThreadingHTTPServer):
 class Bucket(Mock):
     """The bucket "safe". `trouble` gets each request and a function that serves it, and returns the answer."""
 
-    def __init__(self) -> None:
-        super().__init__(lambda request: self.trouble(request, lambda: self.serve(request)))
+    def __init__(self, tls: ssl.SSLContext | None = None) -> None:
+        super().__init__(lambda request: self.trouble(request, lambda: self.serve(request)), tls)
         self.trouble: Callable[[Any, Callable[[], Answer]], Answer] = lambda _, serve: serve()
         self.objects: dict[str, bytes] = {}
         self.keys: dict[str, tuple[str, str | None]] = {KEY: (SECRET, None)}  # the secret and the token

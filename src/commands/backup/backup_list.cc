@@ -44,9 +44,15 @@ std::optional<ListedBackup> backup_named(const std::string& name) {
 Outcome<void> read_listed_state(BackupStore& store, ListedBackup& backup) {
   const std::string file = backup.name + "/" + kManifestFile;
   const auto text = store.get(file);
-  if (!text) return text.error().code == ExitCode::kNotFound ? Outcome<void>{} : unexpected(text.error());
-  const auto manifest = parse_manifest(*text, store.address_of(file));
+  if (!text && text.error().code == ExitCode::kNotFound) return {};
+  if (!text && text.error().code == ExitCode::kUnreachable) return unexpected(text.error());
   backup.state = ListedBackup::State::kUnreadable;
+  // A backup that is archived, or whose key of encryption is gone, must not hide the others.
+  if (!text) {
+    backup.refusal = text.error().message;
+    return {};
+  }
+  const auto manifest = parse_manifest(*text, store.address_of(file));
   if (!manifest) return {};
   backup.state = manifest->lacks.empty() ? ListedBackup::State::kWhole : ListedBackup::State::kIncomplete;
   backup.is_scheduled = manifest->is_scheduled;

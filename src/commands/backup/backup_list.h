@@ -12,7 +12,7 @@
 namespace kontiki::commands {
 
 struct ListedBackup {
-  // The manifest of an unreadable backup is damaged, or of a newer version.
+  // The manifest of an unreadable backup is damaged, refused, or of a newer version.
   enum class State : std::uint8_t { kUnfinished, kUnreadable, kIncomplete, kWhole };
 
   std::string name = {};
@@ -23,6 +23,8 @@ struct ListedBackup {
   bool is_scheduled = false;
   std::size_t topics = 0;
   std::size_t messages = 0;
+  // It says why the place has not given the manifest.
+  std::string refusal = {};
 };
 std::string_view name_of(ListedBackup::State state);
 

@@ -59,9 +59,10 @@ class BackupScheduler {
   }
 
   void report() {
-    status_.failure = !backup_failure_.empty()  ? backup_failure_
-                      : !probe_failure_.empty() ? probe_failure_
-                                                : listing_failure_;
+    status_.failure = !backup_failure_.empty()    ? backup_failure_
+                      : !probe_failure_.empty()   ? probe_failure_
+                      : !listing_failure_.empty() ? listing_failure_
+                                                  : manifest_failure_;
     host_.report(status_);
   }
 
@@ -99,6 +100,9 @@ class BackupScheduler {
     next_listing_ = after(listed ? kListAgain : kProbeAgain);
     status_.is_of_leader = role_.is_leader;
     if (listed) {
+      manifest_failure_.clear();
+      for (const ListedBackup& one : *listed)
+        if (!one.refusal.empty()) manifest_failure_ = one.refusal;
       own_ = own_backups(std::move(*listed), wall_clock_ms());
       status_.newest.reset();
       for (const ListedBackup& one : own_)
@@ -160,7 +164,7 @@ class BackupScheduler {
   bucket::BackupRole role_;
   std::vector<ListedBackup> own_;
   bucket::BackupStatus status_;
-  std::string probe_failure_, listing_failure_, backup_failure_;
+  std::string probe_failure_, listing_failure_, manifest_failure_, backup_failure_;
   SteadyClock::time_point next_probe_, next_listing_, next_backup_;
   std::chrono::milliseconds retry_ = kFirstBackupRetry;
 };
