@@ -1,46 +1,28 @@
-"""Backups and restores with the S3 server of conda-forge's rclone, on the loopback."""
+"""Backups and restores with the S3 servers of conda-forge's rclone and MinIO, on the loopback."""
 import base64
 import json
 import os
 import random
-import socket
-import subprocess
 import sys
 import unittest
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[2]
-sys.path[1:1] = [str(ROOT / folder) for folder in ("tests/process", "tools")]
+sys.path.insert(1, str(Path(__file__).resolve().parents[1] / "process"))
 
-from _bucket import KEY, PLACE, SECRET, BucketTest  # noqa: E402
-from _cluster import HANG_SECONDS, die_with_parent, free_ports, wait_until  # noqa: E402
+from _bucket import PLACE, BucketTest  # noqa: E402
+from _certificates import Certificates  # noqa: E402
+from _cluster import HANG_SECONDS, wait_until  # noqa: E402
 from _commands import REFUSED  # noqa: E402
-from downloads import cached, run  # noqa: E402
-
-
-def install_rclone(folder):
-    run("micromamba", "create", "-qy", "-p", folder / "conda", "--override-channels", "-c", "conda-forge", "--no-deps",
-        "rclone")
-
-
-def listens(port):
-    with socket.socket() as probe:
-        return probe.connect_ex(("127.0.0.1", port)) == 0
+from _s3_servers import minio, rclone  # noqa: E402
 
 
 class Rclone(BucketTest):
+    def server(self):
+        return rclone(self.home)
+
     def setUp(self):
         super().setUp()
-        rclone = cached("rclone", "rclone", install_rclone) / "conda/bin/rclone"
-        (self.home / "s3/safe").mkdir(parents=True)
-        port, = free_ports(1)
-        server = subprocess.Popen([rclone, "serve", "s3", "-q", "--config", "", "--cache-dir", self.home / "cache",
-                                   "--addr", f"127.0.0.1:{port}", "--auth-key", f"{KEY},{SECRET}", self.home / "s3"],
-                                  preexec_fn=die_with_parent)
-        self.addCleanup(server.wait)
-        self.addCleanup(server.kill)
-        wait_until("rclone listens", lambda: listens(port), HANG_SECONDS)
-        os.environ["AWS_ENDPOINT_URL"] = f"http://127.0.0.1:{port}"
+        os.environ["AWS_ENDPOINT_URL"] = self.enterContext(self.server()).url
 
     def test_large_parts_come_back(self):
         values = [base64.b64encode(random.Random(seed).randbytes(600_000)).decode() for seed in range(50)]
@@ -65,6 +47,20 @@ class Rclone(BucketTest):
         self.start()
         self.do(f"restore {whole[-1]['backup']}")
         self.assertEqual(self.values("t"), ["message"])
+
+
+class RcloneByHttps(Rclone):
+    def server(self):
+        made = Certificates(self.home)
+        made.make_authority("ca")
+        made.make("bucket", "ca")
+        os.environ["AWS_CA_BUNDLE"] = made.file("ca")
+        return rclone(self.home, made.file("bucket"), made.key("bucket"))
+
+
+class Minio(Rclone):
+    def server(self):
+        return minio(self.home)
 
 
 if __name__ == "__main__":
