@@ -130,7 +130,7 @@ dist:
 deploy-test: setup-build setup-test setup-clients
 	@./setup.sh deploy
 	@$(call build,release,kontiki)
-	@for test in $(or $(ONLY),image dockerfile chart chart_upgrades chart_production chart_jobs monitoring job_alerts kafka_tools mirror_maker terraform first_steps systems arm64); do \
+	@for test in $(or $(ONLY),image dockerfile chart chart_upgrades chart_production chart_jobs backups monitoring job_alerts kafka_tools mirror_maker terraform first_steps systems arm64); do \
 	  KONTIKI=build/release/kontiki SYSTEMS=$(SYSTEMS) JOBS=$(JOBS) /usr/bin/python3 -B tests/deploy/$$test.py || exit; done
 
 settings-page: setup-build
