@@ -3,6 +3,8 @@
 #include "kafka_client/groups.h"
 #include "kafka_client/offsets.h"
 
+#include <fmt/format.h>
+
 #include <utility>
 #include <vector>
 
@@ -67,6 +69,25 @@ Task<metadata::Removal> preview_removal(Client& client, const std::string& name,
   }
   if (preview.needs_share_starts()) facts.share_starts = co_await share_starts_in(client, name);
   co_return preview.count(facts);
+}
+
+Task<> check_may_delete(Client& client, const std::vector<std::string>& topics) {
+  kafka::MetadataRequest request;
+  request.allow_auto_topic_creation = false;
+  request.include_topic_authorized_operations = true;
+  for (const std::string& name : topics) request.topics->emplace_back().name = name;
+  const kafka::MetadataResponse answer = co_await client.ask_metadata(request);
+  for (const auto& topic : answer.topics) {
+    const std::string name = topic.name.value_or("");
+    const bool may =
+        topic.error_code == kafka::ErrorCode::kNone
+            ? ((topic.topic_authorized_operations >> std::to_underlying(AclOperation::kDelete)) & 1) != 0
+            : topic.error_code != kafka::ErrorCode::kTopicAuthorizationFailed;
+    if (!may)
+      co_await client.check_needing(kafka::ErrorCode::kTopicAuthorizationFailed,
+                                    fmt::format("delete the topic '{}'", name),
+                                    Need(AclOperation::kDelete, name));
+  }
 }
 
 }  // namespace kontiki::kafka_client

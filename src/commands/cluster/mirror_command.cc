@@ -1,6 +1,7 @@
 // `kontiki mirror`: copies the topics of another cluster with the same offsets, and makes the copies writable.
 #include "cli/notice.h"
 #include "cli/units.h"
+#include "commands/cluster/mirror_replace.h"
 #include "commands/common/client_commands.h"
 #include "commands/common/common_flags.h"
 #include "commands/connection/source_config.h"
@@ -31,6 +32,8 @@ struct MirrorOptions {
   kafka_client::MirrorChange change;
   std::string from_config;
   std::string only;
+  std::string save_to;
+  bool replaces = false;
   bool is_forced = false;
   bool is_dry_run = false;
   bool json = false;
@@ -41,8 +44,9 @@ std::string mirror_time_text(std::int64_t ms) {
   return ms < 1000 ? "<1s" : cli::duration_text(ms - ms % 1000);
 }
 
-void print_mirror_json(Io& io, const MirrorStatus& status) {
+void print_mirror_json(Io& io, const MirrorStatus& status, const json::object& more = json::object()) {
   json::object shown = kafka_client::mirror_json(status);
+  for (const auto& field : more) shown[field.key()] = field.value();
   json::array& topics = shown["topics"].emplace_array();
   for (const auto& topic : status.topics) topics.push_back(kafka_client::mirror_topic_json(topic));
   print_json(io.out, shown);
@@ -170,12 +174,20 @@ Outcome<kafka_client::MirrorChange> wanted_mirror_change(const MirrorOptions& op
 Outcome<void> run_mirror_create(Io& io, Session& session, const MirrorOptions& options) {
   const auto change = wanted_mirror_change(options, true);
   if (!change) return unexpected(change.error());
-  const auto status = session.run(kafka_client::create_mirror(session.client(), options.name, *change),
-                                  fmt::format("create mirror '{}'", options.name),
-                                  "`kontiki mirror list` shows whether the mirror exists");
+  const std::string folder = options.save_to.empty() ? "replaced-" + options.name : options.save_to;
+  const auto differences =
+      options.replaces
+          ? replace_by_mirror(io, session, {options.name, *change, options.from_config, folder, options.json})
+          : Outcome<json::object>();
+  if (!differences) return unexpected(differences.error());
+  const auto status = options.replaces
+                          ? status_of_mirror(session, options.name)
+                          : session.run(kafka_client::create_mirror(session.client(), options.name, *change),
+                                        fmt::format("create mirror '{}'", options.name),
+                                        "`kontiki mirror list` shows whether the mirror exists");
   if (!status) return unexpected(status.error());
   if (options.json) {
-    print_mirror_json(io, *status);
+    print_mirror_json(io, *status, *differences);
     return {};
   }
   const auto copies =
@@ -380,8 +392,16 @@ void add_mirror_commands(Syntax kontiki) {
   const Syntax create = mirror.command(
       "create", "Begin to copy topics, settings and the offsets of groups; the copies are read-only",
       "kontiki mirror create old --from kafka1:9092\n"
-      "kontiki mirror create eu --from eu1:9093 --from-config eu.conf --topics 'orders|billing-.*'");
-  add_source_flags(create, add_named_mirror(create, run_mirror_create));
+      "kontiki mirror create eu --from eu1:9093 --from-config eu.conf --topics 'orders|billing-.*'\n"
+      "kontiki mirror create spare --from spare1:9092 --replace");
+  MirrorOptions& created = add_named_mirror(create, run_mirror_create);
+  add_source_flags(create, created);
+  const auto replace = create.boolean(
+      "--replace", created.replaces,
+      "replace the topics that both clusters have, after saving the messages that the source lacks");
+  create.path("--save-to FOLDER", created.save_to, "the folder for those messages (default: replaced-NAME)")
+      .needs(replace);
+  add_yes_flag(create);
 
   const Syntax list =
       mirror.command("list", "List the mirrors with their state and lag", "kontiki mirror list");

@@ -78,6 +78,13 @@ Outcome<void> confirm(Io& io, const std::string& action) {
   return asks ? await_yes(io) : Outcome<void>{};
 }
 
+Outcome<void> require_yes(Io& io, const std::string& action) {
+  if (g_is_confirmed) return confirm(io, action);
+  if (!may_ask(io)) return failed(ExitCode::kUsage, "nothing was changed; add --yes to " + action);
+  cli::print_notice(io.err, "kontiki: {}? [y/N] ", action);
+  return await_yes(io);
+}
+
 bool may_ask(Io& io) {
   return !g_is_confirmed && ::isatty(io.in) == 1 && ::isatty(fileno(io.err)) == 1;
 }

@@ -48,6 +48,8 @@ Outcome<void> require_share_groups(Session& session);
 // If a profile chose the cluster, this names the profile and its brokers on standard error. On a terminal it also asks,
 // unless the flag of add_yes_flag() was given. `action`: "delete topic orders".
 Outcome<void> confirm(Io& io, const std::string& action);
+// For a step that cannot be undone. It asks also without a profile, and fails without a terminal and the flag.
+Outcome<void> require_yes(Io& io, const std::string& action);
 void add_yes_flag(Syntax command);
 // The parts of confirm(): whether there is a terminal and no --yes, and the reading of the answer.
 bool may_ask(Io& io);

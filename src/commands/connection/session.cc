@@ -42,7 +42,11 @@ coro::Task<> show_waiting(const coro::Loop& loop, std::FILE* err, std::string_vi
 }  // namespace
 
 Outcome<std::unique_ptr<Session>> Session::open(const std::string& named, std::FILE* err) {
-  const ClientConfig& config = client_config();
+  return open(client_config(), named, err);
+}
+
+Outcome<std::unique_ptr<Session>> Session::open(const ClientConfig& config, const std::string& named,
+                                                std::FILE* err) {
   const std::string& brokers = named.empty() ? config.brokers : named;
   std::unique_ptr<Session> session(new Session(brokers.empty() ? "localhost:9092" : brokers, err));
   // A file with a mistake fails every command, not only those that give it to librdkafka.

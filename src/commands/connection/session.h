@@ -32,11 +32,16 @@ using kafka_client::Trouble;
 inline constexpr std::chrono::milliseconds kReachTimeout{5000};  // until a cluster counts as not reachable
 inline constexpr std::int64_t kReachUs = std::chrono::microseconds(kReachTimeout).count();
 
+struct ClientConfig;
+
 class Session {
  public:
   // `brokers`: HOST:PORT,...; empty: those of the ClientConfig, else localhost:9092. `err` shows on a terminal that the
   // command waits. open() checks the settings and sends nothing.
   static Outcome<std::unique_ptr<Session>> open(const std::string& brokers, std::FILE* err = stderr);
+  // The same for another cluster than that of the process. `config` outlives the session.
+  static Outcome<std::unique_ptr<Session>> open(const ClientConfig& config, const std::string& brokers,
+                                                std::FILE* err);
   // Also waits until a broker has answered, at most kReachTimeout; a second where nobody listens.
   static Outcome<std::unique_ptr<Session>> connect(const std::string& brokers, std::FILE* err = stderr);
   // For a broker's way into its own cluster. Such a session must not call dialer(), or the functions that connect anew.

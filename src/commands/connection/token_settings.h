@@ -16,6 +16,8 @@ struct TokenSettings {
   std::string scope = {};
   std::string audience = {};     // Auth0 issues a JWT only for a named one
   std::string authorities = {};  // of the provider's HTTPS
+
+  friend bool operator==(const TokenSettings&, const TokenSettings&) = default;
 };
 
 // Whether the key belongs to TokenSettings. librdkafka does not get it: Debian's build cannot ask a provider.

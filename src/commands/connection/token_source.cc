@@ -36,7 +36,7 @@ Outcome<std::shared_ptr<TokenSource>> TokenSource::open(const TokenSettings& set
   static std::mutex opening;
   static std::weak_ptr<TokenSource> opened;
   const std::lock_guard lock(opening);
-  if (auto known = opened.lock()) return known;
+  if (auto known = opened.lock(); known && known->settings_ == settings) return known;
   if (settings.file.empty() &&
       (settings.url.empty() || settings.client_id.empty() || settings.client_secret.empty()))
     return failed(

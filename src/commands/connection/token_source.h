@@ -16,7 +16,7 @@ namespace kontiki::commands {
 
 class TokenSource {
  public:
-  // Gets the first token, unless the process has a source already.
+  // Gets the first token, unless the process has a source with these settings already.
   static Outcome<std::shared_ptr<TokenSource>> open(const TokenSettings& settings);
   explicit TokenSource(TokenSettings settings) : settings_(std::move(settings)) {}
 

@@ -4,6 +4,7 @@
 #include "kafka_client/jobs/queues.h"
 #include "kafka_client/jobs/share_records.h"
 #include "kafka_client/mirrors/queue_state.h"
+#include "kafka_client/removal.h"
 #include "metadata/levels.h"
 #include "metadata/result_topics.h"
 #include "metadata/settings/topic_configs.h"
@@ -149,26 +150,6 @@ Task<> refuse_loss_of_other_groups(Client& client, const std::string& name,
   }
 }
 
-// A queue has up to three topics, and a refusal must leave them all.
-Task<> check_may_delete(Client& client, const std::vector<std::string>& topics) {
-  kafka::MetadataRequest request;
-  request.allow_auto_topic_creation = false;
-  request.include_topic_authorized_operations = true;
-  for (const std::string& name : topics) request.topics->emplace_back().name = name;
-  const kafka::MetadataResponse answer = co_await client.ask_metadata(request);
-  for (const auto& topic : answer.topics) {
-    const std::string name = topic.name.value_or("");
-    const bool may =
-        topic.error_code == kafka::ErrorCode::kNone
-            ? ((topic.topic_authorized_operations >> std::to_underlying(AclOperation::kDelete)) & 1) != 0
-            : topic.error_code != kafka::ErrorCode::kTopicAuthorizationFailed;
-    if (!may)
-      co_await client.check_needing(kafka::ErrorCode::kTopicAuthorizationFailed,
-                                    fmt::format("delete the topic '{}'", name),
-                                    Need(AclOperation::kDelete, name));
-  }
-}
-
 // The group stays if it reads other topics, if workers are still connected, or if the user may not delete it.
 // Its coordinator may still know the deleted topic for a moment.
 Task<> delete_unused_group(Client& client, const std::string& name, const std::string& deleted_topic) {
@@ -268,6 +249,7 @@ Task<> delete_queue(Client& client, const std::string& name, bool is_forced) {
   std::vector<std::string> topics{name};
   if (has_own_letters) topics.push_back(queue.rules.dead_letter_topic);
   if (own.has_results) topics.push_back(results);
+  // A queue has up to three topics, and a refusal must leave them all.
   co_await check_may_delete(client, topics);
   if (!is_forced) co_await refuse_loss(client, queue, has_own_letters);
   if (!is_forced) co_await refuse_loss_of_other_groups(client, name, own.readers);

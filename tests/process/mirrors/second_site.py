@@ -1,38 +1,25 @@
 """A site with a queue and a schedule is lost under load, and takes its work back. The commands are the manual's."""
 import itertools
-import json
-import re
 import threading
 import unittest
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from http.client import HTTPException
-from pathlib import Path
 
 from _http import Http
-from _mirrors import MirrorTest
+from _second_site import SecondSiteTest
 
-MANUAL = Path(__file__).parents[3] / "docs/run/disaster-recovery.md"
 EVERY_MS = 500
 OUTAGE_MS = 15_000  # after a longer one, a schedule makes only its newest job
 
 
-class SecondSite(MirrorTest):
+class SecondSite(SecondSiteTest):
     def setUp(self):
         super().setUp()
-        (self.main,), (self.spare,) = self.start_source(), self.start_target()
-        section = MANUAL.read_text().split("## Keep a second site")[1].split("\n## ")[0]
-        self.blocks = re.findall(r"```\n(.*?)```", section, re.S)
         self.numbers = itertools.count()
         self.acknowledged = set()
         self.runs = Counter()
-
-    def paste(self, offset=0):
-        """Runs the next block, and returns the output of its last command."""
-        block = self.blocks.pop(0).replace("main1:9092", self.source_at[1]).replace("spare1:9092", self.at[1])
-        lines = block.replace("OFFSET", str(offset)).strip().splitlines()
-        return [self.kontiki(*line.split(" > ")[0].split()[1:]) for line in lines][-1]
 
     def add(self, http):
         values = [f"job-{next(self.numbers)}" for _ in range(5)]
@@ -94,11 +81,8 @@ class SecondSite(MirrorTest):
         with self.load(self.spare):
             self.main.start()
             self.main.wait_ready()
-            topics = self.ask("mirror status main")["topics"]
-            cut, = next(one for one in topics if one["name"] == "jobs")["promoted_at_offsets"]
-            missed = [one["value"] for one in map(json.loads, self.paste(cut).splitlines()) if one["value"] != "tick"]
-            self.assertTrue(missed)
-            Http(self.spare).produce("jobs", missed)
+            self.paste()
+            self.assertTrue(list(self.home.glob("replaced-spare/jobs/clients-*.jsonl")))
             self.paste()
             with self.source():
                 self.await_resting_schedule()

@@ -1,4 +1,4 @@
-"""The table of docs/run/disaster-recovery.md: the same clients keep running through each way back in time."""
+"""The table of docs/reference/recovery.md: the same clients keep running through each way back in time."""
 import shutil
 import subprocess
 import time
