@@ -11,12 +11,6 @@ from backup_schedule import ScheduleTest
 
 
 class Troubles(ScheduleTest):
-    def restart(self, broker, *options):
-        broker.kill()
-        broker.options = list(options)
-        broker.start()
-        broker.wait_ready()
-
     def serve_by_https(self, made, name):
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(made.file(name), made.key(name))
