@@ -23,6 +23,7 @@ import plots
 import rig
 import table
 from scenarios import builds, by_id, cluster, depth, failover, features, healing, in_turn, job_limits, job_rates, jobs, many_queues, mirror_checks, mirroring, nearest, over_http, peers, producing, queues, quotas, reading, schedules, schemas, scrubbing, shards, steady
+from scenarios import buckets
 from scenarios import backups, compacted, compressing, job_cores, job_libraries, job_priorities, kept_results, mirror_links, outbox
 from scenarios.share_groups import share_groups
 
@@ -40,6 +41,8 @@ SCENARIOS = {one.__name__: one for one in (producing.latency, producing.throughp
 NAMED = {**SCENARIOS, **peers.ROWS}  # a run of everything has these rows in `peers`
 NAMED["library_targets"] = job_libraries.library_targets  # a part of `libraries`
 NAMED["share_groups"] = share_groups  # only by name: even a tiny run downloads and starts Kafka
+# Only by name, since they download an S3 server.
+NAMED |= {one.__name__: one for one in (buckets.bucket, buckets.scheduled_backup, buckets.bucket_memory)}
 TINY_SHARE = 500  # what --tiny divides counts by
 TINY_COUNT_MIN = 12
 TINY_TRIES = 3  # each twice as long as the last, since a busy machine may answer later than such a run ends
