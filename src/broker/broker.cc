@@ -5,6 +5,7 @@
 #include "broker/cluster/controller.h"
 #include "broker/cluster/health/stranded_logs.h"
 #include "broker/cluster/identity.h"
+#include "broker/cluster/mixed_copies.h"
 #include "broker/peer_calls.h"
 #include "metadata/seeds.h"
 #include "multiraft/repair/settle_recovery.h"
@@ -185,8 +186,10 @@ Result<void, Problem> Broker::open(env::Network& network, std::vector<env::Execu
   node_ = std::move(*node);
   if (options_.accept_old_copy) {
     log(LogLevel::kWarning,
-        "Each start with --accept-old-copy may skip offsets and ids, and abort open transactions. Remove the setting once the cluster is healthy.");
-    for (std::size_t i = 0; i < node_->shard_count(); ++i) node_->shard(i).accept_old_copy();
+        "Each start with --accept-old-copy may skip offsets and ids, and abort open transactions. Remove the setting once all brokers are ready.");
+    for (std::size_t i = 0; i < node_->shard_count(); ++i)
+      node_->shard(i).accept_old_copy(
+          [this] { shards_[0]->executor().post([this] { report_mixed_copies(*shards_[0]); }); });
   }
   controller_ = std::make_unique<Controller>(*this);
   for (std::size_t i = 0; i < node_->shard_count(); ++i)
@@ -241,6 +244,7 @@ void Broker::begin() {
   for (auto& shard : owned_shards_) shard->executor().post([&shard = *shard] { shard.begin(); });
   shards_[0]->executor().post([this, self] {
     clock_watch_.begin();
+    recall_mixed_copies(*shards_[0]);
     folder_age_.begin();
     controller_->begin(self);
   });

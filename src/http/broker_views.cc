@@ -50,6 +50,11 @@ Readiness readiness_of(broker::Broker& broker) {
                     "by --seeds.",
                     list_of(unheard))};
   auto& controller = broker.controller();
+  if (controller.leader() == kNoNode && broker.options().accept_old_copy)
+    return {
+        false,
+        "Not ready: no leader of the cluster's metadata is known. Start all brokers. With --accept-old-copy, a "
+        "majority waits five minutes for the others, whose copies may be newer."};
   if (controller.leader() == kNoNode)
     return {
         false,

@@ -45,6 +45,7 @@ constexpr auto kFindingRows = std::to_array<FindingRow>({
     {"newest_backup", Severity::kNote},
     {"backup_fails", Severity::kWarning},
     {"backup_late", Severity::kDegraded},
+    {"mixed_copies", Severity::kDegraded},
 });
 static_assert(kFindingRows.size() == kFindingKinds);
 

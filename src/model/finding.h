@@ -50,8 +50,9 @@ enum class FindingKind : std::uint8_t {
   kNewestBackup = 26,
   kBackupFails = 27,
   kBackupLate = 28,
+  kMixedCopies = 29,  // the data folders are copies of different moments
 };
-inline constexpr std::size_t kFindingKinds = 29;
+inline constexpr std::size_t kFindingKinds = 30;
 
 // From bad to harmless. Only the first two fail `kontiki cluster health`.
 enum class Severity : std::uint8_t { kUnavailable = 0, kDegraded = 1, kWarning = 2, kNote = 3 };

@@ -4,6 +4,7 @@
 #include "multiraft/configuration_codec.h"
 #include "multiraft/leadership/lead_moves.h"
 #include "multiraft/loss/contradictions.h"
+#include "multiraft/loss/newest_copies.h"
 #include "multiraft/loss/reminders.h"
 #include "multiraft/node.h"
 #include "multiraft/shard_parts.h"
@@ -117,6 +118,7 @@ void ReadyLoop::receive(std::vector<RaftMessage> messages) {
     if (Replica* replica = shard_.find(message.log_id)) {
       if (shard_.rooms.finds_no_room(*replica, message)) continue;
       if (message.log_id == kMetadataLog && !shard_.node.admission().lets_in(message.message)) continue;
+      if (shard_.newest_copies && shard_.newest_copies->withholds(*replica, message.message)) continue;
       if (shard_.moves->withholds_vote(*replica, message.message)) continue;
       // The leader goes on after a moment.
       if (std::holds_alternative<raft::TimeoutNow>(message.message.body) &&

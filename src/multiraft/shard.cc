@@ -5,6 +5,7 @@
 #include "multiraft/leadership/lead_moves.h"
 #include "multiraft/loss/contradicted_copy.h"
 #include "multiraft/loss/contradictions.h"
+#include "multiraft/loss/newest_copies.h"
 #include "multiraft/loss/reminders.h"
 #include "multiraft/node.h"
 #include "multiraft/repair/entry_fetcher.h"
@@ -132,6 +133,9 @@ Result<Replica*, storage::Error> Shard::create_replica(LogId id, NodeId self,
                                                        StateMachine& machine, Origin origin,
                                                        const Membership& membership) {
   CHECK(!parts_->replicas.contains(id) && !parts_->leaving.contains(id), "a group is created once");
+  // A partition that this copy lacks may be in the copy of another broker.
+  if (parts_->newest_copies && (parts_->recovered.contains(id) || (id != kMetadataLog && !parts_->complete)))
+    parts_->newest_copies->add(id);
   raft::Restored restored;
   Index applied, covered;
   std::string loss;
@@ -221,6 +225,7 @@ void Shard::remove_replica(LogId id) {
   parts_->replicas.erase(id);
   parts_->repairs.forget(id);
   parts_->reminders->forget(id);
+  if (parts_->newest_copies) parts_->newest_copies->forget(id);
   parts_->findings.clear_replica(parts_->options.self, id);
   parts_->recovered.erase(id);
   if (parts_->store->has(id)) {
@@ -323,7 +328,8 @@ void Shard::set_erase_ms(std::int64_t ms) {
   parts_->store->set_erase_ms(ms);
 }
 
-void Shard::accept_old_copy() {
+void Shard::accept_old_copy(env::Task on_mixed) {
+  parts_->newest_copies = std::make_shared<NewestCopies>(*parts_, std::move(on_mixed));
   parts_->accepts_old_copy = true;
 }
 

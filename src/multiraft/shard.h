@@ -85,7 +85,8 @@ class Shard {
   // See storage::Store::set_erase_ms().
   void set_erase_ms(std::int64_t ms);
   // The operator accepts that acknowledged entries are lost (docs/design/lost-data.md). Before any replica is created.
-  void accept_old_copy();
+  // `on_mixed` runs at most once, on this shard: when the copies of a log differ, or one is missing.
+  void accept_old_copy(env::Task on_mixed);
   EntryFetcher& entry_fetcher();
   storage::Stats storage_stats() const;
   std::size_t replica_count() const;

@@ -35,6 +35,7 @@ namespace kontiki::multiraft {
 class Contradictions;
 class LeadMoves;
 class EntryFetcher;
+class NewestCopies;
 class Node;
 class Reminders;
 
@@ -80,7 +81,8 @@ struct ShardParts {
   std::shared_ptr<EntryFetcher> entry_fetcher{};
   std::shared_ptr<Contradictions> contradictions{};
   std::shared_ptr<Reminders> reminders{};
-  bool accepts_old_copy = false;  // see Shard::accept_old_copy()
+  bool accepts_old_copy = false;                  // see Shard::accept_old_copy()
+  std::shared_ptr<NewestCopies> newest_copies{};  // null without that
 
   void announce_filling(bool is_filling);
   Replica* find(LogId id) const {

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "broker/cluster/clocks/known_time.h"
 #include "broker/cluster/cluster_node.h"
+#include "broker/cluster/mixed_copies.h"
 #include "broker/cluster/small_file.h"
 #include "broker/shard/shard_context.h"
 
@@ -182,6 +183,7 @@ void FolderAge::compare(NodeId by, std::uint64_t remembered) {
       "{} is an old copy, which --accept-old-copy allows. Messages acknowledged since the copy "
       "may be lost.",
       options.data_dir);
+  report_mixed_copies(broker_.shard(0));
   found_ = state_.own = std::max(state_.own, remembered) + 1;
   is_written_ = false;
   if (has_risen_) write();

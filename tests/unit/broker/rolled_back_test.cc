@@ -72,9 +72,10 @@ TEST_F(RolledBack, AllBrokersMayGoBackToCopiesOfDifferentMoments) {
   site.cluster.crash(1);
   site.stop(0);
   site.cluster.accept_old_copies();
-  go_on_without_the_whole_copy();
-  EXPECT_TRUE(site.is_whole());
-  EXPECT_EQ(site.health(2), "");
+  site.put_back(1, older);
+  for (const std::size_t i : {1U, 2U, 0U}) site.start(i);
+  EXPECT_TRUE(site.becomes_whole());
+  EXPECT_THAT(site.health(2), testing::HasSubstr("mixed_copies"));
 }
 
 }  // namespace

@@ -29,7 +29,7 @@ class ForgottenEntries : public testing::Test {
     world.crash(follower);
     if (goes_back) sim::put_back(world.machine_of(follower).disk(), older);
     world.restart(follower);
-    if (accepts) shard().accept_old_copy();
+    if (accepts) shard().accept_old_copy([] {});
     EXPECT_TRUE(world.wait_for_count(kLog, 3));
     commit(4);
     world.simulation.run_for(sim::kSecond);
