@@ -10,15 +10,12 @@ import { named, notice, table } from "./widgets.js";
 const ROWS_MAX = 100;
 
 /** @param {Rewound} rewound */
-function effect({ partitions, warning }) {
-  const steps = partitions.map(({ offset, new_offset }) => new_offset - (offset ?? new_offset));
-  const again = steps.reduce((sum, step) => sum + Math.max(0, -step), 0);
-  const skipped = steps.reduce((sum, step) => sum + Math.max(0, step), 0);
+function effect({ partitions, repeated, skipped, warning }) {
   return [
     warning && notice("warn", warning),
     notice(
       skipped > 0 ? "warn" : "plain",
-      `The group reads ${plural(again, "message")} again, and skips ${count(skipped)}.`,
+      `The group reads ${plural(repeated, "message")} again, and skips ${count(skipped)}.`,
       partitions.length > ROWS_MAX && ` The table has the first ${ROWS_MAX} of ${count(partitions.length)} partitions.`,
     ),
     table(

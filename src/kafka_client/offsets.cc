@@ -202,6 +202,15 @@ Task<LogEnds> known_ends(Client& client, const std::vector<TopicPartition>& part
   co_return ends;
 }
 
+Task<LogEnds> ends_with_gaps(Client& client, const std::vector<TopicPartition>& partitions) {
+  LogEnds ends;
+  auto step = [&] {
+    return ask_leaders_for_offsets(client, partitions, kEnd, Isolation::kCommitted, ends.offsets, &ends.gaps);
+  };
+  co_await client.insist(step);
+  co_return ends;
+}
+
 OffsetGaps gaps_in(const kafka::ListOffsetsResponse::Partition& answer) {
   OffsetGaps gaps;
   for (const auto& one : answer.gaps)

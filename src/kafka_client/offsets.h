@@ -41,6 +41,8 @@ struct LogEnds {
 };
 Task<LogEnds> known_ends(Client& client, const std::vector<TopicPartition>& partitions,
                          Isolation isolation = Isolation::kCommitted);
+// Asks until it has all committed ends, as offsets_at() does.
+Task<LogEnds> ends_with_gaps(Client& client, const std::vector<TopicPartition>& partitions);
 OffsetGaps gaps_in(const kafka::ListOffsetsResponse::Partition& answer);
 // The step of all three: asks all leaders at once for the partitions that `into` lacks, and fails if one is still missing.
 Task<> complete_offsets(Client& client, const std::vector<TopicPartition>& partitions, std::int64_t time_ms,

@@ -98,7 +98,7 @@ Task<std::string> new_queue_warning(Client& client, const NewQueue& wanted) {
   Letters letters(client, topic);
   const Task<> opening = letters.open();
   const Outcome<> opened = co_await attempt(opening);
-  if (!opened || letters.is_over()) co_return "";
+  if (!opened || letters.offsets_left() == 0) co_return "";
   co_return fmt::format(
       "{0} already has dead letters ({1}), which count as those of the new queue. A redrive sends the letters "
       "of an earlier topic named {2} into this queue. `kontiki dlq list {0}` shows their origins, and "

@@ -181,15 +181,15 @@ class PromotionCheck {
     Offsets cuts;
     if (view_->level >= metadata::kLevelOfTeamMoves)
       cuts = co_await kafka_client::known_offsets_at(work_.home.client(), moved_, kafka::kPromotionTimestamp);
-    const Offsets ends = co_await kafka_client::known_offsets_at(source_, moved_, kafka_client::kEnd);
+    const kafka_client::LogEnds ends = co_await kafka_client::known_ends(source_, moved_);
     std::map<std::string, std::int64_t> left;
     std::set<std::string> unknown;
     for (const TopicPartition& at : moved_) {
-      const std::int64_t cut = kafka_client::offset_in(cuts, at), end = kafka_client::offset_in(ends, at);
-      if (cut < 0 || end < 0)
+      const std::int64_t later = ends.messages_from(at, kafka_client::offset_in(cuts, at));
+      if (later < 0)
         unknown.insert(at.topic);
-      else if (end > cut)
-        left[at.topic] += end - cut;
+      else if (later > 0)
+        left[at.topic] += later;
     }
     for (const std::string& name : unknown)
       list_.warns(

@@ -1,5 +1,7 @@
 #include "partition/needed_offsets.h"
 
+#include "model/message_runs.h"
+
 #include <algorithm>
 #include <iterator>
 
@@ -34,14 +36,16 @@ NeededOffsets::Count NeededOffsets::count(Offset from, Offset to) const {
     count.sum += records;
     count.is_whole |= records == all;
   };
-  add(partition_.moves().waiting_in(from, to));
-  add(rules_.kept_ends.count(from, to));
-  other_runs(from, to, [&](Offset first, Offset end) {
-    add(std::max<std::int64_t>(std::min(end, to) - std::max(first, from), 0));
-  });
-  if (rules_.keeps_unfinished)
-    for (const auto& [group, window] : partition_.share_groups().windows())
-      add(window.unfinished_in(from, to));
+  for (const MessageRuns::Run& run : MessageRuns(partition_.gaps(), from, to)) {
+    add(partition_.moves().waiting_in(run.from, run.to));
+    add(rules_.kept_ends.count(run.from, run.to));
+    other_runs(run.from, run.to, [&](Offset first, Offset end) {
+      add(std::max<std::int64_t>(std::min(end, run.to) - std::max(first, run.from), 0));
+    });
+    if (rules_.keeps_unfinished)
+      for (const auto& [group, window] : partition_.share_groups().windows())
+        add(window.unfinished_in(run.from, run.to));
+  }
   return count;
 }
 

@@ -6,6 +6,7 @@
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
 #include "kafka/job_headers.h"
+#include "model/message_runs.h"
 
 #include <algorithm>
 #include <iterator>
@@ -69,6 +70,9 @@ class JobFilter : public std::enable_shared_from_this<JobFilter> {
   const share::JobView& look() {
     return view_.emplace(shard_.host(partition_)->share()->view_of(request_.topic));
   }
+  MessageRuns runs_from(Offset from) const {
+    return {shard_.host(partition_)->partition().gaps(), from, end_};
+  }
   bool wants(Why why) const { return request_.why == 0 || static_cast<Why>(request_.why) == why; }
   bool is_beyond(const Place& place) const { return next_ && place >= *next_; }
 
@@ -122,19 +126,21 @@ class JobFilter : public std::enable_shared_from_this<JobFilter> {
     // A job behind an open transaction has not failed yet.
     if (!wants(Why::kTransaction) || (request_.error && !request_.error->empty())) return;
     may_have_markers_ = view.stable_end < end_;
-    for (Offset job = std::max(view.stable_end, from_.first == INT64_MAX ? from_.second : first); job < end_;
-         ++job)
-      if (!offer_job(job)) break;
+    for (const auto& [begin, end] :
+         runs_from(std::max(view.stable_end, from_.first == INT64_MAX ? from_.second : first)))
+      for (Offset job = begin; job < end; ++job)
+        if (!offer_job(job)) return;
   }
 
   void offer_unfinished(PartitionHost& host) {
     const share::Window& window = view_->window;
     const Revocations& revocations = host.share()->revocations();
     may_have_markers_ = true;
-    for (Offset job = share::next_unfinished(window, std::max(view_->start, from_.second));
-         job < end_ && !next_; job = share::next_unfinished(window, job + 1))
-      if (window.part_from(job).state != share::State::kArchiving && !revocations.is_revoked(job))
-        keep({0, job});
+    for (const auto& [begin, end] : runs_from(std::max(view_->start, from_.second)))
+      for (Offset job = share::next_unfinished(window, begin); job < end && !next_;
+           job = share::next_unfinished(window, job + 1))
+        if (window.part_from(job).state != share::State::kArchiving && !revocations.is_revoked(job))
+          keep({0, job});
   }
 
   // The steps double, so that small records are read in few of them, and large ones do not outlast the deadline.

@@ -13,6 +13,7 @@
 #include "kafka/dead_letter.h"
 #include "kafka/job_result.h"
 #include "kafka/messages/list_jobs.h"
+#include "model/message_runs.h"
 
 #include <algorithm>
 #include <tuple>
@@ -256,9 +257,12 @@ void JobIds::prune() {
   prune_from_ = span->last + 1;
   timer_.within(kIdPauseMs);
   if (!is_full && span->newest_ms >= shard_.clock().due_ms() - *keep_ms) return;
-  const std::int64_t unfinished = window->unfinished_in(span->first, span->last + 1);
   const auto ended = is_full ? partition::RecentEnds::Since() : host_.retention_policy().kept_ends();
-  const std::int64_t kept = ended.count(span->first, span->last + 1);
+  std::int64_t unfinished = 0, kept = 0;
+  for (const auto& [from, to] : MessageRuns(host_.partition().gaps(), span->first, span->last + 1)) {
+    unfinished += window->unfinished_in(from, to);
+    kept += ended.count(from, to);
+  }
   if (std::cmp_less_equal(2 * (unfinished + kept), span->ids))
     index_.keep_only(*span, [&](Offset job) {
       if (kept > 0 && ended.next(job) == job) return true;

@@ -2,6 +2,7 @@
 
 #include "broker/replicas/log_walk.h"
 #include "broker/replicas/partition_host.h"
+#include "model/message_runs.h"
 #include "share/standing.h"
 
 #include <algorithm>
@@ -32,13 +33,14 @@ class KeySample {
  public:
   explicit KeySample(const PartitionHost& host) {
     const Offset start = host.share_start(host.name().topic), end = host.partition().high_watermark();
-    const std::int64_t width = (end - start) / kKeyStrata + 1;
+    const std::int64_t width = host.partition().messages_from(start) / kKeyStrata + 1;
     std::int64_t all = 0;
-    for (Offset from = start; from < end; from = strata_.back().end) {
-      const Offset to = std::min(from + width, end);
-      strata_.push_back({to, own_window(host).unfinished_in(from, to)});
-      all += strata_.back().unfinished;
-    }
+    for (const MessageRuns::Run& run : MessageRuns(host.partition().gaps(), start, end))
+      for (Offset from = run.from; from < run.to; from = strata_.back().end) {
+        const Offset to = std::min(from + width, run.to);
+        strata_.push_back({to, own_window(host).unfinished_in(from, to)});
+        all += strata_.back().unfinished;
+      }
     for (Stratum& one : strata_)
       one.wanted = one.unfinished * kKeySamples / std::max<std::int64_t>(all, 1) + 1;
   }

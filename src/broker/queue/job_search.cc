@@ -8,7 +8,7 @@
 #include "broker/queue/shown_results.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
-#include "partition/message_runs.h"
+#include "model/message_runs.h"
 #include "partition/record_times.h"
 
 #include <algorithm>
@@ -135,9 +135,9 @@ class JobSearch : public std::enable_shared_from_this<JobSearch> {
 
   void choose_finished(PartitionHost& host) {
     share::JobView view = view_of(host);
-    const partition::MessageRuns runs(host.partition().gaps(), view.start, query_.cursor.value_or(end_));
+    const MessageRuns runs(host.partition().gaps(), view.start, query_.cursor.value_or(end_));
     std::vector<Offset> jobs;
-    for (const partition::MessageRuns::Run& run : runs | std::views::reverse) {
+    for (const MessageRuns::Run& run : runs | std::views::reverse) {
       if (jobs.size() > query_.jobs_max) break;
       view.start = run.from;
       std::ranges::copy(share::last_finished(view, run.to, query_.jobs_max + 1 - jobs.size()),
@@ -149,7 +149,7 @@ class JobSearch : public std::enable_shared_from_this<JobSearch> {
   void choose_open_letters(PartitionHost& host) {
     const share::JobView view = view_of(host);
     const Offset from = std::max(query_.cursor.value_or(view.start), view.start);
-    for (const auto& [first, end] : partition::MessageRuns(host.partition().gaps(), from, end_))
+    for (const auto& [first, end] : MessageRuns(host.partition().gaps(), from, end_))
       for (Offset at = share::next_unfinished(view.window, first); at < end;
            at = share::next_unfinished(view.window, at + 1)) {
         if (chosen_.size() == query_.jobs_max) return void(next_ = at);
@@ -198,10 +198,13 @@ class JobSearch : public std::enable_shared_from_this<JobSearch> {
   }
 
   void add_in_memory(PartitionHost& host, Offset from) {
-    const Offset below = next_.value_or(share::kOffsetMax);
-    for (const Offset job :
-         share::first_in_memory(view_of(host), *query_.state, from, below, query_.jobs_max + 1))
-      choose_rising(job, std::nullopt);
+    const share::JobView view = view_of(host);
+    for (const auto& [first, end] : MessageRuns(host.partition().gaps(), from, view.end)) {
+      const Offset below = std::min(end, next_.value_or(end));
+      if (first >= below) break;
+      for (const Offset job : share::first_in_memory(view, *query_.state, first, below, query_.jobs_max + 1))
+        choose_rising(job, std::nullopt);
+    }
     find_standings(host);
   }
 

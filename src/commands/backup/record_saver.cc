@@ -11,6 +11,7 @@
 #include "metadata/queues.h"
 #include "metadata/settings/queue_rules.h"
 #include "metadata/settings/topic_configs.h"
+#include "model/message_runs.h"
 
 #include <fmt/format.h>
 
@@ -37,9 +38,17 @@ void begin_topic(Session& session, TopicSaver& saver, const kafka_client::Offset
                 .wait(kafka_client::known_offsets_at(session.client(), partitions, half_ms,
                                                      kafka_client::Isolation::kUncommitted))
                 .value_or(kafka_client::Offsets());
+  const bool is_bounded = topic.retention("retention.bytes") >= 0;
+  kafka_client::LogEnds known;
+  if (is_bounded)
+    known = session.wait(kafka_client::known_ends(session.client(), partitions))
+                .value_or(kafka_client::LogEnds());
   for (const TopicPartition& at : partitions) {
     const std::int64_t start = starts.at(at), end = ends.at(at);
-    const std::int64_t by_size = topic.retention("retention.bytes") < 0 ? start : start + (end - start) / 2;
+    const OffsetGaps& gaps = known.gaps_of(at);
+    const std::int64_t half = (gaps.messages_in(Offset(start), Offset(end)) + 1) / 2;
+    const std::int64_t by_size =
+        is_bounded ? MessageRuns(gaps, Offset(start), Offset(end)).start_of_last(half).value : start;
     const std::int64_t by_age = !young.contains(at) ? start : young[at] < 0 ? end : young[at];
     saver.begin_at(at.partition, start, std::max(by_size, by_age));
   }

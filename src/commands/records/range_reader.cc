@@ -2,7 +2,9 @@
 
 #include "commands/connection/rdkafka.h"
 #include "commands/terminal/times.h"
+#include "kafka_client/offsets.h"
 #include "kafka_client/reader.h"
+#include "model/message_runs.h"
 
 #include <fmt/format.h>
 
@@ -17,6 +19,15 @@ namespace {
 
 constexpr std::chrono::seconds kRangeSilenceMax{30};
 constexpr int kEmptyReadsMin = 3;  // one long silence may be a pause of this process
+
+Outcome<MessageRuns> message_runs(Session& session, const TopicPartition& at, OffsetRange range) {
+  const std::vector<TopicPartition> partitions{at};
+  const auto ends = session.wait(kafka_client::ends_with_gaps(session.client(), partitions));
+  if (!ends)
+    return unexpected(
+        session.failure(ends.error(), fmt::format("look up the offsets of topic '{}'", at.topic)));
+  return MessageRuns(ends->gaps_of(at), Offset(range.begin), Offset(range.end));
+}
 
 }  // namespace
 
@@ -72,9 +83,13 @@ Outcome<std::size_t> read_ranges(Session& session, const std::string& topic, con
     for (const auto& [at, offset] : before)
       if (positions[at] < offset) return unexpected(refused(what, kafka::ErrorCode::kOffsetOutOfRange));
     for (const kafka_client::TopicPartition& at : reader.reset_partitions()) {
-      const OffsetRange gone{before.at(at), std::min(positions[at], ranges.at(at.partition).end)};
-      deleted += static_cast<std::size_t>(gone.end - gone.begin);
-      if (watch != nullptr) watch->on_deleted(at.partition, gone);
+      const auto gone =
+          message_runs(session, at, {before.at(at), std::min(positions[at], ranges.at(at.partition).end)});
+      if (!gone) return unexpected(gone.error());
+      for (const auto& [from, to] : *gone) {
+        deleted += static_cast<std::size_t>(to - from);
+        if (watch != nullptr) watch->on_deleted(at.partition, {from.value, to.value});
+      }
     }
     for (const RecordView& record : fetched->records) {
       if (record.offset >= ranges.at(record.partition).end) continue;
@@ -102,12 +117,22 @@ Outcome<std::vector<std::int64_t>> offsets_of_last(Client& client, const std::st
                                                    std::int64_t count) {
   const auto earliest = query_offsets(client, topic, partitions, OffsetKind::kEarliest);
   const auto latest = query_offsets(client, topic, partitions, OffsetKind::kLatest);
+  std::vector<TopicPartition> places;
+  places.reserve(partitions.size());
+  for (const std::int32_t partition : partitions) places.push_back({topic, partition});
+  const auto ends = client.session().run(kafka_client::known_ends(client.session().client(), places));
+  if (!ends) return unexpected(ends.error());
+  const auto back_from = [&](std::size_t i, std::int64_t end, std::int64_t messages) {
+    return MessageRuns(ends->gaps_of(places[i]), Offset(earliest[i]), Offset(end))
+        .start_of_last(messages)
+        .value;
+  };
   std::vector<std::int64_t> starts;
   OffsetRanges open;
   for (std::size_t i = 0; i < partitions.size(); ++i) {
     const bool is_known = earliest[i] >= 0 && latest[i] >= 0;
     // RD_KAFKA_OFFSET_TAIL would begin before the log where it has fewer.
-    starts.push_back(is_known ? std::max(earliest[i], latest[i] - count) : RD_KAFKA_OFFSET_TAIL(count));
+    starts.push_back(is_known ? back_from(i, latest[i], count) : RD_KAFKA_OFFSET_TAIL(count));
     if (is_known && count <= kMessagesSought) open[partitions[i]] = {starts[i], latest[i]};
   }
   std::vector<std::int64_t> missing(partitions.size(), count);
@@ -128,8 +153,9 @@ Outcome<std::vector<std::int64_t>> offsets_of_last(Client& client, const std::st
       const std::vector<std::int64_t>& offsets = found[partitions[i]];
       missing[i] -= std::ssize(offsets);
       starts[i] = missing[i] <= 0 ? offsets[static_cast<std::size_t>(-missing[i])] : begin;
+      const std::int64_t searched = ends->gaps_of(places[i]).messages_in(Offset(begin), Offset(end));
       if (missing[i] > 0 && begin > earliest[i])
-        open[partitions[i]] = {std::max(earliest[i], begin - 2 * std::max(count, end - begin)), begin};
+        open[partitions[i]] = {back_from(i, begin, 2 * std::max(count, searched)), begin};
     }
   }
   return starts;

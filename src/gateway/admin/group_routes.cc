@@ -150,10 +150,16 @@ Task<Answer> rewind_group(Call& call) {
   const TopicRef topic = co_await call.client->topic(topic_name);
   const auto partitions = partitions_of(*topic);
   const Offsets targets = co_await offsets_at(*call.client, partitions, moment);
+  const kafka_client::LogEnds ends = co_await kafka_client::ends_with_gaps(*call.client, partitions);
+  std::int64_t repeated = 0, skipped = 0;
   GroupOffsets moved;
   json::array shown;
   for (const auto& [one, offset] : targets) {
     moved[one].offset = offset;
+    if (const Offset before(group.offsets[one].offset); before >= Offset(0)) {
+      repeated += ends.gaps_of(one).messages_in(Offset(offset), before);
+      skipped += ends.gaps_of(one).messages_in(before, Offset(offset));
+    }
     shown.push_back(json::object{{"partition", one.partition},
                                  {"offset", number_json(group.offsets[one].offset)},
                                  {"new_offset", offset}});
@@ -166,7 +172,8 @@ Task<Answer> rewind_group(Call& call) {
       co_await check(kafka::ErrorCode::kNonEmptyGroup, "move the offsets of the group");
     co_await move_offsets(*call.client, name, group.is_share(), moved);
   }
-  co_return Answer(warned(json::object{{"partitions", std::move(shown)}}, warning));
+  json::object rewound{{"partitions", std::move(shown)}, {"repeated", repeated}, {"skipped", skipped}};
+  co_return Answer(warned(std::move(rewound), warning));
 }
 
 }  // namespace

@@ -4,8 +4,10 @@
 
 #include "gateway/messages/handlers.h"
 #include "gateway/messages/span.h"
+#include "kafka_client/offsets.h"
 #include "kafka_client/reader.h"
 #include "kafka_client/schemas/record_decoder.h"
+#include "model/message_runs.h"
 #include "records/json_escapes.h"
 #include "records/json_record.h"
 
@@ -38,6 +40,7 @@ struct Lane {
   std::int64_t end = 0;
   std::optional<std::int64_t> reached_ms = {};  // the time of the record that was read last
   std::int64_t window = 8;                      // offsets to read at once when going back
+  std::optional<OffsetGaps> gaps = {};          // known once such a read has found nothing
   std::list<Match> matches = {};                // in the order of the answer
 };
 
@@ -163,7 +166,8 @@ class Search {
 
   Task<> read(Lane& lane) {
     const std::int64_t end = lane.end;
-    std::int64_t next = goes_back_ ? std::max(lane.start, end - lane.window) : lane.start;
+    const MessageRuns unread_runs(lane.gaps.value_or(OffsetGaps()), Offset(lane.start), Offset(end));
+    std::int64_t next = goes_back_ ? unread_runs.start_of_last(lane.window).value : lane.start;
     if (goes_back_) lane.end = next;
     const std::size_t bytes_before = read_bytes_;
     std::size_t decoded_bytes = 0;
@@ -194,6 +198,13 @@ class Search {
     const std::size_t bytes = read_bytes_ - bytes_before + decoded_bytes;
     lane.window =
         std::clamp<std::int64_t>(bytes < kWindowBytes ? 2 * lane.window : lane.window / 2, 1, 16384);
+    if (goes_back_ && is_first && !lane.gaps) co_await find_gaps(lane);
+  }
+
+  Task<> find_gaps(Lane& lane) {
+    const std::vector<TopicPartition> partitions(1, lane.from);
+    const kafka_client::LogEnds ends = co_await kafka_client::known_ends(*call_.client, partitions);
+    if (ends.offsets.contains(lane.from)) lane.gaps = ends.gaps_of(lane.from);
   }
 
   Call& call_;

@@ -74,8 +74,8 @@ Task<> Letters::open() {
   }
   const std::vector<TopicPartition> partitions(named.begin(), named.end());
   Offsets starts = co_await offsets_at(client_, partitions, kBeginning);
-  Offsets ends = co_await offsets_at(client_, partitions, kEnd);
-  choice_.ranges = within_logs(std::move(choice_.ranges), in_.topic, starts, ends);
+  ends_ = co_await ends_with_gaps(client_, partitions);
+  choice_.ranges = within_logs(std::move(choice_.ranges), in_.topic, starts, ends_.offsets);
   leaves_gaps_ = choice_.looks_at_headers();
   const bool asks_leaders = co_await client_.has_own_apis();
   if (!asks_leaders) co_return co_await skip_done_by_coordinator();
@@ -150,7 +150,9 @@ Task<> Letters::skip_done_by_coordinator() {
 
 std::int64_t Letters::offsets_left() const {
   std::int64_t count = 0;
-  for (const LetterRange& range : open_) count += range.last - range.first + 1;
+  for (const LetterRange& range : open_)
+    count +=
+        ends_.gaps_of({in_.topic, range.partition}).messages_in(Offset(range.first), Offset(range.last + 1));
   return count;
 }
 
@@ -254,14 +256,16 @@ Task<> Letters::ask_to_move(const LetterMove& how, const std::vector<std::int64_
   const std::string action =
       fmt::format("{} dead letters of topic '{}'", how.drops ? "drop" : "redrive", in_.topic);
   const std::int64_t moved_before = moved_;
+  const OffsetGaps& gaps = ends_.gaps_of(in_);
+  const auto is_moved = [&](std::int64_t offset) {
+    return offset < request.validate_from && gaps.messages_in(Offset(offset), Offset(offset + 1)) > 0;
+  };
   bool is_repeated = false;
   auto step = [&]() -> Task<> {
     const bool may_lack_counts = std::exchange(is_repeated, true);
     const auto response = co_await client_.call_leader(in_, request, Wait(request.timeout_ms));
     request.validate_from = std::max(request.validate_from, response.next_offset);
-    moved_ = moved_before + (may_lack_counts
-                                 ? std::ranges::lower_bound(offsets, request.validate_from) - offsets.begin()
-                                 : response.count);
+    moved_ = moved_before + (may_lack_counts ? std::ranges::count_if(offsets, is_moved) : response.count);
     if (response.refused_offset >= 0) co_await refuse_letter(response);
     const std::optional<std::string> reason = response.error_message;
     co_await check(response.error_code, action, reason);

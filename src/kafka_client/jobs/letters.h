@@ -10,6 +10,7 @@
 #include "kafka_client/client.h"
 #include "kafka_client/jobs/text_filter.h"
 #include "kafka_client/lost_offsets.h"
+#include "kafka_client/offsets.h"
 #include "records/fetched_records.h"
 
 #include <cstdint>
@@ -98,6 +99,7 @@ class Letters {
   LetterChoice choice_;              // after open(), its ranges rise, and lie within the partitions
   TopicPartition in_;                // of the current step
   std::deque<LetterRange> open_;     // rising; bounded by the ranges of a share group in each partition
+  LogEnds ends_;                     // at open()
   records::FetchedRecords fetched_;  // of `in_`
   std::size_t place_ = 0;            // in it
   bool takes_gaps_ = true;           // the cluster can finish letters out of their order

@@ -27,11 +27,12 @@ std::vector<share::Part> unfinished_parts(const share::Window& window, Offset fr
   return parts;
 }
 
-std::int64_t count_unfinished(const share::Window& window, Offset from, Offset end) {
+std::int64_t count_unfinished(const partition::Partition& state, const share::Window& window, Offset from,
+                              Offset end) {
   std::int64_t count = 0;
   for (const share::Part& part : unfinished_parts(window, from, end))
     count += window.unfinished_in(part.first, part.last + 1);
-  return count;
+  return count - state.untouched_in_gaps(window, from, end);
 }
 
 }  // namespace
@@ -50,8 +51,10 @@ void DeletedJobs::note_deleted() {
     if (window.start() >= start) continue;
     finishing_.within(1);
     if (host_.is_copy()) continue;  // the source's workers have had these jobs
-    note_lost(shard_, host_.name(), group, Loss::kDeleted, count_unfinished(window, from, deleted));
-    note_lost(shard_, host_.name(), group, Loss::kRetention, count_unfinished(window, deleted, start));
+    note_lost(shard_, host_.name(), group, Loss::kDeleted,
+              count_unfinished(host_.partition(), window, from, deleted));
+    note_lost(shard_, host_.name(), group, Loss::kRetention,
+              count_unfinished(host_.partition(), window, deleted, start));
   }
 }
 
