@@ -43,7 +43,7 @@ std::string Window::broken_invariant() const {
     if (range.state == State::kParked || (range.state == State::kAcquired) != (range.member != nullptr))
       return broken_at(first, "begins a range with a wrong state or member");
     if (range.state == State::kFinished) parked_jobs += parked_.offsets().count_in(first, range.last);
-    before = &derived.insert(first, range)->second;
+    before = &derived.insert(derived.ranges_.end(), first, range)->second;
   }
   if (part_from(start_).state == State::kFinished) return broken_at(start_, "is the start, and is finished");
   if (parked_jobs != parked_.offsets().count()) return "a parked job lies outside of the finished ranges";

@@ -6,9 +6,12 @@
 namespace kontiki::share {
 
 void OffsetSet::insert(Offset first, Offset last) {
-  erase(first, last);
+  auto after = runs_.upper_bound(last);
+  if (after != runs_.begin() && std::prev(after)->second >= first) {
+    erase(first, last);
+    after = runs_.upper_bound(last);
+  }
   count_ += last - first + 1;
-  auto after = runs_.upper_bound(first);
   if (after != runs_.end() && after->first == last + 1) {
     last = after->second;
     after = runs_.erase(after);

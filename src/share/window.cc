@@ -175,13 +175,17 @@ void Window::note_plain(const PlainRun& run) {
 }
 
 void Window::place(Offset first, Range range) {
-  if (const Offset next = end(); next < first) merge_around(insert(next, {.last = first - 1, .member = {}}));
-  split(first);
-  split(range.last + 1);
-  for (auto at = ranges_.lower_bound(first); at != ranges_.end() && at->first <= range.last;) at = erase(at);
+  if (const Offset next = end(); next < first)
+    merge_around(insert(ranges_.end(), next, {.last = first - 1, .member = {}}));
+  // One search serves all steps, because mixed priorities give each job a range of its own.
+  auto at = split(first);
+  while (at != ranges_.end() && at->first <= range.last) {
+    if (at->second.last > range.last) split(at, range.last + 1);
+    at = erase(at);
+  }
   if (range.state == State::kFinished)
     ranks_.erase(ranks_.lower_bound(first), ranks_.upper_bound(range.last));
-  merge_around(insert(first, std::move(range)));
+  merge_around(insert(at, first, std::move(range)));
 }
 
 void Window::lock_until(Offset first, Offset last, std::string_view member, std::int64_t until_ms) {
@@ -193,9 +197,9 @@ void Window::lock_until(Offset first, Offset last, std::string_view member, std:
   for (; at != held->ranges.end() && *at <= last; ++at)
     pieces.emplace_back(std::max(*at, first), std::min(ranges_.at(*at).last, last));
   for (const auto& [from, to] : pieces) {
-    split(from);
-    split(to + 1);
-    set_until(ranges_.find(from), until_ms);
+    const auto piece = split(from);
+    if (piece->second.last > to) split(piece, to + 1);
+    set_until(piece, until_ms);
   }
 }
 
@@ -242,20 +246,22 @@ Window::At Window::set_until(At at, std::int64_t until_ms) {
   return merge_around(at);
 }
 
-// The range that holds `at` ends before it, and another begins there.
-void Window::split(Offset at) {
-  const auto found = find(at);
-  if (found == ranges_.end() || found->first == at) return;
-  const auto left = ranges_.find(found->first);
+// The range that holds `at` ends before it, and another begins there. Returns the first range from `at` on.
+Window::At Window::split(Offset at) {
+  const auto next = ranges_.lower_bound(at);
+  return next == ranges_.begin() || std::prev(next)->second.last < at ? next : split(std::prev(next), at);
+}
+
+Window::At Window::split(At left, Offset at) {
   Range right = left->second;
   unnote(left);
   left->second.last = at - 1;
   note(left);
-  insert(at, std::move(right));
+  return insert(std::next(left), at, std::move(right));
 }
 
-Window::At Window::insert(Offset first, Range range) {
-  const auto at = ranges_.emplace(first, std::move(range)).first;
+Window::At Window::insert(At before, Offset first, Range range) {
+  const auto at = ranges_.emplace_hint(before, first, std::move(range));
   note(at);
   return at;
 }

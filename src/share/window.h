@@ -192,8 +192,9 @@ class Window {
   void place(Offset first, Range range);
   bool read_ranges(ByteReader& in, Form form);
   bool read_waiting(ByteReader& in);
-  void split(Offset at);
-  At insert(Offset first, Range range);
+  At split(Offset at);
+  At split(At left, Offset at);
+  At insert(At before, Offset first, Range range);
   At erase(At at);
   At merge_around(At at);  // what it is part of then
   At set_until(At at, std::int64_t until_ms);

@@ -137,7 +137,7 @@ bool Window::read_ranges(ByteReader& in, Form form) {
     const bool is_sound = range.last >= first && range.last <= kOffsetMax && range.deliveries >= 0 &&
                           range.lock_ms >= 0 && (i == 0 || !is_alike(ranges_.rbegin()->second, range));
     if (!in.ok() || !is_sound) return false;
-    insert(first, std::move(range));
+    insert(ranges_.end(), first, std::move(range));
   }
   return in.ok() && held_.size() == members.size();
 }
