@@ -4,7 +4,7 @@ import type { Delivery } from "./delivery.js";
 import type { Isolation } from "./isolation.js";
 import { isFresh, type Lease } from "./lease.js";
 import type { Routes } from "./routes.js";
-import { GIVE_BACK, type Verdict } from "./verdict.js";
+import type { Verdict } from "./verdict.js";
 
 const RULES_AGE_MS_MAX = 60_000;
 const LOOKUP_MS = 2000;
@@ -64,7 +64,7 @@ export class Admission {
         for (const [lease, kind] of this.#held) {
             let verdict;
             if (isStopping || lease.isLost) {
-                verdict = GIVE_BACK;
+                verdict = lease.putBack;
             } else if (kind === "unknown" || !isFresh(lease, nowMs())) {
                 continue;
             } else if (kind === "suspect") {

@@ -16,7 +16,7 @@ import { Reporter } from "./reporter.js";
 import type { Routes } from "./routes.js";
 import { Settler, TIMEOUT_MS_FIRST, TIMEOUT_MS_MAX } from "./settler.js";
 import { Slots } from "./slots.js";
-import { GIVE_BACK, KEEP_PLACE, type Verdict } from "./verdict.js";
+import { GIVE_BACK, type Verdict } from "./verdict.js";
 import { Watchdog } from "./watchdog.js";
 
 // Failed renewals and verdicts are repeated at this pace, because a new leader gives an overdue lock only one second.
@@ -95,9 +95,7 @@ export class Dispatcher {
     receive(message: Exclude<ToDispatcher, { type: "token" | "noToken" }>): void {
         switch (message.type) {
             case "succeeded":
-                this.#collectSuccesses(message.slots);
-                // A free slot must not wait for the step, which sends requests.
-                return this.#isStopping ? undefined : this.#handOver([]);
+                return this.#collectSuccesses(message.slots);
             case "ended":
                 return this.#onEnded(message.slot, message.verdict);
             case "awaited":
@@ -127,7 +125,7 @@ export class Dispatcher {
         this.#collectSuccesses(this.#held.bySlot.keys());
         this.#watchHandlers(now);
         this.isolation.tick(now);
-        this.#held.readProgress();
+        this.#held.readSlots(now);
         this.#renewer.tick(this.#held.all, now);
         this.#settler.tick(this.#mayRefill);
         this.#stepSoon();
@@ -140,7 +138,6 @@ export class Dispatcher {
         this.#isStepDue = true;
         setImmediate(() => {
             this.#isStepDue = false;
-            if (!this.#isStopping) this.#handOver([]);
             this.#releaseAdmitted();
             this.#settler.flush(this.#mayRefill);
             if (this.#isStopping) this.#endIfOver();
@@ -150,7 +147,10 @@ export class Dispatcher {
 
     #stop(graceEndsAt: number): void {
         this.#isStopping = true;
-        for (const lease of this.#prefetch.popAll()) this.#settler.add(lease, KEEP_PLACE);
+        // The Runner may be blocked, so these verdicts do not wait for it.
+        for (const [slot, lease] of this.#held.bySlot) {
+            if (this.#slots.at(slot).withdraw()) this.#settler.add(lease, lease.putBack);
+        }
         this.#graceEndsAt = Math.min(this.#graceEndsAt, graceEndsAt);
         this.#stepSoon();
     }
@@ -201,7 +201,7 @@ export class Dispatcher {
     #onTaken(taken: Taken[]): void {
         const now = nowMs();
         const leases = taken.map((one) => this.#held.add(one));
-        if (this.#isStopping) for (const lease of leases) this.#settler.add(lease, GIVE_BACK);
+        if (this.#isStopping) for (const lease of leases) this.#settler.add(lease, lease.putBack);
         else this.#handOver(leases.filter((lease) => this.#admission.admit(lease, now)));
         if (!this.#admission.isEmpty) this.#renewer.tick(leases, now);
         this.#stepSoon();
@@ -219,18 +219,19 @@ export class Dispatcher {
         }
     }
 
-    /** Starts the prefetched jobs first, and then these. */
+    /** The Runner also gets the prefetched jobs, so that it starts each without a message between the threads. */
     #handOver(leases: Lease[]): void {
-        // The concurrency may have been lowered during the take.
-        const room = Math.max(this.#plan.concurrency - this.#held.bySlot.size, 0);
-        const starting = this.#prefetch.pop(room, nowMs());
+        const jobs: [number, Delivery][] = [];
         for (const lease of leases) {
-            if (starting.length < room && this.#prefetch.isEmpty) starting.push(lease);
-            else if (!this.#prefetch.hold(lease)) this.#settler.add(lease, KEEP_PLACE);
+            const others = this.#held.bySlot.size;
+            // The concurrency may have been lowered during the take.
+            if (others < this.#plan.concurrency || this.#prefetch.admits(lease, others)) {
+                jobs.push([this.#held.place(lease), lease.delivery]);
+            } else {
+                this.#settler.add(lease, lease.putBack);
+            }
         }
-        if (starting.length === 0) return;
-        this.#prefetch.onStarts(starting.length);
-        this.post({ type: "start", jobs: starting.map((lease) => [this.#held.place(lease), lease.delivery]) });
+        if (jobs.length > 0) this.post({ type: "start", jobs });
     }
 
     /** The slots are only hints: a tick may have collected a success before its message. */
@@ -243,6 +244,7 @@ export class Dispatcher {
 
     #onEnded(slot: number, verdict: Verdict): void {
         const lease = this.#held.vacate(slot);
+        this.#prefetch.onEnded();
         this.#settler.add(lease, lease.abortVerdict ?? verdict);
         this.#stepSoon();
     }
@@ -261,8 +263,8 @@ export class Dispatcher {
         if (lease.slot !== undefined) {
             this.#watchdog.onLost(lease, lease.slot, error, nowMs());
         } else if (!lease.isDecided && !lease.isSettled) {
-            lease.abortVerdict = GIVE_BACK; // the Admission or the Prefetch holds it
-            if (this.#prefetch.remove(lease)) this.#settler.add(lease, GIVE_BACK);
+            // The Admission holds it.
+            lease.abortVerdict = GIVE_BACK;
             this.#reporter.report(error, lease);
         }
     }
@@ -273,7 +275,7 @@ export class Dispatcher {
         if (!this.#isStopping) {
             const error = this.#watchdog.findStandstill(stuck.length, now);
             if (error) this.#fail(error, 0);
-        } else if (stuck.length === bySlot.size) {
+        } else if ([...bySlot.values()].every((lease) => lease.isDecided || stuck.includes(lease))) {
             for (const lease of stuck) this.#settler.add(lease, lease.abortVerdict!);
         }
     }

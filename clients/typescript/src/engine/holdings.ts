@@ -29,8 +29,12 @@ export class Holdings {
         return running.reduce((oldest, lease) => Math.min(oldest, lease.startedAt), Infinity);
     }
 
-    readProgress(): void {
-        for (const [slot, lease] of this.bySlot) lease.progress = this.slots.at(slot).progress ?? lease.progress;
+    readSlots(now: number): void {
+        for (const [index, lease] of this.bySlot) {
+            const slot = this.slots.at(index);
+            if (slot.isWaiting) lease.startedAt = now;
+            lease.progress = slot.progress ?? lease.progress;
+        }
     }
 
     add(taken: Taken): Lease {

@@ -1,5 +1,5 @@
 import type { Delivery } from "./delivery.js";
-import type { Verdict } from "./verdict.js";
+import { GIVE_BACK, KEEP_PLACE, type Verdict } from "./verdict.js";
 
 /** What a take brings for one job. */
 export interface Taken {
@@ -30,7 +30,7 @@ export class Lease implements Taken {
 
     /** Set while the Runner has the job. */
     slot?: number;
-    /** When the Runner got the job. */
+    /** When the job started, within a tick. */
     startedAt = Infinity;
     /** Replaces the handler's verdict. */
     abortVerdict?: Verdict;
@@ -50,6 +50,11 @@ export class Lease implements Taken {
         this.lockMs = taken.lockMs;
         this.canKeepPlace = taken.delivery.isLastTry !== undefined;
         this.renewedAt = taken.renewedAt;
+    }
+
+    /** The verdict for a job that has not started. */
+    get putBack(): Verdict {
+        return this.canKeepPlace ? KEEP_PLACE : GIVE_BACK;
     }
 
     isStuck(now: number): boolean {

@@ -1,6 +1,6 @@
 import { AsyncResource } from "node:async_hooks";
 
-import { nowMs, setImmediate } from "../clock.js";
+import { clearTimeout, nowMs, setImmediate, setTimeout } from "../clock.js";
 import type { KontikiError } from "../errors.js";
 import { isAwaited } from "../job-lookup.js";
 import type { Settings } from "../transport.js";
@@ -14,12 +14,21 @@ import { startInTurn } from "./turns.js";
 import { GIVE_BACK, TIMEOUT_REASON, type Verdict } from "./verdict.js";
 import type { WorkerLog } from "./worker-log.js";
 
+const COLLECT_MS = 1;
+
 /** The half of a worker on the application's thread. It runs the jobs that its Dispatcher hands over. */
 export class Runner {
     readonly #slots = new Slots();
+    /** These jobs wait for a handler to end. The oldest is first. */
+    readonly #prefetched = new Map<number, Delivery>();
+    /** These wait only for their turns. */
     readonly #waiting: [slot: number, delivery: Delivery][] = [];
     readonly #running = new Map<number, DeliveredJob>();
     readonly #succeeded: number[] = [];
+    /** The jobs that run, or whose turn is due. */
+    #busy = 0;
+    #collecting?: NodeJS.Timeout;
+    #isReportDue = false;
     #link?: Link;
     #isStopping = false;
 
@@ -59,7 +68,8 @@ export class Runner {
 
     resize(concurrency: number): void {
         this.plan.concurrency = concurrency;
-        this.#link?.post({ type: "resize", concurrency, slots: this.#slots.growTo(concurrency) });
+        this.#link?.post({ type: "resize", concurrency, slots: this.#growSlots() });
+        this.#startSome();
     }
 
     endGrace(): void {
@@ -69,7 +79,11 @@ export class Runner {
     #opening(): Opening {
         const asksForTokens = typeof this.settings.token === "function";
         const settings = asksForTokens ? { ...this.settings, token: undefined } : this.settings;
-        return { plan: this.plan, settings, asksForTokens, slots: this.#slots.growTo(this.plan.concurrency) };
+        return { plan: this.plan, settings, asksForTokens, slots: this.#growSlots() };
+    }
+
+    #growSlots(): SharedArrayBuffer {
+        return this.#slots.growTo(this.plan.concurrency + this.plan.prefetch);
     }
 
     #receive(message: Exclude<ToRunner, { type: "done" }>): void {
@@ -77,13 +91,15 @@ export class Runner {
             case "ready":
                 return this.log.started();
             case "start":
-                return this.#enqueue(message.jobs);
+                for (const [slot, delivery] of message.jobs) this.#prefetched.set(slot, delivery);
+                return this.#startSome();
             case "isolating": {
                 const { delivery } = message;
                 this.#link?.post({ type: "awaited", delivery, isAwaited: isAwaited(delivery.queue, delivery) });
                 return this.log.isolating(new DeliveredJob(delivery, this.handlers));
             }
             case "abort": {
+                if (this.#prefetched.delete(message.slot)) return this.#finish(message.slot, GIVE_BACK);
                 const job = this.#running.get(message.slot);
                 return job && DeliveredJob.abort(job, unpack(message.error));
             }
@@ -95,13 +111,20 @@ export class Runner {
     }
 
     /** Turns may overtake each other, so each one starts the oldest job. */
-    #enqueue(jobs: [number, Delivery][]): void {
+    #startSome(): void {
         const now = nowMs();
         const startOldest = () => {
             const [slot, delivery] = this.#waiting.shift()!;
-            void this.#runJob(slot, delivery).then((verdict) => this.#finish(slot, verdict));
+            void this.#runJob(slot, delivery).then((verdict) => {
+                this.#busy -= 1;
+                this.#finish(slot, verdict);
+                if (this.#prefetched.size > 0) this.#startSome();
+            });
         };
-        for (const job of jobs) {
+        for (const job of this.#prefetched) {
+            if (this.#busy >= this.plan.concurrency) return;
+            this.#busy += 1;
+            this.#prefetched.delete(job[0]);
             this.#waiting.push(job);
             startInTurn(startOldest, now);
         }
@@ -125,12 +148,28 @@ export class Runner {
 
     #finish(slot: number, verdict: Verdict): void {
         if (this.#slots.at(slot).succeed(verdict)) {
-            // The successes of one turn of the event loop share a message.
-            if (this.#succeeded.push(slot) > 1) return;
-            setImmediate(() => this.#link?.post({ type: "succeeded", slots: this.#succeeded.splice(0) }));
+            this.#succeeded.push(slot);
+            this.#reportSuccessesSoon();
         } else {
             this.#slots.at(slot).end();
             this.#link?.post({ type: "ended", slot, verdict });
+        }
+    }
+
+    /** The successes of one turn of the event loop share a message. So do those of quick prefetched jobs. */
+    #reportSuccessesSoon(): void {
+        if (this.#isReportDue) return;
+        const report = () => {
+            this.#collecting = undefined;
+            this.#isReportDue = false;
+            this.#link?.post({ type: "succeeded", slots: this.#succeeded.splice(0) });
+        };
+        if (this.#succeeded.length < this.#prefetched.size) {
+            this.#collecting ??= setTimeout(report, COLLECT_MS);
+        } else {
+            clearTimeout(this.#collecting);
+            this.#isReportDue = true;
+            setImmediate(report);
         }
     }
 

@@ -31,7 +31,7 @@ const enum Time {
     Backoff,
 }
 
-/** The slots of a worker. Each thread has its own views of them. Their number only grows. */
+/** The slots of a worker's running and prefetched jobs. Each thread has its own views. Their number only grows. */
 export class Slots {
     readonly #slots: Slot[] = [];
 
@@ -115,9 +115,18 @@ export class Slot {
         Atomics.store(this.#words, Word.State, State.Waiting);
     }
 
+    get isWaiting(): boolean {
+        return this.#state === State.Waiting;
+    }
+
+    /** Prevents the start of the job. Returns false if it has started, or was aborted before. */
+    withdraw(): boolean {
+        return this.#change(State.Waiting, State.Aborted);
+    }
+
     /** Returns false if the handler has ended, or was aborted before. */
     abort(): boolean {
-        return this.#change(State.Waiting, State.Aborted) || this.#change(State.Running, State.Aborted);
+        return this.withdraw() || this.#change(State.Running, State.Aborted);
     }
 
     get success(): Verdict | undefined {
