@@ -90,6 +90,7 @@
   API(32025, ListJobs, 0, 0, 0, 0, 0, kLevelOfJobsById, kNo)                  \
   API(32026, SteerJobs, 0, 0, 0, 0, 0, kLevelOfJobsById, kYes)                \
   API(32027, DescribeJobs, 0, 0, 0, 0, 0, kLevelOfJobsById, kNo)              \
+  API(32028, AwaitJobs, 0, 0, 0, 0, 0, kLevelOfJobWaits, kNo)                 \
   API(32029, ChangeSchedule, 0, 0, 0, 0, 0, kLevelOfSchedules, kYes)          \
   API(32030, DescribeClients, 0, 0, 0, 0, 0, kLevelOfQuotas, kNo)             \
   API(32031, ListSchedules, 0, 0, 0, 0, 0, kLevelOfSchedules, kNo)            \

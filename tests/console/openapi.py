@@ -170,6 +170,8 @@ class OpenApi(ConsoleTest):
         self.filled("messages", "POST /queues/{topic}/{group}/take", topic="mail", group="mail", wait="20s", lock="1h")
         self.call("POST /api/queues/{queue}/jobs/release", {"jobs": [{"partition": 0, "offset": 0}]}, queue="mail")
         self.call("POST /api/queues/{queue}/jobs/cancel", {"jobs": [{"partition": 0, "offset": 1}]}, queue="mail")
+        awaited = {"partition": 0, "offsets": [1, 99], "watch": "w"}
+        self.assertIn(99, self.call("POST /queues/{queue}/wait", awaited, queue="mail", wait="1s")["look_up"])
         job = {"value": "v", "key": "k", "id": "b", "delay": "1h", "token": "t"}
         self.call("POST /queues/{queue}/add", {"jobs": [job]}, queue="mail")
         self.call("GET /api/queues/{queue}/stats", queue="mail")

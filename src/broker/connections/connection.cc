@@ -59,6 +59,7 @@ bool skips_the_queue(kafka::ApiKey key) {
     case kFetch:
     case kTakeJobs:
     case kSettleJobs:
+    case kAwaitJobs:
     case kApiVersions:
     case kHeartbeat:
     case kJoinGroup:

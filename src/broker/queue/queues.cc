@@ -1,6 +1,7 @@
 #include "broker/queue/queues.h"
 
 #include "broker/queue/job_ids.h"
+#include "broker/queue/job_waits.h"
 #include "broker/queue/moves/record_mover.h"
 #include "broker/queue/schedules/scheduler.h"
 #include "broker/queue/share_host.h"
@@ -44,6 +45,7 @@ void forget_errors_of_deleted_jobs(ShardContext& shard, PartitionHost& host) {
 Queues::Queues(ShardContext& shard)
     : shard_(shard),
       scheduler_(std::make_unique<Scheduler>(shard)),
+      waits_(std::make_unique<JobWaits>(shard)),
       progress_(share::ProgressNotes::kBrokerBytesMax / shard.shard_count()) {}
 
 Queues::~Queues() {
@@ -127,6 +129,7 @@ void Queues::changed(PartitionHost& host) {
   const partition::Partition& state = host.partition();
   if (JobIds* kept = kept_ids(host)) kept->applied();
   if (ShareHost* sharing = share_if_any(host)) sharing->changed();
+  waits_->changed(host.id());
   const bool has_jobs = host.queue_settings().delays_jobs() && !state.moves().keeps_jobs_in_place() &&
                         host.serves() && mover(host).has_jobs_to_schedule();
   const bool has_work = has_jobs || !host.queue_settings().delivery_topic.empty() ||
@@ -154,10 +157,12 @@ std::size_t Queues::index_bytes() const {
 
 void Queues::log_start_moved(PartitionHost& host) {
   if (ShareHost* sharing = share_if_any(host)) sharing->note_deleted();
+  waits_->changed(host.id());
 }
 
 void Queues::lead_ended(PartitionHost& host) {
   scheduler_->lead_ended(host.id());
+  waits_->lead_ended(host.id());
   end(host.id());
   if (JobIds* kept = kept_ids(host))
     kept->lead_ended();

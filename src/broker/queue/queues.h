@@ -22,6 +22,7 @@
 namespace kontiki::broker {
 
 class JobIds;
+class JobWaits;
 class RecordMover;
 class Scheduler;
 class ShardContext;
@@ -47,6 +48,7 @@ class Queues final : public QueueEvents {
   JobIds& ids(PartitionHost& host);         // requires host.replica()
 
   Scheduler& scheduler() { return *scheduler_; }
+  JobWaits& waits() { return *waits_; }
   share::ProgressNotes& progress() { return progress_; }
 
   // The entries of all indexes of the shard, as each has last reported.
@@ -80,6 +82,7 @@ class Queues final : public QueueEvents {
 
   ShardContext& shard_;
   const std::unique_ptr<Scheduler> scheduler_;
+  const std::unique_ptr<JobWaits> waits_;
   share::ProgressNotes progress_;
   std::size_t indexed_jobs_ = 0;
   std::map<std::string, JobTotals> job_totals_;

@@ -4,7 +4,9 @@
 #include "cli/units.h"
 #include "commands/terminal/json.h"
 #include "commands/terminal/times.h"
+#include "kafka_client/jobs/job_ends.h"
 #include "kafka_client/jobs/job_json.h"
+#include "metadata/levels.h"
 
 #include <fmt/format.h>
 
@@ -18,6 +20,8 @@ namespace {
 
 using SeenJob = std::optional<kafka_client::QueueJob>;
 
+constexpr std::int32_t kAwaitJobMs = 5000;
+
 bool has_job_ended(const kafka_client::QueueJob& job) {
   return job.facts.state >= kafka::ListJobsRequest::kDead;
 }
@@ -27,6 +31,18 @@ coro::Task<kafka_client::QueueJob> look_at_job(kafka_client::Client& client, con
                                                const kafka_client::JobName& name) {
   const kafka_client::Queue queue = co_await kafka_client::find_queue(client, topic);
   co_return co_await kafka_client::find_job(client, queue, name);
+}
+
+// It waits for kAwaitJobMs at most, and not at all below level 11. True if the leader has shown the job's acceptance.
+coro::Task<bool> await_job(kafka_client::Client& client, const std::string& topic,
+                           kafka_client::JobPlace place) {
+  const bool is_offered = co_await client.has_level(metadata::kLevelOfJobWaits);
+  if (!is_offered) co_return false;
+  kafka::AwaitJobsRequest request{.topic = topic, .partition = place.partition, .timeout_ms = kAwaitJobMs};
+  request.offsets.push_back(place.offset);
+  const auto waiting = kafka_client::await_jobs(client, std::move(request));
+  const kafka::AwaitJobsResponse ends = co_await waiting;
+  co_return !ends.jobs.empty();
 }
 
 // It outlasts an outage, and stays with the first job that it has found.
@@ -48,7 +64,14 @@ coro::Task<> follow_job(kafka_client::Client& client, const std::string& topic,
     }
     const std::int64_t pause_us =
         std::clamp((client.loop().now_us() - since_us) / 4, 20 * coro::kMillisecondUs, coro::kSecondUs);
-    co_await client.loop().pause(pause_us);
+    const std::int64_t next_us = client.loop().now_us() + pause_us;
+    if (seen) {
+      const auto waiting = await_job(client, topic, wanted.place);
+      const auto is_accepted = co_await attempt(waiting);
+      // The next look-up reports a failure that lasts.
+      if (found && is_accepted.value_or(false)) continue;
+    }
+    co_await client.loop().pause(std::max<std::int64_t>(next_us - client.loop().now_us(), 0));
   }
 }
 

@@ -101,6 +101,11 @@ class Call {
   Task<Slice> uncounted_body() { return body_.whole(SIZE_MAX); }
   Task<> hold_for_all_values(Slice text);
   Task<std::size_t> hold_for_likely_values(Slice text);
+  // Frees `fields` and the body's memory before a long wait.
+  void release_body() {
+    fields = nullptr;
+    body_.release();
+  }
   void refuse_body(Problem problem) { body_.refuse_rest(std::move(problem)); }
   // An object, with only the `known` fields. A body without bytes is an empty one.
   Task<json::value> json_body(std::optional<std::string_view> known,

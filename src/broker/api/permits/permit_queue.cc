@@ -1,6 +1,7 @@
 // The rights for Kontiki's own requests about queues.
 #include "broker/api/permits/permit_parts.h"
 #include "kafka/dead_letter.h"
+#include "kafka/messages/await_jobs.h"
 #include "kafka/messages/cancel_delayed.h"
 #include "kafka/messages/describe_jobs.h"
 #include "kafka/messages/describe_share_records.h"
@@ -14,6 +15,7 @@
 #include "kafka/messages/steer_jobs.h"
 #include "metadata/result_topics.h"
 
+#include <algorithm>
 #include <string>
 
 namespace kontiki::broker {
@@ -99,6 +101,23 @@ Permit<kafka::ListJobsResponse> permit(const CallerRef& caller, kafka::ListJobsR
       job.result.reset();
       job.result_error.clear();
     }
+  });
+}
+
+Permit<kafka::AwaitJobsResponse> permit(const CallerRef& caller, kafka::AwaitJobsRequest& request) {
+  auto permit = need_topic<kafka::AwaitJobsResponse>(caller, AclOperation::kRead, request.topic);
+  if (permit.refusal) return permit;
+  // A right may have been revoked during the wait.
+  return amended(std::move(permit), [caller, queue = request.topic](kafka::AwaitJobsResponse& response) {
+    if (!caller->may(AclOperation::kRead, AclResource::kTopic, queue))
+      response = {.error_code = ErrorCode::kTopicAuthorizationFailed};
+    const auto has_result = [](const auto& job) { return job.ended_ms >= 0; };
+    if (std::ranges::none_of(response.jobs, has_result) ||
+        caller->may(AclOperation::kRead, AclResource::kTopic, metadata::results_topic(queue)))
+      return;
+    for (const auto& job : response.jobs)
+      if (has_result(job)) response.look_up.push_back(job.offset);
+    std::erase_if(response.jobs, has_result);
   });
 }
 
