@@ -13,6 +13,7 @@ from ._time import Duration
 from ._tls import File, Tls
 from ._topic import Topic
 from ._transport import Transport
+from ._watcher import Watchers
 
 
 class Client:
@@ -63,11 +64,12 @@ class Client:
             raise TypeError(f"hooks must be a list of instances of kontiki.Hook, not {hooks!r}.")
         self._transport = transport
         self._adder = Adder(transport)
+        self._watchers = Watchers(transport)
         self._extensions = Extensions(encoder or Plain(), tuple(hooks))
 
     def queue(self, name: str) -> Queue:
         """Names a queue. This sends no request, and creates nothing."""
-        return Queue(self._transport, self._adder, name, self._extensions)
+        return Queue(self._transport, self._adder, name, self._extensions, self._watchers)
 
     def topic(self, name: str) -> Topic:
         """Names a topic for events. This sends no request, and creates nothing."""

@@ -6,8 +6,8 @@ import math
 import threading
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager, suppress
-from contextvars import copy_context
 from datetime import timedelta
+from functools import partial
 from itertools import islice
 from typing import Any, Unpack, cast
 from urllib.parse import quote, urlencode
@@ -23,7 +23,8 @@ from ._rules import changed_rules
 from ._time import Duration, Wait
 from ._transport import Request, Transport
 from ._types import JobInfo, Place, Priority, QueueInfo, QueueRules
-from ._waiting import Waiting
+from ._waiting import Source, Waiting
+from ._watcher import Watchers
 
 PAGE_JOBS = 500
 
@@ -34,10 +35,12 @@ class Queue:
     Every call can raise `KontikiError`. Its status is 404 if the queue does not exist.
     """
 
-    def __init__(self, transport: Transport, adder: Adder, name: str, extensions: Extensions) -> None:
+    def __init__(self, transport: Transport, adder: Adder, name: str, extensions: Extensions,
+                 watchers: Watchers) -> None:
         self.name = _checks.queue_name(name)
         self._transport = transport
         self._adder = adder
+        self._watchers = watchers
         self._encoder, self._hooks = extensions
         self._topic = transport.prefix + name
         self._path = f"/api/queues/{self._topic}"
@@ -242,18 +245,13 @@ class Queue:
             WaitTimeout: The job has not ended after `timeout` seconds.
             KontikiError: The result could not be stored. With status 404, the queue has forgotten the job.
         """
-        with Waiting(self._poll, self.name, added, timeout) as waiting:
-            while (pause := waiting.poll()) is not None:
-                waiting.sleep(pause, aborted)
-        return waiting.result
+        with self._waiting(added, timeout) as waiting:
+            return waiting.result(aborted)
 
     async def wait_async(self, added: Place | str, timeout: Duration = 60) -> Any:
         """Like `wait`, without blocking the event loop. Cancel its task to end it early."""
-        loop, threads = asyncio.get_running_loop(), self._transport.rooms.poll_threads
-        with Waiting(self._poll, self.name, added, timeout) as waiting:
-            while (pause := await loop.run_in_executor(threads, copy_context().run, waiting.poll)) is not None:
-                await asyncio.sleep(pause)
-        return waiting.result
+        with self._waiting(added, timeout) as waiting:
+            return await waiting.result_async(self._transport.rooms.poll_threads)
 
     def schedule(
         self,
@@ -311,8 +309,9 @@ class Queue:
                         return dict(queue)
             raise
 
-    def _poll(self, job: Place | str, timeout: float) -> JobInfo:
-        return self._show(job, timeout, is_poll=True)
+    def _waiting(self, job: Place | str, timeout: Duration) -> Waiting:
+        source = Source(partial(self._watchers.listen, self._topic), self._decoded, partial(self._show, is_poll=True))
+        return Waiting(source, self.name, job, timeout)
 
     def _show(self, job: Place | str, timeout: float = math.inf, *, is_poll: bool = False) -> JobInfo:
         name = f"id={quote(job, safe='')}" if isinstance(job, str) else f"partition={job.partition}&offset={job.offset}"

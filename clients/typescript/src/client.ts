@@ -8,6 +8,7 @@ import type { Credentials } from "./login.js";
 import { Queue } from "./queue.js";
 import { Topic } from "./topic.js";
 import { Transport, type Settings } from "./transport.js";
+import { Watcher } from "./watcher.js";
 
 const SETTINGS = Symbol.for("kontiki.settings"); // the same in each copy of the package
 
@@ -31,6 +32,7 @@ export class Client {
     readonly #settings: Settings;
     readonly #transport: Transport;
     readonly #adder: Adder;
+    readonly #watcher: Watcher;
     readonly #seenTopics = new Set<string>();
 
     /** @param urls The HTTP addresses of the brokers, such as `["http://localhost:9094"]`. Any broker serves any call. */
@@ -57,11 +59,12 @@ export class Client {
         };
         this.#transport = new Transport(this.#settings);
         this.#adder = new Adder(this.#transport);
+        this.#watcher = new Watcher(this.#transport);
     }
 
     /** Names a queue. This sends no request, and creates nothing. For `Jobs`, see `JobTypes`. */
     queue<Jobs extends JobTypes<Jobs> = Untyped>(name: string): Queue<Jobs> {
-        return new Queue(this.#transport, this.#adder, this.hooks, this.waitLimit, name);
+        return new Queue(this.#transport, this.#adder, this.hooks, this.waitLimit, name, this.#watcher);
     }
 
     /** Names a topic for events. This sends no request, and creates nothing. For `Events`, see `JobTypes`. */

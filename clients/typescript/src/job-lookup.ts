@@ -1,14 +1,17 @@
-// Reads and lists jobs, and polls for the end of one.
+// Reads and lists jobs, and waits for the end of one.
 import { checkText } from "./checks.js";
-import { jittered, nowMs, sleep } from "./clock.js";
+import { atDeadline, jittered, nowMs, sleep } from "./clock.js";
 import { JobFailed, KontikiError, NOT_FOUND, Unavailable, WaitTimeout } from "./errors.js";
 import { decode, parseObject } from "./json.js";
 import type { Caller, Request } from "./transport.js";
 import type { JobInfo, Place } from "./types.js";
+import type { Watcher } from "./watcher.js";
 
 const PAGE_JOBS = 200;
 const POLL_MS_MIN = 20;
 const POLL_MS_MAX = 1000;
+/** A wait that lasts so long looks its job up once, because another job may have its place. */
+const CHECK_MS = 10_000;
 
 export interface JobFilter {
     /** It serves the states `waiting`, `retrying` and `unfinished`. */
@@ -86,37 +89,37 @@ export async function* pagesOf(
 }
 
 type Wanted = (Place & { id?: string | null; isRepeat?: boolean }) | string;
-type Patience = { timeoutMs: number; signal?: AbortSignal; limit: WaitLimit };
+type Patience = { timeoutMs: number; signal?: AbortSignal; limit: WaitLimit; watcher?: Watcher };
 
 export function awaitResult(caller: Caller, queue: string, wanted: Wanted, patience: Patience): Promise<unknown> {
     const wait = { queue };
     waits.add(wait);
-    return poll(caller, wait, wanted, patience).finally(() => waits.delete(wait));
+    return follow(caller, wait, wanted, patience).finally(() => waits.delete(wait));
 }
 
-async function poll(
-    caller: Caller,
-    wait: Wait,
-    wanted: Wanted,
-    { timeoutMs, signal, limit }: Patience,
-): Promise<unknown> {
+async function follow(caller: Caller, wait: Wait, wanted: Wanted, patience: Patience): Promise<unknown> {
+    const { timeoutMs, signal, limit } = patience;
     const { queue } = wait;
     const beganAt = nowMs();
     const label = typeof wanted === "string" ? `'${wanted}'` : `${wanted.partition}-${wanted.offset}`;
     const subject = `The job ${label} of the queue '${queue}'`;
-    for (;;) {
+    for (let checkMs = CHECK_MS; ; checkMs = Infinity) {
+        wait.place = typeof wanted === "string" ? undefined : wanted;
+        const watchesUntil = beganAt + Math.min(timeoutMs, checkMs);
+        const ended = wait.place && (await watch(caller.prefix + queue, wait.place, watchesUntil, patience));
+        const needsPause = wait.place && nowMs() < watchesUntil;
         const deadline = Math.min(beganAt + timeoutMs, limit.endsAt);
         const when = (word: string) =>
             deadline === limit.endsAt ? "at the application's shutdown" : `${word} ${timeoutMs} ms`;
         const patienceMs = Math.min(Math.max(deadline - nowMs(), POLL_MS_MAX), caller.timeoutMs);
         const isLastCall = deadline - nowMs() <= patienceMs;
         const request = { ...lookupOf(caller.prefix + queue, wanted), signal, isPoll: true };
-        const job = await unlessAborted(signal, () => caller.call<JobInfo>(request, patienceMs)).catch(
-            (cause: unknown) => {
+        const job: JobInfo =
+            ended ??
+            (await unlessAborted(signal, () => caller.call<JobInfo>(request, patienceMs)).catch((cause: unknown) => {
                 if (!(cause instanceof Unavailable && isLastCall)) throw cause;
                 throw new WaitTimeout(`${subject} was not seen to end ${when("within")}. ${cause.message}`, { cause });
-            },
-        );
+            }));
         // The job that a repeat names may have another id beside its unique one.
         if (typeof wanted !== "string" && !wanted.isRepeat && wanted.id && job.id && job.id !== wanted.id) {
             throw new KontikiError(`${subject} is gone. Another job has its place, as in a recreated queue.`, {
@@ -128,12 +131,41 @@ async function poll(
             if (!job.result_error) return decode(job.result);
             throw new KontikiError(`${subject} is accepted, but has no result: ${job.result_error}`);
         }
-        if (typeof wanted === "string") wanted = job; // a later job may get the same id
+        // A later job may get the same id, so the wait stays with this place.
+        wanted = { partition: job.partition, offset: job.offset, id: job.id };
         wait.place = wanted;
         const leftMs = deadline - nowMs();
         if (leftMs <= 0) throw new WaitTimeout(`${subject} is still ${job.state} ${when("after")}.`);
+        if (!needsPause) continue;
         const pauseMs = jittered(Math.min((nowMs() - beganAt) / 4, POLL_MS_MAX), 0.75, 1);
         await unlessAborted(signal, () => sleep(Math.min(Math.max(pauseMs, POLL_MS_MIN), leftMs)));
+    }
+}
+
+/** Gives the job once a broker reports its end. Gives nothing if the job must be looked up, as at the time `until`. */
+async function watch(
+    topic: string,
+    place: Place,
+    until: number,
+    { signal, limit, watcher }: Patience,
+): Promise<JobInfo | undefined> {
+    let forget: (() => void) | undefined;
+    let cancelTimer: (() => void) | undefined;
+    const listen = (resolve: (job: JobInfo | undefined) => void) => {
+        forget = watcher?.listen(topic, place, resolve);
+        // A shutdown may lower the limit at any time.
+        const checkTime = () => {
+            const deadline = Math.min(until, limit.endsAt);
+            if (!forget || nowMs() >= deadline) resolve(undefined);
+            else cancelTimer = atDeadline(Math.min(deadline, nowMs() + POLL_MS_MAX), checkTime);
+        };
+        checkTime();
+    };
+    try {
+        return await unlessAborted(signal, () => new Promise(listen));
+    } finally {
+        forget?.();
+        cancelTimer?.();
     }
 }
 

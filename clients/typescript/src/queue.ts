@@ -19,6 +19,7 @@ import { ensureQueue } from "./rules.js";
 import { deleteSchedule, putSchedule, type ScheduleOptions } from "./schedules.js";
 import { callUnless, type Caller, type Request } from "./transport.js";
 import type { JobInfo, Place, QueueInfo, QueueRules } from "./types.js";
+import type { Watcher } from "./watcher.js";
 
 /** A queue, from `Client.queue`. Every call can fail with a `KontikiError`, with status 404 if the queue is missing. */
 export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
@@ -27,6 +28,7 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
     readonly #adder: Pick<Adder, "add" | "addMany">;
     readonly #hooks: Hook[];
     readonly #waitLimit: WaitLimit;
+    readonly #watcher?: Watcher;
     /** The cluster's name for the queue. */
     readonly #topic: string;
     readonly #path: string;
@@ -38,12 +40,14 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
         hooks: Hook[],
         waitLimit: WaitLimit,
         name: string,
+        watcher?: Watcher,
     ) {
         this.name = checkQueueName(name);
         this.#transport = transport;
         this.#adder = adder;
         this.#hooks = hooks.filter((hook) => hook.aroundAdd !== undefined);
         this.#waitLimit = waitLimit;
+        this.#watcher = watcher;
         this.#topic = transport.prefix + name;
         this.#path = `/api/queues/${this.#topic}`;
     }
@@ -212,7 +216,8 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
         const { timeoutMs = 60_000, signal } = checkOptions(options, ["timeoutMs", "signal"]);
         checkMs("timeoutMs", timeoutMs);
         if (signal !== undefined && !signal?.throwIfAborted) throw new TypeError("signal must be an AbortSignal.");
-        return awaitResult(this.#transport, this.name, job, { timeoutMs, signal, limit: this.#waitLimit });
+        const patience = { timeoutMs, signal, limit: this.#waitLimit, watcher: this.#watcher };
+        return awaitResult(this.#transport, this.name, job, patience);
     }
 
     /**
