@@ -172,6 +172,8 @@ class OpenApi(ConsoleTest):
         self.call("POST /api/queues/{queue}/jobs/release", {"jobs": [{"partition": 0, "offset": 0}]}, queue="mail")
         self.call("POST /api/queues/{queue}/jobs/cancel", {"jobs": [{"partition": 0, "offset": 1}]}, queue="mail")
         job = {"value": "v", "key": "k", "id": "b", "delay": "1h", "token": "t", "ttl": "1h"}
+        awaited = {"partition": 0, "offsets": [1, 99], "watch": "w"}
+        self.assertIn(99, self.call("POST /queues/{queue}/wait", awaited, queue="mail", wait="1s")["look_up"])
         self.call("POST /queues/{queue}/add", {"jobs": [job]}, queue="mail")
         self.call("GET /api/queues/{queue}/stats", queue="mail")
         self.call("DELETE /api/queues/{queue}", queue="mail", status=409)
