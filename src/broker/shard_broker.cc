@@ -150,6 +150,8 @@ Metrics ShardBroker::collect() {
     all.schema_bytes = cluster_.registry().bytes();
   }
   all.state_bytes = state_budget_.of_shard().all();
+  all.job_memory_bytes = queues_.memory().bytes();
+  all.job_memory_budget_bytes = queues_.memory().bytes_max();
   all.share.result_index_bytes = state_budget_.of_shard().results;
   all.fetch_waiters = fetches_.size();
   all.fetch_sessions = sessions().size();

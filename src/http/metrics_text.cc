@@ -423,6 +423,10 @@ void show_storage(Page& page, const broker::Metrics& metrics) {
   page.gauge("kontiki_state_bytes", "Estimated memory of the state of partitions, such as unique ids.",
              metrics.state_bytes);
   page.gauge("kontiki_state_budget_bytes", "The setting state.memory.bytes.", metrics.state_budget_bytes);
+  page.gauge("kontiki_job_memory_bytes", "Memory for the tries, errors and traces of jobs, as an estimate.",
+             metrics.job_memory_bytes);
+  page.gauge("kontiki_job_memory_budget_bytes", "Above this memory, the broker forgets old traces and tries.",
+             metrics.job_memory_budget_bytes);
 }
 
 }  // namespace

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "partition/recent_ends.h"
+#include "partition/tries/try_log.h"
 
 #include <fmt/format.h>
 
@@ -170,7 +171,7 @@ std::optional<Slice> Partition::due_command(std::int64_t steady_ms) {
 
 // ---- log ------------------------------------------------------------------------------------------------
 
-void Partition::apply(const Entry& entry, RecentEnds* ends) {
+void Partition::apply(const Entry& entry, RecentEnds* ends, TryLog* tries) {
   CHECK(entry.header.index == applied_ + 1, "entries are applied in order, without gaps");
   CHECK(entry.header.base_offset == high_watermark_, "offsets have no holes");
   CHECK(entry.header.term >= started_term_, "terms never fall");
@@ -187,7 +188,7 @@ void Partition::apply(const Entry& entry, RecentEnds* ends) {
       apply_data(entry, announced);
       break;
     case EntryKind::kCommand:
-      apply_command(entry, ends);
+      apply_command(entry, ends, tries);
       break;
     case EntryKind::kConfiguration:
       break;
@@ -272,7 +273,7 @@ void Partition::apply_note(const share::NoteJobs& note) {
   if (Uniqueness* ids = uniqueness_.find()) ids->cancel(note.cancelled);
 }
 
-void Partition::apply_command(const Entry& entry, RecentEnds* ends) {
+void Partition::apply_command(const Entry& entry, RecentEnds* ends, TryLog* tries) {
   std::optional<Command> command = decode(entry.payload.bytes());
   if (!command)
     fatal(
@@ -282,6 +283,7 @@ void Partition::apply_command(const Entry& entry, RecentEnds* ends) {
             "written by a newer Kontiki: run that version or a later one on this node",
             entry.header.index.value, entry.header.term.value));
   if (ends != nullptr) ends->note(*command, *share_groups_);
+  if (tries != nullptr) tries->note(*command, *share_groups_, *job_notes_);
   if (const auto* remove = std::get_if<DeleteRecords>(&*command)) {
     delete_below(remove->offset);
   } else if (const auto* follow = std::get_if<FollowSource>(&*command)) {

@@ -48,6 +48,7 @@
 namespace kontiki::partition {
 
 class RecentEnds;
+class TryLog;
 
 enum class TimestampType : std::uint8_t { kCreateTime, kLogAppendTime };
 
@@ -146,7 +147,7 @@ class Partition {
   // ---- log ----
   // The next entry of the log, without gaps. A violated order is a programmer's error. `ends` notes the jobs
   // that it finishes.
-  void apply(const Entry& entry, RecentEnds* ends = nullptr);
+  void apply(const Entry& entry, RecentEnds* ends = nullptr, TryLog* tries = nullptr);
   // The log of this replica now begins at `start`: its retention ran, or a snapshot came. Not part of the
   // state.
   void log_start_moved(const LogStart& start);
@@ -185,12 +186,16 @@ class Partition {
   std::int64_t untouched_in_gaps(const share::Window& window, Offset from, Offset to) const;
   std::size_t pending_batches() const { return pending_.size(); }
 
+  // ---- for a replica that is short of memory; same_state() may be false afterwards ----
+  share::JobNotes& notes_to_shrink() { return job_notes_.edit(); }
+  void keep_verdicts(std::size_t ranges) { share_groups_.edit().keep_verdicts(ranges); }
+
   // ---- snapshot ----
   // The applied state, with a version and a CRC. Format: docs/format/partition-snapshot.md.
-  // The replica's own `ends` are saved with it, which needs level 10.
-  Slice snapshot(const RecentEnds* ends = nullptr) const;
+  // The replica's own `ends` are saved with it, which needs level 10. Its `tries` need level 11.
+  Slice snapshot(const RecentEnds* ends = nullptr, const TryLog* tries = nullptr) const;
   // Replaces the applied state and steps down. On an error nothing is changed.
-  Result<void, RestoreError> restore(Bytes snapshot, RecentEnds* ends = nullptr);
+  Result<void, RestoreError> restore(Bytes snapshot, RecentEnds* ends = nullptr, TryLog* tries = nullptr);
 
   // The applied state of two replicas at the same index is equal; leader's state is not compared.
   bool same_state(const Partition& other) const;
@@ -227,14 +232,14 @@ class Partition {
   void apply_data(const Entry& entry, const std::optional<UniqueJobs>& jobs);
   void apply_unique(const UniqueJobs& jobs, const EntryHeader& header);
   void apply_beginning(const TransactionEvent& event, const EntryHeader& header);
-  void apply_command(const Entry& entry, RecentEnds* ends);
+  void apply_command(const Entry& entry, RecentEnds* ends, TryLog* tries);
   void apply_change(const share::Change& change);
   void apply_note(const share::NoteJobs& note);
   void delete_below(Offset offset);
   void follow_source_start();
   void apply_promotion(const PromoteCopy& command);
   void pop_pending(const EntryHeader& header);
-  bool read_state(ByteReader& in, std::uint16_t version, RecentEnds& ends);
+  bool read_state(ByteReader& in, std::uint16_t version, RecentEnds& ends, TryLog& tries);
 
   PartitionConfig config_;
 

@@ -2,6 +2,7 @@
 #include "base/fields.h"
 #include "partition/partition.h"
 #include "partition/recent_ends.h"
+#include "partition/tries/try_log.h"
 
 #include <algorithm>
 
@@ -24,6 +25,7 @@ constexpr std::uint16_t kLevel9Version = 10;
 constexpr std::uint16_t kJobEndsVersion = 11;
 constexpr std::uint16_t kResultsVersion = 12;
 constexpr std::uint16_t kPrioritiesVersion = 13;
+constexpr std::uint16_t kTriesVersion = 14;
 
 share::Form form_of_groups(std::uint16_t version) {
   return version >= kParkedJobsVersion ? share::Form::kLong : share::Form::kShort;
@@ -31,13 +33,14 @@ share::Form form_of_groups(std::uint16_t version) {
 
 }  // namespace
 
-Slice Partition::snapshot(const RecentEnds* ends) const {
+Slice Partition::snapshot(const RecentEnds* ends, const TryLog* tries) const {
   const RecentEnds no_ends;
   if (ends == nullptr) ends = &no_ends;
   const bool has_results =
       share_groups_->has_results() || std::ranges::any_of(moves_->plans(), &MovePlan::has_results);
   const bool has_priorities = share_groups_->has_page_with_priority();
-  const bool has_ends = has_priorities || has_results || !ends->is_empty();
+  const bool has_tries = tries != nullptr && !tries->is_empty();
+  const bool has_ends = has_tries || has_priorities || has_results || !ends->is_empty();
   const bool has_level9_state = has_ends || copy().cut() != kNoOffset || !spent_keys().is_empty() ||
                                 uniqueness_->has_more() || job_notes_->has_traces();
   const bool has_gaps = has_level9_state || !gaps().is_empty();
@@ -48,7 +51,8 @@ Slice Partition::snapshot(const RecentEnds* ends) const {
   const bool has_queue_state =
       has_jobs_state || !uniqueness_->is_empty() || share_groups_->has_reasons() || moves_->has_queue_plans();
   const PlanForm form = has_queue_state ? PlanForm::kLong : moves_->shortest_form();
-  const std::uint16_t version = has_priorities               ? kPrioritiesVersion
+  const std::uint16_t version = has_tries                    ? kTriesVersion
+                                : has_priorities             ? kPrioritiesVersion
                                 : has_results                ? kResultsVersion
                                 : has_ends                   ? kJobEndsVersion
                                 : has_level9_state           ? kLevel9Version
@@ -75,23 +79,26 @@ Slice Partition::snapshot(const RecentEnds* ends) const {
   if (version >= kLevel9Version) uniqueness_->write_more(out);
   if (version >= kLevel9Version) spent_keys().write(out);
   if (version >= kJobEndsVersion) ends->write(out);
+  if (has_tries) tries->write(out);
   return end_saved_state(std::move(out));
 }
 
-Result<void, RestoreError> Partition::restore(Bytes snapshot, RecentEnds* ends) {
-  auto saved = open_saved_state(snapshot, kMagic, kPrioritiesVersion);
+Result<void, RestoreError> Partition::restore(Bytes snapshot, RecentEnds* ends, TryLog* tries) {
+  auto saved = open_saved_state(snapshot, kMagic, kTriesVersion);
   if (!saved) return unexpected(saved.error());
   Partition restored(config_);
   RecentEnds restored_ends;
-  if (!restored.read_state(saved->in, saved->version, restored_ends))
+  TryLog restored_tries;
+  if (!restored.read_state(saved->in, saved->version, restored_ends, restored_tries))
     return unexpected(RestoreError::kDamaged);
   restored.local_start_ = local_start_;
   *this = std::move(restored);
   if (ends != nullptr) *ends = std::move(restored_ends);
+  if (tries != nullptr) *tries = std::move(restored_tries);
   return {};
 }
 
-bool Partition::read_state(ByteReader& in, std::uint16_t version, RecentEnds& ends) {
+bool Partition::read_state(ByteReader& in, std::uint16_t version, RecentEnds& ends, TryLog& tries) {
   if (!read_fields(in, PlainFields{}, applied_, started_term_, high_watermark_, log_start_, epochs_,
                    producers_))
     return false;
@@ -108,6 +115,7 @@ bool Partition::read_state(ByteReader& in, std::uint16_t version, RecentEnds& en
   if (version >= kLevel9Version && !uniqueness_.edit().read_more(in)) return false;
   if (version >= kLevel9Version && !rare_.edit().spent_keys.read(in)) return false;
   if (version >= kJobEndsVersion && !ends.read(in)) return false;
+  if (version >= kTriesVersion && !tries.read(in)) return false;
   if (!in.at_end()) return false;
   if (log_start_ < Offset(0) || log_start_ > high_watermark_) return false;
   const bool has_epochs = !epochs_.starts().empty();

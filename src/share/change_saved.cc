@@ -15,6 +15,8 @@ constexpr unsigned kChangeHasEdit = 16;
 constexpr unsigned kChangeHasRanks = 32;
 constexpr unsigned kChangeHasPage = 64;
 constexpr unsigned kChangeHasPlainRun = 128;
+// This is added to the state of a snoozed part that has a reason.
+constexpr unsigned kPartHasReason = 64;
 
 unsigned later_fields_of(const Change& change) {
   return (change.decided_ms != 0 ? kChangeHasTime : 0) | (change.edit ? kChangeHasEdit : 0) |
@@ -22,15 +24,26 @@ unsigned later_fields_of(const Change& change) {
          (change.plain ? kChangeHasPlainRun : 0) | (change.spent.empty() ? 0 : kChangeHasSpent);
 }
 
+bool may_be_snoozed(const Part& part) {
+  return part.state == State::kAvailable || part.state == State::kBackingOff;
+}
+
 struct ChangeFields {
   static void fields(auto& io, Is<Part> auto& self) {
-    io(self.first, self.last, self.state);
+    const bool has_reason = may_be_snoozed(self) && !self.reason.empty();
+    auto bits = static_cast<std::uint8_t>(std::to_underlying(self.state) | (has_reason ? kPartHasReason : 0));
+    io(self.first, self.last, bits);
+    if constexpr (kIsRead<decltype(self)>) self.state = static_cast<State>(bits & ~kPartHasReason);
     if (self.state != State::kFinished) io(self.deliveries);
     if (self.state == State::kArchiving)
       io.by(
           self, [](ByteWriter& out, const Part& part) { write_cause(out, part.cause, part.reason); },
           [](ByteReader& in, Part& part) { return read_cause(in, part.cause, part.reason); });
     if (self.state == State::kBackingOff) io(self.wait_ms);
+    if ((bits & kPartHasReason) != 0) {
+      io(self.reason);
+      io.require(may_be_snoozed(self) && !self.reason.empty() && self.reason.size() <= kReasonBytesMax);
+    }
     io.require(is_stored_range(self.first, self.last) && self.state <= State::kBackingOff);
     io.require(self.deliveries >= 0 && self.wait_ms >= 0);
   }

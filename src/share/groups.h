@@ -24,6 +24,7 @@ class Groups {
   const Window* find(std::string_view group) const;  // null: it has not begun here
   void apply(const Change& change);
   const RecentVerdicts& recent_verdicts() const { return recent_verdicts_; }
+  void keep_verdicts(std::size_t ranges) { recent_verdicts_.keep_newest(ranges); }
   bool is_empty() const { return windows_.empty(); }
   // How much of limits::kShareRangesMax is taken. A group counts as well, and long names and reasons as several.
   std::size_t ranges() const { return ranges_; }

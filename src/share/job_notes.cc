@@ -8,6 +8,9 @@
 namespace kontiki::share {
 namespace {
 
+// These are the nodes of the containers, and the headers of the allocator.
+constexpr std::size_t kNotedTraceBytes = 48, kNotedErrorBytes = 176, kNotedEndingBytes = 80;
+
 bool is_held_in_any(const Groups& groups, Offset job) {
   return std::ranges::any_of(groups.windows(), [job](const auto& one) {
     return one.second.part_from(job).state == State::kAcquired;
@@ -56,6 +59,33 @@ std::optional<std::uint32_t> JobNotes::count_of(std::int64_t token) const {
   for (const auto& [known, count] : tokens_)
     if (known == token) return count;
   return std::nullopt;
+}
+
+// ---- memory ---------------------------------------------------------------------------------------------
+
+std::size_t JobNotes::trace_bytes() const {
+  return trace_bytes_ + traced_.size() * kNotedTraceBytes;
+}
+
+std::size_t JobNotes::error_bytes() const {
+  return line_bytes_ + errors_.size() * kNotedErrorBytes;
+}
+
+std::size_t JobNotes::ending_bytes() const {
+  return endings_.size() * kNotedEndingBytes;
+}
+
+void JobNotes::shrink_traces_to(std::size_t bytes) {
+  while (trace_bytes() > bytes) drop_trace(errors_.at(errors_by_age_.at(*traced_.begin())));
+}
+
+void JobNotes::shrink_errors_to(std::size_t bytes) {
+  while (error_bytes() > bytes) forget_errors(errors_by_age_.begin()->second, errors_by_age_.begin()->second);
+}
+
+void JobNotes::shrink_endings_to(std::size_t bytes) {
+  for (; ending_bytes() > bytes; endings_.erase(endings_.begin()))
+    known_from_ = std::max(known_from_, endings_.begin()->second.last + 1);
 }
 
 // ---- changes --------------------------------------------------------------------------------------------
@@ -160,8 +190,7 @@ void JobNotes::set_ending(Ending ending) {
     break;
   }
   endings_[ending.first] = ending;
-  for (; endings_.size() > kEndingsMax; endings_.erase(endings_.begin()))
-    known_from_ = std::max(known_from_, endings_.begin()->second.last + 1);
+  shrink_endings_to(kEndingsMax * kNotedEndingBytes);
 }
 
 void JobNotes::set_error(Offset job, Error error) {
@@ -179,6 +208,7 @@ void JobNotes::count_trace(const Error& error) {
   const std::size_t bytes = split_reason(error.text).output.size();
   if (bytes > 0) traced_.insert(error.number);
   trace_bytes_ += bytes;
+  line_bytes_ += split_reason(error.text).reason.size();
 }
 
 void JobNotes::drop_trace(Error& error) {
@@ -193,6 +223,7 @@ void JobNotes::forget_errors(Offset first, Offset last) {
   for (auto at = errors_.lower_bound(first); at != errors_.end() && at->first <= last;
        at = errors_.erase(at)) {
     drop_trace(at->second);
+    line_bytes_ -= split_reason(at->second.text).reason.size();
     errors_by_age_.erase(at->second.number);
   }
 }

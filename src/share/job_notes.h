@@ -1,6 +1,7 @@
 // JobNotes: what a queue remembers of single jobs beside the window of its own group. That is the last error of failing
 // jobs, the end of those that were not accepted at their first try, and the cancelled jobs that workers still hold.
 // A plain value, a function of the log; part of partition::Partition. It is empty until the first NoteJobs.
+// A replica that is short of memory forgets traces, errors and endings earlier than the others.
 // Design: docs/design/jobs-by-id.md. Encoding: docs/format/partition-snapshot.md.
 #pragma once
 
@@ -79,6 +80,14 @@ class JobNotes {
   std::optional<Offset> next_with_error(Offset from) const;
   std::string_view whole_error_of(Offset job) const;  // with its trace, as it is stored
 
+  // These estimate the memory. The oldest traces and errors, and the lowest endings, are forgotten first.
+  std::size_t trace_bytes() const;
+  std::size_t error_bytes() const;
+  std::size_t ending_bytes() const;
+  void shrink_traces_to(std::size_t bytes);
+  void shrink_errors_to(std::size_t bytes);
+  void shrink_endings_to(std::size_t bytes);
+
   // These also apply the changes to `groups`.
   void apply(const AdoptNotes& adopted, Groups& groups);
   void apply(const NoteJobs& note, Groups& groups);
@@ -112,6 +121,7 @@ class JobNotes {
   std::map<std::uint64_t, Offset> errors_by_age_;               // Derived.
   std::set<std::uint64_t> traced_;  // Derived: the numbers of the errors with a trace.
   std::size_t trace_bytes_ = 0;     // Derived.
+  std::size_t line_bytes_ = 0;      // Derived.
 };
 
 // A command of the partition's log, about jobs that no worker of this cluster has ended. It needs level 9.

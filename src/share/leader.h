@@ -36,6 +36,7 @@ class Leader {
   void shorten_locks(std::int64_t now_ms, std::int64_t wall_ms);
 
   const Groups& live() const { return live_; }
+  void keep_verdicts(std::size_t ranges) { live_.keep_verdicts(ranges); }
   void proposed(const Change& change, std::int64_t now_ms = 0);  // only ready_times() needs the time
   void applied(const Change& change, std::int64_t now_ms);
   // Only once it is sure that this leader was not replaced before the request came: the next one lets locks

@@ -14,9 +14,22 @@ std::uint64_t hash_of_taker(std::string_view group, std::string_view member) {
 
 }  // namespace
 
-void RecentVerdicts::note(const Change& change) {
+std::optional<VerdictKind> verdict_in(const Change& change) {
   const auto acquires = [](const Part& part) { return part.state == State::kAcquired; };
-  if (change.lock.member.empty() || std::ranges::any_of(change.parts, acquires)) return;
+  if (change.lock.member.empty() || std::ranges::any_of(change.parts, acquires)) return std::nullopt;
+  return static_cast<VerdictKind>(change.lock.ms);
+}
+
+void RecentVerdicts::keep_newest(std::size_t ranges) {
+  if (ring_.size() <= ranges) return;
+  std::ranges::rotate(ring_, ring_.begin() + static_cast<std::ptrdiff_t>(std::exchange(oldest_, 0)));
+  const auto kept = ring_.end() - static_cast<std::ptrdiff_t>(ranges);
+  for (auto key = ring_.begin(); key != kept; ++key) ranges_.erase(*key);
+  ring_ = std::vector<Key>(kept, ring_.end());
+}
+
+void RecentVerdicts::note(const Change& change) {
+  if (!verdict_in(change)) return;
   const std::uint64_t taker = hash_of_taker(change.group, change.lock.member);
   for (auto part = change.parts.begin(); part != change.parts.end(); ++part) {
     const Key key{taker, part->first};

@@ -29,6 +29,8 @@ enum class VerdictKind : std::int8_t {  // never renumber
 inline Lock signature_of(std::string member, VerdictKind kind) {
   return {std::move(member), static_cast<std::int32_t>(kind)};
 }
+// Returns none if the change has no signature.
+std::optional<VerdictKind> verdict_in(const Change& change);
 
 class RecentVerdicts {
  public:
@@ -36,6 +38,8 @@ class RecentVerdicts {
 
   void note(const Change& change);  // if it has a signature
   std::optional<VerdictKind> find(std::string_view group, std::string_view member, Offset offset) const;
+  std::size_t size() const { return ring_.size(); }
+  void keep_newest(std::size_t ranges);
 
  private:
   using Key = std::pair<std::uint64_t, Offset>;  // a hash of group and member; the first offset

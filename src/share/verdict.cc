@@ -1,5 +1,6 @@
 #include "share/verdict.h"
 
+#include "base/utf8.h"
 #include "share/acknowledgement.h"
 #include "share/worker_output.h"
 
@@ -29,12 +30,13 @@ Ruling ruling_on(const Groups& groups, const std::string& group, const Verdicts&
   return range.deliveries > record.deliveries ? Ruling::kOvertaken : Ruling::kClosed;
 }
 
-Part waiting_for(Offset offset, std::int16_t deliveries, std::int32_t wait_ms) {
+Part waiting_for(Offset offset, std::int16_t deliveries, std::int32_t wait_ms, std::string_view reason = {}) {
   return {.first = offset,
           .last = offset,
           .state = wait_ms > 0 ? State::kBackingOff : State::kAvailable,
           .deliveries = deliveries,
-          .wait_ms = wait_ms};
+          .wait_ms = wait_ms,
+          .reason = short_text(reason, kReasonBytesMax)};
 }
 
 Part part_after(const Verdicts& verdicts, const Verdicts::Record& record, const Settings& settings) {
@@ -45,7 +47,8 @@ Part part_after(const Verdicts& verdicts, const Verdicts::Record& record, const 
     case VerdictKind::kExtend:
       return {.first = offset, .last = offset, .state = State::kAcquired, .deliveries = record.deliveries};
     case VerdictKind::kGiveBack:
-      return waiting_for(offset, static_cast<std::int16_t>(record.deliveries - 1), verdicts.ms.value_or(0));
+      return waiting_for(offset, static_cast<std::int16_t>(record.deliveries - 1), verdicts.ms.value_or(0),
+                         record.reason);
     case VerdictKind::kReject:
       return archived(offset, offset, record.deliveries, Cause::kRejected, settings, record.reason);
     case VerdictKind::kRelease:

@@ -22,7 +22,7 @@ struct Verdicts {
   struct Record {
     Offset offset;
     std::int16_t deliveries = 0;                 // as the take has told them
-    std::string reason = {};                     // for a dead letter
+    std::string reason = {};                     // for a dead letter, or of a snooze
     std::string output = {};                     // likewise; it needs level 7
     ResultKind result_kind = ResultKind::kNull;  // of an acceptance
     std::string result = {};

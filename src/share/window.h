@@ -59,7 +59,7 @@ struct Part {
   Cause cause =
       Cause::kNone;          // kArchiving; the leader also notes it for a dropped record, which is kFinished
   std::int32_t wait_ms = 0;  // kBackingOff only
-  std::string reason = {};   // kArchiving only: the worker's, if it gave one
+  std::string reason = {};   // the worker's, if it is archiving; from level 11 on also of a snooze
 
   bool has_result() const { return cause == Cause::kAccepted; }
   bool is_dead() const { return state == State::kArchiving && !has_result(); }

@@ -1,5 +1,6 @@
 #include "broker/queue/job_facts.h"
 
+#include "broker/queue/queues.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/gathered_list.h"
 #include "broker/shard/shard_context.h"
@@ -230,7 +231,11 @@ void set_facts(ShardContext& shard, PartitionHost& host, const FactPage& page, s
                std::move_only_function<void(kafka::ErrorCode)> done) {
   using kafka::ErrorCode;
   if (shard.cluster().level() < metadata::kLevelOfQueueState) return done(ErrorCode::kUnsupportedVersion);
-  const auto commands = commands_for_facts(host.partition(), host.name().topic, page);
+  auto commands = commands_for_facts(host.partition(), host.name().topic, page);
+  if (commands && commands->size() == 1 && host.is_copy())
+    if (auto* adopted = std::get_if<share::AdoptNotes>(&commands->front());
+        adopted != nullptr && !shard.queues().memory().thin_out(host, *adopted))
+      commands->clear();
   if (!commands || commands->empty()) return done(commands ? ErrorCode::kNone : ErrorCode::kInvalidRequest);
   auto answer = [then = std::move(done)](std::vector<ErrorCode> errors) mutable {
     std::erase(errors, ErrorCode::kNone);

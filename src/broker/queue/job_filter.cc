@@ -6,6 +6,7 @@
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
 #include "kafka/job_headers.h"
+#include "model/error_line.h"
 
 #include <algorithm>
 #include <iterator>
@@ -99,7 +100,8 @@ class JobFilter : public std::enable_shared_from_this<JobFilter> {
     const Place place = place_of(job, standing.why, standing.due_ms);
     if (is_beyond(place)) return false;
     if (standing.state == share::JobState::kWaiting && wants(standing.why) && place >= from_ &&
-        job >= view_->start && job < end_ && (!request_.error || standing.error == *request_.error))
+        job >= view_->start && job < end_ &&
+        (!request_.error || is_same_error(*request_.error, standing.error)))
       keep(place);
     return true;
   }
@@ -182,10 +184,15 @@ class JobFilter : public std::enable_shared_from_this<JobFilter> {
 
   void count_matches() {
     const share::JobNotes& notes = look().notes;
-    std::map<std::string_view, std::int64_t> by_error;
-    for (const Place& place : matches_) ++by_error[notes.error_of(place.second)];
+    std::map<std::string_view, kafka::ListJobsResponse::Count> by_error;
+    for (const Place& place : matches_) {
+      kafka::ListJobsResponse::Count& count = by_error[notes.error_of(place.second)];
+      ++count.jobs;
+      if (count.place.empty()) count.place = error_place(notes.trace_of(place.second));
+    }
     kafka::ListJobsResponse response = empty_answer();
-    for (const auto& [error, jobs] : by_error) response.counts.push_back({std::string(error), jobs});
+    for (const auto& [error, count] : by_error)
+      response.counts.push_back({std::string(error), count.jobs, count.place});
     shard_.host(partition_)
         ->share()
         ->when_committed([self = shared_from_this(), counted = std::move(response)](ErrorCode error) mutable {

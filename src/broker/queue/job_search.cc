@@ -8,6 +8,7 @@
 #include "broker/queue/shown_results.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
+#include "model/job_history.h"
 #include "partition/message_runs.h"
 #include "partition/record_times.h"
 
@@ -69,6 +70,13 @@ void copy_standing(share::Standing standing, ListedJob& job) {
   job.worker = std::move(standing.worker);
   job.lock_ends_ms = standing.lock_ends_ms;
   job.last_error = std::move(standing.error);
+}
+
+void copy_history(const JobHistory& history, bool is_whole, ListedJob& job) {
+  if (is_whole) job.history = history_text(history);
+  if (history.tries.empty()) return;
+  job.started_ms = history.tries.back().started_ms;
+  job.run_ms = history.tries.back().run_ms();
 }
 
 // One search. Its callbacks own it. It chooses offsets, reads the rows of those that are parked, works out their
@@ -264,6 +272,14 @@ class JobSearch : public std::enable_shared_from_this<JobSearch> {
     }
   }
 
+  void find_histories(const PartitionHost& host) {
+    const share::Window* window = host.partition().share_groups().find(host.name().topic);
+    if (window == nullptr || query_.of_letters || query_.value_bytes_max.value_or(0) == 0) return;
+    std::vector<Offset> jobs;
+    std::ranges::copy(chosen_ | std::views::keys, std::back_inserter(jobs));
+    histories_ = host.tries().find(jobs, *window);
+  }
+
   void read_jobs() {
     if (leader() == nullptr) return fail(ErrorCode::kNotLeaderOrFollower);
     find_outcomes(*leader());
@@ -272,6 +288,7 @@ class JobSearch : public std::enable_shared_from_this<JobSearch> {
       const JobState listed = standing.worker.empty() ? standing.state : JobState::kLocked;
       return query_.state && listed != *query_.state;
     });
+    find_histories(*leader());
     const auto self = shared_from_this();
     walk_log(shard_, partition_,
              {.from = Offset(0),
@@ -309,7 +326,9 @@ class JobSearch : public std::enable_shared_from_this<JobSearch> {
       show_moving_result(host, job);
       bytes += job.result.value_or(Slice()).size();
     }
-    bytes += job.trace.size() + job.progress.value_or(Slice()).size();
+    if (const auto history = histories_.find(offset); history != histories_.end())
+      copy_history(history->second, query_.value_bytes_max == std::size_t{INT32_MAX}, job);
+    bytes += job.trace.size() + job.history.size() + job.progress.value_or(Slice()).size();
     if (!is_falling() && !jobs_.empty() && bytes_ + bytes > kListedBytesMax) {
       next_ = offset;
       return false;
@@ -343,9 +362,10 @@ class JobSearch : public std::enable_shared_from_this<JobSearch> {
   const std::int64_t patient_until_us_ = (shard_.clock().monotonic_us() + query_.deadline_us) / 2;
 
   Offset end_;
-  std::optional<share::JobView> view_;                  // see view_for_rows()
-  Chosen chosen_;                                       // bounded by jobs_max, or by the offsets of the query
-  std::vector<Offset> ended_;                           // the chosen jobs that the window has finished
+  std::optional<share::JobView> view_;  // see view_for_rows()
+  Chosen chosen_;                       // bounded by jobs_max, or by the offsets of the query
+  std::vector<Offset> ended_;           // the chosen jobs that the window has finished
+  std::map<Offset, JobHistory> histories_;
   std::optional<Offset> next_;                          // the answer's cursor
   std::optional<RecordBatchView> batch_;                // valid while its records are visited
   std::deque<std::pair<ListedJob, std::size_t>> jobs_;  // by offset, with their bytes

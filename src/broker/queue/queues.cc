@@ -42,9 +42,7 @@ void forget_errors_of_deleted_jobs(ShardContext& shard, PartitionHost& host) {
 }  // namespace
 
 Queues::Queues(ShardContext& shard)
-    : shard_(shard),
-      scheduler_(std::make_unique<Scheduler>(shard)),
-      progress_(share::ProgressNotes::kBrokerBytesMax / shard.shard_count()) {}
+    : shard_(shard), scheduler_(std::make_unique<Scheduler>(shard)), memory_(shard) {}
 
 Queues::~Queues() {
   while (!led_.empty()) end(led_.begin()->first);
@@ -94,7 +92,7 @@ void Queues::end(LogId partition) {
   led.mover.reset();
   led.share.reset();
   led_.erase(partition);
-  progress_.forget(partition, Offset(0), share::kOffsetMax);
+  progress().forget(partition, Offset(0), share::kOffsetMax);
 }
 
 void Queues::appended(PartitionHost& host, const Slice& batch) {
@@ -111,6 +109,7 @@ bool Queues::applied(PartitionHost& host, const EntryHeader& header) {
 
 void Queues::groups_changed(PartitionHost& host) {
   shard_.share_index().mark(host.id());
+  memory_.count(host);
 }
 
 void Queues::began_to_serve(PartitionHost& host) {
@@ -125,6 +124,7 @@ void Queues::began_to_serve(PartitionHost& host) {
 
 void Queues::changed(PartitionHost& host) {
   const partition::Partition& state = host.partition();
+  memory_.count(host);
   if (JobIds* kept = kept_ids(host)) kept->applied();
   if (ShareHost* sharing = share_if_any(host)) sharing->changed();
   const bool has_jobs = host.queue_settings().delays_jobs() && !state.moves().keeps_jobs_in_place() &&
@@ -139,6 +139,7 @@ void Queues::changed(PartitionHost& host) {
 
 void Queues::upkeep(PartitionHost& host) {
   begin_holding_groups(host);  // for which there was no room
+  memory_.upkeep(host);
   scheduler_->upkeep(host);
   forget_errors_of_deleted_jobs(shard_, host);
   if (JobIds* kept = kept_ids(host)) kept->applied();
@@ -172,6 +173,7 @@ void Queues::drop_ids(LogId partition) {
 
 void Queues::gone(PartitionHost& host) {
   drop_ids(host.id());
+  memory_.remove(host.id());
   shard_.share_index().remove(host.id());
   if (metadata::queue_named(shard_.cluster(), host.name().topic) == nullptr)
     job_totals_.erase(host.name().topic);

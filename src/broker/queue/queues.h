@@ -3,6 +3,7 @@
 // JobIds, so that a new leader has them already. A part of the shard.
 #pragma once
 
+#include "broker/queue/job_memory.h"
 #include "broker/queue/job_stats.h"
 #include "broker/replicas/queue_events.h"
 #include "kafka/error.h"
@@ -47,7 +48,8 @@ class Queues final : public QueueEvents {
   JobIds& ids(PartitionHost& host);         // requires host.replica()
 
   Scheduler& scheduler() { return *scheduler_; }
-  share::ProgressNotes& progress() { return progress_; }
+  share::ProgressNotes& progress() { return memory_.progress(); }
+  const JobMemory& memory() const { return memory_; }
 
   // The entries of all indexes of the shard, as each has last reported.
   std::size_t& indexed_jobs() { return indexed_jobs_; }
@@ -80,7 +82,7 @@ class Queues final : public QueueEvents {
 
   ShardContext& shard_;
   const std::unique_ptr<Scheduler> scheduler_;
-  share::ProgressNotes progress_;
+  JobMemory memory_;
   std::size_t indexed_jobs_ = 0;
   std::map<std::string, JobTotals> job_totals_;
   std::unordered_map<LogId, Led> led_;                      // bounded by the partitions that the shard leads

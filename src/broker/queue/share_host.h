@@ -40,6 +40,7 @@ class ShareHost {
   void refine(Offset job, share::Standing& standing) const;  // adds what a view does not have
   void when_committed(ShareCommitted done);
 
+  void keep_verdicts(std::size_t ranges) { log_.leader().keep_verdicts(ranges); }
   std::string broken_invariant() const { return log_.leader().broken_invariant(); }
 
   const Revocations& revocations() const { return revocations_; }

@@ -100,10 +100,12 @@ void PartitionHost::apply(std::span<const Entry> entries) {
   const bool was_copy = is_copy();
   bool has_released = false;
   partition::RecentEnds* const ends = retention_.ends_to_note();
+  partition::TryLog* const tries = ends == nullptr ? nullptr : &rare_.edit().tries;
+  if (tries != nullptr) tries->prepare(name().topic, shard_.dating_ms());
   const StateBytes state_before = StateBytes::of(partition_);
   for (const Entry& entry : entries) {
     const std::size_t groups = partition_.share_groups().windows().size();
-    partition_.apply(entry, ends);
+    partition_.apply(entry, ends, tries);
     if (partition_.share_groups().windows().size() != groups) queues.groups_changed(*this);
     has_released |= queues.applied(*this, entry.header);
     settle(entry.header);
@@ -154,8 +156,12 @@ void PartitionHost::skip_to(Offset end, CommandDone done) {
 }
 
 Slice PartitionHost::snapshot() const {
-  return partition_.snapshot(shard_.cluster().level() >= metadata::kLevelOfJobEnds ? &retention_.ends()
-                                                                                   : nullptr);
+  const std::uint32_t level = shard_.cluster().level();
+  // A nearly full disk needs a small snapshot before it can delete segments.
+  const bool saves_tries =
+      level >= metadata::kLevelOfTries && (replica_ == nullptr || !replica_->is_short_of_room());
+  return partition_.snapshot(level >= metadata::kLevelOfJobEnds ? &retention_.ends() : nullptr,
+                             saves_tries ? &tries() : nullptr);
 }
 
 bool PartitionHost::can_restore(const Slice& snapshot) const {
@@ -164,8 +170,10 @@ bool PartitionHost::can_restore(const Slice& snapshot) const {
 
 bool PartitionHost::restore(const Slice& snapshot) {
   partition::RecentEnds ends;
-  if (!is_usable(partition_.restore(snapshot.bytes(), &ends), state_name())) return false;
+  partition::TryLog saved_tries;
+  if (!is_usable(partition_.restore(snapshot.bytes(), &ends, &saved_tries), state_name())) return false;
   retention_.restore(std::move(ends));
+  if (!saved_tries.is_empty() || !tries().is_empty()) rare_.edit().tries = std::move(saved_tries);
   shard_.state_budget().count(id_, StateBytes::of(partition_));
   shard_.queue_events().groups_changed(*this);
   led_term_ = Term();  // restoring steps down

@@ -15,6 +15,7 @@
 #include "broker/shard/deadlines.h"
 #include "metadata/command.h"
 #include "partition/partition.h"
+#include "partition/tries/try_log.h"
 
 #include <cstdint>
 #include <functional>
@@ -79,6 +80,11 @@ class PartitionHost final : public PartitionContext {
   // While a batch is being proposed: its base offset, if its records are known to have no ids.
   Offset batch_without_ids() const { return rare_->batch_without_ids; }
   const RetentionPolicy& retention_policy() const { return retention_; }
+  const partition::TryLog& tries() const { return rare_->tries; }
+  // The JobMemory makes room with these three.
+  partition::TryLog& tries_to_shrink() { return rare_.edit().tries; }
+  share::JobNotes& notes_to_shrink() { return partition_.notes_to_shrink(); }
+  void keep_verdicts(std::size_t ranges) { partition_.keep_verdicts(ranges); }
   // Those who wait for this partition look at it again.
   void wake() { reader_.wake(); }
   // Appends a batch that another partition moves here, unless the log has it. `done` once, perhaps before this
@@ -233,6 +239,7 @@ class PartitionHost final : public PartitionContext {
     // The shard's budget for requests bounds these.
     Queue<Repeat> repeats;
     metadata::QueueSettings queue;
+    partition::TryLog tries;
     Offset plain_from = share::kOffsetMax;  // known only while this leads, with the same settings
     Offset batch_without_ids = kNoOffset;
     bool awaits_settings = false;  // a check needs newer metadata, and batches wait for it

@@ -34,6 +34,8 @@ class RetentionPolicy {
 
   // Below this offset all share groups of the topic have finished all records, by what is committed.
   Offset unfinished_from() const;
+  // A queue keeps the jobs that have ended since this time. Returns 0 if it has no limit.
+  std::int64_t kept_since_ms() const;
   // Returns the jobs that have ended within --keep, whenever they were added. The result is valid within this task.
   partition::RecentEnds::Since kept_ends() const;
   // Returns true if the records that wait stay in held segments, so that nobody has to copy them to the log's end.
@@ -59,8 +61,6 @@ class RetentionPolicy {
 
   const partition::Partition& state() const { return host_.partition(); }
   const metadata::QueueSettings& queue() const { return host_.queue_settings(); }
-  // Returns 0 if the queue has no limit.
-  std::int64_t kept_since_ms() const;
   // A group that reads the topic has not begun here, so no record is finished.
   bool awaits_group() const;
   bool keeps_unfinished() const;

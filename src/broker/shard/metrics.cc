@@ -106,6 +106,8 @@ void Metrics::add(const Metrics& other) {
                                 &Metrics::scrubbed_bytes,
                                 &Metrics::state_bytes,
                                 &Metrics::state_budget_bytes,
+                                &Metrics::job_memory_bytes,
+                                &Metrics::job_memory_budget_bytes,
                                 &Metrics::read_cache_bytes})
     this->*counter += other.*counter;
   if (other.scrub_completed_ms && (!scrub_completed_ms || other.scrub_completed_ms < scrub_completed_ms))

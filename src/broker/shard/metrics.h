@@ -197,6 +197,8 @@ struct Metrics {
   std::uint64_t read_cache_bytes = 0;
   std::uint64_t state_bytes = 0;
   std::uint64_t state_budget_bytes = 0;
+  std::uint64_t job_memory_bytes = 0;
+  std::uint64_t job_memory_budget_bytes = 0;
   std::uint64_t repairs_pending = 0;
   std::uint64_t repairs = 0;
   std::uint64_t repair_fetched_bytes = 0;

@@ -11,6 +11,7 @@
 #include "commands/terminal/times.h"
 #include "kafka_client/jobs/error_counts.h"
 #include "kafka_client/jobs/letters.h"
+#include "model/error_line.h"
 
 #include <fmt/format.h>
 
@@ -93,7 +94,7 @@ Outcome<void> list_letters(Io& io, Session& session, const DlqOptions& options) 
                                                          : ErrorCounts::By::kError);
   std::int64_t others = 0;
   auto read = visit_letters(io, session, options, [&](const RecordView&, const DeadLetter& letter) {
-    counts.add(letter.reason, 1, letter.topic);
+    counts.add(letter.reason, 1, letter.topic, std::nullopt, error_place(letter.output));
     ++others;
     return Outcome<void>{};
   });

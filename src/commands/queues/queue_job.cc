@@ -78,8 +78,10 @@ std::string job_detail(const kafka_client::QueueJob& job, std::int64_t now_ms) {
   std::string detail(facts.why != 0 ? kafka_client::why_text(job) : kafka_client::outcome_text(job));
   if (facts.due_ms >= 0) detail += " for " + rounded_duration(facts.due_ms - now_ms);
   if (!facts.worker.empty())
-    detail += fmt::format("{}held by {} for {}", detail.empty() ? "" : ", ", printable(facts.worker),
-                          rounded_duration(facts.lock_ends_ms - now_ms));
+    detail += fmt::format(
+        "{}held by {}{}, lock ends in {}", detail.empty() ? "" : ", ", printable(facts.worker),
+        facts.started_ms < 0 ? "" : ", running for " + rounded_duration(now_ms - facts.started_ms),
+        rounded_duration(facts.lock_ends_ms - now_ms));
   return detail;
 }
 
@@ -139,6 +141,19 @@ Outcome<void> run_job_list(Io& io, Session& session, const JobOptions& options) 
   return {};
 }
 
+void print_history(Io& io, const JobHistory& history, std::int64_t now_ms) {
+  if (history == JobHistory()) return;
+  fmt::print(io.out, "history{}\n", history.is_incomplete ? " (some tries are no longer known)" : "");
+  Table table({"  try", "started", "ran for", "worker", "outcome", "error"});
+  for (JobTry one : history.tries) {
+    if (one.outcome == TryOutcome::kRunning) one.ended_ms = now_ms;
+    table.add({fmt::format("  {}", one.attempt), one.started_ms < 0 ? "-" : time_text(one.started_ms),
+               one.run_ms() < 0 ? "-" : rounded_duration(one.run_ms()), or_dash(printable(one.worker)),
+               std::string(one.outcome_name()), or_dash(printable(one.error))});
+  }
+  if (!history.tries.empty()) table.print(io.out);
+}
+
 void print_job(Io& io, const kafka_client::Queue& queue, const kafka_client::QueueJob& job) {
   const auto& facts = job.facts;
   const std::int64_t now_ms = wall_clock_ms();
@@ -157,6 +172,7 @@ void print_job(Io& io, const kafka_client::Queue& queue, const kafka_client::Que
   if (facts.ended_ms >= 0) line("ended", time_text(facts.ended_ms));
   if (facts.result) line("result", std::string(facts.result->text()));
   line("no result", facts.result_error);
+  if (facts.run_ms >= 0) line("run time", rounded_duration(facts.run_ms));
   line("age", job_age(job, now_ms));
   line("partition", number_text(job.place.partition));
   line("offset", number_text(job.place.offset));
@@ -165,10 +181,12 @@ void print_job(Io& io, const kafka_client::Queue& queue, const kafka_client::Que
                                job.letter->partition, job.letter->offset));
   if (facts.key) line("key", kafka_client::text_or_hex(facts.key->text()));
   for (const auto& header : facts.headers)
-    if (facts.trace.empty() || header.name.text() != kafka::kLetterOutputHeader)
+    if (header.name.text() != kLetterHistoryHeader &&
+        (facts.trace.empty() || header.name.text() != kafka::kLetterOutputHeader))
       line("header", fmt::format("{}={}", kafka_client::text_or_hex(header.name.text()),
                                  header.value ? kafka_client::text_or_hex(header.value->text()) : ""));
   if (facts.value) line("value", kafka_client::text_or_hex(facts.value->text()));
+  if (job.history) print_history(io, *job.history, now_ms);
   if (!facts.trace.empty()) fmt::print(io.out, "trace\n");
   for (const auto part : std::views::split(facts.trace, '\n')) {
     std::string text(part.begin(), part.end());

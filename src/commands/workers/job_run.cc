@@ -179,17 +179,26 @@ JobResult accepted_with(const kafka_client::Receipt& receipt, const std::string&
   return {verdict, verdict.result_error};
 }
 
+// The process keeps the start of its last line, and the end of its output.
+std::string whole_last_line(const JobProcess::End& end) {
+  if (end.last_line.size() < JobProcess::kLineBytesMax) return end.last_line;
+  const std::string_view rest = kafka_client::last_line_of_output(end.tail);
+  const std::size_t start = rest.find(end.last_line);
+  return start == std::string_view::npos ? end.last_line + std::string(rest)
+                                         : std::string(rest.substr(start));
+}
+
 JobResult result_of(const kafka_client::Receipt& receipt, const JobProcess::End& end,
                     std::string_view command) {
   if (end.code == 0) return {kafka_client::Verdict{receipt, JobVerdict::kAccept}};
   std::string cause = fmt::format("the command exited with {}", end.code);
-  std::string reason = kafka_client::short_error_line(kafka_client::error_line_of_output(end.tail));
-  if (reason.empty()) reason = end.last_line;
+  std::string reason = kafka_client::error_of_output(end.tail);
+  if (reason.empty()) reason = whole_last_line(end);
   if (const char* name = end.crash != 0 ? ::sigabbrev_np(end.crash) : nullptr) {
     cause += fmt::format(" (SIG{})", name);
     if (!reason.empty()) reason = fmt::format("{}: {}", cause, reason);
   }
-  if (reason.empty()) reason = cause;
+  reason = reason.empty() ? cause : kafka_client::short_error_line(reason);
   if (end.code == kExitNotExecutable || end.code == kExitNoSuchCommand)
     return {.verdict = kafka_client::Verdict{receipt, JobVerdict::kRelease, std::nullopt, std::move(reason),
                                              end.tail},

@@ -3,8 +3,8 @@
 #include "gateway/admin/text_filters.h"
 #include "gateway/messages/search.h"
 #include "kafka_client/jobs/error_counts.h"
-#include "kafka_client/jobs/error_pattern.h"
 #include "kafka_client/jobs/letters.h"
+#include "model/error_line.h"
 #include "model/topic_name.h"
 
 #include <fmt/format.h>
@@ -52,7 +52,7 @@ json::object letter_reason_json(const kafka_client::ErrorCounts::Row& row, Lette
     if (const auto found = examples.find(place); found != examples.end())
       shown.push_back(std::move(found->second));
   return {{"reason", row.text},
-          {"pattern", kafka_client::error_pattern(row.first_error)},
+          {"pattern", row.pattern},
           {"is_rest", row.examples.empty()},
           {"topic", row.origin.empty() ? json::value() : json::value(row.origin)},
           {"count", row.count},
@@ -92,7 +92,8 @@ Task<Answer> show_dead_letters(Call& call) {
     messages += some.size();
     for (const kafka_client::Letters::Letter& letter : some) {
       counts.add(letter.facts.reason, 1, letter.facts.topic,
-                 kafka_client::JobPlace{letter.record->partition, letter.record->offset});
+                 kafka_client::JobPlace{letter.record->partition, letter.record->offset},
+                 error_place(letter.facts.output));
       origins.add(letter.facts.topic, 1);
       bytes += size_of(*letter.record);
     }

@@ -204,7 +204,7 @@ void add_queue_routes(Routes& routes, kafka_client::Takers& takers) {
   };
   add("/queues/{}/{}/accept", "receipt", Verdict::Kind::kAccept);
   add("/queues/{}/{}/release", "receipt wait reason", Verdict::Kind::kRelease);
-  add("/queues/{}/{}/give-back", "receipt wait", Verdict::Kind::kGiveBack);
+  add("/queues/{}/{}/give-back", "receipt wait reason", Verdict::Kind::kGiveBack);
   add("/queues/{}/{}/reject", "receipt reason", Verdict::Kind::kReject);
   add("/queues/{}/{}/extend", "receipt lock", Verdict::Kind::kExtend);
 }

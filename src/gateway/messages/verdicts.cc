@@ -29,7 +29,8 @@ constexpr std::array<VerdictName, 5> kVerdictNames{{{"accept", Verdict::Kind::kA
                                                     {"extend", Verdict::Kind::kExtend, "lock"}}};
 
 bool takes_reason(Verdict::Kind kind) {
-  return kind == Verdict::Kind::kRelease || kind == Verdict::Kind::kReject;
+  return kind == Verdict::Kind::kRelease || kind == Verdict::Kind::kReject ||
+         kind == Verdict::Kind::kGiveBack;
 }
 
 Outcome<std::optional<std::int32_t>> duration_in(std::string_view name, std::string_view text,
@@ -44,11 +45,9 @@ Outcome<std::optional<std::int32_t>> duration_in(std::string_view name, std::str
 // A letter's reason is one line of 200 bytes. A longer text, such as a stack trace, also becomes its output.
 void set_reason(Verdict& verdict, std::string_view reason) {
   const std::string trace = kafka_client::short_trace(reason, kafka::SettleJobsRequest::kLongOutputBytesMax);
-  const std::string_view line = kafka_client::error_line_of_reason(trace);
-  verdict.reason = line.size() < trace.size() ? kafka_client::short_error_line(line)
-                                              : short_text(line, kafka::SettleJobsRequest::kReasonBytesMax);
-  verdict.output =
-      trace.size() > kafka_client::kErrorLineBytesMax || trace != verdict.reason ? trace : std::string();
+  const std::string_view with_end = reason.contains('\n') ? std::string_view(trace) : reason;
+  verdict.reason = kafka_client::short_error_line(kafka_client::error_line_of_reason(with_end));
+  verdict.output = trace.size() > kErrorLineBytesMax || trace != verdict.reason ? trace : std::string();
 }
 
 bool has_entry_field(const VerdictName& named, std::string_view name) {
@@ -208,8 +207,10 @@ Task<std::vector<Verdict>> verdicts_of(Call& call, Verdict::Kind kind) {
 }
 
 Outcome<std::vector<Verdict>> named_verdicts_of(const Call& call) {
-  if (call.parameter("reason") && !call.parameter("release") && !call.parameter("reject"))
-    return refuse(Code::kBadRequest, R"("reason" in the query needs "release" or "reject" there.)");
+  if (call.parameter("reason") && !call.parameter("release") && !call.parameter("reject") &&
+      !call.parameter("give_back"))
+    return refuse(Code::kBadRequest,
+                  R"("reason" in the query needs "release", "reject" or "give_back" there.)");
   std::vector<Verdict> verdicts;
   for (const VerdictName& named : kVerdictNames)
     if (const Outcome<> added = add_named(verdicts, named, call); !added) return unexpected(added.error());

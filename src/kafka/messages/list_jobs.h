@@ -50,7 +50,7 @@ struct ListJobsRequest {
   std::optional<Slice> key = {};
   bool only_counts = false;  // the answer has `counts` in place of `jobs`, and may cover more than jobs_max
   std::int8_t why = 0;       // as in a Job; 0: any
-  std::optional<std::string> error = {};  // the whole last error; empty: none is known
+  std::optional<std::string> error = {};  // the last error, see is_same_error(); empty: none is known
   bool sorts_by_due = false;              // by Job::place_ms(), and then by offset
   std::int64_t cursor_ms = 0;             // of the previous answer
 
@@ -121,6 +121,11 @@ struct ListJobsResponse {
     std::int64_t ended_ms = -1;
     std::optional<Slice> result = {};
     std::string result_error = {};
+    // This is the history_text() of the job. It comes with a whole value.
+    std::string history = {};
+    // These two are of the running or last try.
+    std::int64_t started_ms = -1;
+    std::int64_t run_ms = -1;
 
     // Jobs without a fixed due time come last.
     std::int64_t place_ms() const { return why == kDelay || why == kBackOff ? due_ms : INT64_MAX; }
@@ -149,18 +154,24 @@ struct ListJobsResponse {
       v.tagged("ended_ms", ended_ms, 5, since(0), std::int64_t{-1});
       v.tagged("result", result, 6, since(0));
       v.tagged("result_error", result_error, 7, since(0));
+      v.tagged("history", history, 8, since(0));
+      v.tagged("started_ms", started_ms, 9, since(0), std::int64_t{-1});
+      v.tagged("run_ms", run_ms, 10, since(0), std::int64_t{-1});
     }
   };
 
   struct Count {
     std::string error = {};
     std::int64_t jobs = 0;
+    // This is the error_place() of one of the jobs.
+    std::string place = {};
 
     friend bool operator==(const Count&, const Count&) = default;
     template <class V>
     void fields(V& v) {
       v("error", error);
       v("jobs", jobs);
+      v.tagged("place", place, 0, since(0));
     }
   };
 

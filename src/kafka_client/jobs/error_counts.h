@@ -11,6 +11,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -28,12 +29,17 @@ class ErrorCounts {
     std::string first_error = {};
     std::int64_t count = 0;
     std::vector<JobPlace> examples = {};
+    // As the filter error_like, this chooses the errors of the group.
+    std::string pattern = {};
+    // This is the error_place() of one of the errors.
+    std::string place = {};
   };
 
   explicit ErrorCounts(By by) : by_(by) {}
 
   void add(const std::string& error, std::int64_t count, const std::string& origin = {},
-           std::optional<JobPlace> example = {});
+           std::optional<JobPlace> example = {}, std::string_view place = {});
+  // Counts by pattern are folded (error_folding.h).
   std::vector<Row> most_frequent(std::size_t rows_max = kRowsMax) const;  // the most frequent first
 
  private:

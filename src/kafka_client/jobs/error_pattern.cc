@@ -1,7 +1,7 @@
 #include "kafka_client/jobs/error_pattern.h"
 
 #include "base/utf8.h"
-#include "kafka_client/jobs/traces.h"
+#include "model/error_line.h"
 
 #include <algorithm>
 #include <array>
@@ -128,12 +128,20 @@ std::size_t steady_bytes_of(const std::string& pattern) {
 }  // namespace
 
 std::string error_pattern(std::string_view error) {
-  const bool is_cut = error.size() >= kCutErrorBytesMin;
+  return cut_error_pattern(error).text;
+}
+
+CutPattern cut_error_pattern(std::string_view error) {
+  // A cut line is shorter without its class.
+  const bool is_cut = error.size() >= kCutErrorBytesMin ||
+                      (error.size() + kCutPatternStep >= kCutErrorBytesMin && error.contains(kErrorLineGap));
+  std::size_t cut = std::string::npos;
   const std::size_t gap = is_cut ? error.find(kErrorLineGap) : std::string_view::npos;
   std::string pattern = with_stars(error.substr(0, gap));
   if (is_cut && (gap != std::string_view::npos || pattern.size() > kCutPatternStep)) {
     pattern = short_text(pattern, steady_bytes_of(pattern));
     add_star(pattern);
+    cut = pattern.size() - 1;
   }
   if (gap != std::string_view::npos) {
     const std::string end = with_stars(error.substr(gap + kErrorLineGap.size()));
@@ -142,8 +150,9 @@ std::string error_pattern(std::string_view error) {
   }
   // A table does not show outer blanks.
   const std::size_t first = pattern.find_first_not_of(' ');
-  return first == std::string::npos ? pattern
-                                    : pattern.substr(first, pattern.find_last_not_of(' ') + 1 - first);
+  if (first == std::string::npos) return {pattern};
+  return {pattern.substr(first, pattern.find_last_not_of(' ') + 1 - first),
+          cut == std::string::npos ? cut : cut - first};
 }
 
 }  // namespace kontiki::kafka_client

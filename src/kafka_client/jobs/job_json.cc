@@ -1,11 +1,11 @@
 #include "kafka_client/jobs/job_json.h"
 
 #include "base/utf8.h"
-#include "kafka_client/jobs/error_pattern.h"
 #include "model/priority.h"
 #include "records/json_record.h"
 #include "sasl/crypto.h"
 
+#include <boost/json/parse.hpp>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -87,7 +87,7 @@ json::object tally_json(const JobTally& tally) {
     errors.push_back(json::object{{"error", text_or_null(row.text)}, {"jobs", row.count}});
   for (const ErrorCounts::Row& row : tally.by_pattern.most_frequent(kShownErrorsMax))
     groups.push_back(json::object{{"error", text_or_null(row.text)},
-                                  {"pattern", text_or_null(error_pattern(row.first_error))},
+                                  {"pattern", text_or_null(row.pattern)},
                                   {"example", text_or_null(row.first_error)},
                                   {"jobs", row.count}});
   json::object shown{{"count", tally.jobs},
@@ -136,6 +136,10 @@ json::object job_json(const Queue& queue, const QueueJob& job, std::int64_t now_
   shown["result"] = field_json(facts.result);
   shown["result_error"] = text_or_null(facts.result_error);
   shown["ended_ms"] = number_json(facts.ended_ms);
+  shown["started_ms"] = number_json(facts.started_ms);
+  shown["run_ms"] = number_json(facts.run_ms);
+  shown["history"] = job.history ? json::parse(history_text(*job.history)).at("history") : json::value();
+  shown["history_incomplete"] = job.history ? json::value(job.history->is_incomplete) : json::value();
   shown["letter"] = nullptr;
   if (job.letter)
     shown["letter"] = json::object{{"topic", queue.rules.dead_letter_topic},

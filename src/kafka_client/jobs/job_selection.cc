@@ -236,16 +236,16 @@ Task<> count_selected_jobs(Client& client, const Queue& queue, const JobSelectio
   request.only_counts = selection.text.is_empty();
   request.jobs_max = ListJobsRequest::kJobsMax;
   request.value_bytes_max = 0;
-  const auto add = [&tally](const std::string& error, std::int64_t jobs) {
+  const auto add = [&tally](const std::string& error, std::int64_t jobs, std::string_view place = {}) {
     tally.jobs += jobs;
     tally.by_error.add(error, jobs);
-    tally.by_pattern.add(error, jobs);
+    tally.by_pattern.add(error, jobs, {}, std::nullopt, place);
   };
   const std::int64_t until_us = client.loop().now_us() + kSelectionTurnUs;
   while (next.partition < queue.partitions && client.loop().now_us() < until_us) {
     const ListJobsResponse answer =
         co_await ask_at_cursor(client, request, selection.text, next, action, &tally.without_error);
-    for (const ListJobsResponse::Count& one : answer.counts) add(one.error, one.jobs);
+    for (const ListJobsResponse::Count& one : answer.counts) add(one.error, one.jobs, one.place);
     for (const ListJobsResponse::Job& job : answer.jobs) add(job.last_error, 1);
   }
   tally.cursor = next.text_in(queue);

@@ -5,6 +5,7 @@
 #include "kafka_client/offsets.h"
 #include "kafka_client/reader.h"
 #include "metadata/levels.h"
+#include "model/error_line.h"
 
 #include <fmt/format.h>
 
@@ -54,7 +55,7 @@ std::vector<LetterRange> within_logs(std::vector<LetterRange> ranges, const std:
 
 bool LetterChoice::takes(const kafka::DeadLetter& letter) const {
   return (letter.reason.contains(words) || letter.cause.contains(words)) &&
-         (!reason || letter.reason == *reason) && (!origin || letter.topic == *origin) &&
+         (!reason || is_same_error(*reason, letter.reason)) && (!origin || letter.topic == *origin) &&
          text.takes_error(letter.reason);
 }
 

@@ -5,6 +5,7 @@
 #include "base/printable.h"
 #include "kafka/dead_letter.h"
 #include "kafka/job_result.h"
+#include "kafka_client/jobs/job_tries.h"
 #include "kafka_client/partition_requests.h"
 #include "metadata/result_topics.h"
 
@@ -55,6 +56,12 @@ std::optional<QueueJob> job_of_letter(const Queue& queue, std::int32_t partition
   for (const auto& [name, value] : headers)
     if (value && name == std::string(kafka::kShareLetterPrefix) + "delivery.count")
       std::from_chars(value->data(), value->data() + value->size(), facts.delivery_count);
+  for (const auto& [name, value] : headers)
+    if (value && name == kLetterHistoryHeader) facts.history = *value;
+  if (const JobHistory history = parse_history(facts.history); !history.tries.empty()) {
+    facts.started_ms = history.tries.back().started_ms;
+    facts.run_ms = history.tries.back().run_ms();
+  }
   facts.last_error = letter.reason;
   if (letter.output != letter.reason) facts.trace = letter.output;
   QueueJob job{.place = {letter.partition, letter.offset}};
@@ -320,6 +327,7 @@ Task<QueueJob> find_job(Client& client, const Queue& queue, const JobName& name)
     const std::vector<JobName> unknown(1, name);
     co_await refuse(Code::kNotFound, unknown_jobs_text(queue, unknown));
   }
+  job->history = history_of(job->facts);
   co_return std::move(*job);
 }
 

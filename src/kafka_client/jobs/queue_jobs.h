@@ -5,6 +5,7 @@
 #include "kafka/messages/list_jobs.h"
 #include "kafka_client/jobs/queues.h"
 #include "kafka_client/jobs/text_filter.h"
+#include "model/job_history.h"
 
 #include <array>
 #include <cstddef>
@@ -34,6 +35,8 @@ struct QueueJob {
   JobPlace place = {};  // in the queue; -1 if a letter does not say
   kafka::ListJobsResponse::Job facts = {};
   std::optional<JobPlace> letter = {};  // of a dead job, in the queue's dead-letter topic
+  // Only find_job() sets it.
+  std::optional<JobHistory> history = {};
 };
 
 // An id, or else a place.

@@ -2,8 +2,10 @@
 
 #include "base/printable.h"
 #include "base/utf8.h"
+#include "kafka_client/jobs/error_folding.h"
 #include "kafka_client/jobs/error_pattern.h"
 #include "kafka_client/partition_requests.h"
+#include "model/error_line.h"
 
 #include <boost/json/parse.hpp>
 #include <fmt/format.h>
@@ -48,10 +50,17 @@ std::string job_name_in(std::string_view value) {
 }
 
 bool TextFilter::takes_error(std::string_view error) const {
-  if (error_contains && !error.contains(*error_contains)) return false;
+  if (error_contains && !error.contains(*error_contains) && !bare_error(error).contains(*error_contains))
+    return false;
   if (!error_like) return true;
-  const std::string pattern = error_pattern(error);
-  return pattern == *error_like || pattern == error_pattern(*error_like) || printable(pattern) == *error_like;
+  const std::string own = error_pattern(error), wanted = error_pattern(*error_like);
+  const auto is_wanted = [&](const std::string& pattern) {
+    return pattern == *error_like || pattern == wanted || printable(pattern) == *error_like;
+  };
+  // A filter that was written for 0.5.0 lacks the class, or the further lines.
+  return is_wanted(own) || matches_folded(*error_like, own) || is_same_error(*error_like, error) ||
+         is_wanted(error_pattern(bare_error(error))) ||
+         is_wanted(error_pattern(error.substr(0, error.find(kBeforeErrorDetails))));
 }
 
 // An empty variable in a script must not choose all jobs.

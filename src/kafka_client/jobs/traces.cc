@@ -2,6 +2,9 @@
 
 #include "base/utf8.h"
 
+#include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
+
 #include <algorithm>
 #include <vector>
 
@@ -45,6 +48,50 @@ bool is_stack_frame(std::string_view line) {
          (without_indent(line).starts_with("at ") || without_indent(line).starts_with("from "));
 }
 
+// Node prints a message of several lines between the class and the first frame. `last` is the line before that frame.
+std::size_t start_of_message(const TraceLines& lines, std::size_t last) {
+  for (std::size_t at = last + 1; at-- > 0 && !is_stack_frame(lines[at]);) {
+    const std::string_view name = error_class(lines[at]);
+    if (name.ends_with("Error") || name.ends_with("Exception") ||
+        (at > 0 && without_indent(lines[at - 1]) == "^"))
+      return at;
+    if (!name.empty() && at == last) break;
+  }
+  return last;
+}
+
+// Zod's message is a JSON list of issues. The result is empty for any other text.
+std::string issues_in(const std::string& message) {
+  boost::system::error_code error;
+  boost::json::value parsed = boost::json::parse(message, error);
+  if (!parsed.is_array()) return {};
+  std::string all;
+  for (boost::json::value& issue : parsed.get_array()) {
+    if (!issue.is_object() || !issue.get_object()["message"].is_string()) return {};
+    std::string path;
+    if (const boost::json::array* steps = issue.get_object()["path"].if_array())
+      for (const boost::json::value& step : *steps)
+        path.append(path.empty() ? "" : ".")
+            .append(step.is_string() ? std::string(step.get_string()) : boost::json::serialize(step));
+    all.append(all.empty() ? "" : "; ").append(path).append(path.empty() ? "" : ": ");
+    all += std::string_view(issue.get_object()["message"].get_string());
+  }
+  std::ranges::replace(all, '\n', ' ');
+  return all;
+}
+
+// Pydantic and SQLAlchemy add the input and a link. PostgreSQL marks a column with a line of its own.
+std::string details_in(const TraceLines& lines) {
+  std::string details;
+  for (std::string_view line : lines) {
+    line = without_indent(line.substr(0, line.find(" [type=")));
+    if (line.starts_with("[SQL: ") || line.starts_with("(Background on this error")) break;
+    if (line.empty() || line == "^" || line.starts_with("For further information")) continue;
+    details.append(details.empty() ? "" : " ").append(line.substr(0, line.find_last_not_of(" \t") + 1));
+  }
+  return details;
+}
+
 std::string without_middle(std::string text, std::size_t head_bytes, std::string_view gap,
                            std::size_t bytes_max) {
   if (text.size() <= bytes_max) return text;
@@ -67,18 +114,40 @@ std::string_view error_line_of_output(std::string_view output) {
   const TraceLines lines = lines_of_trace(output);
   if (lines.empty()) return {};
   if (const std::size_t at = python_error_in(lines);
-      at < lines.size() && lines.size() - at <= kLinesBehindErrorMax)
+      at < lines.size() && (lines.size() - at <= kLinesBehindErrorMax || is_indented(lines.back())))
     return lines[at];
   const std::string_view last = lines.back();
   if (last.starts_with("note: run with `RUST_BACKTRACE") && lines.size() > 1) return lines[lines.size() - 2];
   if (!is_indented(last) && last != "}" && !last.starts_with("Node.js v") &&
       !last.starts_with("exit status "))
     return {};
-  for (std::size_t at = lines.size() - 1; at-- > 0;)
-    if (lines[at].starts_with("panic: ") ||
-        (!is_indented(lines[at]) && !lines[at].starts_with("Caused by: ") && is_stack_frame(lines[at + 1])))
-      return lines[at];
+  for (std::size_t at = lines.size() - 1; at-- > 0;) {
+    if (lines[at].starts_with("panic: ")) return lines[at];
+    if (!is_indented(lines[at]) && !lines[at].starts_with("Caused by: ") && is_stack_frame(lines[at + 1]))
+      return lines[without_indent(lines[at + 1]).starts_with("at ") ? start_of_message(lines, at) : at];
+  }
   return {};
+}
+
+std::string error_of_output(std::string_view output) {
+  const std::string_view line = error_line_of_output(output), name = error_class(line);
+  if (name.empty()) return std::string(line);
+  TraceLines further = lines_of_trace({line.end(), output.end()});
+  further.erase(std::ranges::find_if(further,
+                                     [](std::string_view one) {
+                                       return is_stack_frame(one) || one.starts_with("note: run with ");
+                                     }),
+                further.end());
+  const std::string details = details_in(further);
+  if (details.empty()) return std::string(line);
+  const std::string issues = issues_in(std::string(line.substr(name.size() + 1)) + details);
+  return issues.empty() ? std::string(line).append(kBeforeErrorDetails).append(details)
+                        : std::string(name).append(": ").append(issues);
+}
+
+std::string_view last_line_of_output(std::string_view output) {
+  const TraceLines lines = lines_of_trace(output);
+  return lines.empty() ? std::string_view() : lines.back();
 }
 
 std::string short_error_line(std::string_view line) {

@@ -177,6 +177,9 @@ std::map<std::int32_t, PartitionTask> plan_verdicts(ShardContext& shard, const m
     command.places.push_back(place);
     if (!one.long_output.empty() && shard.cluster().level() >= metadata::kLevelOfTraces)
       one.output = std::move(one.long_output);
+    if (command.verdicts.kind == share::VerdictKind::kGiveBack &&
+        shard.cluster().level() < metadata::kLevelOfTries)
+      one.reason.clear();
     command.verdicts.records.push_back({Offset(one.offset), one.delivery_count, std::move(one.reason),
                                         keeps_output ? std::move(one.output) : std::string()});
     copy_texts(one, command.verdicts.records.back());

@@ -73,7 +73,8 @@ std::size_t visit_chosen(const RecordBatchView& batch, Offset first,
 }
 
 MovedBatch::MovedBatch(const partition::MovePlan& plan, TopicPartition source, TopicId source_id,
-                       std::int64_t now_ms, std::size_t bytes_max, bool has_arrivals)
+                       std::int64_t now_ms, std::size_t bytes_max, bool has_arrivals,
+                       const partition::Histories* histories)
     : source_(std::move(source)),
       source_id_(source_id),
       replica_(plan.group),
@@ -87,6 +88,8 @@ MovedBatch::MovedBatch(const partition::MovePlan& plan, TopicPartition source, T
     for (Offset at = part.first; at <= part.last; ++at)
       items_.push_back(
           {.offset = at, .deliveries = part.deliveries, .cause = part.cause, .reason = part.reason});
+  if (histories != nullptr && plan.group == source_.topic && !plan.has_results())
+    for (Item& item : items_) item.history = histories->of(item.offset);
   if (!plan.is_delay() && !plan.copies_records && !has_arrivals) skip_to(plan.last_offset() + 1);
 }
 
@@ -184,6 +187,7 @@ std::optional<NewRecord> MovedBatch::dead_letter(const Item& item,
   const auto [reason, output] = share::split_reason(item.reason);
   if (!reason.empty()) letter.add({kafka::kLetterReasonHeader, as_bytes(reason)});
   if (!output.empty()) letter.add({kafka::kLetterOutputHeader, as_bytes(output)});
+  if (item.history != JobHistory()) letter.add({kLetterHistoryHeader, as_bytes(history_text(item.history))});
   if (!source_id_.is_zero()) letter.add({kafka::kLetterTopicIdHeader, as_bytes(source_id_.text())});
   return letter;
 }

@@ -4,6 +4,7 @@
 
 #include "model/record_headers.h"
 #include "partition/move_commands.h"
+#include "partition/tries/histories.h"
 
 #include <cstddef>
 #include <functional>
@@ -30,8 +31,9 @@ class MovedBatch {
  public:
   // Dead letters get the timestamp `now_ms`. The batch ends before the record that would make it larger than
   // `bytes_max`, though not before its first. `has_arrivals`: the source may hold dead letters itself.
+  // The letters of a queue's own group get their tries from `histories`, which is read only here.
   MovedBatch(const partition::MovePlan& plan, TopicPartition source, TopicId source_id, std::int64_t now_ms,
-             std::size_t bytes_max, bool has_arrivals);
+             std::size_t bytes_max, bool has_arrivals, const partition::Histories* histories = nullptr);
 
   std::optional<Offset> next() const;  // to be read; none: the batch is complete
   bool wants(const RecordBatchView& batch) const { return next() && *next() < offset_behind(batch); }
@@ -60,6 +62,7 @@ class MovedBatch {
     std::int16_t deliveries = 0;
     share::Cause cause = share::Cause::kNone;
     std::string reason = {};
+    JobHistory history = {};
     std::optional<NewRecord> record = {};
   };
   void fill(const RecordBatchView::Record* original);  // the next item; null: its record is gone

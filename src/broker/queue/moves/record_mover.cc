@@ -93,7 +93,8 @@ bool RecordMover::read_records(Move& move) {
   constexpr std::size_t kAtOnceBytes = 4u << 10;  // the next record may lie far ahead
   if (!move.reading)
     move.reading.emplace(move.plan, host_.name(), topic_id(), shard_.dating_ms(),
-                         std::numeric_limits<std::size_t>::max(), host_.partition().moves().has_arrivals());
+                         std::numeric_limits<std::size_t>::max(), host_.partition().moves().has_arrivals(),
+                         &host_.tries().histories());
   move.reading->skip_to(host_.log_start());
   std::size_t bytes = take_read_ahead(move);
   while (const auto from = move.reading->next()) {

@@ -181,7 +181,7 @@ void RecordMover::begin_dead_letters(const std::string& group, const share::Wind
   }
   // The sizes of the records show only when they are read. The plan then names those that fit.
   move.reading.emplace(move.plan, host_.name(), topic_id(), shard_.dating_ms(), target->batch_bytes_max,
-                       host_.partition().moves().has_arrivals());
+                       host_.partition().moves().has_arrivals(), &host_.tries().histories());
 }
 
 // This broker's metadata may be behind. So a missing setting or topic never ends a record: it waits.

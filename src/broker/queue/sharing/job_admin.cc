@@ -108,6 +108,7 @@ share::NoteJobs JobAdmin::release_of(const std::vector<Offset>& jobs) const {
       share::append(change.parts,
                     {job, job, kAvailable, static_cast<std::int16_t>(std::max(part.deliveries - 1, 0))});
     }
+    change.decided_ms = std::max<std::int64_t>(shard_.clock().wall_ms() + 1, 1);
     revocations_.finish_revoked(change);
     if (!change.is_empty()) note.changes.push_back(std::move(change));
   }

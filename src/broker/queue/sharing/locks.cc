@@ -43,8 +43,9 @@ void Locks::take_on(share::Change& change) {
   // A replica that applies the change again after a restart must know when the job has finished.
   const bool dates_ends =
       host_.queue_settings().rules && shard_.cluster().level() >= metadata::kLevelOfJobEnds;
-  const auto has_end = [dates_ends](const share::Part& part) {
-    return part.state == share::State::kAcquired || part.state == share::State::kBackingOff ||
+  const bool dates_tries = dates_ends && shard_.cluster().level() >= metadata::kLevelOfTries;
+  const auto has_end = [dates_ends, dates_tries](const share::Part& part) {
+    return dates_tries || part.state == share::State::kAcquired || part.state == share::State::kBackingOff ||
            (dates_ends && part.state == share::State::kFinished);
   };
   if (shard_.cluster().level() >= metadata::kLevelOfParkedJobs && std::ranges::any_of(change.parts, has_end))
