@@ -29,7 +29,7 @@ from ._new_job import Added, NewJob
 from ._queue import Queue
 from ._tasks.app import App, Task
 from ._topic import Subscription, Topic
-from ._types import JobInfo, Place, Priority, QueueInfo, QueueRules
+from ._types import JobInfo, JobTry, Place, Priority, QueueInfo, QueueRules
 from ._worker import Worker
 
 __version__ = "0.6.0"
@@ -49,6 +49,7 @@ __all__ = [
     "Job",
     "JobFailed",
     "JobInfo",
+    "JobTry",
     "KontikiError",
     "LockLost",
     "NewJob",

@@ -14,10 +14,11 @@ from ._client import Client
 from ._encoder import Encoder
 from ._engine.caller import acceptance
 from ._engine.handlers import Handler
-from ._engine.reasons import summary_of
+from ._engine.reasons import line_of
+from ._engine.verdict import short_line
 from ._errors import CONFLICT, NOT_FOUND, KontikiError, UnknownName
 from ._hooks import Hook
-from ._job import Job
+from ._job import Job, Reject
 from ._limits import pop_limits
 from ._login import Login
 from ._transport import Answer, Request, Transport
@@ -96,6 +97,7 @@ class Memory(Transport):
             entry = self._by_id[queue, id] = {
                 **dict.fromkeys(JobInfo.__required_keys__), "key": None, "headers": {}, "priority": "normal", **job,
                 "id": id, "topic": queue, "partition": 0, "offset": len(self.entries), "state": "ready",
+                "history": [], "history_incomplete": False,
                 "timestamp_ms": round(datetime.now().timestamp() * 1000)}
             self.entries.append(entry)
             self.lines.setdefault((queue, entry["priority"]), deque()).append(entry)
@@ -190,6 +192,7 @@ class FakeClient(Client):
     def _trying(self, worker: Worker, entry: dict[str, Any]) -> Iterator[tuple[Handler, Job[Any]]]:
         value = json.loads(entry["value"])
         entry.update(state="locked", delivery_count=1)
+        _note_try(entry, "running")
         try:
             if value["name"] not in worker._handlers:
                 raise UnknownName(f"This worker has no handler for the name {value['name']!r}.")
@@ -201,7 +204,8 @@ class FakeClient(Client):
             job._progress.send = lambda text: entry.update(progress=text)
             yield worker._handlers.of(job), job
         except BaseException as error:
-            entry.update(state="dead", last_error=summary_of(error))
+            entry.update(state="dead", last_error=short_line(line_of(error)))
+            _note_try(entry, "rejected" if isinstance(error, Reject) else "failed")
             raise
         finally:
             entry["progress"] = None
@@ -209,3 +213,14 @@ class FakeClient(Client):
     def _accept(self, entry: dict[str, Any], result: object) -> None:
         verdict = acceptance(result, self._extensions.encoder)
         entry.update(state="finished", outcome="accepted", result=verdict.result, result_error=verdict.result_error)
+        _note_try(entry, "accepted")
+
+
+def _note_try(entry: dict[str, Any], outcome: str) -> None:
+    now_ms = round(datetime.now().timestamp() * 1000)
+    if outcome == "running":
+        entry["started_ms"] = now_ms
+    else:
+        entry["run_ms"] = max(now_ms - entry["started_ms"], 0)
+    entry["history"] = [{"attempt": 1, "worker": None, "started_ms": entry["started_ms"], "outcome": outcome,
+                         "ended_ms": None if outcome == "running" else now_ms, "error": entry.get("last_error")}]

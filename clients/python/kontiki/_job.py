@@ -94,10 +94,16 @@ class Retry(Exception):
 
 
 class Snooze(Exception):
-    """Raise it in a handler to put the job off by `wait` seconds, 12 hours at most. This costs no try."""
+    """Raise it in a handler to put the job off by `wait` seconds, 12 hours at most. This costs no try.
 
-    def __init__(self, wait: Wait) -> None:
+    The job's history shows the `reason`.
+    """
+
+    reason: str | None = None
+
+    def __init__(self, wait: Wait, reason: str | None = None) -> None:
         super().__init__(wait)
+        self.reason = None if reason is None else str(reason)
         self.wait = _checks.wait("wait", wait)
 
 

@@ -320,14 +320,15 @@ class Queue:
         return self._decoded(self._transport.call(request, min(timeout, self._transport.timeout)))
 
     def _decoded(self, job: dict[str, Any]) -> JobInfo:
-        """Brokers before 0.5.0 lack these fields."""
+        """Older brokers lack these fields."""
         for name in ("result", "progress"):
             job[name] = value_in(job.get(name), self._encoder)
         if job.get("name") is not None:
             # A cut value is no JSON, and a job with bad data must still show. Both lack the field.
             with suppress(Exception):
                 job["data"] = self._encoder.decode(json.loads(job["value"]).get("data"))
-        return cast(JobInfo, {"priority": None, "result_error": None, "ended_ms": None, **job})
+        newer = "priority", "result_error", "ended_ms", "started_ms", "run_ms", "history", "history_incomplete"
+        return cast(JobInfo, {**dict.fromkeys(newer), **job})
 
     def _find(self, job: Place | str) -> JobInfo | None:
         try:

@@ -53,6 +53,17 @@ class QueueInfo(QueueRules):
     blocking_key: dict[str, Any] | None
 
 
+class JobTry(TypedDict):
+    """One try of a job. `error` also has the reason of a snooze."""
+
+    attempt: int
+    worker: str | None
+    started_ms: int | None
+    ended_ms: int | None
+    outcome: Literal["running", "accepted", "failed", "rejected", "lost", "snoozed", "returned", "cancelled"]
+    error: str | None
+
+
 class JobInfo(TypedDict):
     """A job as the broker shows it. Bytes that are not UTF-8 are in the field that ends with `_base64`."""
 
@@ -83,4 +94,8 @@ class JobInfo(TypedDict):
     ended_ms: int | None
     worker: str | None
     lock_ends_ms: int | None
+    started_ms: int | None
+    run_ms: int | None
+    history: list[JobTry] | None
+    history_incomplete: bool | None
     letter: dict[str, Any] | None

@@ -9,7 +9,7 @@ export type { Added, AddOptions, NewJob, NewJobOf } from "./new-job.js";
 export { Queue } from "./queue.js";
 export type { ScheduleOptions } from "./schedules.js";
 export { Subscription, Topic, type PublishOptions, type TopicOptions } from "./topic.js";
-export type { JobInfo, Place, Priority, QueueInfo, QueueRules } from "./types.js";
+export type { JobInfo, JobTry, Place, Priority, QueueInfo, QueueRules } from "./types.js";
 export {
     Aborted,
     GraceEnded,

@@ -53,9 +53,10 @@ export function lookupOf(queue: string, job: Place | string): Request {
     return { method: "GET", path: `/api/queues/${queue}/job?${query}`, since: "0.3.0" };
 }
 
-/** Brokers before 0.5.0 lack these four fields. */
+/** Older brokers lack these fields. */
 export function decoded(job: JobInfo): JobInfo {
     const { progress, result, result_error = null, priority = null } = job;
+    const { started_ms = null, run_ms = null, history = null, history_incomplete = null } = job;
     const value = job.name ? parseObject(job.value ?? "") : undefined;
     return {
         ...job,
@@ -64,6 +65,10 @@ export function decoded(job: JobInfo): JobInfo {
         result: decode(result),
         result_error,
         priority,
+        started_ms,
+        run_ms,
+        history,
+        history_incomplete,
     };
 }
 

@@ -60,9 +60,12 @@ export class Retry extends Error {
 export class Snooze extends Error {
     override name = "Snooze";
     readonly waitMs: number;
+    readonly reason?: string;
 
-    constructor(waitMs: number | Date) {
+    /** @param reason The job's history shows it. */
+    constructor(waitMs: number | Date, reason?: string) {
         super("The handler has put the job off.");
+        if (reason) this.reason = String(reason);
         this.waitMs = checkWait("waitMs", waitMs);
     }
 }

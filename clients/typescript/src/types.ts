@@ -84,6 +84,17 @@ export interface TakenMessage extends Message {
     priority?: Priority;
 }
 
+/** One try of a job. */
+export interface JobTry {
+    attempt: number;
+    worker: string | null;
+    started_ms: number | null;
+    ended_ms: number | null;
+    outcome: "running" | "accepted" | "failed" | "rejected" | "lost" | "snoozed" | "returned" | "cancelled";
+    /** It also has the reason of a snooze. */
+    error: string | null;
+}
+
 /** A job as the broker shows it. */
 export interface JobInfo extends Message {
     id: string | null;
@@ -96,6 +107,14 @@ export interface JobInfo extends Message {
     last_error: string | null;
     worker: string | null;
     lock_ends_ms: number | null;
+    /** The start of the running or last try. */
+    started_ms: number | null;
+    /** The run time of the last try, once it has ended. */
+    run_ms: number | null;
+    /** The last ten tries, oldest first. Lists have `null`. */
+    history: JobTry[] | null;
+    /** Some of those tries are no longer known. */
+    history_incomplete: boolean | null;
     name: string | null;
     /** A job without a name lacks it, and so does a job of a list whose value is cut. */
     data?: unknown;

@@ -190,7 +190,7 @@ def each_end_of_a_handler_has_its_verdict(scene, queues=None):
                               ("unknown", 3, "This worker has no handler for the name 'newer'")):
         job = scene.job(id)
         has(job, state="dead", delivery_count=tries)
-        assert job["last_error"].startswith(reason), job
+        assert job["last_error"].split("Error: ", 1)[-1].startswith(reason), job
     assert "application." in json.dumps(scene.job("failed")["headers"]), "the letter has no trace"
     for id, tries, hours in (("retried", 1, 12), ("snoozed", 0, 1)):
         job = scene.job(id)

@@ -42,7 +42,7 @@ export async function mistakesReachTheTest() {
     assert.deepEqual([await queue.cancel(cancelled.id), await queue.cancel(cancelled.id)], [true, false]);
     for (const error of [RangeError, kontiki.UnknownName, /adds itself/])
         await assert.rejects(client.drain(worker), error);
-    await assert.rejects(queue.wait(failing), { outcome: "dead", reason: "no" });
+    await assert.rejects(queue.wait(failing), { outcome: "dead", reason: "RangeError: no" });
     await assert.rejects(queue.describe(), /startBroker/);
     await assert.rejects(worker.run(), /startBroker/);
     for (const headers of [new Map(), null, { count: 1 }, { ttl: "1" }]) {

@@ -99,11 +99,13 @@ export async function aFailureShowsItsCauses() {
     const loop = new Error("loop");
     loop.cause = loop;
     const errors = {
-        "fetch failed: all: closed; 7": new Error("fetch failed", { cause: new AggregateError([cause, 7], "all") }),
-        "it is closed": new Error("it is closed", { cause }),
-        closed: new kontiki.Retry(new Date(0), { cause }),
+        "Error: fetch failed: all: closed; 7": new Error("fetch failed", {
+            cause: new AggregateError([cause, 7], "all"),
+        }),
+        "Error: it is closed": new Error("it is closed", { cause }),
+        "Error: closed": new kontiki.Retry(new Date(0), { cause }),
         "spam: closed": new kontiki.Reject("spam", { cause }),
-        loop,
+        "Error: loop": loop,
     };
     const lines = [];
     const levels = ["info", "warn", "error"].map((level) => [level, (line) => lines.push(`${level} ${line}`)]);

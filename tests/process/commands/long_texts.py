@@ -13,6 +13,10 @@ REASONS = [*("x" * shift + "🚣" * 1100 for shift in range(4)), "找不到客�
 PASSWORD = "c2FtcGxlIHBhc3N3b3JkIQ"
 
 
+def without_middle(reason):
+    return (reason.encode()[:115] + b" [...] " + reason.encode()[-78:]).decode(errors="ignore")
+
+
 class LongTexts(CommandTest):
     def start(self):
         self.http = Http(*self.use(self.one_broker()))
@@ -51,8 +55,8 @@ class LongTexts(CommandTest):
         for (way, verb, reason), receipt in zip(rows, self.take(len(rows))):
             path, body = way(verb, receipt, reason)
             self.assertEqual(self.http.post(f"/queues/jobs/jobs/{path}", body)["done"], 1)
-        for (_, _, reason), (short, output) in zip(rows, self.letters(len(rows))):
-            self.assertEqual(short, reason.encode()[:200].decode(errors="ignore"))
+        for (way, _, reason), (short, output) in zip(rows, self.letters(len(rows))):
+            self.assertEqual(short, without_middle(reason if way in ways[:2] else reason[:400]))
             self.assertTrue(reason.startswith(output) and len(output) >= 400, output)
 
     def test_traces_and_broken_texts_cost_no_verdict(self):
@@ -73,7 +77,7 @@ class LongTexts(CommandTest):
         self.add_jobs(len(errors))
         self.run_worker(f"cat {self.home}/$(cat) >&2; exit 1")
         self.assertEqual([short for short, _ in self.letters(len(errors))],
-                         [*(reason.encode()[:200].decode(errors="ignore") for reason in REASONS), "caf\ufffd"])
+                         [*map(without_middle, REASONS), "caf\ufffd"])
 
     def run_worker(self, command):
         subprocess.run([KONTIKI, "queue", "work", "jobs", "-e", "--exec", command, *self.at],

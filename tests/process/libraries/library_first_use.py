@@ -24,7 +24,7 @@ with contextlib.contextmanager(client)() as real:
     worker = kontiki.Worker(real, ["mail"])
     worker.handle("welcome", lambda job: worker.stop() or job.data["to"])
     worker.run()
-    raises(kontiki.JobFailed, "'to' .KeyError.", queue.wait, added)
+    raises(kontiki.JobFailed, "KeyError: 'to'", queue.wait, added)
 """
 
 

@@ -178,13 +178,13 @@ def the_end_of_the_loop_costs_no_try(scene):
 
 def failures_show_their_causes(scene):
     scene.create(tries=2)
-    reasons = {"chain": "no charge: the bank is closed", "retry": "the bank is closed",
+    reasons = {"chain": "ValueError: no charge: the bank is closed", "retry": "ConnectionError: the bank is closed",
                "reject": "stolen: the bank is closed",
-               "group": "both (2 sub-exceptions): the bank is closed; 'iban' (KeyError)"}
+               "group": "ExceptionGroup: both (2 sub-exceptions): the bank is closed; 'iban' (KeyError)"}
     scene.add("fail", **{id: id for id in reasons})
     worker = scene.worker(on_error=None, name="w")
     worker.logs(f"The worker w has started: queues {scene.queue}; concurrency 1.")
-    worker.logs("has failed in try 1: 'the bank is closed'")
+    worker.logs("has failed in try 1: 'ConnectionError: the bank is closed'")
     for id, reason in reasons.items():
         tries = scene.job(id, state="dead", last_error=reason)["delivery_count"]
         worker.logs(f"The job '{id}' ('fail') of the queue '{scene.queue}' is dead after try {tries}: {reason!r}")

@@ -201,7 +201,7 @@ class WholeLetters(CommandTest):
         self.do("queue work jobs -n 1 --job-timeout 2s --exec", "echo waits for the bank >&2; sleep 300")
         table["slow"] = ("the command ran longer than --job-timeout", "waits for the bank")
         self.settle("reject", "jobs", reason="x" * 20000)
-        table["http"] = ("x" * 200, "x" * 16384)
+        table["http"] = ("x" * 115 + " [...] " + "x" * 78, "x" * 16384)
         self.assertEqual({one["value"]: (self.headers(one)["reason"], self.headers(one).get("output"))
                           for one in self.letters("dlq.jobs", len(table))}, table)
         self.assertIn("  output:\n    Error: declined\n    Node.js\n", self.do("dlq show dlq.jobs"))

@@ -49,7 +49,7 @@ class Caller:
     def _verdict_after(self, error: BaseException, handler: Handler, job: Job[Any],
                        on_failure: Callable[[BaseException, Verdict], None]) -> Verdict:
         if isinstance(error, Snooze):
-            return snooze(error.wait)
+            return snooze(error.wait, error.reason)
         if job.aborted.is_set():
             return GIVE_BACK  # the abort was reported, and has chosen the real verdict
         if isinstance(error, asyncio.CancelledError) and self.is_stopping():

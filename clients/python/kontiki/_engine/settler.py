@@ -6,11 +6,12 @@ from functools import partial
 from typing import NamedTuple
 
 from .._errors import KontikiError, is_final
+from .._time import clock
 from .._transport import SLOW_LINK_BYTES_PER_SECOND
 from .lease import Lease
 from .loop import Pool
 from .reporter import Reporter
-from .routes import Reply, Routes, batches
+from .routes import OLD_BROKER_SECONDS, Reply, Routes, batches
 from .verdict import GIVE_BACK, Verdict, without_result
 
 REQUESTS_USUAL = 2
@@ -42,11 +43,14 @@ class Settler:
     _new: list[Entry] = field(default_factory=list)
     _failed: list[Entry] = field(default_factory=list)
     _requests: int = 0
+    _plain_snoozes_until: float = 0
 
     def add(self, lease: Lease, verdict: Verdict) -> None:
         """Only the first verdict of a lease counts."""
         if not lease.is_decided:
             lease.is_decided = True
+            if verdict.kind == "give_back" and clock() < self._plain_snoozes_until:
+                verdict = verdict._replace(reason=None)
             self._new.append(Entry(lease, self.routes.with_backoff(lease, verdict)))
 
     def flush(self, *, may_take: bool) -> None:
@@ -103,6 +107,10 @@ class Settler:
         self.on_reply(settled, reply.taken)
 
     def _simplified(self, lease: Lease, verdict: Verdict, refusal: KontikiError) -> Verdict | None:
+        # Brokers before 0.6.0 refuse the reason of a snooze.
+        if verdict.kind == "give_back" and verdict.reason:
+            self._plain_snoozes_until = clock() + OLD_BROKER_SECONDS
+            return verdict._replace(reason=None)
         if verdict.result is None:
             return GIVE_BACK if verdict.keep_place else None
         verdict = without_result(str(refusal))

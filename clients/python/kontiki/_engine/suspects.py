@@ -20,6 +20,7 @@ from .verdict import Verdict, snooze
 ASKING_SECONDS = 2
 SINGLE_TAKES = 3  # a queue hands out old and fresh jobs in turns
 REMEMBERED_MAX = 1000  # then the oldest is forgotten
+BUSY_REASON = "The job must run alone after a crash, and this worker is busy."
 DRAIN_SECONDS_FIRST = 5
 DRAIN_SECONDS_MAX = 60
 DRAIN_GROWTH = 0.25  # for each second that the suspect has waited
@@ -88,7 +89,7 @@ class Suspects:
             # A running job may be waiting for this one, and then no drain can succeed.
             if is_awaited(lease.job.queue, Place(lease.job.partition, lease.job.offset)):
                 return "start"
-            return snooze((DRAIN_SECONDS_FIRST if has_rival else seconds) * between(1, 2))
+            return snooze((DRAIN_SECONDS_FIRST if has_rival else seconds) * between(1, 2), BUSY_REASON)
         if self._chosen is None or self._chosen.is_decided or self._chosen.is_stuck:
             self._drain(seconds, now)
             # A crash would also cost a waiting job its try. But an older broker puts a job that is given back behind

@@ -29,7 +29,8 @@ class UnknownNames:
             self.reporter.report(UnknownName(f"{message} Such jobs wait {self.wait:g} s for another worker."), lease)
         seen_at = self._seen_at.get(hash(name))
         if seen_at is not None and now < seen_at + self.wait:
-            return snooze(min(max((now - seen_at) / 4, SNOOZE_SECONDS_MIN), SNOOZE_SECONDS_MAX) * between(0.5, 1))
+            wait = min(max((now - seen_at) / 4, SNOOZE_SECONDS_MIN), SNOOZE_SECONDS_MAX)
+            return snooze(wait * between(0.5, 1), message)
         verdict = failure(message, is_last=False)
         self.reporter.report(UnknownName(message), lease, verdict)
         return verdict

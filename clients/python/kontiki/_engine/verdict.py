@@ -5,6 +5,9 @@ WAIT_SECONDS_MAX = 12 * 3600
 REASON_BYTES_MAX = 4096
 REASON_HEAD_BYTES = 1024
 REASON_TAIL_BYTES = 3000
+LINE_BYTES_MAX = 200
+LINE_HEAD_BYTES = 115
+LINE_GAP = b" [...] "
 RESULT_BYTES_MAX = 256 * 1024
 
 
@@ -29,6 +32,10 @@ KEEP_PLACE = Verdict("give_back", keep_place=True)
 
 
 def failure(reason: str, *, is_last: bool, wait: float | None = None) -> Verdict:
+    line, _, trace = reason.partition("\n")
+    # The cut of the whole reason would take the end of such a line.
+    if len(line.encode(errors="replace")) > REASON_HEAD_BYTES:
+        reason = f"{short_line(line)}\n{trace or line}"
     if is_last:
         return Verdict("reject", _cut(reason))
     return Verdict("release", _cut(reason), None if wait is None else _duration(wait))
@@ -38,8 +45,16 @@ def without_result(why: str) -> Verdict:
     return Verdict("accept", result_error=_cut(f"The result cannot be stored: {why}"))
 
 
-def snooze(wait: float) -> Verdict:
-    return Verdict("give_back", wait=_duration(wait))
+def snooze(wait: float, reason: str | None = None) -> Verdict:
+    return Verdict("give_back", short_line(reason) if reason else None, _duration(wait))
+
+
+def short_line(line: str) -> str:
+    """A long line loses its middle, as it does in the broker."""
+    text = line.encode(errors="replace")
+    if len(text) > LINE_BYTES_MAX:
+        text = text[:LINE_HEAD_BYTES] + LINE_GAP + text[LINE_HEAD_BYTES + len(LINE_GAP) - LINE_BYTES_MAX:]
+    return text.decode(errors="ignore")
 
 
 def _duration(seconds: float) -> str:

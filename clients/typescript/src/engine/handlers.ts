@@ -76,7 +76,7 @@ export class Handlers {
         } catch (thrown) {
             const error = ungrouped(thrown);
             if (job.signal.aborted) return GIVE_BACK; // the abort was reported, and has chosen the real verdict
-            if (error instanceof Snooze) return snooze(error.waitMs);
+            if (error instanceof Snooze) return snooze(error.waitMs, error.reason);
             const isLast = error instanceof Reject || job.attempt >= tries;
             const reason = reasonOfFailure(error);
             const isDead = isLast || job.isLastTry;
@@ -125,7 +125,7 @@ export class Handlers {
             const seconds = this.unknownNames.patienceMs / 1000;
             this.log.report(new UnknownName(`${problem} Such jobs wait up to ${seconds} s for a newer worker.`), job);
         }
-        throw new Snooze(wait.ms);
+        throw new Snooze(wait.ms, problem);
     }
 }
 
@@ -133,8 +133,9 @@ function noHandlerFor({ name }: Job): string {
     return `This worker has no handler for ${name === null ? "jobs without a name" : `the name '${name}'`}.`;
 }
 
-function reasonOfFailure(error: unknown): string {
+export function reasonOfFailure(error: unknown): string {
+    if (error instanceof UnknownName) return reasonOf(error, { hasClass: false });
     if (!(error instanceof Reject || error instanceof Retry)) return reasonOf(error);
     if (error.cause === undefined) return error.message;
-    return reasonOf(error instanceof Retry ? error.cause : error);
+    return error instanceof Retry ? reasonOf(error.cause) : reasonOf(error, { hasClass: false });
 }

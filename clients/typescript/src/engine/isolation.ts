@@ -6,6 +6,7 @@ import { KEEP_PLACE, snooze, type Verdict } from "./verdict.js";
 const SINGLE_TAKES = 3; // a suspect that was given back may come behind other jobs
 const GIVEN_BACK_MAX = 1000; // then the oldest is forgotten
 const GIVE_BACK_WAIT_MS = 1;
+const BUSY_REASON = "The job must run alone after a crash, and this worker is busy.";
 const DRAIN_MS_FIRST = 5000;
 const DRAIN_MS_MAX = 60_000;
 const DRAIN_GROWTH = 0.25; // for each millisecond that the suspect has waited
@@ -58,7 +59,7 @@ export class Isolation {
         if (hasRival || suspect === this.#chosen || now >= this.#busySince() + limitMs) {
             // A running job may be waiting for this one, and then no drain can succeed.
             if (!this.#awaited.delete(placeOf(suspect.delivery))) {
-                return snooze(jittered(hasRival ? DRAIN_MS_FIRST : limitMs, 1, 2));
+                return snooze(jittered(hasRival ? DRAIN_MS_FIRST : limitMs, 1, 2), BUSY_REASON);
             }
             this.#started.add(suspect);
             return "start";

@@ -14,7 +14,7 @@ const LOCK_MS_MIN = 1000; // a queue of SQS can have less, which is too short to
 const LOCK_MS_USUAL = 30_000;
 const EVENT_BACKOFF_FACTOR = 5;
 const EVENT_BACKOFF_STEPS_MAX = 3;
-const FALLBACK_MS = 60_000; // then a field that a broker has refused is sent again
+export const FALLBACK_MS = 60_000; // then a field that a broker has refused is sent again
 
 export interface Decision {
     lease: Taken;

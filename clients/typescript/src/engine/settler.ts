@@ -1,9 +1,10 @@
 import { isAboutBody, isFinal, type KontikiError } from "../errors.js";
+import { nowMs } from "../clock.js";
 import { ResultLost } from "../worker-errors.js";
 import { batchesBy } from "./batches.js";
 import type { Lease, Taken } from "./lease.js";
 import type { Reporter } from "./reporter.js";
-import type { Decision, Reply, Routes } from "./routes.js";
+import { FALLBACK_MS, type Decision, type Reply, type Routes } from "./routes.js";
 import { ACCEPT, acceptWithoutResult, GIVE_BACK, type Verdict } from "./verdict.js";
 
 const REQUESTS_USUAL = 2;
@@ -24,6 +25,7 @@ export class Settler {
     readonly #new: Entry[] = [];
     readonly #failed: Entry[] = [];
     #requests = 0;
+    #plainSnoozesUntil = 0;
 
     constructor(
         private readonly routes: Routes,
@@ -35,6 +37,9 @@ export class Settler {
     add(lease: Lease, verdict: Verdict): void {
         if (lease.isDecided) return;
         lease.isDecided = true;
+        if (verdict.kind === "give_back" && nowMs() < this.#plainSnoozesUntil) {
+            verdict = { ...verdict, reason: undefined };
+        }
         this.#new.push({ lease, verdict: this.routes.withBackoff(lease, verdict), timeoutMs: TIMEOUT_MS_FIRST });
     }
 
@@ -76,6 +81,10 @@ export class Settler {
             const error = reply.refusalOf(lease);
             if (isAboutBody(error) && entries.length > 1) {
                 this.#failed.push({ ...entry, needsOwnRequest: true });
+            } else if (isAboutBody(error) && verdict.kind === "give_back" && verdict.reason) {
+                // Brokers before 0.6.0 refuse the reason of a snooze.
+                this.#plainSnoozesUntil = nowMs() + FALLBACK_MS;
+                this.#failed.push({ ...entry, verdict: { ...verdict, reason: undefined } });
             } else if (isAboutBody(error) && verdict.keep_place) {
                 this.#failed.push({ ...entry, verdict: GIVE_BACK });
             } else if (error && isAboutBody(error) && (verdict.result ?? verdict.result_error)) {

@@ -4,6 +4,9 @@ export const RESULT_BYTES_MAX = 256 * 1024;
 const WAIT_MS_MAX = 12 * 3_600_000;
 const REASON_BYTES_MAX = 4096;
 const REASON_HEAD_BYTES = 1024;
+const LINE_BYTES_MAX = 200;
+const LINE_HEAD_BYTES = 115;
+const LINE_GAP = " [...] ";
 
 export interface Verdict {
     kind: "accept" | "release" | "give_back" | "reject";
@@ -20,6 +23,11 @@ export const GIVE_BACK: Verdict = { kind: "give_back" };
 export const KEEP_PLACE: Verdict = { kind: "give_back", keep_place: true };
 
 export function failure(reason: string, { isLast, waitMs }: { isLast: boolean; waitMs?: number }): Verdict {
+    // The cut of the whole reason would take the end of a very long line.
+    const line = reason.split("\n", 1).join();
+    if (Buffer.byteLength(line) > REASON_HEAD_BYTES) {
+        reason = `${shortLine(line)}\n${reason.slice(line.length + 1) || line}`;
+    }
     if (isLast) return { kind: "reject", reason: cut(reason) };
     return { kind: "release", reason: cut(reason), wait: waitMs === undefined ? undefined : duration(waitMs) };
 }
@@ -32,8 +40,17 @@ export function acceptWithoutResult(problem: string): Verdict {
     return { kind: "accept", result_error: cut(problem) };
 }
 
-export function snooze(waitMs: number): Verdict {
-    return { kind: "give_back", wait: duration(waitMs) };
+export function snooze(waitMs: number, reason?: string): Verdict {
+    return { kind: "give_back", wait: duration(waitMs), reason: reason ? shortLine(reason) : undefined };
+}
+
+/** Gives the first line. A long one loses its middle, as it does in the broker. */
+export function shortLine(reason: string): string {
+    const bytes = Buffer.from(reason.split("\n", 1).join());
+    if (bytes.length <= LINE_BYTES_MAX) return bytes.toString();
+    const head = bytes.toString("utf8", 0, LINE_HEAD_BYTES);
+    const tail = bytes.subarray(LINE_HEAD_BYTES + LINE_GAP.length - LINE_BYTES_MAX).toString();
+    return head.replace(/\ufffd$/, "") + LINE_GAP + tail.replace(/^\ufffd+/, "");
 }
 
 function duration(ms: number): string {

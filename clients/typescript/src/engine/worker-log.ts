@@ -80,7 +80,8 @@ export class WorkerLog {
 
 function guarded(subject: string, call: () => unknown): void {
     new Promise((resolve) => resolve(call())).catch((error: unknown) => {
-        STDERR.error(`${subject} has failed: ${reasonOf(error).split("\n").map(escaped).join("\n    ")}`);
+        const lines = reasonOf(error, { hasClass: false }).split("\n");
+        STDERR.error(`${subject} has failed: ${lines.map(escaped).join("\n    ")}`);
     });
 }
 

@@ -1,8 +1,10 @@
 import { checkOptions } from "../checks.js";
 import { Client, type ClientOptions } from "../client.js";
 import { deliveryOf } from "../engine/delivery.js";
-import { firstLineOf } from "../engine/reason.js";
+import { reasonOfFailure } from "../engine/handlers.js";
+import { shortLine } from "../engine/verdict.js";
 import { KontikiError, needsBroker, NOT_FOUND } from "../errors.js";
+import { Reject } from "../job.js";
 import type { JobTypes, Untyped } from "../job-types.js";
 import { Queue } from "../queue.js";
 import { Topic } from "../topic.js";
@@ -79,9 +81,14 @@ export class FakeClient extends Client {
             const delivery = { ...deliveryOf({ ...info, priority, delivery_count: 1, receipt: "" }, true), id };
             try {
                 const { result, result_error } = await run(delivery, (progress) => (info.progress = progress));
-                this.#store.change(entry, { state: "finished", outcome: "accepted", result, result_error });
+                this.#store.change(entry, { state: "finished", outcome: "accepted", result, result_error }, "accepted");
             } catch (error) {
-                this.#store.change(entry, { state: "dead", last_error: firstLineOf(error) });
+                const last_error = shortLine(reasonOfFailure(error));
+                this.#store.change(
+                    entry,
+                    { state: "dead", last_error },
+                    error instanceof Reject ? "rejected" : "failed",
+                );
                 throw error;
             }
         }

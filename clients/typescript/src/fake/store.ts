@@ -1,6 +1,6 @@
 import { KontikiError, NOT_FOUND } from "../errors.js";
 import type { Added, PackedJob } from "../new-job.js";
-import { PRIORITIES, type JobInfo, type Priority } from "../types.js";
+import { PRIORITIES, type JobInfo, type JobTry, type Priority } from "../types.js";
 
 /** A job that a FakeClient has got. */
 export interface RecordedJob {
@@ -39,11 +39,21 @@ const UNTOUCHED = {
     last_error: null,
     worker: null,
     lock_ends_ms: null,
+    started_ms: null,
+    run_ms: null,
+    history_incomplete: false,
     letter: null,
     progress: null,
     result: null,
     result_error: null,
 } as const;
+
+function noteTry(info: JobInfo, outcome: JobTry["outcome"]): void {
+    const started_ms = (info.started_ms ??= Date.now());
+    const ended_ms = outcome === "running" ? null : Math.max(Date.now(), started_ms);
+    info.run_ms = ended_ms === null ? null : ended_ms - started_ms;
+    info.history = [{ attempt: 1, worker: null, started_ms, ended_ms, outcome, error: info.last_error }];
+}
 
 /** The jobs of a FakeClient. It stands in for the Adder. Offsets count over all queues. */
 export class Store {
@@ -74,15 +84,16 @@ export class Store {
         for (const priority of PRIORITIES) {
             const heads = queues.flatMap((queue) => this.#line(queue, priority).values().next().value ?? []);
             const [oldest] = heads.sort((one, other) => one.info.offset - other.info.offset);
-            if (oldest) return this.change(oldest, { state: "locked", delivery_count: 1 });
+            if (oldest) return this.change(oldest, { state: "locked", delivery_count: 1 }, "running");
         }
         return undefined;
     }
 
-    /** The job is no longer ready after it. */
-    change(entry: Entry, fields: Partial<JobInfo>): Entry {
+    /** The job is no longer ready after it. With an `outcome`, its try begins or ends. */
+    change(entry: Entry, fields: Partial<JobInfo>, outcome?: JobTry["outcome"]): Entry {
         this.#line(entry.job.queue, entry.job.priority).delete(entry);
         Object.assign(entry.info, { progress: null }, fields);
+        if (outcome) noteTry(entry.info, outcome);
         return entry;
     }
 
@@ -113,7 +124,7 @@ export class Store {
         const message = { topic: queue, offset, timestamp_ms: Date.now(), key: key ?? null, value, headers: pairs };
         const entry = {
             job: { queue, id, name, data, key, delayMs, uniqueId: unique_id, priority, headers },
-            info: { ...UNTOUCHED, ...message, id, name, priority },
+            info: { ...UNTOUCHED, ...message, id, name, priority, history: [] },
         };
         const added = { id, partition: 0, offset, isRepeat: false };
         this.#all.push(entry);
