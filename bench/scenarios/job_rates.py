@@ -173,8 +173,13 @@ def jobs(bench: Any) -> Result:
         backlog = 50_000 if bench.tiny else 700_000
         sides = {TWO_CALLS: workers_at(servers, TWO_CALLS, 8, 500, backlog),
                  ONE_CALL: workers_at(servers, ONE_CALL, 8, 500, backlog)}
+        beside_other = []
         if binary := os.environ.get("KONTIKI_OTHER"):
-            sides[other_name] = workers_at(running.enter_context(kontiki(1, binary=binary)), TWO_CALLS, 8, 500, backlog)
+            other = running.enter_context(kontiki(1, binary=binary))
+            sides[other_name] = workers_at(other, TWO_CALLS, 8, 500, backlog)
+            single = {side: workers_at(build, ONE_CALL, 32, 1, 6000 if bench.tiny else 50_000)
+                      for side, build in ((ONE_CALL, servers), (other_name, other))}
+            beside_other = measure(bench, result, "32 workers", single).ratio(ONE_CALL, other_name, at_least=0.97)
         else:
             result.leave_out(other_name, "KONTIKI_OTHER names no binary")
         large = measure(bench, result, "8 workers, takes of 500", sides)
@@ -183,5 +188,5 @@ def jobs(bench: Any) -> Result:
                        *many.ratio(TWO_CALLS, FLUSHING, at_least=1.5), *many.ratio(ONE_CALL, FLUSHING),
                        *many.ratio(TWO_CALLS, DEFAULT), *many.ratio(ONE_CALL, DEFAULT, at_least=1.5),
                        *many.ratio(SQS, TWO_CALLS, server_us, at_most=1.5),
-                       *large.ratio(TWO_CALLS, other_name, at_least=0.95)]
+                       *large.ratio(TWO_CALLS, other_name, at_least=0.97), *beside_other]
     return result
