@@ -31,7 +31,7 @@ def retrying(bench: Any) -> Result:
     queues = [f"failing-{number}" for number in range(2 if bench.tiny else QUEUES)]
     each = bench.count(JOBS) // len(queues)
     remembered = resident = 0.0
-    with kontiki(1, "--state-memory-bytes", f"{CONTAINER_MIB // 4}MiB") as servers:
+    with kontiki(1, "--state.memory.bytes", f"{CONTAINER_MIB // 4}MiB") as servers:
         http = Http(servers.brokers[0])
         for queue in queues:
             servers.create_queue(queue, "--backoff", "6h")

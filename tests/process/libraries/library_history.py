@@ -81,11 +81,13 @@ class LibraryHistory(NodeTest):
 
     def test_queue_work(self):
         self.serve()
-        self.http.post("/api/queues", {"name": "q", "partitions": 1, "backoff_ms": 3_600_000})
+        hour_ms = 3_600_000
+        self.http.post("/api/queues", {"name": "q", "partitions": 1, "backoff_ms": hour_ms, "backoff_max_ms": hour_ms})
         for command in COMMANDS:
             self.http.post("/queues/q/add", {"jobs": [{"value": message} for message in LINES]})
             subprocess.run([KONTIKI, "queue", "work", "q", "-n", str(len(LINES)), "--exec", command,
-                            "-b", self.brokers[0].address], capture_output=True, timeout=HANG_SECONDS, check=True)
+                            "--brokers", self.addresses(self.brokers)],
+                           capture_output=True, timeout=HANG_SECONDS, check=True)
         jobs = self.http.get("/api/queues/q/jobs?state=waiting")["jobs"]
         self.assertEqual([job["last_error"] for job in jobs], [*LINES.values()] * len(COMMANDS))
 

@@ -1,6 +1,7 @@
 """A job shows its tries, also after failures of brokers, and a broker remembers them within one budget."""
 import json
 import unittest
+from contextlib import suppress
 from urllib.parse import quote
 
 from _cluster import HANG_SECONDS, wait_until
@@ -35,6 +36,19 @@ class JobHistory(CommandTest):
     def show(self, offset=0, queue="q"):
         return self.ask(f"queue job show {queue} --offset {offset}")
 
+    def restart_from_a_snapshot(self, broker):
+        """A replica saves one after 64 MiB."""
+        for _ in range(76):
+            self.http.post("/api/topics/q/messages", {"value": "x" * 900_000})
+
+        def has_tries(path):
+            with suppress(FileNotFoundError):
+                return path.stat().st_size < 100_000 and b"KPSP\x0e" in path.read_bytes()
+        wait_until("a snapshot has the tries", lambda: any(map(has_tries, broker.files())), HANG_SECONDS, every=0.2)
+        broker.stop()
+        broker.start()
+        broker.wait_ready()
+
     def test_each_end_of_a_try_has_its_outcome(self):
         self.start("--backoff 0 --tries 20", 1)
         self.assertEqual([self.show()[name] for name in ("history", "history_incomplete", "run_ms")], [[], False, None])
@@ -45,6 +59,7 @@ class JobHistory(CommandTest):
         self.take("d", "&lock=1s")
         held = self.take("e")
         started_ms = self.show()["started_ms"]
+        self.restart_from_a_snapshot(self.brokers[0])
         self.settle("extend", held)
         self.assertRegex(self.do("queue job show q --offset 0"), r"(?s)e, running for .*lock ends in.*snoozed +not yet")
         self.settle("accept", held)
@@ -85,7 +100,7 @@ class JobHistory(CommandTest):
 
     def test_an_outage_stays_within_the_budget_and_spares_other_queues(self):
         count = 2000
-        self.start("--backoff 1h", count, self.one_broker("--state-memory-bytes", "2MiB", "--shards", "1"))
+        self.start("--backoff 1h", count, self.one_broker("--state.memory.bytes", "2MiB", "--shards", "1"))
         self.do("queue create quiet --partitions 1 --backoff 1h")
         self.do("produce quiet", stdin="job\n")
         self.settle("release", self.take(queue="quiet"), "quiet", reason=FRAMES + "Rare: once")
