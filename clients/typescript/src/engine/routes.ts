@@ -12,7 +12,7 @@ import type { Verdict } from "./verdict.js";
 const TAKE_WAIT_MS = 2000;
 const LOCK_MS_MIN = 1000; // a queue of SQS can have less, which is too short to renew
 const LOCK_MS_USUAL = 30_000;
-const FALLBACK_MS = 60_000; // then a field that a broker has refused is sent again
+export const FALLBACK_MS = 60_000; // then a field that a broker has refused is sent again
 
 export interface Decision {
     lease: Taken;
