@@ -111,7 +111,7 @@ class Gateway::Parts {
     services_.loop.executor.post([this, &broker] {
       services_.broker.open(broker);
       if (services_.options.job_threads > 0) return;
-      history_.begin();
+      history_.begin(broker);
       sqs_.begin();
       services_.questions.begin();
     });
@@ -187,6 +187,9 @@ class Gateway::Parts {
       if (!running.is_handled && running.route != nullptr && running.route->has_events)
         cancel(running, number, kafka_client::stopping().error());
     co_await services_.loop.pause(0);  // the last lines of these streams leave
+    const Task<> saving = history_.stop();
+    const std::function<bool()> is_saved = [&] { return saving.is_done(); };
+    co_await poll_until(is_saved, services_.loop.now_us() + kStopUs);
 
     const auto is_unfinished = [&](const auto& one) { return owes_answer(one) && !one.second.is_handled; };
     if (takers_.has_lost_takes() || std::ranges::any_of(running_, is_unfinished))

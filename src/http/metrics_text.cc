@@ -45,6 +45,28 @@ void show_topics(Page& page, const broker::Usage& usage) {
        &TopicMetrics::size_bytes);
 }
 
+void show_run_times(Page& page, const broker::Usage& usage) {
+  if (usage.queues.empty()) return;
+  MetricFamily& family =
+      page.family("kontiki_queue_run_seconds", "Time from the delivery of a job to the end of that try.",
+                  MetricType::Histogram);
+  for (const auto& [queue, counted] : usage.queues) {
+    ClientMetric::Histogram shown;
+    const auto& bounds_ms = broker::RunTimes::kBoundsMs;
+    for (std::size_t i = 0; i <= bounds_ms.size(); ++i) {
+      shown.sample_count += counted.run_times.buckets.at(i);
+      shown.bucket.push_back({shown.sample_count, i < bounds_ms.size()
+                                                      ? seconds(bounds_ms.at(i) * 1000)
+                                                      : std::numeric_limits<double>::infinity()});
+    }
+    shown.sample_sum = static_cast<double>(counted.run_times.sum_ms) / 1000;
+    if (counted.partitions == 0 && shown.sample_count == 0) continue;
+    ClientMetric& metric = family.metric.emplace_back();
+    metric.label.push_back({"queue", queue});
+    metric.histogram = std::move(shown);
+  }
+}
+
 void show_queues(Page& page, const broker::Usage& usage) {
   using broker::QueueMetrics;
   const auto show = [&](const char* name, const char* help, auto QueueMetrics::* field, double per_unit = 1) {
@@ -76,6 +98,7 @@ void show_queues(Page& page, const broker::Usage& usage) {
     page.series({{"queue", queue}, {"result", "succeeded"}}, static_cast<double>(counted.succeeded));
     page.series({{"queue", queue}, {"result", "failed"}}, static_cast<double>(counted.failed));
   }
+  show_run_times(page, usage);
   show("kontiki_queue_paused", "1 if the queue hands out no jobs, else 0.", &QueueMetrics::is_paused);
   show("kontiki_queue_limited",
        "1 if the rate or the concurrency of the queue holds ready jobs back, else 0.",

@@ -1,5 +1,6 @@
 #include "broker/queue/job_counts.h"
 
+#include "broker/queue/figures/queue_tally.h"
 #include "broker/queue/queues.h"
 #include "broker/queue/share_host.h"
 #include "broker/replicas/partition_host.h"
@@ -75,9 +76,8 @@ JobCounts count_jobs(PartitionHost& host, const std::string& group, std::int64_t
 
 void add_queue_usage(ShardContext& shard, Usage& usage, const std::string& others) {
   const metadata::Cluster& cluster = shard.cluster();
-  auto& totals = shard.queues().job_totals();
-  std::erase_if(totals,
-                [&](const auto& one) { return metadata::queue_named(cluster, one.first) == nullptr; });
+  auto& tallies = shard.queues().tallies();
+  std::erase_if(tallies, [&](const auto& one) { return cluster.topic(one.first) == nullptr; });
   for (const auto& entry : cluster.topics()) {
     const metadata::Topic& queue = entry.second;
     if (!metadata::is_queue(queue.configs)) continue;
@@ -85,9 +85,12 @@ void add_queue_usage(ShardContext& shard, Usage& usage, const std::string& other
     const bool is_paused = metadata::topic_config_value(queue.configs, metadata::kQueuePaused) == "true";
     QueueMetrics& series = usage.queues[has_series ? queue.name : others];
     series.is_paused = has_series && is_paused;
-    if (const auto tries = totals.find(queue.name); tries != totals.end()) {
-      series.succeeded += tries->second.succeeded;
-      series.failed += tries->second.failed;
+    if (has_series) series.id = queue.id;
+    series.all_partitions = static_cast<std::int32_t>(queue.partitions.size());
+    if (const auto tally = tallies.find(queue.id); tally != tallies.end()) {
+      series.succeeded += tally->second->totals.succeeded;
+      series.failed += tally->second->totals.failed;
+      series.run_times.add(tally->second->run_times);
     }
     for_each_led(shard, queue, [&](PartitionHost& host) {
       const JobCounts counts = count_jobs(host, queue.name, shard.clock().wall_ms());

@@ -8,6 +8,7 @@
 #include "broker/queue/shown_results.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
+#include "kafka/job_headers.h"
 #include "partition/message_runs.h"
 #include "partition/record_times.h"
 
@@ -17,6 +18,7 @@
 #include <map>
 #include <memory>
 #include <ranges>
+#include <set>
 #include <utility>
 
 namespace kontiki::broker {
@@ -100,6 +102,7 @@ class JobSearch : public std::enable_shared_from_this<JobSearch> {
   using Chosen = std::map<Offset, std::optional<share::Standing>>;
 
   bool is_falling() const { return query_.id || query_.origin || query_.state == JobState::kFinished; }
+  bool wants_priority(Priority priority) const { return query_.priority.value_or(priority) == priority; }
   void fail(ErrorCode error) { done_(nullptr, {.error_code = error}); }
   PartitionHost* leader() const {
     PartitionHost* host = shard_.is_stopped() ? nullptr : shard_.host(partition_);
@@ -171,8 +174,8 @@ class JobSearch : public std::enable_shared_from_this<JobSearch> {
     const Offset from = std::max(query_.cursor.value_or(view.start), view.start);
     // One page that fills the answer spares the reading of all pages behind it.
     for (const auto& [index, page] : view.window.parked().pages())
-      if (page.summary.lowest >= from && page.summary.rows > query_.jobs_max &&
-          page.summary.highest < next_.value_or(share::kOffsetMax) &&
+      if (wants_priority(page.priority) && page.summary.lowest >= from &&
+          page.summary.rows > query_.jobs_max && page.summary.highest < next_.value_or(share::kOffsetMax) &&
           share::has_only(view, page, *query_.state))
         next_ = page.summary.highest + 1;
     if (*query_.state == JobState::kLocked || *query_.state == JobState::kDead)
@@ -180,7 +183,8 @@ class JobSearch : public std::enable_shared_from_this<JobSearch> {
     view_.emplace(view);
     const auto self = shared_from_this();
     const auto wants = [this, self, from](const share::Page& page) {
-      if (page.summary.highest < from || page.summary.lowest >= next_.value_or(share::kOffsetMax))
+      if (!wants_priority(page.priority) || page.summary.highest < from ||
+          page.summary.lowest >= next_.value_or(share::kOffsetMax))
         return false;
       // For the other pages the time is enough, which an old view still has.
       if (page.wait != share::Wait::kKey && !share::may_have(*view_, page, *query_.state)) return false;
@@ -198,10 +202,21 @@ class JobSearch : public std::enable_shared_from_this<JobSearch> {
   }
 
   void add_in_memory(PartitionHost& host, Offset from) {
-    const Offset below = next_.value_or(share::kOffsetMax);
-    for (const Offset job :
-         share::first_in_memory(view_of(host), *query_.state, from, below, query_.jobs_max + 1))
-      choose_rising(job, std::nullopt);
+    const share::JobView view = view_of(host);
+    const bool knows_priorities = view.index != nullptr && view.index->order().has_priorities;
+    while (true) {
+      const std::vector<Offset> jobs = share::first_in_memory(
+          view, *query_.state, from, next_.value_or(share::kOffsetMax), query_.jobs_max + 1);
+      for (const Offset job : jobs) {
+        if (query_.priority && (!knows_priorities || job >= view.index->end()))
+          unindexed_.insert(job);
+        else if (query_.priority && !wants_priority(view.index->priority_at(job)))
+          continue;
+        choose_rising(job, std::nullopt);
+      }
+      if (!query_.priority || jobs.size() <= query_.jobs_max) break;
+      from = jobs.back() + 1;
+    }
     find_standings(host);
   }
 
@@ -298,6 +313,7 @@ class JobSearch : public std::enable_shared_from_this<JobSearch> {
       return true;
     if (!query_.of_letters && partition::move_number(*batch_) && !kafka::is_for_group(record, query_.group))
       return true;
+    if (unindexed_.contains(offset) && !wants_priority(kafka::priority_of(record))) return true;
     ListedJob job{.offset = offset.value,
                   .timestamp_ms = batch_->is_log_append_time() ? batch_->max_timestamp() : record.timestamp};
     std::size_t bytes = query_.value_bytes_max ? copy_content(record, *query_.value_bytes_max, job) : 0;
@@ -344,6 +360,7 @@ class JobSearch : public std::enable_shared_from_this<JobSearch> {
 
   Offset end_;
   std::optional<share::JobView> view_;                  // see view_for_rows()
+  std::set<Offset> unindexed_;                          // only their records tell their priority
   Chosen chosen_;                                       // bounded by jobs_max, or by the offsets of the query
   std::vector<Offset> ended_;                           // the chosen jobs that the window has finished
   std::optional<Offset> next_;                          // the answer's cursor

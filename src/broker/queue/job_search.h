@@ -4,6 +4,7 @@
 
 #include "kafka/messages/list_jobs.h"
 #include "model/ids.h"
+#include "model/priority.h"
 #include "share/standing.h"
 
 #include <cstddef>
@@ -23,6 +24,7 @@ struct JobQuery {
   std::string group = {};
   bool of_letters = false;
   std::optional<share::JobState> state = {};
+  std::optional<Priority> priority = {};
   std::optional<std::string> id = {};
   std::optional<std::string> origin = {};
   std::vector<Offset> offsets = {};

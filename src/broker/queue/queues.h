@@ -3,7 +3,6 @@
 // JobIds, so that a new leader has them already. A part of the shard.
 #pragma once
 
-#include "broker/queue/job_stats.h"
 #include "broker/replicas/queue_events.h"
 #include "kafka/error.h"
 #include "model/ids.h"
@@ -25,6 +24,7 @@ class JobIds;
 class RecordMover;
 class Scheduler;
 class ShardContext;
+struct QueueTally;
 
 class Queues final : public QueueEvents {
  public:
@@ -53,7 +53,7 @@ class Queues final : public QueueEvents {
   std::size_t& indexed_jobs() { return indexed_jobs_; }
   std::size_t index_bytes() const;  // an estimate for these entries, and for the indexes of ids
   // Of each queue, since the start. add_queue_usage() drops the queues that are gone.
-  std::map<std::string, JobTotals>& job_totals() { return job_totals_; }
+  std::map<TopicId, std::shared_ptr<QueueTally>>& tallies() { return tallies_; }
 
   // QueueEvents
   void appended(PartitionHost& host, const Slice& batch) override;
@@ -82,7 +82,7 @@ class Queues final : public QueueEvents {
   const std::unique_ptr<Scheduler> scheduler_;
   share::ProgressNotes progress_;
   std::size_t indexed_jobs_ = 0;
-  std::map<std::string, JobTotals> job_totals_;
+  std::map<TopicId, std::shared_ptr<QueueTally>> tallies_;
   std::unordered_map<LogId, Led> led_;                      // bounded by the partitions that the shard leads
   std::unordered_map<LogId, std::unique_ptr<JobIds>> ids_;  // bounded by the shard's replicas
 };

@@ -48,6 +48,16 @@ void ScheduleMetrics::add(const ScheduleMetrics& other) {
   lateness.add(other.lateness);
 }
 
+void RunTimes::record(std::int64_t ms, std::uint64_t tries) {
+  buckets.at(static_cast<std::size_t>(std::ranges::lower_bound(kBoundsMs, ms) - kBoundsMs.begin())) += tries;
+  sum_ms += static_cast<std::uint64_t>(ms) * tries;
+}
+
+void RunTimes::add(const RunTimes& other) {
+  for (std::size_t i = 0; i < buckets.size(); ++i) buckets[i] += other.buckets[i];
+  sum_ms += other.sum_ms;
+}
+
 void TopicMetrics::add(const TopicMetrics& other) {
   produced_messages += other.produced_messages;
   produced_bytes += other.produced_bytes;

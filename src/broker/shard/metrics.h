@@ -108,8 +108,23 @@ struct HealingMetrics {
   std::uint64_t withdrawn = 0;
 };
 
+// The run times of tries. They have a wider range than a Histogram.
+struct RunTimes {
+  // The last bucket has no upper bound.
+  static constexpr std::array<std::int64_t, 14> kBoundsMs{
+      10, 25, 100, 250, 500, 1'000, 2'500, 5'000, 10'000, 30'000, 60'000, 300'000, 900'000, 3'600'000};
+  std::array<std::uint64_t, kBoundsMs.size() + 1> buckets{};
+  std::uint64_t sum_ms = 0;
+
+  void record(std::int64_t ms, std::uint64_t tries);
+  void add(const RunTimes& other);
+};
+
 // The jobs of a queue in the partitions that this broker leads.
 struct QueueMetrics {
+  std::optional<TopicId> id;  // none: this is the sum of the queues without a series
+  std::int32_t all_partitions = 0;
+  RunTimes run_times;  // since this broker's start
   std::int64_t ready = 0;
   std::int64_t locked = 0;
   std::int64_t waiting = 0;

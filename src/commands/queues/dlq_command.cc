@@ -66,7 +66,7 @@ Outcome<kafka_client::LetterChoice> letters_chosen(Session& session, const DlqOp
 void warn_of_lost_letters(Io& io, const Letters& letters, const std::string& topic) {
   if (letters.lost().count() > 0) cli::print_notice(io.err, "kontiki: {}\n", letters.lost().warning(topic));
   if (letters.without_value() > 0)
-    cli::print_notice(io.err, "kontiki: --name left out {} without a copy of the job\n",
+    cli::print_notice(io.err, "kontiki: the filter left out {} without a copy of the job\n",
                       count_of(static_cast<std::size_t>(letters.without_value()), "dead letter"));
 }
 

@@ -312,7 +312,7 @@ void add_queue_job_commands(Syntax queue) {
                       {"ready", "locked", "waiting", "retrying", "unfinished", "dead", "finished"},
                       "ready (default), locked, waiting, retrying, unfinished, dead or finished");
   list.on_value("--sort ORDER", take_optional(listing.selection.sort),
-                "offset (default), or due for waiting jobs")
+                "offset, or due for waiting jobs (default: ready jobs by priority, then offset)")
       .one_of({"offset", "due"});
   list.number("-n,--count N", listing.count, 1, 1'000'000, "list this many (default 100)");
   list.name("--cursor TEXT", listing.cursor, "go on behind the list that ended with this cursor");

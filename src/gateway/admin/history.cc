@@ -47,10 +47,21 @@ std::int64_t percentile_us(const Histogram& before, const Histogram& now, double
   return Histogram::kBoundsUs.back();
 }
 
-void History::begin() {
+void History::begin(broker::Broker& broker) {
+  queues_.open(broker.disk(), broker.options().data_dir);
   load_sampler_ = sample_load();
   minute_sampler_ = sample_minutes();
   services_.questions.serve("", [this](json::value question) { return report(std::move(question)); });
+  services_.questions.serve("queue", [this](const json::value& question) { return report_queue(question); });
+}
+
+// An older broker names no span.
+Task<json::object> History::report_queue(const json::value& question) {
+  std::string unknown;
+  const JsonFields fields(question, unknown);
+  const auto* span = std::ranges::find(kHistorySpans, fields.text("span"), &HistorySpan::name);
+  return queues_.report(std::string(fields.text("queue")),
+                        span == kHistorySpans.end() ? kHistorySpans[0] : *span);
 }
 
 Task<json::object> History::report(json::value question) const {
@@ -101,27 +112,25 @@ Task<> History::sample_load() {
   }
 }
 
-Task<History::Minute> History::read_minute() {
-  return services_.broker.ask<Minute>([](broker::Broker& broker, Setter<Minute> set) {
+Task<broker::Usage> History::read_usage() {
+  return services_.broker.ask<broker::Usage>([](broker::Broker& broker, Setter<broker::Usage> set) {
     if (!broker.ready()) return set({});
-    broker::report_usage(broker.shard(0), [set = std::move(set)](broker::Usage usage) {
-      Minute minute;
-      minute.queues = std::move(usage.queues);
-      for (const broker::GroupLag& one : usage.lags) {
-        if (one.messages < 0) continue;
-        Lag& lag = minute.lags[one.group];
-        lag = {std::max<std::int64_t>(lag.messages, 0) + one.messages, std::max(lag.age_ms, one.age_ms)};
-      }
-      set(std::move(minute));
-    });
+    broker::report_usage(broker.shard(0), std::move(set));
   });
 }
 
 Task<> History::sample_minutes() {
   while (true) {
     co_await until_next(kMinuteUs);
-    Minute minute = co_await read_minute();
+    const broker::Usage usage = co_await read_usage();
+    Minute minute;
     minute.time_ms = nearest_ms(kMinuteUs);
+    for (const broker::GroupLag& one : usage.lags) {
+      if (one.messages < 0) continue;
+      Lag& lag = minute.lags[one.group];
+      lag = {std::max<std::int64_t>(lag.messages, 0) + one.messages, std::max(lag.age_ms, one.age_ms)};
+    }
+    co_await queues_.end_minute(minute.time_ms, usage.queues);
     minutes_.push_back(std::move(minute));
     if (std::ssize(minutes_) > kHistoryUs / kMinuteUs) minutes_.pop_front();
   }
@@ -138,20 +147,6 @@ json::object History::answer(const json::value& question) const {
                                    {"lag_messages", lag->second.messages},
                                    {"lag_ms", number_json(lag->second.age_ms)}});
     return {{"lags", std::move(all)}};
-  }
-  if (fields.has("queue")) {
-    for (const Minute& minute : minutes_)
-      if (const auto one = minute.queues.find(std::string(fields.text("queue"))); one != minute.queues.end())
-        all.push_back(json::object{{"time_ms", minute.time_ms},
-                                   {"partitions", one->second.partitions},
-                                   {"ready", one->second.ready},
-                                   {"locked", one->second.locked},
-                                   {"waiting", one->second.waiting},
-                                   {"dead", one->second.dead},
-                                   {"succeeded", one->second.succeeded},
-                                   {"failed", one->second.failed},
-                                   {"written", one->second.written}});
-    return {{"jobs", std::move(all)}};
   }
   const std::int64_t since_ms = fields.number("since_ms", 0, INT64_MAX);
   for (const Sample& sample : samples_)

@@ -1,16 +1,17 @@
-// History: this broker's last hour, in memory: its throughput and latency every five seconds, and every minute the lag of
-// the groups that it coordinates and the jobs in the partitions that it leads. Other brokers ask for it by PeerCall::kReport.
-// Owned by the Gateway.
+// History: this broker's past. It has the last hour in memory: its throughput and latency every five seconds, and every minute
+// the lag of the groups that it coordinates. Its QueueRecorder has a week of the queues. Other brokers ask for both by
+// PeerCall::kReport. Owned by the Gateway.
 //
 //   {"since_ms":N}  ->  {"version", "disk_total_bytes", "disk_free_bytes", "is_disk_full", "samples":[...]}
 //   {"group":NAME}  ->  {"lags":[...]}
-//   {"queue":NAME}  ->  {"jobs":[...]}
+//   {"queue":NAME, "span":NAME}  ->  {"jobs":[...], "periods":[...], "total"}
 //
-// Bounded: an hour of samples, of at most metrics.groups.max groups and metrics.topics.max queues each.
+// Bounded: an hour of samples, of at most metrics.groups.max groups each.
 #pragma once
 
 #include "base/histogram.h"
 #include "broker/shard/metrics.h"
+#include "gateway/admin/queue_recorder.h"
 #include "gateway/calls/call.h"
 
 #include <cstdint>
@@ -40,7 +41,8 @@ class History {
 
   explicit History(Services& services) : services_(services) {}
 
-  void begin();  // once the broker is open
+  void begin(broker::Broker& broker);  // once it is open
+  Task<> stop() { return queues_.stop(); }
   // The answer of any broker. None: it is down, or an older version.
   Task<std::optional<json::object>> ask(std::int32_t node, json::object question);
 
@@ -62,22 +64,23 @@ class History {
   struct Minute {
     std::int64_t time_ms = 0;
     std::map<std::string, Lag> lags;  // by group
-    std::map<std::string, broker::QueueMetrics> queues;
   };
 
   Task<> sample_load();
   Task<> sample_minutes();
   Task<Counters> read_counters();
-  Task<Minute> read_minute();
+  Task<broker::Usage> read_usage();
   Task<bool> until_next(std::int64_t period_us) const;
   std::int64_t nearest_ms(std::int64_t period_us) const;
   Task<json::object> report(json::value question) const;
+  Task<json::object> report_queue(const json::value& question);
   json::object answer(const json::value& question) const;
 
   Services& services_;
   Counters counters_;
   std::deque<Sample> samples_;
   std::deque<Minute> minutes_;
+  QueueRecorder queues_{services_};
   Task<> load_sampler_;
   Task<> minute_sampler_;
 };

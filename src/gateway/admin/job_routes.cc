@@ -60,7 +60,7 @@ Outcome<kafka_client::JobSelection> selection_in_body(const json::value& where) 
   return refuse(
       Code::kBadRequest,
       "\"where\" must be an object with one or more of the texts state, why, key, key_base64, name, "
-      "error, error_contains and error_like.");
+      "value_contains, error, error_contains and error_like.");
 }
 
 Task<Answer> count_queue_jobs(Call& call) {
@@ -105,8 +105,10 @@ Task<Answer> list_queue_jobs(Call& call) {
   const std::int64_t now_ms = call.services.loop.clock.wall_ms();
   for (const kafka_client::QueueJob& job : page.jobs)
     jobs.push_back(kafka_client::job_json(queue, job, now_ms));
-  co_return Answer(json::object{{"jobs", std::move(jobs)},
-                                {"cursor", page.cursor.empty() ? json::value() : json::value(page.cursor)}});
+  json::object shown{{"jobs", std::move(jobs)},
+                     {"cursor", page.cursor.empty() ? json::value() : json::value(page.cursor)}};
+  if (!selection.text.is_empty()) shown["searched"] = page.searched;
+  co_return Answer(std::move(shown));
 }
 
 Task<Answer> show_queue_job(Call& call) {
@@ -173,11 +175,13 @@ Task<Answer> show_queue_keys(Call& call) {
 }  // namespace
 
 void add_job_routes(Routes& routes) {
-  routes.add({"GET", "/api/queues/{}/jobs", Effect::kReads,
-              "state why key key_base64 name error error_contains error_like sort limit cursor",
-              list_queue_jobs});
+  routes.add(
+      {"GET", "/api/queues/{}/jobs", Effect::kReads,
+       "state why key key_base64 name value_contains error error_contains error_like sort limit cursor",
+       list_queue_jobs});
   routes.add({"GET", "/api/queues/{}/jobs/count", Effect::kReads,
-              "state why key key_base64 name error error_contains error_like cursor", count_queue_jobs});
+              "state why key key_base64 name value_contains error error_contains error_like cursor",
+              count_queue_jobs});
   routes.add({"POST", "/api/queues/{}/jobs/cancel-all", Effect::kChanges, "",
               [](Call& call) { return steer_all_queue_jobs(call, kafka_client::Steer::kCancel); }});
   routes.add({"POST", "/api/queues/{}/jobs/run-all", Effect::kChanges, "",

@@ -54,6 +54,9 @@ struct ListJobsRequest {
   bool sorts_by_due = false;              // by Job::place_ms(), and then by offset
   std::int64_t cursor_ms = 0;             // of the previous answer
 
+  // Only ready jobs with this priority_number(); -1: any. It needs level 11.
+  std::int8_t priority = -1;
+
   bool has_waiting_filter() const { return why != 0 || error || sorts_by_due; }
   bool has_filter() const { return state == kUnfinished || key || only_counts || has_waiting_filter(); }
 
@@ -77,6 +80,7 @@ struct ListJobsRequest {
     v.tagged("error", error, 3, since(0));
     v.tagged("sorts_by_due", sorts_by_due, 4, since(0));
     v.tagged("cursor_ms", cursor_ms, 5, since(0));
+    v.tagged("priority", priority, 20, since(0), std::int8_t{-1});
   }
 };
 

@@ -89,36 +89,41 @@ Task<> require_job_filter(Client& client, const ListJobsRequest& request, std::s
   co_await require_level_for(client, metadata::kLevelOfJobFilters, action);
 }
 
-// Leaves the first `jobs_max` jobs that pass the filter in the answer. Returns JobTally::without_error for them.
-std::int64_t keep_matching_jobs(ListJobsResponse& answer, const TextFilter& filter, std::int32_t jobs_max) {
-  std::int64_t without_error = 0;
+struct SiftedJobs {
+  std::int64_t searched = 0;       // as in a JobPage
+  std::int64_t without_error = 0;  // as in a JobTally
+};
+
+// Leaves the first `jobs_max` jobs that pass the filter in the answer.
+SiftedJobs keep_matching_jobs(ListJobsResponse& answer, const TextFilter& filter, std::int32_t jobs_max) {
+  SiftedJobs sifted;
   for (ListJobsResponse::Job& job : std::exchange(answer.jobs, {})) {
+    ++sifted.searched;
     if (!filter.takes_value(job.value.value_or(Slice()).text())) continue;
     if (!filter.takes_error(job.last_error)) {
       const bool has_failed = job.delivery_count > (job.state == ListJobsRequest::kLocked ? 1 : 0);
-      if (has_failed && job.last_error.empty()) ++without_error;
+      if (has_failed && job.last_error.empty()) ++sifted.without_error;
     } else if (std::ssize(answer.jobs) < jobs_max) {
       answer.jobs.push_back(std::move(job));
     } else {
       answer.cursor = job.offset;
       answer.cursor_ms = job.place_ms();
+      --sifted.searched;
       break;
     }
   }
-  return without_error;
+  return sifted;
 }
 
 // Partition after partition, by offset. It moves the cursor behind the answer.
 Task<ListJobsResponse> ask_at_cursor(Client& client, ListJobsRequest& request, const TextFilter& filter,
-                                     SelectionCursor& next, std::string_view action,
-                                     std::int64_t* without_error = nullptr) {
+                                     SelectionCursor& next, std::string_view action, SiftedJobs& sifted) {
   request.partition = static_cast<std::int32_t>(next.partition);
   request.cursor = next.offset;
   ListJobsResponse answer = co_await ask_for_candidates(client, request, filter, action);
   if (next.end == 0) next.end = answer.end_offset;
   while (!answer.jobs.empty() && answer.jobs.back().offset >= next.end) answer.jobs.pop_back();
-  const std::int64_t undecided = keep_matching_jobs(answer, filter, request.jobs_max);
-  if (without_error != nullptr) *without_error += undecided;
+  sifted = keep_matching_jobs(answer, filter, request.jobs_max);
   next.offset = answer.cursor;
   if (answer.cursor < 0 || answer.cursor >= next.end) next = {.partition = next.partition + 1};
   co_return answer;
@@ -173,18 +178,21 @@ Task<JobPage> list_by_due_time(Client& client, const Queue& queue, const ListJob
                                const TextFilter& filter, const SelectionCursor& from,
                                std::string_view action) {
   EarliestJobs earliest(request.jobs_max);
+  std::int64_t searched = 0;
   auto ask = [&](std::int32_t partition) -> Task<std::int32_t> {
     ListJobsRequest one = request;
     one.partition = partition;
     one.cursor_ms = from.due_ms;
     one.cursor = partition < from.partition ? INT64_MAX : partition == from.partition ? from.offset : 0;
     ListJobsResponse answer = co_await ask_for_candidates(client, one, filter, action);
-    keep_matching_jobs(answer, filter, one.jobs_max);
+    searched += keep_matching_jobs(answer, filter, one.jobs_max).searched;
     earliest.add(partition, std::move(answer));
     co_return partition;
   };
   co_await in_each_partition<std::int32_t>(queue.partitions, ask);
-  co_return earliest.take_page();
+  JobPage page = earliest.take_page();
+  page.searched = searched;
+  co_return page;
 }
 
 // The brokers apply a filter by the whole error, so the retries without an error need a count of their own.
@@ -192,7 +200,10 @@ Task<std::int64_t> count_retries_without_error(Client& client, const Queue& queu
                                                const JobSelection& selection) {
   if (selection.error.value_or("").empty() || selection.why.value_or("backoff") != "backoff") co_return 0;
   const JobSelection unknown{
-      .state = "retrying", .key = selection.key, .error = "", .text = {.name = selection.text.name}};
+      .state = "retrying",
+      .key = selection.key,
+      .error = "",
+      .text = {.name = selection.text.name, .value_contains = selection.text.value_contains}};
   JobTally tally;
   co_await count_selected_jobs(client, queue, unknown, tally);
   co_return tally.jobs;
@@ -204,7 +215,8 @@ Task<JobPage> list_selected_jobs(Client& client, const Queue& queue, const JobSe
                                  std::int32_t limit, const std::string& cursor) {
   ListJobsRequest request = co_await request_of_selection(queue, selection);
   if (!request.has_filter())
-    co_return co_await list_jobs(client, queue, *selection.state, limit, cursor, selection.text);
+    co_return co_await list_jobs(client, queue, *selection.state, limit, cursor, selection.text,
+                                 !selection.sort);
   SelectionCursor next = co_await SelectionCursor::of(cursor);
   const std::string action = fmt::format("filter the jobs of the queue '{}'", queue.name);
   co_await require_job_filter(client, request, action);
@@ -215,7 +227,9 @@ Task<JobPage> list_selected_jobs(Client& client, const Queue& queue, const JobSe
   JobPage page;
   for (std::size_t bytes = 0; next.partition < queue.partitions && request.jobs_max > 0 &&
                               bytes < kSelectedPageBytesMax && client.loop().now_us() < until_us;) {
-    ListJobsResponse answer = co_await ask_at_cursor(client, request, selection.text, next, action);
+    SiftedJobs sifted;
+    ListJobsResponse answer = co_await ask_at_cursor(client, request, selection.text, next, action, sifted);
+    page.searched += sifted.searched;
     for (ListJobsResponse::Job& job : answer.jobs) {
       bytes += bytes_of_selected(job);
       --request.jobs_max;
@@ -243,8 +257,10 @@ Task<> count_selected_jobs(Client& client, const Queue& queue, const JobSelectio
   };
   const std::int64_t until_us = client.loop().now_us() + kSelectionTurnUs;
   while (next.partition < queue.partitions && client.loop().now_us() < until_us) {
+    SiftedJobs sifted;
     const ListJobsResponse answer =
-        co_await ask_at_cursor(client, request, selection.text, next, action, &tally.without_error);
+        co_await ask_at_cursor(client, request, selection.text, next, action, sifted);
+    tally.without_error += sifted.without_error;
     for (const ListJobsResponse::Count& one : answer.counts) add(one.error, one.jobs);
     for (const ListJobsResponse::Job& job : answer.jobs) add(job.last_error, 1);
   }
@@ -267,8 +283,10 @@ Task<> steer_selected_jobs(Client& client, const Queue& queue, Steer how, const 
   const std::int64_t until_us = client.loop().now_us() + kSelectionTurnUs;
   while (next.partition < queue.partitions && limit > 0 && client.loop().now_us() < until_us) {
     request.jobs_max = static_cast<std::int32_t>(std::min<std::int64_t>(limit, ListJobsRequest::kJobsMax));
+    SiftedJobs sifted;
     const ListJobsResponse answer =
-        co_await ask_at_cursor(client, request, selection.text, next, action, &sweep.without_error);
+        co_await ask_at_cursor(client, request, selection.text, next, action, sifted);
+    sweep.without_error += sifted.without_error;
     if (answer.jobs.empty()) continue;
     std::vector<std::int64_t> offsets;
     offsets.reserve(answer.jobs.size());

@@ -7,6 +7,7 @@
 #include "kafka/job_result.h"
 #include "kafka_client/partition_requests.h"
 #include "metadata/result_topics.h"
+#include "model/priority.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -24,7 +25,8 @@ using ListedFacts = kafka::ListJobsResponse::Job;
 constexpr std::size_t kJobPageBytesMax = 1u << 20;  // then no further request is sent
 constexpr std::int64_t kJobPageUs = 2 * kSecondUs;  // likewise
 
-// The partitions of the queue are the first lanes. For dead jobs, those of its letters follow.
+// The partitions of the queue are the first lanes. For dead jobs, those of its letters follow. A list by priority has
+// a lane for each level of its one partition.
 struct JobCursor {
   std::int32_t lane = 0;
   std::int64_t at = -1;
@@ -200,7 +202,7 @@ Task<> find_result(Client& client, const Queue& queue, const JobName& name, std:
 }  // namespace
 
 Task<JobPage> list_jobs(Client& client, const Queue& queue, std::string_view state, std::int32_t limit,
-                        const std::string& cursor, const TextFilter& filter) {
+                        const std::string& cursor, const TextFilter& filter, bool by_priority) {
   const auto* named = std::ranges::find(kJobStates, state);
   if (named == kJobStates.end())
     co_await refuse(Code::kBadRequest,
@@ -210,16 +212,21 @@ Task<JobPage> list_jobs(Client& client, const Queue& queue, std::string_view sta
   co_await require_jobs_by_id(client, action);
   ListJobsRequest request;
   request.state = static_cast<std::int8_t>(named - kJobStates.begin());
-  std::int32_t lanes = queue.partitions;
+  by_priority &=
+      request.state == ListJobsRequest::kReady && queue.rules.has_priorities && queue.partitions == 1;
+  if (by_priority) by_priority = co_await client.has_level(metadata::kLevelOfListsByPriority);
+  std::int32_t lanes = by_priority ? static_cast<std::int32_t>(kPriorities.size()) : queue.partitions;
   if (request.state == ListJobsRequest::kDead)
     lanes += co_await target_partitions(client, queue.rules.dead_letter_topic);
   const std::int64_t until_us = client.loop().now_us() + kJobPageUs;
   JobPage page;
   for (std::size_t bytes = 0;
        next.lane < lanes && std::ssize(page.jobs) < limit && bytes < kJobPageBytesMax;) {
-    request.of_letters = next.lane >= queue.partitions;
+    const std::int32_t lane = by_priority ? 0 : next.lane;
+    if (by_priority) request.priority = static_cast<std::int8_t>(next.lane);
+    request.of_letters = lane >= queue.partitions;
     request.topic = request.of_letters ? queue.rules.dead_letter_topic : queue.name;
-    request.partition = request.of_letters ? next.lane - queue.partitions : next.lane;
+    request.partition = request.of_letters ? lane - queue.partitions : lane;
     request.cursor = next.at;
     request.jobs_max =
         std::min(limit - static_cast<std::int32_t>(page.jobs.size()), ListJobsRequest::kJobsMax);
@@ -228,8 +235,11 @@ Task<JobPage> list_jobs(Client& client, const Queue& queue, std::string_view sta
       auto job = job_of_answer(queue, request, std::move(listed));
       if (!job) continue;
       const ListedFacts& facts = job->facts;
-      if (!filter.takes_error(facts.last_error) || !filter.takes_value(facts.value.value_or(Slice()).text()))
+      if (!filter.takes_error(facts.last_error) ||
+          !filter.takes_value(facts.value.value_or(Slice()).text())) {
+        ++page.searched;
         continue;
+      }
       if (std::ssize(page.jobs) == limit) {
         answer.cursor = facts.offset + (request.state == ListJobsRequest::kFinished ? 1 : 0);
         break;
@@ -237,6 +247,7 @@ Task<JobPage> list_jobs(Client& client, const Queue& queue, std::string_view sta
       for (const auto& header : facts.headers)
         bytes += header.name.size() + header.value.value_or(Slice()).size();
       bytes += facts.key.value_or(Slice()).size() + facts.value.value_or(Slice()).size();
+      ++page.searched;
       page.jobs.push_back(std::move(*job));
     }
     next = {answer.cursor < 0 ? next.lane + 1 : next.lane, answer.cursor};

@@ -4,6 +4,7 @@
 #include "base/utf8.h"
 #include "kafka_client/jobs/error_pattern.h"
 #include "kafka_client/partition_requests.h"
+#include "model/job_name.h"
 
 #include <boost/json/parse.hpp>
 #include <fmt/format.h>
@@ -15,20 +16,18 @@ namespace kontiki::kafka_client {
 namespace {
 
 constexpr std::int32_t kNamedValueBytes = 1024;
+// A broker reads all finished jobs of a request, even if only the last ones fit into its answer.
+constexpr std::int32_t kSearchedFinishedJobsMax = 200;
 
-// The text behind `{"field":`. Empty if the value begins otherwise.
-std::string_view behind_first_field(std::string_view value, const char* quoted_field) {
-  for (const std::string_view token : {"{", quoted_field, ":", ""}) {
-    value.remove_prefix(std::min(value.find_first_not_of(" \t\r\n"), value.size()));
-    if (!value.starts_with(token)) return {};
-    value.remove_prefix(token.size());
-  }
-  return value;
-}
-
-// Encoders that sort the fields, such as Go's, write the name last.
-bool begins_with_data(std::string_view value) {
-  return !behind_first_field(value, "\"data\"").empty();
+// The parser bounds the depth.
+bool has_text(const boost::json::value& value, std::string_view part) {
+  if (const auto* list = value.if_array())
+    return std::ranges::any_of(*list, [part](const boost::json::value& one) { return has_text(one, part); });
+  if (const auto* object = value.if_object())
+    return std::ranges::any_of(*object, [part](const boost::json::key_value_pair& field) {
+      return std::string_view(field.key()).contains(part) || has_text(field.value(), part);
+    });
+  return value.is_string() && std::string_view(value.get_string()).contains(part);
 }
 
 }  // namespace
@@ -37,14 +36,22 @@ std::string job_name_in(std::string_view value) {
   boost::system::error_code error;  // the parsed value is null then
   boost::json::value name;
   if (const std::string_view rest = behind_first_field(value, "\"name\""); rest.starts_with('"')) {
-    std::size_t end = 1;
-    while (end < rest.size() && rest[end] != '"') end += rest[end] == '\\' ? 2u : 1u;
-    name = boost::json::parse(rest.substr(0, end + 1), error);
+    name = boost::json::parse(leading_json_string(rest), error);
   } else if (begins_with_data(value)) {
     boost::json::value whole = boost::json::parse(value, error);
     if (whole.is_object() && whole.get_object().size() == 2) name = whole.get_object()["name"];
   }
   return name.is_string() ? std::string(name.get_string()) : "";
+}
+
+bool TextFilter::takes_value(std::string_view value) const {
+  if (name && job_name_in(value) != *name) return false;
+  if (!value_contains || value.contains(*value_contains)) return true;
+  // Many encoders of JSON escape letters beyond ASCII, and some escape slashes.
+  if (!value.contains("\\u") && !value.contains("\\/")) return false;
+  boost::system::error_code error;
+  const boost::json::value parsed = boost::json::parse(value, error);
+  return !error && has_text(parsed, *value_contains);
 }
 
 bool TextFilter::takes_error(std::string_view error) const {
@@ -69,6 +76,11 @@ Task<kafka::ListJobsResponse> ask_for_candidates(Client& client, const kafka::Li
   kafka::ListJobsRequest wide = request;
   if (!filter.is_empty()) wide.jobs_max = kafka::ListJobsRequest::kJobsMax;
   if (filter.name) wide.value_bytes_max = std::max(wide.value_bytes_max, kNamedValueBytes);
+  if (filter.value_contains) {
+    // INT32_MAX would bring traces and results, too.
+    wide.value_bytes_max = INT32_MAX - 1;
+    if (wide.state == kafka::ListJobsRequest::kFinished) wide.jobs_max = kSearchedFinishedJobsMax;
+  }
   kafka::ListJobsResponse answer = co_await ask_partition(client, wide, action);
   const auto may_lack_name = [](const kafka::ListJobsResponse::Job& job) {
     if (!job.is_cut || !job.value) return false;

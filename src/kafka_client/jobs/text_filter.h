@@ -1,4 +1,4 @@
-// TextFilter: chooses jobs and dead letters by their name and their error. A plain value. The client applies it to the
+// TextFilter: chooses jobs and dead letters by their name, their value and their error. A plain value. The client applies it to the
 // answers of brokers, so it works for jobs of every state.
 #pragma once
 
@@ -20,10 +20,12 @@ struct TextFilter {
   std::optional<std::string> name = {};
   std::optional<std::string> error_contains = {};
   std::optional<std::string> error_like = {};  // a pattern, or any error that has the pattern
+  std::optional<std::string> value_contains = {};
 
   bool looks_at_error() const { return error_contains || error_like; }
-  bool is_empty() const { return !name && !looks_at_error(); }
-  bool takes_value(std::string_view value) const { return !name || job_name_in(value) == *name; }
+  bool looks_at_value() const { return name || value_contains; }
+  bool is_empty() const { return !looks_at_value() && !looks_at_error(); }
+  bool takes_value(std::string_view value) const;
   bool takes_error(std::string_view error) const;
   Outcome<> validate() const;  // Code::kBadRequest for a text that is empty or not UTF-8
 };
@@ -34,15 +36,17 @@ struct TextFilterField {
   const char* help;
   std::optional<std::string> TextFilter::* text;
 };
-inline constexpr std::array<TextFilterField, 3> kTextFilterFields{{
+inline constexpr std::array<TextFilterField, 4> kTextFilterFields{{
     {"name", "--name NAME", "only jobs with this name", &TextFilter::name},
+    {"value_contains", "--value-contains TEXT", "only jobs whose value contains this text",
+     &TextFilter::value_contains},
     {"error_contains", "--error-contains TEXT", "only jobs whose error contains this text",
      &TextFilter::error_contains},
     {"error_like", "--error-like TEXT", "only jobs with this error, apart from its ids, addresses and times",
      &TextFilter::error_like},
 }};
 
-// Sends the request. With a filter, the answer has as many jobs as possible, and enough of each value for the name. The
+// Sends the request. With a filter, the answer has as many jobs as possible, and enough of each value for it. The
 // caller applies the filter. Arguments outlive the Task.
 Task<kafka::ListJobsResponse> ask_for_candidates(Client& client, const kafka::ListJobsRequest& request,
                                                  const TextFilter& filter, std::string_view action);

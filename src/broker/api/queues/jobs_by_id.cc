@@ -49,6 +49,9 @@ bool is_sound_listing(const kafka::ListJobsRequest& request) {
   if ((request.has_filter() && !takes_filter) || request.why < 0 ||
       request.why > kafka::ListJobsResponse::Job::kTransaction)
     return false;
+  if (request.priority != -1 && (request.state != Request::kReady || request.priority < 0 ||
+                                 request.priority >= std::ssize(kPriorities)))
+    return false;
   return choices == 1 && request.state >= Request::kAnyState && request.state <= Request::kUnfinished &&
          (!request.of_letters || !has_state || request.state == Request::kDead) && request.jobs_max > 0 &&
          request.jobs_max <= Request::kJobsMax && request.value_bytes_max >= 0;
@@ -72,6 +75,7 @@ void answer_list_jobs(ShardContext& at, LogId partition, kafka::ListJobsRequest 
                  .deadline_us = deadline_us};
   if (request.state != kafka::ListJobsRequest::kAnyState)
     query.state = static_cast<share::JobState>(request.state);
+  if (request.priority >= 0) query.priority = static_cast<Priority>(request.priority);
   if (request.offset >= 0) query.offsets.emplace_back(request.offset);
   search_jobs(at, partition, std::move(query),
               [answer_to = std::move(done)](PartitionHost*, kafka::ListJobsResponse found) mutable {

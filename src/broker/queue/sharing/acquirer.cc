@@ -166,7 +166,7 @@ void Acquirer::acquire(const ShareRequest& request, const metadata::GroupSetting
   answer.is_damaged = decided.is_damaged && answer.acquired.empty();
   if (answer.is_damaged) await_repair(request.group);
   note_delivered(settings, answer);
-  journal_.sample_wait(request.group, answer);
+  journal_.time_tries(request.group, answer);
   add(limits_.spend(acquisition, request.group, settings));
 }
 
@@ -291,7 +291,7 @@ std::optional<share::Change> Acquirer::acquire_uncommitted(const ShareRequest& r
   if (answer.batches.empty()) return std::nullopt;
   answer.acquired = acquisition.acquired();
   note_delivered(settings, answer);
-  journal_.sample_wait(request.group, answer);
+  journal_.time_tries(request.group, answer);
   share::Change change = limits_.spend(acquisition, request.group, settings);
   locks_.take_on(change);
   return change;

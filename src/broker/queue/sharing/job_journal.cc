@@ -1,12 +1,10 @@
 #include "broker/queue/sharing/job_journal.h"
 
 #include "base/utf8.h"
-#include "broker/queue/moves/moved_batch.h"
 #include "broker/queue/queues.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
 #include "model/worker_name.h"
-#include "partition/record_times.h"
 #include "share/spare_try.h"
 #include "share/worker_output.h"
 
@@ -96,23 +94,16 @@ void JobJournal::finish_unseen(share::Change& change) {
   if (!finishing.is_empty()) log_.propose(partition::encode(adopted), adopted.changes);
 }
 
-void JobJournal::count_tries(const std::string& group, const JobTotals& tries) {
-  if (tries.succeeded + tries.failed == 0 || !is_own(group)) return;
-  stats_.count(tries, now_ms());
-  JobTotals& totals = shard_.queues().job_totals()[group];
-  totals.succeeded += tries.succeeded;
-  totals.failed += tries.failed;
-  shard_.metrics().share.tries_succeeded += static_cast<std::uint64_t>(tries.succeeded);
-  shard_.metrics().share.tries_failed += static_cast<std::uint64_t>(tries.failed);
+void JobJournal::count_tries(const ShareRequest& request) {
+  if (is_own(request.group)) meter_.acknowledged(request.acknowledgements);
 }
 
 void JobJournal::note_verdicts(const std::string& group, const share::Verdicts& verdicts,
                                share::Ruled& ruled) {
   using enum share::VerdictKind;
   const bool has_failed = verdicts.kind == kRelease || verdicts.kind == kReject;
-  const std::int64_t records = share::records_in(ruled.change.parts);
-  count_tries(group,
-              {.succeeded = verdicts.kind == kAccept ? records : 0, .failed = has_failed ? records : 0});
+  if ((has_failed || verdicts.kind == kAccept) && is_own(group))
+    for (const share::Part& part : ruled.change.parts) meter_.ended(part.first, part.last, !has_failed);
   revocations_.finish_revoked(ruled.change);
   if (!has_failed && verdicts.kind != kExtend) return;
   share::NoteJobs note = new_note();
@@ -137,18 +128,16 @@ void JobJournal::note_lost_locks(const std::string& group, const std::vector<sha
                                  std::string_view event) {
   if (!is_own(group)) return;
   share::NoteJobs note = new_note();
-  JobTotals tries;
   for (const share::Part& part : parts)
     for (Offset at = part.first; at <= part.last;) {
       const share::Part before = log_.window(group)->part_from(at);
       const Offset last = std::min(before.last, part.last);
       if (before.state == share::State::kAcquired) {
         add_failure(note, at, last, fmt::format("{} {}", event, share::kLostTryEnd));
-        tries.failed += last - at + 1;
+        meter_.ended(at, last, false);
       }
       at = last + 1;
     }
-  count_tries(group, tries);
   if (!note.failures.empty()) propose_note(note);
 }
 
@@ -163,22 +152,8 @@ bool JobJournal::has_workers() const {
   return stats_.was_asked(now_ms()) || (known != nullptr && known->acquired_records() > 0);
 }
 
-void JobJournal::sample_wait(const std::string& group, const ShareAnswer& answer) {
-  const auto fresh = std::ranges::find(answer.acquired, 1, &share::Part::deliveries);
-  if (fresh == answer.acquired.end() || !is_own(group) || !stats_.wants_wait(now_ms())) return;
-  for (const Slice& payload : answer.batches) {
-    const RecordBatchView batch = *RecordBatchView::parse(payload.bytes());
-    if (fresh->first < batch.base_offset() || fresh->first >= offset_behind(batch)) continue;
-    visit_chosen(batch, fresh->first, [&](Offset offset, const RecordBatchView::Record& record) {
-      if (offset < fresh->first) return fresh->first;
-      const auto times =
-          partition::JobTimes::of(host_.id(), batch, record, partition::RecordTimes::of(record));
-      if (times.timestamp_ms >= 0)
-        stats_.add_wait(shard_.clock().wall_ms() - std::max(times.timestamp_ms, times.due_ms), now_ms());
-      return offset_behind(batch);
-    });
-    return;
-  }
+void JobJournal::time_tries(const std::string& group, ShareAnswer& answer) {
+  if (!answer.acquired.empty() && is_own(group)) meter_.delivered(answer);
 }
 
 }  // namespace kontiki::broker

@@ -6,6 +6,7 @@
 #include "broker/queue/job_stats.h"
 #include "broker/queue/sharing/revocations.h"
 #include "broker/queue/sharing/share_part.h"
+#include "broker/queue/sharing/try_meter.h"
 #include "share/job_notes.h"
 
 #include <string>
@@ -26,12 +27,12 @@ class JobJournal : SharePart {
 
   // Each comes before its change is staged.
   void announce(const share::Change& change);
-  void count_tries(const std::string& group, const JobTotals& tries);
+  void count_tries(const ShareRequest& request);  // whose acknowledgements are valid
   void note_verdicts(const std::string& group, const share::Verdicts& verdicts, share::Ruled& ruled);
   void note_lost_locks(const std::string& group, const std::vector<share::Part>& parts,
                        std::string_view event);
   void note_asked(const std::string& group, std::string_view member = {});
-  void sample_wait(const std::string& group, const ShareAnswer& answer);
+  void time_tries(const std::string& group, ShareAnswer& answer);
 
   // Both mark the outcomes of jobs as unknown.
   void note_skipped(const std::string& group, Offset start);  // before the group begins anew there
@@ -44,6 +45,7 @@ class JobJournal : SharePart {
 
   Revocations& revocations_;
   JobStats stats_{now_ms()};
+  TryMeter meter_{*this, stats_};
   bool has_begun_notes_ = false;
 };
 

@@ -79,12 +79,7 @@ share::Acknowledged Rulings::acknowledge(const ShareRequest& request, const shar
   if (revocations_.drop_revoked(said->renewals) && said->parts.empty())
     return refuse(ErrorCode::kInvalidRecordState,
                   "These jobs are cancelled, so their locks cannot be renewed.");
-  const auto said_as = [&](share::AcknowledgeType type) {
-    return said->records[static_cast<std::size_t>(type)];
-  };
-  journal_.count_tries(
-      request.group, {said_as(share::AcknowledgeType::kAccept),
-                      said_as(share::AcknowledgeType::kRelease) + said_as(share::AcknowledgeType::kReject)});
+  journal_.count_tries(request);
   // Retention has taken these records here, and the next leader may still have them.
   if (window->start() < host_.log_start()) finish_below(*window, host_.log_start(), said->parts);
   ShareMetrics& metrics = shard_.metrics().share;
