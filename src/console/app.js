@@ -67,6 +67,7 @@ function focusHeading() {
 
 /** @param {Page} page */
 function moduleOf({ path }) {
+  if (path[0] === "queues" && path[2] === "job") return import("./job.js");
   const section = SECTIONS.get(path[0]);
   return ((path[1] && section?.item) || section?.list)?.();
 }

@@ -1,6 +1,6 @@
 // A line chart over time. Its legend shows the newest values, or those under the pointer.
 import { h, svg, update } from "./dom.js";
-import { clock } from "./format.js";
+import { clock, localTime } from "./format.js";
 
 /** A time in ms and a value; null leaves a gap. @typedef {[number, number | null]} Point */
 /** @typedef {{name: string, points: Point[]}} Series */
@@ -9,6 +9,7 @@ const SIDE = 1000; // of the drawing, which CSS stretches
 const COLOURS = 6;
 const TOP_MIN = 2; // so that the middle of the axis is a whole number
 const SPAN_MS_MIN = 60_000;
+const CLOCK_MS_MAX = 12 * 3_600_000; // a longer axis has dates
 
 /** The least round number that is not below `value`. @param {number} value @param {number[]} units */
 function roundUp(value, units) {
@@ -23,6 +24,8 @@ export class Chart {
   #headline = "";
   /** From 0 at the left edge to 1 at the right. @type {number | null} */
   #pointer = null;
+  /** The axis covers these times, even if they have no points. @type {number[]} */
+  times = [];
 
   /**
    * @param {string} title @param {(value: number | null) => string} format
@@ -34,13 +37,14 @@ export class Chart {
     this.format = format;
     this.gapMs = gapMs;
     this.units = units.map(([, size]) => size);
-    this.element = h("figure", { class: "card chart", "aria-label": title });
+    this.element = h("figure", { class: "card chart" });
   }
 
   /** @param {string} headline @param {Series[]} series each with rising times */
   show(headline, series) {
     this.#headline = headline;
     this.#series = series;
+    this.element.setAttribute("aria-label", this.title);
     this.#draw();
   }
 
@@ -71,8 +75,9 @@ export class Chart {
 
   #draw() {
     const points = this.#series.flatMap((series) => series.points);
-    const end = points.reduce((most, [time]) => Math.max(most, time), 0) || Date.now();
-    const start = points.reduce((least, [time]) => Math.min(least, time), end - SPAN_MS_MIN);
+    const end = points.reduce((most, [time]) => Math.max(most, time), Math.max(0, ...this.times)) || Date.now();
+    const start = points.reduce((least, [time]) => Math.min(least, time), Math.min(end - SPAN_MS_MIN, ...this.times));
+    const label = end - start > CLOCK_MS_MAX ? (/** @type {number} */ ms) => localTime(ms).slice(5, 16) : clock;
     const peak = points.reduce((most, [, value]) => Math.max(most, value ?? 0), TOP_MIN);
     const top = roundUp(peak, this.units);
     const x = (/** @type {number} */ time) => (SIDE * (time - start)) / (end - start);
@@ -80,7 +85,7 @@ export class Chart {
     const onpointer = (/** @type {PointerEvent} */ event) => this.#point(event);
     update(
       this.element,
-      h("figcaption", {}, this.title, h("strong", {}, this.#pointer === null ? this.#headline : `at ${clock(time)}`)),
+      h("figcaption", {}, this.title, h("strong", {}, this.#pointer === null ? this.#headline : `at ${label(time)}`)),
       h(
         "div",
         { class: "axis y", "aria-hidden": "true" },
@@ -96,15 +101,17 @@ export class Chart {
           onpointerleave: onpointer,
         },
         svg("path", { class: "grid", d: [0, SIDE / 2, SIDE].map((y) => `M0 ${y}H${SIDE}`).join("") }),
-        this.#series.map((series, index) =>
-          svg("path", { class: `line colour-${index % COLOURS}`, d: this.#path(series.points, x, top) }),
-        ),
+        this.#series.flatMap((series, index) => {
+          const [d, kind] = [this.#path(series.points, x, top), `line colour-${index % COLOURS}`];
+          const lonePoints = d.match(/M[^ML]*(?=M|$)/g)?.join("");
+          return [svg("path", { class: kind, d }), svg("path", { class: `${kind} dots`, d: lonePoints })];
+        }),
         this.#pointer !== null && svg("path", { class: "pointer", d: `M${x(time)} 0V${SIDE}` }),
       ),
       h(
         "div",
         { class: "axis x", "aria-hidden": "true" },
-        [start, (start + end) / 2, end].map((one) => h("span", {}, clock(one))),
+        [start, (start + end) / 2, end].map((one) => h("span", {}, label(one))),
       ),
       h(
         "ul",

@@ -1,4 +1,4 @@
-// The buttons that run, release, cancel, redrive and drop one job or a selection.
+// The buttons that run, unlock, cancel, redrive and drop one job or a selection.
 import { queuePath, rights, send, session } from "./api.js";
 import { handleLetters } from "./dead-letters.js";
 import { h } from "./dom.js";
@@ -41,12 +41,12 @@ const RUN = {
 };
 
 /** @type {JobChange} */
-const RELEASE = {
-  text: "Release",
+const UNLOCK = {
+  text: "Unlock",
   fits: ({ worker }) => worker !== null,
   make: (jobs, done) =>
     ask({
-      title: ["Release ", ...wordsFor(jobs)],
+      title: ["Unlock ", ...wordsFor(jobs)],
       fields: [
         h(
           "p",
@@ -55,8 +55,8 @@ const RELEASE = {
             "If that worker still lives, the job may run twice at once. A cancelled job does not run again.",
         ),
       ],
-      action: jobs.length === 1 ? "Release the job" : "Release the jobs",
-      change: () => change("release", "released", jobs),
+      action: jobs.length === 1 ? "Unlock the job" : "Unlock the jobs",
+      change: () => change("release", "unlocked", jobs),
       done,
     }),
 };
@@ -104,7 +104,7 @@ export function allowedChanges(onLetters) {
     !session.read_only && own?.includes(name) !== false;
   return [
     may("send") && RUN,
-    may("send") && RELEASE,
+    may("send") && UNLOCK,
     may("cancel-waiting") && CANCEL,
     may("send") && may("finish-letters", onLetters) && letterChange("Redrive", "redrive"),
     may("finish-letters", onLetters) && letterChange("Drop", "drop"),
@@ -114,15 +114,11 @@ export function allowedChanges(onLetters) {
 /**
  * A button for each change that fits one of the jobs. It changes those that it fits.
  * @param {JobChange[]} changes @param {Job[]} jobs @param {() => void} done
- * @param {() => void} [before] runs at the click
  */
-export function jobButtons(changes, jobs, done, before) {
+export function jobButtons(changes, jobs, done) {
   return changes.map(({ text, destroys, fits, make }) => {
     const fitting = jobs.filter(fits);
-    const onclick = () => {
-      before?.();
-      return make(fitting, done);
-    };
+    const onclick = () => make(fitting, done);
     const words = fitting.length < jobs.length ? `${text} (${fitting.length})` : text;
     return fitting.length > 0 && button(words, onclick, destroys ? "small danger" : "small");
   });

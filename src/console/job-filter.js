@@ -7,7 +7,7 @@ import { explain, toast } from "./page.js";
 import { actions, bar, button, changeButton, facts, muted, named, notice, section, table } from "./widgets.js";
 
 /** @import {JobTally, SweptJobs} from "#api" */
-/** @typedef {import("#api").Job["state"] | "retrying" | "unfinished"} State */
+/** @typedef {import("#api").Job["state"] | "retrying" | "unfinished" | "any"} State */
 /**
  * An empty key is a key, and an empty error an unknown one.
  * @typedef {{state: State, sort?: string} & {[field in (typeof FILTER_FIELDS)[number]]?: string}} Filter
@@ -18,6 +18,7 @@ export const FILTER_FIELDS = /** @type {const} */ ([
   "key",
   "key_base64",
   "name",
+  "value_contains",
   "error",
   "error_contains",
   "error_like",
@@ -57,7 +58,7 @@ const errorWords = (error) => (error ? named(error) : muted("not known"));
 
 /** The controls that fit the state. @param {Filter} filter @param {(filter: Filter) => void} choose */
 export function filterForm(filter, choose) {
-  const { state, why, key, key_base64, name, error, error_contains, error_like, sort } = filter;
+  const { state, why, key, key_base64, name, value_contains, error, error_contains, error_like, sort } = filter;
   const isWaiting = state === "waiting" || state === "retrying";
   const onchange = (/** @type {{target: HTMLInputElement}} */ { target }) => {
     filter = { ...filter, [target.name]: target.value || undefined };
@@ -68,6 +69,7 @@ export function filterForm(filter, choose) {
     { class: "job-filter", "aria-label": "Filter", onchange, onsubmit: (event) => event.preventDefault() },
     state === "waiting" && field("Waits for", select("why", WAITS, why)),
     field("Only the name", input("name", { value: name, placeholder: "any" })),
+    field("Data contains", input("value_contains", { value: value_contains, placeholder: "anything" })),
     state !== "finished" &&
       field("Error contains", input("error_contains", { value: error_contains, placeholder: "anything" })),
     (isWaiting || state === "unfinished") &&
@@ -110,7 +112,7 @@ async function countAll(queue, where) {
 const leftOut = (jobs) => (jobs > 0 ? ` The filter leaves out ${plural(jobs, "job")} whose error is not known.` : "");
 
 /** @param {Partial<Filter>} filter */
-export function filterFacts({ state, why, key, key_base64, name, error, error_contains, error_like }) {
+export function filterFacts({ state, why, key, key_base64, name, value_contains, error, error_contains, error_like }) {
   /** @type {[string, import("./dom.js").Child][]} */
   const entries = [
     ["State", state],
@@ -118,6 +120,7 @@ export function filterFacts({ state, why, key, key_base64, name, error, error_co
     ["Key", key !== undefined && h("code", {}, named(key))],
     ["Key in base64", key_base64 !== undefined && h("code", {}, key_base64)],
     ["Name", name && named(name)],
+    ["Data contains", value_contains && named(value_contains)],
     ["Error contains", error_contains && named(error_contains)],
     ["Errors like", error_like && named(error_like)],
     ["Last error", error !== undefined && errorWords(error)],

@@ -1,25 +1,25 @@
-// The jobs of a queue in one state, page by page, with a filter, a selection and a search by id.
-import { ApiError, get, queuePath, refusable } from "./api.js";
+// The jobs of a queue in one state, page by page, with a filter, a selection and a search.
+import { ApiError, refusable } from "./api.js";
 import { h, replace, update } from "./dom.js";
 import { dataOf } from "./envelope.js";
-import { count, duration, localTime } from "./format.js";
+import { count, duration, localTime, plural } from "./format.js";
 import { input, valuesOf } from "./forms.js";
 import { jobButtons } from "./job-changes.js";
 import { filterForm, filterQuery, isNarrowed, sweepButtons } from "./job-filter.js";
+import { fetchPage } from "./job-pages.js";
 import { progressOf } from "./job-reports.js";
-import { fetchJob, findJob, lockOf, nameOf, outcomeOf, priorityOf, showJob, triesOf, waitOf } from "./job-view.js";
+import { findJob, lockOf, nameOf, openDeadJob, outcomeOf, priorityOf, stateOf, triesOf, waitOf } from "./job-view.js";
 import { lineOf } from "./message-view.js";
-import { explain, toast } from "./page.js";
+import { explain, routes, toast } from "./page.js";
 import { actions, button, muted, named, notice, table } from "./widgets.js";
 
-/** @import {Job, Jobs, Queue} from "#api" */
+/** @import {Job, Queue} from "#api" */
+/** @import {JobPage, Place} from "./job-pages.js" */
 /** @import {JobChange} from "./job-changes.js" */
 /** @typedef {import("./widgets.js").Column<Job>} Column */
 /** @import {Filter, State} from "./job-filter.js" */
 
-const ROWS = 20;
 const DATA_CHARACTERS = 300;
-const REQUESTS_MAX = 10; // for one page; the broker may answer with fewer jobs than it has
 
 /** The meaning of each state, and the column that only it has. @type {Record<State, [string, Column?]>} */
 const STATES = {
@@ -38,7 +38,18 @@ const STATES = {
     { title: "State", kind: "wide", cell: (job) => waitOf(job) ?? job.state },
   ],
   dead: ["These jobs have failed for good. A redrive gives them new tries."],
-  finished: ["The newest jobs come first.", { title: "Outcome", kind: "wide", cell: outcomeOf }],
+  finished: [
+    "The newest jobs come first.",
+    {
+      title: "Outcome",
+      kind: "wide",
+      cell: (job) => [
+        outcomeOf(job),
+        typeof job.run_ms === "number" && h("small", {}, ` ran for ${duration(job.run_ms)}`),
+      ],
+    },
+  ],
+  any: ["Unfinished jobs come first, then dead and finished ones.", { title: "State", kind: "wide", cell: stateOf }],
 };
 
 /** @param {string} label @param {boolean} checked @param {() => void} onchange */
@@ -52,13 +63,18 @@ const turnButton = (text, disabled, onclick) =>
 
 /**
  * The name, the id and the key share a column, which leaves the room to the data.
- * @param {Job} job @param {() => void} onclick
+ * @param {Job} job
  */
-function jobCell(job, onclick) {
+function jobCell(job) {
+  const onclick = (/** @type {MouseEvent} */ event) => {
+    if (!job.letter || event.ctrlKey || event.metaKey || event.shiftKey) return;
+    event.preventDefault();
+    openDeadJob(job, job.letter).catch((error) => toast(explain(error)));
+  };
   const title = job.id ?? "Partition and offset";
   return [
     job.name && h("div", { title: job.name }, h("strong", {}, named(job.name))),
-    h("button", { type: "button", class: "row-link", title, onclick }, named(nameOf(job))),
+    h("a", { href: routes.job(job.topic, job), class: "row-link", title, onclick }, named(nameOf(job))),
     job.key !== null && h("div", { class: "muted" }, h("small", {}, "key "), lineOf(job, 0)),
     job.priority && h("div", { class: "muted" }, h("small", {}, "priority "), priorityOf(job)),
   ];
@@ -79,9 +95,9 @@ export class JobList {
   filter = { state: "ready" };
   /** @type {JobChange[]} */
   changes = [];
-  /** The cursors of the pages after the first, up to the one that is shown. @type {string[]} */
+  /** The cursors of the pages after the first, up to the one that is shown. @type {Place[]} */
   #cursors = [];
-  /** Null while it loads. @type {Jobs | ApiError | null} */
+  /** Null while it loads. @type {JobPage | ApiError | null} */
   #found = null;
   /** A page with a selection is not loaded again, so its rows stay under the pointer. @type {Set<Job>} */
   #selected = new Set();
@@ -100,8 +116,8 @@ export class JobList {
     input("id", {
       type: "search",
       required: true,
-      placeholder: "Find a job by its id",
-      "aria-label": "Find a job by its id",
+      placeholder: "Find a job by id or data",
+      "aria-label": "Find a job by id or data",
       "aria-keyshortcuts": "/",
     }),
   );
@@ -127,6 +143,10 @@ export class JobList {
     return this.filter.state;
   }
 
+  get #isSearch() {
+    return this.filter.value_contains !== undefined;
+  }
+
   /** The form has this filter already, and keeps its focus. @param {Filter} filter */
   #filterBy = (filter) => {
     this.filter = filter;
@@ -134,7 +154,7 @@ export class JobList {
     this.#choose(filter);
   };
 
-  /** Goes to a page. @param {Filter} filter @param {string[]} cursors */
+  /** Goes to a page. @param {Filter} filter @param {Place[]} cursors */
   turnTo(filter, cursors = []) {
     if (filter !== this.filter) replace(this.#form, filterForm(filter, this.#filterBy));
     if (filterQuery(filter) !== filterQuery(this.filter)) this.#found = null;
@@ -148,7 +168,9 @@ export class JobList {
   /** @param {AbortSignal} signal */
   async load(signal) {
     if (this.#selected.size > 0 || (this.#found instanceof ApiError && this.#found.status === 403)) return;
-    const found = await refusable(this.#fetchPage(signal));
+    // A search reads many jobs, so a poll does not repeat it.
+    if (this.#isSearch && !this.#isTurning && !(this.#found instanceof ApiError)) return;
+    const found = await refusable(fetchPage(this.#name, this.filter, this.#cursors.at(-1), signal));
     if (signal.aborted || (this.#selected.size > 0 && !this.#isTurning)) return;
     this.#selected.clear();
     this.#found = found;
@@ -161,44 +183,20 @@ export class JobList {
     this.#draw();
   }
 
-  /** @param {AbortSignal} signal @returns {Promise<Jobs>} */
-  async #fetchPage(signal) {
-    /** @type {Jobs} */
-    const page = { jobs: [], cursor: this.#cursors.at(-1) ?? null };
-    for (let request = 0; request < REQUESTS_MAX; request++) {
-      const query = { ...this.filter, limit: ROWS - page.jobs.length, cursor: page.cursor };
-      /** @type {Jobs} */
-      const { jobs, cursor } = await get(queuePath(this.#name, `/jobs?${filterQuery(query)}`), {}, signal);
-      page.jobs.push(...jobs);
-      page.cursor = cursor;
-      if (cursor === null || page.jobs.length >= ROWS) break;
-    }
-    return page;
-  }
-
   #changed = () => {
     this.#selected.clear();
+    this.#isTurning = true;
     this.#reload(true);
   };
-
-  /** @param {Promise<[Job, import("#api").Message?]>} fetching */
-  async #open(fetching) {
-    try {
-      const [job, content] = await fetching;
-      /** A search may come before the page's first answer. @type {Queue} */
-      const queue = this.#queue ?? (await get(queuePath(this.#name)));
-      if (!this.element.isConnected || document.querySelector("dialog[open]")) return;
-      showJob(job, queue, (close) => jobButtons(this.changes, [job], this.#changed, close), content);
-    } catch (error) {
-      toast(explain(error));
-    }
-  }
 
   /** @param {SubmitEvent} event */
   #find(event) {
     event.preventDefault();
     const { id } = valuesOf(this.#search);
-    this.#open(findJob(this.#name, id).then((job) => [job]));
+    findJob(this.#name, id).then(
+      (job) => this.element.isConnected && location.assign(routes.job(job.topic, job.id === id ? { id } : job)),
+      (error) => (error.status === 404 ? this.#choose({ state: "any", value_contains: id }) : toast(explain(error))),
+    );
   }
 
   /** @param {Job[]} jobs @param {boolean} isSelected */
@@ -226,7 +224,7 @@ export class JobList {
     /** @type {(Column | false | undefined)[]} */
     const columns = [
       choosable.length > 0 && this.#tickColumn(choosable),
-      { title: "Job", kind: "key lines", cell: (job) => jobCell(job, () => this.#open(fetchJob(job))) },
+      { title: "Job", kind: "key lines", cell: jobCell },
       {
         title: "Age",
         kind: "number wide",
@@ -252,11 +250,11 @@ export class JobList {
     return columns.filter((one) => !!one);
   }
 
-  /** @param {string | null} next the cursor of the next page */
+  /** @param {Place | null} next the cursor of the next page */
   #pager(next) {
     const cursors = this.#cursors;
     if (cursors.length === 0 && next === null) return null;
-    const turn = (/** @type {string[]} */ to) => () => {
+    const turn = (/** @type {Place[]} */ to) => () => {
       if (this.#isTurning) return; // the buttons still belong to the old page
       this.turnTo(this.filter, to);
       this.#reload(false);
@@ -265,14 +263,14 @@ export class JobList {
       muted(`Page ${count(cursors.length + 1)}`),
       turnButton("First", cursors.length === 0, turn([])),
       turnButton("Previous", cursors.length === 0, turn(cursors.slice(0, -1))),
-      turnButton("Next", next === null, turn([...cursors, next ?? ""])),
+      turnButton(this.#isSearch ? "Search further" : "Next", next === null, turn(next ? [...cursors, next] : [])),
     );
   }
 
   /** @param {Queue} queue */
   #buttonsForAll({ dead_letters: letters }) {
     const { state, ...rest } = this.filter;
-    if (!isNarrowed(this.filter) || state === "finished") return null;
+    if (!isNarrowed(this.filter) || state === "finished" || state === "any") return null;
     if (state === "ready" || state === "locked") {
       return button("Show all unfinished ones", () => this.#choose({ ...rest, state: "unfinished" }), "small");
     }
@@ -304,8 +302,15 @@ export class JobList {
     );
     if (found instanceof ApiError) return update(this.#body, notice("plain", found.message));
     if (!found || !queue) return update(this.#body, h("p", { class: "card empty loading" }, "Loading…"));
-    const isWhole = this.#cursors.length === 0 && found.cursor === null;
-    const empty = `${isWhole ? "The queue" : "This page"} has no ${isNarrowed(this.filter) ? "such" : this.state} jobs.`;
-    update(this.#body, table(found.jobs, this.#columns(found.jobs, queue), empty), this.#pager(found.cursor));
+    const isWhole = this.#cursors.length === 0 && found.next === null;
+    const empty = `${isWhole ? "The queue" : "This page"} has no ${isNarrowed(this.filter) || this.state === "any" ? "such" : this.state} jobs.`;
+    const reach = `Searched ${plural(found.searched, "job")}${found.next ? " so far" : ", to the end of the list"}.`;
+    update(
+      this.#body,
+      found.refusal && notice("warn", "Dead jobs are left out. ", found.refusal),
+      this.#isSearch && muted(reach),
+      table(found.jobs, this.#columns(found.jobs, queue), empty),
+      this.#pager(found.next),
+    );
   }
 }

@@ -1,19 +1,17 @@
-// One job on the screen: its name, the reason for its state, and the dialog with all its parts.
-import { get, queuePath } from "./api.js";
+// One job on the screen: its name, its state, and the reason for that.
+import { get, queuePath, refusable } from "./api.js";
 import { h } from "./dom.js";
 import { fetchMessage } from "./downloads.js";
 import { count, duration, localTime, zone } from "./format.js";
-import { openDialog } from "./forms.js";
-import { progressOf, resultSection } from "./job-reports.js";
-import { contentSections } from "./message-view.js";
-import { actions, badge, copyButton, facts, muted, named, section } from "./widgets.js";
+import { showMessage } from "./message-view.js";
+import { routes } from "./page.js";
+import { badge, muted } from "./widgets.js";
 
-/** @import {Job, Message, Queue} from "#api" */
+/** @import {Job, Queue} from "#api" */
 /** @import {Child} from "./dom.js" */
 
 /** @type {Record<Job["state"], import("./widgets.js").Tone>} */
 const TONES = { ready: "plain", locked: "good", waiting: "warn", dead: "bad", finished: "plain" };
-const TRACE_HEADER = "__dlq.errors.output";
 const WAITS = {
   delay: ["delay", ""],
   backoff: ["back-off", ""],
@@ -44,12 +42,21 @@ export function waitOf({ why, due_ms }) {
   ];
 }
 
-/** The worker that holds the job, and the end of its lock. @param {Job} job @returns {Child} */
-export function lockOf({ worker, lock_ends_ms, outcome }) {
+/** The age is by the broker's clock. It is 0 for a timestamp that is missing or lies ahead. @param {Job} job */
+const nowOf = ({ timestamp_ms, age_ms }) => (age_ms > 0 ? timestamp_ms + age_ms : Date.now());
+
+/** For how long a locked job has run. @param {Job} job */
+export const runningMs = (job) => (job.started_ms ? Math.max(nowOf(job) - job.started_ms, 0) : null);
+
+/** The worker that holds the job, its run time, and the end of its lock. @param {Job} job @returns {Child} */
+export function lockOf(job) {
+  const { worker, lock_ends_ms, outcome } = job;
   return [
     outcome && [badge("warn", outcome), " "],
     worker && [h("code", { class: "worker", title: worker }, worker), " "],
-    lock_ends_ms !== null && until(lock_ends_ms),
+    !!job.started_ms && h("small", {}, `running for ${duration(runningMs(job))} `),
+    lock_ends_ms !== null &&
+      h("div", { class: "muted" }, h("small", {}, `lock ends in ${duration(Math.max(lock_ends_ms - nowOf(job), 0))}`)),
   ];
 }
 
@@ -68,49 +75,8 @@ export function triesOf({ delivery_count: tries }, { tries: most }) {
   return [count(tries), tries !== null && most !== null && muted(` of ${count(most)}`)];
 }
 
-/**
- * @param {Job} job @param {Queue} queue @param {(close: () => void) => Child} buttons
- * @param {Message} content the job, or its letter
- */
-export function showJob(job, queue, buttons, content = job) {
-  const { state, partition, offset, timestamp_ms: time, last_error: error, letter } = job;
-  /** @type {[string, Child][]} */
-  const entries = [
-    ["State", state === "finished" && job.outcome ? outcomeOf(job) : badge(TONES[state], state)],
-    ["Name", job.name && named(job.name)],
-    ["Priority", priorityOf(job)],
-    ["Waits for", waitOf(job)],
-    ["Locked by", job.worker !== null && lockOf({ ...job, outcome: null })],
-    ["Progress", progressOf(job, true)],
-    ["Tries", triesOf(job, queue)],
-    ["Added", `${localTime(time)} ${zone(time)}, ${duration(job.age_ms)} ago`],
-    ["Ended", job.ended_ms && `${localTime(job.ended_ms)} ${zone(job.ended_ms)}`],
-    ["Place", `partition ${partition}, offset ${offset}`],
-    ["Dead letter", letter && [named(letter.topic), `, partition ${letter.partition}, offset ${letter.offset}`]],
-  ];
-  const headers = content.headers.filter(({ name }) => !job.trace || name !== TRACE_HEADER);
-  /** @type {HTMLDialogElement} */
-  const dialog = openDialog(
-    ["Job ", named(nameOf(job))],
-    "drawer",
-    h(
-      "div",
-      { class: "page" },
-      h(
-        "div",
-        { class: "toolbar top" },
-        facts(entries.filter(([, value]) => value)),
-        actions(buttons(() => dialog.close())),
-      ),
-      resultSection(job),
-      error && section("Last error", null, h("pre", { class: "error" }, error)),
-      job.trace && section("Trace", copyButton(job.trace), h("pre", {}, job.trace.replaceAll("\r\n", "\n"))),
-      job.ended_ms && job.size_bytes === 0
-        ? muted("The queue no longer keeps the content of this job.")
-        : contentSections({ ...content, headers }),
-    ),
-  );
-}
+/** @param {Job} job */
+export const stateOf = (job) => (job.state === "finished" && outcomeOf(job)) || badge(TONES[job.state], job.state);
 
 /**
  * The job with this id, or else the one that `nameOf` calls so.
@@ -125,13 +91,15 @@ export function findJob(queue, name) {
 }
 
 /**
- * A list has only the start of a value, and an older state. The letter of a dead job outlives the job's record.
- * @param {Job} listed @returns {Promise<[Job, Message]>} the job as it is now, and its whole content
+ * A letter of an earlier queue with this name, or one without an origin, has no job. It is shown as a message.
+ * @param {Job} listed @param {NonNullable<Job["letter"]>} letter
  */
-export async function fetchJob(listed) {
-  const { topic, partition, offset, letter } = listed;
-  if (letter) return [listed, await fetchMessage(letter)];
-  /** @type {Job} */
-  const job = await get(queuePath(topic, "/job"), { partition, offset });
-  return [job, job];
+export async function openDeadJob(listed, letter) {
+  const { topic, partition, offset } = listed;
+  const from = location.hash;
+  const job = await refusable(get(queuePath(topic, "/job"), { partition, offset }));
+  const message = JSON.stringify(job.letter) !== JSON.stringify(letter) && (await fetchMessage(letter));
+  if (location.hash !== from || document.querySelector("dialog[open]")) return;
+  if (message) showMessage(message);
+  else location.assign(routes.job(topic, listed));
 }

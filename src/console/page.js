@@ -19,6 +19,9 @@ export const routes = {
   queue: (kind, name) => `#/${kind}/${encodeURIComponent(name)}`,
   /** @param {string} queue @param {string} state */
   jobs: (queue, state) => withQuery(`#/queues/${encodeURIComponent(queue)}`, { state }),
+  /** A place names one job, and an id its newest. @param {string} queue @param {Partial<import("#api").Job>} job */
+  job: (queue, { id, partition, offset }) =>
+    withQuery(`#/queues/${encodeURIComponent(queue)}/job`, offset === undefined ? { id } : { partition, offset }),
 };
 
 /** The sentence for a failure. A lost session also brings up the login. @param {unknown} error */

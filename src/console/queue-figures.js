@@ -1,18 +1,13 @@
-// The figures of a queue's page: its rates, its charts, its workers, and the keys with most jobs.
+// The figures of a queue's page: its rates, its workers, and the keys with most jobs.
 import { ApiError } from "./api.js";
-import { Chart } from "./chart.js";
 import { h } from "./dom.js";
 import { UNKNOWN, count, duration, rounded } from "./format.js";
 import { filterQuery, sweepButton } from "./job-filter.js";
 import { routes } from "./page.js";
 import { bar, figures, link, muted, named, notice, section, table, workCommand } from "./widgets.js";
 
-/** @import {Queue, QueueKeys, QueueSample, QueueStats} from "#api" */
-/** @import {Point} from "./chart.js" */
+/** @import {QueueKeys, QueueStats} from "#api" */
 
-const GAP_MS = 150_000; // the brokers take a sample each minute
-const POLLS_KEPT = 720; // an hour
-const RATE_MS_MIN = 2000; // a poll after a click comes too soon for a rate
 const WORKERS_SHOWN_MAX = 10;
 export const COUNTS = /** @type {const} */ ([
   ["Ready", "ready"],
@@ -21,59 +16,8 @@ export const COUNTS = /** @type {const} */ ([
   ["Dead", "dead"],
 ]);
 
-/** The growth per second of a counter. @param {Point[]} points @returns {Point[]} */
-function perSecond(points) {
-  let before = points[0];
-  return points.flatMap(
-    /** @returns {Point[]} */ ([time, value]) => {
-      const [since, old] = before;
-      if (time - since < RATE_MS_MIN) return [];
-      before = [time, value];
-      return [[time, value === null || old === null ? null : (1000 * Math.max(0, value - old)) / (time - since)]];
-    },
-  );
-}
-
-/** The charts of the brokers' samples and of this page's polls. */
-export class Course {
-  /** @type {QueueSample[] | null} */
-  history = null;
-  /** @type {{time_ms: number, queue: Queue, succeeded: number | null, failed: number | null}[]} */
-  #polls = [];
-  #jobs = new Chart("Jobs", rounded, GAP_MS);
-  #rates = new Chart("Jobs per second", rounded, GAP_MS);
-  element = h("div", { class: "charts" }, this.#jobs.element, this.#rates.element);
-
-  /** @param {Queue} queue @param {QueueStats | null} stats */
-  add(queue, stats) {
-    const now = {
-      time_ms: Date.now(),
-      queue,
-      succeeded: stats?.succeeded_per_second ?? null,
-      failed: stats?.failed_per_second ?? null,
-    };
-    const polls = (this.#polls = [...this.#polls.filter((one) => one.time_ms < now.time_ms), now].slice(-POLLS_KEPT));
-    const samples = (this.history ?? []).filter((one) => one.time_ms < polls[0].time_ms);
-    const past = (/** @type {keyof QueueSample} */ key) =>
-      samples.map(/** @returns {Point} */ (one) => [one.time_ms, one[key] ?? null]);
-    const counts = (/** @type {keyof QueueSample & keyof Queue} */ key) =>
-      past(key).concat(polls.map((one) => [one.time_ms, one.queue[key]]));
-    const rates = (/** @type {"succeeded" | "failed"} */ key) =>
-      perSecond(past(key)).concat(polls.map((one) => [one.time_ms, one[key]]));
-    this.#jobs.show(
-      "",
-      COUNTS.map(([name, key]) => ({ name, points: counts(key) })),
-    );
-    this.#rates.show("", [
-      { name: "Succeeded", points: rates("succeeded") },
-      { name: "Failed tries", points: rates("failed") },
-      { name: "Added", points: perSecond(counts("written")) },
-    ]);
-  }
-}
-
 /** @param {string} value @param {string | false} note */
-const noted = (value, note) => [h("span", {}, value), note && h("small", { class: "muted" }, ` ${note}`)];
+export const noted = (value, note) => [h("span", {}, value), note && h("small", { class: "muted" }, ` ${note}`)];
 
 /** @param {QueueStats} stats */
 export function headline({

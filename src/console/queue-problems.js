@@ -53,7 +53,9 @@ function unservedProblem(queue) {
       ", or purge the queue.",
     );
   }
-  const advice = limit ? `Its ${limit} limit holds them back. Raise it in the queue's rules.` : "Start more workers.";
+  const advice = limit
+    ? `Its ${limit} limit holds them back. Raise it in the queue's settings.`
+    : "Start more workers.";
   return problem(queue, "ready", "has old ready jobs", `${jobs} ${advice}`);
 }
 

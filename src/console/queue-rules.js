@@ -1,4 +1,4 @@
-// The rules of a queue in plain words, and the dialog that changes them.
+// The settings of a queue in plain words, and the dialog that changes them.
 import { queuePath, send, withQuery } from "./api.js";
 import { h } from "./dom.js";
 import { TIME_UNITS, count, duration, plural } from "./format.js";
@@ -215,7 +215,7 @@ function inOwnWords(error) {
 function changeRules(queue, done) {
   const { name } = queue;
   ask({
-    title: `Change the rules of ${name}`,
+    title: `Change the settings of ${name}`,
     fields: ruleFields(queue),
     action: "Apply",
     change: async (values) => {
@@ -226,10 +226,10 @@ function changeRules(queue, done) {
       const changed = Object.entries(wanted).filter(
         ([rule, value]) => value !== queue[/** @type {keyof Queue} */ (rule)],
       );
-      if (changed.length === 0) return "The rules stay as they are.";
+      if (changed.length === 0) return "The settings stay as they are.";
       /** @type {Warned} */
       const { warning = "" } = await send("PATCH", queuePath(name), Object.fromEntries(changed)).catch(inOwnWords);
-      return `The rules of ${name} are changed. ${warning}`;
+      return `The settings of ${name} are changed. ${warning}`;
     },
     done,
   });
@@ -237,7 +237,7 @@ function changeRules(queue, done) {
 
 /** @param {Queue} queue @param {() => void} done */
 export function rulesButton(queue, done) {
-  return changeButton("change-settings", "Change rules", () => changeRules(queue, done));
+  return changeButton("change-settings", "Change settings", () => changeRules(queue, done));
 }
 
 /** Such as "100 jobs per second". @param {string} rate */
@@ -268,7 +268,7 @@ function repeatWords({ unique_ms: ms, unique_until: until }) {
 export function rulesSection(queue) {
   const { name, keep_ms: keep, dead_letters: letters } = queue;
   return section(
-    "Rules",
+    "Settings",
     muted(link(withQuery("#/schedules", { queue: name }), "Schedules"), " · ", link(routes.topic(name), "The topic")),
     h(
       "div",

@@ -1,4 +1,4 @@
-// One queue: its jobs by state, and below them its figures and its rules.
+// One queue: its jobs by state, and below them its figures and its settings.
 import { ApiError, get, queuePath, refusable, rightsOn, topicPath } from "./api.js";
 import { allowedReasons, handleLetters, reasonButtons } from "./dead-letters.js";
 import { h, replace, update } from "./dom.js";
@@ -8,12 +8,13 @@ import { FILTER_FIELDS, errorSection, filterQuery } from "./job-filter.js";
 import { JobList } from "./job-list.js";
 import { routes } from "./page.js";
 import { queueButtons } from "./queue-changes.js";
-import { COUNTS, Course, headline, keySection, workerSection } from "./queue-figures.js";
+import { COUNTS, headline, keySection, workerSection } from "./queue-figures.js";
+import { Course } from "./queue-history.js";
 import { failureWords, isFailing } from "./queue-problems.js";
 import { limitWords, rulesSection } from "./queue-rules.js";
 import { actions, button, heading, link, muted, named, notice, section, table, workCommand } from "./widgets.js";
 
-/** @import {DeadLetters, Queue, QueueHistory, QueueKeys, QueueStats} from "#api" */
+/** @import {DeadLetters, Queue, QueueKeys, QueueStats} from "#api" */
 /** @import {Filter, State} from "./job-filter.js" */
 
 const READING_MS = 30_000; // between two requests for which the broker reads many records
@@ -127,7 +128,7 @@ async function reasonSection(queue, topic, signal, done) {
 function askedFilter(query) {
   const name = query.get("state");
   const fields = [...FILTER_FIELDS, "sort"].map((one) => [one, query.get(one) ?? undefined]);
-  const state = name === "unfinished" ? name : TABS.find(([, one]) => one === name)?.[1];
+  const state = name === "unfinished" || name === "any" ? name : TABS.find(([, one]) => one === name)?.[1];
   return state && { state, ...Object.fromEntries(fields) };
 }
 
@@ -167,7 +168,13 @@ export function show(page) {
     h("div"),
     h("div"),
   ];
-  const [course, reasons, errors, keys] = [new Course(), new SlowPart(), new SlowPart(), new SlowPart()];
+  const remember = () =>
+    history.replaceState(null, "", `${page.base}?${filterQuery({ ...list.filter, span: course.span })}`);
+  const course = new Course(page.query.get("span"), () => {
+    remember();
+    refresh();
+  });
+  const [reasons, errors, keys] = [new SlowPart(), new SlowPart(), new SlowPart()];
   const reload = (hasChanged = true) => {
     if (hasChanged) for (const part of [reasons, errors, keys]) part.expire();
     refresh();
@@ -185,19 +192,18 @@ export function show(page) {
   };
   const choose = (/** @type {Filter} */ filter) => {
     if (page.signal.aborted) return;
-    history.replaceState(null, "", `${page.base}?${filterQuery(filter)}`);
     if (filter.state !== list.state) errors.expire();
     list.turnTo(filter);
+    remember();
     drawTabs();
     refresh();
   };
 
   const refresh = page.poll(async (signal) => {
-    /** @type {[Queue, QueueStats | ApiError, QueueHistory | null, unknown]} */
-    const [queue, answer, history] = await Promise.all([
+    /** @type {[Queue, QueueStats | ApiError, unknown]} */
+    const [queue, answer] = await Promise.all([
       get(queuePath(name), {}, signal),
       refusable(get(queuePath(name, "/stats"), {}, signal)),
-      course.history ? null : get(queuePath(name, "/history"), {}, signal),
       (known || asked) && list.load(signal),
     ]);
     const letters = queue.dead_letters;
@@ -212,8 +218,6 @@ export function show(page) {
     signal.throwIfAborted();
     const stats = answer instanceof ApiError ? null : answer;
     known = { queue, stats };
-    course.history ??= history?.samples ?? null;
-    course.add(queue, stats);
     update(buttons, queueButtons(queue, reload));
     update(summary, hindrances(queue), stats && headline(stats));
     drawTabs();
@@ -222,6 +226,7 @@ export function show(page) {
     update(rules, rulesSection(queue));
     if ((queue.retrying ?? 0) <= FEW_RETRIES) errors.expire();
     await Promise.all([
+      course.show(queue, stats, signal),
       list.state === "dead" &&
         letters &&
         reasons.show(`${letters} ${queue.dead}`, () => reasonSection(name, letters, signal, reload)),

@@ -50,10 +50,12 @@ function createQueue(done) {
 
 /** @param {Queue} queue */
 function nameCell(queue) {
-  const { name, copy, paused, has_workers, limited_by, blocking_key } = queue;
+  const { name, copy, paused, has_workers, limited_by, blocking_key, retrying } = queue;
   return [
     link(routes.queue("queues", name), name),
     isFailing(queue) && [" ", badge("bad", "failing")],
+    !!retrying &&
+      h("a", { class: "narrow", href: routes.jobs(name, "retrying") }, badge("warn", `${count(retrying)} retrying`)),
     copy && [" ", badge("plain", "copy")],
     paused && [" ", badge("warn", "paused")],
     has_workers === false && [" ", badge("plain", "no workers")],
@@ -75,10 +77,10 @@ export function show(page) {
       content: table(
         queues,
         [
-          { title: "Queue", sort: "name", kind: "grow", cell: nameCell },
+          { title: "Queue", sort: "name", kind: "grow queue-name", cell: nameCell },
           { title: "Ready", sort: "ready", kind: "number", cell: ({ ready }) => count(ready) },
           { title: "Locked", sort: "locked", kind: "number", cell: ({ locked }) => count(locked) },
-          { title: "Waiting", sort: "waiting", kind: "number wide", cell: ({ waiting }) => count(waiting) },
+          { title: "Waiting", sort: "waiting", kind: "number", cell: ({ waiting }) => count(waiting) },
           {
             title: "Retrying",
             sort: "retrying",

@@ -1,6 +1,7 @@
 // The list of schedules with their next and last times, and the dialogs that change them.
 import { get, rightsOn, send } from "./api.js";
 import { h, replace } from "./dom.js";
+import { jobValue, nameAndData } from "./envelope.js";
 import { TIME_UNITS, UNKNOWN, duration, localTime, zone } from "./format.js";
 import { ask, checkbox, field, fieldRow, input, onlyFor, select } from "./forms.js";
 import { pagedList } from "./list.js";
@@ -39,7 +40,8 @@ function defineSchedule(queue, done, old) {
     old?.every_ms ? "every" : "cron",
   );
   const ownZone = Intl.DateTimeFormat().resolvedOptions().timeZone;
-  const value = Object.assign(h("textarea", { rows: 2, spellcheck: "false" }), { value: old?.value ?? "" });
+  const [oldName, data] = nameAndData(old?.value ?? "");
+  const value = Object.assign(h("textarea", { rows: 2, spellcheck: "false" }), { value: data });
   const shown = value.value; // the field changes the ends of lines
   ask({
     title: old ? ["Change ", named(old.name)] : "Create a schedule",
@@ -67,15 +69,19 @@ function defineSchedule(queue, done, old) {
           input("every", { required: true, value: old?.every_ms && intervalText(old.every_ms), placeholder: "5m" }),
         ),
       ),
+      field(
+        "Name of each job",
+        input("job_name", { value: oldName, placeholder: "none; with a name, the value is the job's data in JSON" }),
+      ),
       field("Value of each job", value),
       checkbox("skip", "Skip a time while the last job is unfinished", old?.skip_unfinished),
     ],
     action: old ? "Save" : "Create",
-    change: async ({ skip, ...values }) => {
+    change: async ({ skip, job_name, ...values }) => {
       const body = {
         ...values,
         kind: undefined,
-        value: old && value.value === shown ? old.value : value.value,
+        value: old && value.value === shown && job_name === oldName ? old.value : jobValue(job_name, value.value),
         skip_unfinished: skip !== undefined,
       };
       if (old) {

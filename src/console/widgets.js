@@ -138,7 +138,7 @@ export function bar(part, whole, label, tone = "plain") {
 }
 
 /**
- * A click in a row presses its button of the class "row-link", unless it has hit a control or selected text.
+ * A click in a row presses its link or button of the class "row-link", unless it has hit a control or selected text.
  * @param {MouseEvent} event
  */
 function openRow({ target, currentTarget }) {

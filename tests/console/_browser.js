@@ -91,6 +91,11 @@ export class Tab {
     await within.getByRole("button", { name, exact: true }).click();
   }
 
+  /** @param {string} name of a link */
+  async follow(name) {
+    await this.page.getByRole("link", { name, exact: true }).first().click();
+  }
+
   /** Fills the fields that have these labels. @param {Record<string, string>} values @param {Page | Locator} within */
   async fill(values, within = this.page) {
     for (const [label, value] of Object.entries(values)) {

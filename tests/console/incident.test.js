@@ -53,10 +53,10 @@ try {
     await tab.sees("web-1.eu:4711", region("Workers"));
     await rows.first().getByText("send-invoice", { exact: true }).waitFor();
     await picture("retries");
-    await tab.press("0:3000");
+    await tab.follow("0:3000");
     assert.equal(await region("Trace").locator("pre").innerText(), TRACE);
     await picture("trace");
-    await tab.press("Close");
+    await tab.page.goBack();
     await tab.press("Show", region("Errors").locator("tr", { hasText: "is full" }));
     await tab.sees("0:3042", rows.first());
     assert.equal(await rows.count(), 8);

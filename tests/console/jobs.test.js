@@ -54,7 +54,7 @@ const shown = async (/** @type {string} */ queue, /** @type {string} */ id) =>
 const rowsOf = (/** @type {Tab} */ tab) =>
   tab.page.getByRole("region", { name: "Jobs", exact: true }).locator("tbody tr");
 const rowOf = (/** @type {Tab} */ tab, /** @type {string} */ id) =>
-  rowsOf(tab).filter({ has: tab.page.getByRole("button", { name: id, exact: true }) });
+  rowsOf(tab).filter({ has: tab.page.getByRole("link", { name: id, exact: true }) });
 const toolsOf = (/** @type {Tab} */ tab) =>
   tab.page.getByRole("region", { name: "Jobs", exact: true }).locator("header");
 const tick = (/** @type {Tab} */ tab, /** @type {string} */ id) => rowOf(tab, id).getByRole("checkbox").check();
@@ -99,7 +99,7 @@ try {
     );
     await tab.polls(tab.page.getByRole("region", { name: "Workers" }).getByRole("cell", { name: "1", exact: true }));
     await openState(tab, "Locked", 1);
-    await tab.sees(/for [\d.]+ (min|h) until /, rowOf(tab, "running"));
+    await tab.sees(/lock ends in [\d.]+ (min|h)/, rowOf(tab, "running"));
     await openState(tab, "Waiting", 3);
     await tab.sees(/back-off for [\d.]+ h until /, rowOf(tab, "failing"));
     await tab.sees(`timeout ${MARKUP}`, rowOf(tab, "failing"));
@@ -109,16 +109,16 @@ try {
     await openState(tab, "Dead", 1);
     await tab.polls(rowOf(tab, "poison").getByText("no such mailbox"));
     await tab.page.reload();
-    await tab.press("poison");
-    await tab.sees("no such mailbox", tab.dialog.getByRole("region", { name: "Last error" }));
-    await tab.press("Close");
+    await tab.follow("poison");
+    await tab.sees("no such mailbox", tab.page.getByRole("region", { name: "Last error" }));
+    await tab.follow("mail");
     await openState(tab, "Finished", 1);
     await tab.sees("succeeded", rowOf(tab, "done"));
     await openState(tab, "Ready", 1);
-    await tab.press(MARKUP);
-    await tab.sees("xthe end", tab.dialog);
+    await rowOf(tab, MARKUP).getByRole("link").click();
+    await tab.sees("xthe end");
     assert.equal(await tab.page.locator(":is(main, dialog) :is(img, script)").count(), 0);
-    await tab.press("Close");
+    await tab.follow("mail");
   });
 
   await task("fits a phone in each state", async (tab) => {
@@ -141,7 +141,7 @@ try {
         await tab.go(`queues/mail?state=${state}`);
         await tab.page.reload();
         await tab.sees(text, tab.page.getByRole("region", { name: "Jobs", exact: true }));
-        return [...new Set(await tab.page.locator("main button:not(.row-link)").allInnerTexts())].sort();
+        return [...new Set(await tab.page.locator("main button:not([aria-pressed])").allInnerTexts())].sort();
       };
       assert.deepEqual(await buttonsIn("waiting", "kontiki acl allow"), []);
       assert.doesNotMatch(await tab.page.locator("main").innerText(), /value of|timeout|ada/);
@@ -163,14 +163,15 @@ try {
     const search = tab.page.getByRole("searchbox");
     await search.fill("nobody");
     await search.press("Enter");
-    await tab.sees("nobody", tab.page.locator("#toast"));
+    await tab.sees("The queue has no such jobs.");
     await search.fill("0:0");
     await search.press("Enter");
-    await tab.sees("value of done", tab.dialog);
-    await tab.press("Close");
+    await tab.sees("value of done");
+    await tab.follow("mail");
     await search.fill("later");
     await search.press("Enter");
-    await tab.press("Run now", tab.dialog);
+    await tab.sees("Job later");
+    await tab.press("Run now");
     await tab.sees("1 job is due now.");
     assert.equal((await shown("mail", "later")).state, "ready");
   });
@@ -233,7 +234,7 @@ try {
 
   await task("changes only the rules that the user has changed", async (tab) => {
     await tab.go("queues/bills");
-    await tab.press("Change rules");
+    await tab.press("Change settings");
     await kontiki("queue alter bills --tries 9");
     await tab.fill({ "First wait between tries": "1", "First wait between tries: unit": "h" }, tab.dialog);
     await tab.press("Apply");
@@ -249,13 +250,13 @@ try {
       "Drop a repeated id within": "90",
       "Lock of a job": "3600",
     });
-    await tab.sees("30 jobs per minute", tab.page.getByRole("region", { name: "Rules" }));
+    await tab.sees("30 jobs per minute", tab.page.getByRole("region", { name: "Settings" }));
     const { tries, backoff_ms, rate, key_concurrency, fair, unique_ms, keep_ms } = await described("bills");
     assert.deepEqual(
       [tries, backoff_ms, rate, key_concurrency, fair, unique_ms, keep_ms],
       [9, 60_000, "30/m", 1, true, 90_000, 60_000],
     );
-    await tab.press("Change rules");
+    await tab.press("Change settings");
     await tab.confirm("Apply", { "Rate of the queue": "" });
     assert.equal((await described("bills")).rate, null);
   });
@@ -265,12 +266,12 @@ try {
     await produce("stuck", [job("held")]);
     await take("stuck", null);
     await tab.go("queues/stuck?state=locked");
-    await tab.sees("500 jobs per 7 seconds", tab.page.getByRole("region", { name: "Rules" }));
+    await tab.sees("500 jobs per 7 seconds", tab.page.getByRole("region", { name: "Settings" }));
     await tick(tab, "held");
-    await tab.press("Release", toolsOf(tab));
-    await tab.confirm("Release the job");
+    await tab.press("Unlock", toolsOf(tab));
+    await tab.confirm("Unlock the job");
     assert.equal((await shown("stuck", "held")).state, "ready");
-    await tab.press("Change rules");
+    await tab.press("Change settings");
     await tab.confirm("Apply", { "Rate of each key": "1000", "Rate of each key: unit": "per day" });
     const { rate, key_rate } = await described("stuck");
     assert.deepEqual([rate, key_rate], ["500/7s", "1000/d"]);

@@ -22,10 +22,11 @@ async function begin(id, progress) {
 
 /** @param {Tab} tab @param {string} id @param {string} text */
 async function findsWith(tab, id, text) {
-  await tab.page.getByLabel("Find a job by its id").fill(id);
+  await tab.page.getByLabel("Find a job by id or data").fill(id);
   await tab.page.keyboard.press("Enter");
-  await tab.page.getByRole("dialog").getByText(text).waitFor();
-  await tab.page.keyboard.press("Escape");
+  await tab.sees(`Job ${id}`);
+  await tab.sees(text);
+  await tab.follow("exports");
 }
 
 /** @param {Tab} tab */

@@ -14,7 +14,7 @@ await task("a queue is created, and its jobs are counted and purged", async (tab
   await produce("mail", Array(3).fill({ key: MARKUP, value: "hello" }));
   await tab.polls(tab.rows.getByRole("cell", { name: "2", exact: true }));
   await tab.page.getByRole("link", { name: "mail" }).click();
-  await tab.sees("10 min", tab.page.getByRole("region", { name: "Rules" }));
+  await tab.sees("10 min", tab.page.getByRole("region", { name: "Settings" }));
 
   const take = { method: "POST", headers: { "Content-Type": "application/json" } };
   assert.equal((await fetch(`${brokers[0].url}queues/mail/mail/take?wait=10s`, take)).status, 200);
