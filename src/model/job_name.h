@@ -42,10 +42,17 @@ inline std::string_view leading_json_string(std::string_view text) {
 }
 
 // The name as a JSON string, if it lies within the first or the last `bytes_max` of the value. Otherwise empty.
+// A name before another field than "data" does not count, since it may be the name of a person.
 inline std::string_view quoted_job_name(std::string_view value, std::size_t bytes_max) {
   constexpr const char* kField = "\"name\"";
   const std::string_view head = value.substr(0, bytes_max);
-  if (!begins_with_data(head)) return leading_json_string(behind_first_field(head, kField));
+  if (const std::string_view rest = behind_first_field(head, kField); !rest.empty()) {
+    const std::string_view first = leading_json_string(rest);
+    const std::string_view next = behind_json_tokens(rest.substr(first.size()), {});
+    const bool is_job = next.starts_with('}') || !behind_json_tokens(next, {",", "\"data\""}).empty();
+    return is_job ? first : std::string_view();
+  }
+  if (!begins_with_data(head)) return {};
   std::string_view tail = value.substr(value.size() - head.size());
   tail = behind_json_tokens(tail.substr(std::min(tail.rfind(kField), tail.size())), {kField, ":"});
   const std::string_view name = leading_json_string(tail);

@@ -97,6 +97,13 @@ void QueuePeriods::visit(const TopicId& queue, const HistorySpan& span, std::int
   }
 }
 
+void QueuePeriods::expire(std::int64_t now_ms) {
+  for (auto& [file, period] : periods_)
+    for (const HistorySpan& span : kHistorySpans)
+      if (file.starts_with(span.name) && period.start_ms < span.start_ms(now_ms) && !period.queues.empty())
+        period = {.start_ms = period.start_ms, .is_changed = true};
+}
+
 QueuePeriods::Files QueuePeriods::take_changed_files() {
   Files files;
   for (auto& [file, period] : periods_) {

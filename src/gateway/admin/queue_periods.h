@@ -61,6 +61,9 @@ class QueuePeriods {
   void visit(const TopicId& queue, const HistorySpan& span, std::int64_t now_ms,
              const std::function<void(std::int64_t, QueuePeriod)>& take) const;
 
+  // Empties the periods that have left their span. Without queues, no new period would replace them.
+  void expire(std::int64_t now_ms);
+
   Files take_changed_files();
   void mark_changed(const std::string& file) { periods_.at(file).is_changed = true; }
   bool load(const std::string& file, Bytes bytes);  // false: it is damaged, or no file of this version

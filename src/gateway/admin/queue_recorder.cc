@@ -124,6 +124,7 @@ Task<> QueueRecorder::end_minute(std::int64_t end_ms,
     if (now.id && sample.counts != QueueSample().counts)
       periods_.add(*now.id, end_ms - 1, {.sample = sample});
   }
+  periods_.expire(end_ms - 1);
   if (!is_saving_) saving_ = save();
 }
 

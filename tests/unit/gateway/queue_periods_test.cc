@@ -61,6 +61,8 @@ TEST(QueuePeriods, AWeekHasGapsAndReusesItsFiles) {
   EXPECT_EQ(week_of(loaded, 1, 1169), (FailuresByHour{{1001, 1}, {1100, 2}, {1169, 1}}));
   EXPECT_EQ(week_of(loaded, 1, 1170), (FailuresByHour{{1100, 2}, {1169, 1}}));
   EXPECT_TRUE(week_of(loaded, 2, 1169).empty());
+  loaded.expire(1300 * kPeriodHourMs);
+  EXPECT_EQ(week_of(loaded, 1, 1169), (FailuresByHour{{1169, 1}}));
   for (std::int64_t ms = 0; ms < 400 * kPeriodHourMs; ms += kPeriodHourMs / 4)
     periods.add(numbered_queue(1), ms, one_failure());
   EXPECT_LE(periods.take_changed_files().size() * QueuePeriods::kPeriodBytesMax, 32u << 20);
@@ -95,10 +97,10 @@ TEST(QueuePeriods, ADamagedFileIsRefused) {
 }
 
 TEST(QueuePeriods, ANameInsideTheDataIsNoJobsName) {
-  EXPECT_EQ(quoted_job_name(R"( { "name" : "a\"b", "data": 1})", 24), R"("a\"b")");
+  EXPECT_EQ(quoted_job_name(R"( { "name" : "a\"b", "data": 1})", 30), R"("a\"b")");
   EXPECT_EQ(quoted_job_name(R"({"data":{"name":"x"}, "name": "a" } )", 24), R"("a")");
-  for (const char* value :
-       {"", "plain", R"({"data":{"name":"x"}})", R"({"data":1})", R"({"name":"a\)", R"({"name":7})"})
+  for (const char* value : {"", "plain", R"({"name":"Ada","age":36})", R"({"data":{"name":"x"}})",
+                            R"({"data":1})", R"({"name":"a\)", R"({"name":7})"})
     EXPECT_EQ(quoted_job_name(value, 24), "") << value;
 }
 
