@@ -79,7 +79,6 @@ inline constexpr std::uint32_t kLevelOfKeptTombstones = 10;
 inline constexpr std::uint32_t kLevelOfJobEnds = 10;
 inline constexpr std::uint32_t kLevelOfSpareTries = 10;
 inline constexpr std::uint32_t kLevelOfHeldCompaction = 11;
-inline constexpr std::uint32_t kLevelOfListsByPriority = 11;
 inline constexpr std::uint32_t kLevelOfCompression = 11;
 // The stored broker defaults of compression, rolling, cleanup, timestamps and in-sync replicas.
 inline constexpr std::uint32_t kLevelOfTopicDefaults = 11;

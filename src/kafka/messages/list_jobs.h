@@ -54,7 +54,8 @@ struct ListJobsRequest {
   bool sorts_by_due = false;              // by Job::place_ms(), and then by offset
   std::int64_t cursor_ms = 0;             // of the previous answer
 
-  // Only ready jobs with this priority_number(); -1: any. It needs level 11.
+  // Only ready jobs with this priority_number(); -1: any.
+  static constexpr std::uint32_t kLevelOfPriority = 11;
   std::int8_t priority = -1;
 
   bool has_waiting_filter() const { return why != 0 || error || sorts_by_due; }

@@ -214,7 +214,7 @@ Task<JobPage> list_jobs(Client& client, const Queue& queue, std::string_view sta
   request.state = static_cast<std::int8_t>(named - kJobStates.begin());
   by_priority &=
       request.state == ListJobsRequest::kReady && queue.rules.has_priorities && queue.partitions == 1;
-  if (by_priority) by_priority = co_await client.has_level(metadata::kLevelOfListsByPriority);
+  if (by_priority) by_priority = co_await client.has_level(ListJobsRequest::kLevelOfPriority);
   std::int32_t lanes = by_priority ? static_cast<std::int32_t>(kPriorities.size()) : queue.partitions;
   if (request.state == ListJobsRequest::kDead)
     lanes += co_await target_partitions(client, queue.rules.dead_letter_topic);
