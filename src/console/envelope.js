@@ -5,7 +5,10 @@ const DATA = String.raw`\s*"data"\s*:`;
 const NAME_FIRST = new RegExp(String.raw`^\s*\{${NAME},${DATA}(.*)$`, "s");
 const NAME_LAST = new RegExp(String.raw`^\s*\{${DATA}(.*),${NAME}\}\s*$`, "s");
 
-/** The text of the data. Undefined if the value has another form. @param {{value?: string | null, is_cut?: boolean}} job */
+/**
+ * The text of the data. Undefined if the value has another form.
+ * @param {{value?: string | null, is_cut?: boolean}} job
+ */
 export function dataOf({ value, is_cut }) {
   const data = value?.match(NAME_FIRST)?.[1].trim();
   if (data === undefined) return value?.match(NAME_LAST)?.[1].trim();

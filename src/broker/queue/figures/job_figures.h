@@ -13,7 +13,7 @@ namespace kontiki::broker {
 struct TryFigures {
   std::uint64_t succeeded = 0;
   std::uint64_t failed = 0;
-  Durations runs = {};  // from the delivery to the verdict, if one leader has seen both
+  Durations runs = {};  // from the delivery to the end of the try
 
   std::uint64_t tries() const { return succeeded + failed; }
   void add(const TryFigures& other);

@@ -28,11 +28,9 @@ void RunningTries::begin(Offset first, Run run) {
   ++begun_;
 }
 
-RunningTries::Found RunningTries::from(Offset first) const {
-  const auto next = runs_.upper_bound(first);
-  if (next != runs_.begin())
-    if (const Run& run = std::prev(next)->second; run.last >= first) return {run.last, &run};
-  return {next == runs_.end() ? share::kOffsetMax : next->first - 1};
+const RunningTries::Run* RunningTries::find(Offset job) const {
+  const auto next = runs_.upper_bound(job);
+  return next != runs_.begin() && std::prev(next)->second.last >= job ? &std::prev(next)->second : nullptr;
 }
 
 void RunningTries::sweep(const share::Window& window) {

@@ -22,15 +22,10 @@ class RunningTries {
     std::int64_t started_ms = 0;  // steady
     std::string name = {};        // empty: it has none, or it was not read
   };
-  struct Found {
-    Offset last;
-    const Run* run = nullptr;  // null: these jobs have no entry
-  };
 
   void begin(Offset first, Run run);  // replaces earlier tries of these jobs
-  Found from(Offset first) const;
+  const Run* find(Offset job) const;  // null: it has no entry
   void sweep(const share::Window& window);
-  std::size_t size() const { return runs_.size(); }
 
  private:
   static constexpr std::size_t kSpareRuns = 32;

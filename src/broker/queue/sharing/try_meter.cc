@@ -89,6 +89,11 @@ void TryMeter::read_jobs(const RecordBatchView& batch, std::span<const share::Pa
     reads_left_ -= static_cast<std::int64_t>(bytes.value_or(kMeteredBatchBytesMax) / kUnpackedBytesPerRead);
 }
 
+std::int64_t TryMeter::logged_run_ms(Offset job) const {
+  const std::int64_t started_ms = host_.tries().started_ms(job);
+  return started_ms < 0 ? -1 : std::max<std::int64_t>(shard_.clock().wall_ms() - started_ms, 0);
+}
+
 void TryMeter::ended(Offset first, Offset last, bool has_succeeded) {
   const std::int64_t at_ms = now_ms(), all = last - first + 1;
   QueueTally& counted = tally();
@@ -97,19 +102,21 @@ void TryMeter::ended(Offset first, Offset last, bool has_succeeded) {
   (has_succeeded ? metrics.tries_succeeded : metrics.tries_failed) += static_cast<std::uint64_t>(all);
   stats_.count({.succeeded = has_succeeded ? all : 0, .failed = has_succeeded ? 0 : all}, at_ms);
   while (first <= last) {
-    const RunningTries::Found found = running_.from(first);
-    const Offset behind = std::min(found.last, last) + 1;
+    const RunningTries::Run* run = running_.find(first);
+    // Only the log knows the start of a try that an earlier leader has handed out.
+    const std::int64_t run_ms = run != nullptr ? at_ms - run->started_ms : logged_run_ms(first);
+    const Offset behind = (run != nullptr ? std::min(run->last, last) : first) + 1;
     const auto tries = static_cast<std::uint64_t>(behind - first);
     first = behind;
     const auto count_in = [&](TryFigures& figures) {
       (has_succeeded ? figures.succeeded : figures.failed) += tries;
-      if (found.run != nullptr) figures.runs.record(at_ms - found.run->started_ms, tries);
+      if (run_ms >= 0) figures.runs.record(run_ms, tries);
     };
     count_in(counted.fresh.all);
-    if (found.run == nullptr) continue;
-    counted.run_times.record(at_ms - found.run->started_ms, tries);
+    if (run_ms >= 0) counted.run_times.record(run_ms, tries);
+    if (run == nullptr) continue;
     auto& names = counted.fresh.names;
-    if (const std::string& name = found.run->name;
+    if (const std::string& name = run->name;
         !name.empty() && (names.size() < QueueTally::kNamesMax || names.contains(name)))
       count_in(names[name]);
   }

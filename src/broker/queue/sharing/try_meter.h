@@ -32,6 +32,7 @@ class TryMeter : SharePart {
 
  private:
   QueueTally& tally();
+  std::int64_t logged_run_ms(Offset job) const;  // -1: not known
   void read_jobs(const RecordBatchView& batch, std::span<const share::Part> rising, std::int64_t at_ms);
 
   JobStats& stats_;
