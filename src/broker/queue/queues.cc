@@ -9,7 +9,7 @@
 #include "broker/replicas/partition_host.h"
 #include "broker/replicas/state_budget.h"
 #include "broker/shard/shard_context.h"
-#include "metadata/queues.h"
+#include "metadata/levels.h"
 
 #include <algorithm>
 #include <utility>
@@ -182,8 +182,6 @@ void Queues::gone(PartitionHost& host) {
   drop_ids(host.id());
   memory_.remove(host.id());
   shard_.share_index().remove(host.id());
-  if (metadata::queue_named(shard_.cluster(), host.name().topic) == nullptr)
-    job_totals_.erase(host.name().topic);
 }
 
 void Queues::begin_holding_groups(PartitionHost& host) {

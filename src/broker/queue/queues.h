@@ -4,7 +4,6 @@
 #pragma once
 
 #include "broker/queue/job_memory.h"
-#include "broker/queue/job_stats.h"
 #include "broker/replicas/queue_events.h"
 #include "kafka/error.h"
 #include "model/ids.h"
@@ -27,6 +26,7 @@ class JobWaits;
 class RecordMover;
 class Scheduler;
 class ShardContext;
+struct QueueTally;
 
 class Queues final : public QueueEvents {
  public:
@@ -57,7 +57,7 @@ class Queues final : public QueueEvents {
   std::size_t& indexed_jobs() { return indexed_jobs_; }
   std::size_t index_bytes() const;  // an estimate for these entries, and for the indexes of ids
   // Of each queue, since the start. add_queue_usage() drops the queues that are gone.
-  std::map<std::string, JobTotals>& job_totals() { return job_totals_; }
+  std::map<TopicId, std::shared_ptr<QueueTally>>& tallies() { return tallies_; }
 
   // QueueEvents
   void appended(PartitionHost& host, const Slice& batch) override;
@@ -87,7 +87,7 @@ class Queues final : public QueueEvents {
   const std::unique_ptr<JobWaits> waits_;
   JobMemory memory_;
   std::size_t indexed_jobs_ = 0;
-  std::map<std::string, JobTotals> job_totals_;
+  std::map<TopicId, std::shared_ptr<QueueTally>> tallies_;
   std::unordered_map<LogId, Led> led_;                      // bounded by the partitions that the shard leads
   std::unordered_map<LogId, std::unique_ptr<JobIds>> ids_;  // bounded by the shard's replicas
 };
