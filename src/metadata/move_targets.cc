@@ -1,5 +1,6 @@
 #include "metadata/move_targets.h"
 
+#include "metadata/levels.h"
 #include "metadata/names.h"
 #include "metadata/result_topics.h"
 #include "metadata/schemas/id_checks.h"

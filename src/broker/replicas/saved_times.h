@@ -2,6 +2,7 @@
 #pragma once
 
 #include "metadata/cluster.h"
+#include "metadata/levels.h"
 #include "metadata/settings/queue_restoring.h"
 #include "metadata/settings/topic_configs.h"
 

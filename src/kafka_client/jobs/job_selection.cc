@@ -270,8 +270,7 @@ Task<> count_selected_jobs(Client& client, const Queue& queue, const JobSelectio
   const std::int64_t until_us = client.loop().now_us() + kSelectionTurnUs;
   while (next.partition < queue.partitions && client.loop().now_us() < until_us) {
     SiftedJobs sifted;
-    ListJobsResponse answer =
-        co_await ask_at_cursor(client, request, selection.text, next, action, sifted);
+    ListJobsResponse answer = co_await ask_at_cursor(client, request, selection.text, next, action, sifted);
     tally.without_error += sifted.without_error;
     if (only_ready) keep_ready_jobs(answer);
     for (const ListJobsResponse::Count& one : answer.counts) add(one.error, one.jobs, one.place);
@@ -301,8 +300,7 @@ Task<> steer_selected_jobs(Client& client, const Queue& queue, Steer how, const 
   while (next.partition < queue.partitions && limit > 0 && client.loop().now_us() < until_us) {
     request.jobs_max = static_cast<std::int32_t>(std::min<std::int64_t>(limit, ListJobsRequest::kJobsMax));
     SiftedJobs sifted;
-    ListJobsResponse answer =
-        co_await ask_at_cursor(client, request, selection.text, next, action, sifted);
+    ListJobsResponse answer = co_await ask_at_cursor(client, request, selection.text, next, action, sifted);
     sweep.without_error += sifted.without_error;
     if (only_ready) keep_ready_jobs(answer);
     if (answer.jobs.empty()) continue;

@@ -1,7 +1,6 @@
 // The topic settings that belong to `kontiki restore`.
 #pragma once
 
-#include <cstdint>
 #include <string_view>
 
 namespace kontiki::metadata {
@@ -11,6 +10,5 @@ namespace kontiki::metadata {
 inline constexpr std::string_view kQueueRestoring = "queue.restoring";
 // It says how far `restore --merge` has come. Brokers only store it.
 inline constexpr std::string_view kQueueMerged = "queue.merged";
-inline constexpr std::uint32_t kLevelOfMerges = 11;
 
 }  // namespace kontiki::metadata
