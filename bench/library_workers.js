@@ -1,4 +1,4 @@
-// The loads of the scenario `libraries`, through Kontiki's library or BullMQ, each with its defaults.
+// The loads of the scenarios `libraries` and `library_speed`, through Kontiki's library or BullMQ.
 import { EventEmitter, once } from "node:events";
 import { createRequire } from "node:module";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -9,6 +9,7 @@ import { FILLED_AT_ONCE, host, meter, options, port, printRun } from "./job_mete
  * @property {(data: string) => Promise<unknown>} add
  * @property {(jobs: {name: string, data: string, level: number}[]) => Promise<unknown>} addMany
  * @property {(handler: (job: {data: string}) => Promise<unknown>, over: Promise<unknown>) => Promise<unknown>} work
+ * @property {(data: string) => Promise<unknown>} call adds a job, and gives its result
  * @property {() => Promise<unknown>} [close]
  */
 
@@ -21,10 +22,11 @@ function openKontiki() {
   const queue = client.queue(options.queue);
   return {
     add: (data) => queue.add("job", data),
+    call: async (data) => queue.wait(await queue.add("job", data)),
     addMany: (jobs) =>
       queue.addMany(jobs.map(({ level, ...job }) => (options.priorities ? { ...job, priority: LEVELS[level] } : job))),
     work(handler, over) {
-      const worker = new Worker(client, [options.queue], { concurrency: options.workers });
+      const worker = new Worker(client, [options.queue], { concurrency: options.workers, prefetch: options.prefetch });
       worker.handle("job", handler);
       return Promise.all([worker.run(), over.then(() => worker.stop())]);
     },
@@ -33,12 +35,17 @@ function openKontiki() {
 
 /** @returns {Library} */
 function openBullmq() {
-  const { Queue, Worker, createPostgresBackend } = createRequire(`${options.modules}/`)("bullmq");
+  const { Queue, QueueEvents, Worker, createPostgresBackend } = createRequire(`${options.modules}/`)("bullmq");
   const backend = options.store === "postgres" ? createPostgresBackend : undefined;
   const connection = { host, port: Number(port), ...(backend && { user: "postgres", migrate: true }) };
   const queue = new Queue(options.queue, { connection }, backend);
+  const events = options.kind === "wait" ? new QueueEvents(options.queue, { connection }) : undefined;
   return {
     add: (data) => queue.add("job", data),
+    async call(data) {
+      await events.waitUntilReady();
+      return (await queue.add("job", data)).waitUntilFinished(events);
+    },
     addMany: (jobs) =>
       queue.addBulk(
         jobs.map(({ level, ...job }) => (options.priorities ? { ...job, opts: { priority: level + 1 } } : job)),
@@ -48,7 +55,7 @@ function openBullmq() {
       await over;
       await worker.close();
     },
-    close: () => queue.close(),
+    close: () => Promise.all([queue.close(), events?.close()]),
   };
 }
 
@@ -80,6 +87,31 @@ async function noteDelay(job) {
   meter.done += 1;
 }
 
+/** A round is the time from an add to its result, without the time of the handler. */
+async function keepCalling() {
+  while (!meter.isOver) {
+    const beganAt = performance.now();
+    const ownMs = await library.call(data);
+    if (typeof ownMs !== "number") throw new Error(`A wait has given ${ownMs} in place of its result.`);
+    meter.rounds.push((performance.now() - beganAt - ownMs) * 1000);
+    meter.done += 1;
+  }
+}
+
+/** The first call waits for the worker's start, so it does not count. */
+async function callTogether() {
+  await library.call(data);
+  await Promise.all(Array.from({ length: options.workers }, keepCalling));
+}
+
+/** The result is the handler's own time. */
+async function takeTime() {
+  const [least, most] = options.jobMs ?? [0, 0];
+  const beganAt = performance.now();
+  if (most > 0) await sleep(least + Math.random() * (most - least));
+  return performance.now() - beganAt;
+}
+
 async function count() {
   meter.done += 1;
   return options.results ? data : undefined;
@@ -99,6 +131,7 @@ const KINDS = {
   work: () => printRun((over) => [library.work(count, over)]),
   add: () => printRun(() => Array.from({ length: options.workers }, keepAdding)),
   delay: () => printRun(() => [library.work(noteDelay, addEachMillisecond())]),
+  wait: () => printRun(() => [library.work(takeTime, callTogether())]),
   async memory() {
     const samples = /** @type {number[]} */ ([]);
     const sampledAt = [options.backlog / 10, options.backlog];

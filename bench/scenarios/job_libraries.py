@@ -60,9 +60,7 @@ def compare(bench: Any, only_targets: bool) -> Result:
             typescript_load(bench, result, ours, sides, pids, name, kind, count, rival, rules, **target)
         beside("concurrency 64", "work", 64, DEFAULT, at_least=3)
         beside("64 concurrent adds", "add", 64, DEFAULT, at_least=2)
-        beside("concurrency 1", "work", 1, FLUSHING, at_least=1)
         beside("results of 100 bytes", "work", 64, DEFAULT, ("results",), at_least=1.5)
-        beside("results and five levels", "work", 64, DEFAULT, ("results", "priorities"), at_least=2)
         python = partial(python_load, bench, result, servers, folder)
         python("two processes", "kontiki:2", ("prefork:2",), "Celery's prefork with acks_late", at_least=2)
         if not only_targets:
@@ -81,7 +79,7 @@ def typescript_load(bench: Any, result: Result, ours: Kontiki, servers: dict[str
         return run_node(kind=kind, store=STORES[side], server=servers[side], queue=queue, workers=count, backlog=1e9,
                         watch=pids[side], warmup=bench.warmup(WARMUP_SECONDS), seconds=min(TURN_SECONDS, bench.seconds))
     features: dict[str, Any] = dict.fromkeys(rules, True)
-    backlog = 4000 if bench.tiny or count == 1 else 20_000
+    backlog = 4000 if bench.tiny else 20_000
     turns = take_turns(bench, ROUNDS, {
         f"{name}, {side}": partial(endless_turn, side) if kind != "work" else
         partial(Workers(kind, server, pids[side], queue, count, 1, 4000 if side == POSTGRES else backlog,

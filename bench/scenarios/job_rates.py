@@ -85,6 +85,10 @@ def machine_us(run: Run) -> float:
     return float(run["machine"]["cpu_seconds"] * 1e6 / run["consumed"]["messages"])
 
 
+def p50_ms(run: Run) -> float:
+    return float(run["consumed"]["latency_us"]["p50"] / 1000)
+
+
 def p99_ms(run: Run) -> float:
     return float((run.get("produced") or run["consumed"])["latency_us"]["p99"] / 1000)
 
@@ -92,7 +96,7 @@ def p99_ms(run: Run) -> float:
 server_us, workers_us = partial(cpu_us, 1), partial(cpu_us, 0)
 FIGURES: dict[Callable[[Run], float], tuple[str, str]] = {
     rate: ("jobs", "1/s"), server_us: ("CPU of the server", "us/job"), workers_us: ("CPU of the workers", "us/job"),
-    machine_us: ("CPU of the machine", "us/job"), p99_ms: ("p99", "ms")}
+    machine_us: ("CPU of the machine", "us/job"), p50_ms: ("median", "ms"), p99_ms: ("p99", "ms")}
 
 
 @dataclass
