@@ -98,6 +98,12 @@ async function keepCalling() {
   }
 }
 
+/** The first call waits for the worker's start, so it does not count. */
+async function callTogether() {
+  await library.call(data);
+  await Promise.all(Array.from({ length: options.workers }, keepCalling));
+}
+
 /** The result is the handler's own time. */
 async function takeTime() {
   const [least, most] = options.jobMs ?? [0, 0];
@@ -125,8 +131,7 @@ const KINDS = {
   work: () => printRun((over) => [library.work(count, over)]),
   add: () => printRun(() => Array.from({ length: options.workers }, keepAdding)),
   delay: () => printRun(() => [library.work(noteDelay, addEachMillisecond())]),
-  wait: () =>
-    printRun(() => [library.work(takeTime, Promise.all(Array.from({ length: options.workers }, keepCalling)))]),
+  wait: () => printRun(() => [library.work(takeTime, callTogether())]),
   async memory() {
     const samples = /** @type {number[]} */ ([]);
     const sampledAt = [options.backlog / 10, options.backlog];
