@@ -39,7 +39,7 @@ def retrying(bench: Any) -> Result:
             failed = 0
             while failed < each:
                 failed += fail_some(http, queue)
-                resident = max(resident, servers.resident_bytes())
+                resident = max(resident, *servers.resident_bytes())
             remembered = max(remembered, servers.metric("kontiki_job_memory_bytes"))
         waiting = sum(counts(servers, queue)["waiting"] for queue in queues)
         budget = servers.metric("kontiki_job_memory_budget_bytes")

@@ -23,6 +23,11 @@ bool is_indented(std::string_view line) {
   return without_indent(line).size() < line.size();
 }
 
+// Pydantic's list of fields and a list in JSON end so, however long they are.
+bool may_end_message(std::string_view line) {
+  return is_indented(line) || line == "]";
+}
+
 // Without blank ones.
 TraceLines lines_of_trace(std::string_view text) {
   TraceLines lines;
@@ -52,6 +57,8 @@ bool is_stack_frame(std::string_view line) {
 std::size_t start_of_message(const TraceLines& lines, std::size_t last) {
   for (std::size_t at = last + 1; at-- > 0 && !is_stack_frame(lines[at]);) {
     const std::string_view name = error_class(lines[at]);
+    // A label such as "HINT: " is part of the message.
+    if (!name.empty() && std::ranges::none_of(name, [](char c) { return c >= 'a' && c <= 'z'; })) continue;
     if (name.ends_with("Error") || name.ends_with("Exception") ||
         (at > 0 && without_indent(lines[at - 1]) == "^"))
       return at;
@@ -114,7 +121,7 @@ std::string_view error_line_of_output(std::string_view output) {
   const TraceLines lines = lines_of_trace(output);
   if (lines.empty()) return {};
   if (const std::size_t at = python_error_in(lines);
-      at < lines.size() && (lines.size() - at <= kLinesBehindErrorMax || is_indented(lines.back())))
+      at < lines.size() && (lines.size() - at <= kLinesBehindErrorMax || may_end_message(lines.back())))
     return lines[at];
   const std::string_view last = lines.back();
   if (last.starts_with("note: run with `RUST_BACKTRACE") && lines.size() > 1) return lines[lines.size() - 2];

@@ -18,7 +18,7 @@ LINES = {"5000": "BankError: 5000",
          json.dumps(ISSUES, indent=2): "BankError: to.0: Required; Too late",
          "x" * 5000 + " denied": f"BankError: {'x' * 104} [...] {'x' * 71} denied"}
 COMMANDS = (f"{sys.executable} -c 'import sys; raise type(\"BankError\", (Exception,), {{}})(sys.stdin.read())'",
-            "node -e 'class BankError extends Error {}; throw new BankError(fs.readFileSync(0, \"utf8\"))'")
+            "node -e 'Error.prototype.name = \"BankError\"; throw new Error(fs.readFileSync(0, \"utf8\"))'")
 
 
 class BankError(Exception):
