@@ -180,7 +180,7 @@ export function show(page) {
     refresh();
   };
   const list = new JobList(name, reload, (filter) => choose(filter));
-  const asked = askedFilter(page.query);
+  let asked = askedFilter(page.query);
   if (asked) list.turnTo(asked);
   /** The last answers. @type {{queue: Queue, stats: QueueStats | null} | null} */
   let known = null;
@@ -193,6 +193,7 @@ export function show(page) {
   const choose = (/** @type {Filter} */ filter) => {
     if (page.signal.aborted) return;
     if (filter.state !== list.state) errors.expire();
+    asked = filter;
     list.turnTo(filter);
     remember();
     drawTabs();

@@ -102,7 +102,7 @@ Outcome<void> run_job_list(Io& io, Session& session, const JobOptions& options) 
   auto stored = with_stored_error(io, session, *queue, options.selection);
   if (!stored) return unexpected(stored.error());
   kafka_client::JobSelection& selection = *stored;
-  if (selection.is_empty()) selection.state = "ready";
+  if (selection.is_empty() || (!selection.state && selection.sort == "priority")) selection.state = "ready";
   std::string cursor = options.cursor;
   std::int64_t left = options.count;
   do {
@@ -330,8 +330,8 @@ void add_queue_job_commands(Syntax queue) {
                       {"ready", "locked", "waiting", "retrying", "unfinished", "dead", "finished"},
                       "ready (default), locked, waiting, retrying, unfinished, dead or finished");
   list.on_value("--sort ORDER", take_optional(listing.selection.sort),
-                "offset, or due for waiting jobs (default: ready jobs by priority, then offset)")
-      .one_of({"offset", "due"});
+                "offset (default), due for waiting jobs, or priority for ready ones")
+      .one_of({"offset", "due", "priority"});
   list.number("-n,--count N", listing.count, 1, 1'000'000, "list this many (default 100)");
   list.name("--cursor TEXT", listing.cursor, "go on behind the list that ended with this cursor");
   runs_on_named_jobs(job.command("show", "Show a job in any state; of several with one id, the newest",

@@ -51,8 +51,11 @@ Outcome<ListJobsRequest> request_of_selection(const Queue& queue, const JobSelec
       .topic = queue.name, .error = selection.error, .sorts_by_due = selection.sort == "due"};
   if (auto valid = selection.text.validate(); !valid) return unexpected(valid.error());
   if (selection.key) request.key = Slice::copy_of(*selection.key);
-  if (selection.sort && selection.sort != "due" && selection.sort != "offset")
-    return refuse(Code::kBadRequest, "Jobs can be sorted by offset or by due.");
+  if (selection.sort && selection.sort != "due" && selection.sort != "offset" &&
+      (selection.sort != "priority" || selection.state != "ready"))
+    return refuse(
+        Code::kBadRequest,
+        "Jobs can be sorted by offset or by due. With the state ready, they can be sorted by priority.");
   if (selection.error && (selection.error->size() > kSelectedErrorBytesMax || !is_utf8(*selection.error)))
     return refuse(Code::kBadRequest,
                   "The error must be a job's whole last error, which is a text of up to 200 bytes.");
@@ -216,7 +219,7 @@ Task<JobPage> list_selected_jobs(Client& client, const Queue& queue, const JobSe
   ListJobsRequest request = co_await request_of_selection(queue, selection);
   if (!request.has_filter())
     co_return co_await list_jobs(client, queue, *selection.state, limit, cursor, selection.text,
-                                 !selection.sort);
+                                 selection.sort == "priority");
   SelectionCursor next = co_await SelectionCursor::of(cursor);
   const std::string action = fmt::format("filter the jobs of the queue '{}'", queue.name);
   co_await require_job_filter(client, request, action);

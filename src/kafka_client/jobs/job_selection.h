@@ -24,7 +24,7 @@ struct JobSelection {
   std::optional<std::string> why = {};
   std::optional<std::string> key = {};
   std::optional<std::string> error = {};  // the whole last error; empty: none is known
-  std::optional<std::string> sort = {};   // "offset" or "due"; only for a list
+  std::optional<std::string> sort = {};   // "offset", "due" or "priority"; only for a list
   TextFilter text = {};
 
   bool is_empty() const { return !state && !why && !key && !error && !sort && text.is_empty(); }

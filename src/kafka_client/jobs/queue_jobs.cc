@@ -221,7 +221,8 @@ Task<JobPage> list_jobs(Client& client, const Queue& queue, std::string_view sta
   request.state = static_cast<std::int8_t>(named - kJobStates.begin());
   by_priority &=
       request.state == ListJobsRequest::kReady && queue.rules.has_priorities && queue.partitions == 1;
-  if (by_priority) by_priority = co_await client.has_level(ListJobsRequest::kLevelOfPriority);
+  if (by_priority)
+    co_await require_level_for(client, ListJobsRequest::kLevelOfPriority, "sort jobs by priority");
   std::int32_t lanes = by_priority ? static_cast<std::int32_t>(kPriorities.size()) : queue.partitions;
   if (request.state == ListJobsRequest::kDead)
     lanes += co_await target_partitions(client, queue.rules.dead_letter_topic);

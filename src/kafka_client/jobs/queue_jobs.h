@@ -56,7 +56,7 @@ struct JobPage {
   std::int64_t searched = 0;        // jobs that a TextFilter has looked at for this page
 };
 // Partition after partition. A page that has a cursor may be short. `cursor` is empty for the first page.
-// `by_priority` counts only for the ready jobs of a queue with priorities, from level 11 on.
+// `by_priority` counts only for the ready jobs of a queue with priorities, and then needs level 11.
 Task<JobPage> list_jobs(Client& client, const Queue& queue, std::string_view state, std::int32_t limit,
                         const std::string& cursor, const TextFilter& filter, bool by_priority);
 // The newest job of that name, with its whole value and its result. Code::kNotFound if there is none.

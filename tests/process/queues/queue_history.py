@@ -100,7 +100,7 @@ class QueueHistory(CommandTest):
         self.use_secured_broker()
         self.do("queue create jobs")
         self.add([named("secret")])
-        self.do("queue work jobs -n 1 --exec cat")
+        self.do("consume jobs --share jobs -n 1")
         self.do("user add bob", stdin="builder\n")
         self.do("acl allow bob describe --topic jobs --group jobs")
         self.http = Http(self.brokers[0], login="bob:builder")
@@ -135,9 +135,11 @@ class QueueHistory(CommandTest):
         for count, level in ((3, "lowest"), (20_000, "low"), (2, "normal"), (2, "highest")):
             self.add(["job"] * count, f"-H x-opt-priority={level}")
         wanted = [20_005, 20_006, 20_003, 20_004, *range(3, 20_003), 0, 1, 2]
-        self.assertEqual([job["offset"] for job in self.ask("queue job list jobs -n 6")["jobs"]], wanted[:6])
-        self.assertTrue(self.search("state=ready&limit=1000")[0] == wanted)
-        self.assertEqual(self.ask("queue job list jobs --state ready --sort offset -n 1")["jobs"][0]["offset"], 0)
+        first = self.ask("queue job list jobs --sort priority -n 6")["jobs"]
+        self.assertEqual([job["offset"] for job in first], wanted[:6])
+        self.assertEqual(self.http.ask("GET", "/api/queues/jobs/jobs?state=dead&sort=priority")[0], 400)
+        self.assertTrue(self.search("state=ready&sort=priority&limit=1000")[0] == wanted)
+        self.assertEqual(self.ask("queue job list jobs -n 1")["jobs"][0]["offset"], 0)
 
 
 if __name__ == "__main__":
