@@ -4,6 +4,7 @@
 #include "gateway/messages/verdicts.h"
 #include "kafka_client/jobs/job_ends.h"
 #include "kafka_client/jobs/job_json.h"
+#include "kafka_client/jobs/job_tries.h"
 #include "metadata/levels.h"
 
 #include <fmt/format.h>
@@ -64,7 +65,9 @@ Answer answer_with_ends(const kafka_client::Queue& queue, std::int32_t partition
   json::array jobs;
   for (kafka::ListJobsResponse::Job& facts : ends.jobs) {
     const kafka_client::JobPlace place{partition, facts.offset};
-    jobs.push_back(kafka_client::job_json(queue, {place, std::move(facts)}, now_ms));
+    kafka_client::QueueJob job{place, std::move(facts)};
+    job.history = kafka_client::history_of(job.facts);
+    jobs.push_back(kafka_client::job_json(queue, job, now_ms));
   }
   json::object shown;
   shown["jobs"] = std::move(jobs);
