@@ -8,6 +8,8 @@ import { badge, bar, muted, named, notice, section } from "./widgets.js";
 /** @import {Child} from "./dom.js" */
 /** @import {Tone} from "./widgets.js" */
 
+const TRIES_KEPT = 10;
+
 /** @type {Record<string, [Tone, string] | undefined>} */
 const OUTCOMES = {
   accepted: ["good", "succeeded"],
@@ -31,12 +33,13 @@ export function timelineSection(job) {
     if (outcome === "running") return runningMs(job);
     return started_ms === null || ended_ms === null ? null : Math.max(ended_ms - started_ms, 0);
   });
-  const earlier = (tries[0]?.attempt ?? 1) - 1;
+  // Snoozes cost no attempt, so a full history may lack tries although it begins with the first attempt.
+  const mayLackTries = (tries[0]?.attempt ?? 1) > 1 || tries.length >= TRIES_KEPT;
   // A dead letter whose job has left the queue has only the time of its own arrival.
   const added = job.letter && job.timestamp_ms > (tries[0]?.started_ms ?? 0) ? null : job.timestamp_ms;
   const steps = tries.map(({ attempt, worker, started_ms, outcome, error }, index) => {
     const [tone, words] = OUTCOMES[outcome] ?? ["plain", outcome];
-    const before = index > 0 ? tries[index - 1].ended_ms : earlier === 0 && added;
+    const before = index > 0 ? tries[index - 1].ended_ms : !mayLackTries && !job.history_incomplete && added;
     const run = runs[index];
     return step(
       tone,
@@ -59,7 +62,7 @@ export function timelineSection(job) {
       "ol",
       { class: "card timeline" },
       step("plain", added, h("strong", {}, "Added")),
-      earlier > 0 && step("plain", null, muted("Earlier tries are not kept.")),
+      mayLackTries && step("plain", null, muted("Earlier tries are not kept.")),
       steps,
       job.state === "ready" && step("plain", null, "Waits for a worker"),
       job.why && step("warn", null, waitOf(job)),

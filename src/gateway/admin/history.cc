@@ -109,6 +109,10 @@ Task<> History::sample_load() {
                         now.succeeded - counters_.succeeded, now.failed - counters_.failed});
     if (std::ssize(samples_) > kHistoryUs / kSampleUs) samples_.pop_front();
     counters_ = now;
+    if (samples_.back().succeeded + samples_.back().failed > 0) {
+      const Task<> saving = queues_.save_tries(samples_.back().time_ms);
+      co_await saving;
+    }
   }
 }
 

@@ -128,6 +128,12 @@ Task<> QueueRecorder::end_minute(std::int64_t end_ms,
   if (!is_saving_) saving_ = save();
 }
 
+Task<> QueueRecorder::save_tries(std::int64_t end_ms) {
+  const Task<TopicId> collecting = collect(std::nullopt, end_ms - 1);
+  co_await collecting;
+  if (!is_saving_ && !has_failed_) saving_ = save();
+}
+
 Task<> QueueRecorder::stop() {
   if (disk_ == nullptr) co_return;
   const Task<TopicId> collecting = collect(std::nullopt, services_.loop.clock.wall_ms());

@@ -22,6 +22,8 @@ class QueueRecorder {
   void open(env::Disk& disk, const std::string& data_dir);  // reads the files
   // The minute before `end_ms` is over. `queues` outlives the Task.
   Task<> end_minute(std::int64_t end_ms, const std::map<std::string, broker::QueueMetrics>& queues);
+  // Writes the tries before `end_ms`, so that a kill loses few.
+  Task<> save_tries(std::int64_t end_ms);
   Task<> stop();  // writes the minute that is under way
   Task<json::object> report(std::string queue, const HistorySpan& span);
 

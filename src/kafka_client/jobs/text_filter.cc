@@ -9,6 +9,7 @@
 #include "model/job_name.h"
 
 #include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -20,6 +21,13 @@ namespace {
 constexpr std::int32_t kNamedValueBytes = 1024;
 // A broker reads all finished jobs of a request, even if only the last ones fit into its answer.
 constexpr std::int32_t kSearchedFinishedJobsMax = 200;
+
+// The console shows JSON with a space behind each name, and most producers store it without one.
+std::string without_spaces_behind_names(std::string text) {
+  for (auto at = text.find("\": "); at != std::string::npos; at = text.find("\": ", at + 2))
+    text.erase(at + 2, 1);
+  return text;
+}
 
 // The parser bounds the depth.
 bool has_text(const boost::json::value& value, std::string_view part) {
@@ -49,11 +57,13 @@ std::string job_name_in(std::string_view value) {
 bool TextFilter::takes_value(std::string_view value) const {
   if (name && job_name_in(value) != *name) return false;
   if (!value_contains || value.contains(*value_contains)) return true;
+  const std::string compact = without_spaces_behind_names(*value_contains);
+  if (value.contains(compact)) return true;
   // Many encoders of JSON escape letters beyond ASCII, and some escape slashes.
   if (!value.contains("\\u") && !value.contains("\\/")) return false;
   boost::system::error_code error;
   const boost::json::value parsed = boost::json::parse(value, error);
-  return !error && has_text(parsed, *value_contains);
+  return !error && (has_text(parsed, *value_contains) || boost::json::serialize(parsed).contains(compact));
 }
 
 bool TextFilter::takes_error(std::string_view error) const {

@@ -87,6 +87,28 @@ class QueueHistory(CommandTest):
         self.do("queue create jobs")
         self.assertEqual(self.by_name(), {})
 
+    def test_a_returned_job_has_one_wait_and_its_try_outlives_a_kill(self):
+        self.start()
+        self.add([named("poll")])
+        self.take(1)
+        first = self.history()["total"]["wait_p95_ms"]
+        time.sleep(0.5 + first / 4000)
+        self.do("queue job release jobs --offset 0")
+        jobs = self.take(1)
+        self.assertEqual(self.history()["total"]["wait_p95_ms"], first)
+        self.settle("accept", jobs)
+        wait_until("the try is saved", lambda: any(b"poll" in file.read_bytes()
+                                                   for file in self.broker.data.glob("history/hour-*")), HANG_SECONDS)
+        self.broker.kill()
+        self.broker.start()
+        self.broker.wait_ready()
+        self.assertEqual(self.by_name(), {"poll": (1, 0)})
+
+    def test_a_search_finds_json_as_the_console_shows_it(self):
+        self.start()
+        self.add(['{"who":"Müller"}', json.dumps({"who": "Müller"}), '{"boss":"Müller"}'])
+        self.assertEqual(self.search("state=ready&value_contains=%22who%22:%20%22M%C3%BCller%22"), ([0, 1], 3))
+
     def test_many_names_stay_bounded_and_count_in_the_sum(self):
         self.start()
         self.add([named("usual" if number % 5 == 0 else f"job-{number}") for number in range(500)])

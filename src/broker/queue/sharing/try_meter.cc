@@ -75,7 +75,10 @@ void TryMeter::read_jobs(const RecordBatchView& batch, std::span<const share::Pa
       alike.name = name;
     }
     alike.last = job;
-    if (part->deliveries != 1) return true;
+    // A snoozed or returned job comes with the same count again.
+    const partition::TryLog& tries = host_.tries();
+    if (part->deliveries != 1 || tries.histories().next(job) == job || tries.started_ms(job) >= 0)
+      return true;
     const auto times = partition::JobTimes::of(host_.id(), batch, record, partition::RecordTimes::of(record));
     if (times.timestamp_ms < 0) return true;
     const std::int64_t wait_ms = wall_ms - std::max(times.timestamp_ms, times.due_ms);
