@@ -4,9 +4,12 @@
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
 #include "share/spare_try.h"
+#include "share/worker_output.h"
 
 #include <algorithm>
 #include <iterator>
+#include <optional>
+#include <string_view>
 #include <utility>
 
 namespace kontiki::broker {
@@ -15,6 +18,29 @@ namespace {
 using kafka::ErrorCode;
 
 constexpr std::int64_t kSlowAnswerMs = 1'000;
+
+// These are the words that MovedBatch gives the letter.
+std::string_view reason_of_death(share::Cause cause, std::string_view of_worker) {
+  if (const std::string_view own = share::split_reason(of_worker).reason; !own.empty()) return own;
+  if (cause == share::Cause::kRejected) return "rejected";
+  return cause == share::Cause::kExpired ? "expired" : "delivery limit reached";
+}
+
+// Until a letter reaches its topic, it stands in the window, and then in an open plan.
+std::optional<std::string_view> reason_of_unmoved_letter(const share::Window* window,
+                                                         const PartitionHost& host, Offset job) {
+  if (window != nullptr && window->part_from(job).is_dead()) {
+    const share::Window::Range& range = window->find(job)->second;
+    return reason_of_death(range.cause, range.reason());
+  }
+  for (const partition::MovePlan& plan : host.partition().moves().plans()) {
+    if (plan.group != host.name().topic) continue;
+    const auto part = std::ranges::lower_bound(plan.letters, job, {}, &share::Part::last);
+    if (part != plan.letters.end() && part->first <= job && part->is_dead())
+      return reason_of_death(part->cause, part->reason);
+  }
+  return std::nullopt;
+}
 
 }  // namespace
 
@@ -150,6 +176,10 @@ share::JobView ShareHost::view_of(const std::string& group) const {
 }
 
 void ShareHost::refine(Offset job, share::Standing& standing) const {
+  if (standing.state == share::JobState::kDead)
+    if (const auto reason =
+            reason_of_unmoved_letter(log_.window(base_.host().name().topic), base_.host(), job))
+      standing.error = *reason;
   if (standing.state == share::JobState::kLocked && revocations_.is_revoked(job)) {
     standing.state = share::JobState::kFinished;
     standing.end = share::JobNotes::End::kCancelled;
