@@ -17,6 +17,9 @@ namespace {
 using kafka_client::Receipt;
 using kafka_client::Verdict;
 
+// JobJournal gives this ruling to the acceptance of a cancelled job.
+constexpr kafka_client::Ruling kDoneButCancelled{-1};
+
 struct VerdictName {
   std::string_view name;
   Verdict::Kind kind;
@@ -219,9 +222,10 @@ Outcome<std::vector<Verdict>> named_verdicts_of(const Call& call) {
 }
 
 VerdictReport::VerdictReport(const std::vector<Verdict>& verdicts, const kafka_client::Rulings& rulings) {
-  json::array failed, problems;
+  json::array failed, problems, cancelled;
   for (std::size_t i = 0; i < verdicts.size(); ++i) {
     const Outcome<> outcome = rulings[i] ? kafka_client::check(*rulings[i]) : unexpected(rulings[i].error());
+    if (outcome && *rulings[i] == kDoneButCancelled) cancelled.emplace_back(verdicts[i].receipt.text());
     if (outcome) continue;
     if (!worst || (outcome.error().passes() && !worst->passes())) worst = outcome.error();
     failed.emplace_back(verdicts[i].receipt.text());
@@ -229,6 +233,7 @@ VerdictReport::VerdictReport(const std::vector<Verdict>& verdicts, const kafka_c
   }
   fields = R"("done":)" + std::to_string(verdicts.size() - failed.size()) + R"(,"failed":)";
   fields += worst ? json_text(failed) + R"(,"problems":)" + json_text(problems) : "[]";
+  if (!cancelled.empty()) fields += R"(,"cancelled":)" + json_text(cancelled);
 }
 
 }  // namespace kontiki::gateway

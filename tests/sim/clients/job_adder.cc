@@ -130,7 +130,7 @@ void JobAdder::settle(Wire& wire) {
       request, 0, kAnswerTimeoutUs, [this, offset = verdict.offset, ends](const auto& response) {
         const bool counts = response && !response->results.empty() &&
                             response->results.front().error_code == kafka::ErrorCode::kNone &&
-                            response->results.front().ruling == 0;
+                            response->results.front().ruling <= 0;
         if (counts && ends) freed_.insert(offset);
         next();
       });

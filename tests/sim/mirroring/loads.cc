@@ -273,7 +273,7 @@ Task<> work_round(Load& load) {
   const auto settled = co_await load.client.ask(leader, settle, 0);
   for (std::size_t i = 0; i < settled.results.size() && !load.is_native; ++i)
     jobs.at(i)->is_finished |= settled.results[i].error_code == ErrorCode::kNone &&
-                               settled.results[i].ruling == 0 && settle.verdicts[i].kind != 2;
+                               settled.results[i].ruling <= 0 && settle.verdicts[i].kind != 2;
 }
 
 Task<> follow_round(Load& load) {
