@@ -66,7 +66,7 @@ class NodeManual(NodeTest):
         self.http.produce("emails", ["crashes"])
         self.assertEqual(first.ends(-signal.SIGKILL).said(),
                          [f"{job} {attempt}" for job in ("fails", "crashes") for attempt in (1, 2, 3, 4)])
-        self.node(recipe).awaits("crashes 5")
+        self.assertNotIn("last try after a crash", self.node(recipe).awaits("crashes 5").log())
 
     def test_a_rerun_may_wait_for_another_job_and_has_no_time_limit(self):
         recipe = BEFORE_A_LONG_JOB + printed("learn/from-bullmq-and-sidekiq.md", "Attempts")

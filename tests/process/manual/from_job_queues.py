@@ -27,7 +27,7 @@ class FromJobQueues(CommandTest):
             self.do(f"queue alter emails {flag}")
         rules = json.loads(self.do("queue describe emails --json"))
         self.assertEqual([rules[name] for name in ("tries", "rate", "key_concurrency", "fair", "dead_letters")],
-                         [5, "100/s", 2, True, None])
+                         [6, "100/s", 2, True, None])
 
         for command in commands:
             words = shlex.split(command.replace("./work.sh", f"{work} --exit-at-end"))[1:]
