@@ -244,6 +244,7 @@ class Queue:
         Raises:
             Aborted: The event `aborted` is set, such as a handler's `job.aborted`. The job stays in its queue.
             JobFailed: The job has ended in another way.
+            Unavailable: An outage has outlasted the client's `timeout`. The job stays, so you may wait again.
             WaitTimeout: The job has not ended after `timeout` seconds.
             KontikiError: The result could not be stored. With status 404, the queue has forgotten the job.
         """

@@ -200,6 +200,7 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
      *
      * @param job The awaited result of `add`, or an id.
      * @throws {JobFailed} The job has ended in another way.
+     * @throws {Unavailable} An outage has outlasted the client's `timeoutMs`. The job stays, so you may wait again.
      * @throws {WaitTimeout} The job has not ended in time.
      * @throws {KontikiError} With status 404 if the queue has forgotten the job. Also if the result is not stored.
      */

@@ -152,6 +152,7 @@ export class Worker<Jobs extends JobTypes<Jobs> = Untyped> {
         }
         if (typeof listener !== "function") throw new TypeError("A listener must be a function.");
         this.#runner.log.listeners[event].push(listener as Listeners["completed"]);
+        if (event === "completed") this.#runner.tellCompleted();
         return this;
     }
 

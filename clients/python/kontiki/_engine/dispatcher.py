@@ -8,6 +8,7 @@ from .._errors import CallAborted, KontikiError, LockLost, Unavailable, WorkerSt
 from .._job import abort
 from .._time import between, clock
 from .children import Children, ProcessOptions
+from .expiry import has_expired
 from .handlers import Handlers
 from .journal import Journal
 from .lease import Lease
@@ -238,12 +239,16 @@ class Dispatcher:
         step: Step = "start"
         if self._stop.has_begun or lease.is_lost:
             step = lease.put_back
+        elif lease.is_prefetched and has_expired(lease.message):
+            # The broker ends the job by its own clock. If it disagrees, a take for a free slot brings the job again.
+            step = lease.put_back
         elif lease.job.name not in self._handlers:
             step = self._unknown_names.verdict_for(lease, now)
         elif lease.lock_used(now) > LOCK_USED_MAX:
             step = "wait"
         elif self._running >= self._options.concurrency:
             if (self._options.processes or self._options.prefetch) and self._prefetch.hold(lease, now):
+                lease.is_prefetched = True
                 return True
             step = lease.put_back
         elif self._shares_process and lease.is_last_try and lease.job.attempt > 1:
@@ -273,10 +278,7 @@ class Dispatcher:
             self._fail(outcome.fatal)
         if outcome.error is not None and lease.abort_verdict is None:
             self._reporter.report(outcome.error, lease, outcome.verdict)
-        verdict = lease.abort_verdict or outcome.verdict
-        if verdict.kind == "accept" and self._journal.listeners["completed"]:
-            self._reporter.write(partial(self._journal.tell, "completed", lease.job))
-        self._settler.add(lease, verdict)
+        self._settler.add(lease, lease.abort_verdict or outcome.verdict)
         if lease.is_settled:
             self._leases.remove(lease)
 

@@ -21,6 +21,7 @@ class Lease:
     sent_progress: str | None = None
     is_renewing: bool = False
     is_lost: bool = False
+    is_prefetched: bool = False
 
     is_last_try: bool = False  # of the queue
     is_suspect: bool | None = None  # see Suspects

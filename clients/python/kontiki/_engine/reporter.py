@@ -37,6 +37,10 @@ class Reporter:
     def report(self, error: BaseException, lease: Lease | None = None, verdict: Verdict | None = None) -> None:
         self.write(partial(self.journal.error, error, lease, verdict))
 
+    def completed(self, lease: Lease) -> None:
+        if self.journal.listeners["completed"]:
+            self.write(partial(self.journal.tell, "completed", lease.job))
+
     def report_repeated(self, error: KontikiError) -> None:
         """For a request that will be repeated. An outage gives one report in REPEAT_SECONDS."""
         if clock() >= self._quiet_until:

@@ -28,6 +28,8 @@ class Reply(NamedTuple):
     refused: dict[str, KontikiError]  # by receipt
     error: KontikiError | None
     note: KontikiError | None = None  # for the log
+    # The jobs of these receipts were cancelled before their acceptance.
+    cancelled: Sequence[str] = ()
 
 
 def batches(items: list[Item], text_of: Callable[[Item], str | None]) -> Iterator[list[Item]]:
@@ -170,4 +172,5 @@ def _reply(sent_at: float, answer: Answer, sent: list[Lease]) -> Reply:
     if error is not None and "failed" not in fields:
         return Reply(taken, {lease.receipt: error for lease in sent}, error)
     # Each receipt counts by itself, whatever the status.
-    return Reply(taken, dict(zip(fields.get("failed", ()), map(error_in, fields.get("problems", ())))), error)
+    refused = dict(zip(fields.get("failed", ()), map(error_in, fields.get("problems", ()))))
+    return Reply(taken, refused, error, cancelled=fields.get("cancelled", ()))

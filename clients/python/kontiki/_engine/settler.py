@@ -103,6 +103,8 @@ class Settler:
                 continue
             if error is not None and lease.abort_verdict is None:
                 self.reporter.report(error, lease)
+            if verdict.kind == "accept" and error is None and lease.receipt not in reply.cancelled:
+                self.reporter.completed(lease)
             settled.append(lease)
         self.on_reply(settled, reply.taken)
 

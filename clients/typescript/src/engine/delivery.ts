@@ -3,6 +3,7 @@ import type { Job } from "../job.js";
 import { encode, parseObject } from "../json.js";
 import { limitIn, type Limits } from "../limits.js";
 import { RESERVED_HEADER, type Priority, type TakenMessage } from "../types.js";
+import { expiryOf } from "./expiry.js";
 
 export const PROGRESS_BYTES_MAX = 1024;
 
@@ -14,6 +15,9 @@ export interface Delivery extends Pick<Job, "id" | "key" | "queue" | "partition"
     isLastTry?: boolean;
     isSuspect?: boolean;
     addedAtMs: number;
+    expiresAtMs?: number;
+    /** No handler was free when the job came. */
+    isPrefetched?: boolean;
     headers?: [name: string, value: string][];
     limits?: Limits;
     priority?: Priority;
@@ -45,6 +49,7 @@ export function deliveryOf(message: TakenMessage, keepsResult: boolean, prefix =
         isLastTry: message.is_last_try,
         isSuspect: message.is_suspect,
         addedAtMs: message.timestamp_ms,
+        expiresAtMs: expiryOf(message),
         headers,
         limits,
         priority: message.priority,

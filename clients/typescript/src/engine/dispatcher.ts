@@ -104,6 +104,9 @@ export class Dispatcher {
                 this.#slots.attach(message.slots);
                 this.#plan.concurrency = message.concurrency;
                 return this.#stepSoon();
+            case "tellCompleted":
+                this.#plan.tellsCompleted = true;
+                return;
             case "stop":
                 return this.#stop(message.graceEndsAt);
         }
@@ -224,8 +227,9 @@ export class Dispatcher {
         const jobs: [number, Delivery][] = [];
         for (const lease of leases) {
             const others = this.#held.bySlot.size;
+            lease.delivery.isPrefetched = others >= this.#plan.concurrency;
             // The concurrency may have been lowered during the take.
-            if (others < this.#plan.concurrency || this.#prefetch.admits(lease, others)) {
+            if (!lease.delivery.isPrefetched || this.#prefetch.admits(lease, others)) {
                 jobs.push([this.#held.place(lease), lease.delivery]);
             } else {
                 this.#settler.add(lease, lease.putBack);
@@ -251,6 +255,10 @@ export class Dispatcher {
 
     #onSettled(settled: Lease[], taken: Taken[]): void {
         for (const lease of settled) this.#held.settle(lease);
+        if (this.#plan.tellsCompleted) {
+            const deliveries = settled.filter((lease) => lease.isAccepted).map((lease) => lease.delivery);
+            if (deliveries.length > 0) this.post({ type: "completed", deliveries });
+        }
         this.#onTaken(taken);
     }
 

@@ -43,6 +43,8 @@ export class Lease implements Taken {
     /** The Settler has got the one verdict of this lease. */
     isDecided = false;
     isSettled = false;
+    /** A broker has confirmed that the job has ended as accepted. */
+    isAccepted = false;
 
     constructor(taken: Taken) {
         this.delivery = taken.delivery;

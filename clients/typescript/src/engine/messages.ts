@@ -16,6 +16,8 @@ export interface Plan {
     graceMs: number;
     signals: boolean;
     burst: boolean;
+    /** The application has a listener for completed jobs. */
+    tellsCompleted?: boolean;
     /** The application has no code after `run()`, so a signal may end the process as soon as the worker has ended. */
     hasNoCleanup?: boolean;
 }
@@ -33,6 +35,7 @@ export type ToDispatcher =
     | { type: "ended"; slot: number; verdict: Verdict }
     | { type: "awaited"; delivery: Delivery; isAwaited: boolean }
     | { type: "resize"; concurrency: number; slots: SharedArrayBuffer }
+    | { type: "tellCompleted" }
     | { type: "token"; token: string }
     | { type: "noToken"; reason: string }
     | { type: "stop"; graceEndsAt: number };
@@ -41,6 +44,7 @@ export type ToRunner =
     | { type: "ready" }
     | { type: "isolating"; delivery: Delivery }
     | { type: "start"; jobs: [slot: number, delivery: Delivery][] }
+    | { type: "completed"; deliveries: Delivery[] }
     | { type: "abort"; slot: number; error: PackedError }
     | { type: "report"; error: PackedError; delivery?: Delivery }
     | { type: "needToken" }

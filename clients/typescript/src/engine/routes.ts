@@ -23,6 +23,8 @@ export interface Reply {
     taken: Taken[];
     error?: KontikiError;
     retryAfterMs?: number;
+    /** The receipts whose jobs were cancelled before their acceptance. */
+    cancelled?: string[];
     /** Each receipt counts by itself, whatever the status. */
     refusalOf(lease: Taken): KontikiError | undefined;
 }
@@ -32,6 +34,7 @@ interface Fields {
     lock_ms?: number;
     keeps_results?: boolean;
     failed?: string[];
+    cancelled?: string[];
     problems?: Problem[];
 }
 
@@ -147,6 +150,7 @@ export class Routes {
             taken: takenIn(fields, renewedAt, this.transport.prefix),
             error,
             retryAfterMs: answer.error && answer.retryAfterMs,
+            cancelled: fields?.cancelled,
             refusalOf: (lease) => (failed ? refused.get(lease.receipt) : error),
         };
     }

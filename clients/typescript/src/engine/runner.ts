@@ -11,7 +11,7 @@ import { unpack, type Opening, type Plan, type ToRunner } from "./messages.js";
 import { SharedThread, type Link } from "./shared-thread.js";
 import { Slots } from "./slots.js";
 import { startInTurn } from "./turns.js";
-import { GIVE_BACK, TIMEOUT_REASON, type Verdict } from "./verdict.js";
+import { GIVE_BACK, KEEP_PLACE, TIMEOUT_REASON, type Verdict } from "./verdict.js";
 import type { WorkerLog } from "./worker-log.js";
 
 const COLLECT_MS = 1;
@@ -72,6 +72,11 @@ export class Runner {
         this.#startSome();
     }
 
+    tellCompleted(): void {
+        this.plan.tellsCompleted = true;
+        this.#link?.post({ type: "tellCompleted" });
+    }
+
     endGrace(): void {
         this.#link?.post({ type: "stop", graceEndsAt: nowMs() });
     }
@@ -98,6 +103,8 @@ export class Runner {
                 this.#link?.post({ type: "awaited", delivery, isAwaited: isAwaited(delivery.queue, delivery) });
                 return this.log.isolating(new DeliveredJob(delivery, this.handlers));
             }
+            case "completed":
+                return message.deliveries.forEach((one) => this.log.completed(new DeliveredJob(one, this.handlers)));
             case "abort": {
                 if (this.#prefetched.delete(message.slot)) return this.#finish(message.slot, GIVE_BACK);
                 const job = this.#running.get(message.slot);
@@ -131,6 +138,8 @@ export class Runner {
     }
 
     async #runJob(slot: number, delivery: Delivery): Promise<Verdict> {
+        // The broker ends the job by its own clock. If it disagrees, a take for a free handler brings the job again.
+        if (delivery.isPrefetched && Date.now() > (delivery.expiresAtMs ?? Infinity)) return KEEP_PLACE;
         const job = new DeliveredJob(delivery, this.handlers, (progress) => {
             if (this.#running.get(slot) === job) this.#slots.at(slot).noteProgress(progress);
         });
@@ -142,7 +151,6 @@ export class Runner {
         this.#running.set(slot, job);
         const verdict = await this.handlers.run(handler, job, delivery.keepsResult);
         this.#running.delete(slot);
-        if (verdict.kind === "accept" && !this.#slots.at(slot).isAborted) this.log.completed(job);
         return verdict;
     }
 

@@ -94,6 +94,7 @@ export class Settler {
                 this.#failed.push({ ...entry, timeoutMs: Math.min(2 * timeoutMs, TIMEOUT_MS_MAX) });
             } else {
                 if (error && !lease.abortVerdict) this.reporter.report(error, lease);
+                lease.isAccepted = verdict.kind === "accept" && !error && !reply.cancelled?.includes(lease.receipt);
                 settled.push(lease);
             }
         }

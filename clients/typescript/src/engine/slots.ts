@@ -95,10 +95,6 @@ export class Slot {
         return this.#change(State.Running, State.Succeeded);
     }
 
-    get isAborted(): boolean {
-        return this.#state === State.Aborted;
-    }
-
     end(): void {
         this.#change(State.Running, State.Ended);
     }

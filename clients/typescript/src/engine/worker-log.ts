@@ -55,12 +55,12 @@ export class WorkerLog {
     }
 
     completed(job: Job): void {
-        for (const listener of this.listeners.completed) guarded("A listener", () => listener(job));
+        for (const listener of this.listeners.completed) this.#tell(() => listener(job));
     }
 
     /** Calls only the listeners. */
     tellFailure(job: Job, error: unknown, isDead: boolean): void {
-        for (const listener of this.listeners.failed) guarded("A listener", () => listener(job, error, isDead));
+        for (const listener of this.listeners.failed) this.#tell(() => listener(job, error, isDead));
     }
 
     failed(job: Job, error: unknown, reason: string, isDead: boolean): void {
@@ -78,15 +78,19 @@ export class WorkerLog {
         else this.#write("warn", `${job ? `${subjectOf(job)}: ` : ""}${escaped(String(error))}`);
     }
 
+    #tell(call: () => unknown): void {
+        guarded("A listener", call, (line) => this.#write("error", line));
+    }
+
     #write(level: keyof Logger, message: string): void {
         guarded("The logger", () => this.logger[level](message));
     }
 }
 
-function guarded(subject: string, call: () => unknown): void {
+function guarded(subject: string, call: () => unknown, write = (line: string) => STDERR.error(line)): void {
     new Promise((resolve) => resolve(call())).catch((error: unknown) => {
         const lines = reasonOf(error, { hasClass: false }).split("\n");
-        STDERR.error(`${subject} has failed: ${lines.map(escaped).join("\n    ")}`);
+        write(`${subject} has failed: ${lines.map(escaped).join("\n    ")}`);
     });
 }
 
