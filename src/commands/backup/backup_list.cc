@@ -1,6 +1,6 @@
 #include "commands/backup/backup_list.h"
 
-#include "commands/backup/backup_folder.h"
+#include "commands/backup/restore_plan.h"
 #include "commands/terminal/times.h"
 #include "sasl/crypto.h"
 
@@ -41,6 +41,11 @@ std::optional<ListedBackup> backup_named(const std::string& name) {
   return ListedBackup{name, *begun_ms, name.substr(kNameTimeBytes + 1, id_end - kNameTimeBytes - 1)};
 }
 
+FillStage fill_stage_of_topic(const SavedTopic& topic) {
+  if (has_loading_settings(topic.settings)) return FillStage::kLoading;
+  return has_restore_mark(topic.settings) ? FillStage::kMarked : FillStage::kFilled;
+}
+
 Outcome<void> read_listed_state(BackupStore& store, ListedBackup& backup) {
   const std::string file = backup.name + "/" + kManifestFile;
   const auto text = store.get(file);
@@ -58,10 +63,19 @@ Outcome<void> read_listed_state(BackupStore& store, ListedBackup& backup) {
   backup.is_scheduled = manifest->is_scheduled;
   backup.topics = manifest->topics.size();
   backup.messages = manifest->messages();
+  backup.stage = fill_stage_of(manifest->topics);
+  for (const SavedTopic& topic : manifest->topics)
+    if (fill_stage_of_topic(topic) != FillStage::kFilled) backup.in_restore.push_back(topic.name);
   return {};
 }
 
 }  // namespace
+
+FillStage fill_stage_of(const std::vector<SavedTopic>& topics) {
+  FillStage stage = topics.empty() ? FillStage::kEmpty : FillStage::kFilled;
+  for (const SavedTopic& topic : topics) stage = std::min(stage, fill_stage_of_topic(topic));
+  return stage;
+}
 
 std::string_view name_of(ListedBackup::State state) {
   constexpr auto kNames =

@@ -1,6 +1,7 @@
 // The backups below one place, each in a folder TIME-CLUSTER_ID-RANDOM. The functions that take a store block.
 #pragma once
 
+#include "commands/backup/backup_folder.h"
 #include "commands/backup/backup_store.h"
 
 #include <cstddef>
@@ -10,6 +11,10 @@
 #include <vector>
 
 namespace kontiki::commands {
+
+// A new cluster passes these stages in their order while a restore fills it. restore_plan.h explains the two in the middle.
+enum class FillStage : std::uint8_t { kEmpty, kLoading, kMarked, kFilled };
+FillStage fill_stage_of(const std::vector<SavedTopic>& topics);
 
 struct ListedBackup {
   // The manifest of an unreadable backup is damaged, refused, or of a newer version.
@@ -25,6 +30,9 @@ struct ListedBackup {
   std::size_t messages = 0;
   // It says why the place has not given the manifest.
   std::string refusal = {};
+  FillStage stage = FillStage::kFilled;
+  // A restore had not finished these topics.
+  std::vector<std::string> in_restore = {};
 };
 std::string_view name_of(ListedBackup::State state);
 

@@ -1,34 +1,13 @@
 #include "commands/backup/first_places.h"
 
+#include "commands/records/stored_headers.h"
 #include "kafka/dead_letter.h"
 #include "kafka/first_place.h"
 #include "kafka/job_result.h"
 #include "metadata/queues.h"
 #include "metadata/result_topics.h"
 
-#include <vector>
-
 namespace kontiki::commands {
-namespace {
-
-bool is_first_place_in(const kafka::HeaderTexts::value_type& header, std::string_view queue) {
-  const std::string_view place = header.second.value_or("");
-  return header.first == kafka::kFirstPlaceHeader && place.starts_with(queue) &&
-         place.substr(queue.size()).starts_with('/');
-}
-
-}  // namespace
-
-std::optional<std::string_view> first_place_in(const RecordView& record, std::string_view queue) {
-  for (const auto& header : record.headers)
-    if (is_first_place_in(header, queue)) return header.second;
-  return std::nullopt;
-}
-
-void set_first_place(RecordView& record, std::string_view queue, std::string_view place) {
-  std::erase_if(record.headers, [&](const auto& header) { return is_first_place_in(header, queue); });
-  record.headers.emplace_back(kafka::kFirstPlaceHeader, place);
-}
 
 FirstPlaces::FirstPlaces(const Manifest& manifest, const RestoredOffsets& offsets, const Renaming& renaming)
     : offsets_(offsets) {

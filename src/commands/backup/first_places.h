@@ -7,16 +7,9 @@
 
 #include <cstdint>
 #include <map>
-#include <optional>
 #include <string>
-#include <string_view>
 
 namespace kontiki::commands {
-
-// None if the record has no such header for this queue. The result points into the record.
-std::optional<std::string_view> first_place_in(const RecordView& record, std::string_view queue);
-// It replaces the header for this queue. The record then points into `place`.
-void set_first_place(RecordView& record, std::string_view queue, std::string_view place);
 
 class FirstPlaces {
  public:

@@ -2,12 +2,13 @@
 
 #include "base/crc32c.h"
 #include "cli/notice.h"
-#include "commands/backup/first_places.h"
+#include "commands/records/stored_headers.h"
 #include "commands/terminal/progress.h"
 #include "kafka_client/mirrors/copied_state.h"
 #include "kafka_client/mirrors/queue_state.h"
 #include "metadata/levels.h"
 #include "metadata/queues.h"
+#include "metadata/result_topics.h"
 #include "metadata/settings/queue_restoring.h"
 #include "metadata/settings/queue_rules.h"
 #include "model/era.h"
@@ -80,6 +81,22 @@ Outcome<std::optional<Uuid>> id_of_earlier_queue(Session& session, const SavedTo
 }
 
 // It also reads behind an open transaction. A record that is lost to damage counts as absent.
+Outcome<void> read_for_merge(Io& io, Session& session, const std::string& topic, const OffsetRanges& ranges,
+                             const std::function<void(const RecordView&)>& visit) {
+  Progress progress(io.err, "read");
+  std::uint64_t count = 0;
+  const auto take = [&](const RecordView& record) {
+    visit(record);
+    progress.show(++count);
+    return true;
+  };
+  kafka_client::LostOffsets lost;
+  const RangeWatch watch{lost, [](std::int32_t, OffsetRange) {}, [](Bytes, OffsetRange) {}};
+  const auto read = read_ranges(session, topic, ranges, take, kafka_client::Isolation::kUncommitted, &watch);
+  if (!read) return unexpected(read.error());
+  return {};
+}
+
 Outcome<void> read_with_states(Io& io, Session& session, const SavedTopic& topic,
                                const std::function<void(const RecordView&, const JobStates&)>& visit) {
   const auto ranges = log_ranges(session, topic.name);
@@ -87,19 +104,22 @@ Outcome<void> read_with_states(Io& io, Session& session, const SavedTopic& topic
   const auto states = JobStates::of_cluster(
       session, topic.name, kafka_client::own_share_group(topic.name, topic.settings), *ranges);
   if (!states) return unexpected(states.error());
-  Progress progress(io.err, "read");
-  std::uint64_t count = 0;
-  const auto take = [&](const RecordView& record) {
-    visit(record, *states);
-    progress.show(++count);
-    return true;
-  };
-  kafka_client::LostOffsets lost;
-  const RangeWatch watch{lost, [](std::int32_t, OffsetRange) {}, [](Bytes, OffsetRange) {}};
-  const auto read =
-      read_ranges(session, topic.name, *ranges, take, kafka_client::Isolation::kUncommitted, &watch);
-  if (!read) return unexpected(read.error());
-  return {};
+  return read_for_merge(io, session, topic.name, *ranges,
+                        [&](const RecordView& record) { visit(record, *states); });
+}
+
+// A result outlasts a purge of its job.
+Outcome<void> find_stored_results(Io& io, Session& session, MergePlan& plan) {
+  const SavedTopic& queue = plan.jobs.target;
+  if (metadata::results_ms_of(queue.settings) == 0) return {};
+  const std::string topic = metadata::results_topic(queue.name);
+  const auto ranges = log_ranges(session, topic);
+  if (!ranges && ranges.error().code == ExitCode::kNotFound) return {};
+  if (!ranges) return unexpected(ranges.error());
+  return read_for_merge(io, session, topic, *ranges, [&](const RecordView& result) {
+    if (const auto job = kafka::ResultJob::parse(header_in(result, kafka::kResultJobHeader).value_or("")))
+      plan.present.add_result(result, *job);
+  });
 }
 
 // The letters come second, so a job that fails meanwhile is found in one of the two topics. The result is their topic.
@@ -166,6 +186,7 @@ Outcome<MergePlan> plan_merge(Io& io, Session& session, const RestoreOptions& op
                  mark_for_merge(options, manifest, *queue)};
   const auto found = find_present_jobs(io, session, plan);
   if (!found) return unexpected(found.error());
+  if (const auto read = find_stored_results(io, session, plan); !read) return unexpected(read.error());
   plan.present.seal();
 
   const std::string name = saved.value_of(metadata::kQueueDeadLetters);

@@ -1,16 +1,15 @@
 #include "commands/backup/merger.h"
 
 #include "cli/notice.h"
-#include "commands/backup/first_places.h"
 #include "commands/backup/merge_plan.h"
 #include "commands/backup/record_loader.h"
+#include "commands/records/stored_headers.h"
 #include "commands/terminal/progress.h"
 #include "commands/terminal/table.h"
 #include "commands/terminal/times.h"
 #include "kafka/job_headers.h"
 #include "metadata/settings/queue_restoring.h"
 #include "metadata/settings/queue_rules.h"
-#include "model/time_headers.h"
 
 #include <fmt/format.h>
 
@@ -25,16 +24,9 @@ namespace {
 
 constexpr std::size_t kMergedBetweenMarks = 10'000;
 
-std::optional<std::int64_t> time_header_in(const RecordView& job, std::string_view name) {
-  const auto value = header_in(job, name);
-  return value ? read_milliseconds(as_bytes(*value)) : std::nullopt;
-}
-
 // A relative delay would begin anew, so the job gets its due time. The job then points into `text`.
 void keep_due_time(RecordView& job, const kafka::UnfinishedRun& state, bool is_ordered, std::string& text) {
-  std::int64_t due_ms = time_header_in(job, kDeliveryTimeHeader).value_or(0);
-  if (const auto delay_ms = time_header_in(job, kDeliveryDelayHeader))
-    due_ms = std::max(due_ms, job.timestamp_ms + *delay_ms);
+  std::int64_t due_ms = due_time_in(job);
   const std::int64_t now_ms = wall_clock_ms();
   // With a delay, a job that has had its turn would fall behind the later jobs of its key.
   const bool keeps_turn = is_ordered && job.key;
@@ -43,11 +35,7 @@ void keep_due_time(RecordView& job, const kafka::UnfinishedRun& state, bool is_o
     job.timestamp_ms = std::max(job.timestamp_ms, std::min(due_ms, now_ms));
     due_ms = state.due_ms > now_ms && !keeps_turn ? state.due_ms : 0;
   }
-  std::erase_if(job.headers, [](const auto& header) {
-    return header.first == kDeliveryTimeHeader || header.first == kDeliveryDelayHeader;
-  });
-  text = std::to_string(due_ms);
-  if (due_ms > 0) job.headers.emplace_back(kDeliveryTimeHeader, text);
+  set_due_time(job, due_ms, text);
 }
 
 Outcome<void> store_merge_mark(Session& session, const MergePlan& plan, bool only_checks) {

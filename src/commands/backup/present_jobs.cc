@@ -2,7 +2,7 @@
 
 #include "base/check.h"
 #include "base/crc32c.h"
-#include "commands/backup/first_places.h"
+#include "commands/records/stored_headers.h"
 #include "kafka/first_place.h"
 #include "kafka/job_headers.h"
 #include "model/time_headers.h"
@@ -37,13 +37,23 @@ PresentJobs::Print PresentJobs::print_of(const RecordView& record, const std::st
                           crc32c(as_bytes(record.key.value_or("")), crc32c(as_bytes(name)))};
 }
 
+// A result lacks the content of its job, so the job's timestamp stands in for that.
+PresentJobs::Print PresentJobs::print_of_result(std::string_view place, std::string_view id,
+                                                std::int64_t timestamp_ms) {
+  const std::hash<std::string_view> hash;
+  return {hash(place), hash(id) ^ static_cast<std::size_t>(timestamp_ms)};
+}
+
 // A place in an earlier queue ends with that queue's id, so that no look-up of an offset finds it.
+std::string PresentJobs::in_its_queue(std::string place, bool is_saved) const {
+  if (is_saved && earlier_id_) place += '/' + earlier_id_->text();
+  return place;
+}
+
 std::string PresentJobs::place_of(const RecordView& record, std::int32_t partition, std::int64_t offset,
                                   bool is_saved) const {
   const auto named = first_place_in(record, queue_);
-  std::string place = named ? std::string(*named) : kafka::first_place(queue_, partition, offset);
-  if (is_saved && earlier_id_) place += '/' + earlier_id_->text();
-  return place;
+  return in_its_queue(named ? std::string(*named) : kafka::first_place(queue_, partition, offset), is_saved);
 }
 
 PresentJobs::Print PresentJobs::print_of_letter(const RecordView& record,
@@ -77,10 +87,27 @@ void PresentJobs::add_open(const RecordView& record, const kafka::DeadLetter& le
   add(open_, record, print_of_letter(record, letter));
 }
 
+void PresentJobs::add_result(const RecordView& result, const kafka::ResultJob& job) {
+  CHECK(!is_sealed_);
+  const auto add_at = [&](std::string place) {
+    results_.push_back(print_of_result(in_its_queue(std::move(place), job.queue_id == earlier_id_),
+                                       result.key.value_or(""), job.timestamp_ms));
+  };
+  add_at(kafka::first_place(queue_, job.partition, job.offset));
+  if (const auto first = first_place_in(result, queue_)) add_at(std::string(*first));
+}
+
 void PresentJobs::seal() {
+  std::ranges::sort(results_);
   std::ranges::sort(open_);
   std::ranges::sort(accepted_);
   is_sealed_ = true;
+}
+
+// The saved job's own header does not count, because a client may have passed it on to several jobs at once.
+bool PresentJobs::has_result(const RecordView& job) const {
+  const std::string place = in_its_queue(kafka::first_place(queue_, job.partition, job.offset), true);
+  return std::ranges::binary_search(results_, print_of_result(place, job_id_in(job), job.timestamp_ms));
 }
 
 bool PresentJobs::was_redriven(const RecordView& record) const {
@@ -92,7 +119,7 @@ bool PresentJobs::has_job(const RecordView& job) const {
   CHECK(is_sealed_);
   const Print print = print_of(job, first_place_of(job));
   return std::ranges::binary_search(open_, print) || std::ranges::binary_search(accepted_, print) ||
-         was_redriven(job);
+         has_result(job) || was_redriven(job);
 }
 
 bool PresentJobs::has_letter(const RecordView& record, const kafka::DeadLetter& letter) const {

@@ -1,12 +1,13 @@
 // PresentJobs: the jobs and letters of a backup that a queue in the cluster still has. A job is known by its first place and
 // its content, wherever it lies now. Pure; owned by one `kontiki restore --merge`.
 //
-// It takes 16 bytes for each record of the queue and each open letter, and a map entry for each redriven job.
+// It takes 16 bytes for each record of the queue, each open letter and each result, and a map entry for each redriven job.
 #pragma once
 
 #include "base/uuid.h"
 #include "commands/records/record_format.h"
 #include "kafka/dead_letter.h"
+#include "kafka/job_result.h"
 
 #include <cstddef>
 #include <cstdint>
@@ -28,6 +29,7 @@ class PresentJobs {
   void add_unfinished(const RecordView& job);
   void add_accepted(const RecordView& job);
   void add_open(const RecordView& record, const kafka::DeadLetter& letter);
+  void add_result(const RecordView& result, const kafka::ResultJob& job);
   void seal();
 
   // These take the records of the backup, after seal().
@@ -38,16 +40,19 @@ class PresentJobs {
  private:
   using Print = std::pair<std::size_t, std::size_t>;
   static Print print_of(const RecordView& record, const std::string& place);
+  static Print print_of_result(std::string_view place, std::string_view id, std::int64_t timestamp_ms);
+  std::string in_its_queue(std::string place, bool is_saved) const;
   std::string place_of(const RecordView& record, std::int32_t partition, std::int64_t offset,
                        bool is_saved) const;
   Print print_of_letter(const RecordView& record, const kafka::DeadLetter& letter) const;
   void add(std::vector<Print>& into, const RecordView& record, Print print);
+  bool has_result(const RecordView& job) const;
   bool was_redriven(const RecordView& record) const;
 
   const std::string queue_;
   const std::optional<Uuid> earlier_id_;
-  // Invariant: both are sorted once is_sealed_.
-  std::vector<Print> open_, accepted_;
+  // Invariant: all three are sorted once is_sealed_.
+  std::vector<Print> open_, accepted_, results_;
   // A redriven job does not name its earlier place. So this has the highest count of redrives for each id and content.
   std::map<Print, std::int64_t> redrives_;
   bool is_sealed_ = false;

@@ -33,7 +33,7 @@ Outcome<void> RecordLoader::add(const RecordView& record) {
   if (!outbox_)
     if (auto opened = open_outbox(); !opened) return opened;
   const std::int64_t timestamp_ms =
-      record.timestamp_ms >= 0 ? record.timestamp_ms : session_.loop().clock.wall_ms();
+      record.timestamp_ms >= 0 || !form_.has_one_time ? record.timestamp_ms : session_.loop().clock.wall_ms();
   const auto partition =
       record.partition == kByKey ? std::nullopt : std::optional<std::int64_t>(record.partition);
   const auto added = outbox_->add(partition, timestamp_ms, record.key, record.value);

@@ -33,7 +33,7 @@ class RecordLoader {
   RecordLoader(Session& session, std::string topic, BatchForm form)
       : session_(session), topic_(std::move(topic)), form_(form) {}
 
-  // Copies the record, and flushes when some megabytes wait. A record without a timestamp gets the current time.
+  // Copies the record, and flushes when some megabytes wait. With `has_one_time`, a missing timestamp becomes the current time.
   Outcome<void> add(const RecordView& record);
   // kNotDelivered if a record was not acknowledged. The loader must not be used after a failure.
   Outcome<void> flush();

@@ -17,6 +17,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <charconv>
 #include <optional>
 #include <utility>
 
@@ -54,8 +55,8 @@ unexpected<Failure> holds_other_messages(const std::string& topic) {
           topic));
 }
 
-// A restore changes headers, and gives a record without a timestamp the current time.
-// Earlier versions did that for a timestamp of 0, too, and their restores may be continued.
+// A restore changes headers.
+// Earlier versions replaced a timestamp of -1 or 0 by the current time, and their restores may be continued.
 struct RecordPrint {
   std::int64_t timestamp_ms = 0;
   std::optional<std::size_t> key;
@@ -427,6 +428,14 @@ std::string restore_mark(const Manifest& manifest) {
   for (const SavedTopic& topic : manifest.topics)
     all.add(fmt::format("{} {} ", topic.name, topic.records.crc));
   return std::to_string(Syntax::kLongMax - 1 - all.crc);
+}
+
+bool has_restore_mark(const SettingValues& values) {
+  const auto found = values.find(kRestoreMarkSetting);
+  if (found == values.end()) return false;
+  std::int64_t mark = 0;
+  std::from_chars(found->second.data(), found->second.data() + found->second.size(), mark);
+  return mark < Syntax::kLongMax && mark >= Syntax::kLongMax - 1 - UINT32_MAX;
 }
 
 Outcome<void> check_chosen_topics(const RestoreOptions& options, const Manifest& manifest) {

@@ -43,6 +43,7 @@ bool has_loading_settings(const SettingValues& values);
 // The mark is a huge value of this setting, which has no effect. It differs from backup to backup.
 inline constexpr const char* kRestoreMarkSetting = "flush.ms";
 std::string restore_mark(const Manifest& manifest);
+bool has_restore_mark(const SettingValues& values);
 
 struct RestorePlan {
   const BackupReader& reader;

@@ -20,13 +20,6 @@ void set_header(RecordView& record, std::string_view name, std::string_view valu
 
 }  // namespace
 
-std::optional<std::string_view> header_in(const RecordView& record, std::string_view name) {
-  std::optional<std::string_view> value;
-  for (const auto& header : record.headers)
-    if (header.first == name) value = header.second;
-  return value;
-}
-
 std::optional<kafka::DeadLetter> share_letter_in(const RecordView& record) {
   if (std::ranges::none_of(record.headers,
                            [](const auto& header) { return header.first == kafka::kLetterOffsetHeader; }))

@@ -7,6 +7,7 @@
 
 #include "commands/backup/backup_folder.h"
 #include "commands/connection/cluster_info.h"
+#include "commands/records/stored_headers.h"
 #include "kafka/dead_letter.h"
 
 #include <cstdint>
@@ -18,8 +19,6 @@
 
 namespace kontiki::commands {
 
-// The value of the last header with this name.
-std::optional<std::string_view> header_in(const RecordView& record, std::string_view name);
 // None unless the record is the dead letter of a share group.
 std::optional<kafka::DeadLetter> share_letter_in(const RecordView& record);
 

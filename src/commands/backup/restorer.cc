@@ -150,6 +150,7 @@ class Restore {
     for (const auto& [at, start] : starts) {
       RecordView empty;
       empty.topic = topic.name;
+      empty.timestamp_ms = session_.loop().clock.wall_ms();
       empty.partition = at.partition;
       for (std::int64_t i = bases[at]; i < start; ++i)
         if (present[at.partition].end-- <= 0)

@@ -3,6 +3,7 @@
 #include "base/log.h"
 #include "commands/backup/backup_list.h"
 #include "commands/backup/cluster_saver.h"
+#include "commands/backup/saved_topics.h"
 #include "commands/terminal/files.h"
 #include "commands/terminal/times.h"
 
@@ -17,6 +18,7 @@ namespace kontiki::commands {
 namespace {
 
 constexpr std::chrono::milliseconds kScheduleStep{250};
+constexpr std::chrono::milliseconds kJudgeAgain = std::chrono::seconds(3);
 constexpr std::chrono::milliseconds kProbeAgain = std::chrono::seconds(10);
 constexpr std::chrono::milliseconds kListAgain = std::chrono::minutes(10);
 constexpr std::chrono::milliseconds kFirstBackupRetry = std::chrono::minutes(1);
@@ -40,6 +42,10 @@ class BackupScheduler {
     if (role_.cluster_id.empty()) return;
     if (SteadyClock::now() >= next_probe_) probe();
     if (store_ == nullptr) return;
+    if (status_.is_of_leader && SteadyClock::now() >= next_judgement_) {
+      judge_newest();
+      report();
+    }
     // Another broker may have made a backup since the last listing.
     const bool may_back_up = is_due() && listing_failure_.empty();
     if ((may_back_up || SteadyClock::now() >= next_listing_) && list() && is_due()) back_up();
@@ -53,9 +59,40 @@ class BackupScheduler {
     return SteadyClock::now() + std::min(pause, std::chrono::milliseconds(schedule_.every_ms));
   }
 
+  const ListedBackup* newest_whole(FillStage least = FillStage::kEmpty) const {
+    const ListedBackup* newest = nullptr;
+    for (const ListedBackup& one : own_)
+      if (one.state == ListedBackup::State::kWhole && one.stage >= least) newest = &one;
+    return newest;
+  }
+
+  // A restore that loads its records brings no backup forward. It delays none either, since it may have been given up.
   bool is_due() const {
-    return role_.is_leader && SteadyClock::now() >= next_backup_ &&
-           (!status_.newest || wall_clock_ms() - status_.newest->begun_ms >= schedule_.every_ms);
+    if (!role_.is_leader || SteadyClock::now() < next_backup_) return false;
+    const ListedBackup* newest = newest_whole();
+    return newest == nullptr || wall_clock_ms() - newest->begun_ms >= schedule_.every_ms ||
+           (stage_ > newest->stage && stage_ != FillStage::kLoading);
+  }
+
+  // A backup does not count once the cluster has reached a later stage.
+  void judge_newest() {
+    const ListedBackup* newest = newest_whole();
+    next_judgement_ = SteadyClock::time_point::max();
+    if (role_.is_leader && newest != nullptr && newest->stage != FillStage::kFilled) {
+      Manifest now;
+      if (const auto read = update_saved_topics(*session_, newest->in_restore, now); !read)
+        log(LogLevel::kInfo, "the newest backup is compared with the cluster later: {}",
+            read.error().message);
+      else if (now.topics.empty() && !newest->in_restore.empty())
+        stage_ = FillStage::kFilled;
+      else
+        stage_ = fill_stage_of(now.topics);
+      session_->client().close_idle_links();
+      next_judgement_ = after(kJudgeAgain);
+      newest = newest_whole(stage_);
+    }
+    status_.newest.reset();
+    if (newest != nullptr) status_.newest = {store_->address_of(newest->name), newest->begun_ms};
   }
 
   void report() {
@@ -104,10 +141,7 @@ class BackupScheduler {
       for (const ListedBackup& one : *listed)
         if (!one.refusal.empty()) manifest_failure_ = one.refusal;
       own_ = own_backups(std::move(*listed), wall_clock_ms());
-      status_.newest.reset();
-      for (const ListedBackup& one : own_)
-        if (one.state == ListedBackup::State::kWhole)
-          status_.newest = {store_->address_of(one.name), one.begun_ms};
+      judge_newest();
     }
     report();
     return listing_failure_.empty();
@@ -150,6 +184,8 @@ class BackupScheduler {
     retry_ = is_whole ? kFirstBackupRetry : std::min(2 * retry_, kLastBackupRetry);
     if (const auto removed = lacks ? remove_outdated(name) : Outcome<void>{}; !removed && is_whole)
       backup_failure_ = removed.error().message;
+    if (const ListedBackup* newest = newest_whole(); newest != nullptr && newest->name == name)
+      next_backup_ = std::min(next_backup_, after(kJudgeAgain));
     report();
   }
 
@@ -163,9 +199,11 @@ class BackupScheduler {
 
   bucket::BackupRole role_;
   std::vector<ListedBackup> own_;
+  // This is the stage of the cluster. It is followed only while that of the newest backup is not the last.
+  FillStage stage_ = FillStage::kEmpty;
   bucket::BackupStatus status_;
   std::string probe_failure_, listing_failure_, manifest_failure_, backup_failure_;
-  SteadyClock::time_point next_probe_, next_listing_, next_backup_;
+  SteadyClock::time_point next_probe_, next_listing_, next_judgement_, next_backup_;
   std::chrono::milliseconds retry_ = kFirstBackupRetry;
 };
 

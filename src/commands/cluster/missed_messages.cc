@@ -2,8 +2,14 @@
 
 #include "base/check.h"
 #include "commands/records/range_reader.h"
+#include "commands/records/stored_headers.h"
+#include "kafka/first_place.h"
 #include "kafka_client/reader.h"
+#include "metadata/queues.h"
+#include "metadata/settings/topic_configs.h"
+#include "model/era.h"
 #include "model/record_batch.h"
+#include "model/time_headers.h"
 #include "records/json_record.h"
 
 #include <boost/json/serialize.hpp>
@@ -54,6 +60,9 @@ MissedMessages::MissedMessages(Sites sites, const ReplacedTopic& topic, const st
     : sites_(sites),
       topic_(topic),
       folder_(folder + "/" + topic.here.name),
+      is_queue_(metadata::is_queue(topic.settings)),
+      obeys_delays_(is_queue_ ||
+                    !metadata::topic_config_value(topic.settings, metadata::kDeliveryTopic).empty()),
       of_clients_{path_of("clients", "jsonl")},
       of_brokers_{path_of("brokers", "jsonl")} {}
 
@@ -89,6 +98,7 @@ Outcome<void> MissedMessages::begin() {
                            .first_end = range.end,
                            .is_compared = !has_cut && number < std::ssize(topic_.at_source.partitions)};
   }
+  if (auto noted = note_skipped_offsets(); !noted) return noted;
   json::object settings;
   for (const auto& [name, value] : topic_.settings) settings[name] = value;
   const json::object state{{"partitions", partitions_.size()},
@@ -96,6 +106,35 @@ Outcome<void> MissedMessages::begin() {
                            {"schedules", topic_.schedules},
                            {"offsets", topic_.offsets}};
   return write_file(path_of("topic", "json"), json::serialize(state) + "\n");
+}
+
+// A forced promotion leaves a gap behind its cut.
+Outcome<void> MissedMessages::note_skipped_offsets() {
+  if (!is_queue_ || topic_.cuts.empty()) return {};
+  const auto ranges = log_ranges(sites_.source, topic_.at_source.name);
+  if (!ranges) return failed_at_source(ranges.error());
+  for (auto& [number, partition] : partitions_) {
+    const std::int64_t cut = kafka_client::offset_in(topic_.cuts, {topic_.here.name, number});
+    const auto range = ranges->find(number);
+    if (cut >= 0 && !partition.is_compared && range != ranges->end() &&
+        range->second.end - cut >= kSkippedOffsets)
+      partition.skipped_end = cut + kSkippedOffsets;
+  }
+  return {};
+}
+
+Outcome<void> MissedMessages::save_for_resending(RecordView record) {
+  // An older timestamp is not the time of the arrival, and a broker may refuse it as a due time.
+  constexpr std::int64_t kEarliestArrivalMs = 1'000'000'000'000;
+  const std::string& name = topic_.here.name;
+  std::string due, place;
+  if (obeys_delays_ && record.timestamp_ms >= kEarliestArrivalMs && header_in(record, kDeliveryDelayHeader))
+    set_due_time(record, due_time_in(record), due);
+  if (record.offset < partitions_.at(record.partition).skipped_end && !first_place_in(record, name)) {
+    place = kafka::first_place(name, record.partition, record.offset);
+    set_first_place(record, name, place);
+  }
+  return of_clients_.add(record);
 }
 
 Outcome<void> MissedMessages::save() {
@@ -139,7 +178,7 @@ Outcome<void> MissedMessages::save_up_to(const TopicPartition& at, std::int64_t 
       if (auto is_shared = source_has(sites_.source, at, record, page); !is_shared || *is_shared)
         return is_shared;
     if (is_of_client) newest_ms_ = std::max(newest_ms_, record.timestamp_ms);
-    if (const auto added = (is_of_client ? of_clients_ : of_brokers_).add(record); !added)
+    if (const auto added = is_of_client ? save_for_resending(record) : of_brokers_.add(record); !added)
       return unexpected(added.error());
     return true;
   };

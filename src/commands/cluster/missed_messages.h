@@ -51,14 +51,20 @@ class MissedMessages {
     std::int64_t first_end = 0;
     // No cut says which messages the source has, so each one is looked up there.
     bool is_compared = false;
+    // The source has skipped the offsets from the cut up to this one, so they name none of its jobs.
+    std::int64_t skipped_end = 0;
   };
 
   std::string path_of(std::string_view kind, std::string_view ending) const;
+  Outcome<void> note_skipped_offsets();
+  Outcome<void> save_for_resending(records::RecordView record);
   Outcome<void> save_up_to(const TopicPartition& at, std::int64_t end);
 
   const Sites sites_;
   const ReplacedTopic& topic_;
   const std::string folder_;
+  const bool is_queue_;
+  const bool obeys_delays_;
 
   std::map<std::int32_t, Partition> partitions_;
   Lines of_clients_, of_brokers_;

@@ -33,7 +33,7 @@ Task<> GroupKeeper::copy_offsets(const FollowedTopics& topics, const std::vector
   GroupSurvey survey = co_await survey_groups(work_, topics, groups);
   remember(survey);
   if (groups.empty() && !topics.empty())
-    notes_.emplace_back("The mirror's user sees no group at the source, so no offsets are copied.");
+    notes_.emplace_back("The source lists no consumer groups for the mirror's user. Queues need none.");
   Checklist verdicts;
   if (is_last) judge_groups(survey, verdicts);
   for (auto& one : survey.groups)

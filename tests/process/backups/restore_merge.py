@@ -69,6 +69,21 @@ class Merge(GateTest):
         self.assertCountEqual(self.values("jobs --share jobs"), ["plain", "early", "dead"])
         self.assertEqual(self.values("other"), [])
 
+    def test_a_result_outlasts_a_purge(self):
+        def accept_and_purge(results):
+            self.settle("accept")
+            wait_until("the result is stored", lambda: len(self.records("results.jobs")) == results, HANG_SECONDS)
+            self.do("queue purge jobs")
+        self.do("queue create jobs --results 1d --unique-for 1h")
+        self.send("jobs", {"value": "unique", "headers": [{"name": "x-opt-unique-id", "value": "u"}]})
+        self.add("twin", "twin")
+        self.do("produce jobs", stdin="nameless\n")
+        self.back_up()
+        for accepted in range(1, 5):
+            accept_and_purge(accepted)
+            told = self.ask(f"{self.line} --again")
+            self.assertEqual((told["present"], told["jobs"]), (accepted, 4 - accepted))
+
     def test_only_the_cancelled_jobs_come_back(self):
         self.do("queue create jobs --keep 1d --lock 10m")
         self.add("redriven", "accepted", "failed", "locked", "revoked", "ready", "unwanted")

@@ -3,6 +3,9 @@ import struct
 import time
 import unittest
 
+from confluent_kafka import Producer
+
+from _cluster import HANG_SECONDS
 from _gate import FETCH, PRODUCE, GateTest
 from _mirrors import MirrorTest
 from _unfinished import call
@@ -43,6 +46,16 @@ class Batches(GateTest):
             self.assertEqual({attributes & CODEC for _, attributes in self.batches(topic)}, {codec})
             self.assertEqual(self.values(topic), LINES.split())
         self.assertLessEqual(max(self.batches("small"))[0], 5000)
+
+    def test_a_missing_timestamp_stays_missing(self):
+        self.do("topic create t -p 1 -c retention.ms=-1")
+        producer = Producer({"bootstrap.servers": self.at[1]})
+        for timestamp in -1, 5000, -1:
+            producer.produce("t", "value", timestamp=timestamp)
+        self.assertEqual(producer.flush(HANG_SECONDS), 0)
+        self.do(f"backup {self.saved} --records")
+        self.do(f"restore {self.saved} -t t --as copy")
+        self.assertEqual([one["timestamp_ms"] for one in self.records("copy")], [-1, 5000, -1])
 
     def test_append_times_stay_through_a_repeated_request_and_a_kill(self):
         def trouble(key, request):
