@@ -36,6 +36,8 @@ struct Verdicts {
 };
 
 enum class Ruling : std::int8_t {  // the numbers of SettleJobs
+  // The acceptance is done, but the job was cancelled before. Older brokers take each ruling below kOvertaken as done.
+  kDoneButCancelled = -1,
   kDone = 0,
   kDoneLate = 1,   // the lock had ended
   kRepeated = 2,   // this verdict was done before

@@ -1,6 +1,7 @@
 #include "broker/queue/share_host.h"
 
 #include "base/check.h"
+#include "broker/queue/moves/moved_batch.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
 #include "share/spare_try.h"
@@ -21,9 +22,8 @@ constexpr std::int64_t kSlowAnswerMs = 1'000;
 
 // These are the words that MovedBatch gives the letter.
 std::string_view reason_of_death(share::Cause cause, std::string_view of_worker) {
-  if (const std::string_view own = share::split_reason(of_worker).reason; !own.empty()) return own;
-  if (cause == share::Cause::kRejected) return "rejected";
-  return cause == share::Cause::kExpired ? "expired" : "delivery limit reached";
+  const std::string_view own = share::split_reason(of_worker).reason;
+  return own.empty() ? cause_text(cause) : own;
 }
 
 // Until a letter reaches its topic, it stands in the window, and then in an open plan.

@@ -17,9 +17,6 @@ namespace {
 using kafka_client::Receipt;
 using kafka_client::Verdict;
 
-// JobJournal gives this ruling to the acceptance of a cancelled job.
-constexpr kafka_client::Ruling kDoneButCancelled{-1};
-
 struct VerdictName {
   std::string_view name;
   Verdict::Kind kind;
@@ -225,7 +222,8 @@ VerdictReport::VerdictReport(const std::vector<Verdict>& verdicts, const kafka_c
   json::array failed, problems, cancelled;
   for (std::size_t i = 0; i < verdicts.size(); ++i) {
     const Outcome<> outcome = rulings[i] ? kafka_client::check(*rulings[i]) : unexpected(rulings[i].error());
-    if (outcome && *rulings[i] == kDoneButCancelled) cancelled.emplace_back(verdicts[i].receipt.text());
+    if (outcome && *rulings[i] == kafka_client::Ruling::kDoneButCancelled)
+      cancelled.emplace_back(verdicts[i].receipt.text());
     if (outcome) continue;
     if (!worst || (outcome.error().passes() && !worst->passes())) worst = outcome.error();
     failed.emplace_back(verdicts[i].receipt.text());

@@ -62,7 +62,7 @@ export async function hooksWrapAddsAndRunsAndHideNoFailure() {
     await assert.rejects(by.queue(name).add("forgotten"), /without calling next/);
     const added = await by.queue(name).add("job", 7);
     const worker = work(() => Promise.reject(new Error("spam")), { by });
-    await assert.rejects(queue.wait(added), { reason: "spam" });
+    await assert.rejects(queue.wait(added), { reason: "Error: spam" });
     await worker.end();
     assert.deepEqual(seen, [
         `outer adds 7 to ${name}`,

@@ -22,11 +22,6 @@ namespace {
 constexpr std::size_t kRecordFrameBytes = 24;    // length, attributes, deltas and count of headers, at most
 constexpr std::int64_t kLettersInAChainMax = 8;  // a letter of a letter, and so on
 
-std::string_view cause_text(share::Cause cause) {
-  if (cause == share::Cause::kRejected) return "rejected";
-  return cause == share::Cause::kExpired ? "expired" : "delivery limit reached";
-}
-
 std::optional<std::string> key_in(const NewRecord& moved) {
   std::optional<std::string> key;
   const Slice alone = batch_from({&moved, 1});
@@ -38,6 +33,11 @@ std::optional<std::string> key_in(const NewRecord& moved) {
 }
 
 }  // namespace
+
+std::string_view cause_text(share::Cause cause) {
+  if (cause == share::Cause::kRejected) return "rejected";
+  return cause == share::Cause::kExpired ? "expired" : "delivery limit reached";
+}
 
 // The copy has an absolute time only: consumers pass headers on, and a relative one would delay again.
 NewRecord due_copy(const RecordBatchView::Record& original, std::int64_t due_ms) {

@@ -83,4 +83,7 @@ class MovedBatch {
   Codec codec_ = Codec::kNone;  // of the last compressed batch that was read
 };
 
+// A dead letter has this reason if its worker gave none.
+std::string_view cause_text(share::Cause cause);
+
 }  // namespace kontiki::broker

@@ -19,9 +19,6 @@ namespace {
 constexpr std::size_t kNotedTraceBytesMax = 1u
                                             << 20;  // in one command; further errors have only their reasons
 
-// The verdict is done, but its job ends as cancelled. Older brokers take each ruling below kOvertaken as done.
-constexpr share::Ruling kDoneButCancelled{-1};
-
 void add_failure(share::NoteJobs& note, Offset first, Offset last, std::string text) {
   if (!note.failures.empty() && note.failures.back().last + 1 == first && note.failures.back().text == text)
     note.failures.back().last = last;
@@ -111,7 +108,7 @@ void JobJournal::note_verdicts(const std::string& group, const share::Verdicts& 
   if (verdicts.kind == kAccept)
     for (std::size_t i = 0; i < verdicts.records.size(); ++i)
       if (ruled.rulings[i] == share::Ruling::kDone && revocations_.is_revoked(verdicts.records[i].offset))
-        ruled.rulings[i] = kDoneButCancelled;
+        ruled.rulings[i] = share::Ruling::kDoneButCancelled;
   if (!has_failed && verdicts.kind != kExtend) return;
   share::NoteJobs note = new_note();
   std::size_t room = shard_.cluster().level() >= metadata::kLevelOfTraces ? kNotedTraceBytesMax : 0;
