@@ -93,6 +93,7 @@ describe("schemas in the console", () => {
       await tab.go("queues/orders");
       await tab.page.locator(".counts").waitFor();
       await tab.page.locator(".row-link").first().click();
-      await tab.sees('"SMALL"', tab.dialog);
+      await tab.sees("Timeline");
+      await tab.sees('"size": "SMALL"');
     }));
 });

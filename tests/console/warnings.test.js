@@ -70,7 +70,7 @@ describe("the console", () => {
         await tab.sees(text);
         const buttons = await tab.page.locator("main button:not(.sort)").allInnerTexts();
         assert.deepEqual(
-          buttons.filter((name) => name !== "Show locks"),
+          buttons.filter((name) => !["Show locks", "Hour", "Day", "Week"].includes(name)),
           [],
           route,
         );
