@@ -81,7 +81,7 @@ def idle_beside(bench: Any) -> Result:
         # From a minute on, these brokers plan as often as those that have run for the default of 15 minutes.
         pairs = {count: (stack.enter_context(kontiki(3, "--heal-after", "1m")),
                          stack.enter_context(kontiki(3, binary=os.environ.get("KONTIKI_OTHER"))))
-                 for count in (PARTITIONS, bench.count(10_000))}
+                 for count in (PARTITIONS, bench.count(1000), bench.count(10_000))}
         for count, pair in pairs.items():
             for servers in pair:
                 create(servers, "idle", count)
