@@ -56,6 +56,13 @@ class NamedQueues(ProcessTest):
         except AssertionError:
             self.fail(f"the list has {listed()} and the metrics have {measured()}, not {counts}")
 
+    def counted_queues(self):
+        """The counts of a new queue are unknown until its leader serves."""
+        def counted():
+            queues = json.loads(self.do("queue list --json"))
+            return all(queue[name] is not None for queue in queues for name in COUNTS) and queues
+        return wait_until("all queues are counted", counted)
+
     def topics(self):
         return sorted(name for name in self.do("topic list --names").split() if not name.startswith("__"))
 
@@ -152,7 +159,7 @@ class NamedQueues(ProcessTest):
         self.start(1)
         for line in "c --no-dead-letters", "b --dead-letters c", "a --dead-letters b":
             self.do(f"queue create {line}")
-        before = self.do("queue list --json")
+        before = self.counted_queues()
         self.do(f"backup {self.folder}/saved --records")
         self.refused("queue delete b", REFUSED, "'a' sends its dead letters")
         self.do("queue delete a")
@@ -161,7 +168,7 @@ class NamedQueues(ProcessTest):
         self.do("queue delete b")
         self.do("queue delete c")
         self.do(f"restore {self.folder}/saved")
-        self.assertEqual(self.do("queue list --json"), before)
+        self.assertEqual(self.counted_queues(), before)
         self.assertEqual(sorted(one["group"] for one in json.loads(self.do("group list --json"))), ["a", "b", "c"])
 
     def test_a_letter_waits_until_its_queue_is_made_anew(self):
