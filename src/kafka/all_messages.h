@@ -12,6 +12,7 @@
 #include "kafka/messages/alter_user_scram_credentials.h"
 #include "kafka/messages/api_versions.h"
 #include "kafka/messages/await_jobs.h"
+#include "kafka/messages/batches.h"
 #include "kafka/messages/cancel_delayed.h"
 #include "kafka/messages/consumer_group_describe.h"
 #include "kafka/messages/consumer_group_heartbeat.h"

@@ -107,6 +107,8 @@
   API(32055, DescribeTies, 0, 0, 0, 0, 0, kLevelOfQueueState, kNo)            \
   API(32056, ReadSchemas, 0, 0, 0, 0, 0, kLevelOfSchemas, kNo)                \
   API(32057, ChangeSchemas, 0, 0, 0, 0, 0, kLevelOfSchemas, kYes)             \
+  API(32060, DescribeBatches, 0, 0, 0, 0, 0, kLevelOfBatches, kNo)            \
+  API(32061, ListResults, 0, 0, 0, 0, 0, kLevelOfBatches, kNo)                \
   API(32070, SkipOffsets, 0, 0, 0, 0, 0, kLevelOfSkippedNumbers, kYes)
 
 // One line per message that travels as bytes inside others, with a version of its own:

@@ -85,6 +85,7 @@ inline constexpr std::uint32_t kLevelOfEvents = 11;
 inline constexpr std::uint32_t kLevelOfCancelReady = 11;
 inline constexpr std::uint32_t kLevelOfJobWaits = 11;
 inline constexpr std::uint32_t kLevelOfMerges = 11;
+inline constexpr std::uint32_t kLevelOfBatches = 11;
 inline constexpr std::uint32_t kLevelOfCompression = 11;
 // The stored broker defaults of compression, rolling, cleanup, timestamps and in-sync replicas.
 inline constexpr std::uint32_t kLevelOfTopicDefaults = 11;

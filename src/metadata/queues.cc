@@ -109,6 +109,10 @@ std::optional<std::string> check_queue(const Configs& configs, const Configs& se
     return fmt::format(
         "{} needs a queue of one partition, because each of the {} would sort only its own jobs: create a queue with --partitions 1",
         kQueuePriorities, partitions);
+  if (rules->has_batches && partitions > 1)
+    return fmt::format(
+        "{} needs a queue of one partition, because each of the {} would count only its own members: create a queue with --partitions 1",
+        kQueueBatches, partitions);
   if (auto mismatch = check_own_partitioner(configs, set, partitions)) return mismatch;
   return check_times(*rules, set, bounds);
 }

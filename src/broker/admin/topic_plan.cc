@@ -336,6 +336,12 @@ AdminResult<metadata::CreatePartitions> TopicPlanner::grow(
         fmt::format(
             "A queue with {} cannot get more partitions, because each would sort only its own jobs. Turn it off first.",
             metadata::kQueuePriorities));
+  if (rules && rules->has_batches)
+    return refused(
+        ErrorCode::kInvalidPartitions,
+        fmt::format(
+            "A queue with {} cannot get more partitions, because each would count only its own members. Turn it off first.",
+            metadata::kQueueBatches));
   if (rules && (rules->is_ordered || rules->drops_repeats()))
     return refused(
         ErrorCode::kInvalidPartitions,

@@ -102,6 +102,8 @@ struct DescribeShareRecordsResponse {
     // The following are also told before the group has begun. `ready` is -1 from a broker without queues.
     std::int64_t ready = -1;           // unfinished records that are due, and neither locked nor backing off
     std::int64_t delayed = 0;          // not due yet
+    // This part of `delayed` waits for a batch.
+    std::int64_t followers = 0;
     std::int64_t oldest_ready_ms = 0;  // since it is ready
     std::int64_t end_offset = 0;
     std::int64_t blocked = 0;  // ready records behind an earlier one of `blocking_key`; no other key has more
@@ -154,6 +156,7 @@ struct DescribeShareRecordsResponse {
       v.tagged("is_copy", is_copy, 29, since(0));
       v.tagged("gap_offsets", gap_offsets, 30, since(0), std::int64_t{0});
       v.tagged("result_offset", result_offset, 40, since(0), std::int64_t{-1});
+      v.tagged("followers", followers, 50, since(0), std::int64_t{0});
     }
   };
 

@@ -23,11 +23,26 @@ inline constexpr std::string_view kCancelledFacts = "cancelled";
 inline constexpr std::string_view kOutcomeFacts = "outcomes";  // all are in one page
 inline constexpr std::string_view kErrorFacts = "errors";
 inline constexpr std::string_view kIdFacts = "ids";
+// These two need level 11. The text of a row is the name of a batch, and BatchFactNumber gives the places of its numbers.
+inline constexpr std::string_view kMemberFacts = "members";
+inline constexpr std::string_view kFollowerFacts = "followers";
+enum BatchFactNumber : std::uint8_t {
+  // It is 1 for a member that is not accepted, also if it is unfinished, and for a dead follower.
+  kFactHasFailed,
+  kFactWhen,
+  // The log had this end when a redriven or merged job had replaced the row's jobs. It is 0 if none has.
+  // A partition with a lower end takes it as 0.
+  kFactReplacedAt,
+  // Newer batches have higher ones.
+  kFactBatchNumber,
+  kBatchFactNumbers,
+};
 
 struct JobFact {
   std::int64_t first_offset = 0;
   std::int64_t last_offset = 0;
-  std::vector<std::int64_t> numbers = {};  // none of them is an offset
+  // None of them is an offset, except kFactReplacedAt.
+  std::vector<std::int64_t> numbers = {};
   Slice text = {};
 
   friend bool operator==(const JobFact&, const JobFact&) = default;

@@ -58,6 +58,11 @@ struct ListJobsRequest {
   static constexpr std::uint32_t kLevelOfPriority = 11;
   std::int8_t priority = -1;
 
+  // From level 11 on: only the members of this batch, or else its followers. They come by rising offset.
+  // The request may have a `state`, or none, and the filters of level 9.
+  std::optional<std::string> batch = {};
+  bool of_followers = false;
+
   bool has_waiting_filter() const { return why != 0 || error || sorts_by_due; }
   bool has_filter() const { return state == kUnfinished || key || only_counts || has_waiting_filter(); }
 
@@ -82,6 +87,8 @@ struct ListJobsRequest {
     v.tagged("sorts_by_due", sorts_by_due, 4, since(0));
     v.tagged("cursor_ms", cursor_ms, 5, since(0));
     v.tagged("priority", priority, 20, since(0), std::int8_t{-1});
+    v.tagged("batch", batch, 30, since(0));
+    v.tagged("of_followers", of_followers, 31, since(0));
   }
 };
 
@@ -101,7 +108,7 @@ struct ListJobsResponse {
   // Times are ms since 1970, and -1 where they do not apply.
   struct Job {
     // The values of `why` and of `outcome`.
-    static constexpr std::int8_t kDelay = 1, kBackOff = 2, kKey = 3, kKeyLimit = 4, kTransaction = 5;
+    static constexpr std::int8_t kDelay = 1, kBackOff = 2, kKey = 3, kKeyLimit = 4, kTransaction = 5, kBatch = 6;
     static constexpr std::int8_t kAccepted = 0, kCancelled = 1, kDropped = 3;
 
     std::int64_t offset = 0;

@@ -47,6 +47,9 @@ struct ListUnfinishedRequest {
   std::int32_t partition = 0;
   std::int64_t from_offset = 0;
   std::int32_t timeout_ms = 4000;
+  // This is from_offset of the listing's first page. The leader needs it to keep followers behind their members.
+  // A queue with unfinished followers answers UNSUPPORTED_VERSION without it, since an older client would lose the batches.
+  std::int64_t first_offset = -1;
 
   friend bool operator==(const ListUnfinishedRequest&, const ListUnfinishedRequest&) = default;
   template <class V>
@@ -56,6 +59,7 @@ struct ListUnfinishedRequest {
     v("partition", partition);
     v("from_offset", from_offset);
     v("timeout_ms", timeout_ms);
+    v.tagged("first_offset", first_offset, 0, since(0), std::int64_t{-1});
   }
 };
 

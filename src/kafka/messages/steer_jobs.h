@@ -33,6 +33,8 @@ struct SteerJobsRequest {
   bool releases = false;
   // A cancellation leaves the jobs that a worker has by now. Leaders may ignore it below level 11.
   bool spares_locked = false;
+  // A run leaves the jobs that wait for a batch, unless this is set.
+  bool runs_followers = false;
 
   friend bool operator==(const SteerJobsRequest&, const SteerJobsRequest&) = default;
   template <class V>
@@ -47,6 +49,7 @@ struct SteerJobsRequest {
     v("timeout_ms", timeout_ms);
     v.tagged("releases", releases, 0, since(0));
     v.tagged("spares_locked", spares_locked, 1, since(0));
+    v.tagged("runs_followers", runs_followers, 2, since(0));
   }
 };
 

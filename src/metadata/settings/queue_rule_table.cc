@@ -77,6 +77,17 @@ std::vector<QueueRule> rules_of_a_job() {
        .help = "how long the result of a job stays after its end",
        .initial = "0, which drops results",
        .level = kLevelOfResults},
+      {.config = switch_config(
+           kQueueBatches, "Whether jobs may join and follow batches, by their headers x-opt-batch and x-opt-after."),
+       .form = RuleForm::kSwitch,
+       .field = &QueueRules::has_batches,
+       .json = "batches",
+       .flag = "--batches",
+       .help = "let jobs join batches, and run after them",
+       .off_flag = "--no-batches",
+       .off_help = "refuse new members and followers, as a new queue does",
+       .state = "jobs may run after others",
+       .level = kLevelOfBatches},
       {.config =
            {kQueueDeadLetters, ConfigType::kString, "",
             "The topic or queue for copies of the jobs that were rejected, expired or tried too often. A queue "

@@ -27,6 +27,7 @@ inline constexpr std::string_view kQueueKeyRate = "queue.key.rate";
 inline constexpr std::string_view kQueueKeyConcurrency = "queue.key.concurrency";
 inline constexpr std::string_view kQueueFair = "queue.fair";
 inline constexpr std::string_view kQueuePriorities = "queue.priorities";
+inline constexpr std::string_view kQueueBatches = "queue.batches";
 
 // It tells the topic results.QUEUE from a user's own topic of that name.
 inline constexpr std::string_view kTakesResults = "queue.takes.results";
@@ -55,6 +56,7 @@ struct QueueRules {
   bool has_priorities = false;
   std::string unique_until = "off";  // or "finished", or "started"
   std::int64_t results_ms = 0;       // 0: results are dropped
+  bool has_batches = false;
 
   bool drops_repeats() const { return unique_ms > 0 || unique_until != "off"; }
   std::string_view unique_setting() const { return unique_ms > 0 ? kQueueUnique : kQueueUniqueUntil; }

@@ -2,6 +2,7 @@
 #include "broker/api/permits/permit_parts.h"
 #include "kafka/dead_letter.h"
 #include "kafka/messages/await_jobs.h"
+#include "kafka/messages/batches.h"
 #include "kafka/messages/cancel_delayed.h"
 #include "kafka/messages/describe_jobs.h"
 #include "kafka/messages/describe_share_records.h"
@@ -61,6 +62,14 @@ Permit<kafka::ListUnfinishedResponse> permit(const CallerRef& caller, kafka::Lis
 
 Permit<kafka::ListFactsResponse> permit(const CallerRef& caller, kafka::ListFactsRequest& request) {
   return need_topic<kafka::ListFactsResponse>(caller, AclOperation::kRead, request.topic);
+}
+
+Permit<kafka::DescribeBatchesResponse> permit(const CallerRef& caller, kafka::DescribeBatchesRequest& request) {
+  return need_topic<kafka::DescribeBatchesResponse>(caller, AclOperation::kRead, request.topic);
+}
+
+Permit<kafka::ListResultsResponse> permit(const CallerRef& caller, kafka::ListResultsRequest& request) {
+  return need_topic<kafka::ListResultsResponse>(caller, AclOperation::kRead, request.topic);
 }
 
 Permit<kafka::SkipOffsetsResponse> permit(const CallerRef& caller, kafka::SkipOffsetsRequest& request) {
