@@ -121,7 +121,10 @@ void ShardBroker::follow_state_shortage(std::vector<NodeId> full) {
   state_budget_.set_full_brokers(std::move(full));
   // A queue that stores no batch would forget only once a minute.
   for (const LogId log_id : state_budget_.charged_replicas())
-    if (PartitionHost* queue = host(log_id)) queue->forget_expired_ids();
+    if (PartitionHost* queue = host(log_id)) {
+      queue->forget_expired_ids();
+      queue->forget_ended_batches();
+    }
 }
 
 void ShardBroker::begin() {

@@ -14,6 +14,7 @@
 namespace kontiki::kafka {
 
 inline constexpr std::string_view kShareLetterPrefix = "__dlq.errors.";
+inline constexpr std::string_view kLetterTopicHeader = "__dlq.errors.topic";
 inline constexpr std::string_view kLetterOffsetHeader = "__dlq.errors.offset";
 // Kafka does not write these.
 inline constexpr std::string_view kLetterTopicIdHeader = "__dlq.errors.topic.id";

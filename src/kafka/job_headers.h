@@ -39,5 +39,7 @@ std::optional<std::string> mistake_in_priority(const RecordBatchView::Record& re
 // False if a redrive sent the job back to another share group. Ask this only of a moved batch
 // (partition::move_number): clients pass headers on, and their batches are for all groups.
 bool is_for_group(const RecordBatchView::Record& record, std::string_view group);
+// A dead letter keeps the headers of its job. They mean nothing in a queue that takes the letters of another.
+bool is_letter_of_other_topic(const RecordBatchView::Record& record, std::string_view topic);
 
 }  // namespace kontiki::kafka

@@ -2,6 +2,7 @@
 
 #include "base/command_kinds.h"
 #include "base/fields.h"
+#include "partition/batches/batch_fields.h"
 
 namespace kontiki::partition {
 namespace {
@@ -36,7 +37,10 @@ using Kinds = CommandKinds<Command,                                    //
                            KindRow<42, share::NoteJobs>,               //
                            KindRow<kPromoteCopyWithCut, PromoteCopy>,  //
                            KindRow<50, NoteGaps>,                      //
-                           KindRow<60, share::AdoptNotes>>;
+                           KindRow<60, share::AdoptNotes>,             //
+                           KindRow<70, JoinBatches>,                   //
+                           KindRow<71, BatchPage>,                     //
+                           KindRow<72, ForgetBatches>>;
 
 std::uint8_t kind_of_command(const Command& command) {
   if (const auto* plan = std::get_if<MovePlan>(&command); plan && plan->is_redrive()) return kPlanRedrive;
@@ -56,6 +60,16 @@ void plan_fields(auto& io, auto& self) {
 template <bool kHasMore>
 bool read_unique_jobs(ByteReader& in, UniqueJobs& jobs) {
   return read(in, jobs, kHasMore);
+}
+
+template <class Value>
+void write_batch_command(ByteWriter& out, const Value& command) {
+  write_fields(out, StoredBatchFields{}, command);
+}
+
+template <class Value>
+bool read_batch_command(ByteReader& in, Value& command) {
+  return read_fields(in, StoredBatchFields{}, command);
 }
 
 struct CommandFields {
@@ -88,6 +102,11 @@ struct CommandFields {
   void fields(auto& io, Is<share::NoteJobs> auto& self) const { io.by(self, share::write, share::read); }
   void fields(auto& io, Is<NoteGaps> auto& self) const { io(self.gaps); }
   void fields(auto& io, Is<share::AdoptNotes> auto& self) const { io.by(self, share::write, share::read); }
+  template <class Self>
+    requires Is<Self, JoinBatches> || Is<Self, BatchPage> || Is<Self, ForgetBatches>
+  void fields(auto& io, Self& self) const {
+    io.by(self, write_batch_command, read_batch_command);
+  }
 
   std::uint8_t kind = 0;
 };

@@ -47,6 +47,7 @@ void Partition::step_down() {
   pending_.clear();
   ahead_.clear();
   if (Uniqueness* unique = uniqueness_.find()) unique->forget_pending_below(share::kOffsetMax);
+  if (Batches* known = find_batches()) known->pending = {};
 }
 
 void Partition::stamp(std::span<std::byte> batch, const Admission& admission) const {
@@ -195,6 +196,7 @@ void Partition::apply(const Entry& entry, RecentEnds* ends, TryLog* tries) {
   }
   if (uniqueness_.find() != nullptr && uniqueness_->is_empty() && !uniqueness_->has_pending())
     uniqueness_.reset();
+  if (rare_.find() != nullptr) follow_in_batches(entry);
   applied_ = entry.header.index;
 }
 
@@ -255,6 +257,7 @@ void Partition::pop_pending(const EntryHeader& header) {
 }
 
 void Partition::apply_change(const share::Change& change) {
+  follow_in_batches(change);
   if (job_notes_->is_empty())
     share_groups_.edit().apply(change);
   else
@@ -263,6 +266,7 @@ void Partition::apply_change(const share::Change& change) {
 }
 
 void Partition::apply_note(const share::NoteJobs& note) {
+  for (const share::Change& change : note.changes) follow_in_batches(change);
   job_notes_.edit().apply(note, share_groups_.edit());
   if (Uniqueness* ids = uniqueness_.find())
     for (const share::Change& change : note.changes) ids->follow(change, *share_groups_);
@@ -291,6 +295,7 @@ void Partition::apply_command(const Entry& entry, RecentEnds* ends, TryLog* trie
     follow_source_start();
   } else if (const auto* promotion = std::get_if<PromoteCopy>(&*command)) {
     apply_promotion(*promotion);
+    if (Batches* known = find_batches()) known->applied.promote();
   } else if (const auto* opened = std::get_if<BeginTransaction>(&*command)) {
     apply_beginning(opened->event, entry.header);
   } else if (auto* change = std::get_if<share::Change>(&*command)) {
@@ -325,6 +330,7 @@ void Partition::apply_command(const Entry& entry, RecentEnds* ends, TryLog* trie
   } else if (const auto* note = std::get_if<share::NoteJobs>(&*command)) {
     apply_note(*note);
   } else if (const auto* adopted = std::get_if<share::AdoptNotes>(&*command)) {
+    for (const share::Change& one : adopted->changes) follow_in_batches(one, true);
     job_notes_.edit().apply(*adopted, share_groups_.edit());
     if (Uniqueness* ids = uniqueness_.find())
       for (const share::Change& one : adopted->changes) ids->follow(one, *share_groups_);
@@ -337,7 +343,9 @@ void Partition::apply_command(const Entry& entry, RecentEnds* ends, TryLog* trie
     for (const OffsetGap& gap : noted->gaps.all()) rare_.edit().gaps.add(gap);
     if (Uniqueness* ids = uniqueness_.find())
       for (const OffsetGap& gap : noted->gaps.all()) ids->lose(gap.from, gap.to);
-  } else {
+    if (Batches* known = find_batches())
+      for (const OffsetGap& gap : noted->gaps.all()) known->applied.lose(gap, is_unpromoted_copy());
+  } else if (!apply_to_batches(*command)) {
     producers_.expire();
   }
 }

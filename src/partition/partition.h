@@ -28,6 +28,8 @@
 #include "base/slice.h"
 #include "model/entry.h"
 #include "model/record_batch.h"
+#include "partition/batches/job_batches.h"
+#include "partition/batches/pending_joins.h"
 #include "partition/command.h"
 #include "partition/leader_epochs.h"
 #include "partition/moves.h"
@@ -123,6 +125,8 @@ class Partition {
   // `jobs`: the command that was proposed together with it, and stands before it.
   void appended(const RecordBatchView& batch, Offset base_offset, Term term,
                 const UniqueJobs* jobs = nullptr);
+  // This command was proposed, and its records right behind it.
+  void appended(const JoinBatches& join) { rare_.edit().batches.edit().pending.add(join); }
   // This command, which has no batch, was proposed. Requires can_produce().
   void appended(const UniqueJobs& jobs);
   // A beginning that judge() calls new was proposed. The producer's batches may follow it at once.
@@ -179,6 +183,8 @@ class Partition {
   const Moves& moves() const { return *moves_; }
   const share::JobNotes& job_notes() const { return *job_notes_; }
   const Uniqueness& uniqueness() const { return *uniqueness_; }
+  const JobBatches& batches() const { return rare_->batches->applied; }
+  const PendingJoins& pending_joins() const { return rare_->batches->pending; }
   const OffsetGaps& gaps() const { return rare_->gaps; }
   // The offsets from `from` to the high watermark, without the gaps.
   std::int64_t messages_from(Offset from) const { return gaps().messages_in(from, high_watermark_); }
@@ -213,11 +219,19 @@ class Partition {
     std::optional<TransactionEvent> beginning;  // that is pending, and counts as one of them
   };
 
+  struct Batches {
+    JobBatches applied;
+    // These are the leader's own.
+    PendingJoins pending;
+    friend bool operator==(const Batches& a, const Batches& b) { return a.applied == b.applied; }
+  };
+
   // Few partitions have any of these, so they share a pointer.
   struct Rare {
     CopyState copy;
     OffsetGaps gaps;  // also those below the start of the log
     share::SpentKeys spent_keys;
+    Lazy<Batches> batches;
     friend bool operator==(const Rare&, const Rare&) = default;
   };
 
@@ -235,6 +249,14 @@ class Partition {
   void apply_command(const Entry& entry, RecentEnds* ends, TryLog* tries);
   void apply_change(const share::Change& change);
   void apply_note(const share::NoteJobs& note);
+  // partition_batches.cc
+  Batches* find_batches();
+  bool is_unpromoted_copy() const { return !copy().is_empty() && !copy().is_promoted(); }
+  // Returns false unless the command is one of batches.
+  bool apply_to_batches(Command& command);
+  void follow_in_batches(const share::Change& change, bool has_ended_elsewhere = false);
+  void follow_in_batches(const Entry& entry);
+
   void delete_below(Offset offset);
   void follow_source_start();
   void apply_promotion(const PromoteCopy& command);

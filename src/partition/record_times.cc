@@ -1,5 +1,6 @@
 #include "partition/record_times.h"
 
+#include "model/batch_headers.h"
 #include "model/record_headers.h"
 #include "partition/moves.h"
 
@@ -15,6 +16,10 @@ RecordTimes RecordTimes::of(const RecordBatchView::Record& record) {
                   : header.name == kTtlHeader           ? &times.ttl_ms
                                                         : nullptr;
     times.has_other_headers |= known == nullptr;
+    if (known == nullptr && is_batch_header(header.name)) {
+      times.has_batch_headers = true;
+      times.is_follower |= header.name == kAfterHeader;
+    }
     if (known == nullptr) return;
     *known = read_milliseconds(header.value.value_or(Bytes()));
     times.has_headers = true;

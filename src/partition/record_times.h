@@ -19,6 +19,9 @@ struct RecordTimes {
   std::optional<std::int64_t> ttl_ms;
   bool has_headers = false;  // one of the three, readable or not
   bool has_other_headers = false;
+  // These two are about the headers of batch_headers.h, which count among the other headers.
+  bool has_batch_headers = false;
+  bool is_follower = false;
 
   static RecordTimes of(const RecordBatchView::Record& record);
   // The later of the two delivery headers; 0 without them.

@@ -26,6 +26,7 @@ constexpr std::uint16_t kJobEndsVersion = 11;
 constexpr std::uint16_t kResultsVersion = 12;
 constexpr std::uint16_t kPrioritiesVersion = 13;
 constexpr std::uint16_t kTriesVersion = 14;
+constexpr std::uint16_t kBatchesVersion = 15;
 
 share::Form form_of_groups(std::uint16_t version) {
   return version >= kParkedJobsVersion ? share::Form::kLong : share::Form::kShort;
@@ -39,7 +40,10 @@ Slice Partition::snapshot(const RecentEnds* ends, const TryLog* tries) const {
   const bool has_results =
       share_groups_->has_results() || std::ranges::any_of(moves_->plans(), &MovePlan::has_results);
   const bool has_priorities = share_groups_->has_page_with_priority();
-  const bool has_tries = tries != nullptr && !tries->is_empty();
+  const TryLog no_tries;
+  if (tries == nullptr) tries = &no_tries;
+  const bool has_batches = !batches().is_empty();
+  const bool has_tries = has_batches || !tries->is_empty();
   const bool has_ends = has_tries || has_priorities || has_results || !ends->is_empty();
   const bool has_level9_state = has_ends || copy().cut() != kNoOffset || !spent_keys().is_empty() ||
                                 uniqueness_->has_more() || job_notes_->has_traces();
@@ -51,7 +55,8 @@ Slice Partition::snapshot(const RecentEnds* ends, const TryLog* tries) const {
   const bool has_queue_state =
       has_jobs_state || !uniqueness_->is_empty() || share_groups_->has_reasons() || moves_->has_queue_plans();
   const PlanForm form = has_queue_state ? PlanForm::kLong : moves_->shortest_form();
-  const std::uint16_t version = has_tries                    ? kTriesVersion
+  const std::uint16_t version = has_batches                  ? kBatchesVersion
+                                : has_tries                  ? kTriesVersion
                                 : has_priorities             ? kPrioritiesVersion
                                 : has_results                ? kResultsVersion
                                 : has_ends                   ? kJobEndsVersion
@@ -80,11 +85,12 @@ Slice Partition::snapshot(const RecentEnds* ends, const TryLog* tries) const {
   if (version >= kLevel9Version) spent_keys().write(out);
   if (version >= kJobEndsVersion) ends->write(out);
   if (has_tries) tries->write(out);
+  if (has_batches) batches().write(out);
   return end_saved_state(std::move(out));
 }
 
 Result<void, RestoreError> Partition::restore(Bytes snapshot, RecentEnds* ends, TryLog* tries) {
-  auto saved = open_saved_state(snapshot, kMagic, kTriesVersion);
+  auto saved = open_saved_state(snapshot, kMagic, kBatchesVersion);
   if (!saved) return unexpected(saved.error());
   Partition restored(config_);
   RecentEnds restored_ends;
@@ -116,6 +122,7 @@ bool Partition::read_state(ByteReader& in, std::uint16_t version, RecentEnds& en
   if (version >= kLevel9Version && !rare_.edit().spent_keys.read(in)) return false;
   if (version >= kJobEndsVersion && !ends.read(in)) return false;
   if (version >= kTriesVersion && !tries.read(in)) return false;
+  if (version >= kBatchesVersion && !rare_.edit().batches.edit().applied.read(in)) return false;
   if (!in.at_end()) return false;
   if (log_start_ < Offset(0) || log_start_ > high_watermark_) return false;
   const bool has_epochs = !epochs_.starts().empty();

@@ -159,7 +159,9 @@ Part archived(Offset first, Offset last, std::int16_t deliveries, Cause cause, c
 Part accepted(Offset first, Offset last, std::int16_t deliveries, const Settings& settings, ResultKind kind,
               std::string_view text) {
   constexpr std::size_t kShortResultBytes = 256;  // a record with an error would save little
-  if (settings.accepted_ms == 0) return {.first = first, .last = last, .state = State::kFinished};
+  if (settings.accepted_ms == 0)
+    return {
+        .first = first, .last = last, .state = State::kFinished, .is_accepted = settings.names_acceptances};
   WorkerResult result{settings.accepted_ms, kind, text};
   if (settings.lacks_room && text.size() > kShortResultBytes)
     result = {settings.accepted_ms, ResultKind::kNoRoom};

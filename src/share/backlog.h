@@ -21,6 +21,8 @@ struct Backlog {
   Offset blocking_offset = kNoOffset;  // a job of that key
   std::int64_t backing_off = 0;        // parked jobs only, by the committed state
   Offset first_near = kNoOffset;       // the first unfinished job without a long delay ahead of it
+  // This part of `delayed` waits for a batch.
+  std::int64_t followers = 0;
 };
 
 }  // namespace kontiki::share

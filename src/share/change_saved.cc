@@ -17,6 +17,7 @@ constexpr unsigned kChangeHasPage = 64;
 constexpr unsigned kChangeHasPlainRun = 128;
 // This is added to the state of a snoozed part that has a reason.
 constexpr unsigned kPartHasReason = 64;
+constexpr unsigned kPartIsAccepted = 32;
 
 unsigned later_fields_of(const Change& change) {
   return (change.decided_ms != 0 ? kChangeHasTime : 0) | (change.edit ? kChangeHasEdit : 0) |
@@ -31,9 +32,14 @@ bool may_be_snoozed(const Part& part) {
 struct ChangeFields {
   static void fields(auto& io, Is<Part> auto& self) {
     const bool has_reason = may_be_snoozed(self) && !self.reason.empty();
-    auto bits = static_cast<std::uint8_t>(std::to_underlying(self.state) | (has_reason ? kPartHasReason : 0));
+    auto bits = static_cast<std::uint8_t>(std::to_underlying(self.state) | (has_reason ? kPartHasReason : 0) |
+                                          (self.is_accepted ? kPartIsAccepted : 0));
     io(self.first, self.last, bits);
-    if constexpr (kIsRead<decltype(self)>) self.state = static_cast<State>(bits & ~kPartHasReason);
+    if constexpr (kIsRead<decltype(self)>) {
+      self.state = static_cast<State>(bits & ~(kPartHasReason | kPartIsAccepted));
+      self.is_accepted = (bits & kPartIsAccepted) != 0;
+    }
+    io.require(!self.is_accepted || self.state == State::kFinished);
     if (self.state != State::kFinished) io(self.deliveries);
     if (self.state == State::kArchiving)
       io.by(

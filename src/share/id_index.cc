@@ -22,6 +22,14 @@ void IdIndex::Chunk::fill(const std::vector<Id>& ids) {
   for (const Id& id : ids) entries[--starts[bucket_of(id.hash)]] = id.hash << 16 | id.place;
 }
 
+void IdIndex::Chunk::find(std::uint32_t hash, Offset first, Offset below, std::vector<Offset>& found) const {
+  const std::size_t bucket = bucket_of(hash);
+  for (std::size_t i = starts[bucket]; i < starts[bucket + 1]; ++i) {
+    const Offset offset = first + std::int64_t{entries[i] & 0xffff};
+    if (entries[i] >> 16 == (hash & 0xffff) && offset < below) found.push_back(offset);
+  }
+}
+
 void IdIndex::add(Offset offset, std::uint32_t hash, std::int64_t time_ms) {
   if (!newest_ids_.empty() && offset - newest_.first >= kChunkOffsets) {
     Chunk& chunk = chunks_[newest_.first] = {newest_.last, newest_.newest_ms};
@@ -42,16 +50,24 @@ std::vector<Offset> IdIndex::find(std::uint32_t hash, Offset below, std::size_t 
   for (const Id& id : newest_ids_)
     if (id.hash == hash) add_found(newest_.first + std::int64_t{id.place});
   for (auto at = std::make_reverse_iterator(chunks_.lower_bound(below));
-       at != chunks_.rend() && found.size() < count; ++at) {
-    const Chunk& chunk = at->second;
-    const std::size_t bucket = chunk.bucket_of(hash);
-    for (std::size_t i = chunk.starts[bucket]; i < chunk.starts[bucket + 1]; ++i)
-      if (chunk.entries[i] >> 16 == (hash & 0xffff))
-        add_found(at->first + std::int64_t{chunk.entries[i] & 0xffff});
-  }
+       at != chunks_.rend() && found.size() < count; ++at)
+    at->second.find(hash, at->first, below, found);
   std::ranges::sort(found, std::greater());
   found.erase(std::ranges::unique(found).begin(), found.end());
   found.resize(std::min(found.size(), count));
+  return found;
+}
+
+std::vector<Offset> IdIndex::find_any(std::vector<std::uint32_t> hashes, Offset below) const {
+  std::ranges::sort(hashes);
+  std::vector<Offset> found;
+  for (const auto& [first, chunk] : chunks_)
+    for (const std::uint32_t hash : hashes) chunk.find(hash, first, below, found);
+  for (const Id& id : newest_ids_)
+    if (const Offset offset = newest_.first + std::int64_t{id.place};
+        offset < below && std::ranges::binary_search(hashes, id.hash))
+      found.push_back(offset);
+  std::ranges::sort(found);
   return found;
 }
 

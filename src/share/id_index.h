@@ -21,6 +21,8 @@ class IdIndex {
   void add(Offset offset, std::uint32_t hash, std::int64_t time_ms);
   // The highest `count` offsets below `below` that may have this hash, the highest first.
   std::vector<Offset> find(std::uint32_t hash, Offset below, std::size_t count) const;
+  // The rising offsets below `below` that may have one of these hashes.
+  std::vector<Offset> find_any(std::vector<std::uint32_t> hashes, Offset below) const;
   std::size_t size() const { return size_; }
   std::size_t bytes() const;
 
@@ -50,6 +52,8 @@ class IdIndex {
 
     std::size_t bucket_of(std::uint32_t hash) const { return std::uint64_t{hash} >> (32 - bits); }
     void fill(const std::vector<Id>& ids);
+    // Adds the offsets below `below` that may have the hash. The chunk begins at `first`.
+    void find(std::uint32_t hash, Offset first, Offset below, std::vector<Offset>& found) const;
   };
 
   std::map<Offset, Chunk> chunks_;  // By their first offset. Invariant: none is empty.

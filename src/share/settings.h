@@ -18,6 +18,8 @@ struct Settings {
   bool backoff_reaches_max = false;  // before the last delivery, as in a queue
   std::int64_t accepted_ms = 0;      // since 1970: the date of results. 0: the group keeps none
   bool lacks_room = false;           // for long results
+  // Acceptances set Part::is_accepted.
+  bool names_acceptances = false;
   friend bool operator==(const Settings&, const Settings&) = default;
 };
 

@@ -20,8 +20,8 @@ std::int64_t wall_end_of(const Window::Range& range, const Now& now) {
 
 void set_wait_for_time(Standing& standing, Wait wait, std::int64_t due_ms) {
   standing.state = JobState::kWaiting;
-  standing.why = wait == Wait::kBackOff ? Why::kBackOff : Why::kDelay;
-  standing.due_ms = due_ms;
+  standing.why = why_of(wait, due_ms);
+  if (standing.why != Why::kBatch) standing.due_ms = due_ms;
 }
 
 // `row_key` and `page_level` are for a parked job.

@@ -15,8 +15,8 @@
 
 namespace kontiki::share {
 
-enum class JobState : std::int8_t { kReady, kLocked, kWaiting, kDead, kFinished };        // as in ListJobs
-enum class Why : std::int8_t { kNone, kDelay, kBackOff, kKey, kKeyLimit, kTransaction };  // likewise
+enum class JobState : std::int8_t { kReady, kLocked, kWaiting, kDead, kFinished };  // as in ListJobs
+enum class Why : std::int8_t { kNone, kDelay, kBackOff, kKey, kKeyLimit, kTransaction, kBatch };  // likewise
 
 struct Standing {
   JobState state = JobState::kReady;
@@ -28,6 +28,11 @@ struct Standing {
   std::string error = {};
   std::optional<JobNotes::End> end = {};  // of a finished job, unless that is forgotten
 };
+
+// The reason of a job that waits for this time.
+inline Why why_of(Wait wait, std::int64_t due_ms) {
+  return wait == Wait::kBackOff ? Why::kBackOff : due_ms == kEndlessMs ? Why::kBatch : Why::kDelay;
+}
 
 // Which of the jobs with Wait::kKey really wait. The others need only a worker.
 enum class KeyWaits : std::uint8_t { kNone, kSome, kAll };

@@ -43,7 +43,8 @@ void append(std::vector<Part>& parts, const Part& part) {
   if (!parts.empty()) {
     Part& before = parts.back();
     if (before.last + 1 == part.first && before.state == part.state && before.deliveries == part.deliveries &&
-        before.cause == part.cause && before.wait_ms == part.wait_ms && before.reason == part.reason) {
+        before.cause == part.cause && before.wait_ms == part.wait_ms && before.reason == part.reason &&
+        before.is_accepted == part.is_accepted) {
       before.last = part.last;
       return;
     }

@@ -60,6 +60,8 @@ struct Part {
       Cause::kNone;          // kArchiving; the leader also notes it for a dropped record, which is kFinished
   std::int32_t wait_ms = 0;  // kBackingOff only
   std::string reason = {};   // the worker's, if it is archiving; from level 11 on also of a snooze
+  // A worker has accepted these finished jobs. Only a queue with batches says so, which needs level 11.
+  bool is_accepted = false;
 
   bool has_result() const { return cause == Cause::kAccepted; }
   bool is_dead() const { return state == State::kArchiving && !has_result(); }

@@ -50,6 +50,9 @@ std::optional<Refusal> check_delays(const OpenBatch& batch, const Arrival& arriv
   batch.for_each([&](const OpenBatch::Record& record) {
     const auto times = partition::RecordTimes::of(record);
     if (times.has_other_headers && facts.lacks_ids) facts.lacks_ids = !has_name_header(record);
+    facts.has_batch_headers |= times.has_batch_headers;
+    // The index has to read a follower, as it does a delayed job.
+    if (times.is_follower) facts.has_time_headers = true;
     if (!times.has_headers) return;
     facts.has_time_headers = true;
     if (obeyed.is_queue && times.delivery_delay_ms) ++facts.relative_delays;

@@ -22,11 +22,14 @@ std::optional<Refusal> check_target(const OpenBatch& batch, const Arrival& arriv
   const bool obeys_ttl = setting("record.ttl.enable") == "true" || setting(metadata::kQueueEnable) == "true";
   if (!needs_keys && !obeys_ttl) return std::nullopt;
   const bool has_priorities = setting(metadata::kQueuePriorities) == "true";
+  const bool is_queue = setting(metadata::kQueueEnable) == "true";
   BadRecords bad;
   batch.for_each([&](const OpenBatch::Record& record) {
     auto mistake = needs_keys && !record.key ? "it is compacted, so every record needs a key"
                                              : partition::mistake_in_times(record, {.ttl = obeys_ttl});
     if (!mistake && has_priorities) mistake = kafka::mistake_in_priority(record);
+    if (!mistake && is_queue && !BatchFields::of(record).is_empty())
+      mistake = "a member or a follower of a batch has to go to its queue directly";
     if (mistake)
       bad.add(record.offset_delta, kafka::ErrorCode::kInvalidRecord,
               fmt::format("the delivery.topic \"{}\" does not take the record: {}", target->name, *mistake));

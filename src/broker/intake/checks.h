@@ -28,6 +28,7 @@ struct Arrival {
   std::span<const storage::LostEntries> lost = {};  // no broker has a sound copy of them
   StateRoom room = {};
   CleanupPolicy default_policy = CleanupPolicy::kDelete;
+  std::string_view topic = {};
 };
 
 UniqueRule unique_rule(const Arrival& arrival);
@@ -39,6 +40,9 @@ struct Facts {
   bool lacks_ids = false;                  // no record has a token, or a header for JobIds; false: not known
   std::int32_t relative_delays = 0;        // jobs whose delay counts from their arrival
   std::optional<UniqueBatch> unique = {};  // none: no ids, tokens or repeats
+  bool has_batch_headers = false;
+  // It announces the members and followers among the stored jobs.
+  std::optional<partition::JoinBatches> joins = {};
   // The batch may be stored only after this change of the topic. It is checked anew then.
   std::optional<metadata::SetTopicConfigs> settings_first = {};
   std::optional<std::uint64_t> missed_schemas = {};  // a digest of the ids that the subject lacks
@@ -54,6 +58,7 @@ CheckFunction check_target;
 CheckFunction check_schemas;
 CheckFunction check_partitions;
 CheckFunction check_ids;
+CheckFunction check_batches;
 
 struct Check {
   enum class Batches : std::uint8_t {

@@ -1,6 +1,7 @@
 #include "broker/intake/copied_batches.h"
 
 #include "base/limits.h"
+#include "broker/intake/joining_jobs.h"
 #include "kafka/compression.h"
 #include "model/copied_batch.h"
 #include "partition/command.h"
@@ -112,7 +113,9 @@ void CopiedBatches::announce(const partition::FollowSource& follow) {
 
 void CopiedBatches::fill_once() {
   const auto count = static_cast<std::uint32_t>(std::min(empty_to_ - place_.end, kEmptyBatchOffsetsMax));
-  entries_.push_back({.payload = empty_batch(place_.end, count, place_.leader_epoch), .offset_count = count});
+  Slice empty = empty_batch(place_.end, count, place_.leader_epoch);
+  announce_jobs(*RecordBatchView::parse(empty.bytes()), false);
+  entries_.push_back({.payload = std::move(empty), .offset_count = count});
   place_.end = place_.end + std::int64_t{count};
   // Markers and compaction leave many short gaps, which the source counts too.
   constexpr std::uint32_t kNotedOffsetsMin = 1U << 24;
@@ -142,11 +145,31 @@ void CopiedBatches::add(const RecordBatchView& batch) {
     stored = has_records ? kafka::compressed(*cut, batch.codec()) : *cut;
   }
   stamp(stored.writable(), place_.end, place_.leader_epoch);
+  announce_jobs(*RecordBatchView::parse(stored.bytes()), is_moved);
   const Offset behind = source_offset_behind(batch);
   entries_.push_back({.payload = std::move(stored),
                       .offset_count = static_cast<std::uint32_t>(behind - place_.end),
                       .max_timestamp = std::max<std::int64_t>(date_of(batch, is_moved), -1)});
   place_.end = behind;
+}
+
+// A forced promotion then finds each copied member in its batch, although the source's facts come later.
+void CopiedBatches::announce_jobs(const RecordBatchView& stored, bool is_moved) {
+  if (place_.queue.empty()) return;
+  JoiningJobs joining(place_.queue, place_.end, place_.now_ms, is_moved);
+  const auto unpacked =
+      kafka::unpack_each(stored, limits::kRequestBytesMax, [&](const RecordBatchView::Record& record) {
+        joining.add(place_.end + std::int64_t{record.offset_delta}, joining.fields_of(record), record);
+        return true;
+      });
+  if (stored.codec() != Codec::kNone) unpacked_bytes_ += unpacked.value_or(kCopyStepBytes);
+  partition::JoinBatches join = std::move(joining).take();
+  if (!unpacked) join.jobs.clear();
+  place_.has_batches |= !join.jobs.empty();
+  join.lacks_records =
+      place_.has_batches && (!unpacked || stored.record_count() <= stored.last_offset_delta());
+  if (join.lacks_records || !join.jobs.empty())
+    entries_.push_back({.kind = EntryKind::kCommand, .payload = partition::encode(join)});
 }
 
 // The time by which the source finds and deletes the batch. Some clients get the header wrong, so the records count.

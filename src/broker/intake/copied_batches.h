@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <optional>
 #include <set>
+#include <string>
 #include <vector>
 
 namespace kontiki::broker::intake {
@@ -28,6 +29,9 @@ class CopiedBatches {
     std::int32_t leader_epoch = 0;
     std::int64_t now_ms = 0;
     bool notes_gaps = false;  // the cluster's level allows it
+    // This is the name of a queue whose members and followers are announced. It is empty for any other topic.
+    std::string queue = {};
+    bool has_batches = false;
   };
   CopiedBatches(kafka::CopyRecordsRequest::Partition fetched, const Place& place);
 
@@ -46,6 +50,7 @@ class CopiedBatches {
   void announce(const partition::FollowSource& follow);
   void fill_once();
   void add(const RecordBatchView& batch);
+  void announce_jobs(const RecordBatchView& stored, bool is_moved);
   std::int64_t date_of(const RecordBatchView& batch, bool is_moved);
   void refuse(kafka::ErrorCode error, std::string_view why);
 

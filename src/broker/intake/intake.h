@@ -14,6 +14,8 @@ struct Accepted {
   partition::Admission admission;
   Facts facts = {};
   Slice unpacked = {};  // the records of `batch`, if it is compressed and was unpacked
+
+  const partition::JoinBatches* joins() const { return facts.joins ? &*facts.joins : nullptr; }
 };
 // The batch has to be taken in again later.
 struct Postponed {

@@ -21,15 +21,19 @@ void walk_delayed(ShardContext& shard, LogId partition, std::int64_t deadline_us
                   std::function<bool(const share::PageSummary&)> wants, RowVisit visit, WalkDone done) {
   const PartitionHost* known = shard.host(partition);
   const std::string group = known == nullptr ? "" : known->name().topic;
-  auto begin = [&shard, partition, deadline_us, group, wanted = std::move(wants), each = std::move(visit),
-                answer_to = std::move(done)](PartitionHost* host) mutable {
+  RowVisit visit_delayed = [any = std::move(visit)](const share::Row& row) {
+    if (row.due_ms != share::kEndlessMs) any(row);
+  };
+  auto begin = [&shard, partition, deadline_us, group, wanted = std::move(wants),
+                each = std::move(visit_delayed), answer_to = std::move(done)](PartitionHost* host) mutable {
     if (host == nullptr) return answer_to(nullptr, ErrorCode::kNotLeaderOrFollower);
     if (!host->queue_settings().delays_jobs() || !host->partition().moves().keeps_jobs_in_place())
       return answer_to(host, ErrorCode::kNone);
     const std::int64_t now_ms = shard.clock().due_ms();
     const auto wants_page = [now_ms, wanted](const share::Page& page) {
       const bool has_delays = page.wait == share::Wait::kDelay || page.wait == share::Wait::kLongDelay;
-      return has_delays && page.summary.last_due_ms >= now_ms && wanted(page.summary);
+      return has_delays && page.summary.last_due_ms >= now_ms &&
+             page.summary.first_due_ms != share::kEndlessMs && wanted(page.summary);
     };
     const auto visit_row = [now_ms, each](const share::Page&, const share::Row& row) {
       if (row.due_ms >= now_ms) each(row);
@@ -89,8 +93,10 @@ void list_delayed_jobs(ShardContext& shard, LogId partition, DelayedJobs::Place 
   };
   walk_delayed(shard, partition, deadline_us, wants, visit,
                [jobs, answer_to = std::move(done)](PartitionHost* host, ErrorCode error) mutable {
-                 if (host != nullptr && host->partition().moves().keeps_jobs_in_place())
-                   jobs->count = host->share()->backlog(host->name().topic).delayed;
+                 if (host != nullptr && host->partition().moves().keeps_jobs_in_place()) {
+                   const share::Backlog backlog = host->share()->backlog(host->name().topic);
+                   jobs->count = backlog.delayed - backlog.followers;
+                 }
                  answer_to(host, error, *jobs);
                });
 }

@@ -67,6 +67,7 @@ JobCounts count_jobs(PartitionHost& host, const std::string& group, std::int64_t
   if (counts.ready > counts.behind_key) counts.limited_by = share->limits().binding_limit(group);
   counts.first_near = backlog.first_near;
   counts.delayed = backlog.delayed + backlog.delayed_elsewhere + held_back;
+  counts.followers = std::min(backlog.followers, backlog.delayed);
   if (backlog.ready_since_ms >= 0)
     counts.oldest_ready_ms = std::max<std::int64_t>(wall_ms - backlog.ready_since_ms, 0);
   counts.blocked = backlog.blocking_jobs;

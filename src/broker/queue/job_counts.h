@@ -29,6 +29,8 @@ struct JobCounts {
   std::string blocking_key = {};
   Offset first_near = kNoOffset;  // as in share::Backlog
   BindingLimit limited_by = BindingLimit::kNone;
+  // This part of `delayed` waits for a batch.
+  std::int64_t followers = 0;
 };
 
 // The host serves. A group that has not begun has finished nothing.

@@ -1,5 +1,6 @@
 #include "broker/queue/job_facts.h"
 
+#include "broker/queue/batch_facts.h"
 #include "broker/queue/queues.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/gathered_list.h"
@@ -171,6 +172,10 @@ bool take_id_facts(FactImport& into) {
   return true;
 }
 
+bool take_runs_of_batches(FactImport& into) {
+  return take_batch_facts(into.state, into.queue, into.page, into.commands);
+}
+
 struct FactKind {
   std::string_view name;
   std::size_t numbers;  // of a row
@@ -183,6 +188,8 @@ constexpr FactKind kFactKinds[] = {
     {kafka::kOutcomeFacts, 2, true, list_outcome_facts, take_outcome_facts},
     {kafka::kErrorFacts, 0, false, list_error_facts, take_error_facts},
     {kafka::kIdFacts, 4, false, list_id_facts, take_id_facts},
+    {kafka::kMemberFacts, kafka::kBatchFactNumbers, true, list_batch_facts, take_runs_of_batches},
+    {kafka::kFollowerFacts, kafka::kBatchFactNumbers, true, list_batch_facts, take_runs_of_batches},
 };
 
 // Null also if the page has impossible offsets.
@@ -230,7 +237,9 @@ std::optional<std::vector<partition::Command>> commands_for_facts(const partitio
 void set_facts(ShardContext& shard, PartitionHost& host, const FactPage& page, std::int64_t deadline_us,
                std::move_only_function<void(kafka::ErrorCode)> done) {
   using kafka::ErrorCode;
-  if (shard.cluster().level() < metadata::kLevelOfQueueState) return done(ErrorCode::kUnsupportedVersion);
+  const bool is_of_batches = page.kind == kafka::kMemberFacts || page.kind == kafka::kFollowerFacts;
+  if (shard.cluster().level() < (is_of_batches ? metadata::kLevelOfBatches : metadata::kLevelOfQueueState))
+    return done(ErrorCode::kUnsupportedVersion);
   auto commands = commands_for_facts(host.partition(), host.name().topic, page);
   if (commands && commands->size() == 1 && host.is_copy())
     if (auto* adopted = std::get_if<share::AdoptNotes>(&commands->front());

@@ -84,13 +84,23 @@ class JobFilter : public std::enable_shared_from_this<JobFilter> {
 
   bool wants(const share::Page& page) {
     const share::PageSummary& all = page.summary;
-    const Why why = page.wait == share::Wait::kKey       ? Why::kKey
-                    : page.wait == share::Wait::kBackOff ? Why::kBackOff
-                                                         : Why::kDelay;
-    return (wants(why) || (why == Why::kKey && wants(Why::kKeyLimit))) &&
-           place_of(all.highest, why, all.last_due_ms) >= from_ &&
-           !is_beyond(place_of(all.lowest, why, all.first_due_ms)) &&
+    // Delayed jobs and followers may share a page.
+    const bool is_of_keys = page.wait == share::Wait::kKey;
+    const Why first = is_of_keys ? Why::kKey : share::why_of(page.wait, all.first_due_ms);
+    const Why last = is_of_keys ? Why::kKey : share::why_of(page.wait, all.last_due_ms);
+    return (wants(first) || wants(last) || (is_of_keys && wants(Why::kKeyLimit))) &&
+           place_of(all.highest, last, all.last_due_ms) >= from_ &&
+           !is_beyond(place_of(all.lowest, first, all.first_due_ms)) &&
            share::may_have(look(), page, share::JobState::kWaiting);
+  }
+
+  // The first offset from this one on that the request's batch has. It is share::kOffsetMax if there is none.
+  Offset next_in_batch(Offset from) const {
+    if (!request_.batch) return from;
+    const partition::JobBatches& batches = shard_.host(partition_)->partition().batches();
+    const auto batch = batches.find(*request_.batch);
+    const auto run = batch ? batches.runs(request_.of_followers).next_of(*batch, from) : std::nullopt;
+    return run ? run->first : share::kOffsetMax;
   }
 
   void keep(const Place& place) {
@@ -104,7 +114,7 @@ class JobFilter : public std::enable_shared_from_this<JobFilter> {
     const Place place = place_of(job, standing.why, standing.due_ms);
     if (is_beyond(place)) return false;
     if (standing.state == share::JobState::kWaiting && wants(standing.why) && place >= from_ &&
-        job >= view_->start && job < end_ &&
+        job >= view_->start && job < end_ && next_in_batch(job) == job &&
         (!request_.error || is_same_error(*request_.error, standing.error)))
       keep(place);
     return true;
@@ -119,7 +129,8 @@ class JobFilter : public std::enable_shared_from_this<JobFilter> {
              range.state == share::State::kBackingOff && job <= range.last; ++job)
           if (!offer_job(job)) break;
     for (const bool behind_key : {false, true}) {
-      const bool is_wanted = behind_key ? wants(Why::kKey) || wants(Why::kKeyLimit) : wants(Why::kDelay);
+      const bool is_wanted =
+          behind_key ? wants(Why::kKey) || wants(Why::kKeyLimit) : wants(Why::kDelay) || wants(Why::kBatch);
       if (view.index == nullptr || !is_wanted) continue;
       for (Offset job = view.index->next_waiting(behind_key, first, end_); job < end_;
            job = view.index->next_waiting(behind_key, job + 1, end_))
@@ -139,9 +150,10 @@ class JobFilter : public std::enable_shared_from_this<JobFilter> {
     const Revocations& revocations = host.share()->revocations();
     may_have_markers_ = true;
     for (const auto& [begin, end] : runs_from(std::max(view_->start, from_.second)))
-      for (Offset job = share::next_unfinished(window, begin); job < end && !next_;
-           job = share::next_unfinished(window, job + 1))
-        if (window.part_from(job).state != share::State::kArchiving && !revocations.is_revoked(job))
+      for (Offset job = share::next_unfinished(window, next_in_batch(begin)); job < end && !next_;
+           job = share::next_unfinished(window, next_in_batch(job + 1)))
+        if (window.part_from(job).state != share::State::kArchiving && !revocations.is_revoked(job) &&
+            next_in_batch(job) == job)
           keep({0, job});
   }
 

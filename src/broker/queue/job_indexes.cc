@@ -276,6 +276,12 @@ void JobIndexes::add(const Place& at, const RecordBatchView& batch, const Record
         times.has_long_delay && job.key && (rules.is_ordered || times.due_ms >= shard_.clock().due_ms());
     job.id = delivery_id(record).transform(share::hash_of_id).value_or(0);
   }
+  // The header alone holds a follower back, so no loss of other state can start it early.
+  if (headers.is_follower && rules.delays && at.group == host_.name().topic &&
+      !kafka::is_letter_of_other_topic(record, at.group)) {
+    job.due_ms = job.due_at_ms = share::kEndlessMs;
+    job.has_long_delay = job.key.has_value();
+  }
   if (rules.has_ttl && headers.ttl_ms && !is_dead_letter(batch, record))
     job.expires_ms =
         partition::expires_ms(headers, times.timestamp_ms, times.due_ms).value_or(job.expires_ms);

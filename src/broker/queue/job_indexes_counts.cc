@@ -53,6 +53,8 @@ share::Backlog JobIndexes::backlog(const std::string& group) {
   if (!is_ordered) parked.keys.clear();
   share::Backlog backlog = at.index.backlog(parked.keys);
   backlog.delayed += parked.delayed;
+  if (const partition::JobBatches& batches = host_.partition().batches(); group == batches.group())
+    backlog.followers = std::min(batches.followers().tally().waiting, backlog.delayed);
   // The lag leaves the gaps out already.
   const std::int64_t in_gaps =
       host_.partition().untouched_in_gaps(at.window, host_.log_start(), at.index.end());

@@ -33,7 +33,7 @@ constexpr std::size_t kListedBytesMax = 1u << 20;
 constexpr std::size_t kListedHeaderBytes = 16;  // that each header counts beside its text
 
 static_assert(kafka::ListJobsRequest::kFinished == static_cast<int>(JobState::kFinished) &&
-              ListedJob::kTransaction == static_cast<int>(share::Why::kTransaction) &&
+              ListedJob::kBatch == static_cast<int>(share::Why::kBatch) &&
               ListedJob::kDropped == static_cast<int>(share::JobNotes::End::kDropped));
 
 // The value is about how many bytes the job has in the answer.
@@ -92,7 +92,9 @@ class JobSearch : public std::enable_shared_from_this<JobSearch> {
     if (host == nullptr) return fail(ErrorCode::kNotLeaderOrFollower);
     end_ = host->partition().high_watermark();
     if (query_.id || query_.origin) return find_ids();
-    if (!query_.state) {
+    if (query_.batch) {
+      choose_in_batch(*host);
+    } else if (!query_.state) {
       for (const Offset job : query_.offsets)
         if (job >= host->log_start() && job < end_) chosen_[job];
     } else if (query_.of_letters) {
@@ -109,7 +111,8 @@ class JobSearch : public std::enable_shared_from_this<JobSearch> {
   // None until the job's row has been read, or the job is found in memory.
   using Chosen = std::map<Offset, std::optional<share::Standing>>;
 
-  bool is_falling() const { return query_.id || query_.origin || query_.state == JobState::kFinished; }
+  bool lists_finished() const { return query_.state == JobState::kFinished && !query_.batch; }
+  bool is_falling() const { return query_.id || query_.origin || lists_finished(); }
   bool wants_priority(Priority priority) const { return query_.priority.value_or(priority) == priority; }
   void fail(ErrorCode error) { done_(nullptr, {.error_code = error}); }
   PartitionHost* leader() const {
@@ -155,6 +158,23 @@ class JobSearch : public std::enable_shared_from_this<JobSearch> {
                         std::back_inserter(jobs));
     }
     choose_falling(std::move(jobs));
+  }
+
+  // A run knows only whether its jobs have ended, so read_jobs() leaves out those in another state.
+  void choose_in_batch(PartitionHost& host) {
+    const auto batch = host.partition().batches().find(*query_.batch);
+    const partition::JobRuns& runs = host.partition().batches().runs(query_.of_followers);
+    const Offset from = std::max(query_.cursor.value_or(Offset(0)), host.log_start());
+    for (auto run = batch ? runs.next_of(*batch, from) : std::nullopt; run;
+         run = runs.next_of(*batch, run->last + 1)) {
+      if (query_.state && run->state.is_open != (*query_.state < JobState::kDead)) continue;
+      for (const auto& [first, end] : MessageRuns(host.partition().gaps(), run->first, run->last + 1))
+        for (Offset job = first; job < end; ++job) {
+          if (chosen_.size() == query_.jobs_max) return void(next_ = job);
+          chosen_[job];
+          if (query_.priority) unindexed_.insert(job);
+        }
+    }
   }
 
   void choose_open_letters(PartitionHost& host) {
@@ -368,7 +388,7 @@ class JobSearch : public std::enable_shared_from_this<JobSearch> {
   void finish(PartitionHost* host, ErrorCode error) {
     if (host == nullptr) return fail(error);
     // Held segments lose their finished jobs from the oldest on.
-    if (query_.state == JobState::kFinished && jobs_.empty() && !chosen_.empty() &&
+    if (lists_finished() && jobs_.empty() && !chosen_.empty() &&
         chosen_.rbegin()->first < host->replica()->log_start().next_offset)
       next_.reset();
     kafka::ListJobsResponse response{.cursor = next_ ? next_->value : -1, .end_offset = end_.value};

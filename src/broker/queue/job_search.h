@@ -28,6 +28,8 @@ struct JobQuery {
   std::optional<std::string> id = {};
   std::optional<std::string> origin = {};
   std::vector<Offset> offsets = {};
+  std::optional<std::string> batch = {};
+  bool of_followers = false;
   std::optional<Offset> cursor = {};
   std::size_t jobs_max = 1;
   std::optional<std::size_t> value_bytes_max = {};  // none: the answer has only the offsets of the jobs

@@ -130,7 +130,8 @@ void Queues::changed(PartitionHost& host) {
   const partition::Partition& state = host.partition();
   memory_.count(host);
   if (JobIds* kept = kept_ids(host)) kept->applied();
-  if (ShareHost* sharing = share_if_any(host)) sharing->changed();
+  if (ShareHost* sharing = state.batches().due().empty() ? share_if_any(host) : share(host))
+    sharing->changed();
   waits_->changed(host.id());
   const bool has_jobs = host.queue_settings().delays_jobs() && !state.moves().keeps_jobs_in_place() &&
                         host.serves() && mover(host).has_jobs_to_schedule();

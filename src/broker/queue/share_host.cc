@@ -64,7 +64,7 @@ void ShareHost::made_anew() {
   index_upkeep_.indexes().applied(log_.next_index());
   locks_.take_over();
   index_upkeep_.parking().log_changed();
-  index_upkeep_.changed();
+  changed();
 }
 
 void ShareHost::appended(const Slice& batch) {
@@ -99,6 +99,7 @@ void ShareHost::when_committed(ShareCommitted done) {
 
 void ShareHost::changed() {
   index_upkeep_.changed();
+  followers_.changed();
 }
 
 void ShareHost::note_deleted() {

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "broker/queue/sharing/deleted_jobs.h"
+#include "broker/queue/sharing/followers.h"
 #include "broker/queue/sharing/job_admin.h"
 #include "broker/queue/sharing/letters.h"
 #include "broker/queue/sharing/members.h"
@@ -78,6 +79,7 @@ class ShareHost {
   Members members_{base_, locks_, acquirer_};
   Rulings rulings_{base_, revocations_, journal_, locks_, index_upkeep_.parking(), limits_};
   JobAdmin job_admin_{base_, revocations_, journal_, locks_, starts_, index_upkeep_};
+  Followers followers_{base_, journal_, locks_, starts_, index_upkeep_, job_admin_};
 };
 
 }  // namespace kontiki::broker

@@ -35,6 +35,10 @@ bool descends_from(const metadata::Topic& queue, const TopicId& id) {
 
 }  // namespace
 
+bool has_moving_result(const PartitionHost& host, Offset job) {
+  return moving_result_of(host, job).has_value();
+}
+
 void show_progress(ShardContext& shard, PartitionHost& host, kafka::ListJobsResponse::Job& job) {
   const ShareHost* sharing = job.state == kafka::ListJobsRequest::kLocked ? host.share() : nullptr;
   const share::Window* window = sharing == nullptr ? nullptr : sharing->window(host.name().topic);

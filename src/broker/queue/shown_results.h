@@ -18,5 +18,7 @@ void show_moving_result(const PartitionHost& host, kafka::ListJobsResponse::Job&
 // an earlier queue of the same name.
 bool show_stored_result(ShardContext& shard, const PartitionHost& host, const RecordBatchView::Record& record,
                         kafka::ListJobsResponse::Job& job);
+// The job of a queue is accepted, and its result is not committed in its topic yet.
+bool has_moving_result(const PartitionHost& host, Offset job);
 
 }  // namespace kontiki::broker

@@ -1,5 +1,6 @@
 #include "broker/queue/unfinished_jobs.h"
 
+#include "broker/queue/doubtful_followers.h"
 #include "broker/queue/page_walk.h"
 #include "broker/queue/share_host.h"
 #include "broker/replicas/partition_host.h"
@@ -57,7 +58,8 @@ share::Part part_with_letters(const PartitionHost& host, const std::string& grou
 }
 
 UnfinishedJobs unfinished_page(PartitionHost& host, const std::string& group, Offset from, Offset end,
-                               std::size_t runs_max, const ParkedRuns& parked, ShardContext& shard) {
+                               std::size_t runs_max, const ParkedRuns& parked,
+                               const DoubtfulFollowers& followers, ShardContext& shard) {
   const std::int64_t wall_ms = shard.clock().wall_ms();
   const bool marks_due = shard.cluster().level() >= metadata::kLevelOfJobsById;
   const bool tells_ranks = shard.cluster().level() >= metadata::kLevelOfQueueState;
@@ -93,6 +95,7 @@ UnfinishedJobs unfinished_page(PartitionHost& host, const std::string& group, Of
       if (ranked == at) run.rank = window->rank_of(at);
     }
     if (!tells_ranks) run.rank.reset();
+    if (part.state != share::State::kFinished) followers.limit(run);
     at = run.last + 1;
     if (part.state == share::State::kFinished) continue;
     UnfinishedRun* before = page.runs.empty() ? nullptr : &page.runs.back();
@@ -112,11 +115,14 @@ UnfinishedJobs unfinished_page(PartitionHost& host, const std::string& group, Of
 }  // namespace
 
 void list_unfinished(ShardContext& shard, LogId partition, std::string group, Offset from,
-                     std::size_t runs_max, std::int64_t deadline_us,
+                     std::size_t runs_max, std::int64_t deadline_us, std::optional<Offset> listed_from,
                      std::move_only_function<void(ErrorCode, UnfinishedJobs)> done) {
-  auto begin = [&shard, partition, group, from, runs_max, deadline_us,
+  auto begin = [&shard, partition, group, from, runs_max, deadline_us, listed_from,
                 answer_to = std::move(done)](PartitionHost* host) mutable {
     if (host == nullptr) return answer_to(ErrorCode::kNotLeaderOrFollower, {});
+    const partition::JobBatches& batches = host->partition().batches();
+    if (!listed_from && group == batches.group() && batches.followers().tally().open > 0)
+      return answer_to(ErrorCode::kUnsupportedVersion, {});
     const Offset first = std::max(from, host->log_start());
     Offset end = host->partition().high_watermark();
     if (const share::Window* window = host->share()->window(group))
@@ -135,11 +141,12 @@ void list_unfinished(ShardContext& shard, LogId partition, std::string group, Of
                                                                     : 0,
                                  row.rank.is_given() ? std::optional(row.rank) : std::nullopt};
     };
-    auto walked = [&shard, group, first, end, runs_max, parked, then = std::move(answer_to)](
-                      PartitionHost* leader, ErrorCode error) mutable {
+    auto walked = [&shard, group, first, end, runs_max, parked, listed_from, from,
+                   then = std::move(answer_to)](PartitionHost* leader, ErrorCode error) mutable {
       if (leader == nullptr) return then(error, {});
       // The page may rest on verdicts that are not committed yet, and a backup must not lose their jobs.
-      UnfinishedJobs page = unfinished_page(*leader, group, first, end, runs_max, *parked, shard);
+      const DoubtfulFollowers followers(leader->partition(), group, listed_from.value_or(Offset(0)), from);
+      UnfinishedJobs page = unfinished_page(*leader, group, first, end, runs_max, *parked, followers, shard);
       leader->share()->when_committed(
           [found = std::move(page), last = std::move(then)](ErrorCode result) mutable {
             last(result, result == ErrorCode::kNone ? std::move(found) : UnfinishedJobs());

@@ -34,8 +34,9 @@ struct UnfinishedJobs {
 };
 
 // It confirms the lead. `done` runs once. A group that has not begun has finished nothing.
+// The first page of the listing has begun at `listed_from`. A client that knows no batches does not say that.
 void list_unfinished(ShardContext& shard, LogId partition, std::string group, Offset from,
-                     std::size_t runs_max, std::int64_t deadline_us,
+                     std::size_t runs_max, std::int64_t deadline_us, std::optional<Offset> listed_from,
                      std::move_only_function<void(kafka::ErrorCode, UnfinishedJobs)> done);
 
 }  // namespace kontiki::broker

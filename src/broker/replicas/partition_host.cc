@@ -81,6 +81,7 @@ void PartitionHost::upkeep(std::int64_t steady_ms) {
   shard_.replicas().recent_batches().clear();
   shard_.queue_events().upkeep(*this);
   forget_expired_ids();
+  forget_ended_batches();
   // Once it was asked for, a command is due again only a whole period later.
   if (partition_.can_produce() && (!serves() || replica_->is_busy())) return;
   const auto command = partition_.due_command(steady_ms);

@@ -112,6 +112,7 @@ class PartitionHost final : public PartitionContext {
 
   // partition_unique.cc
   void forget_expired_ids();
+  void forget_ended_batches();
   bool knows_token(const partition::IdHash& token) const;  // of an applied or a pending batch
 
   // partition_copy.cc
@@ -190,7 +191,8 @@ class PartitionHost final : public PartitionContext {
   Progress try_produce(QueuedBatch& next) override;
   void refuse(const partition::Admission& admission, const BatchSequence& sequence, ProduceDone done);
   Progress propose(const Slice& batch, const partition::Admission& admission, ProduceDone& done,
-                   const partition::UniqueJobs* jobs = nullptr);
+                   const partition::UniqueJobs* jobs = nullptr,
+                   const partition::JoinBatches* joins = nullptr);
   // partition_intake.cc
   intake::Arrival arrival(intake::Origin origin) const;
   intake::Budget unpacking_budget() const;

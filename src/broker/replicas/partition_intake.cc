@@ -27,7 +27,8 @@ intake::Arrival PartitionHost::arrival(intake::Origin origin) const {
           shard_.dating_ms(),
           lost,
           shard_.state_budget().room_of(id_),
-          shard_.options().default_cleanup_policy};
+          shard_.options().default_cleanup_policy,
+          name_.topic};
 }
 
 intake::Budget PartitionHost::unpacking_budget() const {
@@ -61,7 +62,7 @@ PartitionHost::Progress PartitionHost::take_in(const Slice& batch, partition::Ad
     shard_.replicas().recent_batches().add(accepted.batch, std::move(accepted.unpacked));
   if (accepted.facts.unique) return propose_unique(accepted, deadline_us, done);
   if (accepted.facts.lacks_ids) rare_.edit().batch_without_ids = accepted.admission.base_offset;
-  const Progress progress = propose(accepted.batch, accepted.admission, done);
+  const Progress progress = propose(accepted.batch, accepted.admission, done, nullptr, accepted.joins());
   if (Rare* rare = rare_.find()) rare->batch_without_ids = kNoOffset;
   return progress;
 }

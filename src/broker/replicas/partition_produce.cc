@@ -136,17 +136,21 @@ void PartitionHost::refuse(const partition::Admission& admission, const BatchSeq
 }
 
 PartitionHost::Progress PartitionHost::propose(const Slice& batch, const partition::Admission& admission,
-                                               ProduceDone& done, const partition::UniqueJobs* jobs) {
+                                               ProduceDone& done, const partition::UniqueJobs* jobs,
+                                               const partition::JoinBatches* joins) {
   CHECK(admission.base_offset == replica_->next_offset(), "the partition and its log disagree about the end");
   if (!has_room()) return Progress::kNoRoom;
   partition_.stamp(batch.writable(), admission);
-  const std::array<multiraft::Proposal, 2> both{
-      {{.kind = EntryKind::kCommand, .payload = jobs == nullptr ? Slice() : partition::encode(*jobs)},
-       {.kind = EntryKind::kData,
-        .payload = batch,
-        .offset_count = admission.offset_count,
-        .max_timestamp = admission.max_timestamp}}};
-  const auto proposals = std::span(both).last(jobs == nullptr ? 1 : 2);
+  // The announcements stand right before their batch, and that of the ids comes last.
+  std::array<multiraft::Proposal, 3> all;
+  std::size_t count = 0;
+  if (joins != nullptr) all.at(count++) = {.kind = EntryKind::kCommand, .payload = partition::encode(*joins)};
+  if (jobs != nullptr) all.at(count++) = {.kind = EntryKind::kCommand, .payload = partition::encode(*jobs)};
+  all.at(count++) = {.kind = EntryKind::kData,
+                     .payload = batch,
+                     .offset_count = admission.offset_count,
+                     .max_timestamp = admission.max_timestamp};
+  const auto proposals = std::span(all).first(count);
   const Term term = replica_->term();
   const auto index = replica_->propose(proposals);
   if (!index) {
@@ -160,6 +164,7 @@ PartitionHost::Progress PartitionHost::propose(const Slice& batch, const partiti
       rare != nullptr && (view->is_transactional() || partition::move_number(*view)))
     rare->plain_from = share::kOffsetMax;
   partition_.appended(*view, admission.base_offset, term, jobs);
+  if (joins != nullptr) partition_.appended(*joins);
   const Index of_batch = *index + (proposals.size() - 1);
   pending_.push_back({of_batch, term, admission.base_offset, admission.log_append_time_ms, sequence_of(batch),
                       std::move(done)});

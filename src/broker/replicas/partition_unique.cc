@@ -1,7 +1,9 @@
-// PartitionHost: a queue proposes the ids and tokens of its jobs, and answers for the repeats.
+// PartitionHost: a queue proposes the ids and tokens of its jobs, and answers for the repeats. It also forgets old
+// ids and batches.
 
 #include "broker/intake/intake.h"
 #include "broker/replicas/partition_host.h"
+#include "broker/replicas/state_budget.h"
 #include "broker/shard/shard_context.h"
 #include "metadata/settings/group_configs.h"
 
@@ -35,7 +37,7 @@ PartitionHost::Progress PartitionHost::propose_unique(intake::Accepted& accepted
   if (partition::is_until(unique.jobs.more.rule)) unique.jobs.more.group = name_.topic;
   done = with_records_answered(std::move(unique.records), std::move(done));
   if (!unique.jobs.has_batch) return answer_behind(unique.jobs, accepted.batch, deadline_us, std::move(done));
-  return propose(accepted.batch, accepted.admission, done, &unique.jobs);
+  return propose(accepted.batch, accepted.admission, done, &unique.jobs, accepted.joins());
 }
 
 // The first attempt may have left no record to wait for.
@@ -79,6 +81,18 @@ void PartitionHost::forget_expired_ids() {
   shard_.deadlines().after(kForgetAgainUs, [&shard = shard_, id = id_] {
     if (PartitionHost* host = shard.host(id)) host->forget_expired_ids();
   });
+}
+
+// A copy forgets the batches that its source has forgotten.
+void PartitionHost::forget_ended_batches() {
+  if (partition_.batches().is_empty() || !serves() || !has_room() || is_copy()) return;
+  const auto time = [](std::int64_t ms) { return std::clamp<std::int64_t>(ms, 0, share::kTimeMaxMs); };
+  const partition::ForgetBatches forget{time(shard_.dating_ms()), time(shard_.clock().due_ms()),
+                                        shard_.state_budget().room_of(id_).is_full()};
+  if (!partition_.batches().is_changed_by(forget)) return;
+  const multiraft::Proposal proposal{.kind = EntryKind::kCommand, .payload = partition::encode(forget)};
+  // It is refused while the lead is handed over. The next leader proposes one.
+  (void)replica_->propose({&proposal, 1});
 }
 
 }  // namespace kontiki::broker

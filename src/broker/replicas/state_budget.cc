@@ -21,8 +21,9 @@ Finding state_finding(FindingKind kind, NodeId broker) {
       broker,
       {},
       is_full
-          ? fmt::format("unique ids, tokens and delayed records have used up state.memory.bytes of broker {}",
-                        broker.value)
+          ? fmt::format(
+                "unique ids, tokens, batches and delayed records have used up state.memory.bytes of broker {}",
+                broker.value)
           : fmt::format(
                 "the state of partitions, such as unique ids, takes over three quarters of state.memory.bytes of broker {}",
                 broker.value),
@@ -39,7 +40,7 @@ StateBytes StateBytes::of(const partition::Partition& partition) {
   const partition::Uniqueness& ids = partition.uniqueness();
   StateBytes bytes{
       .charged = (ids.applied.size() + ids.tokens.size()) * kTimedId + ids.until.size() * kUntilId +
-                 partition.moves().waiting().size() * kDelayed,
+                 partition.moves().waiting().size() * kDelayed + partition.batches().bytes(),
       .other = partition.producers().size() * kProducer + partition.transactions().fates_bytes()};
   for (const auto& [group, window] : partition.share_groups().windows())
     bytes.other += window.ranges().size() * kRange + window.parked().saved_bytes();

@@ -88,7 +88,7 @@ struct ListResultsRequest {
   // These two name the partition of results.QUEUE.
   std::string topic = {};
   std::int32_t partition = 0;
-  // The jobs have these offsets in this partition of the queue.
+  // The jobs have these rising offsets in this partition of the queue.
   std::int32_t job_partition = 0;
   std::vector<std::int64_t> jobs = {};
   std::int32_t timeout_ms = 4000;

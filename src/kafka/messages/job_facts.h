@@ -27,7 +27,7 @@ inline constexpr std::string_view kIdFacts = "ids";
 inline constexpr std::string_view kMemberFacts = "members";
 inline constexpr std::string_view kFollowerFacts = "followers";
 enum BatchFactNumber : std::uint8_t {
-  // It is 1 for a member that is not accepted, also if it is unfinished, and for a dead follower.
+  // It is 1 for a job that is not accepted, also if it is unfinished. With When::kFailed it is 1 only for a dead job.
   kFactHasFailed,
   kFactWhen,
   // The log had this end when a redriven or merged job had replaced the row's jobs. It is 0 if none has.

@@ -272,7 +272,10 @@ void JobIndex::end_wait(const Window& window, Node& node) {
   }
   sort_in(window, node);
   const bool needs_key = (entry.key != 0 && order_.needs_keys()) || entry.is_unread;
-  if (!needs_key && !order_.has_priorities && entry.expires_ms == kNoDeadline) remove(window, node, false);
+  // A released follower has a rank in the window. With an entry it can be parked, and takes its rank along.
+  const bool is_follower = entry.due_at_ms == kEndlessMs;
+  if (!needs_key && !is_follower && !order_.has_priorities && entry.expires_ms == kNoDeadline)
+    remove(window, node, false);
   has_news_ = true;
 }
 

@@ -44,16 +44,26 @@ class CopyRun : public std::enable_shared_from_this<CopyRun> {
       if (!fetched_.records.empty() && !host->replica()->finds_room())
         return end(ErrorCode::kNotEnoughReplicas, "the disks of too many brokers are nearly full");
       term_ = host->replica()->term();
-      batches_.emplace(std::move(fetched_),
-                       intake::CopiedBatches::Place{state.log_end_offset(), state.copy().announced(),
-                                                    leader_epoch_of(term_), shard_.dating_ms(),
-                                                    shard_.cluster().level() >= metadata::kLevelOfNotedGaps});
+      batches_.emplace(std::move(fetched_), place_in(*host));
     }
     propose(*host);
   }
 
  private:
   static constexpr std::int64_t kRoomAgainUs = 2'000;
+
+  intake::CopiedBatches::Place place_in(const PartitionHost& host) const {
+    const partition::Partition& state = host.partition();
+    const std::uint32_t level = shard_.cluster().level();
+    intake::CopiedBatches::Place place{state.log_end_offset(), state.copy().announced(),
+                                       leader_epoch_of(term_), shard_.dating_ms(),
+                                       level >= metadata::kLevelOfNotedGaps};
+    if (const auto& rules = host.queue_settings().rules; rules && level >= metadata::kLevelOfBatches) {
+      place.queue = host.name().topic;
+      place.has_batches = rules->has_batches || !state.batches().is_empty();
+    }
+    return place;
+  }
 
   void propose(PartitionHost& host) {
     const std::vector<multiraft::Proposal> entries = batches_->next();

@@ -77,6 +77,7 @@ void describe_jobs(PartitionHost& host, const std::string& group, std::int64_t w
   shown.limited_by = static_cast<std::int8_t>(counts.limited_by);
   shown.backing_off = counts.backing_off;
   shown.delayed = counts.delayed;
+  shown.followers = counts.followers;
   shown.oldest_ready_ms = counts.oldest_ready_ms;
   shown.end_offset = host.partition().high_watermark().value;
   shown.gap_offsets = shown.end_offset - host.partition().messages_from(Offset(0));

@@ -42,12 +42,13 @@ std::optional<Offset> jobs_cursor(std::int64_t cursor) {
 bool is_sound_listing(const kafka::ListJobsRequest& request) {
   using Request = kafka::ListJobsRequest;
   const bool has_state = request.state != Request::kAnyState;
-  const int choices = int{has_state} + int{request.id.has_value()} + int{request.origin.has_value()} +
-                      int{request.offset >= 0};
+  if (request.batch ? request.of_letters : request.of_followers) return false;
+  const int choices = int{has_state || request.batch} + int{request.id.has_value()} +
+                      int{request.origin.has_value()} + int{request.offset >= 0};
   const bool takes_filter = request.state == Request::kWaiting ||
                             (request.state == Request::kUnfinished && !request.has_waiting_filter());
   if ((request.has_filter() && !takes_filter) || request.why < 0 ||
-      request.why > kafka::ListJobsResponse::Job::kTransaction)
+      request.why > kafka::ListJobsResponse::Job::kBatch)
     return false;
   if (request.priority != -1 && (request.state != Request::kReady || request.priority < 0 ||
                                  request.priority >= std::ssize(kPriorities)))
@@ -69,6 +70,8 @@ void answer_list_jobs(ShardContext& at, LogId partition, kafka::ListJobsRequest 
                  .of_letters = request.of_letters,
                  .id = std::move(request.id),
                  .origin = std::move(request.origin),
+                 .batch = std::move(request.batch),
+                 .of_followers = request.of_followers,
                  .cursor = jobs_cursor(request.cursor),
                  .jobs_max = static_cast<std::size_t>(request.jobs_max),
                  .value_bytes_max = static_cast<std::size_t>(request.value_bytes_max),
@@ -104,11 +107,15 @@ void answer_steer_jobs(ShardContext& at, LogId partition, kafka::SteerJobsReques
                  .deadline_us = deadline_us};
   for (const std::int64_t offset : request.offsets) query.offsets.emplace_back(offset);
   auto steer = [cancels = request.cancels, releases = request.releases, token = request.token,
-                spares_locked = request.spares_locked, answer_to = std::move(done)](
-                   PartitionHost* host, const kafka::ListJobsResponse& found) mutable {
+                spares_locked = request.spares_locked, runs_followers = request.runs_followers,
+                answer_to = std::move(done)](PartitionHost* host,
+                                             const kafka::ListJobsResponse& found) mutable {
     if (host == nullptr) return answer_to({.error_code = found.error_code});
-    JobAdmin::Request job_admin{
-        .cancels = cancels, .token = token, .releases = releases, .spares_locked = spares_locked};
+    JobAdmin::Request job_admin{.cancels = cancels,
+                                .token = token,
+                                .releases = releases,
+                                .spares_locked = spares_locked,
+                                .runs_followers = runs_followers};
     for (const auto& job : found.jobs) job_admin.jobs.emplace_back(job.offset);
     std::ranges::sort(job_admin.jobs);
     host->share()->job_admin().steer(std::move(job_admin), [jobs = found.jobs.size(), cursor = found.cursor,

@@ -32,7 +32,9 @@ void answer_unfinished(ShardContext& at, LogId partition, kafka::ListUnfinishedR
   };
   list_unfinished(at, partition, std::move(request.group_id),
                   Offset(std::max<std::int64_t>(request.from_offset, 0)), kafka::kUnfinishedRunsMax,
-                  deadline_us, std::move(listed));
+                  deadline_us,
+                  request.first_offset < 0 ? std::nullopt : std::optional(Offset(request.first_offset)),
+                  std::move(listed));
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include "kafka/compression.h"
 #include "kafka/dead_letter.h"
 #include "kafka/job_headers.h"
+#include "model/batch_headers.h"
 #include "model/time_headers.h"
 
 #include <string>
@@ -31,7 +32,10 @@ NewRecord job_again(const RecordBatchView::Record& content, LetterHeaders kept,
   NewRecord job(now_ms, content.key, content.value);
   for_each_header(content, [&](const RecordHeader& header) {
     const std::string_view name = header.name;
-    const bool is_of_redrive = name == kafka::kRedrivesHeader || name == kafka::kRedriveGroupHeader;
+    const bool is_of_redrive =
+        name == kafka::kRedrivesHeader || name == kafka::kRedriveGroupHeader || name == kReturnedHeader;
+    // A batch lives in one queue.
+    if (kept == LetterHeaders::kNone && target.rules && is_batch_header(name)) return;
     if (would_delay_or_expire(name, target) || is_of_redrive ||
         (kept == LetterHeaders::kNone && kafka::is_dead_letter_header(name)))
       return;
@@ -47,6 +51,11 @@ void mark_as_redriven(NewRecord& job, const RecordBatchView::Record& content, st
   const std::string count = std::to_string(kafka::count_in_header(content, kafka::kRedrivesHeader) + 1);
   job.add({kafka::kRedrivesHeader, as_bytes(count)});
   if (!group.empty()) job.add({kafka::kRedriveGroupHeader, as_bytes(group)});
+}
+
+void mark_as_returned(NewRecord& job, const RecordBatchView::Record& content, Offset earlier) {
+  const BatchFields fields = BatchFields::of(content);
+  if (!fields.is_empty()) job.add({kReturnedHeader, as_bytes(fields.returned_mark(earlier))});
 }
 
 NewRecord letter_again(const RecordBatchView::Record& content,

@@ -28,6 +28,8 @@ NewRecord job_again(const RecordBatchView::Record& content, LetterHeaders kept,
                     const metadata::QueueSettings& target, std::int64_t now_ms);
 // Adds the number of this redrive, and the only group that may get the job, unless `group` is empty.
 void mark_as_redriven(NewRecord& job, const RecordBatchView::Record& content, std::string_view group);
+// A member or a follower gets the offset that it had in its queue.
+void mark_as_returned(NewRecord& job, const RecordBatchView::Record& content, Offset earlier);
 
 // The letter as a letter of another dead-letter topic, with its origin and its error. A letter that points to its record
 // becomes a copy of `content`, that record: only the batch that the letter first came in may prove its origin.

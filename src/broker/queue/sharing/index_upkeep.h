@@ -34,9 +34,10 @@ class IndexUpkeep : SharePart {
   bool knows_jobs(const std::string& group, Offset end);
   // Waits until knows_jobs() holds. See Waiters.
   void await_jobs(std::string group, Offset end, std::int64_t deadline_us, env::Task task);
+  // A mirror or a restore may still change the state of jobs.
+  bool awaits_state(const metadata::GroupSettings& settings) const;
 
  private:
-  bool awaits_state(const metadata::GroupSettings& settings) const;  // from a mirror or a restore
   bool has_read(const std::string& group, Offset end);
   void resume_indexes();
   void tend();

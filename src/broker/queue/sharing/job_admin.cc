@@ -78,12 +78,13 @@ share::NoteJobs JobAdmin::cancellation_of(const std::vector<Offset>& jobs) const
   return note;
 }
 
-share::NoteJobs JobAdmin::run_of(const std::vector<Offset>& jobs) const {
+share::NoteJobs JobAdmin::run_of(const std::vector<Offset>& jobs, bool runs_followers) const {
   share::NoteJobs note = journal_.new_note();
   share::Change change{.group = note.group, .start = {}, .lock = {}, .parts = {}};
   for (const Offset job : jobs) {
     const share::Part part = log_.window(note.group)->part_from(job);
-    const bool is_delayed = is_delay(log_.index(note.group)->waiting_of(job).wait);
+    const share::JobIndex::Waiting waiting = log_.index(note.group)->waiting_of(job);
+    const bool is_delayed = is_delay(waiting.wait) && (runs_followers || waiting.due_ms != share::kEndlessMs);
     if (!is_delayed && part.state != share::State::kBackingOff) continue;
     ++note.count;
     share::append(change.parts, {job, job, share::State::kAvailable, part.deliveries});
@@ -150,7 +151,7 @@ void JobAdmin::steer(Request job_admin, SteeredDone done) {
   }
   share::NoteJobs note = job_admin.cancels    ? cancellation_of(job_admin.jobs)
                          : job_admin.releases ? release_of(job_admin.jobs)
-                                              : run_of(job_admin.jobs);
+                                              : run_of(job_admin.jobs, job_admin.runs_followers);
   note.token = job_admin.token;
   // The answer rests on changes that the next leader may not have.
   if (note.count == 0)

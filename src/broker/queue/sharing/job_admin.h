@@ -38,6 +38,8 @@ class JobAdmin : SharePart {
     bool releases = false;          // in place of a run
     // A cancellation leaves the jobs that any group has locked.
     bool spares_locked = false;
+    // A run also releases the jobs that wait for a batch.
+    bool runs_followers = false;
   };
   // `done` runs after the commit, with the number of jobs that have changed. REQUEST_TIMED_OUT: call again.
   // POLICY_VIOLATION: the windows have no room for further gaps.
@@ -58,13 +60,14 @@ class JobAdmin : SharePart {
   static constexpr std::size_t kSetPartsMax = 4096;
   void set_jobs(const std::string& group, std::vector<share::Part> parts, ShareCommitted done,
                 std::map<Offset, share::Rank> ranks = {});
+  // Adds the rank by which the job is due. The index has read the job, and it is not parked.
+  void end_delay(share::Change& change, Offset job) const;
 
  private:
-  void end_delay(share::Change& change, Offset job) const;
   void end_restored_delays(
       share::Change& change) const;  // of jobs that were delivered or run before their backup
   share::NoteJobs cancellation_of(const std::vector<Offset>& jobs) const;
-  share::NoteJobs run_of(const std::vector<Offset>& jobs) const;
+  share::NoteJobs run_of(const std::vector<Offset>& jobs, bool runs_followers) const;
   share::NoteJobs release_of(const std::vector<Offset>& jobs) const;
   void propose_steering(const share::NoteJobs& note, bool releases, SteeredDone done);
 

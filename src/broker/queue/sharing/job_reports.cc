@@ -32,6 +32,7 @@ std::optional<share::Verdicts> JobReports::with_missed_results(const std::string
 
 share::Settings JobReports::dated(const std::string& group, share::Settings settings) const {
   if (keeps_results(group)) settings.accepted_ms = std::max<std::int64_t>(shard_.dating_ms(), 1);
+  settings.names_acceptances = group == host_.partition().batches().group();
   return settings;
 }
 

@@ -79,8 +79,10 @@ void TryMeter::read_jobs(const RecordBatchView& batch, std::span<const share::Pa
     const partition::TryLog& tries = host_.tries();
     if (part->deliveries != 1 || tries.histories().next(job) == job || tries.started_ms(job) >= 0)
       return true;
-    const auto times = partition::JobTimes::of(host_.id(), batch, record, partition::RecordTimes::of(record));
-    if (times.timestamp_ms < 0) return true;
+    const auto headers = partition::RecordTimes::of(record);
+    const auto times = partition::JobTimes::of(host_.id(), batch, record, headers);
+    // The record of a follower does not tell since when it is ready.
+    if (times.timestamp_ms < 0 || headers.is_follower) return true;
     const std::int64_t wait_ms = wall_ms - std::max(times.timestamp_ms, times.due_ms);
     tally().fresh.waits.record(wait_ms, 1);
     if (stats_.wants_wait(at_ms)) stats_.add_wait(wait_ms, at_ms);

@@ -1,0 +1,110 @@
+// A queue takes members and followers only with its setting, and while it has room for them.
+
+#include "broker/intake/checks.h"
+#include "broker/intake/joining_jobs.h"
+#include "kafka/job_headers.h"
+#include "partition/record_times.h"
+
+#include <fmt/format.h>
+
+#include <set>
+#include <utility>
+
+namespace kontiki::broker::intake {
+namespace {
+
+using kafka::ErrorCode;
+using partition::JobBatches;
+
+// The names of one announcement have at most so many bytes.
+constexpr std::size_t kJoinedNameBytesMax = 16u << 20;
+
+std::optional<std::string> mistake_of_joining(const BatchFields& fields, const OpenBatch& batch,
+                                              const OpenBatch::Record& record, const Arrival& arrival) {
+  const std::string_view header = fields.batch ? kBatchHeader : fields.after ? kAfterHeader : kWhenHeader;
+  if (!arrival.queue.rules->has_batches)
+    return fmt::format("the header {} needs a queue with batches: run `kontiki queue alter {} --batches`",
+                       header, arrival.topic);
+  if (batch.header().is_transactional())
+    return fmt::format("a job with the header {} cannot be part of a transaction: add it after the commit",
+                       header);
+  const auto times = partition::RecordTimes::of(record);
+  return fields.mistake(times.due_ms(0) > 0, "x-opt-");
+}
+
+std::string_view batch_of_original(Offset job, const partition::JoinBatches& join,
+                                   const partition::Partition& state) {
+  if (job >= join.base) {
+    const auto at = std::ranges::lower_bound(join.jobs, job, {}, &partition::JoinBatches::Jobs::last);
+    return at == join.jobs.end() || at->first > job ? std::string_view() : at->batch;
+  }
+  if (job >= state.high_watermark()) return state.pending_joins().batch_of(job);
+  const auto member = state.batches().members().state_of(job);
+  return member ? std::string_view(state.batches().all().at(member->batch).name) : std::string_view();
+}
+
+std::optional<Refusal> refusal_for_room(const partition::JoinBatches& join, const Arrival& arrival) {
+  const JobBatches& known = arrival.partition.batches();
+  std::set<std::string_view> new_names;
+  std::int64_t runs = 0;
+  std::size_t bytes = 0;
+  for (const partition::JoinBatches::Jobs& jobs : join.jobs)
+    for (const std::string_view name : {std::string_view(jobs.batch), std::string_view(jobs.after)}) {
+      if (name.empty()) continue;
+      ++runs;
+      bytes += name.size();
+      if (!known.find(name)) new_names.insert(name);
+    }
+  if (runs > JobBatches::kBatchesMax || bytes > kJoinedNameBytesMax)
+    return Refusal{ErrorCode::kMessageTooLarge,
+                   "the jobs change their batches too often: send fewer at once"};
+  if (arrival.room.is_full()) return arrival.room.refusal("batches");
+  const std::int64_t pending = 2 * arrival.partition.pending_joins().rows();
+  if (known.has_room(new_names.empty() ? 0 : std::ssize(new_names) + pending, runs + pending, arrival.now_ms))
+    return std::nullopt;
+  const std::string why = fmt::format(
+      "a queue has at most {} batches, and {} runs of neighbouring members: try later, or start more workers",
+      JobBatches::kBatchesMax, JobBatches::kRunsMax);
+  return Refusal{.error = ErrorCode::kNotEnoughReplicas, .message = why, .note = why};
+}
+
+}  // namespace
+
+std::optional<Refusal> check_batches(const OpenBatch& batch, const Arrival& arrival, Facts& facts) {
+  const bool is_moved = arrival.origin == Origin::kMove;
+  if (!is_moved && !facts.has_batch_headers) return std::nullopt;
+  const Offset base = arrival.partition.log_end_offset();
+  JoiningJobs joining(std::string(arrival.topic), base, arrival.now_ms, is_moved);
+  const ProducedRecords none;
+  const ProducedRecords& answers = facts.unique ? facts.unique->records : none;
+  BadRecords bad;
+  Offset next = base;
+  batch.for_each([&](const OpenBatch::Record& record) {
+    const auto* answer = answers.empty() ? nullptr : &answers[static_cast<std::size_t>(record.offset_delta)];
+    const bool is_stored = answer == nullptr || Offset(answer->offset) == next;
+    if (is_stored) ++next;
+    // A known token gets its first answer, whatever the settings are now.
+    if (!is_stored && !answer->is_repeat) return;
+    const BatchFields fields = joining.fields_of(record);
+    if (fields.is_empty()) return;
+    auto mistake = is_moved ? std::nullopt : mistake_of_joining(fields, batch, record, arrival);
+    // A job that returns is dropped as any repeat is, and its failure stands.
+    if (!mistake && !is_stored && fields.batch && !kafka::last_header(record, kReturnedHeader) &&
+        batch_of_original(Offset(answer->offset), joining.command(), arrival.partition) != *fields.batch)
+      mistake =
+          "a job outside of this batch has the same unique id, so a follower would not wait for it: use another id";
+    if (mistake)
+      bad.add(record.offset_delta, ErrorCode::kInvalidRecord, std::move(mistake));
+    else if (is_stored)
+      joining.add(next - 1, fields, record);
+  });
+  if (!bad.is_empty()) return std::move(bad).refusal();
+  // An older broker could not read the announcement, and no queue has batches then.
+  if (joining.command().jobs.empty() || arrival.cluster.level() < metadata::kLevelOfBatches)
+    return std::nullopt;
+  if (auto refusal = is_moved ? std::nullopt : refusal_for_room(joining.command(), arrival)) return refusal;
+  facts.joins = std::move(joining).take();
+  return std::nullopt;
+}
+
+}  // namespace kontiki::broker::intake

@@ -1,0 +1,42 @@
+#include "broker/intake/joining_jobs.h"
+
+#include "kafka/job_headers.h"
+#include "share/extremes.h"
+
+#include <algorithm>
+
+namespace kontiki::broker::intake {
+
+JoiningJobs::JoiningJobs(std::string queue, Offset base, std::int64_t now_ms, bool is_moved)
+    : command_{.group = std::move(queue),
+               .at_ms = std::clamp<std::int64_t>(now_ms, 0, share::kTimeMaxMs),
+               .base = base},
+      is_moved_(is_moved) {}
+
+BatchFields JoiningJobs::fields_of(const RecordBatchView::Record& record) const {
+  const BatchFields fields = BatchFields::of(record);
+  const bool is_own = fields.is_empty() || (!kafka::is_letter_of_other_topic(record, command_.group) &&
+                                            (!is_moved_ || kafka::is_for_group(record, command_.group)));
+  return is_own ? fields : BatchFields();
+}
+
+void JoiningJobs::add(Offset job, const BatchFields& fields, const RecordBatchView::Record& record) {
+  if (fields.is_empty() || fields.mistake(false)) return;
+  const auto mark = kafka::last_header(record, kReturnedHeader);
+  const auto marked = mark ? fields.offset_in_mark(as_text(mark->value.value_or(Bytes()))) : std::nullopt;
+  const Offset earlier = marked ? std::min(*marked, share::kOffsetMax) : kNoOffset;
+  const std::string_view batch = fields.batch.value_or(""), after = fields.after.value_or("");
+  const When when = fields.when.and_then(parse_when).value_or(When::kAccepted);
+  if (!command_.jobs.empty()) {
+    partition::JoinBatches::Jobs& row = command_.jobs.back();
+    const Offset next_earlier = row.earlier == kNoOffset ? kNoOffset : row.earlier + (job - row.first);
+    if (row.last + 1 == job && row.batch == batch && row.after == after && row.when == when &&
+        earlier == next_earlier) {
+      row.last = job;
+      return;
+    }
+  }
+  command_.jobs.push_back({job, job, std::string(batch), std::string(after), when, earlier});
+}
+
+}  // namespace kontiki::broker::intake

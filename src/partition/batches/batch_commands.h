@@ -1,0 +1,64 @@
+// The commands of a partition's log for batches. All need level 11. Values.
+// Design: docs/design/batches.md. Encoding: docs/format/partition-snapshot.md.
+#pragma once
+
+#include "base/bytes_io.h"
+#include "partition/batches/job_runs.h"
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace kontiki::partition {
+
+// It announces the members and followers among the next records. It counts only if they follow in the same term.
+struct JoinBatches {
+  // These are neighbouring jobs with the same fields. An empty name stands for no field.
+  struct Jobs {
+    Offset first{0};
+    Offset last{0};
+    std::string batch = {};
+    std::string after = {};
+    When when = When::kAccepted;
+    // The first job returns in place of the job at this offset, and each further one in place of the next.
+    Offset earlier = kNoOffset;
+    friend bool operator==(const Jobs&, const Jobs&) = default;
+  };
+  // This is the queue's own group.
+  std::string group = {};
+  std::int64_t at_ms = 0;
+  // This is the base offset of the records.
+  Offset base{0};
+  std::vector<Jobs> jobs = {};
+  // The source of a mirror's copy had no record for some of their offsets. It may have deleted members there.
+  bool lacks_records = false;
+  friend bool operator==(const JoinBatches&, const JoinBatches&) = default;
+};
+
+// It replaces the members, or the followers, from `from` to before `to` by those of a backup or of a mirror's source.
+struct BatchPage {
+  // The state has the batch's number at its origin. The window decides which jobs are open.
+  struct Row {
+    JobRun run = {};
+    std::string batch = {};
+    friend bool operator==(const Row&, const Row&) = default;
+  };
+  std::string group = {};
+  bool of_followers = false;
+  Offset from{0};
+  Offset to{0};
+  std::vector<Row> rows = {};
+  friend bool operator==(const BatchPage&, const BatchPage&) = default;
+};
+
+// It dates the batches that have ended, and forgets the old ones. Both times are in ms since 1970.
+struct ForgetBatches {
+  // This time is never behind.
+  std::int64_t at_ms = 0;
+  // This time is never ahead.
+  std::int64_t due_ms = 0;
+  bool lacks_memory = false;
+  friend bool operator==(const ForgetBatches&, const ForgetBatches&) = default;
+};
+
+}  // namespace kontiki::partition

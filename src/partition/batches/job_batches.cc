@@ -1,0 +1,331 @@
+#include "partition/batches/job_batches.h"
+
+#include "partition/batches/batch_fields.h"
+
+#include <algorithm>
+#include <tuple>
+
+namespace kontiki::partition {
+namespace {
+
+// The place of its first job gives a batch its number. One job may begin two batches, and the one that it follows is older.
+BatchNumber number_at(Offset job, bool as_follower) {
+  return BatchNumber(2 * std::min(job.value, StoredBatchFields::kNumberEnd / 4) + (as_follower ? 0 : 1));
+}
+
+}  // namespace
+
+Fate fate_of(When when, const RunTally& members) {
+  if (when == When::kEnded || (when == When::kFailed) == (members.failed > 0)) return Fate::kRuns;
+  return when == When::kFailed ? Fate::kIsCancelled : Fate::kDies;
+}
+
+// ---- queries --------------------------------------------------------------------------------------------
+
+std::optional<BatchNumber> JobBatches::find(std::string_view name) const {
+  const auto at = numbers_.find(name);
+  return at == numbers_.end() ? std::nullopt : std::optional(at->second);
+}
+
+bool JobBatches::has_room(std::int64_t new_batches, std::int64_t new_runs, std::int64_t at_ms) const {
+  std::int64_t batches = std::ssize(batches_) + new_batches;
+  std::int64_t runs = members_.tally().runs + followers_.tally().runs + new_runs;
+  const auto fits = [&] { return (new_batches == 0 || batches <= kBatchesMax) && runs <= kRunsMax; };
+  for (const Ended& ended : ended_)
+    for (auto at = ended.begin(); !fits() && at != ended.end() && at->first <= at_ms - kLeastKeptMs; ++at) {
+      --batches;
+      runs -= members_.tally_of(at->second).runs + followers_.tally_of(at->second).runs;
+    }
+  return fits();
+}
+
+bool JobBatches::is_full() const {
+  return std::ssize(batches_) > kBatchesMax || members_.tally().runs + followers_.tally().runs > kRunsMax;
+}
+
+// A batch with a failure goes last, because a redrive needs it.
+std::optional<BatchNumber> JobBatches::oldest_to_forget(const ForgetBatches& forget) const {
+  for (const bool has_failed : {false, true}) {
+    const Ended& ended = ended_.at(has_failed ? 1 : 0);
+    const bool is_urgent = forget.lacks_memory && (!has_failed || ended_[0].empty());
+    const std::int64_t kept_ms = is_urgent || is_full() ? kLeastKeptMs : has_failed ? kFailedKeptMs : kKeptMs;
+    if (!ended.empty() && ended.begin()->first <= forget.due_ms - kept_ms) return ended.begin()->second;
+  }
+  return std::nullopt;
+}
+
+bool JobBatches::is_changed_by(const ForgetBatches& forget) const {
+  return !undated_.empty() || oldest_to_forget(forget).has_value();
+}
+
+// The sizes include the nodes of the containers, and the headers of the allocator.
+std::size_t JobBatches::bytes() const {
+  constexpr std::size_t kBatchBytes = 400, kRunBytes = 144, kWaitingRunBytes = 48;
+  const auto runs = static_cast<std::size_t>(members_.tally().runs + followers_.tally().runs);
+  return batches_.size() * kBatchBytes + 2 * name_bytes_ + runs * kRunBytes +
+         static_cast<std::size_t>(followers_.tally().runs) * kWaitingRunBytes;
+}
+
+// ---- new jobs -------------------------------------------------------------------------------------------
+
+void JobBatches::announce(JoinBatches join) {
+  group_ = join.group;
+  announced_ = std::move(join);
+}
+
+void JobBatches::drop_announcement() {
+  announced_.reset();
+  settle();
+}
+
+void JobBatches::take_records(Offset base, Offset end, bool has_records) {
+  if (!announced_ || announced_->base != base) return drop_announcement();
+  const JoinBatches announced = *std::exchange(announced_, std::nullopt);
+  for (const JoinBatches::Jobs& jobs : announced.jobs) {
+    if (jobs.first < base || jobs.last >= end) continue;
+    if (!jobs.after.empty()) join(jobs, true, end);
+    if (!jobs.batch.empty()) join(jobs, false, end);
+  }
+  if (!has_records) end_jobs(base, end - 1, End::kOther);
+  if (announced.lacks_records) unseen_ = OffsetGap{unseen_ ? unseen_->from : base, end};
+  settle();
+  date_ended(announced.at_ms);
+  while (const auto oldest = is_full() ? oldest_to_forget({.due_ms = announced.at_ms}) : std::nullopt)
+    forget(*oldest);
+}
+
+BatchNumber JobBatches::find_or_add(const std::string& name, BatchNumber wanted) {
+  if (const auto known = find(name)) return *known;
+  if (batches_.contains(wanted)) wanted = BatchNumber(batches_.rbegin()->first.value + 1);
+  batches_[wanted].name = name;
+  numbers_[name] = wanted;
+  name_bytes_ += name.size();
+  return wanted;
+}
+
+// A job that returns counts only in the batch that has its earlier self. A later batch of that name is another one.
+void JobBatches::join(const JoinBatches::Jobs& jobs, bool as_followers, Offset log_end) {
+  JobRuns& runs = as_followers ? followers_ : members_;
+  const std::string& name = as_followers ? jobs.after : jobs.batch;
+  const When when = as_followers ? jobs.when : When::kAccepted;
+  RunState state{.when = when, .has_failed = when != When::kFailed, .waits = as_followers};
+  if (jobs.earlier == kNoOffset) {
+    state.batch = find_or_add(name, number_at(jobs.first, as_followers));
+    return runs.put({jobs.first, jobs.last, state});
+  }
+  const auto batch = find(name);
+  if (!batch) return;
+  state.batch = *batch;
+  const std::int64_t distance = jobs.first - jobs.earlier;
+  const Offset last = std::min(jobs.last - distance, jobs.first - 1);
+  for (auto run = runs.next_of(*batch, jobs.earlier); run && run->first <= last;
+       run = runs.next_of(*batch, run->last + 1)) {
+    run->last = std::min(run->last, last);
+    runs.edit(run->first, run->last, [log_end](RunState& earlier) {
+      if (earlier.has_failed && earlier.replaced_at == Offset(0)) earlier.replaced_at = log_end;
+    });
+    runs.put({run->first + distance, run->last + distance, state});
+  }
+}
+
+// ---- ends -----------------------------------------------------------------------------------------------
+
+void JobBatches::follow(const share::Change& change, const OffsetGaps& gaps, bool keeps_outcomes) {
+  using enum share::State;
+  if (change.group != group_) return;
+  const End usual = keeps_outcomes ? End::kElsewhere : End::kOther;
+  if (change.kind == share::Change::Kind::kBegin) begin_anew(change.start, gaps, usual);
+  const auto set_waiting = [this](Offset first, Offset last, bool waits) {
+    followers_.edit(first, last, [waits](RunState& state) { state.waits = waits && state.is_open; });
+  };
+  for (const share::Part& part : change.parts) {
+    if (part.state == kFinished || part.state == kArchiving)
+      end_jobs(part.first, part.last,
+               part.is_accepted || part.has_result() ? End::kAccepted
+               : part.is_dead()                      ? End::kDead
+                                                     : usual);
+    else if (part.deliveries > 0)
+      set_waiting(part.first, part.last, false);
+    // The jobs of a lost page come back without their ranks, so the index holds them back again.
+    else if (change.edit && change.ranks.empty())
+      set_waiting(part.first, part.last, true);
+  }
+  for (const auto& [job, rank] : change.ranks) set_waiting(job, job, false);
+  settle();
+}
+
+// Only an acceptance that the log names as one is a success. But a follower for a failure is meant to be cancelled.
+void JobBatches::end_jobs(Offset first, Offset last, End end) {
+  for (JobRuns* runs : {&members_, &followers_})
+    runs->edit(first, last, [end](RunState& state) {
+      // A job that waited for its dead letter may get a further try, if the queue has no letters any more.
+      if (!state.is_open && (end != End::kAccepted || state.replaced_at != Offset(0))) return;
+      state.is_open = state.waits = false;
+      if (end == End::kElsewhere) return;
+      state.has_failed = state.when == When::kFailed ? end == End::kDead : end != End::kAccepted;
+      state.replaced_at = Offset(0);
+    });
+}
+
+void JobBatches::open_jobs(JobRuns& runs, Offset first, Offset last, bool is_open) {
+  const bool waits = is_open && &runs == &followers_;
+  runs.edit(first, last, [is_open, waits](RunState& state) {
+    state.is_open = is_open;
+    state.waits = waits;
+  });
+}
+
+// The jobs from the start on run again, so their followers wait again.
+void JobBatches::begin_anew(Offset start, const OffsetGaps& gaps, End below_start) {
+  end_jobs(Offset(0), start - 1, below_start);
+  for (JobRuns* runs : {&members_, &followers_}) open_jobs(*runs, start, share::kOffsetMax, true);
+  for (const OffsetGap& gap : gaps.all()) end_jobs(gap.from, gap.to - 1, End::kElsewhere);
+}
+
+void JobBatches::lose(const OffsetGap& gap, bool keeps_outcomes) {
+  end_jobs(gap.from, gap.to - 1, keeps_outcomes ? End::kElsewhere : End::kOther);
+  settle();
+}
+
+// ---- other clusters -------------------------------------------------------------------------------------
+
+void JobBatches::apply(const BatchPage& page, const Jobs& jobs) {
+  group_ = page.group;
+  JobRuns& runs = page.of_followers ? followers_ : members_;
+  runs.erase(page.from, page.to - 1);
+  for (const BatchPage::Row& row : page.rows) {
+    JobRun run = row.run;
+    run.state.batch = find_or_add(row.batch, run.state.batch);
+    run.state.is_open = run.state.waits = false;
+    runs.put(run);
+    for (Offset at = std::max(run.first, jobs.log_start); at <= run.last;) {
+      const share::Part part =
+          jobs.window == nullptr ? share::Part{at, run.last} : jobs.window->part_from(at);
+      const Offset last = std::min(part.last, run.last);
+      if (part.state != share::State::kFinished && part.state != share::State::kArchiving)
+        open_jobs(runs, at, last, true);
+      at = last + 1;
+    }
+  }
+  for (const OffsetGap& gap : jobs.gaps.all())
+    open_jobs(runs, std::max(gap.from, page.from), std::min(gap.to, page.to) - 1, false);
+  if (unseen_ && !page.of_followers && page.from <= unseen_->from) {
+    unseen_->from = std::max(unseen_->from, page.to);
+    if (!unseen_->is_valid()) unseen_.reset();
+  }
+  settle();
+}
+
+// Any batch may have lost a failed member among the unseen offsets. A follower without a run waits for an operator.
+void JobBatches::promote() {
+  if (!std::exchange(unseen_, std::nullopt)) return;
+  for (auto run = followers_.next(Offset(0)); run; run = followers_.next(run->last + 1))
+    if (run->state.waits) followers_.erase(run->first, run->last);
+  settle();
+}
+
+// ---- forgetting -----------------------------------------------------------------------------------------
+
+void JobBatches::apply(const ForgetBatches& forget) {
+  date_ended(forget.at_ms);
+  while (const auto oldest = oldest_to_forget(forget)) this->forget(*oldest);
+}
+
+void JobBatches::date_ended(std::int64_t at_ms) {
+  for (const BatchNumber number : std::exchange(undated_, {})) {
+    batches_.at(number).ended_ms = std::max<std::int64_t>(at_ms, 1);
+    sort_in(number);
+  }
+}
+
+void JobBatches::forget(BatchNumber number) {
+  members_.erase_batch(number);
+  followers_.erase_batch(number);
+  settle();
+}
+
+// ---- derived state --------------------------------------------------------------------------------------
+
+void JobBatches::settle() {
+  std::set<BatchNumber> touched = members_.take_touched();
+  touched.merge(followers_.take_touched());
+  for (const BatchNumber number : touched) sort_in(number);
+  if (is_empty()) group_.clear();
+}
+
+void JobBatches::sort_in(BatchNumber number) {
+  Batch& batch = batches_.at(number);
+  due_.erase(number);
+  undated_.erase(number);
+  for (Ended& ended : ended_) ended.erase({batch.ended_ms, number});
+  const RunTally members = members_.tally_of(number), followers = followers_.tally_of(number);
+  if (members.runs + followers.runs == 0) {
+    name_bytes_ -= batch.name.size();
+    numbers_.erase(batch.name);
+    batches_.erase(number);
+  } else if (members.open + followers.open > 0) {
+    batch.ended_ms = 0;
+    if (members.open == 0 && followers.waiting > 0) due_.insert(number);
+  } else if (batch.ended_ms == 0) {
+    undated_.insert(number);
+  } else {
+    ended_.at(members.failed + followers.failed > 0 ? 1 : 0).emplace(batch.ended_ms, number);
+  }
+}
+
+// ---- saved ----------------------------------------------------------------------------------------------
+
+struct JobBatches::Fields : StoredBatchFields {
+  using StoredBatchFields::fields;
+  static void fields(auto& io, Is<Batch> auto& self) {
+    io(self.name, self.ended_ms);
+    io.require(is_batch_name(self.name) && is_time(self.ended_ms));
+  }
+  static void fields(auto& io, Is<OffsetGap> auto& self) {
+    io(self.from, self.to);
+    io.require(self.is_valid());
+  }
+};
+
+void JobBatches::write(ByteWriter& out) const {
+  write_fields(out, Fields{}, group_, batches_, members_, followers_, announced_, unseen_);
+}
+
+bool JobBatches::read(ByteReader& in) {
+  *this = JobBatches();
+  if (!read_fields(in, Fields{}, group_, batches_, members_, followers_, announced_, unseen_)) return false;
+  std::set<BatchNumber> with_runs = members_.take_touched();
+  with_runs.merge(followers_.take_touched());
+  if (with_runs.size() != batches_.size() || members_.tally().waiting > 0) return false;
+  for (const auto& [number, batch] : batches_) {
+    const bool is_sound = with_runs.contains(number) && number.value / 3 * 2 < Fields::kNumberEnd;
+    if (!is_sound || !numbers_.emplace(batch.name, number).second) return false;
+    name_bytes_ += batch.name.size();
+    sort_in(number);
+  }
+  return group_.empty() == is_empty();
+}
+
+bool operator==(const JobBatches& a, const JobBatches& b) {
+  const auto stored = [](const JobBatches& of) {
+    return std::tie(of.group_, of.batches_, of.members_, of.followers_, of.announced_, of.unseen_);
+  };
+  return stored(a) == stored(b);
+}
+
+std::string JobBatches::broken_invariant() const {
+  for (const JobRuns* runs : {&members_, &followers_})
+    if (std::string what = runs->broken_invariant(); !what.empty()) return what;
+  ByteWriter out;
+  write(out);
+  const Slice saved = out.take();
+  ByteReader in(saved.bytes());
+  JobBatches anew;
+  if (!anew.read(in) || anew != *this) return "the batches differ from their runs";
+  const auto derived = [](const JobBatches& of) {
+    return std::tie(of.numbers_, of.name_bytes_, of.due_, of.undated_, of.ended_);
+  };
+  return derived(anew) == derived(*this) ? "" : "the lists of due and ended batches differ from the runs";
+}
+
+}  // namespace kontiki::partition
