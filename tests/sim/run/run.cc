@@ -311,6 +311,7 @@ void Run::begin_clients() {
   if (limited_) begin_limited_queue();
   if (steward_) steward_->begin();
   if (adder_) adder_->begin();
+  if (flow_runner_) flow_runner_->begin();
 }
 
 // ---- liveness -------------------------------------------------------------------------------------------
@@ -397,6 +398,7 @@ std::string Run::what_is_missing() {
   for (const auto& one : operators_)
     if (!one->finished()) return "an operator of queues has not finished";
   if (adder_ && !adder_->finished()) return "the adder of jobs has not finished";
+  if (flow_runner_ && !flow_runner_->finished()) return "the runner of flows has not finished";
   if (steward_ && !steward_->finished()) return "the steward of jobs has not finished";
   for (const auto& sender : unique_senders_)
     if (!sender->finished()) return "a sender of unique jobs has not finished";
@@ -416,6 +418,7 @@ bool Run::settle() {
   for (const auto& one : operators_) one->finish();
   if (steward_) steward_->finish();
   if (adder_) adder_->finish();
+  if (flow_runner_) flow_runner_->finish();
   for (const auto& sender : unique_senders_) sender->finish();
   if (run_until([this] { return what_is_missing().empty(); }, kLivenessUs)) return true;
   if (watch_.verdicts.clean())

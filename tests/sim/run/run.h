@@ -15,6 +15,7 @@
 #include "sim/clients/admin.h"
 #include "sim/clients/consumer.h"
 #include "sim/clients/deleter.h"
+#include "sim/clients/flow_runner.h"
 #include "sim/clients/group_member.h"
 #include "sim/clients/job_adder.h"
 #include "sim/clients/job_steward.h"
@@ -114,6 +115,8 @@ class Run {
   bool set_up_adding();
   void audit_adding(const WholeLogs::Partition& whole);
   void begin_unique_senders(Prng& prng, SimNode& host);
+  // run_flows.cc
+  bool set_up_flows();
   // run_schedules.cc
   bool begin_schedules();
   void sample_schedules();
@@ -200,6 +203,8 @@ class Run {
   std::vector<std::unique_ptr<QueueOperator>> operators_;
   std::unique_ptr<JobSteward> steward_;  // null in many runs
   std::unique_ptr<JobAdder> adder_;      // likewise
+  // It is null in many runs.
+  std::unique_ptr<FlowRunner> flow_runner_;
   std::vector<std::unique_ptr<UniqueSender>> unique_senders_;
   std::optional<LimitedRun> limited_;        // in runs with share groups
   std::map<Uuid, std::size_t> topic_plans_;  // by the id that the topic was given

@@ -1,6 +1,7 @@
 // Run: share groups, dead letters and delayed records, and the upgrade that turns them on.
 
 #include "broker/replicas/partition_host.h"
+#include "sim/check/job_flows.h"
 #include "sim/check/job_order.h"
 #include "sim/check/parked_jobs.h"
 #include "sim/run/run.h"
@@ -53,7 +54,7 @@ bool Run::set_up_shares() {
   for (const std::string& group : share_groups())
     if (!set_up_share_group(group, group == "s0")) return false;
   if (plan_.jobs && !set_up_unique_queue(plan_.moves ? kLettersTopic : "")) return false;
-  if (!set_up_adding()) return false;
+  if (!set_up_adding() || !set_up_flows()) return false;
   if (!set_up_limited_queue(plan_.moves ? kLettersTopic : "")) return false;
   return run_for(kSecond);  // until all brokers have the settings
 }
@@ -279,6 +280,10 @@ void Run::audit_queues() {
     }
     if (topic->name == JobAdder::kTopic) {
       audit_adding(whole);
+      continue;
+    }
+    if (topic->name == FlowRunner::kTopic) {
+      watch_.judge("flows", judge_job_flows(whole.log, flow_runner_->accepted()));
       continue;
     }
     if (topic->name == kUniqueTopic)

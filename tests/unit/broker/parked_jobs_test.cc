@@ -101,7 +101,7 @@ class ParkedJobsTest : public QueuesTest {
   UnfinishedJobs unfinished(Offset from, std::size_t runs_max) {
     std::optional<UnfinishedJobs> page;
     list_unfinished(world.broker(leader()).shard(0), host().id(), "t", from, runs_max,
-                    world.sim().now_us() + 3600 * kSecond,
+                    world.sim().now_us() + 3600 * kSecond, from,
                     [&](ErrorCode, UnfinishedJobs found) { page = std::move(found); });
     EXPECT_TRUE(world.wait([&] { return page.has_value(); }));
     return page.value_or(UnfinishedJobs());
