@@ -104,6 +104,7 @@ class Gateway::Parts {
     add_queue_admin_routes(routes_);
     add_named_queue_routes(routes_);
     add_job_routes(routes_);
+    add_batch_routes(routes_);
     add_subject_routes(routes_);
     add_schema_setting_routes(routes_);
     services_.logins.when_ended([this] { services_.loop.executor.post([this] { end_without_login(); }); });

@@ -3,6 +3,7 @@
 #include "base/utf8.h"
 #include "cli/suggestion.h"
 #include "kafka/job_headers.h"
+#include "model/batch_headers.h"
 #include "sasl/crypto.h"
 
 #include <boost/json/serialize.hpp>
@@ -15,9 +16,9 @@
 namespace kontiki::records {
 namespace {
 
-const std::vector<std::string> kRecordFields{"topic",   "partition",  "offset", "timestamp_ms",
-                                             "key",     "key_base64", "value",  "value_base64",
-                                             "headers", "unique_id"};
+const std::vector<std::string> kRecordFields{
+    "topic",        "partition", "offset",    "timestamp_ms", "key",   "key_base64", "value",
+    "value_base64", "headers",   "unique_id", "batch",        "after", "when"};
 
 void put(json::object& into, std::string_view name, const std::optional<std::string_view>& bytes) {
   if (!bytes) {
@@ -78,6 +79,7 @@ std::optional<std::string_view> JsonRecord::bytes_of(const json::value& object, 
 
 Result<RecordView, std::string> JsonRecord::parse(std::string_view line) {
   decoded_.clear();
+  names_batch_ = false;
   auto parsed = parse_json(line);
   if (!parsed) return unexpected(parsed.error());
   parsed_ = std::move(*parsed);
@@ -111,13 +113,20 @@ Result<RecordView, std::string> JsonRecord::parse(std::string_view line) {
       if (error.empty() && has_data_but_no_value(header.get_object()))
         error = "a header has an unknown field, and no \"value\"";
     }
+  for (const auto& [field, header] :
+       {std::pair("batch", kBatchHeader), std::pair("after", kAfterHeader), std::pair("when", kWhenHeader)}) {
+    if (!fields.has(field)) continue;
+    record.headers.emplace_back(header, fields.text(field));
+    names_batch_ = true;
+  }
   if (fields.has("unique_id")) record.headers.emplace_back(kafka::kUniqueIdHeader, fields.text("unique_id"));
   if (!error.empty()) return unexpected(error);
   return record;
 }
 
 bool JsonRecord::has_all_fields() const {
-  constexpr std::size_t kAlternatives = 3;  // key_base64, value_base64 and unique_id
+  // These are key_base64, value_base64, unique_id, batch, after and when.
+  constexpr std::size_t kAlternatives = 6;
   return parsed_.is_object() && parsed_.get_object().size() == kRecordFields.size() - kAlternatives;
 }
 

@@ -23,6 +23,9 @@ class JsonRecord {
   Result<RecordView, std::string> parse(std::string_view line);
   // Whether the line that was parsed last has every field that to_json_line() writes.
   bool has_all_fields() const;
+  // Whether that line has the field "batch", "after" or "when". They become headers. A header alone is no request, because
+  // a copy of a job has it too.
+  bool names_batch() const { return names_batch_; }
 
  private:
   std::string_view decoded(const JsonFields& fields, std::string_view name);  // from base64
@@ -31,6 +34,7 @@ class JsonRecord {
 
   json::value parsed_;
   std::deque<std::string> decoded_;
+  bool names_batch_ = false;
 };
 
 }  // namespace kontiki::records

@@ -5,9 +5,11 @@
 #include "commands/common/common_flags.h"
 #include "commands/connection/client.h"
 #include "commands/connection/session.h"
+#include "commands/messages/produce_batches.h"
 #include "commands/messages/produce_delay.h"
 #include "commands/messages/produce_effects.h"
 #include "commands/records/record_format.h"
+#include "commands/sending/gapless_sender.h"
 #include "commands/sending/key_router.h"
 #include "commands/sending/sender_choice.h"
 #include "commands/terminal/files.h"
@@ -21,6 +23,7 @@
 #include <fmt/format.h>
 
 #include <string_view>
+#include <unistd.h>
 
 namespace kontiki::commands {
 namespace {
@@ -28,10 +31,11 @@ namespace {
 // Turns the lines of the input into records.
 class LineParser {
  public:
-  LineParser(Io& io, const ProduceOptions& options, std::int32_t partitions)
+  LineParser(Io& io, const ProduceOptions& options, std::int32_t partitions, bool has_batches)
       : io_(io),
         options_(options),
         partitions_(partitions),
+        has_batches_(has_batches),
         is_json_(options.input == "json"),
         detects_(options.json && options.input.empty() && options.key_delimiter.empty()),
         idle_(io, options) {}
@@ -52,11 +56,21 @@ class LineParser {
     if (options_.partition >= 0 || options_.repartitions) record->partition = options_.partition;
     has_folded_ |= record->partition >= partitions_;
     if (record->partition >= 0) record->partition %= partitions_;
+    auto mistake = has_batches_ ? conflict_with_batch_flags(*record, options_) : std::nullopt;
     for (const auto& [name, value] : options_.headers) record->headers.emplace_back(name, value);
+    if (has_batches_ && !mistake) mistake = mistake_in_batch_fields(*record);
+    if (!has_batches_ && is_json_ && json_.names_batch())
+      mistake = "the fields batch, after and when " + lacks_batches_text(options_.topic);
+    if (mistake)
+      return failed(ExitCode::kUsage, fmt::format("line {} of the input is wrong: {}", lines_, *mistake));
     idle_.check_headers(*record);
     has_key_ |= record->key.has_value();
     return std::move(*record);
   }
+
+  // The same input comes again. Its warnings do not.
+  void rewind() { lines_ = 0; }
+  bool has_batches() const { return has_batches_; }
 
   void print_warnings(bool drops_repeats) const {
     if (lines_ > 0 && !has_key_ && !options_.key_delimiter.empty())
@@ -104,6 +118,7 @@ class LineParser {
   Io& io_;
   const ProduceOptions& options_;
   const std::int32_t partitions_;
+  const bool has_batches_;
   bool is_json_;
   bool detects_;  // until the format is chosen or the warning is printed
   IdleInputs idle_;
@@ -125,10 +140,30 @@ Outcome<void> send_lines(Sender& sender, LineReader& lines, LineParser& parser, 
       (*record)->partition = *partition;
     }
     if (*record) sender.send(**record);
+    // The jobs of a slow writer must not wait for the end of its input.
+    if (parser.has_batches() && lines.pauses_for(std::chrono::seconds(1))) sender.send_kept();
     if (sender.is_broken()) break;
   }
   if (lines.error()) return failed(ExitCode::kInputOutput, *lines.error());
   return {};
+}
+
+LineReader lines_to_produce(int input, const ProduceOptions& options) {
+  return LineReader(input, options.keeps_cr ? LineReader::Bytes::kAll : LineReader::Bytes::kText,
+                    options.json || options.input == "json" ? kJsonLineBytesMax : LineReader::kLineBytesMax);
+}
+
+// A file is read twice, so that a wrong line stores no part of a flow. A pipe cannot be.
+Outcome<void> check_whole_file(int input, const ProduceOptions& options, LineParser& parser) {
+  const off_t start = ::lseek(input, 0, SEEK_CUR);
+  if (start < 0) return {};
+  LineReader lines = lines_to_produce(input, options);
+  while (const auto line = lines.next())
+    if (const auto record = parser.parse(*line); !record) return unexpected(record.error());
+  if (lines.error()) return failed(ExitCode::kInputOutput, *lines.error());
+  parser.rewind();
+  if (::lseek(input, start, SEEK_SET) == start) return {};
+  return failed(ExitCode::kInputOutput, "cannot read the input a second time");
 }
 
 // Fails if the topic is no queue.
@@ -190,7 +225,10 @@ Outcome<void> produce_input(Io& io, const ProduceOptions& options) {
   const Outcome<bool> drops_repeats =
       options.has_id ? check_topic_takes_ids(io, options) : Outcome<bool>(false);
   if (!drops_repeats) return unexpected(drops_repeats.error());
-  const auto connected = connect_sender(sending, io.err);
+  const Outcome<bool> has_batches = goes_to_batches(io, options);
+  if (!has_batches) return unexpected(has_batches.error());
+  const auto connected =
+      *has_batches ? connect_gapless_sender(sending, io.err) : connect_sender(sending, io.err);
   if (!connected) return unexpected(connected.error());
   Sender& sender = **connected;
   const TopicInfo& topic = sender.topic();
@@ -198,12 +236,13 @@ Outcome<void> produce_input(Io& io, const ProduceOptions& options) {
     return unexpected(exists.error());
 
   catch_interrupts();  // Ctrl-C ends the input; the lines before it are still delivered
-  LineReader lines(*file ? fileno(file->get()) : io.in,
-                   options.keeps_cr ? LineReader::Bytes::kAll : LineReader::Bytes::kText,
-                   options.json || options.input == "json" ? kJsonLineBytesMax : LineReader::kLineBytesMax);
-  LineParser parser(io, options, static_cast<std::int32_t>(topic.partitions.size()));
+  const int input = *file ? fileno(file->get()) : io.in;
+  LineReader lines = lines_to_produce(input, options);
+  LineParser parser(io, options, static_cast<std::int32_t>(topic.partitions.size()), *has_batches);
   KeyRouter router(sender.session(), topic);
-  const auto read = send_lines(sender, lines, parser, router);
+  auto read = *has_batches ? check_whole_file(input, options, parser) : Outcome<void>();
+  if (read) read = send_lines(sender, lines, parser, router);
+  if (!read) sender.drop_kept();
   auto flushed = sender.flush();
   parser.print_warnings(*drops_repeats);
   if (options.json) {
@@ -272,6 +311,7 @@ void add_produce_command(Syntax kontiki) {
   };
   command.on_value("--priority LEVEL", take_priority,
                    "highest, high, normal, low or lowest, in a queue with --priorities");
+  add_batch_flags(command, options);
   command.text("-z,--compression CODEC", options.compression, "none, gzip, snappy, lz4 or zstd")
       .one_of({"none", "gzip", "snappy", "lz4", "zstd"});
   command.text("-a,--acks ACKS", options.acks, "all (a majority has the message on disk), 1 or 0")

@@ -9,6 +9,7 @@
 #include "kafka/job_headers.h"
 #include "kafka_client/jobs/queues.h"
 #include "kafka_client/settings.h"
+#include "model/batch_headers.h"
 #include "model/time_headers.h"
 
 #include <fmt/format.h>
@@ -32,12 +33,17 @@ bool obeys_delays(const QueueSettings& topic) {
   return topic.rules || passes_on(topic);
 }
 
+bool obeys_batches(const QueueSettings& topic) {
+  return topic.rules && topic.rules->has_batches;
+}
+
 struct OwnHeader {
   std::string_view name;
   bool (*is_obeyed)(const QueueSettings&);
   std::string_view needs;
 };
 constexpr std::string_view kDelaysNeed = "a queue, or a topic with delivery.topic";
+constexpr std::string_view kBatchesNeed = "a queue with --batches";
 constexpr OwnHeader kOwnHeaders[] = {
     {kDeliveryDelayHeader, obeys_delays, kDelaysNeed},
     {kDeliveryTimeHeader, obeys_delays, kDelaysNeed},
@@ -54,6 +60,9 @@ constexpr OwnHeader kOwnHeaders[] = {
        return (topic.rules && topic.rules->has_priorities) || passes_on(topic);
      },
      "a queue with --priorities"},
+    {kBatchHeader, obeys_batches, kBatchesNeed},
+    {kAfterHeader, obeys_batches, kBatchesNeed},
+    {kWhenHeader, obeys_batches, kBatchesNeed},
     {kafka::kRedriveGroupHeader, [](const QueueSettings&) { return false; },
      "`kontiki dlq redrive` as its writer"}};
 
@@ -63,7 +72,7 @@ bool resembles_own_header(std::string_view name) {
   std::string plain = cli::lower_case(std::string(name));
   std::ranges::replace(plain, '_', '-');
   return plain == kTtlHeader || plain == "x-delay" || plain.starts_with("x-opt-del") ||
-         plain.starts_with("x-opt-uniq") || plain.starts_with("x-opt-prio");
+         plain.starts_with("x-opt-uniq") || plain.starts_with("x-opt-prio") || is_batch_header(plain);
 }
 
 }  // namespace
@@ -114,9 +123,10 @@ void IdleInputs::check_header(std::string_view name) {
   const auto* own = std::ranges::find(kOwnHeaders, name, &OwnHeader::name);
   if (own == std::end(kOwnHeaders)) {
     cli::print_notice(
-        io_.err, "kontiki: warning: the header {} has no effect; brokers obey {}, {}, {}, {}, {} and {}\n",
+        io_.err,
+        "kontiki: warning: the header {} has no effect; brokers obey {}, {}, {}, {}, {}, {}, {}, {} and {}\n",
         printable(std::string(name)), kDeliveryDelayHeader, kDeliveryTimeHeader, kDeliveryIdHeader,
-        kafka::kUniqueIdHeader, kPriorityHeader, kTtlHeader);
+        kafka::kUniqueIdHeader, kPriorityHeader, kBatchHeader, kAfterHeader, kWhenHeader, kTtlHeader);
   } else if (!topic().is_known) {
     cli::print_notice(io_.err,
                       "kontiki: warning: the header {} needs {}, and the settings of '{}' cannot be read\n",

@@ -27,6 +27,8 @@ struct ProduceOptions {
   bool has_id = false;               // among the headers
   bool json = false;
   bool has_priority = false;  // among the headers
+  // One of --batch, --after and --when is among the headers.
+  bool has_batch_flag = false;
 };
 
 }  // namespace kontiki::commands

@@ -5,6 +5,7 @@
 #include "commands/common/client_commands.h"
 #include "commands/common/idle_warnings.h"
 #include "commands/common/warn.h"
+#include "commands/queues/queue_batch.h"
 #include "commands/queues/queue_flags.h"
 #include "commands/queues/queue_job.h"
 #include "commands/queues/queue_rule_text.h"
@@ -156,6 +157,10 @@ Outcome<void> run_queue_describe(Io& io, Session& session, const QueueOptions& o
         io.out,
         "  retrying      {} of the waiting jobs; `kontiki queue job count {} --state retrying` shows their errors\n",
         jobs.retrying(), options.name);
+  if (jobs.followers > 0)
+    fmt::print(io.out,
+               "  followers     {} of the waiting jobs; `kontiki queue job list {} --why batch` shows them\n",
+               jobs.followers, options.name);
   if (jobs.is_copy)
     fmt::print(io.out, "it is a mirror's copy, and hands out no job until `kontiki mirror promote`\n");
   print_rules(io, report->queue);
@@ -234,6 +239,7 @@ void add_queue_commands(Syntax kontiki) {
 
   add_queue_work_command(queue);
   add_queue_job_commands(queue);
+  add_queue_batch_command(queue);
 
   const Syntax list = queue.command("list", "List all queues with their ready, locked, waiting and dead jobs",
                                     "kontiki queue list\nkontiki queue list --json");

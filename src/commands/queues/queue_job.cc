@@ -76,6 +76,8 @@ std::string job_cell(const std::optional<Slice>& field) {
 std::string job_detail(const kafka_client::QueueJob& job, std::int64_t now_ms) {
   const auto& facts = job.facts;
   std::string detail(facts.why != 0 ? kafka_client::why_text(job) : kafka_client::outcome_text(job));
+  if (facts.why == kafka::ListJobsResponse::Job::kBatch)
+    detail += " " + job_cell(kafka_client::batch_fields_of(job).after.value_or(""));
   if (facts.due_ms >= 0) detail += " for " + rounded_duration(facts.due_ms - now_ms);
   if (!facts.worker.empty())
     detail += fmt::format(
@@ -166,6 +168,10 @@ void print_job(Io& io, const kafka_client::Queue& queue, const kafka_client::Que
                             detail.empty() ? "" : " (" + detail + ")"));
   if (facts.due_ms >= 0) line("due", time_text(facts.due_ms));
   line("priority", std::string(kafka_client::priority_text(queue, job)));
+  const BatchFields fields = kafka_client::batch_fields_of(job);
+  line("batch", std::string(fields.batch.value_or("")));
+  line("after", std::string(fields.after.value_or("")));
+  line("when", std::string(fields.when.value_or("")));
   line("tries", number_text(facts.delivery_count));
   line("last error", facts.last_error);
   if (facts.progress) line("progress", std::string(facts.progress->text()));
@@ -345,7 +351,7 @@ void add_queue_job_commands(Syntax queue) {
   runs_on_named_jobs(job.command("cancel", "End unfinished jobs without a dead letter",
                                  "kontiki queue job cancel mail order-17 order-18"),
                      run_job_steering<kafka_client::Steer::kCancel>);
-  runs_on_named_jobs(job.command("run", "Make jobs due now that wait for a delay or a back-off",
+  runs_on_named_jobs(job.command("run", "Make jobs due now that wait for a delay, a back-off or a batch",
                                  "kontiki queue job run mail order-17"),
                      run_job_steering<kafka_client::Steer::kRun>);
   runs_on_named_jobs(

@@ -120,11 +120,14 @@ Outcome<void> confirm_sweep(Io& io, const std::string& action) {
 
 Outcome<void> run_job_sweep(Io& io, Session& session, const SelectionOptions& options) {
   if (options.selection.is_empty())
-    return failed(ExitCode::kUsage, "choose the jobs by --state, --why, --key, --name or --error-contains");
+    return failed(ExitCode::kUsage,
+                  "choose the jobs by --state, --why, --key, --name, --batch or --error-contains");
   const bool cancels = options.how == kafka_client::Steer::kCancel;
   const auto& why = options.selection.why;
-  if (!cancels && (options.selection.state == "ready" || (why && why != "delay" && why != "backoff")))
-    return failed(ExitCode::kUsage, "only a job that waits for a delay or a back-off can be run now");
+  if (!cancels &&
+      (options.selection.state == "ready" || (why && why != "delay" && why != "backoff" && why != "batch")))
+    return failed(ExitCode::kUsage,
+                  "only a job that waits for a delay, a back-off or a batch can be run now");
   const auto counted = count_selection(io, session, options);
   if (!counted) return unexpected(counted.error());
   const std::string action =
@@ -145,7 +148,10 @@ Outcome<void> run_job_sweep(Io& io, Session& session, const SelectionOptions& op
   warn_of_unknown_errors(io, sweep.without_error);
   if (const std::int64_t left = sweep.steered.found - sweep.steered.changed; left > 0)
     cli::print_notice(io.err, "kontiki: left {} that {}\n", count_of(static_cast<std::size_t>(left), "job"),
-                      cancels ? "had ended meanwhile" : "did not wait for a delay or a back-off");
+                      cancels || why == "batch" ? "had ended meanwhile"
+                      : counted->queue.rules.has_batches
+                          ? "did not wait for a delay or a back-off; --why batch runs followers"
+                          : "did not wait for a delay or a back-off");
   const std::string jobs = count_of(static_cast<std::size_t>(sweep.steered.changed), "job");
   if (options.json)
     print_json(io.out, kafka_client::sweep_json(sweep));
@@ -189,7 +195,7 @@ void add_selection_flags(Syntax command, kafka_client::JobSelection& into,
   command.on_value("--state STATE", take_optional(into.state), state_help).one_of(states);
   command
       .on_value("--why REASON", take_optional(into.why),
-                "only jobs that wait for this: delay, backoff, key, key-limit or transaction")
+                "only jobs that wait for this: delay, backoff, key, key-limit, transaction or batch")
       .one_of({kafka_client::kJobWaits.begin() + 1, kafka_client::kJobWaits.end()});
   const auto key =
       command.on_value("--key KEY", take_optional(into.key), "only unfinished jobs with this key");

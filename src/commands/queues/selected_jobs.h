@@ -12,7 +12,7 @@
 
 namespace kontiki::commands {
 
-// --name, --error-contains and --error-like. `into` lives as long as the command line.
+// --name, --batch and the other flags of a TextFilter. `into` lives as long as the command line.
 void add_text_filter_flags(Syntax command, kafka_client::TextFilter& into);
 // The same, and --state, --why, --key, --key-hex and --error.
 void add_selection_flags(Syntax command, kafka_client::JobSelection& into,

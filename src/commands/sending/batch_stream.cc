@@ -16,15 +16,6 @@ constexpr std::int64_t kRoutePauseUsMin = 20 * coro::kMillisecondUs;
 constexpr std::int64_t kRoutePauseUsMax = 500 * coro::kMillisecondUs;
 constexpr std::int64_t kLeadersLifetimeUs = 30 * coro::kSecondUs;
 
-Codec codec_of_flag(std::string_view name) {
-  if (name == "gzip") return Codec::kGzip;
-  if (name == "snappy") return Codec::kSnappy;
-  if (name == "lz4") return Codec::kLz4;
-  if (name == "zstd") return Codec::kZstd;
-  CHECK(name == "none");
-  return Codec::kNone;
-}
-
 // Kafka may give the reason only with the record that has caused the refusal.
 std::string reason_in(const kafka::ProduceResponse::Partition& answer) {
   const bool names_record =

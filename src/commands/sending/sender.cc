@@ -19,6 +19,15 @@ constexpr std::size_t kReasonsOfErrorMax = 3;
 
 }  // namespace
 
+Codec codec_of_flag(std::string_view name) {
+  if (name == "gzip") return Codec::kGzip;
+  if (name == "snappy") return Codec::kSnappy;
+  if (name == "lz4") return Codec::kLz4;
+  if (name == "zstd") return Codec::kZstd;
+  CHECK(name == "none");
+  return Codec::kNone;
+}
+
 void Sender::count_queued(std::size_t bytes) {
   ++waiting_.messages;
   waiting_.bytes += bytes;
@@ -56,6 +65,7 @@ void Sender::send(const RecordView& record) {
 }
 
 Outcome<void> Sender::flush() {
+  send_kept();
   Silence silence([this] { return refused_login(); }, [this] { return out_of_reach(); }, err_);
   while (waiting_.messages > 0) {
     drain(kSenderPoll);

@@ -7,6 +7,7 @@
 #include "commands/sending/send_window.h"
 #include "commands/terminal/progress.h"
 #include "commands/terminal/shared.h"
+#include "model/record_batch.h"
 
 #include <chrono>
 #include <cstdint>
@@ -28,6 +29,9 @@ struct SendOptions {
   std::int32_t linger_ms = 5;        // for which a batch waits for more messages
 };
 
+// `name` is a value of --compression.
+Codec codec_of_flag(std::string_view name);
+
 class Sender {
  public:
   struct Failed {
@@ -43,6 +47,9 @@ class Sender {
   void send(const RecordView& record);
   // Waits for the answers to all records. kNotDelivered if any record so far has failed.
   Outcome<void> flush();
+  // A Sender may keep records back, to store them together. These two send them now, or forget them.
+  virtual void send_kept() {}
+  virtual void drop_kept() {}
 
   virtual bool is_broken() const = 0;  // no later record can succeed
   std::uint64_t delivered() const { return delivered_; }

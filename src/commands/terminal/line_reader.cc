@@ -6,6 +6,7 @@
 
 #include <cerrno>
 #include <cstring>
+#include <sys/poll.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -30,6 +31,12 @@ std::optional<std::string_view> LineReader::next() {
     begin_ = buffer_.size();
     return rest;
   }
+}
+
+bool LineReader::pauses_for(std::chrono::milliseconds time) const {
+  if (at_end_ || buffer_.find('\n', searched_) != std::string::npos) return false;
+  pollfd input{.fd = fd_, .events = POLLIN, .revents = 0};
+  return ::poll(&input, 1, static_cast<int>(time.count())) == 0;
 }
 
 void LineReader::skip_mark() {

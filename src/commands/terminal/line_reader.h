@@ -5,6 +5,7 @@
 // without the byte-order mark before the first. LineReader::Bytes::kAll keeps them. UTF-16 text is an error.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -24,6 +25,8 @@ class LineReader {
   // The next line without its '\n', valid until the next call; none at the end, or after an error. The last
   // line needs no '\n'.
   std::optional<std::string_view> next();
+  // Whether the input has no whole line, and stays silent for so long.
+  bool pauses_for(std::chrono::milliseconds time) const;
   // Why there is no further line, if it is not simply the end.
   const std::optional<std::string>& error() const { return error_; }
 

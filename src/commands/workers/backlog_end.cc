@@ -51,17 +51,25 @@ coro::Task<> BacklogEnd::pass_long_delays(Backlog& backlog) {
   const kafka_client::ShareRecords found =
       co_await kafka_client::describe_share_records(client_, backlog.queue.group, partitions, 0);
   std::int64_t left = 0;
+  std::int64_t followers = 0;
   for (const auto& [partition, shown] : found) {
     const auto end = backlog.ends.find(partition);
     const bool has_letters = shown.moving_offset >= 0 || shown.result_offset >= 0;
     if (end == backlog.ends.end() || shown.near_offset < end->second || has_letters) continue;
+    // Without a delayed member, the leader is about to release a follower.
+    if (shown.followers > 0 && shown.followers == shown.delayed) continue;
     backlog.ends.erase(end);
-    left += shown.delayed;
+    left += shown.delayed - shown.followers;
+    followers += shown.followers;
   }
   if (left > 0)
     cli::print_notice(
         err_, "kontiki: not waiting for {} delayed job{} of '{}'; `kontiki topic delayed {}` shows {}\n",
         left, left == 1 ? "" : "s", backlog.queue.topic, backlog.queue.topic, left == 1 ? "it" : "them");
+  if (followers > 0)
+    cli::print_notice(
+        err_, "kontiki: not waiting for {} follower{} of '{}'; see `kontiki queue job list {} --why batch`\n",
+        followers, followers == 1 ? "" : "s", backlog.queue.topic, backlog.queue.topic);
 }
 
 coro::Task<> BacklogEnd::explain(Backlog& backlog, std::int64_t idle_us) {

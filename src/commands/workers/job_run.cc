@@ -2,6 +2,7 @@
 
 #include "base/utf8.h"
 #include "commands/terminal/job_process.h"
+#include "kafka_client/jobs/batch_fields.h"
 #include "kafka_client/jobs/traces.h"
 
 #include <fmt/format.h>
@@ -31,10 +32,17 @@ constexpr int kRenewalsBeforeStartMax = 3;  // on a very slow link, each one is 
 std::vector<std::string> variables_of(const kafka_client::Job& job) {
   std::string_view key = job.record.key.value_or("");
   if (key.size() > kKeyVariableBytesMax || key.contains('\0')) key = "";
+  const BatchFields fields = kafka_client::batch_fields_of_job(job.record.headers);
+  const auto name_in = [](std::optional<std::string_view> name) {
+    return name && is_batch_name(*name) && !name->contains('\0') ? *name : std::string_view();
+  };
   return {fmt::format("KONTIKI_TOPIC={}", job.record.topic),
           fmt::format("KONTIKI_PARTITION={}", job.record.partition),
-          fmt::format("KONTIKI_OFFSET={}", job.record.offset), fmt::format("KONTIKI_KEY={}", key),
-          fmt::format("KONTIKI_DELIVERY={}", job.receipt.deliveries)};
+          fmt::format("KONTIKI_OFFSET={}", job.record.offset),
+          fmt::format("KONTIKI_KEY={}", key),
+          fmt::format("KONTIKI_DELIVERY={}", job.receipt.deliveries),
+          fmt::format("KONTIKI_BATCH={}", name_in(fields.batch)),
+          fmt::format("KONTIKI_AFTER={}", name_in(fields.after))};
 }
 
 std::int32_t renewed_lock_ms(const HeldJob& held) {

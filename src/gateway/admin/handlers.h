@@ -24,6 +24,7 @@ void add_schedule_routes(Routes& routes);
 void add_letter_routes(Routes& routes);
 void add_named_queue_routes(Routes& routes);
 void add_job_routes(Routes& routes);
+void add_batch_routes(Routes& routes);
 
 // The field "settings" of a body. Durations and sizes may have units, as in `kontiki topic alter`.
 SettingChanges settings_in(const JsonFields& fields);

@@ -60,7 +60,7 @@ Outcome<kafka_client::JobSelection> selection_in_body(const json::value& where) 
   return refuse(
       Code::kBadRequest,
       "\"where\" must be an object with one or more of the texts state, why, key, key_base64, name, "
-      "value_contains, error, error_contains and error_like.");
+      "value_contains, error, error_contains, error_like, batch and after.");
 }
 
 Task<Answer> count_queue_jobs(Call& call) {
@@ -177,11 +177,12 @@ Task<Answer> show_queue_keys(Call& call) {
 void add_job_routes(Routes& routes) {
   routes.add(
       {"GET", "/api/queues/{}/jobs", Effect::kReads,
-       "state why key key_base64 name value_contains error error_contains error_like sort limit cursor",
+       "state why key key_base64 name value_contains error error_contains error_like batch after sort limit cursor",
        list_queue_jobs});
-  routes.add({"GET", "/api/queues/{}/jobs/count", Effect::kReads,
-              "state why key key_base64 name value_contains error error_contains error_like cursor",
-              count_queue_jobs});
+  routes.add(
+      {"GET", "/api/queues/{}/jobs/count", Effect::kReads,
+       "state why key key_base64 name value_contains error error_contains error_like batch after cursor",
+       count_queue_jobs});
   routes.add({"POST", "/api/queues/{}/jobs/cancel-all", Effect::kChanges, "",
               [](Call& call) { return steer_all_queue_jobs(call, kafka_client::Steer::kCancel); }});
   routes.add({"POST", "/api/queues/{}/jobs/run-all", Effect::kChanges, "",

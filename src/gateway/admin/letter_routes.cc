@@ -134,7 +134,8 @@ kafka_client::LetterChoice letter_choice_in(const json::value& body, const JsonF
 
 Task<Answer> finish_dead_letters(Call& call, bool drops) {
   const std::string names =
-      std::string("reason name value_contains error_contains error_like topic ranges") + (drops ? "" : " to");
+      std::string("reason name value_contains error_contains error_like batch after topic ranges") +
+      (drops ? "" : " to");
   const json::value body = co_await call.json_body(names);
   std::string error;
   const JsonFields fields(body, error);
@@ -163,7 +164,7 @@ Task<Answer> finish_dead_letters(Call& call, bool drops) {
 
 void add_letter_routes(Routes& routes) {
   routes.add({"GET", "/api/topics/{}/dead-letters", Effect::kReads,
-              "grouped origin name value_contains error_contains error_like", show_dead_letters});
+              "grouped origin name value_contains error_contains error_like batch after", show_dead_letters});
   routes.add({"POST", "/api/topics/{}/dead-letters/redrive", Effect::kChanges, "",
               [](Call& call) { return finish_dead_letters(call, false); }});
   routes.add({"POST", "/api/topics/{}/dead-letters/drop", Effect::kChanges, "",

@@ -9,6 +9,7 @@
 #include "gateway/messages/v2_records.h"
 #include "kafka/job_headers.h"
 #include "kafka/partitioner.h"
+#include "kafka_client/jobs/batch_fields.h"
 #include "kafka_client/jobs/queues.h"
 #include "metadata/levels.h"
 #include "metadata/settings/key_partitioner.h"
@@ -29,13 +30,16 @@ namespace kontiki::gateway {
 namespace {
 
 constexpr std::size_t kAddedJobsMax = 1000;
+// A flow is stored whole only if it comes in one request.
+constexpr std::size_t kAddedJobsOfFlowsMax = 10'000;
 constexpr std::size_t kJobIdBytesMax = 1024;  // an id has to fit into the URL that finds its job
 constexpr std::size_t kJobHeadersMax = 64;
 constexpr std::size_t kJobHeaderNameBytesMax = 255;
 constexpr std::size_t kJobHeadersBytesMax = 16u << 10;  // all names and values
 constexpr std::array<std::string_view, 1> kAddFields = {"jobs"};
-constexpr std::array<std::string_view, 9> kAddedJobFields = {
-    "value", "key", "id", "unique_id", "delay", "token", "priority", "headers", "ttl"};
+constexpr std::array<std::string_view, 12> kAddedJobFields = {"value", "key",   "id",       "unique_id",
+                                                              "delay", "token", "priority", "headers",
+                                                              "ttl",   "batch", "after",    "when"};
 
 enum class AddTarget : std::uint8_t { kQueue, kAnyTopic };
 
@@ -49,6 +53,7 @@ struct JobToAdd {
   std::string ttl_ms = {};
   std::optional<Priority> priority = {};
   std::vector<RecordHeader> headers = {};
+  BatchFields batches = {};
 };
 
 struct QueueToWrite : TopicToWrite {
@@ -135,6 +140,11 @@ JobToAdd job_to_add(const json::value& value, std::string& error) {
   job.delay.ms = milliseconds_to_add(fields, "delay", kDeliveryDelayHeader, error);
   job.ttl_ms = milliseconds_to_add(fields, "ttl", kTtlHeader, error);
   if (job.ttl_ms == "0") fields.reject("ttl", "at least 1ms");
+  if (fields.has("batch")) job.batches.batch = fields.text("batch");
+  if (fields.has("after")) job.batches.after = fields.text("after");
+  if (fields.has("when")) job.batches.when = fields.text("when");
+  if (error.empty() && !job.batches.is_empty())
+    error = job.batches.mistake(!job.delay.ms.empty()).value_or("");
   return job;
 }
 
@@ -169,6 +179,9 @@ Outcome<> pack_job(const JobToAdd& job, std::size_t place, const QueueToWrite& q
   if (!queue.settings->queue.rules)
     if (const auto objection = objection_to_event(job, *queue.settings, now_ms))
       return refuse(Code::kBadRequest, fmt::format("Event {} {}.", place, *objection));
+  if (!job.batches.is_empty())
+    if (const auto objection = objection_to_batch_fields(*queue.settings))
+      return refuse(Code::kBadRequest, fmt::format("Job {} {}.", place, *objection));
   if (!job.unique_id.empty())
     if (auto unique = check_is_unique(queue.settings); !unique) return unique;
   if (job.priority && !queue.settings->queue.rules->has_priorities)
@@ -185,6 +198,7 @@ Outcome<> pack_job(const JobToAdd& job, std::size_t place, const QueueToWrite& q
   NewRecord& record = **added;
   for (const RecordHeader& header : job.headers) record.add(header);
   if (job.priority) record.add({kPriorityHeader, as_bytes(priority_name(*job.priority))});
+  kafka_client::add_batch_headers(job.batches, record);
   job.delay.add_to(record);
   if (!job.ttl_ms.empty()) record.add({kTtlHeader, as_bytes(job.ttl_ms)});
   if (!job.id.empty()) record.add({kDeliveryIdHeader, as_bytes(job.id)});
@@ -197,15 +211,17 @@ Outcome<> pack_job(const JobToAdd& job, std::size_t place, const QueueToWrite& q
 }
 
 // Call::json_body() would refuse long values.
-Outcome<> visit_jobs_to_add(std::string_view body, const auto& visit) {
+Outcome<> visit_jobs_to_add(std::string_view body, const QueueToWrite& queue, const auto& visit) {
+  const auto& rules = queue.settings->queue.rules;
+  const std::size_t jobs_max = rules && rules->has_batches ? kAddedJobsOfFlowsMax : kAddedJobsMax;
   json::monotonic_resource memory(2 * body.size());
   const auto parsed = records::parse_json(body, &memory);
   if (!parsed) return check_body(parsed.error());
   std::string error;
   const JsonFields fields = only_fields(*parsed, kAddFields, error);
   const json::array& jobs = fields.array("jobs");
-  if (jobs.empty() || jobs.size() > kAddedJobsMax)
-    fields.reject("jobs", fmt::format("an array of 1 to {} jobs", kAddedJobsMax));
+  if (jobs.empty() || jobs.size() > jobs_max)
+    fields.reject("jobs", fmt::format("an array of 1 to {} jobs", jobs_max));
   if (!error.empty()) return check_body(error);
   for (std::size_t place = 0; place < jobs.size(); ++place) {
     const JobToAdd job = job_to_add(jobs[place], error);
@@ -216,13 +232,13 @@ Outcome<> visit_jobs_to_add(std::string_view body, const auto& visit) {
 }
 
 Outcome<> pack_jobs(std::string_view body, const QueueToWrite& queue, std::int64_t now_ms, Producer& outbox) {
-  return visit_jobs_to_add(body, [&](const JobToAdd& job, std::size_t place) {
+  return visit_jobs_to_add(body, queue, [&](const JobToAdd& job, std::size_t place) {
     return pack_job(job, place, queue, now_ms, outbox);
   });
 }
 
-Outcome<> list_tokens(std::string_view body, std::vector<std::string>& tokens) {
-  return visit_jobs_to_add(body, [&](const JobToAdd& job, std::size_t) {
+Outcome<> list_tokens(std::string_view body, const QueueToWrite& queue, std::vector<std::string>& tokens) {
+  return visit_jobs_to_add(body, queue, [&](const JobToAdd& job, std::size_t) {
     if (!job.token.empty()) tokens.emplace_back(job.token);
     return Outcome<>();
   });
@@ -263,10 +279,15 @@ Task<QueueToWrite> queue_to_write(Client& client, const std::string& name, AddTa
 // The status 400 promises that no job is stored, so a failure that may pass comes first.
 Outcome<std::string> report_of_adding(const std::vector<Outcome<Producer::Written>>& outcomes) {
   std::optional<Problem> refusal;
+  if (const auto cause = kafka_client::cause_of_failure(outcomes)) {
+    refusal = outcomes[*cause].error();
+    if (refusal->error == kafka::ErrorCode::kInvalidRecord)
+      refusal->message = fmt::format("Job {} is refused. {}", *cause, refusal->message);
+  }
   std::size_t stored = 0;
   std::string text = R"({"jobs":[)";
   for (const auto& one : outcomes) {
-    if (!one && (!refusal || one.error().code == Code::kUnavailable)) refusal = one.error();
+    if (!one && one.error().code == Code::kUnavailable) refusal = one.error();
     if (!one) continue;
     if (one->offset < 0)
       return refuse(Code::kUnavailable,
@@ -293,13 +314,15 @@ Task<Answer> add_jobs(Call& call, AddTarget target, std::size_t turn, GrownQueue
   if ((queue.may_have_grown || queue.partitioner_changes > 0) &&
       !grown.is_settled(queue.topic, queue.partitioner_changes)) {
     std::vector<std::string> tokens;
-    const Task<> listing = call.work_on_body(body.size(), [&] { return list_tokens(body.text(), tokens); });
+    const Task<> listing =
+        call.work_on_body(body.size(), [&] { return list_tokens(body.text(), queue, tokens); });
     co_await listing;
     queue.stored = co_await grown.find(*call.client, queue.topic, queue.partitioner_changes, tokens);
   }
   const std::int64_t now_ms = call.services.loop.clock.wall_ms();
   Producer outbox(*call.client, queue.topic, turn);
   Producer::Options options;
+  // A follower must not be stored without the members before it.
   options.leaves_no_gap = true;
   outbox.set_options(options);
   outbox.expect(body.size() + body.size() / 4);

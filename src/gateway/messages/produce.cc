@@ -3,6 +3,7 @@
 #include "gateway/messages/embedded.h"
 #include "gateway/messages/handlers.h"
 #include "gateway/messages/proxy_routes.h"
+#include "gateway/messages/screening.h"
 #include "gateway/messages/v2_records.h"
 #include "kafka/job_headers.h"
 #include "kafka_client/produce/producer.h"
@@ -102,6 +103,12 @@ Task<Answer> produce_one(Call& call, std::size_t turn) {
   if (names_unique_id(*message, body)) {
     const AppliedTopic applied = co_await applied_topic(*call.client, call.arguments[0]);
     co_await check_is_unique(applied.settings);
+  }
+  if (parser.names_batch()) {
+    const AppliedTopic applied = co_await applied_topic(*call.client, call.arguments[0]);
+    if (!applied.settings) co_await refuse(Code::kUnavailable, "The topic is being changed. Try again.");
+    if (const auto objection = objection_to_batch_fields(*applied.settings))
+      co_await refuse(Code::kBadRequest, fmt::format("The message {}.", *objection));
   }
   Producer outbox(*call.client, topic, turn);
   std::optional<std::int64_t> partition;

@@ -35,6 +35,7 @@ struct V2Record {
   std::int64_t time_ms = 0;
   Headers headers = {};
   std::string unique_id = {};  // empty: none
+  bool names_batch = false;
 };
 
 // Many clients send a whole request again after any status but 200. So a record that the topic can never take keeps the
@@ -148,6 +149,7 @@ Outcome<V2Record> read_v2_record(Call& call, const V2Request& request, std::size
     record.unique_id = fields.text("unique_id");
     if (record.unique_id.empty()) fields.reject("unique_id", "a text that is not empty");
   }
+  record.names_batch = fields.has("batch") || fields.has("after") || fields.has("when");
   if (error.empty()) return record;
   return unexpected(check_body(fmt::format("in record {}, {}", place, error), Code::kBadRecords).error());
 }
@@ -155,6 +157,12 @@ Outcome<V2Record> read_v2_record(Call& call, const V2Request& request, std::size
 Outcome<> add_v2_record(const V2Record& record, const Delay& delay, Producer& outbox, Screening& screening) {
   if (!record.unique_id.empty())
     if (auto unique = check_is_unique(screening.settings()); !unique) return unique;
+  if (const auto& topic = screening.settings();
+      record.names_batch && topic && topic->queue.rules && topic->queue.rules->has_batches)
+    return refuse(
+        Code::kBadRequest,
+        "This route has no fields batch, after and when. Use POST /queues/{queue}/add, or the headers "
+        "x-opt-batch, x-opt-after and x-opt-when.");
   const auto added = outbox.add(record.partition, record.time_ms, record.key, record.value);
   if (!added) return unexpected(added.error());
   add_headers(**added, record.headers);

@@ -4,6 +4,7 @@
 #include "kafka/dead_letter.h"
 #include "kafka/job_headers.h"
 #include "metadata/settings/sqs_configs.h"
+#include "model/batch_headers.h"
 #include "sasl/crypto.h"
 
 #include <fmt/format.h>
@@ -29,7 +30,7 @@ constexpr std::size_t kAttributeNameBytesMax = 256;  // also of its type
 
 bool is_read_by_brokers(std::string_view name) {
   return name == "ttl" || name.starts_with("x-opt-") || name.starts_with("__dlq.") ||
-         kafka::is_dead_letter_header(name);
+         name == kReturnedHeader || kafka::is_dead_letter_header(name);
 }
 
 bool is_message_attribute_name(std::string_view name) {

@@ -202,8 +202,9 @@ Task<json::object> get_attributes(Request& request) {
     const kafka_client::JobCounts counts = co_await count_messages(request.client(), queue);
     all["ApproximateNumberOfMessages"] = std::to_string(counts.ready + counts.behind_key);
     all["ApproximateNumberOfMessagesNotVisible"] =
-        std::to_string(counts.locked + counts.waiting - counts.delayed - counts.behind_key + counts.leaving);
-    all["ApproximateNumberOfMessagesDelayed"] = std::to_string(counts.delayed);
+        std::to_string(counts.locked + counts.retrying() + counts.leaving);
+    // SQS has no other word for a message that is not available yet.
+    all["ApproximateNumberOfMessagesDelayed"] = std::to_string(counts.delayed + counts.followers);
   }
   json::object asked;
   for (const auto& [name, value] : all)

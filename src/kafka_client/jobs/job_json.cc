@@ -1,6 +1,7 @@
 #include "kafka_client/jobs/job_json.h"
 
 #include "base/utf8.h"
+#include "kafka_client/jobs/batch_fields.h"
 #include "model/priority.h"
 #include "records/json_record.h"
 #include "sasl/crypto.h"
@@ -72,6 +73,12 @@ std::string_view outcome_text(const QueueJob& job) {
       job.facts.outcome);
 }
 
+BatchFields batch_fields_of(const QueueJob& job) {
+  const kafka::HeaderTexts headers = header_texts_of(job.facts);
+  const bool is_read_from_letter = job.letter || job.facts.outcome == QueueJob::kRedrivenOrDropped;
+  return is_read_from_letter ? shown_batch_fields(headers) : batch_fields_of_job(headers);
+}
+
 std::string_view priority_text(const Queue& queue, const QueueJob& job) {
   const bool has_only_result = job.facts.ended_ms >= 0 && job.facts.size_bytes == 0;
   if (!queue.rules.has_priorities || has_only_result) return {};
@@ -122,6 +129,10 @@ json::object job_json(const Queue& queue, const QueueJob& job, std::int64_t now_
   shown["id"] = facts.id ? json::value(text_or_hex(facts.id->text())) : json::value();
   shown["state"] = word_at(kJobStates, facts.state);
   shown["priority"] = text_or_null(priority_text(queue, job));
+  const BatchFields fields = batch_fields_of(job);
+  shown["batch"] = text_or_null(fields.batch.value_or(""));
+  shown["after"] = text_or_null(fields.after.value_or(""));
+  shown["when"] = text_or_null(fields.when.value_or(""));
   shown["age_ms"] = facts.timestamp_ms < 0 ? 0 : std::max<std::int64_t>(now_ms - facts.timestamp_ms, 0);
   shown["delivery_count"] = number_json(facts.delivery_count);
   shown["due_ms"] = number_json(facts.due_ms);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "kafka_client/jobs/job_selection.h"
+#include "model/batch_headers.h"
 #include "records/json_fields.h"
 
 #include <cstddef>
@@ -13,10 +14,12 @@ namespace kontiki::kafka_client {
 
 // Bytes that are not UTF-8 are shown in hexadecimal.
 std::string text_or_hex(std::string_view bytes);
-// "delay", "backoff", "key", "key-limit" or "transaction"; empty unless the job waits.
+// "delay", "backoff", "key", "key-limit", "transaction" or "batch"; empty unless the job waits.
 std::string_view why_text(const QueueJob& job);
 // Such as "high"; empty unless the queue has priorities.
 std::string_view priority_text(const Queue& queue, const QueueJob& job);
+// The result points into the job.
+BatchFields batch_fields_of(const QueueJob& job);
 // "accepted", "cancelled", "dropped", "redriven-or-dropped" (of a dead letter), or empty.
 std::string_view outcome_text(const QueueJob& job);
 

@@ -113,7 +113,7 @@ SiftedJobs keep_matching_jobs(ListJobsResponse& answer, const TextFilter& filter
   SiftedJobs sifted;
   for (ListJobsResponse::Job& job : std::exchange(answer.jobs, {})) {
     ++sifted.searched;
-    if (!filter.takes_value(job.value.value_or(Slice()).text())) continue;
+    if (!filter.takes_content(job)) continue;
     if (!filter.takes_error(job.last_error)) {
       const bool has_failed = job.delivery_count > (job.state == ListJobsRequest::kLocked ? 1 : 0);
       if (has_failed && job.last_error.empty()) ++sifted.without_error;
@@ -213,11 +213,9 @@ Task<JobPage> list_by_due_time(Client& client, const Queue& queue, const ListJob
 Task<std::int64_t> count_retries_without_error(Client& client, const Queue& queue,
                                                const JobSelection& selection) {
   if (selection.error.value_or("").empty() || selection.why.value_or("backoff") != "backoff") co_return 0;
-  const JobSelection unknown{
-      .state = "retrying",
-      .key = selection.key,
-      .error = "",
-      .text = {.name = selection.text.name, .value_contains = selection.text.value_contains}};
+  JobSelection unknown{.state = "retrying", .key = selection.key, .error = "", .text = selection.text};
+  unknown.text.error_contains.reset();
+  unknown.text.error_like.reset();
   JobTally tally;
   co_await count_selected_jobs(client, queue, unknown, tally);
   co_return tally.jobs;
@@ -287,13 +285,17 @@ Task<> count_selected_jobs(Client& client, const Queue& queue, const JobSelectio
 Task<> steer_selected_jobs(Client& client, const Queue& queue, Steer how, const JobSelection& selection,
                            std::int64_t limit, JobSweep& sweep) {
   if (selection.is_empty())
-    co_await refuse(Code::kBadRequest, "Choose the jobs by state, why, key, name or error.");
+    co_await refuse(Code::kBadRequest, "Choose the jobs by state, why, key, name, batch or error.");
   ListJobsRequest request = co_await request_of_selection(queue, selection);
   // A worker may take a job between its listing and its cancellation.
-  const bool spares_locked = how == Steer::kCancel && request.state != ListJobsRequest::kUnfinished;
+  const SteeringScope scope{
+      .spares_locked = how == Steer::kCancel && request.state != ListJobsRequest::kUnfinished,
+      .runs_followers = how == Steer::kRun && request.why == ListJobsResponse::Job::kBatch};
   const bool only_ready = widen_ready_request(request);
-  if (how == Steer::kRun && (only_ready || request.why > ListJobsResponse::Job::kBackOff))
-    co_await refuse(Code::kBadRequest, "Only a job that waits for a delay or a back-off can be run now.");
+  if (how == Steer::kRun && !scope.runs_followers &&
+      (only_ready || request.why > ListJobsResponse::Job::kBackOff))
+    co_await refuse(Code::kBadRequest,
+                    "Only a job that waits for a delay, a back-off or a batch can be run now.");
   SelectionCursor next = co_await SelectionCursor::of(sweep.cursor);
   const std::string action = fmt::format("find the jobs of the queue '{}'", queue.name);
   co_await require_job_filter(client, request, action);
@@ -310,8 +312,7 @@ Task<> steer_selected_jobs(Client& client, const Queue& queue, Steer how, const 
     std::vector<std::int64_t> offsets;
     offsets.reserve(answer.jobs.size());
     for (const ListJobsResponse::Job& job : answer.jobs) offsets.push_back(job.offset);
-    const SteeredJobs steered =
-        co_await steer_offsets(client, queue, how, request.partition, offsets, spares_locked);
+    const SteeredJobs steered = co_await steer_offsets(client, queue, how, request.partition, offsets, scope);
     sweep.steered.found += std::ssize(offsets);
     sweep.steered.changed += steered.changed;
     limit -= std::ssize(offsets);

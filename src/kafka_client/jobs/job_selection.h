@@ -14,8 +14,8 @@
 namespace kontiki::kafka_client {
 
 // By the values of Job::why.
-inline constexpr std::array<std::string_view, 6> kJobWaits{"",    "delay",     "backoff",
-                                                           "key", "key-limit", "transaction"};
+inline constexpr std::array<std::string_view, 7> kJobWaits{"",          "delay",       "backoff", "key",
+                                                           "key-limit", "transaction", "batch"};
 
 // In the user's words. A wrong one fails with Code::kBadRequest.
 struct JobSelection {
@@ -46,6 +46,7 @@ struct JobTally {
 Task<> count_selected_jobs(Client& client, const Queue& queue, const JobSelection& selection,
                            JobTally& tally);
 
+// A run passes over the jobs that wait for a batch, unless `why` is "batch".
 // It meets each job once, and leaves those that are added after it has reached their partition. After a failure,
 // `sweep` has the work until then.
 struct JobSweep {

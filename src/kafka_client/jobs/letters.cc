@@ -194,6 +194,11 @@ Task<std::vector<Letters::Letter>> Letters::read(std::int64_t count_max) {
     kafka::DeadLetter facts = kafka::read_dead_letter(record.headers, record.key || record.value);
     if (skips_jobs_ && facts.topic.empty()) continue;
     if (!choice_.takes(facts)) continue;
+    if (choice_.text.looks_at_batch() && facts.is_pointer) {
+      ++without_value_;
+      continue;
+    }
+    if (!choice_.text.takes_batch(record.headers)) continue;
     if (choice_.text.looks_at_value() && facts.is_pointer) ++without_value_;
     if (choice_.text.takes_value(record.value.value_or(""))) letters.push_back({&record, std::move(facts)});
   }

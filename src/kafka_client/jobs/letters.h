@@ -82,7 +82,7 @@ class Letters {
   std::int64_t moved() const { return moved_; }  // by all steps, also by one that failed
   const std::optional<Refusal>& refusal() const { return refusal_; }
   const LostOffsets& lost() const { return lost_; }  // that reads have passed
-  // The letters that a filter by name has left out, because they have no copy of their job.
+  // The letters that a filter by name or batch has left out, because they have no copy of their job.
   std::int64_t without_value() const { return without_value_; }
 
  private:

@@ -68,7 +68,8 @@ Task<JobCounts> count_once(Client& client, const Queue& queue) {
     counts.locked += one.locked;
     counts.waiting += one.backing_off + one.delayed + one.behind_key;
     counts.behind_key += one.behind_key;
-    counts.delayed += one.delayed;
+    counts.delayed += one.delayed - one.followers;
+    counts.followers += one.followers;
     counts.succeeded += one.succeeded;
     counts.failed += one.failed;
     counts.is_copy = counts.is_copy || one.is_copy;
@@ -184,6 +185,7 @@ Task<std::vector<JobCounts>> count_jobs(Client& client, std::span<const Queue> q
                           .waiting = -1,
                           .delayed = -1,
                           .behind_key = -1,
+                          .followers = -1,
                           .dead = -1,
                           .leaving = -1,
                           .oldest_ready_ms = -1,

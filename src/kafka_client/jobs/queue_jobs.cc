@@ -48,10 +48,7 @@ Outcome<JobCursor> job_cursor_of(std::string_view text) {
 
 // None if another queue or group has given the job up.
 std::optional<QueueJob> job_of_letter(const Queue& queue, std::int32_t partition, ListedFacts facts) {
-  kafka::HeaderTexts headers;
-  for (const auto& header : facts.headers)
-    headers.emplace_back(header.name.text(),
-                         header.value.transform([](const Slice& value) { return value.text(); }));
+  const kafka::HeaderTexts headers = header_texts_of(facts);
   const kafka::DeadLetter letter = kafka::read_dead_letter(headers, facts.key || facts.value);
   if (letter.topic != queue.name || (!letter.group.empty() && letter.group != queue.name))
     return std::nullopt;
@@ -308,13 +305,13 @@ Task<JobPage> list_jobs(Client& client, const Queue& queue, std::string_view sta
       auto job = job_of_answer(queue, request, std::move(listed));
       if (!job) continue;
       const ListedFacts& facts = job->facts;
-      if (!filter.takes_error(facts.last_error) ||
-          !filter.takes_value(facts.value.value_or(Slice()).text())) {
+      if (!filter.takes_error(facts.last_error) || !filter.takes_content(facts)) {
         ++page.searched;
         continue;
       }
       if (std::ssize(page.jobs) == limit) {
-        answer.cursor = facts.offset + (request.state == ListJobsRequest::kFinished ? 1 : 0);
+        const bool falls = request.state == ListJobsRequest::kFinished && !filter.looks_at_batch();
+        answer.cursor = facts.offset + (falls ? 1 : 0);
         break;
       }
       for (const auto& header : facts.headers)

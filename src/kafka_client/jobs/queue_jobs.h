@@ -73,9 +73,15 @@ struct SteeredJobs {
 // Code::kConflict.
 Task<SteeredJobs> steer_jobs(Client& client, const Queue& queue, Steer how,
                              const std::vector<JobName>& names);
+struct SteeringScope {
+  // A cancellation leaves the jobs that a worker has by now.
+  bool spares_locked = false;
+  // A run also releases the jobs that wait for a batch.
+  bool runs_followers = false;
+};
 // Up to 1,000 jobs of one partition. It also succeeds if none has changed, and leaves `unknown` empty.
 Task<SteeredJobs> steer_offsets(Client& client, const Queue& queue, Steer how, std::int32_t partition,
-                                const std::vector<std::int64_t>& offsets, bool spares_locked);
+                                const std::vector<std::int64_t>& offsets, SteeringScope scope);
 
 struct QueueStats {
   struct Worker {

@@ -77,6 +77,7 @@ records::json::object queue_json(const Queue& queue, const JobCounts& counts) {
   shown["waiting"] = number_json(counts.waiting);
   shown["dead"] = number_json(counts.dead);
   shown["delayed"] = number_json(counts.delayed);
+  shown["followers"] = number_json(counts.followers);
   shown["retrying"] = number_json(counts.retrying());
   shown["succeeded"] = number_json(counts.succeeded);
   shown["failed"] = number_json(counts.failed);

@@ -117,7 +117,9 @@ Task<Queue> change_topic(Client& client, const std::string& name, const QueueCha
   for (const auto& [setting, value] : settings)
     if (value) wanted.emplace(setting, metadata::tidy_topic_config(setting, *value));
   const metadata::QueueRules rules = *metadata::queue_rules(wanted);
-  const std::string_view limit = rules.has_priorities ? metadata::kQueuePriorities : rules.first_limit();
+  const std::string_view limit = rules.has_priorities ? metadata::kQueuePriorities
+                                 : rules.has_batches  ? metadata::kQueueBatches
+                                                      : rules.first_limit();
   if (grows && !limit.empty())
     co_await refuse(Code::kBadRequest,
                     fmt::format("{} needs a queue of one partition. Leave it or the partitions out.", limit));

@@ -54,11 +54,13 @@ struct JobCounts {
   };
   std::int64_t ready = 0;
   std::int64_t locked = 0;
-  std::int64_t waiting = 0;     // between two tries, delayed, or behind their key or its limit
+  std::int64_t waiting = 0;     // between two tries, delayed, behind their key or its limit, or followers
   std::int64_t delayed = 0;     // a part of `waiting`
   std::int64_t behind_key = 0;  // likewise
-  std::int64_t dead = 0;        // letters that nobody has redriven or dropped
-  std::int64_t leaving = 0;     // jobs whose letters have not arrived in their topic yet
+  // This part of `waiting` waits for a batch. It is no part of `delayed`.
+  std::int64_t followers = 0;
+  std::int64_t dead = 0;     // letters that nobody has redriven or dropped
+  std::int64_t leaving = 0;  // jobs whose letters have not arrived in their topic yet
   std::int64_t oldest_ready_ms = 0;
   std::int64_t written = 0;              // offsets since the queue began; it tells the rate of new jobs
   std::optional<bool> has_workers = {};  // one holds a job, or has asked for one in the last minute
@@ -69,7 +71,7 @@ struct JobCounts {
   std::int64_t failed = -1;
 
   std::int64_t retrying() const {
-    return waiting < 0 ? -1 : waiting - delayed - behind_key;
+    return waiting < 0 ? -1 : waiting - delayed - behind_key - followers;
   }  // between two tries
 };
 // Waits for missing leaders, and fails if `ready`, `locked` and `waiting` stay unknown.

@@ -42,6 +42,7 @@ std::string_view state_in_words(const kafka::ListJobsResponse::Job& job, Steer h
   if (job.outcome == Facts::kCancelled) return "is cancelled already";
   if (job.why == Facts::kKey) return "waits for an earlier job of its key";
   if (job.why == Facts::kKeyLimit) return "waits for the limit of its key";
+  if (job.why == Facts::kBatch) return "waits for its batch";
   if (job.why == Facts::kTransaction) return "waits for an open transaction";
   if (job.state == kafka::ListJobsRequest::kDead)
     return "is dead; `kontiki dlq` redrives or drops its letter";
@@ -87,7 +88,7 @@ Task<> refuse_unchanged(Client& client, const Queue& queue, Steer how, const Job
   const std::string_view rule =
       how == Steer::kCancel    ? "Only a ready, locked or waiting job can be cancelled."
       : how == Steer::kRelease ? "Only a locked job can be released."
-                               : "Only a job that waits for a delay or a back-off can be run now.";
+                               : "Only a job that waits for a delay, a back-off or a batch can be run now.";
   const std::string reason =
       job ? fmt::format(": the job {} {}", first, state_in_words(job->facts, how)) : "";
   co_await refuse(Code::kConflict, fmt::format("No job has changed{}. {}", reason, rule));
@@ -96,14 +97,15 @@ Task<> refuse_unchanged(Client& client, const Queue& queue, Steer how, const Job
 }  // namespace
 
 Task<SteeredJobs> steer_offsets(Client& client, const Queue& queue, Steer how, std::int32_t partition,
-                                const std::vector<std::int64_t>& offsets, bool spares_locked) {
+                                const std::vector<std::int64_t>& offsets, SteeringScope scope) {
   const std::string action =
       fmt::format("{} jobs of the queue '{}'", how == Steer::kCancel ? "cancel" : "run", queue.name);
   const kafka::SteerJobsRequest request{.topic = queue.name,
                                         .partition = partition,
                                         .cancels = how == Steer::kCancel,
                                         .offsets = offsets,
-                                        .spares_locked = spares_locked};
+                                        .spares_locked = scope.spares_locked,
+                                        .runs_followers = scope.runs_followers};
   const auto steering = steer_in(client, request, action);
   co_return co_await steering;
 }
@@ -128,6 +130,7 @@ Task<SteeredJobs> steer_jobs(Client& client, const Queue& queue, Steer how,
   request.topic = queue.name;
   request.cancels = how == Steer::kCancel;
   request.releases = how == Steer::kRelease;
+  request.runs_followers = how == Steer::kRun;
   SteeredJobs all;
   const auto add = [&all](const SteeredJobs& more) {
     all.found += more.found;

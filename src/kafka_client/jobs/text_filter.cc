@@ -2,6 +2,7 @@
 
 #include "base/printable.h"
 #include "base/utf8.h"
+#include "kafka_client/jobs/batch_fields.h"
 #include "kafka_client/jobs/error_folding.h"
 #include "kafka_client/jobs/error_pattern.h"
 #include "kafka_client/partition_requests.h"
@@ -40,7 +41,22 @@ bool has_text(const boost::json::value& value, std::string_view part) {
   return value.is_string() && std::string_view(value.get_string()).contains(part);
 }
 
+// The leader knows the offsets of a batch, so it need not send the other jobs of the queue. It sends them by offset.
+// A follower may also wait for a batch that the leader has forgotten.
+bool leader_narrows_to_batch(const kafka::ListJobsRequest& request, const TextFilter& filter) {
+  return filter.looks_at_batch() && request.state != kafka::ListJobsRequest::kDead && !request.sorts_by_due &&
+         request.priority < 0 && (filter.batch || request.why != kafka::ListJobsResponse::Job::kBatch);
+}
+
 }  // namespace
+
+kafka::HeaderTexts header_texts_of(const kafka::ListJobsResponse::Job& job) {
+  kafka::HeaderTexts headers;
+  for (const auto& header : job.headers)
+    headers.emplace_back(header.name.text(),
+                         header.value.transform([](const Slice& value) { return value.text(); }));
+  return headers;
+}
 
 std::string job_name_in(std::string_view value) {
   boost::system::error_code error;  // the parsed value is null then
@@ -66,6 +82,16 @@ bool TextFilter::takes_value(std::string_view value) const {
   return !error && (has_text(parsed, *value_contains) || boost::json::serialize(parsed).contains(compact));
 }
 
+bool TextFilter::takes_batch(const kafka::HeaderTexts& headers) const {
+  const BatchFields fields = batch_fields_in(headers);
+  return (!batch || fields.batch == batch) && (!after || fields.after == after);
+}
+
+bool TextFilter::takes_content(const kafka::ListJobsResponse::Job& job) const {
+  return takes_value(job.value.value_or(Slice()).text()) &&
+         (!looks_at_batch() || takes_batch(header_texts_of(job)));
+}
+
 bool TextFilter::takes_error(std::string_view error) const {
   if (error_contains && !error.contains(*error_contains) && !bare_error(error).contains(*error_contains))
     return false;
@@ -87,6 +113,9 @@ Outcome<> TextFilter::validate() const {
       return refuse(
           Code::kBadRequest,
           fmt::format("The filter {} is empty or not UTF-8. Give a text, or leave it out.", field.json));
+  if (!is_batch_name(batch.value_or("-")) || !is_batch_name(after.value_or("-")))
+    return refuse(Code::kBadRequest,
+                  fmt::format("The name of a batch has at most {} bytes.", kBatchNameBytesMax));
   return {};
 }
 
@@ -94,6 +123,12 @@ Task<kafka::ListJobsResponse> ask_for_candidates(Client& client, const kafka::Li
                                                  const TextFilter& filter, std::string_view action) {
   kafka::ListJobsRequest wide = request;
   if (!filter.is_empty()) wide.jobs_max = kafka::ListJobsRequest::kJobsMax;
+  if (filter.looks_at_batch() || request.why == kafka::ListJobsResponse::Job::kBatch)
+    co_await require_level_for(client, metadata::kLevelOfBatches, action);
+  if (leader_narrows_to_batch(request, filter)) {
+    wide.batch = filter.batch ? filter.batch : filter.after;
+    wide.of_followers = !filter.batch;
+  }
   if (filter.name) wide.value_bytes_max = std::max(wide.value_bytes_max, kNamedValueBytes);
   if (filter.value_contains) {
     // INT32_MAX would bring traces and results, too.

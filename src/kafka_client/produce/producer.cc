@@ -23,6 +23,8 @@ constexpr std::int32_t kProduceMs = 5000;
 constexpr std::int32_t kThrottleMsMax = 3'600'000;
 constexpr std::int64_t kDeniedPauseUs = 500 * kMillisecondUs;
 constexpr std::int64_t kSlowFailureUs = kSecondUs;
+constexpr std::string_view kOnlySharedBatch =
+    "send this record again, since it only shared a batch with one that is refused: ";
 
 Task<ProducerState> take_producer(Client& client, const kafka::MetadataResponse::Topic& topic) {
   auto& idle = client.idle_producers();
@@ -78,10 +80,8 @@ Outcome<Producer::Written> refusal_of_record(
   const auto named =
       std::ranges::lower_bound(bad_records, index, {}, &kafka::ProduceResponse::RecordError::batch_index);
   const bool is_named = named != bad_records.end() && named->batch_index == index;
-  const std::string reason =
-      is_named ? named->batch_index_error_message.value_or(of_batch.reason)
-               : "send this record again, since it only shared a batch with one that is refused: " +
-                     of_batch.reason;
+  const std::string reason = is_named ? named->batch_index_error_message.value_or(of_batch.reason)
+                                      : std::string(kOnlySharedBatch) + of_batch.reason;
   return unexpected(check(of_batch.error, of_batch.action, reason).error());
 }
 
@@ -311,6 +311,16 @@ Task<std::vector<Outcome<Producer::Written>>> Producer::send(Client& client) {
   if (is_usable && producer.sequences.size() <= kSequencesMax)
     client.idle_producers().push_back(std::move(producer));
   co_return std::move(outcomes_);
+}
+
+std::optional<std::size_t> cause_of_failure(const std::vector<Outcome<Producer::Written>>& outcomes) {
+  std::optional<std::size_t> first;
+  for (std::size_t place = 0; place < outcomes.size(); ++place) {
+    if (outcomes[place]) continue;
+    if (!outcomes[place].error().reason.starts_with(kOnlySharedBatch)) return place;
+    if (!first) first = place;
+  }
+  return first;
 }
 
 const Problem* quota_refusal_in(const std::vector<Outcome<Producer::Written>>& outcomes) {

@@ -119,6 +119,9 @@ class Producer {
   Trouble own_trouble_;
 };
 
+// A broker refuses a whole batch because of one record. This is the place of the first failed record that is such a cause,
+// or else of the first failed one. None if all are written.
+std::optional<std::size_t> cause_of_failure(const std::vector<Outcome<Producer::Written>>& outcomes);
 // The refusal of a Producer that has written nothing because of a quota. Null for other outcomes.
 const Problem* quota_refusal_in(const std::vector<Outcome<Producer::Written>>& outcomes);
 

@@ -1,0 +1,36 @@
+#include "kafka_client/jobs/batch_fields.h"
+
+#include <algorithm>
+
+namespace kontiki::kafka_client {
+
+BatchFields batch_fields_in(const kafka::HeaderTexts& headers) {
+  BatchFields fields;
+  for (const auto& [name, value] : headers) {
+    if (name == kBatchHeader) fields.batch = value.value_or("");
+    if (name == kAfterHeader) fields.after = value.value_or("");
+    if (name == kWhenHeader) fields.when = value.value_or("");
+  }
+  return fields;
+}
+
+BatchFields shown_batch_fields(const kafka::HeaderTexts& headers) {
+  BatchFields fields = batch_fields_in(headers);
+  if (!fields.after) fields.when.reset();
+  if (fields.after && !fields.when) fields.when = when_text(When::kAccepted);
+  return fields;
+}
+
+BatchFields batch_fields_of_job(const kafka::HeaderTexts& headers) {
+  const BatchFields fields = shown_batch_fields(headers);
+  const auto marks_letter = [](const auto& header) { return header.first == kafka::kLetterOffsetHeader; };
+  return fields.is_empty() || std::ranges::any_of(headers, marks_letter) ? BatchFields() : fields;
+}
+
+void add_batch_headers(const BatchFields& fields, NewRecord& record) {
+  if (fields.batch) record.add({kBatchHeader, as_bytes(*fields.batch)});
+  if (fields.after) record.add({kAfterHeader, as_bytes(*fields.after)});
+  if (fields.when) record.add({kWhenHeader, as_bytes(*fields.when)});
+}
+
+}  // namespace kontiki::kafka_client

@@ -1,0 +1,18 @@
+// Reads the fields batch, after and when from the headers of a job, and writes them as headers. Pure.
+#pragma once
+
+#include "kafka/dead_letter.h"
+#include "model/batch_headers.h"
+
+namespace kontiki::kafka_client {
+
+// The result points into the headers. Of several headers with one name the last counts.
+BatchFields batch_fields_in(const kafka::HeaderTexts& headers);
+// The same for a worker or a reader: every follower has a `when`.
+BatchFields shown_batch_fields(const kafka::HeaderTexts& headers);
+// A dead letter keeps the headers of its job. In a queue of letters it joins and follows nothing, so it has no fields.
+BatchFields batch_fields_of_job(const kafka::HeaderTexts& headers);
+
+void add_batch_headers(const BatchFields& fields, NewRecord& record);
+
+}  // namespace kontiki::kafka_client

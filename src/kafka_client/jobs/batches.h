@@ -1,0 +1,52 @@
+// Reads the batches of a queue and the results of their members, for the commands and the HTTP API alike. All of it needs
+// level 11, and the right to read the queue. Arguments outlive the Tasks.
+#pragma once
+
+#include "kafka/messages/batches.h"
+#include "kafka_client/jobs/queues.h"
+#include "records/json_fields.h"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace kontiki::kafka_client {
+
+using BatchCounts = kafka::DescribeBatchesResponse::Batch;
+inline constexpr std::int32_t kBatchRowsMax = kafka::DescribeBatchesRequest::kCountMax;
+
+// It fails with Code::kNotFound if no batch has the name.
+Task<BatchCounts> find_batch(Client& client, const Queue& queue, const std::string& name);
+
+// The cursor is empty for the first page, and after the last one.
+struct BatchPage {
+  std::vector<BatchCounts> batches = {};
+  std::string cursor = {};
+};
+// The newest batch comes first.
+Task<BatchPage> list_batches(Client& client, const Queue& queue, std::int32_t limit,
+                             const std::string& cursor);
+
+struct MemberResult {
+  std::int64_t offset = 0;
+  std::optional<Slice> id = {};
+  std::optional<Slice> result = {};
+  // It is empty unless the result is missing.
+  std::string error = {};
+};
+struct ResultPage {
+  std::vector<MemberResult> results = {};
+  std::string cursor = {};
+};
+// Every accepted member has a row, also if its result is gone. The rows come by rising offset, and a page has about 1 MiB
+// at most. It also needs the right to read the queue's results, and fails with Code::kConflict if the queue keeps none.
+Task<ResultPage> list_batch_results(Client& client, const Queue& queue, const std::string& name,
+                                    std::int32_t limit, const std::string& cursor);
+
+records::json::object batch_json(const BatchCounts& batch);
+records::json::object batches_json(const BatchPage& page);
+records::json::object member_result_json(const MemberResult& member);
+records::json::object results_json(const ResultPage& page);
+
+}  // namespace kontiki::kafka_client
