@@ -94,7 +94,8 @@ class OpenApi(ConsoleTest):
         self.secured_cluster()
         self.called = set()
         for part in (self.access, self.topics, self.queues, self.groups, self.dead_letters, self.waiting,
-                     self.named_queues, self.schedules, self.schemas, self.mirrors, self.events, self.whole):
+                     self.named_queues, self.batches, self.schedules, self.schemas, self.mirrors, self.events,
+                     self.whole):
             part()
         self.assertEqual(set(OPERATIONS) - self.called, set(), "these were never called")
 
@@ -180,6 +181,20 @@ class OpenApi(ConsoleTest):
         for verb in "pause", "resume", "purge":
             self.call("POST /api/queues/{queue}/" + verb, queue="mail")
         self.call("DELETE /api/queues/{queue}", queue="mail", force=True)
+
+    def batches(self):
+        self.call("POST /api/queues", {"name": "flows", "batches": True, "results_ms": 60_000})
+        jobs = [{"value": "a", "batch": "one"}, {"value": "b", "batch": "two", "after": "one", "when": "ended"}]
+        self.call("POST /queues/{queue}/add", {"jobs": jobs}, queue="flows")
+        self.filled("jobs", "GET /api/queues/{queue}/jobs", queue="flows", why="batch", batch="two", after="one")
+        work = {"topic": "flows", "group": "flows"}
+        for _ in jobs:
+            job, = self.filled("messages", "POST /queues/{topic}/{group}/take", wait="20s", **work)
+            self.call("POST /queues/{topic}/{group}/accept", receipt=job["receipt"], **work)
+        self.call("GET /api/queues/{queue}/batch", queue="flows", name="one")
+        self.filled("batches", "GET /api/queues/{queue}/batches", queue="flows", limit=1)
+        self.filled("results", "GET /api/queues/{queue}/batch/results", queue="flows", name="one")
+        self.call("DELETE /api/queues/{queue}", queue="flows", force=True)
 
     def schedules(self):
         self.call("POST /api/queues", {"name": "reports"})
