@@ -101,7 +101,8 @@ class BatchTest(LevelTest):
         counts, offset, end = [], 0, self.end_offset()
         while offset < end:
             self.eventually("the leader is connected", lambda: (client.poll(10), client.ready(leader.node_id))[1])
-            asked = client.send(leader.node_id, FetchRequest[4](-1, 100, 1, 8 << 20, 0, [("jobs", [(0, offset, 8 << 20)])]))
+            asked = client.send(leader.node_id,
+                                FetchRequest[4](-1, 100, 1, 8 << 20, 0, [("jobs", [(0, offset, 8 << 20)])]))
             client.poll(future=asked)
             data = asked.value.topics[0][1][0][-1]
             while len(data) >= 61:

@@ -221,7 +221,8 @@ Outcome<> visit_jobs_to_add(std::string_view body, const QueueToWrite& queue, co
   const JsonFields fields = only_fields(*parsed, kAddFields, error);
   const json::array& jobs = fields.array("jobs");
   if (jobs.empty() || jobs.size() > jobs_max)
-    fields.reject("jobs", fmt::format("an array of 1 to {} jobs", jobs_max));
+    fields.reject("jobs", fmt::format("an array of 1 to {} jobs, or to {} in a queue with the rule {}",
+                                      kAddedJobsMax, kAddedJobsOfFlowsMax, metadata::kQueueBatches));
   if (!error.empty()) return check_body(error);
   for (std::size_t place = 0; place < jobs.size(); ++place) {
     const JobToAdd job = job_to_add(jobs[place], error);

@@ -12,7 +12,8 @@ from _http import v2_type
 
 WRONG = [({"batch": ""}, "1 to 256 bytes"), ({"after": "x" * 257}, "1 to 256 bytes"),
          ({"batch": "b", "after": "b"}, "the same batch"), ({"when": "ended"}, "when needs"),
-         ({"after": "b", "when": "always"}, "accepted"), ({"after": "a", "batch": "b", "when": "failed"}, "cannot have")]
+         ({"after": "b", "when": "always"}, "accepted"),
+         ({"after": "a", "batch": "b", "when": "failed"}, "cannot have")]
 
 
 def tokens(jobs):
@@ -27,7 +28,8 @@ class Adding(BatchTest):
         if settings:
             producer.init_transactions()
             producer.begin_transaction()
-        producer.produce("jobs", "v", headers=headers, on_delivery=lambda error, _: errors.append(error and error.name()))
+        producer.produce("jobs", "v", headers=headers, on_delivery=lambda error,
+                         _: errors.append(error and error.name()))
         producer.flush(HANG_SECONDS)
         return errors
 
@@ -37,7 +39,8 @@ class Adding(BatchTest):
         for fields, text in WRONG:
             self.refuses_job(text, **fields)
             self.fails("produce jobs --input json", USAGE, text, lines([job("good", batch="b"), job("bad", **fields)]))
-            code, _, err = self.attempt("produce jobs", *(word for name in fields for word in (f"--{name}", fields[name])),
+            code, _,
+            err = self.attempt("produce jobs", *(word for name in fields for word in (f"--{name}", fields[name])),
                                         stdin="bad\n")
             self.assertEqual(code, USAGE, err)
             self.assertEqual(self.kafka_errors({f"x-opt-{name}": fields[name] for name in fields}), ["INVALID_RECORD"])
@@ -69,7 +72,8 @@ class Adding(BatchTest):
                 self.eventually("the broker knows the topic", lambda: self.http.ask("POST", path, body)[0] == 400)
                 self.assertIn("batches", self.http.ask("POST", path, body)[1]["message"])
             self.fails(f"produce {topic} --batch b", USAGE, "need a queue with batches", "a\n")
-            self.fails(f"produce {topic} --input json", USAGE, "need a queue with batches", lines([job("a", after="b")]))
+            self.fails(f"produce {topic} --input json", USAGE, "need a queue with batches",
+                       lines([job("a", after="b")]))
             self.assertEqual(self.values(topic), [])
         self.fails("produce missing --after b", USAGE, "need a queue with batches", "a\n")
         self.assertNotIn("missing", self.do("topic list"))

@@ -19,7 +19,8 @@ class Followers(BatchTest):
         self.assert_counts("b", unfinished=2, accepted=1)
         self.await_counts(waiting=3, delayed=1, retrying=1, followers=1)
         self.assertRegex(self.do("queue describe jobs"), r"\(1 of them delayed\)(?s:.*)followers +1 of")
-        self.assertRegex(self.do("queue job show jobs last"), r"waiting \(batch b\)\nbatch +c\nafter +b\nwhen +accepted\n")
+        self.assertRegex(self.do("queue job show jobs last"),
+                         r"waiting \(batch b\)\nbatch +c\nafter +b\nwhen +accepted\n")
         self.assertRegex(self.do("queue batch jobs b"), r"\nb +3 +2 +1 +0\n")
         for name in ("late", "retried"):
             self.assert_waits("last")

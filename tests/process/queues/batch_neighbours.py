@@ -33,7 +33,8 @@ class Neighbours(BatchTest):
 
     def test_a_follower_keeps_its_priority(self):
         self.start("--priorities")
-        self.put(job("member", batch="b"), job("high", after="b", priority="high"), job("low", after="b", priority="low"))
+        self.put(job("member", batch="b"), job("high", after="b", priority="high"),
+                 job("low", after="b", priority="low"))
         member, = self.grab("member")
         self.assert_waits("high", "low")
         self.put(job("normal"))
@@ -106,10 +107,12 @@ class Neighbours(BatchTest):
 
     def test_counts_need_the_right_to_read_and_results_that_to_read_their_topic(self):
         (self.home / "users").write_text("admin:secret\n")
-        brokers = self.make_brokers(1, 2, 3, options=(*ONE_SHARD, "--users", str(self.home / "users"), "--acls", "true"))
+        brokers = self.make_brokers(1, 2, 3,
+                                    options=(*ONE_SHARD, "--users", str(self.home / "users"), "--acls", "true"))
         self.use(*self.launch(*brokers))
         self.log_in("admin", "secret")
-        self.eventually("the queue is created", lambda: self.attempt("queue create jobs --batches --results 1h")[0] == 0)
+        self.eventually("the queue is created",
+                        lambda: self.attempt("queue create jobs --batches --results 1h")[0] == 0)
         self.do("user add worker", stdin="password\n")
         self.do("produce jobs --batch b", stdin="member\n")
         self.do("queue work jobs -e --exec cat")
@@ -118,7 +121,8 @@ class Neighbours(BatchTest):
         def statuses():
             return [worker.ask("GET", f"/api/queues/jobs/{route}")[0]
                     for route in ("batches", "batch?name=b", "jobs?batch=b", "batch/results?name=b")]
-        for grant, wanted in (("write --topic jobs", [403, 403, 403, 403]), ("read --topic jobs", [200, 200, 200, 403])):
+        for grant,
+        wanted in (("write --topic jobs", [403, 403, 403, 403]), ("read --topic jobs", [200, 200, 200, 403])):
             self.do(f"acl allow worker {grant}")
             self.eventually(f"{grant} gives {wanted}", lambda: statuses() == wanted)
         self.assertIn("results.jobs", worker.ask("GET", "/api/queues/jobs/batch/results?name=b")[1]["message"])

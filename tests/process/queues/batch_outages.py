@@ -39,7 +39,8 @@ class Outages(BatchTest):
         self.kill_leader()
         self.finish("next")
         self.assert_waits()
-        self.assertEqual([row["result"] for row in self.pages("batch/results", "results", name="b")], ["B-0", "B-1", "B-2"])
+        self.assertEqual([row["result"] for row in self.pages("batch/results", "results", name="b")],
+                         ["B-0", "B-1", "B-2"])
         self.await_counts(dead=1, followers=0)
 
     def test_parked_followers_are_all_decided_once(self):
@@ -47,7 +48,8 @@ class Outages(BatchTest):
         self.put(job("good", batch="good", delay="1h"), job("bad", batch="bad", delay="1h"))
         followers = [job(str(number), after="good") for number in range(MANY)]
         followers[500::1000] = [job(f"dead-{number}", after="bad") for number in range(MANY // 1000)]
-        followers[501::1000] = [job(f"unneeded-{number}", after="good", when="failed") for number in range(MANY // 1000)]
+        followers[501::1000] = [job(f"unneeded-{number}", after="good", when="failed")
+                                for number in range(MANY // 1000)]
         for first in range(0, MANY, 5000):
             self.put(*followers[first:first + 5000])
         self.assert_waits("0", "20000", str(MANY - 1))

@@ -1,0 +1,39 @@
+#include "kafka_client/jobs/batch_fields.h"
+
+#include "kafka_client/jobs/text_filter.h"
+
+#include <gtest/gtest.h>
+
+namespace kontiki::kafka_client {
+namespace {
+
+TEST(BatchFieldsOfHeaders, TheLastHeaderOfANameCounts) {
+  const BatchFields fields = batch_fields_in({{kBatchHeader, "a"}, {"other", "b"}, {kBatchHeader, "c"}});
+  EXPECT_EQ(fields.batch, "c");
+  EXPECT_FALSE(fields.after);
+  EXPECT_EQ(batch_fields_in({{kAfterHeader, std::nullopt}}).after, "");
+}
+
+TEST(BatchFieldsOfHeaders, ExactlyTheFollowersShowAWhen) {
+  EXPECT_EQ(shown_batch_fields({{kAfterHeader, "a"}}).when, "accepted");
+  EXPECT_EQ(shown_batch_fields({{kAfterHeader, "a"}, {kWhenHeader, "ended"}}).when, "ended");
+  EXPECT_TRUE(shown_batch_fields({{kWhenHeader, "ended"}}).is_empty());
+}
+
+TEST(BatchFieldsOfHeaders, ALetterThatIsAJobJoinsNothing) {
+  const kafka::HeaderTexts letter{{kBatchHeader, "a"}, {kafka::kLetterOffsetHeader, "7"}};
+  EXPECT_TRUE(batch_fields_of_job(letter).is_empty());
+  EXPECT_EQ(shown_batch_fields(letter).batch, "a");
+}
+
+TEST(BatchFieldsOfHeaders, AFilterNeedsEachOfItsNames) {
+  const kafka::HeaderTexts step{{kBatchHeader, "f/1"}, {kAfterHeader, "f/0"}};
+  EXPECT_TRUE(TextFilter().takes_batch(step));
+  EXPECT_TRUE((TextFilter{.batch = "f/1", .after = "f/0"}.takes_batch(step)));
+  EXPECT_FALSE((TextFilter{.batch = "f/1", .after = "f/1"}.takes_batch(step)));
+  EXPECT_FALSE(TextFilter{.batch = "f/0"}.takes_batch(step));
+  EXPECT_FALSE(TextFilter{.batch = "f/1"}.takes_batch({}));
+}
+
+}  // namespace
+}  // namespace kontiki::kafka_client
