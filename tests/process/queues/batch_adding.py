@@ -39,9 +39,8 @@ class Adding(BatchTest):
         for fields, text in WRONG:
             self.refuses_job(text, **fields)
             self.fails("produce jobs --input json", USAGE, text, lines([job("good", batch="b"), job("bad", **fields)]))
-            code, _,
-            err = self.attempt("produce jobs", *(word for name in fields for word in (f"--{name}", fields[name])),
-                                        stdin="bad\n")
+            flags = (word for name in fields for word in (f"--{name}", fields[name]))
+            code, _, err = self.attempt("produce jobs", *flags, stdin="bad\n")
             self.assertEqual(code, USAGE, err)
             self.assertEqual(self.kafka_errors({f"x-opt-{name}": fields[name] for name in fields}), ["INVALID_RECORD"])
         self.refuses_job("delay", after="b", delay="0s")

@@ -121,8 +121,7 @@ class Neighbours(BatchTest):
         def statuses():
             return [worker.ask("GET", f"/api/queues/jobs/{route}")[0]
                     for route in ("batches", "batch?name=b", "jobs?batch=b", "batch/results?name=b")]
-        for grant,
-        wanted in (("write --topic jobs", [403, 403, 403, 403]), ("read --topic jobs", [200, 200, 200, 403])):
+        for grant, wanted in (("write --topic jobs", [403] * 4), ("read --topic jobs", [200, 200, 200, 403])):
             self.do(f"acl allow worker {grant}")
             self.eventually(f"{grant} gives {wanted}", lambda: statuses() == wanted)
         self.assertIn("results.jobs", worker.ask("GET", "/api/queues/jobs/batch/results?name=b")[1]["message"])
