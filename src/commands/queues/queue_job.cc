@@ -10,6 +10,7 @@
 #include "commands/terminal/table.h"
 #include "commands/terminal/times.h"
 #include "kafka/dead_letter.h"
+#include "kafka_client/jobs/batch_fields.h"
 #include "kafka_client/jobs/job_json.h"
 
 #include <fmt/format.h>
@@ -77,7 +78,9 @@ std::string job_detail(const kafka_client::QueueJob& job, std::int64_t now_ms) {
   const auto& facts = job.facts;
   std::string detail(facts.why != 0 ? kafka_client::why_text(job) : kafka_client::outcome_text(job));
   if (facts.why == kafka::ListJobsResponse::Job::kBatch)
-    detail += " " + job_cell(kafka_client::batch_fields_of(job).after.value_or(""));
+    detail +=
+        " " +
+        job_cell(kafka_client::batch_fields_in(kafka_client::header_texts_of(facts)).after.value_or(""));
   if (facts.due_ms >= 0) detail += " for " + rounded_duration(facts.due_ms - now_ms);
   if (!facts.worker.empty())
     detail += fmt::format(
@@ -168,7 +171,7 @@ void print_job(Io& io, const kafka_client::Queue& queue, const kafka_client::Que
                             detail.empty() ? "" : " (" + detail + ")"));
   if (facts.due_ms >= 0) line("due", time_text(facts.due_ms));
   line("priority", std::string(kafka_client::priority_text(queue, job)));
-  const BatchFields fields = kafka_client::batch_fields_of(job);
+  const BatchFields fields = kafka_client::batch_fields_of(queue, job);
   line("batch", std::string(fields.batch.value_or("")));
   line("after", std::string(fields.after.value_or("")));
   line("when", std::string(fields.when.value_or("")));

@@ -32,7 +32,7 @@ constexpr int kRenewalsBeforeStartMax = 3;  // on a very slow link, each one is 
 std::vector<std::string> variables_of(const kafka_client::Job& job) {
   std::string_view key = job.record.key.value_or("");
   if (key.size() > kKeyVariableBytesMax || key.contains('\0')) key = "";
-  const BatchFields fields = kafka_client::batch_fields_of_job(job.record.headers);
+  const BatchFields fields = kafka_client::batch_fields_of_job(job.record.headers, job.record.topic);
   const auto name_in = [](std::optional<std::string_view> name) {
     return name && is_batch_name(*name) && !name->contains('\0') ? *name : std::string_view();
   };

@@ -14,16 +14,13 @@ BatchFields batch_fields_in(const kafka::HeaderTexts& headers) {
   return fields;
 }
 
-BatchFields shown_batch_fields(const kafka::HeaderTexts& headers) {
+BatchFields batch_fields_of_job(const kafka::HeaderTexts& headers, std::string_view queue) {
   BatchFields fields = batch_fields_in(headers);
   if (!fields.after) fields.when.reset();
   if (fields.after && !fields.when) fields.when = when_text(When::kAccepted);
-  return fields;
-}
-
-BatchFields batch_fields_of_job(const kafka::HeaderTexts& headers) {
-  const BatchFields fields = shown_batch_fields(headers);
-  const auto marks_letter = [](const auto& header) { return header.first == kafka::kLetterOffsetHeader; };
+  const auto marks_letter = [queue](const auto& header) {
+    return header.first == kafka::kLetterTopicHeader && header.second != queue;
+  };
   return fields.is_empty() || std::ranges::any_of(headers, marks_letter) ? BatchFields() : fields;
 }
 

@@ -9,9 +9,8 @@ namespace kontiki::kafka_client {
 // The result points into the headers. Of several headers with one name the last counts.
 BatchFields batch_fields_in(const kafka::HeaderTexts& headers);
 // The same for a worker or a reader: every follower has a `when`.
-BatchFields shown_batch_fields(const kafka::HeaderTexts& headers);
-// A dead letter keeps the headers of its job. In a queue of letters it joins and follows nothing, so it has no fields.
-BatchFields batch_fields_of_job(const kafka::HeaderTexts& headers);
+// A dead letter keeps the headers of its job. In another queue it joins and follows nothing, so it has no fields.
+BatchFields batch_fields_of_job(const kafka::HeaderTexts& headers, std::string_view queue);
 
 void add_batch_headers(const BatchFields& fields, NewRecord& record);
 

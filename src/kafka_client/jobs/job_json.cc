@@ -73,10 +73,8 @@ std::string_view outcome_text(const QueueJob& job) {
       job.facts.outcome);
 }
 
-BatchFields batch_fields_of(const QueueJob& job) {
-  const kafka::HeaderTexts headers = header_texts_of(job.facts);
-  const bool is_read_from_letter = job.letter || job.facts.outcome == QueueJob::kRedrivenOrDropped;
-  return is_read_from_letter ? shown_batch_fields(headers) : batch_fields_of_job(headers);
+BatchFields batch_fields_of(const Queue& queue, const QueueJob& job) {
+  return batch_fields_of_job(header_texts_of(job.facts), queue.name);
 }
 
 std::string_view priority_text(const Queue& queue, const QueueJob& job) {
@@ -129,7 +127,7 @@ json::object job_json(const Queue& queue, const QueueJob& job, std::int64_t now_
   shown["id"] = facts.id ? json::value(text_or_hex(facts.id->text())) : json::value();
   shown["state"] = word_at(kJobStates, facts.state);
   shown["priority"] = text_or_null(priority_text(queue, job));
-  const BatchFields fields = batch_fields_of(job);
+  const BatchFields fields = batch_fields_of(queue, job);
   shown["batch"] = text_or_null(fields.batch.value_or(""));
   shown["after"] = text_or_null(fields.after.value_or(""));
   shown["when"] = text_or_null(fields.when.value_or(""));

@@ -19,7 +19,7 @@ std::string_view why_text(const QueueJob& job);
 // Such as "high"; empty unless the queue has priorities.
 std::string_view priority_text(const Queue& queue, const QueueJob& job);
 // The result points into the job.
-BatchFields batch_fields_of(const QueueJob& job);
+BatchFields batch_fields_of(const Queue& queue, const QueueJob& job);
 // "accepted", "cancelled", "dropped", "redriven-or-dropped" (of a dead letter), or empty.
 std::string_view outcome_text(const QueueJob& job);
 

@@ -15,15 +15,15 @@ TEST(BatchFieldsOfHeaders, TheLastHeaderOfANameCounts) {
 }
 
 TEST(BatchFieldsOfHeaders, ExactlyTheFollowersShowAWhen) {
-  EXPECT_EQ(shown_batch_fields({{kAfterHeader, "a"}}).when, "accepted");
-  EXPECT_EQ(shown_batch_fields({{kAfterHeader, "a"}, {kWhenHeader, "ended"}}).when, "ended");
-  EXPECT_TRUE(shown_batch_fields({{kWhenHeader, "ended"}}).is_empty());
+  EXPECT_EQ(batch_fields_of_job({{kAfterHeader, "a"}}, "jobs").when, "accepted");
+  EXPECT_EQ(batch_fields_of_job({{kAfterHeader, "a"}, {kWhenHeader, "ended"}}, "jobs").when, "ended");
+  EXPECT_TRUE(batch_fields_of_job({{kWhenHeader, "ended"}}, "jobs").is_empty());
 }
 
 TEST(BatchFieldsOfHeaders, ALetterThatIsAJobJoinsNothing) {
-  const kafka::HeaderTexts letter{{kBatchHeader, "a"}, {kafka::kLetterOffsetHeader, "7"}};
-  EXPECT_TRUE(batch_fields_of_job(letter).is_empty());
-  EXPECT_EQ(shown_batch_fields(letter).batch, "a");
+  const kafka::HeaderTexts letter{{kBatchHeader, "a"}, {kafka::kLetterTopicHeader, "jobs"}};
+  EXPECT_TRUE(batch_fields_of_job(letter, "letters").is_empty());
+  EXPECT_EQ(batch_fields_of_job(letter, "jobs").batch, "a");
 }
 
 TEST(BatchFieldsOfHeaders, AFilterNeedsEachOfItsNames) {
