@@ -10,6 +10,7 @@
 #include "metadata/settings/queue_rules.h"
 #include "metadata/settings/topic_configs.h"
 #include "mirror/keepers/companion.h"
+#include "mirror/keepers/copied_batches.h"
 #include "mirror/keepers/group_survey.h"
 #include "mirror/lost_features.h"
 #include "mirror/source_ends.h"
@@ -156,10 +157,12 @@ class PromotionCheck {
       }
       list_.brings(
           "topic", name,
-          fmt::format(
-              "The copy '{}' has {} of {} offsets.{}{}", name, has, has + lacks,
-              lacks > 0 ? " A promotion waits for the rest." : "",
-              metadata::is_queue(topic.settings) ? " It is a queue, and gets the state of its jobs." : ""));
+          fmt::format("The copy '{}' has {} of {} offsets.{}{}", name, has, has + lacks,
+                      lacks > 0 ? " A promotion waits for the rest." : "",
+                      has_rule_of_batches(topic.settings)
+                          ? " It is a queue, and gets the state of its jobs and batches."
+                      : metadata::is_queue(topic.settings) ? " It is a queue, and gets the state of its jobs."
+                                                           : ""));
       if (is_recent)
         list_.warns(
             "producer", name,

@@ -26,7 +26,9 @@ constexpr std::int64_t kUnfinishedBackupVersion = 3;  // with pages of unfinishe
 constexpr std::int64_t kScheduleBackupVersion = 4;    // with schedules
 constexpr std::int64_t kDetailedBackupVersion = 5;    // with state of level 9
 // The files of this version are in compressed parts.
-constexpr std::int64_t kBackupVersion = 6;
+constexpr std::int64_t kCompressedBackupVersion = 6;
+// A queue has batches. The files may be plain or compressed.
+constexpr std::int64_t kBackupVersion = 7;
 
 json::object settings_json(const SettingValues& settings) {
   json::object all;
@@ -68,19 +70,20 @@ SavedTopic saved_topic(const JsonFields& fields) {
   if (fields.has("ends"))
     for (const json::value& one : fields.array("ends"))
       one.is_int64() ? ends.push_back(one.get_int64()) : fields.reject("ends", "a list of offsets");
-  return {std::string(fields.text("topic")),
-          count_field(fields, "partitions", 1),
-          count_field(fields, "replication_factor", 1),
-          fields.texts("settings"),
-          fields.texts("inherited"),
-          saved_tally(fields),
-          id,
-          fields.flag("only_waiting"),
-          std::move(earlier_ids),
-          std::move(ends),
-          {},
-          static_cast<Codec>(fields.has("codec") ? fields.number("codec", 0, static_cast<int>(Codec::kZstd))
-                                                 : 0)};
+  return {
+      std::string(fields.text("topic")),
+      count_field(fields, "partitions", 1),
+      count_field(fields, "replication_factor", 1),
+      fields.texts("settings"),
+      fields.texts("inherited"),
+      saved_tally(fields),
+      id,
+      fields.flag("only_waiting"),
+      std::move(earlier_ids),
+      std::move(ends),
+      {},
+      static_cast<Codec>(fields.has("codec") ? fields.number("codec", 0, static_cast<int>(Codec::kZstd)) : 0),
+      fields.flag("batches")};
 }
 
 SavedGroup saved_group(const JsonFields& fields, std::string& error) {
@@ -184,7 +187,7 @@ void tell_lacks(std::FILE* err, const Manifest& manifest) {
 
 std::string manifest_text(const Manifest& manifest, const PartCounts* parts) {
   json::array topics, groups, rules, users, schedules;
-  for (const SavedTopic& topic : manifest.topics)
+  for (const SavedTopic& topic : manifest.topics) {
     topics.push_back({{"topic", topic.name},
                       {"partitions", topic.partitions},
                       {"replication_factor", topic.replication_factor},
@@ -197,6 +200,8 @@ std::string manifest_text(const Manifest& manifest, const PartCounts* parts) {
                       {"ends", json::array(topic.ends.begin(), topic.ends.end())},
                       {"codec", static_cast<int>(topic.codec)},
                       {"only_waiting", topic.has_only_waiting}});
+    if (topic.has_batches) topics.back().as_object()["batches"] = true;
+  }
   for (const SavedGroup& group : manifest.groups) {
     json::array offsets;
     for (const auto& [at, one] : group.offsets)
@@ -224,7 +229,10 @@ std::string manifest_text(const Manifest& manifest, const PartCounts* parts) {
                                : !schedules.empty()                                   ? kScheduleBackupVersion
                                : manifest.unfinished.count > 0 ? kUnfinishedBackupVersion
                                                                : kPlainBackupVersion;
-  json::object all{{"version", parts != nullptr ? kBackupVersion : version},
+  const bool has_batches = std::ranges::any_of(manifest.topics, &SavedTopic::has_batches);
+  json::object all{{"version", has_batches        ? kBackupVersion
+                               : parts != nullptr ? kCompressedBackupVersion
+                                                  : version},
                    {"topics", topics},
                    {"groups", groups},
                    {"rules", rules},

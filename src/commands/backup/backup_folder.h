@@ -47,6 +47,8 @@ struct SavedTopic {
   OffsetRanges read = {};               // while a backup runs: the offsets whose records it has saved
   // Most of its records had this compression.
   Codec codec = Codec::kNone;
+  // The queue has the rule, knows a batch, or has the record of a follower. Only level 11 can take it.
+  bool has_batches = false;
 
   std::vector<TopicPartition> all_partitions() const;
   std::string value_of(std::string_view setting) const;  // its own or the inherited one; else empty

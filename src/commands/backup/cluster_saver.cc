@@ -11,6 +11,7 @@
 #include "kafka_client/schemas/requests.h"
 #include "metadata/levels.h"
 #include "metadata/names.h"
+#include "metadata/settings/queue_rules.h"
 
 #include <fmt/format.h>
 
@@ -128,6 +129,8 @@ Outcome<std::size_t> save_files(BackupJob& job, bool with_records, bool is_only_
   const auto cluster = session.cluster();
   if (!cluster) return unexpected(cluster.error());
   note_partition_ends(session, manifest, with_records);
+  for (SavedTopic& topic : manifest.topics)
+    topic.has_batches |= topic.value_of(metadata::kQueueBatches) == "true";
   std::ranges::sort(manifest.topics, {}, &SavedTopic::name);
   saved = check_same_topics(*cluster, manifest);
   if (saved) saved = job.writer.finish(manifest);

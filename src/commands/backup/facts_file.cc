@@ -1,5 +1,6 @@
 #include "commands/backup/facts_file.h"
 
+#include "commands/backup/batch_facts.h"
 #include "commands/terminal/json.h"
 #include "kafka_client/mirrors/queue_state.h"
 #include "metadata/levels.h"
@@ -84,21 +85,38 @@ Outcome<void> for_each_fact_page(
   return {};
 }
 
+Outcome<void> set_facts(Session& session, const kafka::SetFactsRequest& request) {
+  if (request.page.from_offset == request.page.end_offset) return {};
+  const TopicPartition at{request.topic, request.partition};
+  const std::string what = "set the state of queue '" + request.topic + "' (" + request.page.kind + ")";
+  const auto set = session.run(
+      session.client().ask_leader(at, request, what, kafka_client::Wait(request.timeout_ms)), what);
+  if (!set) return unexpected(set.error());
+  return {};
+}
+
 Outcome<void> save_facts(Session& session, BackupWriter& writer, Manifest& manifest) {
   const auto is_served = session.run(session.client().has_level(metadata::kLevelOfQueueState),
                                      "list the features of the cluster");
   if (!is_served) return unexpected(is_served.error());
-  const auto save = [&](const TopicPartition& at, const kafka::FactPage& page) -> Outcome<void> {
-    // Outcomes without a row say that each finished job was accepted.
-    if (page.rows.empty() && page.kind != kafka::kOutcomeFacts) return {};
-    manifest.has_job_details |= !page.rows.empty();
-    return writer.add_line(kFactsFile, manifest.facts, line_of_facts(at, page));
-  };
-  for (const SavedTopic& topic : manifest.topics) {
+  const auto knows_batches =
+      session.run(session.client().has_level(metadata::kLevelOfBatches), "list the features of the cluster");
+  if (!knows_batches) return unexpected(knows_batches.error());
+  for (SavedTopic& topic : manifest.topics) {
+    // Below that level, the header of a follower means nothing.
+    topic.has_batches &= *knows_batches;
     if (!*is_served || !metadata::is_queue(topic.settings)) continue;
+    const auto save = [&](const TopicPartition& at, kafka::FactPage page) -> Outcome<void> {
+      // Outcomes without a row say that each finished job was accepted.
+      if (page.rows.empty() && page.kind != kafka::kOutcomeFacts) return {};
+      manifest.has_job_details |= !page.rows.empty();
+      topic.has_batches |= kafka_client::is_batch_kind(page.kind);
+      settle_replacements(page, topic.read.at(at.partition).end);
+      return writer.add_line(kFactsFile, manifest.facts, line_of_facts(at, page));
+    };
     for (const auto& [partition, range] : topic.read)
       if (auto saved = for_each_fact_page(session, {topic.name, partition}, range.end,
-                                          kafka_client::fact_kinds(), save);
+                                          kafka_client::fact_kinds(*knows_batches), save);
           !saved)
         return saved;
   }

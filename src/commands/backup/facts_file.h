@@ -18,7 +18,11 @@ Outcome<void> for_each_fact_page(
     Session& session, const TopicPartition& at, std::int64_t end, const std::vector<std::string>& kinds,
     const std::function<Outcome<void>(const TopicPartition&, const kafka::FactPage&)>& visit);
 
+// Gives the page to the cluster, unless its range is empty.
+Outcome<void> set_facts(Session& session, const kafka::SetFactsRequest& request);
+
 // Saves the pages of the manifest's queues, and enters their tally. A cluster below level 9 has none.
+// It marks the queues that know a batch.
 Outcome<void> save_facts(Session& session, BackupWriter& writer, Manifest& manifest);
 
 // Visits the pages of the manifest's topics. kDamaged if the file is not what the manifest describes.

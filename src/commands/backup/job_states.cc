@@ -16,8 +16,7 @@ Outcome<JobStates> JobStates::of_backup(const BackupReader& reader, const Manife
     for (const auto& [at, start] : group.offsets)
       if (group.name == own && at.topic == topic.name) states.partitions_[at.partition].start = start.offset;
   const auto pages = read_unfinished(reader, manifest, [&](const UnfinishedPage& page) {
-    if (page.group_id == own && page.topic == topic.name)
-      states.partitions_[page.partition].pages[page.end_offset] = page;
+    if (page.group_id == own && page.topic == topic.name) states.add_page(page);
     return Outcome<void>{};
   });
   if (!pages) return unexpected(pages.error());
@@ -33,7 +32,7 @@ Outcome<JobStates> JobStates::of_cluster(Session& session, const std::string& to
                                          const OffsetRanges& ranges) {
   JobStates states;
   const auto take_page = [&states](const UnfinishedPage& page) {
-    states.partitions_[page.partition].pages[page.end_offset] = page;
+    states.add_page(page);
     return Outcome<void>{};
   };
   const auto take_facts = [&states](const TopicPartition& at, const kafka::FactPage& page) {
@@ -41,10 +40,11 @@ Outcome<JobStates> JobStates::of_cluster(Session& session, const std::string& to
     return Outcome<void>{};
   };
   // The facts come second, so that they have the outcome of each job that a page shows as finished.
-  const std::vector<std::string> kinds{std::string(kafka::kCancelledFacts),
-                                       std::string(kafka::kOutcomeFacts)};
+  const std::vector<std::string> kinds{std::string(kafka::kCancelledFacts), std::string(kafka::kOutcomeFacts),
+                                       std::string(kafka::kMemberFacts), std::string(kafka::kFollowerFacts)};
   for (const auto& [partition, range] : ranges) {
     const TopicPartition at{topic, partition};
+    states.partitions_[partition].start = range.begin;
     if (const auto listed = for_each_unfinished_page(session, group, at, range, take_page); !listed)
       return unexpected(listed.error());
     if (group != topic) continue;
@@ -55,6 +55,7 @@ Outcome<JobStates> JobStates::of_cluster(Session& session, const std::string& to
 }
 
 void JobStates::add_facts(std::int32_t partition, const kafka::FactPage& page) {
+  if (partition == 0) batches_.add(page);
   Partition& known = partitions_[partition];
   for (const kafka::JobFact& row : page.rows) {
     if (page.kind == kafka::kCancelledFacts) known.cancelled.insert(row.first_offset);
@@ -66,17 +67,17 @@ void JobStates::add_facts(std::int32_t partition, const kafka::FactPage& page) {
   }
 }
 
-std::optional<kafka::UnfinishedRun> JobStates::unfinished(const RecordView& record) const {
-  const kafka::UnfinishedRun untouched{record.offset, record.offset};
-  const auto found = partitions_.find(record.partition);
+std::optional<kafka::UnfinishedRun> JobStates::unfinished(std::int32_t partition, std::int64_t offset) const {
+  const kafka::UnfinishedRun untouched{offset, offset};
+  const auto found = partitions_.find(partition);
   if (found == partitions_.end()) return untouched;
   const Partition& known = found->second;
-  if (record.offset < known.start || known.cancelled.contains(record.offset)) return std::nullopt;
-  const auto page = known.pages.upper_bound(record.offset);
-  if (page == known.pages.end() || page->second.from_offset > record.offset) return untouched;
+  if (offset < known.start || known.cancelled.contains(offset)) return std::nullopt;
+  const auto page = known.pages.upper_bound(offset);
+  if (page == known.pages.end() || page->second.from_offset > offset) return untouched;
   const auto& runs = page->second.runs;
-  const auto run = std::ranges::lower_bound(runs, record.offset, {}, &kafka::UnfinishedRun::last_offset);
-  if (run == runs.end() || run->first_offset > record.offset) return std::nullopt;
+  const auto run = std::ranges::lower_bound(runs, offset, {}, &kafka::UnfinishedRun::last_offset);
+  if (run == runs.end() || run->first_offset > offset) return std::nullopt;
   return *run;
 }
 

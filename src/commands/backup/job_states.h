@@ -2,6 +2,7 @@
 // `kontiki restore --merge`, whose thread its making blocks. It takes 48 bytes for each run of jobs in the same state.
 #pragma once
 
+#include "commands/backup/batch_runs.h"
 #include "commands/backup/unfinished_file.h"
 #include "kafka/messages/job_facts.h"
 
@@ -23,9 +24,17 @@ class JobStates {
                                        const OffsetRanges& ranges);
 
   // None if the record is finished or cancelled.
-  std::optional<kafka::UnfinishedRun> unfinished(const RecordView& record) const;
+  std::optional<kafka::UnfinishedRun> unfinished(std::int32_t partition, std::int64_t offset) const;
+  std::optional<kafka::UnfinishedRun> unfinished(const RecordView& record) const {
+    return unfinished(record.partition, record.offset);
+  }
   // False also if the queue has forgotten the outcome. Requires a finished job of a queue.
   bool is_accepted(const RecordView& job) const;
+  // Only a queue of one partition gets batches, so these are those of partition 0.
+  const BatchRuns& batches() const { return batches_; }
+
+  void add_page(const UnfinishedPage& page) { partitions_[page.partition].pages[page.end_offset] = page; }
+  void add_facts(std::int32_t partition, const kafka::FactPage& page);
 
  private:
   struct Partition {
@@ -37,9 +46,9 @@ class JobStates {
     std::map<std::int64_t, kafka::JobFact> outcomes;
     std::int64_t forgotten_below = 0;
   };
-  void add_facts(std::int32_t partition, const kafka::FactPage& page);
 
   std::map<std::int32_t, Partition> partitions_;
+  BatchRuns batches_;
 };
 
 }  // namespace kontiki::commands

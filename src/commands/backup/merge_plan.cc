@@ -2,6 +2,7 @@
 
 #include "base/crc32c.h"
 #include "cli/notice.h"
+#include "commands/backup/batch_facts.h"
 #include "commands/records/stored_headers.h"
 #include "commands/terminal/progress.h"
 #include "kafka_client/mirrors/copied_state.h"
@@ -97,15 +98,17 @@ Outcome<void> read_for_merge(Io& io, Session& session, const std::string& topic,
   return {};
 }
 
-Outcome<void> read_with_states(Io& io, Session& session, const SavedTopic& topic,
-                               const std::function<void(const RecordView&, const JobStates&)>& visit) {
+Outcome<JobStates> read_with_states(Io& io, Session& session, const SavedTopic& topic,
+                                    const std::function<void(const RecordView&, const JobStates&)>& visit) {
   const auto ranges = log_ranges(session, topic.name);
   if (!ranges) return unexpected(ranges.error());
-  const auto states = JobStates::of_cluster(
-      session, topic.name, kafka_client::own_share_group(topic.name, topic.settings), *ranges);
+  auto states = JobStates::of_cluster(session, topic.name,
+                                      kafka_client::own_share_group(topic.name, topic.settings), *ranges);
   if (!states) return unexpected(states.error());
-  return read_for_merge(io, session, topic.name, *ranges,
-                        [&](const RecordView& record) { visit(record, *states); });
+  const auto read = read_for_merge(io, session, topic.name, *ranges,
+                                   [&](const RecordView& record) { visit(record, *states); });
+  if (!read) return unexpected(read.error());
+  return states;
 }
 
 // A result outlasts a purge of its job.
@@ -123,9 +126,10 @@ Outcome<void> find_stored_results(Io& io, Session& session, MergePlan& plan) {
 }
 
 // The letters come second, so a job that fails meanwhile is found in one of the two topics. The result is their topic.
-Outcome<std::optional<SavedTopic>> find_present_jobs(Io& io, Session& session, MergePlan& plan) {
+Outcome<std::optional<SavedTopic>> find_present_jobs(Io& io, Session& session, MergePlan& plan,
+                                                     JobStates& of_queue) {
   const SavedTopic& queue = plan.jobs.target;
-  const auto jobs = read_with_states(io, session, queue, [&](const RecordView& job, const JobStates& states) {
+  auto jobs = read_with_states(io, session, queue, [&](const RecordView& job, const JobStates& states) {
     plan.has_copies |= first_place_in(job, queue.name).has_value();
     if (states.unfinished(job))
       plan.present.add_unfinished(job);
@@ -133,6 +137,7 @@ Outcome<std::optional<SavedTopic>> find_present_jobs(Io& io, Session& session, M
       plan.present.add_accepted(job);
   });
   if (!jobs) return unexpected(jobs.error());
+  of_queue = std::move(*jobs);
   const std::string name = queue.value_of(metadata::kQueueDeadLetters);
   if (name.empty()) return std::optional<SavedTopic>();
   auto topic = merge_target(session, name);
@@ -146,6 +151,33 @@ Outcome<std::optional<SavedTopic>> find_present_jobs(Io& io, Session& session, M
       });
   if (!letters) return unexpected(letters.error());
   return std::optional(std::move(*topic));
+}
+
+Outcome<void> plan_batches(const BackupReader& reader, const JobStates& present, MergePlan& plan) {
+  if (!plan.jobs.saved.has_batches) return {};
+  plan.batches = std::make_unique<MergedBatches>(
+      plan.jobs.states, present, plan.present.batch_jobs_with_letters(), plan.present.is_made_anew());
+  const SavedTopic& queue = plan.jobs.target;
+  const bool has_rule = queue.value_of(metadata::kQueueBatches) == "true";
+  std::int64_t line = 0;
+  auto read = reader.read_records(plan.jobs.saved, [&](const RecordView& job) -> Outcome<bool> {
+    ++line;
+    if (batch_fields_in(job).is_empty() || !plan.jobs.states.unfinished(job)) return true;
+    const bool is_new = line > plan.mark.jobs;
+    if (const auto dead = plan.present.dead_follower(job)) {
+      if (has_rule) plan.batches->add_dead(line, job, *dead, is_new);
+    } else if (is_new && !plan.present.has_job(job)) {
+      if (!has_rule)
+        return failed(ExitCode::kRefused,
+                      fmt::format("the backup has jobs of batches, which queue '{0}' refuses, so nothing was "
+                                  "merged; run `kontiki queue alter {0} --batches`",
+                                  queue.name));
+      plan.batches->add_lacking(line, job);
+    }
+    return true;
+  });
+  if (read) plan.batches->seal();
+  return read;
 }
 
 MergeMark mark_for_merge(const RestoreOptions& options, const Manifest& manifest, const SavedTopic& queue) {
@@ -184,10 +216,12 @@ Outcome<MergePlan> plan_merge(Io& io, Session& session, const RestoreOptions& op
                  std::nullopt,
                  PresentJobs(saved.name, *earlier_id),
                  mark_for_merge(options, manifest, *queue)};
-  const auto found = find_present_jobs(io, session, plan);
+  JobStates present;
+  const auto found = find_present_jobs(io, session, plan, present);
   if (!found) return unexpected(found.error());
   if (const auto read = find_stored_results(io, session, plan); !read) return unexpected(read.error());
   plan.present.seal();
+  if (const auto planned = plan_batches(reader, present, plan); !planned) return unexpected(planned.error());
 
   const std::string name = saved.value_of(metadata::kQueueDeadLetters);
   if (options.is_only_named || name.empty()) return plan;

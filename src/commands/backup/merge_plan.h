@@ -3,10 +3,12 @@
 #pragma once
 
 #include "commands/backup/job_states.h"
+#include "commands/backup/merged_batches.h"
 #include "commands/backup/present_jobs.h"
 #include "commands/backup/restore_plan.h"
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -40,6 +42,8 @@ struct MergePlan {
   MergeMark mark;
   // A job in the queue has come from a backup.
   bool has_copies = false;
+  // It is null if the saved queue has no batches.
+  std::unique_ptr<MergedBatches> batches = {};
 };
 
 // Requires that `options` chooses one topic of the manifest. It names a part that it leaves out on `io.err`.

@@ -1,6 +1,7 @@
 #include "commands/backup/merger.h"
 
 #include "cli/notice.h"
+#include "commands/backup/batch_facts.h"
 #include "commands/backup/merge_plan.h"
 #include "commands/backup/record_loader.h"
 #include "commands/records/stored_headers.h"
@@ -8,6 +9,7 @@
 #include "commands/terminal/table.h"
 #include "commands/terminal/times.h"
 #include "kafka/job_headers.h"
+#include "kafka_client/jobs/letters.h"
 #include "metadata/settings/queue_restoring.h"
 #include "metadata/settings/queue_rules.h"
 
@@ -30,12 +32,37 @@ void keep_due_time(RecordView& job, const kafka::UnfinishedRun& state, bool is_o
   const std::int64_t now_ms = wall_clock_ms();
   // With a delay, a job that has had its turn would fall behind the later jobs of its key.
   const bool keeps_turn = is_ordered && job.key;
+  // A follower cannot have a delay.
+  const bool loses_backoff = keeps_turn || batch_fields_in(job).after;
   if (state.delivery_count > 0 || state.due_ms > 0) {
     // A ttl counts from the end of the delay.
     job.timestamp_ms = std::max(job.timestamp_ms, std::min(due_ms, now_ms));
-    due_ms = state.due_ms > now_ms && !keeps_turn ? state.due_ms : 0;
+    due_ms = state.due_ms > now_ms && !loses_backoff ? state.due_ms : 0;
   }
   set_due_time(job, due_ms, text);
+}
+
+// The job then points into `text`.
+void mark_as_returned(RecordView& job, std::int64_t place, std::string& text) {
+  const BatchFields fields = batch_fields_in(job);
+  text = fields.returned_mark(Offset(place));
+  std::erase_if(job.headers, [](const auto& header) { return header.first == kReturnedHeader; });
+  job.headers.emplace_back(kReturnedHeader, text);
+}
+
+// A redrive of such a letter would add its follower once more.
+Outcome<void> drop_stale_letters(Session& session, const MergePlan& plan) {
+  if (!plan.batches || plan.batches->stale_letters().empty()) return {};
+  kafka_client::LetterChoice choice;
+  for (const PresentJobs::DeadFollower& dead : plan.batches->stale_letters())
+    choice.ranges.push_back({dead.letter_partition, dead.letter_offset, dead.letter_offset});
+  kafka_client::Letters letters(session.client(), plan.jobs.target.value_of(metadata::kQueueDeadLetters),
+                                std::move(choice));
+  const std::string what = "drop the dead letters of the followers that wait again";
+  const kafka_client::LetterMove dropping{.drops = true};
+  auto done = session.run(letters.open(), what);
+  while (done && !letters.is_over()) done = session.run(letters.move(dropping), what);
+  return done;
 }
 
 Outcome<void> store_merge_mark(Session& session, const MergePlan& plan, bool only_checks) {
@@ -67,22 +94,15 @@ class PartMerger {
         is_ordered_(part.target.value_of(metadata::kQueueOrdered) == "true"),
         moves_keys_(part.target.partitions != part.saved.partitions ||
                     part.target.value_of("key.partitioner") != part.saved.value_of("key.partitioner")),
+        batches_(has_jobs_ ? plan.batches.get() : nullptr),
         merged_lines_(has_jobs_ ? plan.mark.jobs : plan.mark.letters),
         loader_(session, part.target.name, batch_form_of(part.target, part.saved.codec)) {}
 
   // Without `writes` it only counts, and so checks the file.
   Outcome<Counts> run(bool writes) {
-    Progress progress(io_.err, writes ? "merged" : "checked");
-    const auto read = reader_.read_records(part_.saved, [&](const RecordView& record) -> Outcome<bool> {
-      progress.show(static_cast<std::uint64_t>(++line_));
-      const auto state = part_.states.unfinished(record);
-      if (!state || !count_if_lacking(record) || !writes) return true;
-      auto done = add(record, *state);
-      if (done && counts_.added % kMergedBetweenMarks == 0) done = flush_and_mark();
-      if (!done) return unexpected(done.error());
-      return true;
-    });
-    if (!read) return unexpected(read.error());
+    const std::size_t passes = writes && batches_ != nullptr ? batches_->passes() : 1;
+    for (pass_ = 0; pass_ < passes; ++pass_)
+      if (const auto read = run_pass(writes); !read) return unexpected(read.error());
     // A killed run may have added the last jobs, and not its mark.
     if (writes && line_ > merged_lines_ && (counts_.added > 0 || (has_jobs_ && plan_.has_copies)))
       if (const auto marked = flush_and_mark(); !marked) return unexpected(marked.error());
@@ -92,23 +112,42 @@ class PartMerger {
   }
 
  private:
-  bool count_if_lacking(const RecordView& record) {
+  Outcome<void> run_pass(bool writes) {
+    Progress progress(io_.err, writes ? "merged" : "checked");
+    line_ = 0;
+    return reader_.read_records(part_.saved, [&](const RecordView& record) -> Outcome<bool> {
+      progress.show(static_cast<std::uint64_t>(++line_));
+      const auto state = part_.states.unfinished(record);
+      const MergedBatches::Decision* decision = batches_ == nullptr ? nullptr : batches_->decision_for(line_);
+      if (!state || (writes && pass_ != (decision == nullptr ? 0 : decision->pass))) return true;
+      if (!count_if_lacking(record, decision) || !writes) return true;
+      auto done = add(record, *state, decision);
+      if (done && counts_.added % kMergedBetweenMarks == 0) done = flush_and_mark();
+      if (!done) return unexpected(done.error());
+      return true;
+    });
+  }
+
+  bool count_if_lacking(const RecordView& record, const MergedBatches::Decision* decision) {
     const auto letter = has_jobs_ ? std::nullopt : share_letter_in(record);
     if (!has_jobs_ && (!letter || letter->topic != plan_.jobs.saved.name)) return false;
-    const bool is_present =
-        letter ? plan_.present.has_letter(record, *letter) : plan_.present.has_job(record);
+    const bool is_present = decision != nullptr ? !decision->is_added
+                            : letter            ? plan_.present.has_letter(record, *letter)
+                                                : plan_.present.has_job(record);
     const bool is_new = line_ > merged_lines_;
     ++(is_present ? counts_.present : is_new ? counts_.added : counts_.merged_before);
     return !is_present && is_new;
   }
 
-  Outcome<void> add(RecordView record, const kafka::UnfinishedRun& state) {
-    std::string place, due, token;
+  Outcome<void> add(RecordView record, const kafka::UnfinishedRun& state,
+                    const MergedBatches::Decision* decision) {
+    std::string place, due, token, returned;
     drop_times_of_letter(record, part_.target);
     if (has_jobs_) {
       place = plan_.present.first_place_of(record);
       set_first_place(record, part_.target.name, place);
       keep_due_time(record, state, is_ordered_, due);
+      if (decision != nullptr) mark_as_returned(record, decision->place, returned);
       // A batch of a killed run may arrive after the next run has read the queue.
       token = fmt::format("merge/{}/{}/{}", plan_.mark.round, plan_.mark.backup, line_);
       record.headers.emplace_back(kafka::kAddTokenHeader, token);
@@ -120,7 +159,8 @@ class PartMerger {
 
   Outcome<void> flush_and_mark() {
     if (auto flushed = loader_.flush(); !flushed) return flushed;
-    merged_lines_ = line_;
+    merged_lines_ =
+        std::max(merged_lines_, batches_ == nullptr ? line_ : std::min(line_, batches_->done_after(pass_)));
     return store_merge_mark(session_, plan_, false);
   }
 
@@ -132,15 +172,18 @@ class PartMerger {
   const bool has_jobs_;
   const bool is_ordered_;
   const bool moves_keys_;
+  const MergedBatches* const batches_;
   // It lies in the plan's mark.
   std::int64_t& merged_lines_;
   RecordLoader loader_;
+  std::size_t pass_ = 0;
   std::int64_t line_ = 0;
   Counts counts_;
 };
 
 void print_merge(Io& io, const RestoreOptions& options, const Manifest& manifest,
-                 const PartMerger::Counts& jobs, const PartMerger::Counts& letters) {
+                 const PartMerger::Counts& jobs, const PartMerger::Counts& letters,
+                 const MergedBatches::Strays& strays) {
   const std::size_t present = jobs.present + letters.present,
                     before = jobs.merged_before + letters.merged_before;
   if (options.json)
@@ -151,6 +194,8 @@ void print_merge(Io& io, const RestoreOptions& options, const Manifest& manifest
                                {"present", present},
                                {"merged_before", before},
                                {"repeats", options.is_dry_run ? json::value() : json::value(jobs.repeats)},
+                               {"members_without_batch", strays.members},
+                               {"followers_without_batch", strays.followers},
                                {"lacks", lacks_json(manifest.lacks)}});
   fmt::print(io.out, "{} {} and {} to queue '{}'{}\n", options.is_dry_run ? "would add" : "added",
              count_of(jobs.added, "job"), count_of(letters.added, "dead letter"), options.topics.front(),
@@ -161,6 +206,12 @@ void print_merge(Io& io, const RestoreOptions& options, const Manifest& manifest
     fmt::print(io.out,
                "left out {} because this backup was merged before; after another purge, add --again\n",
                before);
+  if (strays.members + strays.followers > 0)
+    fmt::print(io.out, "the queue no longer knows the batch of {}, such as '{}'\n",
+               count_of(strays.members + strays.followers, "job"), printable(strays.some_batch));
+  if (strays.followers > 0)
+    fmt::print(io.out, "{} will wait for `kontiki queue job run`; see `kontiki queue job list {} --why batch`\n",
+               count_of(strays.followers, "follower"), options.topics.front());
   if (jobs.added > 0) fmt::print(io.out, "jobs that have ended since the backup may run again\n");
 }
 
@@ -182,6 +233,8 @@ Outcome<void> merge_queue(Io& io, Session& session, const RestoreOptions& option
     auto counts = PartMerger(io, session, reader, *plan, plan->jobs).run(writes);
     if (!counts) return unexpected(counts.error());
     jobs = *counts;
+    if (auto dropped = writes ? drop_stale_letters(session, *plan) : Outcome<void>{}; !dropped)
+      return dropped;
     if (!of_letters) return {};
     counts = PartMerger(io, session, reader, *plan, *of_letters).run(writes);
     if (!counts) return unexpected(counts.error());
@@ -195,7 +248,8 @@ Outcome<void> merge_queue(Io& io, Session& session, const RestoreOptions& option
     return failed(
         merged.error().code,
         merged.error().message + "; the merge is incomplete: run the same command again to continue it");
-  print_merge(io, options, manifest, jobs, letters);
+  print_merge(io, options, manifest, jobs, letters,
+              plan->batches ? plan->batches->strays() : MergedBatches::Strays{});
   return {};
 }
 

@@ -5,6 +5,7 @@
 #include "commands/records/stored_headers.h"
 #include "kafka/first_place.h"
 #include "kafka/job_headers.h"
+#include "model/batch_headers.h"
 #include "model/time_headers.h"
 
 #include <algorithm>
@@ -84,7 +85,13 @@ void PresentJobs::add_accepted(const RecordView& job) {
 }
 
 void PresentJobs::add_open(const RecordView& record, const kafka::DeadLetter& letter) {
-  add(open_, record, print_of_letter(record, letter));
+  const Print print = print_of_letter(record, letter);
+  add(open_, record, print);
+  if (letter.group != queue_ || letter.partition != 0) return;
+  if (letter.is_pointer || header_in(record, kBatchHeader) || header_in(record, kAfterHeader))
+    batch_jobs_with_letters_.insert(letter.offset);
+  if (letter.reason == kReasonOfDeadFollower)
+    dead_followers_[print] = {letter.offset, record.partition, record.offset};
 }
 
 void PresentJobs::add_result(const RecordView& result, const kafka::ResultJob& job) {
@@ -120,6 +127,12 @@ bool PresentJobs::has_job(const RecordView& job) const {
   const Print print = print_of(job, first_place_of(job));
   return std::ranges::binary_search(open_, print) || std::ranges::binary_search(accepted_, print) ||
          has_result(job) || was_redriven(job);
+}
+
+std::optional<PresentJobs::DeadFollower> PresentJobs::dead_follower(const RecordView& job) const {
+  if (dead_followers_.empty()) return std::nullopt;
+  const auto found = dead_followers_.find(print_of(job, first_place_of(job)));
+  return found == dead_followers_.end() ? std::nullopt : std::optional(found->second);
 }
 
 bool PresentJobs::has_letter(const RecordView& record, const kafka::DeadLetter& letter) const {

@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -21,6 +22,13 @@ namespace kontiki::commands {
 
 class PresentJobs {
  public:
+  // A follower whose letter says that a member has failed.
+  struct DeadFollower {
+    std::int64_t job_offset = 0;
+    std::int32_t letter_partition = 0;
+    std::int64_t letter_offset = 0;
+  };
+
   // A queue that was made anew uses the saved offsets for other jobs. `earlier_id` is then the id of the saved queue.
   PresentJobs(std::string queue, std::optional<Uuid> earlier_id)
       : queue_(std::move(queue)), earlier_id_(earlier_id) {}
@@ -36,6 +44,11 @@ class PresentJobs {
   bool has_job(const RecordView& job) const;
   bool has_letter(const RecordView& record, const kafka::DeadLetter& letter) const;
   std::string first_place_of(const RecordView& job) const;
+  std::optional<DeadFollower> dead_follower(const RecordView& job) const;
+
+  bool is_made_anew() const { return earlier_id_.has_value(); }
+  // The members and followers at these offsets of the queue have an open letter.
+  const std::set<std::int64_t>& batch_jobs_with_letters() const { return batch_jobs_with_letters_; }
 
  private:
   using Print = std::pair<std::size_t, std::size_t>;
@@ -55,6 +68,8 @@ class PresentJobs {
   std::vector<Print> open_, accepted_, results_;
   // A redriven job does not name its earlier place. So this has the highest count of redrives for each id and content.
   std::map<Print, std::int64_t> redrives_;
+  std::map<Print, DeadFollower> dead_followers_;
+  std::set<std::int64_t> batch_jobs_with_letters_;
   bool is_sealed_ = false;
 };
 

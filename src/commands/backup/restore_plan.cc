@@ -4,6 +4,7 @@
 #include "cli/notice.h"
 #include "cli/units.h"
 #include "commands/backup/facts_file.h"
+#include "commands/backup/restored_batches.h"
 #include "commands/backup/unfinished_file.h"
 #include "commands/terminal/progress.h"
 #include "commands/terminal/table.h"
@@ -78,6 +79,7 @@ class RestorePlanner {
       : io_(io), session_(session), options_(options), plan_(plan), topics_(plan.manifest.topics) {}
 
   Outcome<void> run() {
+    if (auto checked = check_batches_fit(session_, plan_.manifest); !checked) return checked;
     if (auto checked = check_cluster(); !checked) return checked;
     if (auto learnt = learn_skipping(); !learnt) return learnt;
     if (auto checked = check_facts(); !checked) return checked;
@@ -283,7 +285,10 @@ class RestorePlanner {
                        fmt::format("read the settings of topic '{}'", name));
       if (!settings) return unexpected(settings.error());
       SettingValues values = kafka_client::values_of(*settings);
-      if (!has_loading_settings(values)) plan_.finished.insert(name);
+      if (!has_loading_settings(values)) {
+        plan_.finished.insert(name);
+        plan_.in_use.insert(name);
+      }
       if (values[kTimestampType] == kAppendTime) plan_.with_append_times.insert(name);
       if (values[kRestoreMarkSetting] != mark) continue;
       plan_.marked = name;

@@ -62,6 +62,8 @@ struct RestorePlan {
   std::set<std::string> finished =
       {};                   // those with their own settings; then all records and offsets are restored
   std::string marked = {};  // the topic with the mark, which counts as finished; or empty
+  // These topics have lost the loading settings, so clients may be at work there.
+  std::set<std::string> in_use = {};
 };
 
 // kNotFound if the backup lacks a topic of --topic.

@@ -106,6 +106,22 @@ std::int64_t RestoredOffsets::translate(const TopicPartition& partition, std::in
   return found.base + run.restored + std::min(offset - std::max<std::int64_t>(run.saved, 0), size);
 }
 
+std::vector<OffsetRange> RestoredOffsets::without_records(const TopicPartition& partition,
+                                                          OffsetRange saved) const {
+  const Partition& found = partition_at(partition);
+  std::vector<OffsetRange> holes;
+  auto run = std::ranges::upper_bound(found.runs, saved.begin, {}, &Run::saved);
+  if (run != found.runs.begin()) --run;
+  for (; run != found.runs.end() && run->saved < saved.end; ++run) {
+    if (saved.begin < run->saved) holes.push_back({saved.begin, run->saved});
+    const auto next = std::next(run);
+    const std::int64_t size = (next == found.runs.end() ? found.count : next->restored) - run->restored;
+    saved.begin = std::max(saved.begin, run->saved + size);
+  }
+  if (saved.begin < saved.end) holes.push_back(saved);
+  return holes;
+}
+
 bool RestoredOffsets::has_original(const kafka::DeadLetter& letter, std::int64_t letter_ms) const {
   const TopicPartition origin{letter.topic, letter.partition};
   if (letter.offset < 0 || translate(origin, letter.offset + 1) == translate(origin, letter.offset))

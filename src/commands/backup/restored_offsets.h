@@ -47,6 +47,8 @@ class RestoredOffsets {
   std::int64_t used_end(const TopicPartition& partition) const;
   // The place of the first saved record from the offset on, or end().
   std::int64_t translate(const TopicPartition& partition, std::int64_t offset) const;
+  // The rising parts of these saved offsets at which the backup has no record.
+  std::vector<OffsetRange> without_records(const TopicPartition& partition, OffsetRange saved) const;
 
   // Makes a letter of a share group name the restored record, and leaves other records alone. A letter that only points to a
   // record that is not restored gets no id of a restored topic, so no redrive takes another record for it; the result is

@@ -5,6 +5,7 @@
 #include "commands/backup/first_places.h"
 #include "commands/backup/record_loader.h"
 #include "commands/backup/restore_skips.h"
+#include "commands/backup/restored_batches.h"
 #include "commands/backup/restored_results.h"
 #include "commands/backup/saved_schemas.h"
 #include "commands/backup/unfinished_file.h"
@@ -14,6 +15,7 @@
 #include "commands/topics/topic_command.h"
 #include "kafka_client/groups.h"
 #include "kafka_client/jobs/schedules.h"
+#include "kafka_client/mirrors/queue_state.h"
 #include "kafka_client/quotas.h"
 #include "metadata/levels.h"
 #include "metadata/result_topics.h"
@@ -67,6 +69,8 @@ class Restore {
     if (const auto set = goes_on() ? skip_lost_offsets(session_, plan_) : Outcome<void>{}; !set)
       return incomplete(set.error());
     if (const auto set = goes_on() ? restore_ids_in_gaps() : Outcome<void>{}; !set)
+      return incomplete(set.error());
+    if (const auto set = goes_on() ? restore_batches(io_.err, session_, plan_) : Outcome<void>{}; !set)
       return incomplete(set.error());
     // Retention starts here, when everything that depends on the records is done. A group can name only a topic that takes dead
     // letters.
@@ -260,9 +264,11 @@ class Restore {
     if (!plan_.takes_facts) return {};
     kafka_client::Offsets next_reserved;
     return read_facts(plan_.reader, manifest_, [&](const kafka::SetFactsRequest& saved) -> Outcome<void> {
-      auto set = set_facts(translated(saved, plan_.offsets));
+      if (kafka_client::is_batch_kind(saved.page.kind)) return {};
+      auto set = set_facts(session_, translated(saved, plan_.offsets));
       if (!set || plan_.skips_offsets) return set;
-      return set_facts(ids_without_jobs(saved, plan_.offsets, next_reserved[{saved.topic, saved.partition}]));
+      return set_facts(session_,
+                       ids_without_jobs(saved, plan_.offsets, next_reserved[{saved.topic, saved.partition}]));
     });
   }
 
@@ -271,20 +277,9 @@ class Restore {
     if (!plan_.skips_offsets) return {};
     return read_facts(plan_.reader, manifest_, [&](const kafka::SetFactsRequest& saved) -> Outcome<void> {
       for (const kafka::SetFactsRequest& request : ids_in_gaps(saved, plan_.offsets))
-        if (auto set = set_facts(request); !set) return set;
+        if (auto set = set_facts(session_, request); !set) return set;
       return {};
     });
-  }
-
-  Outcome<void> set_facts(const kafka::SetFactsRequest& request) {
-    if (request.page.from_offset == request.page.end_offset) return {};
-    const TopicPartition at{request.topic, request.partition};
-    const std::string what =
-        fmt::format("set the state of queue '{}' ({})", request.topic, request.page.kind);
-    const auto set = session_.run(
-        session_.client().ask_leader(at, request, what, kafka_client::Wait(request.timeout_ms)), what);
-    if (!set) return unexpected(set.error());
-    return {};
   }
 
   void restore_settings(const SavedGroup& group) {

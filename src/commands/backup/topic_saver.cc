@@ -1,8 +1,10 @@
 #include "commands/backup/topic_saver.h"
 
 #include "commands/backup/batch_census.h"
+#include "commands/backup/batch_facts.h"
 #include "commands/terminal/progress.h"
 #include "commands/terminal/table.h"
+#include "metadata/queues.h"
 #include "metadata/settings/topic_configs.h"
 
 #include <fmt/format.h>
@@ -110,10 +112,12 @@ Outcome<void> TopicSaver::save_ranges(const OffsetRanges& ranges) {
   if (auto turned = job_.writer.turn_to(records_file(saved.name)); !turned) return turned;
   has_file_ = true;
   const bool frees_finished = saved.frees_finished();
+  const bool is_queue = metadata::is_queue(saved.settings);
   Progress progress(job_.err, "saved");
   const auto visit = [&](RecordView record) -> Outcome<bool> {
     if (frees_finished) partitions_[record.partition].seen.add(record.offset);
     if (saved.has_only_waiting && !waiting_.select(record)) return true;
+    if (is_queue && batch_fields_in(record).after) topic().has_batches = true;
     if (!job_.chosen.empty()) job_.marks.add(record);
     const bool is_carried = !saved.has_only_waiting && waiting_.is_listed(record);
     if (const auto kept = is_carried ? carried_.add(record) : write(to_json_line(record)); !kept)

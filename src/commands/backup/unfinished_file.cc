@@ -97,7 +97,7 @@ class UnfinishedSaver {
   Outcome<void> lower_start(const std::string& queue, const TopicPartition& at, std::int64_t& start) {
     const std::string what = fmt::format("list the unfinished jobs of queue '{}'", queue);
     const kafka::ListUnfinishedRequest request{
-        .group_id = queue, .topic = at.topic, .partition = at.partition};
+        .group_id = queue, .topic = at.topic, .partition = at.partition, .first_offset = 0};
     const auto answer = session_.run(
         session_.client().ask_leader(at, request, what, kafka_client::Wait(request.timeout_ms)), what);
     if (!answer) return unexpected(answer.error());
@@ -127,8 +127,11 @@ Outcome<bool> for_each_unfinished_page(Session& session, const std::string& grou
                                        const std::function<Outcome<void>(const UnfinishedPage&)>& visit) {
   const std::string what = fmt::format("list the unfinished messages of group '{}'", group);
   bool has_jobs_aside = false;
-  kafka::ListUnfinishedRequest request{
-      .group_id = group, .topic = at.topic, .partition = at.partition, .from_offset = range.begin};
+  kafka::ListUnfinishedRequest request{.group_id = group,
+                                       .topic = at.topic,
+                                       .partition = at.partition,
+                                       .from_offset = range.begin,
+                                       .first_offset = range.begin};
   do {
     auto answer = session.run(
         session.client().ask_leader(at, request, what, kafka_client::Wait(request.timeout_ms)), what);

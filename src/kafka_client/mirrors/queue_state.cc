@@ -21,6 +21,9 @@ constexpr QueueState kQueueStates[] = {
     {kafka::kErrorFacts, Carrier::kFacts, "JobNotes.errors"},
     {kafka::kIdFacts, Carrier::kFacts,
      "Partition.uniqueness Uniqueness.applied Uniqueness.until Uniqueness.tokens"},
+    // A follower without its members would start, so the members come first.
+    {kafka::kMemberFacts, Carrier::kFacts, "Partition.batches"},
+    {kafka::kFollowerFacts, Carrier::kFacts, ""},
     {"schedules", Carrier::kSchedules,
      "Schedule.name Schedule.partition Schedule.cron Schedule.zone Schedule.every_ms Schedule.value "
      "Schedule.created_ms Schedule.is_paused Schedule.skips_unfinished Moves.arrived"},
@@ -40,10 +43,15 @@ std::span<const QueueState> queue_states() {
   return kQueueStates;
 }
 
-std::vector<std::string> fact_kinds() {
+bool is_batch_kind(std::string_view kind) {
+  return kind == kafka::kMemberFacts || kind == kafka::kFollowerFacts;
+}
+
+std::vector<std::string> fact_kinds(bool with_batches) {
   std::vector<std::string> kinds;
   for (const QueueState& state : kQueueStates)
-    if (state.carrier == Carrier::kFacts) kinds.emplace_back(state.name);
+    if (state.carrier == Carrier::kFacts && (with_batches || !is_batch_kind(state.name)))
+      kinds.emplace_back(state.name);
   return kinds;
 }
 

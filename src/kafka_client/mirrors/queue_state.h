@@ -30,7 +30,10 @@ struct QueueState {
   std::string_view members;  // that store it. A test fails for a stored member that no row has
 };
 std::span<const QueueState> queue_states();
-std::vector<std::string> fact_kinds();  // in the order in which they are carried
+// These kinds of facts need level 11.
+bool is_batch_kind(std::string_view kind);
+// They are in the order in which they are carried.
+std::vector<std::string> fact_kinds(bool with_batches);
 
 // Both need level 9.
 Task<kafka::ListFactsResponse> list_facts(Client& client, const kafka::ListFactsRequest& request);

@@ -12,6 +12,7 @@
 #include "metadata/settings/group_configs.h"
 #include "metadata/settings/queue_rules.h"
 #include "metadata/settings/topic_configs.h"
+#include "mirror/keepers/copied_batches.h"
 #include "mirror/keepers/job_pages.h"
 #include "mirror/source_ends.h"
 
@@ -135,10 +136,12 @@ Task<> JobKeeper::round(const FollowedTopics& topics, const std::vector<kafka_cl
   Outcome<> copied = co_await attempt(copying);
   shown_late_targets_ = late_targets_;
   late_letters_.clear();
-  for (const Spot& spot : spots)
+  for (const Spot& spot : spots) {
+    if (spot.awaits_members) late_letters_.push_back(late_members_text(spot.at.topic));
     if (spot.awaits_redriven)
       late_letters_.push_back(fmt::format(
           "A copy is behind, so the redriven letters of '{}' stay open in this cluster.", spot.at.topic));
+  }
   std::erase_if(copied_, [this](const auto& one) { return one.second.round != round_; });
   for (auto& one : holds_) {
     if (readers_.contains(one.first)) continue;
@@ -267,8 +270,8 @@ Task<> JobKeeper::copy_unless_late(Spot& spot, bool is_last) {
   const Task<> copying = copy_spot(spot);
   Outcome<> copied = co_await attempt(copying);
   if (copied || is_last ||
-      !(late_targets_.contains(spot.target) || late_targets_.contains(spot.results) ||
-        spot.awaits_redriven)) {
+      !(late_targets_.contains(spot.target) || late_targets_.contains(spot.results) || spot.awaits_redriven ||
+        spot.awaits_members)) {
     co_await std::move(copied);
     co_return;
   }
@@ -314,7 +317,8 @@ Task<bool> JobKeeper::copy_unfinished(Spot& spot, Copied& copied) {
   kafka::ListUnfinishedRequest request{.group_id = spot.group,
                                        .topic = spot.at.topic,
                                        .partition = spot.at.partition,
-                                       .from_offset = spot.start};
+                                       .from_offset = spot.start,
+                                       .first_offset = spot.start};
   std::optional<kafka_client::DueTimes> aside;
   std::int64_t from = 0;
   for (bool has_more = true; has_more;) {
@@ -338,6 +342,7 @@ Task<bool> JobKeeper::copy_unfinished(Spot& spot, Copied& copied) {
           });
       if (!before.contains(digest)) {
         co_await await_redriven(spot, copied, page);
+        co_await await_members(spot);
         const Task<bool> sending = apply(spot, std::move(page));
         const bool has_begun_anew = co_await sending;
         if (has_begun_anew) copied = {.round = round_};

@@ -42,6 +42,8 @@ class JobKeeper {
     std::string target = {};       // of its dead letters or due records; empty: none
     std::string results = {};      // the topic of its results; empty: none
     bool awaits_redriven = false;  // the jobs of its finished letters have not arrived
+    // The copy may lack members that its finished jobs have added.
+    bool awaits_members = false;
   };
   struct Copied {
     Counts counts = {};
@@ -69,7 +71,8 @@ class JobKeeper {
   // job_keeper_state.cc
   Task<> read_ties();
   Task<> copy_lineages();
-  Task<> copy_facts(const Spot& spot, Copied& copied);
+  Task<> copy_facts(Spot& spot, Copied& copied);
+  Task<> await_members(Spot& spot);
   Task<> await_redriven(Spot& spot, Copied& copied, const kafka::CopyJobsRequest& page);
 
   Task<> copy_waiting(const Spot& spot);
@@ -89,6 +92,9 @@ class JobKeeper {
   bool copies_facts_ = false;              // both clusters have level 9
   kafka_client::TiesByTopic ties_;         // at the source; empty below level 9
   std::vector<std::string> late_letters_;  // sentences, of the last round
+  // These say which clusters have the level of batches.
+  bool source_has_batches_ = false;
+  bool home_has_batches_ = false;
   std::uint64_t round_ = 0;
   std::set<std::string> readers_;
   std::map<std::string, std::map<std::string, TopicId>> holds_;  // by reader

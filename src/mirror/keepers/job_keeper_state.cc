@@ -3,6 +3,7 @@
 #include "metadata/levels.h"
 #include "metadata/queues.h"
 #include "metadata/settings/queue_rules.h"
+#include "mirror/keepers/copied_batches.h"
 #include "mirror/keepers/job_keeper.h"
 #include "mirror/source_ends.h"
 
@@ -14,7 +15,7 @@ namespace kontiki::mirror {
 
 Task<> JobKeeper::read_ties() {
   ties_.clear();
-  copies_facts_ = false;
+  copies_facts_ = source_has_batches_ = false;
   if (!has_own_apis_) co_return;
   const bool is_served = co_await work_.source.client().has_level(metadata::kLevelOfQueueState);
   if (!is_served) co_return;
@@ -23,6 +24,9 @@ Task<> JobKeeper::read_ties() {
   ties_ = co_await kafka_client::describe_ties(work_.source.client(), names);
   const Task<bool> asking = at_home(work_.home.client().has_level(metadata::kLevelOfQueueState));
   copies_facts_ = co_await asking;
+  source_has_batches_ = co_await work_.source.client().has_level(metadata::kLevelOfBatches);
+  const ViewRef view = co_await work_.current_view();
+  home_has_batches_ = view->level >= metadata::kLevelOfBatches;
 }
 
 Task<> JobKeeper::copy_lineages() {
@@ -42,7 +46,7 @@ Task<> JobKeeper::copy_lineages() {
   co_await run_each(requests.size(), note);
 }
 
-Task<> JobKeeper::copy_facts(const Spot& spot, Copied& copied) {
+Task<> JobKeeper::copy_facts(Spot& spot, Copied& copied) {
   if (!copies_facts_ || spot.group != spot.at.topic || !metadata::is_queue(spot.topic->settings)) co_return;
   // The pages of this round may have finished jobs that have arrived since it began.
   const std::vector<TopicPartition> own(1, spot.at);
@@ -51,12 +55,39 @@ Task<> JobKeeper::copy_facts(const Spot& spot, Copied& copied) {
   const Offsets ends = co_await asking;
   const FactFollower::Send pass_on = [&](const kafka::FactPage& page) -> Task<> {
     co_await guard_.confirm(*topics_, own);
+    // The copy takes a member whose record it has missed as finished, so this page may finish it.
+    if (page.kind == kafka::kMemberFacts && !page.rows.empty()) co_await await_members(spot);
     const kafka::CopyJobsRequest request{.facts = page};
     const Task<bool> sending = send(spot, request);
     co_await sending;
   };
-  co_await copied.facts.round(work_.source.client(), spot.at, kafka_client::offset_in(ends, spot.at),
+  Client* const copy = source_has_batches_ && home_has_batches_ ? &work_.home.client() : nullptr;
+  co_await copied.facts.round(work_.source.client(), copy, spot.at, kafka_client::offset_in(ends, spot.at),
                               pass_on);
+}
+
+// The page is read already. A member that it finishes may have added further members, and its follower must wait for those.
+Task<> JobKeeper::await_members(Spot& spot) {
+  if (!source_has_batches_ || spot.group != spot.at.topic || !metadata::is_queue(spot.topic->settings))
+    co_return;
+  bool has_batches = has_rule_of_batches(spot.topic->settings);
+  if (!has_batches) has_batches = co_await knows_a_batch(work_.source.client(), spot.at);
+  if (!has_batches) co_return;
+  if (!home_has_batches_) {
+    const Trouble trouble = batches_need_level();
+    const Task<> stopping = work_.stop_copy(spot.at.topic, spot.topic->source_id, trouble);
+    co_await stopping;
+    co_await refuse(Code::kConflict, trouble.reason);
+  }
+  const std::vector<TopicPartition> own(1, spot.at);
+  Offsets ends = co_await kafka_client::offsets_at(work_.source.client(), own, kafka_client::kEnd,
+                                                   kafka_client::Isolation::kUncommitted);
+  const Task<bool> reaching = reach_soon(work_, std::move(ends));
+  const bool has_all = co_await reaching;
+  if (has_all) co_return;
+  spot.awaits_members = true;
+  const Problem late(Code::kUnavailable, late_members_text(spot.at.topic), ErrorCode::kRequestTimedOut);
+  co_await unexpected(late);
 }
 
 // The page is read already. A redrive may send a letter to any topic. The workers of a queue finish letters all the time, so

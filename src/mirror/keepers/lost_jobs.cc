@@ -44,8 +44,11 @@ std::string lost_jobs_action(const TopicPartition& at) {
 Task<Offset> first_unfinished_in(Client& home, const TopicPartition& at, const std::string& group,
                                  OffsetGap gap) {
   const std::string action = lost_jobs_action(at);
-  kafka::ListUnfinishedRequest request{
-      .group_id = group, .topic = at.topic, .partition = at.partition, .from_offset = gap.from.value};
+  kafka::ListUnfinishedRequest request{.group_id = group,
+                                       .topic = at.topic,
+                                       .partition = at.partition,
+                                       .from_offset = gap.from.value,
+                                       .first_offset = gap.from.value};
   while (request.from_offset < gap.to.value) {
     const auto page = co_await home.ask_leader(at, request, action, Wait(request.timeout_ms));
     if (!page.runs.empty()) co_return Offset(page.runs.front().first_offset);

@@ -1,0 +1,57 @@
+#include "commands/backup/batch_facts.h"
+
+#include "commands/records/stored_headers.h"
+#include "kafka_client/mirrors/queue_state.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace kontiki::commands {
+
+BatchFields batch_fields_in(const RecordView& job) {
+  if (header_in(job, kafka::kLetterOffsetHeader)) return {};
+  return {header_in(job, kBatchHeader), header_in(job, kAfterHeader), header_in(job, kWhenHeader)};
+}
+
+void settle_replacements(kafka::FactPage& page, std::int64_t end) {
+  if (!kafka_client::is_batch_kind(page.kind)) return;
+  for (kafka::JobFact& row : page.rows) {
+    if (row.numbers.size() != kafka::kBatchFactNumbers) continue;
+    std::int64_t& replaced_at = row.numbers[kafka::kFactReplacedAt];
+    replaced_at = replaced_at > 0 && replaced_at <= end ? 1 : 0;
+  }
+}
+
+std::vector<kafka::SetFactsRequest> restored_batch_pages(const kafka::SetFactsRequest& saved,
+                                                         const RestoredOffsets& offsets) {
+  const TopicPartition at{saved.topic, saved.partition};
+  std::vector<kafka::JobFact> rows;
+  for (const kafka::JobFact& row : saved.page.rows) {
+    const auto add = [&](OffsetRange range) {
+      if (range.begin < range.end) rows.push_back({range.begin, range.end - 1, row.numbers, row.text});
+    };
+    add({offsets.translate(at, row.first_offset), offsets.translate(at, row.last_offset + 1)});
+    for (const OffsetRange& gone : offsets.without_records(at, {row.first_offset, row.last_offset + 1}))
+      add(gone);
+  }
+  std::ranges::sort(rows, {}, &kafka::JobFact::first_offset);
+  // A page replaces all runs in its range. One that crossed the base would cover the rows of other saved pages.
+  const std::int64_t base = offsets.base(at);
+  std::vector<kafka::SetFactsRequest> pages;
+  for (kafka::JobFact& row : rows) {
+    if (pages.empty() || pages.back().page.rows.size() == kafka::FactPage::kUsualRows ||
+        (pages.back().page.from_offset < base && row.first_offset >= base))
+      pages.push_back({saved.topic, saved.partition, {saved.page.kind, row.first_offset}});
+    pages.back().page.end_offset = row.last_offset + 1;
+    pages.back().page.rows.push_back(std::move(row));
+  }
+  return pages;
+}
+
+bool may_lack_members(const Manifest& manifest, const std::string& queue) {
+  return std::ranges::any_of(manifest.lacks, [&queue](const BackupLack& lack) {
+    return lack.topic == queue && (lack.kind == "too_slow" || lack.kind == "open_transaction");
+  });
+}
+
+}  // namespace kontiki::commands

@@ -1,0 +1,52 @@
+#include "commands/backup/restored_batches.h"
+
+#include "cli/notice.h"
+#include "commands/backup/batch_facts.h"
+#include "commands/backup/facts_file.h"
+#include "kafka_client/mirrors/queue_state.h"
+#include "metadata/levels.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+#include <string>
+
+namespace kontiki::commands {
+
+Outcome<void> check_batches_fit(Session& session, const Manifest& manifest) {
+  const auto queue = std::ranges::find_if(manifest.topics, &SavedTopic::has_batches);
+  if (queue == manifest.topics.end()) return {};
+  const auto is_served =
+      session.run(session.client().has_level(metadata::kLevelOfBatches), "list the features of the cluster");
+  if (!is_served) return unexpected(is_served.error());
+  if (*is_served) return {};
+  return failed(
+      ExitCode::kRefused,
+      fmt::format("queue '{}' has batches, which need a Kontiki of feature level {}, so nothing was "
+                  "restored; upgrade the cluster, or choose other topics with --topic",
+                  queue->name, metadata::kLevelOfBatches));
+}
+
+// The file has all members of a queue before its followers.
+Outcome<void> restore_batches(std::FILE* err, Session& session, const RestorePlan& plan) {
+  if (std::ranges::none_of(plan.manifest.topics, &SavedTopic::has_batches)) return {};
+  std::set<std::string> unsure;
+  return read_facts(plan.reader, plan.manifest, [&](const kafka::SetFactsRequest& saved) -> Outcome<void> {
+    // The saved runs would undo the work that a queue has done since an earlier run has started it.
+    if (!kafka_client::is_batch_kind(saved.page.kind) || plan.in_use.contains(saved.topic)) return {};
+    if (saved.page.kind == kafka::kFollowerFacts && may_lack_members(plan.manifest, saved.topic)) {
+      if (unsure.insert(saved.topic).second)
+        cli::print_notice(err,
+                          "kontiki: the backup may lack members of batches, so the followers of queue '{0}' "
+                          "wait for `kontiki queue job run`; see `kontiki queue job list {0} --why batch`\n",
+                          saved.topic);
+      return {};
+    }
+    for (const kafka::SetFactsRequest& request : restored_batch_pages(saved, plan.offsets))
+      if (auto set = set_facts(session, request); !set) return set;
+    return {};
+  });
+}
+
+}  // namespace kontiki::commands

@@ -1,0 +1,16 @@
+// The steps of `kontiki restore` for the batches of queues. They block the command's thread.
+#pragma once
+
+#include "commands/backup/restore_plan.h"
+
+#include <cstdio>
+
+namespace kontiki::commands {
+
+// kRefused if a topic has batches, and the cluster would run their followers at once.
+Outcome<void> check_batches_fit(Session& session, const Manifest& manifest);
+
+// Requires the gaps behind the records, because some members lie there. It names followers that get no batch on `err`.
+Outcome<void> restore_batches(std::FILE* err, Session& session, const RestorePlan& plan);
+
+}  // namespace kontiki::commands
