@@ -222,6 +222,31 @@ class PriorityQueue(NamedQueue):
         return jobs
 
 
+class BatchQueue(NamedQueue):
+    """A queue with batches, and so with one partition. The last job of each write follows the others."""
+    writer = staticmethod(by_librdkafka)
+
+    def create(self, partitions=1, settings=""):
+        self.members_of = {}
+        super().create(1, settings)
+
+    def create_topic(self, name, settings=""):
+        self.partitions = 1
+        super().create_topic(name, settings + " queue.batches=true")
+
+    def stamp(self, records):
+        *members, follower = records
+        self.members_of[follower["value"]] = set(values_of(members))
+        return [{**one, "headers": [{"name": "x-opt-after" if one is follower else "x-opt-batch",
+                                     "value": follower["key"]}]} for one in records]
+
+    def take(self):
+        jobs = super().take()
+        for value in values_of(jobs):
+            assert self.members_of.get(value, set()) <= self.got.keys(), f"{value[:20]} has overtaken a member"
+        return jobs
+
+
 class Stream(Way):
     """Server-sent events. Like a browser, the reader connects again with the last id when its connection ends."""
     writer = staticmethod(by_http_v2)
@@ -401,4 +426,5 @@ ROWS = {"kafka": KafkaProtocol, "share-session": ShareSession, "commands": Comma
         "http-consumer": HttpConsumer, "http-queue": HttpQueue, "queue": NamedQueue, "sqs": Sqs, "fifo": SqsFifo,
         "stream": Stream, "delay": Delay,
         "dead-letters": DeadLetters, "pointing-letters": PointingLetters, "second-letters": SecondLetters,
-        "backup": Backup, "ordered-queue": OrderedQueue, "priority-queue": PriorityQueue}
+        "backup": Backup, "ordered-queue": OrderedQueue, "priority-queue": PriorityQueue,
+        "batch-queue": BatchQueue}

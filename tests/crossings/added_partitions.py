@@ -6,7 +6,8 @@ from _table import Column
 
 
 class AddedPartitions(Column):
-    cannot_occur = dict.fromkeys(("fifo", "ordered-queue", "priority-queue"), "the queue refuses further partitions")
+    cannot_occur = dict.fromkeys(("fifo", "ordered-queue", "priority-queue", "batch-queue"),
+                                 "the queue refuses further partitions")
 
     def cell(self, way):
         way.create(partitions=1)

@@ -8,7 +8,7 @@ from _way import values_of
 
 
 class Compaction(Column):
-    cannot_occur = dict.fromkeys(("queue", "ordered-queue", "priority-queue", "sqs", "fifo"),
+    cannot_occur = dict.fromkeys(("queue", "ordered-queue", "priority-queue", "batch-queue", "sqs", "fifo"),
                                  "a queue refuses compaction")
 
     def cell(self, way):

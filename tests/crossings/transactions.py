@@ -8,6 +8,8 @@ from _way import values_of
 
 
 class Transactions(Column):
+    cannot_occur = {"batch-queue": "a queue refuses members and followers in a transaction"}
+
     def cell(self, way):
         way.create()
         if way.is_queue:

@@ -4,6 +4,7 @@
     RELEASED=build/released/ca227f1/kontiki KONTIKI=build/release/kontiki python3 -B tests/released/upgrade_queues.py
 """
 import itertools
+import subprocess
 import threading
 import unittest
 
@@ -71,6 +72,28 @@ class UpgradeQueues(CommandTest):
             job, = answer["messages"]
             self.assertEqual((job["value"], answer["done"], answer["failed"]), (value, int(bool(receipt)), []))
             receipt = job["receipt"]
+
+    def test_batches_work_after_the_last_broker(self):
+        self.do("queue create jobs")
+        for broker in self.all:
+            self.assertNotEqual(self.attempt("queue alter jobs --batches")[0], 0)
+            broker.stop()
+            broker.binary = KONTIKI
+            broker.start()
+            broker.wait_ready()
+            self.wait_in_step(self.all, "jobs", 3, seconds=HANG_SECONDS)
+        wait_until("the rule is taken", lambda: self.attempt("queue alter jobs --batches")[0] == 0, HANG_SECONDS)
+        self.do("produce jobs --batch parts", stdin="part\n")
+        self.do("produce jobs --after parts", stdin="join\n")
+        self.do("produce jobs", stdin="other\n")
+        # The release cannot carry batches, so its backup fails. Its worker obeys them.
+        at = ("-b", self.addresses(self.all))
+        backup = subprocess.run([RELEASED, "backup", self.home / "saved", "--records", *at], capture_output=True,
+                                timeout=HANG_SECONDS, check=False)
+        self.assertNotEqual(backup.returncode, 0)
+        work = subprocess.run([RELEASED, "consume", "jobs", "--share", "jobs", "-n", "3", *at], capture_output=True,
+                              text=True, timeout=HANG_SECONDS, check=True)
+        self.assertEqual(work.stdout.split(), ["part", "other", "join"])
 
     def test_each_job_is_done_in_order_and_letters_ids_and_delays_stay(self):
         self.do("queue create jobs --ordered --partitions 3 --lock 5s --backoff 1ms --tries 100")
