@@ -9,7 +9,7 @@
 namespace kontiki::commands {
 
 BatchFields batch_fields_in(const RecordView& job) {
-  if (header_in(job, kafka::kLetterOffsetHeader)) return {};
+  if (header_in(job, "__dlq.errors.topic").value_or(job.topic) != job.topic) return {};
   return {header_in(job, kBatchHeader), header_in(job, kAfterHeader), header_in(job, kWhenHeader)};
 }
 
@@ -46,6 +46,15 @@ std::vector<kafka::SetFactsRequest> restored_batch_pages(const kafka::SetFactsRe
     pages.back().page.rows.push_back(std::move(row));
   }
   return pages;
+}
+
+bool has_member_behind_a_record(const kafka::SetFactsRequest& saved, const RestoredOffsets& offsets) {
+  if (saved.page.kind != kafka::kMemberFacts) return false;
+  const TopicPartition at{saved.topic, saved.partition};
+  for (const kafka::JobFact& row : saved.page.rows)
+    for (const OffsetRange& gone : offsets.without_records(at, {row.first_offset, row.last_offset + 1}))
+      if (offsets.translate(at, gone.begin) > offsets.first(at)) return true;
+  return false;
 }
 
 bool may_lack_members(const Manifest& manifest, const std::string& queue) {

@@ -10,7 +10,7 @@
 
 namespace kontiki::commands {
 
-// They are empty for a dead letter, which only keeps the headers for its redrive. They point into the record.
+// They are empty for the dead letter of another topic, which only keeps the headers for its redrive. They point into the record.
 BatchFields batch_fields_in(const RecordView& job);
 
 // The backup has the records below `end`. A job counts as replaced only if the backup has its replacement.
@@ -21,6 +21,9 @@ void settle_replacements(kafka::FactPage& page, std::int64_t end);
 // Requires a page of members or followers, and RestoredOffsets::avoid_old_offsets().
 std::vector<kafka::SetFactsRequest> restored_batch_pages(const kafka::SetFactsRequest& saved,
                                                          const RestoredOffsets& offsets);
+
+// Whether the page has a member without a saved record, behind a job with one. That job would overtake it if it moved.
+bool has_member_behind_a_record(const kafka::SetFactsRequest& saved, const RestoredOffsets& offsets);
 
 // Whether the backup may have an accepted member of this queue, and lack a member that it has added.
 bool may_lack_members(const Manifest& manifest, const std::string& queue);

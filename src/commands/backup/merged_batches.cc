@@ -60,6 +60,12 @@ MergedBatches::Role MergedBatches::role_at(std::int64_t offset) {
           follower == nullptr ? 0 : follower->when};
 }
 
+// A batch counts the cancelling of such a follower as its success. So it replaces nothing, and any place of its role will do.
+bool MergedBatches::is_for_failure(const Role& role) {
+  const auto& [joined, followed, when] = role;
+  return joined == nullptr && when == std::to_underlying(When::kFailed);
+}
+
 bool MergedBatches::has_failed_at(std::int64_t offset) const {
   const BatchRun* member = present_.batches().member_at(offset);
   const BatchRun* run = member != nullptr ? member : present_.batches().follower_at(offset);
@@ -72,8 +78,8 @@ void MergedBatches::add_lacking(std::int64_t line, const RecordView& job) {
     const BatchRun* member = present_.batches().member_at(job.offset);
     const BatchRun* run = member != nullptr ? member : present_.batches().follower_at(job.offset);
     // A batch remembers an acceptance longer than the queue does.
-    one.decision.is_added = run == nullptr || run->has_failed || run->is_replaced;
-    if (has_failed_at(job.offset)) one.decision.place = job.offset;
+    one.decision.is_added = run == nullptr || run->has_failed || run->is_replaced || is_for_failure(one.role);
+    if (has_failed_at(job.offset) || is_for_failure(one.role)) one.decision.place = job.offset;
   }
   jobs_.push_back(one);
 }
@@ -126,6 +132,11 @@ void MergedBatches::find_other_places() {
   const auto is_unchanged = [&](const Batch* batch) {
     return batch == nullptr || unchanged.contains(batch->name);
   };
+  for (const BatchRun& run : std::views::values(present_.batches().followers)) {
+    const Role role = role_at(run.first);
+    if (is_for_failure(role) && !run.has_failed && lacking.contains(role))
+      places[role].assign(lacking[role].size(), run.first);
+  }
   for (const auto& [role, jobs] : lacking) {
     const auto& [joined, followed, when] = role;
     const std::vector<std::int64_t>& free = places[role];
@@ -199,7 +210,7 @@ void MergedBatches::check_invariants() const {
   std::vector<std::int64_t> places;
   for (const Job& job : jobs_) {
     if (!job.decision.is_added || job.decision.place == kNoPlace) continue;
-    places.push_back(job.decision.place);
+    if (!is_for_failure(job.role)) places.push_back(job.decision.place);
     if (const Batch* followed = std::get<1>(job.role))
       CHECK(!followed->has_stray && followed->last < std::pair(job.decision.pass, job.line),
             "a follower comes behind its members");

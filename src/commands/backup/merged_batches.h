@@ -89,6 +89,7 @@ class MergedBatches {
   Batch* batch_named(std::optional<std::string_view> name);
   Role role_of(const RecordView& job);
   Role role_at(std::int64_t offset);
+  static bool is_for_failure(const Role& role);
   bool has_failed_at(std::int64_t offset) const;
   void count_failures();
   std::set<std::string_view> unchanged_batches() const;
@@ -102,7 +103,7 @@ class MergedBatches {
   const bool is_made_anew_;
 
   std::map<std::string, Batch, std::less<>> batches_;
-  // Invariant: the lines rise. Once sealed, no two added jobs have the same place, and a follower with a place comes behind
+  // Invariant: the lines rise. Once sealed, no two added jobs replace the same job, and a follower with a place comes behind
   // all added members of its batch, which have places too.
   std::vector<Job> jobs_;
   std::vector<PresentJobs::DeadFollower> stale_letters_;

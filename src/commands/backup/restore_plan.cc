@@ -89,6 +89,7 @@ class RestorePlanner {
     if (auto checked = check_schedules(); !checked) return checked;
     for (SavedTopic& topic : topics_)
       if (auto checked = check_records(topic); !checked) return checked;
+    if (auto kept = keep_order_of_members(io_.err, plan_); !kept) return kept;
     if (plan_.skips_offsets) plan_.offsets.avoid_old_offsets(plan_.manifest);
     plan_.ranks.settle(plan_.offsets);
     plan_.manifest.has_job_details |= !plan_.ranks.is_empty();
@@ -363,6 +364,9 @@ class RestorePlanner {
   Outcome<void> check_begun(const SavedTopic& topic) {
     const auto begun = plan_.begun.find(topic.name);
     if (begun == plan_.begun.end()) return {};
+    // A run that was killed behind a gap has its last record before that gap.
+    for (auto& [number, range] : begun->second)
+      range.end -= plan_.offsets.hole_before({topic.name, number}, range.end);
     // The mark names the backup, and says that all records are loaded.
     const bool is_finished = plan_.finished.contains(topic.name) || !plan_.marked.empty();
     if (std::ssize(begun->second) != topic.partitions)

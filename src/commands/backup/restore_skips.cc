@@ -34,6 +34,16 @@ Outcome<void> skip_offsets(Session& session, const kafka_client::Offsets& ends) 
   return {};
 }
 
+Outcome<void> skip_hole(Session& session, const RestorePlan& plan, RecordLoader& loader,
+                        const RecordView& record, std::int64_t& present) {
+  const TopicPartition at{std::string(record.topic), record.partition};
+  const std::int64_t hole = plan.offsets.hole_before(at, record.offset);
+  present -= hole;
+  if (hole == 0 || present > 0) return {};
+  if (auto flushed = loader.flush(); !flushed) return flushed;
+  return skip_offsets(session, {{at, record.offset}});
+}
+
 Outcome<void> skip_lost_offsets(Session& session, RestorePlan& plan) {
   if (!plan.skips_offsets) return {};
   const std::int64_t skipped = offsets_skipped_in(term_of_restore(wall_clock_ms()));

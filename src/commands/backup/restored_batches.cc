@@ -28,6 +28,22 @@ Outcome<void> check_batches_fit(Session& session, const Manifest& manifest) {
                   queue->name, metadata::kLevelOfBatches));
 }
 
+Outcome<void> keep_order_of_members(std::FILE* err, RestorePlan& plan) {
+  if (std::ranges::none_of(plan.manifest.topics, &SavedTopic::has_batches)) return {};
+  std::set<TopicPartition> seen;
+  return read_facts(plan.reader, plan.manifest, [&](const kafka::SetFactsRequest& saved) {
+    const TopicPartition at{saved.topic, saved.partition};
+    if (has_member_behind_a_record(saved, plan.offsets) && seen.insert(at).second &&
+        !plan.offsets.keep_holes(at))
+      cli::print_notice(
+          err,
+          "kontiki: queue '{}' has too many holes to keep its offsets; the results of its batches "
+          "will begin with the members whose records are gone\n",
+          saved.topic);
+    return Outcome<void>{};
+  });
+}
+
 // The file has all members of a queue before its followers.
 Outcome<void> restore_batches(std::FILE* err, Session& session, const RestorePlan& plan) {
   if (std::ranges::none_of(plan.manifest.topics, &SavedTopic::has_batches)) return {};

@@ -1,6 +1,7 @@
 #include "commands/backup/restored_offsets.h"
 
 #include "model/era.h"
+#include "model/offset_gaps.h"
 
 #include <algorithm>
 #include <iterator>
@@ -51,6 +52,25 @@ void RestoredOffsets::add(const RecordView& record) {
   if (origin == topics_.end() || (letter->topic_id && origin->second.id)) return;
   origin->second.needs_dates = true;
   origin->second.partitions[letter->partition].timestamps.emplace(letter->offset, 0);
+}
+
+bool RestoredOffsets::keep_holes(const TopicPartition& partition) {
+  Partition& its = topics_.at(partition.topic).partitions[partition.partition];
+  // Two more gaps lie before the records and behind them.
+  if (its.runs.size() + 1 > OffsetGaps::kCountMax) return false;
+  if (its.runs.size() <= 1) return true;
+  const std::int64_t first = its.runs.front().saved;
+  for (const OffsetRange& hole : without_records(partition, {first, its.saved_end}))
+    its.holes[hole.end] = hole.end - hole.begin;
+  its.runs.resize(1);
+  its.count = its.saved_end - first;
+  return true;
+}
+
+std::int64_t RestoredOffsets::hole_before(const TopicPartition& partition, std::int64_t offset) const {
+  const auto& holes = partition_at(partition).holes;
+  const auto hole = holes.find(offset);
+  return hole == holes.end() ? 0 : hole->second;
 }
 
 void RestoredOffsets::avoid_old_offsets(const Manifest& manifest) {

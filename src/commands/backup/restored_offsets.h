@@ -35,6 +35,12 @@ class RestoredOffsets {
   bool needs_dates(const std::string& topic) const;
   void date(const RecordView& record);
 
+  // Between add() and avoid_old_offsets(). The holes between the records stay, as gaps, and count as records from then on.
+  // It returns false, and changes nothing, if a partition cannot have so many gaps.
+  bool keep_holes(const TopicPartition& partition);
+  // The size of the kept hole that ends at this offset, or 0.
+  std::int64_t hole_before(const TopicPartition& partition, std::int64_t offset) const;
+
   // After add(), for a cluster that can skip offsets. It chooses the bases, which are 0 otherwise. Records with consecutive
   // offsets keep them. Other jobs move above all old offsets, and other messages move up to the last one.
   void avoid_old_offsets(const Manifest& manifest);
@@ -67,6 +73,8 @@ class RestoredOffsets {
     std::int64_t base = 0;
     std::int64_t saved_end = 0;
     std::map<std::int64_t, std::int64_t> timestamps;  // by offset
+    // This has the size of each kept hole, by its end.
+    std::map<std::int64_t, std::int64_t> holes;
   };
   struct Topic {
     std::optional<Uuid> id;

@@ -171,7 +171,11 @@ class Restore {
       if (!plan_.offsets.translate_letter(record, ids)) ++lost_letters;
       drop_times_of_letter(record, topic);
       if (queue != topics_.end()) translate_result(record, *queue->second, plan_.offsets, ids, result_job);
-      if (present[record.partition].end-- > 0) return true;
+      std::int64_t& written = present[record.partition].end;
+      if (topic.has_batches)
+        if (const auto gap = skip_hole(session_, plan_, loader, record, written); !gap)
+          return unexpected(gap.error());
+      if (written-- > 0) return true;
       if (const auto added = loader.add(record); !added) return unexpected(added.error());
       return true;
     });

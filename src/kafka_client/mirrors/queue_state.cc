@@ -22,14 +22,15 @@ constexpr QueueState kQueueStates[] = {
     {kafka::kIdFacts, Carrier::kFacts,
      "Partition.uniqueness Uniqueness.applied Uniqueness.until Uniqueness.tokens"},
     // A follower without its members would start, so the members come first.
-    {kafka::kMemberFacts, Carrier::kFacts, "Partition.batches"},
-    {kafka::kFollowerFacts, Carrier::kFacts, ""},
+    {kafka::kMemberFacts, Carrier::kFacts,
+     "Rare.batches JobBatches.group JobBatches.batches JobBatches.members"},
+    {kafka::kFollowerFacts, Carrier::kFacts, "JobBatches.followers"},
     {"schedules", Carrier::kSchedules,
      "Schedule.name Schedule.partition Schedule.cron Schedule.zone Schedule.every_ms Schedule.value "
      "Schedule.created_ms Schedule.is_paused Schedule.skips_unfinished Moves.arrived"},
     {"the log's own numbers", Carrier::kNone,
      "Partition.applied Partition.started_term Partition.epochs Rare.copy Moves.last_number "
-     "Moves.keeps_jobs_in_place Uniqueness.announced Schedule.id Schedule.since_ms"},
+     "Moves.keeps_jobs_in_place Uniqueness.announced Schedule.id Schedule.since_ms JobBatches.announced JobBatches.unseen"},
     {"requests of running clients", Carrier::kNone,
      "Partition.producers Partition.transactions Moves.cancelled JobNotes.tokens"},
     {"spent rates", Carrier::kNone, "Window.spent Rare.spent_keys"},

@@ -8,30 +8,13 @@
 
 namespace kontiki::mirror {
 
-Task<FactFollower::Pages> FactFollower::pages_of_copy(Client& copy, kafka::ListFactsRequest request) {
-  Pages pages;
-  while (request.from_offset < request.end_offset) {
-    const auto listing = at_home(kafka_client::list_facts(copy, request));
-    const kafka::ListFactsResponse listed = co_await listing;
-    pages[listed.page.end_offset] = {request.from_offset, listed.digest};
-    request.from_offset = listed.page.end_offset;
-  }
-  co_return pages;
-}
-
 // The known pages are compared side by side, because a million ids are 300 round trips.
-Task<> FactFollower::round(Client& source, Client* copy, const TopicPartition& at, std::int64_t end,
+Task<> FactFollower::round(Client& source, const TopicPartition& at, std::int64_t end, bool with_batches,
                            const Send& send) {
   constexpr std::size_t kRememberedRowsMin = 64;  // a shorter page joins the next one
-  const std::vector<std::string> kinds = kafka_client::fact_kinds(copy != nullptr);
+  const std::vector<std::string> kinds = kafka_client::fact_kinds(with_batches);
   for (const std::string& kind : kinds) {
-    Pages& pages = sent_[kind];
-    // The copy changes its batches too, when it finishes jobs. So a page that it got before may be needed again.
-    if (copy != nullptr && kafka_client::is_batch_kind(kind)) {
-      const kafka::ListFactsRequest all{at.topic, at.partition, kind, 0, end};
-      const Task<Pages> listing = pages_of_copy(*copy, all);
-      pages = co_await listing;
-    }
+    std::map<std::int64_t, Sent>& pages = sent_[kind];
     std::vector<kafka::ListFactsRequest> requests;
     std::int64_t from = 0;
     for (const auto& [to, sent] : pages) {

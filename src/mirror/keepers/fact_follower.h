@@ -16,18 +16,15 @@ class FactFollower {
  public:
   using Send = std::function<Task<>(const kafka::FactPage&)>;
   // The copy has the records below `end`, and the finished jobs among them. Arguments outlive the Task.
-  // `copy` is the client of this cluster, or null if one of the clusters has no batches.
-  Task<> round(Client& source, Client* copy, const TopicPartition& at, std::int64_t end, const Send& send);
+  Task<> round(Client& source, const TopicPartition& at, std::int64_t end, bool with_batches,
+               const Send& send);
 
  private:
   struct Sent {
     std::int64_t from = 0;
     std::int64_t digest = 0;
   };
-  using Pages = std::map<std::int64_t, Sent>;
-  static Task<Pages> pages_of_copy(Client& copy, kafka::ListFactsRequest request);
-
-  std::map<std::string, Pages> sent_;  // by kind, and by the end of the page
+  std::map<std::string, std::map<std::int64_t, Sent>> sent_;  // by kind, and by the end of the page
 };
 
 }  // namespace kontiki::mirror

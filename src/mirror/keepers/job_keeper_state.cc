@@ -55,15 +55,14 @@ Task<> JobKeeper::copy_facts(Spot& spot, Copied& copied) {
   const Offsets ends = co_await asking;
   const FactFollower::Send pass_on = [&](const kafka::FactPage& page) -> Task<> {
     co_await guard_.confirm(*topics_, own);
-    // The copy takes a member whose record it has missed as finished, so this page may finish it.
-    if (page.kind == kafka::kMemberFacts && !page.rows.empty()) co_await await_members(spot);
+    // Such a page finishes the members whose records the copy has missed. It may also name a replacement behind its end.
+    if (kafka_client::is_batch_kind(page.kind) && !page.rows.empty()) co_await await_members(spot);
     const kafka::CopyJobsRequest request{.facts = page};
     const Task<bool> sending = send(spot, request);
     co_await sending;
   };
-  Client* const copy = source_has_batches_ && home_has_batches_ ? &work_.home.client() : nullptr;
-  co_await copied.facts.round(work_.source.client(), copy, spot.at, kafka_client::offset_in(ends, spot.at),
-                              pass_on);
+  co_await copied.facts.round(work_.source.client(), spot.at, kafka_client::offset_in(ends, spot.at),
+                              source_has_batches_ && home_has_batches_, pass_on);
 }
 
 // The page is read already. A member that it finishes may have added further members, and its follower must wait for those.

@@ -5,8 +5,8 @@ import unittest
 
 from _commands import REFUSED
 from _flow_site import FlowTest, follower, members
-from _gaps import GAP, skip_offsets
-from _gate import GateTest
+from _gaps import GAP, SKIP_OFFSETS, skip_offsets
+from _gate import PRODUCE, GateTest
 
 SET_FACTS, ALTER_CONFIGS = 32054, 44
 
@@ -169,6 +169,26 @@ class Killed(FlowTest, GateTest):
         self.assertEqual(code, 0)
         self.assertGreater(kills, 5)
         self.finish_filled(batches)
+
+    def test_it_is_killed_behind_each_gap_between_the_records(self):
+        self.start(count=1)
+        self.add(members("1", *"abcde"), follower("join", "1"))
+        self.accept(self.take(*"abcde"), "b", "d")
+        self.await_finished(unfinished=4)
+        saved, seen = self.save(), set()
+        keep_records(saved, "a", "c", "e", "join")
+        self.go_to_gated()
+
+        def is_new(key, request):
+            change = (key, request[8:] if key == SKIP_OFFSETS else self.ends(self.nodes, "q")[0] if key == PRODUCE else 0)
+            is_first = key in (SKIP_OFFSETS, PRODUCE) and change not in seen and len(seen) < 5
+            return is_first and not seen.add(change)
+        while (code := self.restore_until(saved, is_new)) == -signal.SIGKILL:
+            pass
+        self.assertEqual((code, len(seen)), (0, 5))
+        self.assertEqual(self.values("q"), ["a", "c", "e", "join"])
+        self.work("a c e", "join")
+        self.assertEqual(self.results("1"), list("abcde"))
 
     def test_a_continued_restore_keeps_the_work_since_the_queue_has_started(self):
         self.start(count=1)

@@ -16,7 +16,7 @@ namespace {
 // Comments mark the members that no snapshot has: one in the same line, or one above a whole paragraph.
 bool marks_unstored(const std::string& line) {
   return line.contains("Derived") || line.contains("'s own.") || line.contains("leader's own:") ||
-         line.contains("Not part of the state");
+         line.contains("Not part of the state") || line.contains("members are derived");
 }
 
 void add_stored_members(const std::string& header, const std::string& type,
@@ -56,6 +56,7 @@ TEST(QueueState, EachStoredMemberHasOneRow) {
   add_stored_members("partition/partition.h", "Rare", stored);
   add_stored_members("partition/moves.h", "Moves", stored);
   add_stored_members("partition/uniqueness.h", "Uniqueness", stored);
+  add_stored_members("partition/batches/job_batches.h", "JobBatches", stored);
   add_stored_members("share/groups.h", "Groups", stored);
   add_stored_members("share/window.h", "Window", stored);
   add_stored_members("share/job_notes.h", "JobNotes", stored);
