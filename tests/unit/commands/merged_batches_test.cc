@@ -21,7 +21,7 @@ class MergedBatchesTest : public ::testing::Test {
   };
 
   // The cluster has finished all jobs, and the backup none.
-  MergedBatchesTest() { present_.add_page({"q", "q", 0, 0, 1000}); }
+  MergedBatchesTest() { present_.add_page({"q", "q", 0, 0, 1000, {}}); }
 
   static void note(JobStates& states, std::int64_t offset, Names names, Fate fate) {
     for (const auto& [kind, name] :
