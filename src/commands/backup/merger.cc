@@ -210,7 +210,8 @@ void print_merge(Io& io, const RestoreOptions& options, const Manifest& manifest
     fmt::print(io.out, "the queue no longer knows the batch of {}, such as '{}'\n",
                count_of(strays.members + strays.followers, "job"), printable(strays.some_batch));
   if (strays.followers > 0)
-    fmt::print(io.out, "{} will wait for `kontiki queue job run`; see `kontiki queue job list {} --why batch`\n",
+    fmt::print(io.out,
+               "{} will wait for `kontiki queue job run`; see `kontiki queue job list {} --why batch`\n",
                count_of(strays.followers, "follower"), options.topics.front());
   if (jobs.added > 0) fmt::print(io.out, "jobs that have ended since the backup may run again\n");
 }
