@@ -4,6 +4,7 @@
 #include "cli/notice.h"
 #include "cli/units.h"
 #include "commands/backup/facts_file.h"
+#include "commands/backup/restored_batches.h"
 #include "commands/backup/unfinished_file.h"
 #include "commands/terminal/progress.h"
 #include "commands/terminal/table.h"
@@ -78,6 +79,7 @@ class RestorePlanner {
       : io_(io), session_(session), options_(options), plan_(plan), topics_(plan.manifest.topics) {}
 
   Outcome<void> run() {
+    if (auto checked = check_batches_fit(session_, plan_.manifest); !checked) return checked;
     if (auto checked = check_cluster(); !checked) return checked;
     if (auto learnt = learn_skipping(); !learnt) return learnt;
     if (auto checked = check_facts(); !checked) return checked;
@@ -87,6 +89,7 @@ class RestorePlanner {
     if (auto checked = check_schedules(); !checked) return checked;
     for (SavedTopic& topic : topics_)
       if (auto checked = check_records(topic); !checked) return checked;
+    if (auto kept = keep_order_of_members(io_.err, plan_); !kept) return kept;
     if (plan_.skips_offsets) plan_.offsets.avoid_old_offsets(plan_.manifest);
     plan_.ranks.settle(plan_.offsets);
     plan_.manifest.has_job_details |= !plan_.ranks.is_empty();
@@ -283,7 +286,10 @@ class RestorePlanner {
                        fmt::format("read the settings of topic '{}'", name));
       if (!settings) return unexpected(settings.error());
       SettingValues values = kafka_client::values_of(*settings);
-      if (!has_loading_settings(values)) plan_.finished.insert(name);
+      if (!has_loading_settings(values)) {
+        plan_.finished.insert(name);
+        plan_.in_use.insert(name);
+      }
       if (values[kTimestampType] == kAppendTime) plan_.with_append_times.insert(name);
       if (values[kRestoreMarkSetting] != mark) continue;
       plan_.marked = name;
@@ -358,6 +364,9 @@ class RestorePlanner {
   Outcome<void> check_begun(const SavedTopic& topic) {
     const auto begun = plan_.begun.find(topic.name);
     if (begun == plan_.begun.end()) return {};
+    // A run that was killed behind a gap has its last record before that gap.
+    for (auto& [number, range] : begun->second)
+      range.end -= plan_.offsets.hole_before({topic.name, number}, range.end);
     // The mark names the backup, and says that all records are loaded.
     const bool is_finished = plan_.finished.contains(topic.name) || !plan_.marked.empty();
     if (std::ssize(begun->second) != topic.partitions)

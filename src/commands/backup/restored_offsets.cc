@@ -1,6 +1,7 @@
 #include "commands/backup/restored_offsets.h"
 
 #include "model/era.h"
+#include "model/offset_gaps.h"
 
 #include <algorithm>
 #include <iterator>
@@ -51,6 +52,25 @@ void RestoredOffsets::add(const RecordView& record) {
   if (origin == topics_.end() || (letter->topic_id && origin->second.id)) return;
   origin->second.needs_dates = true;
   origin->second.partitions[letter->partition].timestamps.emplace(letter->offset, 0);
+}
+
+bool RestoredOffsets::keep_holes(const TopicPartition& partition) {
+  Partition& its = topics_.at(partition.topic).partitions[partition.partition];
+  // Two more gaps lie before the records and behind them.
+  if (its.runs.size() + 1 > OffsetGaps::kCountMax) return false;
+  if (its.runs.size() <= 1) return true;
+  const std::int64_t first = its.runs.front().saved;
+  for (const OffsetRange& hole : without_records(partition, {first, its.saved_end}))
+    its.holes[hole.end] = hole.end - hole.begin;
+  its.runs.resize(1);
+  its.count = its.saved_end - first;
+  return true;
+}
+
+std::int64_t RestoredOffsets::hole_before(const TopicPartition& partition, std::int64_t offset) const {
+  const auto& holes = partition_at(partition).holes;
+  const auto hole = holes.find(offset);
+  return hole == holes.end() ? 0 : hole->second;
 }
 
 void RestoredOffsets::avoid_old_offsets(const Manifest& manifest) {
@@ -104,6 +124,22 @@ std::int64_t RestoredOffsets::translate(const TopicPartition& partition, std::in
   const Run& run = *std::prev(next);
   const std::int64_t size = (next == found.runs.end() ? found.count : next->restored) - run.restored;
   return found.base + run.restored + std::min(offset - std::max<std::int64_t>(run.saved, 0), size);
+}
+
+std::vector<OffsetRange> RestoredOffsets::without_records(const TopicPartition& partition,
+                                                          OffsetRange saved) const {
+  const Partition& found = partition_at(partition);
+  std::vector<OffsetRange> holes;
+  auto run = std::ranges::upper_bound(found.runs, saved.begin, {}, &Run::saved);
+  if (run != found.runs.begin()) --run;
+  for (; run != found.runs.end() && run->saved < saved.end; ++run) {
+    if (saved.begin < run->saved) holes.push_back({saved.begin, run->saved});
+    const auto next = std::next(run);
+    const std::int64_t size = (next == found.runs.end() ? found.count : next->restored) - run->restored;
+    saved.begin = std::max(saved.begin, run->saved + size);
+  }
+  if (saved.begin < saved.end) holes.push_back(saved);
+  return holes;
 }
 
 bool RestoredOffsets::has_original(const kafka::DeadLetter& letter, std::int64_t letter_ms) const {

@@ -21,12 +21,16 @@ constexpr QueueState kQueueStates[] = {
     {kafka::kErrorFacts, Carrier::kFacts, "JobNotes.errors"},
     {kafka::kIdFacts, Carrier::kFacts,
      "Partition.uniqueness Uniqueness.applied Uniqueness.until Uniqueness.tokens"},
+    // A follower without its members would start, so the members come first.
+    {kafka::kMemberFacts, Carrier::kFacts,
+     "Rare.batches JobBatches.group JobBatches.batches JobBatches.members"},
+    {kafka::kFollowerFacts, Carrier::kFacts, "JobBatches.followers"},
     {"schedules", Carrier::kSchedules,
      "Schedule.name Schedule.partition Schedule.cron Schedule.zone Schedule.every_ms Schedule.value "
      "Schedule.created_ms Schedule.is_paused Schedule.skips_unfinished Moves.arrived"},
     {"the log's own numbers", Carrier::kNone,
      "Partition.applied Partition.started_term Partition.epochs Rare.copy Moves.last_number "
-     "Moves.keeps_jobs_in_place Uniqueness.announced Schedule.id Schedule.since_ms"},
+     "Moves.keeps_jobs_in_place Uniqueness.announced Schedule.id Schedule.since_ms JobBatches.announced JobBatches.unseen"},
     {"requests of running clients", Carrier::kNone,
      "Partition.producers Partition.transactions Moves.cancelled JobNotes.tokens"},
     {"spent rates", Carrier::kNone, "Window.spent Rare.spent_keys"},
@@ -40,10 +44,15 @@ std::span<const QueueState> queue_states() {
   return kQueueStates;
 }
 
-std::vector<std::string> fact_kinds() {
+bool is_batch_kind(std::string_view kind) {
+  return kind == kafka::kMemberFacts || kind == kafka::kFollowerFacts;
+}
+
+std::vector<std::string> fact_kinds(bool with_batches) {
   std::vector<std::string> kinds;
   for (const QueueState& state : kQueueStates)
-    if (state.carrier == Carrier::kFacts) kinds.emplace_back(state.name);
+    if (state.carrier == Carrier::kFacts && (with_batches || !is_batch_kind(state.name)))
+      kinds.emplace_back(state.name);
   return kinds;
 }
 
