@@ -122,6 +122,11 @@ const RULE_FORM = [
     ],
   },
   {
+    title: "Batches",
+    note: (queue) => queue.partitions > 1 && "Batches need one partition.",
+    lines: [[{ name: "batches", form: "switch", label: "Jobs may join batches, and run after them" }]],
+  },
+  {
     title: "Storage",
     lines: [
       [
@@ -294,6 +299,7 @@ export function rulesSection(queue) {
         ["Fairness", queue.fair ? "keys take turns" : "none: the oldest job goes first"],
         ["Priorities", queue.priorities ? "higher levels go first" : "none"],
         ["Order", queue.ordered ? "by key" : "none"],
+        ["Batches", queue.batches ? "jobs may run after others" : "off"],
         ["Partitions", count(queue.partitions)],
       ]),
     ),
