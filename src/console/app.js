@@ -124,7 +124,7 @@ addEventListener("session-lost", () => {
   start();
 });
 addEventListener("keydown", (event) => {
-  const search = document.querySelector("input[aria-keyshortcuts='/']");
+  const search = document.querySelector("input[aria-keyshortcuts='/']:not([hidden] *)");
   if (
     event.key !== "/" ||
     !(search instanceof HTMLElement) ||

@@ -4,9 +4,10 @@ import { handleLetters } from "./dead-letters.js";
 import { h } from "./dom.js";
 import { count, plural } from "./format.js";
 import { ask } from "./forms.js";
+import { CANCELLED_MEMBER, SKIPPED_WAIT } from "./job-filter.js";
 import { nameOf } from "./job-view.js";
 import { explain, toast } from "./page.js";
-import { button, named } from "./widgets.js";
+import { button, named, notice } from "./widgets.js";
 
 /** @import {ChangedJobs, Job} from "#api" */
 /**
@@ -33,11 +34,27 @@ async function change(verb, past, jobs) {
 /** @type {JobChange} */
 const RUN = {
   text: "Run now",
-  fits: ({ why }) => why === "delay" || why === "backoff",
-  make: (jobs, done) =>
-    change("run", "due now", jobs)
-      .then(toast, (error) => toast(explain(error)))
-      .then(done),
+  fits: ({ why }) => why === "delay" || why === "backoff" || why === "batch",
+  make: (jobs, done) => {
+    const run = () => change("run", "due now", jobs);
+    const followers = jobs.filter(({ why }) => why === "batch").length;
+    if (followers === 0) {
+      return run()
+        .then(toast, (error) => toast(explain(error)))
+        .then(done);
+    }
+    return ask({
+      title: ["Run ", ...wordsFor(jobs)],
+      fields: [
+        followers < jobs.length && h("p", {}, `The selection has ${plural(followers, "follower")}.`),
+        notice("warn", SKIPPED_WAIT),
+      ],
+      action: "Run without waiting",
+      destroys: true,
+      change: run,
+      done,
+    });
+  },
 };
 
 /** @type {JobChange} */
@@ -75,6 +92,7 @@ const CANCEL = {
           {},
           "A cancelled job is not delivered again, and gets no dead letter. This cannot be undone.",
           jobs.some(({ state }) => state === "locked") && " A worker that has it may still finish it.",
+          jobs.some(({ batch }) => batch) && ` ${CANCELLED_MEMBER}`,
         ),
       ],
       action: jobs.length === 1 ? "Cancel the job" : "Cancel the jobs",

@@ -15,6 +15,8 @@ import { actions, bar, button, changeButton, facts, muted, named, notice, sectio
 
 export const FILTER_FIELDS = /** @type {const} */ ([
   "why",
+  "batch",
+  "after",
   "key",
   "key_base64",
   "name",
@@ -33,7 +35,11 @@ const WAITS = [
   ["key", "an earlier job of its key"],
   ["key-limit", "the limit of its key"],
   ["transaction", "a transaction"],
+  ["batch", "a batch"],
 ];
+export const SKIPPED_WAIT =
+  "A follower that you run skips the wait for its batch. It starts even if members are unfinished or have failed.";
+export const CANCELLED_MEMBER = "A cancelled member counts as failed in its batch.";
 const SWEEPS = {
   run: { verb: "Run", past: "due now", effect: "Their delays and back-offs end. Order, pause and limits still hold." },
   cancel: {
@@ -59,6 +65,7 @@ const errorWords = (error) => (error ? named(error) : muted("not known"));
 /** The controls that fit the state. @param {Filter} filter @param {(filter: Filter) => void} choose */
 export function filterForm(filter, choose) {
   const { state, why, key, key_base64, name, value_contains, error, error_contains, error_like, sort } = filter;
+  const { batch, after } = filter;
   const isWaiting = state === "waiting" || state === "retrying";
   const onchange = (/** @type {{target: HTMLInputElement}} */ { target }) => {
     filter = { ...filter, [target.name]: target.value || undefined };
@@ -68,6 +75,8 @@ export function filterForm(filter, choose) {
     "form",
     { class: "job-filter", "aria-label": "Filter", onchange, onsubmit: (event) => event.preventDefault() },
     state === "waiting" && field("Waits for", select("why", WAITS, why)),
+    batch !== undefined && field("Members of the batch", input("batch", { value: batch, placeholder: "any" })),
+    after !== undefined && field("Followers of the batch", input("after", { value: after, placeholder: "any" })),
     field("Only the name", input("name", { value: name, placeholder: "any" })),
     field("Data contains", input("value_contains", { value: value_contains, placeholder: "anything" })),
     state !== "finished" &&
@@ -112,11 +121,14 @@ async function countAll(queue, where) {
 const leftOut = (jobs) => (jobs > 0 ? ` The filter leaves out ${plural(jobs, "job")} whose error is not known.` : "");
 
 /** @param {Partial<Filter>} filter */
-export function filterFacts({ state, why, key, key_base64, name, value_contains, error, error_contains, error_like }) {
+export function filterFacts(filter) {
+  const { state, why, batch, after, key, key_base64, name, value_contains, error, error_contains, error_like } = filter;
   /** @type {[string, import("./dom.js").Child][]} */
   const entries = [
     ["State", state],
     ["Waits for", WAITS.find(([value]) => value === why)?.[1]],
+    ["Members of", batch && named(batch)],
+    ["Followers of", after && named(after)],
     ["Key", key !== undefined && h("code", {}, named(key))],
     ["Key in base64", key_base64 !== undefined && h("code", {}, key_base64)],
     ["Name", name && named(name)],
@@ -139,15 +151,22 @@ async function sweep(queue, way, filter, done) {
   const [total, unknown] = await countAll(queue, where).finally(() => clearTimeout(slow));
   if (location.hash !== page || document.querySelector("dialog[open]")) return;
   if (total === 0) return toast(`The queue has no such jobs.${leftOut(unknown)}`);
+  const runsFollowers = way === "run" && filter.why === "batch";
   const meter = h("div", { class: "meter" });
   let [found, changed] = [0, 0];
   /** It outlasts a failure, so the button goes on from there. @type {string | null} */
   let cursor = null;
   ask({
     title: [`${verb} ${plural(total, "job")} of `, named(queue)],
-    fields: [filterFacts(where), h("p", {}, effect), unknown > 0 && notice("warn", leftOut(unknown)), meter],
+    fields: [
+      filterFacts(where),
+      runsFollowers ? notice("warn", SKIPPED_WAIT) : h("p", {}, effect),
+      way === "cancel" && filter.batch !== undefined && h("p", {}, CANCELLED_MEMBER),
+      unknown > 0 && notice("warn", leftOut(unknown)),
+      meter,
+    ],
     action: `${verb} ${plural(total, "job")}`,
-    destroys: way === "cancel",
+    destroys: way === "cancel" || runsFollowers,
     change: async (_, progress) => {
       do {
         replace(meter, bar(found, total, "Progress"));
@@ -175,10 +194,11 @@ export function sweepButton(text, ...what) {
 
 /** The buttons for all jobs of a list. @param {string} queue @param {Filter} filter @param {() => void} done */
 export function sweepButtons(queue, filter, done) {
-  const hasTimes = filter.state === "retrying" || filter.why === "delay" || filter.why === "backoff";
+  // Only a filter by this reason runs followers.
+  const canRun = filter.state === "retrying" || ["delay", "backoff", "batch"].includes(filter.why ?? "");
   return (
     isNarrowed(filter) && [
-      hasTimes && sweepButton("Run all of these now", queue, "run", filter, done),
+      canRun && sweepButton("Run all of these now", queue, "run", filter, done),
       sweepButton("Cancel all of these", queue, "cancel", filter, done),
     ]
   );

@@ -1,5 +1,6 @@
 // The jobs of a queue in one state, page by page, with a filter, a selection and a search.
 import { ApiError, refusable } from "./api.js";
+import { batchLines } from "./batch-view.js";
 import { h, replace, update } from "./dom.js";
 import { dataOf } from "./envelope.js";
 import { count, duration, localTime, plural } from "./format.js";
@@ -9,6 +10,7 @@ import { filterForm, filterQuery, isNarrowed, sweepButtons } from "./job-filter.
 import { fetchPage } from "./job-pages.js";
 import { progressOf } from "./job-reports.js";
 import { findJob, lockOf, nameOf, openDeadJob, outcomeOf, priorityOf, stateOf, triesOf, waitOf } from "./job-view.js";
+import { cursorPager } from "./list.js";
 import { lineOf } from "./message-view.js";
 import { explain, routes, toast } from "./page.js";
 import { actions, button, muted, named, notice, table } from "./widgets.js";
@@ -28,7 +30,10 @@ const STATES = {
     "Workers have these jobs now.",
     { title: "Locked by", kind: "wide", cell: (job) => h("div", {}, lockOf(job), progressOf(job, false)) },
   ],
-  waiting: ["These jobs wait for a time, or for their key.", { title: "Waits for", kind: "wide", cell: waitOf }],
+  waiting: [
+    "These jobs wait for a time, for their key, or for a batch.",
+    { title: "Waits for", kind: "wide", cell: waitOf },
+  ],
   retrying: [
     "These jobs have failed or were snoozed, and wait for their next try.",
     { title: "Waits for", kind: "wide", cell: waitOf },
@@ -57,10 +62,6 @@ function tickBox(label, checked, onchange) {
   return h("label", { class: "tick" }, h("input", { type: "checkbox", "aria-label": label, checked, onchange }));
 }
 
-/** @param {string} text @param {boolean} disabled @param {() => void} onclick */
-const turnButton = (text, disabled, onclick) =>
-  h("button", { type: "button", class: "small", disabled, onclick }, text);
-
 /**
  * The name, the id and the key share a column, which leaves the room to the data.
  * @param {Job} job
@@ -77,6 +78,7 @@ function jobCell(job) {
     h("a", { href: routes.job(job.topic, job), class: "row-link", title, onclick }, named(nameOf(job))),
     job.key !== null && h("div", { class: "muted" }, h("small", {}, "key "), lineOf(job, 0)),
     job.priority && h("div", { class: "muted" }, h("small", {}, "priority "), priorityOf(job)),
+    ...batchLines(job),
   ];
 }
 
@@ -252,19 +254,12 @@ export class JobList {
 
   /** @param {Place | null} next the cursor of the next page */
   #pager(next) {
-    const cursors = this.#cursors;
-    if (cursors.length === 0 && next === null) return null;
-    const turn = (/** @type {Place[]} */ to) => () => {
+    const turn = (/** @type {Place[]} */ to) => {
       if (this.#isTurning) return; // the buttons still belong to the old page
       this.turnTo(this.filter, to);
       this.#reload(false);
     };
-    return actions(
-      muted(`Page ${count(cursors.length + 1)}`),
-      turnButton("First", cursors.length === 0, turn([])),
-      turnButton("Previous", cursors.length === 0, turn(cursors.slice(0, -1))),
-      turnButton(this.#isSearch ? "Search further" : "Next", next === null, turn(next ? [...cursors, next] : [])),
-    );
+    return cursorPager(this.#cursors, next, turn, this.#isSearch ? "Search further" : "Next");
   }
 
   /** @param {Queue} queue */

@@ -18,6 +18,7 @@ const WAITS = {
   key: ["its key", "until earlier jobs are done"],
   "key-limit": ["its key's limit", "until a job of the key ends"],
   transaction: ["transaction", "until its producer commits"],
+  batch: ["a batch", "until its members have ended"],
 };
 
 /** A job without an id is named by its partition and offset. @param {Job} job */

@@ -1,5 +1,6 @@
 // The page of one job. Its address has the job's id, or its partition and offset.
 import { get, queuePath, rightsOn } from "./api.js";
+import { batchFacts } from "./batch-view.js";
 import { h, replace, update } from "./dom.js";
 import { duration, localTime, zone } from "./format.js";
 import { allowedChanges, jobButtons } from "./job-changes.js";
@@ -12,8 +13,8 @@ import { actions, copyButton, facts, heading, muted, named, section } from "./wi
 
 /** @import {Job, Queue} from "#api" */
 
-/** @param {Job} job @param {Queue} queue */
-function jobFacts(job, queue) {
+/** @param {Job} job @param {Queue} queue @param {Awaited<ReturnType<typeof batchFacts>>} batches */
+function jobFacts(job, queue, batches) {
   const { partition, offset, timestamp_ms: time, letter } = job;
   /** @type {[string, import("./dom.js").Child][]} */
   const entries = [
@@ -21,6 +22,7 @@ function jobFacts(job, queue) {
     ["Name", job.name && named(job.name)],
     ["Priority", priorityOf(job)],
     ["Waits for", waitOf(job)],
+    ...batches,
     ["Locked by", job.worker !== null && lockOf({ ...job, outcome: null })],
     ["Progress", progressOf(job, true)],
     ["Tries", triesOf(job, queue)],
@@ -59,6 +61,7 @@ export function show(page) {
     const job = await get(queuePath(name, "/job"), { id, partition, offset }, signal);
     queue ??= /** @type {Queue} */ (await get(queuePath(name), {}, signal));
     const changes = allowedChanges(job.letter ? await rightsOn({ topic: job.letter.topic }, signal) : []);
+    const batches = await batchFacts(job, signal);
     signal.throwIfAborted();
     drawHead(`Job ${nameOf(job)}`, jobButtons(changes, [job], refresh));
     document.title = `Job ${nameOf(job)} · Kontiki`;
@@ -70,7 +73,7 @@ export function show(page) {
         h(
           "div",
           { class: "page" },
-          section("Details", null, jobFacts(job, queue)),
+          section("Details", null, jobFacts(job, queue, batches)),
           resultSection(job),
           job.last_error && section("Last error", null, h("pre", { class: "error" }, job.last_error)),
         ),

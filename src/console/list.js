@@ -12,6 +12,24 @@ import { actions, muted } from "./widgets.js";
 const ROWS = 100;
 const TYPING_MS = 200;
 
+/** @param {string} text @param {boolean} disabled @param {() => void} onclick */
+const turnButton = (text, disabled, onclick) =>
+  h("button", { type: "button", class: "small", disabled, onclick }, text);
+
+/**
+ * The buttons of a list whose pages have cursors. `cursors` leads from the second page to the shown one.
+ * @template Cursor @param {Cursor[]} cursors @param {Cursor | null} next @param {(cursors: Cursor[]) => void} turn
+ */
+export function cursorPager(cursors, next, turn, nextText = "Next") {
+  if (cursors.length === 0 && next === null) return null;
+  return actions(
+    muted(`Page ${count(cursors.length + 1)}`),
+    turnButton("First", cursors.length === 0, () => turn([])),
+    turnButton("Previous", cursors.length === 0, () => turn(cursors.slice(0, -1))),
+    turnButton(nextText, next === null, () => turn(next === null ? [] : [...cursors, next])),
+  );
+}
+
 /**
  * A list that polls `load`, with buttons that turn its pages.
  * @param {Page} page @param {string | null} filterLabel null for a list without a filter @param {Load} load

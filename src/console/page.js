@@ -17,8 +17,10 @@ export const routes = {
   subject: (name, version) => withQuery("#/schemas/subject", { name, version }),
   /** @param {"queues" | "dead-letters" | "waiting"} kind @param {string} name */
   queue: (kind, name) => `#/${kind}/${encodeURIComponent(name)}`,
-  /** @param {string} queue @param {string} state */
-  jobs: (queue, state) => withQuery(`#/queues/${encodeURIComponent(queue)}`, { state }),
+  /** @param {string} queue @param {string} state @param {Query} [filter] */
+  jobs: (queue, state, filter) => withQuery(`#/queues/${encodeURIComponent(queue)}`, { state, ...filter }),
+  /** @param {string} queue @param {string} [batch] */
+  batches: (queue, batch) => withQuery(`#/queues/${encodeURIComponent(queue)}`, { tab: "batches", batch }),
   /** A place names one job, and an id its newest. @param {string} queue @param {Partial<import("#api").Job>} job */
   job: (queue, { id, partition, offset }) =>
     withQuery(`#/queues/${encodeURIComponent(queue)}/job`, offset === undefined ? { id } : { partition, offset }),

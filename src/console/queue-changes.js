@@ -1,5 +1,6 @@
 // The buttons of a whole queue, and their dialogs: add a job, pause, purge and delete.
 import { queuePath, send, topicPath, withQuery } from "./api.js";
+import { WHEN_WORDS } from "./batch-view.js";
 import { h } from "./dom.js";
 import { jobValue } from "./envelope.js";
 import { count, plural } from "./format.js";
@@ -12,9 +13,27 @@ import { actions, changeButton } from "./widgets.js";
 /** @import {Place, Queue} from "#api" */
 
 const PRIORITIES = ["highest", "high", "normal", "low", "lowest"];
+/** The labels of the fields for batches. Each field becomes the header x-opt-NAME. @type {Record<string, string>} */
+const BATCH_LABELS = { batch: "Batch", after: "After the batch", when: "When" };
+
+function batchFields() {
+  /** @type {[string, string][]} */
+  const outcomes = Object.entries(WHEN_WORDS).map(([when, words]) => [
+    when === "accepted" ? "" : when,
+    `${when}: it runs ${words}`,
+  ]);
+  const names = ["batch", "after"].map((name) => field(BATCH_LABELS[name], input(name, { placeholder: "none" })));
+  return [fieldRow(...names), field(BATCH_LABELS.when, select("when", outcomes))];
+}
+
+/** The broker names a header, and the user knows the label of its field. @param {Error} error @returns {never} */
+function withLabels(error) {
+  error.message = error.message.replace(/x-opt-(batch|after|when)\b/g, (_, name) => `"${BATCH_LABELS[name]}"`);
+  throw error;
+}
 
 /** @param {Queue} queue @param {() => void} done */
-function addJob({ name, unique_ms, unique_until, priorities }, done) {
+function addJob({ name, unique_ms, unique_until, priorities, batches }, done) {
   const isUnique = unique_ms > 0 || Boolean(unique_until);
   ask({
     title: `Add a job to ${name}`,
@@ -26,6 +45,7 @@ function addJob({ name, unique_ms, unique_until, priorities }, done) {
         durationField("Delay", "delay", null, "none"),
         priorities && field("Priority", select("priority", PRIORITIES, "normal")),
       ),
+      batches && batchFields(),
       headersField(),
     ],
     action: "Add",
@@ -36,13 +56,17 @@ function addJob({ name, unique_ms, unique_until, priorities }, done) {
       const headers = headersOf(values.headers);
       if (id !== "" && !isUnique) headers.push({ name: "x-opt-delivery-id", value: id });
       if (priority !== "normal") headers.push({ name: "x-opt-priority", value: priority });
+      for (const one of Object.keys(BATCH_LABELS)) {
+        if (values[one]) headers.push({ name: `x-opt-${one}`, value: values[one] });
+      }
       /** @type {Place} */
       const { is_repeat } = await send(
         "POST",
         withQuery(topicPath(name, "/messages"), { delay: delay ? `${delay}ms` : null }),
         { key: key === "" ? null : key, value, headers, unique_id: id !== "" && isUnique ? id : undefined },
-      );
+      ).catch(batches ? withLabels : null);
       if (is_repeat) throw new Error("The queue has dropped the job, because its id came before. Give it another id.");
+      if (values.after) return "The job is added, and follows the batch.";
       return delay ? "The job is added, and waits for its time." : "The job is added.";
     },
     done,

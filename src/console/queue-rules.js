@@ -299,7 +299,7 @@ export function rulesSection(queue) {
         ["Fairness", queue.fair ? "keys take turns" : "none: the oldest job goes first"],
         ["Priorities", queue.priorities ? "higher levels go first" : "none"],
         ["Order", queue.ordered ? "by key" : "none"],
-        ["Batches", queue.batches ? "jobs may run after others" : "off"],
+        ["Batches", link(routes.batches(name), queue.batches ? "jobs may run after others" : "off")],
         ["Partitions", count(queue.partitions)],
       ]),
     ),

@@ -1,5 +1,6 @@
 // One queue: its jobs by state, and below them its figures and its settings.
 import { ApiError, get, queuePath, refusable, rightsOn, topicPath } from "./api.js";
+import { BatchList } from "./batch-list.js";
 import { allowedReasons, handleLetters, reasonButtons } from "./dead-letters.js";
 import { h, replace, update } from "./dom.js";
 import { count, duration, plural } from "./format.js";
@@ -60,38 +61,49 @@ function hindrances(queue) {
 }
 
 /**
- * @param {Queue} queue @param {number | null} finished @param {State} current
- * @param {(filter: Filter) => void} choose
+ * @typedef {{href: string, title: string, amount: string, note?: string | false, tone?: string | false}} Tab
+ * @param {Tab} tab @param {boolean} isCurrent @param {() => void} open
  */
-function countTabs(queue, finished, current, choose) {
+function tabLink({ href, title, amount, note, tone }, isCurrent, open) {
+  const onclick = (/** @type {MouseEvent} */ event) => {
+    if (event.ctrlKey || event.metaKey || event.shiftKey) return;
+    event.preventDefault(); // a new page would lose the charts
+    open();
+  };
+  return h(
+    "a",
+    { href, class: tone, "aria-current": isCurrent && "page", onclick },
+    h("span", {}, title),
+    h("strong", {}, amount),
+    h("small", { class: "wide" }, note),
+  );
+}
+
+/**
+ * @param {Queue} queue @param {number | null} finished @param {State | null} current
+ * @param {(filter: Filter) => void} choose @param {BatchList} batches
+ */
+function countTabs(queue, finished, current, choose, batches) {
+  const { name, delayed, followers } = queue;
   /** @type {Partial<Record<State, string | false>>} */
   const notes = {
     ready: !!queue.ready && `oldest ${duration(queue.oldest_ready_ms)}`,
-    waiting: !!queue.delayed && `${count(queue.delayed)} delayed`,
+    waiting: [delayed && `${count(delayed)} delayed`, followers && plural(followers, "follower")]
+      .filter(Boolean)
+      .join(", "),
     retrying: !!queue.retrying && "of the waiting",
     finished: typeof queue.keep_ms === "number" && `kept for ${duration(queue.keep_ms)}`,
   };
   const tabs = TABS.map(([title, state]) => {
     const jobs = state === "finished" ? finished : queue[state];
-    const onclick = (/** @type {MouseEvent} */ event) => {
-      if (event.ctrlKey || event.metaKey || event.shiftKey) return;
-      event.preventDefault(); // a new page would lose the charts
-      choose({ state });
-    };
-    return h(
-      "a",
-      {
-        href: routes.jobs(queue.name, state),
-        class: !!jobs && (state === "dead" ? "bad" : state === "retrying" && "warn"),
-        "aria-current": state === current && "page",
-        onclick,
-      },
-      h("span", {}, title),
-      h("strong", {}, count(jobs)),
-      h("small", { class: "wide" }, notes[state]),
-    );
+    const tone = !!jobs && (state === "dead" ? "bad" : state === "retrying" && "warn");
+    const tab = { href: routes.jobs(name, state), title, amount: count(jobs), note: notes[state], tone };
+    return tabLink(tab, state === current, () => choose({ state }));
   });
-  return h("nav", { class: "counts", "aria-label": "States of jobs" }, tabs);
+  const { amount, isOpen } = batches;
+  const last =
+    amount !== null && tabLink({ href: routes.batches(name), title: "Batches", amount }, isOpen, () => batches.open());
+  return h("nav", { class: "counts", "aria-label": "States of jobs" }, tabs, last);
 }
 
 /** @param {string} queue @param {string} topic of the letters @param {AbortSignal} signal @param {() => void} done */
@@ -122,6 +134,13 @@ async function reasonSection(queue, topic, signal, done) {
       ),
     )
   );
+}
+
+/** @param {string} queue @param {AbortSignal} signal @param {() => void} done */
+async function loadKeys(queue, signal, done) {
+  /** @type {QueueKeys | ApiError} */
+  const found = await refusable(get(queuePath(queue, "/keys"), {}, signal));
+  return keySection(queue, found, done);
 }
 
 /** The filter in the page's address. @param {URLSearchParams} query @returns {Filter | undefined} */
@@ -161,19 +180,19 @@ class SlowPart {
 /** @param {import("./page.js").Page} page */
 export function show(page) {
   const name = page.path[1];
-  const [buttons, summary, tabs, workers, rules] = [
-    h("div"),
-    h("div", { class: "stack" }),
-    h("div"),
-    h("div"),
-    h("div"),
-  ];
-  const remember = () =>
-    history.replaceState(null, "", `${page.base}?${filterQuery({ ...list.filter, span: course.span })}`);
-  const course = new Course(page.query.get("span"), () => {
+  const [buttons, tabs, workers, rules] = [h("div"), h("div"), h("div"), h("div")];
+  const summary = h("div", { class: "stack" });
+  const remember = () => {
+    const shown = batches.isOpen ? { tab: "batches", batch: batches.wanted || undefined } : list.filter;
+    history.replaceState(null, "", `${page.base}?${filterQuery({ ...shown, span: course.span })}`);
+  };
+  const turn = () => {
     remember();
+    drawTabs();
     refresh();
-  });
+  };
+  const course = new Course(page.query.get("span"), turn);
+  const batches = new BatchList(page.query, turn);
   const [reasons, errors, keys] = [new SlowPart(), new SlowPart(), new SlowPart()];
   const reload = (hasChanged = true) => {
     if (hasChanged) for (const part of [reasons, errors, keys]) part.expire();
@@ -185,19 +204,20 @@ export function show(page) {
   /** The last answers. @type {{queue: Queue, stats: QueueStats | null} | null} */
   let known = null;
 
+  const shownState = () => (batches.isOpen ? null : list.state);
   const drawTabs = () => {
-    if (known) update(tabs, countTabs(known.queue, known.stats?.finished ?? null, list.state, choose));
-    reasons.element.hidden = list.state !== "dead";
-    errors.element.hidden = list.state !== "retrying";
+    if (known) update(tabs, countTabs(known.queue, known.stats?.finished ?? null, shownState(), choose, batches));
+    list.element.hidden = batches.isOpen;
+    reasons.element.hidden = shownState() !== "dead";
+    errors.element.hidden = shownState() !== "retrying";
   };
   const choose = (/** @type {Filter} */ filter) => {
     if (page.signal.aborted) return;
     if (filter.state !== list.state) errors.expire();
     asked = filter;
+    batches.isOpen = false;
     list.turnTo(filter);
-    remember();
-    drawTabs();
-    refresh();
+    turn();
   };
 
   const refresh = page.poll(async (signal) => {
@@ -205,18 +225,18 @@ export function show(page) {
     const [queue, answer] = await Promise.all([
       get(queuePath(name), {}, signal),
       refusable(get(queuePath(name, "/stats"), {}, signal)),
-      (known || asked) && list.load(signal),
+      (known || asked) && !batches.isOpen && list.load(signal),
     ]);
     const letters = queue.dead_letters;
     if (!known || known.queue.dead_letters !== letters) {
       list.changes = allowedChanges(letters ? await rightsOn({ topic: letters }, signal) : []);
     }
-    if (!known && !asked) {
+    if (!known && !asked && !batches.isOpen) {
       const first = COUNTS.find(([, state]) => queue[state])?.[1] ?? "ready";
       list.turnTo({ state: isFailing(queue) && queue.retrying ? "retrying" : first });
       await list.load(signal);
     }
-    signal.throwIfAborted();
+    await batches.load(queue, signal);
     const stats = answer instanceof ApiError ? null : answer;
     known = { queue, stats };
     update(buttons, queueButtons(queue, reload));
@@ -228,26 +248,23 @@ export function show(page) {
     if ((queue.retrying ?? 0) <= FEW_RETRIES) errors.expire();
     await Promise.all([
       course.show(queue, stats, signal),
-      list.state === "dead" &&
+      shownState() === "dead" &&
         letters &&
         reasons.show(`${letters} ${queue.dead}`, () => reasonSection(name, letters, signal, reload)),
-      list.state === "retrying" &&
+      shownState() === "retrying" &&
         errors.show(`${queue.retrying} ${stats?.failed}`, () => errorSection(name, signal, choose, reload)),
-      keys.show(`${queue.written} ${queue.ready} ${queue.locked} ${queue.waiting}`, async () => {
-        /** @type {QueueKeys | ApiError} */
-        const found = await refusable(get(queuePath(name, "/keys"), {}, signal));
-        return keySection(name, found, reload);
-      }),
+      keys.show(`${queue.written} ${queue.ready} ${queue.locked} ${queue.waiting}`, () =>
+        loadKeys(name, signal, reload),
+      ),
     ]);
   });
+  drawTabs();
   replace(
     page.root,
     heading(name, ["#/queues", "Queues"], buttons),
     summary,
     tabs,
-    reasons.element,
-    errors.element,
-    list.element,
+    [reasons.element, errors.element, list.element, batches.element],
     course.element,
     h("div", { class: "halves" }, workers, keys.element),
     rules,

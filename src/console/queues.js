@@ -121,7 +121,7 @@ export function show(page) {
       "p",
       { class: "muted" },
       "A ready job needs a worker, and a locked job has one. A waiting job is delayed, between two tries, " +
-        "or held back by its key. A dead job has failed for good.",
+        "or held back by its key or a batch. A dead job has failed for good.",
     ),
     list.element,
   );
