@@ -76,7 +76,12 @@ export async function findBatch(queue, name, signal) {
 /** The lines that name a job's batches in a list. @param {Job} job @returns {Child[]} */
 export function batchLines({ topic, batch, after, when }) {
   const line = (/** @type {string} */ label, /** @type {string} */ name) =>
-    h("div", { class: "muted", title: name }, h("small", {}, `${label} `), link(routes.batches(topic, name), name));
+    h(
+      "div",
+      { class: "muted batch-line", title: name },
+      h("small", {}, `${label} `),
+      link(routes.batches(topic, name), name),
+    );
   return [
     batch && line("batch", batch),
     after && line("after", after),

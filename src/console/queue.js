@@ -90,7 +90,7 @@ function countTabs(queue, finished, current, choose, batches) {
     ready: !!queue.ready && `oldest ${duration(queue.oldest_ready_ms)}`,
     waiting: [delayed && `${count(delayed)} delayed`, followers && plural(followers, "follower")]
       .filter(Boolean)
-      .join(", "),
+      .join(",\n"),
     retrying: !!queue.retrying && "of the waiting",
     finished: typeof queue.keep_ms === "number" && `kept for ${duration(queue.keep_ms)}`,
   };
