@@ -73,7 +73,7 @@ export async function findBatch(queue, name, signal) {
   return found instanceof ApiError && found.status === 404 ? null : found;
 }
 
-/** The lines that name a job's batches in a list. @param {Job} job @returns {Child[]} */
+/** The lines that name a job's batches in a list. @param {Job} job */
 export function batchLines({ topic, batch, after, when }) {
   const line = (/** @type {string} */ label, /** @type {string} */ name) =>
     h(
