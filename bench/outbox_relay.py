@@ -22,7 +22,7 @@ def main(broker: str, postgres: str, jobs: int, rounds: int) -> None:
     job = {"name": "shop.tasks.job", "data": {"args": ["x" * 100], "kwargs": {}}}
     for number in range(rounds):
         with options.queues.using(f"outbox-{number}") as queue:
-            _outbox.store(options, queue.name, job, None)
+            _outbox.store(options, queue.name, [job])
             copy_row(jobs - 1)
             began = time.monotonic()
             while _outbox.Round(options).run():

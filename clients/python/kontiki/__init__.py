@@ -23,13 +23,14 @@ from ._errors import (
     WaitTimeout,
     WorkerStuck,
 )
+from ._flow import Flow
 from ._hooks import Adding, Hook
 from ._job import Job, Reject, Retry, Snooze, current_job
 from ._new_job import Added, NewJob
 from ._queue import Queue
 from ._tasks.app import App, Task
 from ._topic import Subscription, Topic
-from ._types import JobInfo, JobTry, Place, Priority, QueueInfo, QueueRules
+from ._types import BatchInfo, JobInfo, JobTry, Place, Priority, QueueInfo, QueueRules, When
 from ._worker import Worker
 
 __version__ = "0.6.0"
@@ -39,8 +40,10 @@ __all__ = [
     "Added",
     "Adding",
     "App",
+    "BatchInfo",
     "Client",
     "Encoder",
+    "Flow",
     "GraceEnded",
     "HandlerCrashed",
     "HandlerStuck",
@@ -67,6 +70,7 @@ __all__ = [
     "Unavailable",
     "UnknownName",
     "WaitTimeout",
+    "When",
     "Worker",
     "WorkerStuck",
     "current_job",

@@ -3,9 +3,12 @@ import math
 import re
 from collections.abc import Mapping
 from datetime import datetime, timedelta
+from typing import get_args
 
 from ._time import Duration, Wait
-from ._types import PRIORITIES, Priority
+from ._types import PRIORITIES, Priority, When
+
+BATCH_NAME_BYTES_MAX = 256
 
 
 def seconds(name: str, value: Duration, *, may_be_zero: bool = True) -> float:
@@ -51,6 +54,32 @@ def priority(value: Priority) -> Priority:
     if value not in PRIORITIES:
         raise ValueError(f"priority must be {', '.join(PRIORITIES[:-1])} or {PRIORITIES[-1]}, not {value!r}.")
     return value
+
+
+def batch_name(name: str, value: str) -> str:
+    if not isinstance(value, str):
+        raise TypeError(f"{name} must be a string, not {type(value).__name__}.")
+    if re.search(r"[\ud800-\udfff]", value) or not 1 <= len(value.encode()) <= BATCH_NAME_BYTES_MAX:
+        raise ValueError(f"{name} must have 1 to {BATCH_NAME_BYTES_MAX} bytes of UTF-8, unlike {value[:300]!r}.")
+    return value
+
+
+def batch_fields(batch: str | None, after: str | None, when: When | None, has_delay: bool) -> dict[str, str]:
+    """Returns those that are given. A broker refuses the same, but only after the earlier requests of a call."""
+    fields = {name: batch_name(name, value) for name, value in (("batch", batch), ("after", after)) if value is not None}
+    if when is not None:
+        if when not in get_args(When):
+            raise ValueError(f"when must be accepted, failed or ended, not {when!r}.")
+        if after is None:
+            raise ValueError("when needs after, which names the batch to follow.")
+        fields["when"] = when
+    if after is not None and after == batch:
+        raise ValueError("after and batch name the same batch, so the job would wait for itself.")
+    if after is not None and has_delay:
+        raise ValueError("A job with after cannot have a delay. Let it raise Snooze, or let it add a delayed job.")
+    if batch is not None and when == "failed":
+        raise ValueError('A job with when="failed" cannot have batch, because it is cancelled if no member fails.')
+    return fields
 
 
 def headers(given: Mapping[str, str]) -> dict[str, str]:

@@ -2,6 +2,7 @@
 import re
 from typing import Any
 
+BAD_REQUEST = 40001
 TOPIC_EXISTS = 40002
 NO_QUEUE = 40401
 NO_GROUP = 40405

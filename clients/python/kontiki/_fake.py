@@ -1,30 +1,37 @@
 """A client that records jobs in memory, and runs them inline."""
 import asyncio
 import json
+from bisect import insort
 from collections import deque
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
 from datetime import datetime, timezone
+from functools import partial
+from operator import itemgetter
 from typing import Any
 from urllib.parse import parse_qsl
 
+from ._batch_results import read_results
 from ._client import Client
 from ._encoder import Encoder
 from ._engine.caller import acceptance
 from ._engine.handlers import Handler
 from ._engine.reasons import line_of
 from ._engine.verdict import short_line
-from ._errors import CONFLICT, NOT_FOUND, KontikiError, UnknownName
+from ._errors import BAD_REQUEST, CONFLICT, NOT_FOUND, KontikiError, UnknownName
+from ._fake_batches import Entry, FakeBatches
 from ._hooks import Hook
 from ._job import Job, Reject
 from ._limits import pop_limits
 from ._login import Login
 from ._transport import Answer, Request, Transport
-from ._types import PRIORITIES, JobInfo, Priority
+from ._types import PRIORITIES, JobInfo, Priority, When
 from ._worker import Worker
 
 NEEDS_BROKER = "FakeClient has no broker for this call. Use drain(worker), or kontiki.testing.start_broker."
+# These are the states of a job that has not run yet. Only followers wait.
+OPEN = "ready", "waiting"
 
 
 @dataclass(frozen=True)
@@ -41,6 +48,9 @@ class Recorded:
     priority: Priority
     headers: dict[str, str]
     ttl: float | None = None
+    batch: str | None = None
+    after: str | None = None
+    when: When | None = None
 
 
 class Memory(Transport):
@@ -50,12 +60,15 @@ class Memory(Transport):
 
     def __init__(self) -> None:
         super().__init__([], Login(None, None, None), 30)
+        self._allows_batches: dict[str, bool] = {}
         self.clear()
 
     def clear(self) -> None:
         self.entries: list[dict[str, Any]] = []
         self.lines: dict[tuple[str, str], deque[dict[str, Any]]] = {}  # the ready entries, by queue and priority
         self._by_id: dict[tuple[str, str], dict[str, Any]] = {}
+        self._added: list[dict[str, Any]] = []
+        self.batches = FakeBatches(self._line_up)
         self.events: list[dict[str, Any]] = []
         self._read: dict[str, int] = {}
         self._published: dict[tuple[str, str], int] = {}
@@ -72,6 +85,11 @@ class Memory(Transport):
         return Answer({}, KontikiError(NEEDS_BROKER))
 
     def call(self, request: Request, *arguments: Any, **options: Any) -> Any:
+        answer = self._answer(request)
+        self.batches.decide()
+        return answer
+
+    def _answer(self, request: Request) -> Any:
         path, _, query = request.path.partition("?")
         _, queue, *route = path.removeprefix("/api").split("/")[1:]
         body: Any = request.body
@@ -81,13 +99,25 @@ class Memory(Transport):
             self._read.setdefault(f"{queue}.{route[1]}", len(self.events) if body.get("start") == "latest" else 0)
             return {}
         if route == ["add"]:
-            return {"jobs": [self._add(queue, job) for job in json.loads(body)["jobs"]]}
+            jobs = json.loads(body)["jobs"]
+            self._check_batches(queue, jobs)
+            return {"jobs": [self._add(queue, job) for job in jobs]}
+        if request.method == "PATCH":
+            self._allows_batches[queue] = body["batches"]
+            return {}
+        if route == ["batch"]:
+            return self.batches.counts(queue, dict(parse_qsl(query))["name"])
+        if route == ["batch", "results"]:
+            return {"results": self.batches.results(queue, dict(parse_qsl(query))["name"]), "cursor": None}
+        if route[:1] == ["dead-letters"] and queue == f"dlq.{body['topic']}":
+            return {"count": self._move_letters(body, is_redrive=route[1] == "redrive"), "is_complete": True}
         if route == ["job"]:
             return self._show(queue, dict(parse_qsl(query)))
         if route == ["purge"]:
             return {"purged": self._end(queue, "dropped", lambda job: True)}
         if route == ["jobs", "cancel-all"]:
-            return {"count": self._end(queue, "cancelled", lambda job: not _seconds_in(job, "delay")), "cursor": None}
+            count = self._end(queue, "cancelled", lambda job: job["state"] == "ready" and not _seconds_in(job, "delay"))
+            return {"count": count, "cursor": None}
         if route == ["jobs", "cancel"]:
             if not self._end(queue, "cancelled", lambda job: job["id"] in body["ids"]):
                 raise KontikiError("The job is unknown or over.", 409, CONFLICT)
@@ -95,19 +125,58 @@ class Memory(Transport):
             raise KontikiError(NEEDS_BROKER)
         return {}
 
+    def _check_batches(self, queue: str, jobs: list[dict[str, Any]]) -> None:
+        """A broker refuses the whole request. `pack_jobs` has checked each job by itself."""
+        firsts: dict[str, dict[str, Any]] = {}
+        for place, job in enumerate(jobs):
+            if ("batch" in job or "after" in job) and not self._allows_batches.get(queue, True):
+                raise KontikiError(f"Job {place} has batch or after, but the queue lacks the rule queue.batches.",
+                                   400, BAD_REQUEST)
+            if "unique_id" in job:
+                first = self._twin_of(queue, job) or firsts.setdefault(job["unique_id"], job)
+                if "batch" in job and first.get("batch") != job["batch"]:
+                    raise KontikiError(f"Job {place} repeats the unique id of a job outside its batch.",
+                                       400, BAD_REQUEST)
+
+    def _twin_of(self, queue: str, job: dict[str, Any]) -> Entry | None:
+        entry = self._by_id.get((queue, job["unique_id"])) if "unique_id" in job else None
+        return entry if entry is not None and entry["state"] in OPEN else None
+
     def _add(self, queue: str, job: dict[str, Any]) -> dict[str, Any]:
+        twin = self._twin_of(queue, job)
+        return {"partition": 0, "offset": (twin or self._store(queue, job))["offset"], "is_repeat": twin is not None}
+
+    def _store(self, queue: str, job: dict[str, Any], replaced: Entry | None = None) -> Entry:
         id = job.get("unique_id") or job["id"]
-        entry = self._by_id.get((queue, id), {})
-        is_repeat = "unique_id" in job and entry.get("state") == "ready"
-        if not is_repeat:
-            entry = self._by_id[queue, id] = {
-                **dict.fromkeys(JobInfo.__required_keys__), "key": None, "headers": {}, "priority": "normal", **job,
-                "id": id, "topic": queue, "partition": 0, "offset": len(self.entries), "state": "ready",
-                "history": [], "history_incomplete": False,
-                "name": json.loads(job["value"])["name"], "timestamp_ms": round(datetime.now().timestamp() * 1000)}
-            self.entries.append(entry)
-            self.lines.setdefault((queue, entry["priority"]), deque()).append(entry)
-        return {"partition": 0, "offset": entry["offset"], "is_repeat": is_repeat}
+        entry = self._by_id[queue, id] = {
+            **dict.fromkeys(JobInfo.__required_keys__), "key": None, "headers": {}, "priority": "normal", **job,
+            "id": id, "topic": queue, "partition": 0, "offset": len(self.entries),
+            "history": [], "history_incomplete": False,
+            "name": json.loads(job["value"])["name"], "timestamp_ms": round(datetime.now().timestamp() * 1000)}
+        self.entries.append(entry)
+        self._added.append(job)
+        self.batches.join(entry, replaced)
+        if entry["after"] is None:
+            self._line_up(entry)
+        return entry
+
+    def _line_up(self, entry: Entry) -> None:
+        entry["state"] = "ready"
+        # A released follower keeps its place among the jobs of its priority.
+        insort(self.lines.setdefault((entry["topic"], entry["priority"]), deque()), entry, key=itemgetter("offset"))
+
+    def _move_letters(self, chosen: dict[str, Any], is_redrive: bool) -> int:
+        """A letter has the offset of its job."""
+        fields = {"topic": "topic", "reason": "last_error", "batch": "batch", "after": "after"}
+        entries = [self.entries[one["first"]] for one in chosen["ranges"]] if "ranges" in chosen else self.entries
+        dead = [one for one in entries if one["state"] == "dead"
+                and all(one[field] == chosen[name] for name, field in fields.items() if name in chosen)]
+        for entry in dead:
+            entry.update(state="finished", outcome="redriven-or-dropped")
+            if is_redrive:
+                job = {name: value for name, value in self._added[entry["offset"]].items() if name != "delay"}
+                self._store(entry["topic"], job, entry)
+        return len(dead)
 
     def _publish(self, topic: str, event: dict[str, Any]) -> dict[str, Any]:
         offset = self._published.setdefault((topic, event["token"]), len(self.events))
@@ -121,13 +190,17 @@ class Memory(Transport):
             entry = self._by_id[queue, query["id"]] if "id" in query else self.entries[int(query["offset"])]
         except LookupError:
             raise KontikiError("The job is unknown.", 404, NOT_FOUND) from None
-        return {**entry, "headers": [{"name": name, "value": value} for name, value in entry["headers"].items()]}
+        letter = {"topic": f"dlq.{queue}", "partition": 0, "offset": entry["offset"]}
+        return {**entry, "letter": letter if entry["state"] == "dead" else None,
+                "headers": [{"name": name, "value": value} for name, value in entry["headers"].items()]}
 
     def _end(self, queue: str, outcome: str, is_chosen: Callable[[dict[str, Any]], bool]) -> int:
-        ended = [one for one in self.entries if one["topic"] == queue and one["state"] == "ready" and is_chosen(one)]
+        ended = [one for one in self.entries if one["topic"] == queue and one["state"] in OPEN and is_chosen(one)]
         for entry in ended:
-            self.lines[queue, entry["priority"]].remove(entry)
-            entry.update(state="finished", outcome=outcome)
+            if entry["state"] == "ready":
+                self.lines[queue, entry["priority"]].remove(entry)
+            entry.update(state="finished", outcome=outcome, why=None)
+            self.batches.end(entry)
         return len(ended)
 
 
@@ -136,7 +209,7 @@ def _seconds_in(entry: dict[str, Any], field: str) -> float | None:
 
 
 class FakeClient(Client):
-    """A Client for unit tests. It needs no broker, and knows no rules of queues."""
+    """A Client for unit tests. It needs no broker. Of the rules of queues it knows only `batches=False`."""
 
     def __init__(self, *, encoder: Encoder | None = None, hooks: Sequence[Hook] = ()) -> None:
         self._memory = Memory()
@@ -145,7 +218,7 @@ class FakeClient(Client):
     @property
     def jobs(self) -> list[Recorded]:
         """The jobs that have not run yet, in the order of their adds."""
-        return [self._recorded(entry) for entry in self._memory.entries if entry["state"] == "ready"]
+        return [self._recorded(entry) for entry in self._memory.entries if entry["state"] in OPEN]
 
     @property
     def events(self) -> list[Recorded]:
@@ -160,6 +233,7 @@ class FakeClient(Client):
         """Runs the jobs of the worker's queues on this thread, follow-up jobs too, and returns their number.
 
         It ignores delays and expiry. Each job gets one try, and a handler's exception is raised here.
+        A follower runs once its batch allows it. So after a failure, the next call runs `on_failure`.
         """
         count = 0
         loop = asyncio.Runner(loop_factory=asyncio.new_event_loop)
@@ -186,7 +260,8 @@ class FakeClient(Client):
         value = json.loads(entry["value"])
         return Recorded(entry["topic"], entry["id"], value["name"], self._extensions.encoder.decode(value["data"]),
                         entry["key"], _seconds_in(entry, "delay"), entry.get("unique_id"), entry["priority"],
-                        entry["headers"], _seconds_in(entry, "ttl"))
+                        entry["headers"], _seconds_in(entry, "ttl"), entry.get("batch"), entry.get("after"),
+                        entry.get("when"))
 
     def _next(self, worker: Worker) -> dict[str, Any] | None:
         if worker._routes.group is not None:
@@ -204,7 +279,9 @@ class FakeClient(Client):
         pop_limits(headers)
         job = Job(entry["id"], value["name"], value["data"], entry["key"], entry["topic"], attempt=1, partition=0,
                   offset=entry["offset"], headers=headers, priority=entry["priority"], is_last_try=True,
-                  added_at=datetime.fromtimestamp(entry["timestamp_ms"] / 1000, timezone.utc))
+                  added_at=datetime.fromtimestamp(entry["timestamp_ms"] / 1000, timezone.utc),
+                  batch=entry.get("batch"), after=entry.get("after"))
+        job._members.read = partial(read_results, self._memory)
         job._progress.send = lambda text: entry.update(progress=text)
         _note_try(entry, "running")
         try:
@@ -220,6 +297,8 @@ class FakeClient(Client):
             worker._journal.tell("completed", job)
         finally:
             entry["progress"] = None
+            self._memory.batches.end(entry)
+            self._memory.batches.decide()
 
     def _accept(self, entry: dict[str, Any], result: object) -> None:
         verdict = acceptance(result, self._extensions.encoder)

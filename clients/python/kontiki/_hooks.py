@@ -22,7 +22,7 @@ class Hook:
     """Override the methods that you need. Write the first two with `contextlib.contextmanager`."""
 
     def around_add(self, queue: str, jobs: Sequence[Adding]) -> AbstractContextManager[object]:
-        """Surrounds one call of `add` or `add_many`."""
+        """Surrounds one call of `add`, `add_many` or `add_flow`."""
         return nullcontext()
 
     def around_run(self, job: Job[Any]) -> AbstractContextManager[object]:

@@ -1,4 +1,5 @@
 """A job as its handler sees it, and the exceptions by which a handler chooses a verdict."""
+import asyncio
 import base64
 import json
 import threading
@@ -9,8 +10,9 @@ from datetime import datetime, timezone
 from typing import Any, Generic, TypeVar
 
 from . import _checks
+from ._batch_results import ReadResults, decoded_results
 from ._encoder import Encoder, Plain, bounded_json
-from ._errors import Aborted
+from ._errors import Aborted, KontikiError
 from ._limits import Limits, pop_limits
 from ._time import Wait
 from ._types import Priority
@@ -27,6 +29,14 @@ class Progress:
     text: str | None = None
     encoder: Encoder = Plain()
     send: Callable[[str], object] | None = None  # for a reader that cannot see this object
+
+
+class Members:
+    """The way from a follower to the results of its batch."""
+
+    read: ReadResults | None = None
+    # Django's backend stores each value with further fields. This function gets the id and all of them.
+    unwrap: Callable[[str, Any], object] | None = None
 
 
 @dataclass(frozen=True, eq=False)
@@ -60,6 +70,32 @@ class Job(Generic[Data]):
     """A failure makes the job a dead letter, by the tries of its handler or of its queue."""
     _progress: Progress = field(default_factory=Progress, repr=False)
     _limits: Limits | None = field(default=None, repr=False)
+    batch: str | None = None
+    """The batch of which the job is a member. A handler may add further members to it."""
+    after: str | None = None
+    """The batch that the job follows."""
+    _members: Members = field(default_factory=Members, repr=False)
+
+    def results(self) -> dict[str, Any]:
+        """Returns the results of the accepted members of the batch `after`, by id, in the order of their adds.
+
+        It needs the rule `results_ms`. A job that follows no batch gets an empty dictionary.
+        If members share an id, each later one has the key `ID#OFFSET`.
+
+        Raises:
+            KontikiError: A result is missing or has expired. The dictionary never lacks an accepted member.
+        """
+        read, unwrap = self._members.read, self._members.unwrap
+        if self.after is None:
+            return {}
+        if read is None:
+            raise KontikiError("Only a job from a worker or a FakeClient has results.")
+        values = decoded_results(read(self.queue, self.after), self._progress.encoder)
+        return values if unwrap is None else {id: unwrap(id, value) for id, value in values.items()}
+
+    async def results_async(self) -> dict[str, Any]:
+        """Like `results`, without blocking the event loop."""
+        return await asyncio.to_thread(self.results)
 
     def progress(self, value: object) -> None:
         """Shows up to 1 KiB of JSON within a second, until this try ends. It never blocks."""
@@ -141,6 +177,8 @@ def job_in(message: dict[str, Any], is_last_try: bool = False) -> Job[Any]:
         priority=message.get("priority", "normal"),
         is_last_try=is_last_try,
         _limits=pop_limits(texts),
+        batch=message.get("batch"),
+        after=message.get("after"),
     )
 
 

@@ -13,11 +13,14 @@ def letter_topic(prefix: str, name: str) -> str:
 
 
 def move_letters(transport: Transport, topic: str, action: Action, origin: str, *, reason: str | None = None,
-                 ranges: object = None) -> int:
+                 batch: str | None = None, after: str | None = None, ranges: object = None) -> int:
     """Returns the number of the chosen letters in the topic that have come from `origin`."""
     chosen: dict[str, object] = {"topic": origin}
     if reason is not None:
         chosen["reason"] = _checks.text("reason", reason)
+    for name, value in (("batch", batch), ("after", after)):
+        if value is not None:
+            chosen[name] = _checks.batch_name(name, value)
     if ranges is not None:
         chosen["ranges"] = ranges
     request = Request("POST", f"/api/topics/{topic}/dead-letters/{action}", chosen, may_repeat=False)

@@ -4,14 +4,14 @@ import os
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
-from typing import NamedTuple, NotRequired, TypedDict
+from typing import NamedTuple, NotRequired, TypedDict, cast
 
 from . import _checks
 from ._encoder import Encoder, json_of
 from ._hooks import Adding, Hook, surrounded
 from ._limits import limit_headers
 from ._time import Duration, Wait
-from ._types import Place, Priority
+from ._types import Place, Priority, When
 
 quoted = json.JSONEncoder().encode
 
@@ -32,6 +32,11 @@ class NewJob(TypedDict):
     timeout: NotRequired[Duration | None]
     backoff: NotRequired[Duration | None]
     ttl: NotRequired[Duration | None]
+    batch: NotRequired[str | None]
+    after: NotRequired[str | None]
+    when: NotRequired[When | None]
+    queue: NotRequired[str]
+    """`Task.job` sets it. Any other queue refuses the job."""
 
 
 @dataclass(frozen=True)
@@ -50,21 +55,35 @@ class PackedJob(NamedTuple):
     id: str
     key: str | None
     json: str
+    batch: str | None = None
+    after: str | None = None
 
 
 def job_value(name: str, data: object, encoder: Encoder) -> str:
     return json_of({"name": _checks.text("The name of a job", name), "data": encoder.encode(data)})
 
 
-def checked_jobs(given: Iterable[NewJob]) -> Iterator[NewJob]:
+def checked_job(where: str, job: object) -> NewJob:
     known = NewJob.__annotations__.keys()
-    for place, job in enumerate(given):
-        if not isinstance(job, dict) or "name" not in job:
-            raise TypeError(f"Job {place} must be a dictionary with a name, such as {{'name': 'welcome', 'data': 1}}.")
-        if not job.keys() <= known:
-            unknown = (job.keys() - known).pop()
-            raise TypeError(f"Job {place} has the unknown field {unknown!r}. Use {', '.join(known)}.")
-        yield job.copy()
+    if not isinstance(job, dict) or "name" not in job:
+        raise TypeError(f"{where} must be a dictionary with a name, such as {{'name': 'welcome', 'data': 1}}.")
+    if not job.keys() <= known:
+        unknown = (job.keys() - known).pop()
+        raise TypeError(f"{where} has the unknown field {unknown!r}. Use {', '.join(known)}.")
+    return cast(NewJob, job.copy())
+
+
+def checked_jobs(given: Iterable[NewJob], queue: str) -> Iterator[NewJob]:
+    for place, one in enumerate(given):
+        job = checked_job(f"Job {place}", one)
+        if job.get("queue", queue) != queue:
+            raise ValueError(f"The job {job['name']!r} belongs to the queue {job['queue']!r}, and not to {queue!r}. "
+                             f"One call adds to one queue. Give its task using(queue={queue!r}).")
+        yield job
+
+
+def uses_batches(jobs: Iterable[PackedJob]) -> bool:
+    return any(job.batch or job.after for job in jobs)
 
 
 @contextmanager
@@ -115,4 +134,8 @@ def _pack(job: NewJob, encoder: Encoder) -> PackedJob:
         headers = _checks.headers(given) | headers
     if headers:
         fields += f',"headers":{json.dumps(headers)}'
-    return with_delay(PackedJob(unique_id or id or token, key, "{" + fields + "}"), job.get("delay"))
+    batch, after, when, delay = job.get("batch"), job.get("after"), job.get("when"), job.get("delay")
+    if (batch, after, when) != (None, None, None):
+        for name, value in _checks.batch_fields(batch, after, when, delay is not None).items():
+            fields += f',"{name}":{quoted(value)}'
+    return with_delay(PackedJob(unique_id or id or token, key, "{" + fields + "}", batch, after), delay)

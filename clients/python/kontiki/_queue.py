@@ -13,15 +13,17 @@ from urllib.parse import quote, urlencode
 
 from . import _checks
 from ._adder import Adder
+from ._batch_results import decoded_results, read_results
 from ._encoder import value_in
 from ._errors import CONFLICT, NO_QUEUE, NOT_FOUND, TOPIC_EXISTS, KontikiError
+from ._flow import Flow, Step, job_of_flow, plan_flow
 from ._hooks import Extensions
 from ._letters import Action, letter_topic, move_letters
-from ._new_job import Added, NewJob, checked_jobs, hooked, job_value, pack_jobs
+from ._new_job import Added, NewJob, PackedJob, checked_jobs, hooked, job_value, pack_jobs
 from ._rules import changed_rules
 from ._time import Duration, Wait
 from ._transport import Request, Transport
-from ._types import JobInfo, Place, Priority, QueueInfo, QueueRules
+from ._types import BatchInfo, JobInfo, Place, Priority, QueueInfo, QueueRules, When, Why
 from ._waiting import Source, Waiting
 from ._watcher import Watchers
 
@@ -63,6 +65,9 @@ class Queue:
         timeout: Duration | None = None,
         backoff: Duration | None = None,
         ttl: Duration | None = None,
+        batch: str | None = None,
+        after: str | None = None,
+        when: When | None = None,
     ) -> Added:
         """Stores a job, and returns once it is on disk. The queue gets one job, also if an answer is lost.
 
@@ -80,18 +85,37 @@ class Queue:
             timeout: Replaces the handler's `timeout`.
             backoff: Replaces the handler's and the queue's wait after a failure.
             ttl: No try starts later than so many seconds after the job is due. The job is then a dead letter.
+            batch: Makes the job a member of this batch. It needs the rule `batches`, like the next two.
+            after: The job waits until no member of this batch is unfinished.
+            when: The job then runs if all members were `accepted` (the default), if one has `failed`, or in both
+                cases (`ended`).
 
         Raises:
             Unavailable: The job may be stored all the same, if the error has `may_have_effect`.
         """
         job = NewJob(name=name, data=data, key=key, delay=delay, unique_id=unique_id, priority=priority,
-                     headers=headers, id=id, token=token, tries=tries, timeout=timeout, backoff=backoff, ttl=ttl)
+                     headers=headers, id=id, token=token, tries=tries, timeout=timeout, backoff=backoff, ttl=ttl,
+                     batch=batch, after=after, when=when)
         return self.add_many([job])[0]
 
     def add_many(self, jobs: Iterable[NewJob]) -> list[Added]:
         """Stores any number of jobs in their order, in requests of up to 1,000. An error says how many are stored."""
-        with hooked(self._hooks, self.name, checked_jobs(jobs)) as jobs:
-            return self._adder.add(self._topic, pack_jobs(jobs, self._encoder))
+        with hooked(self._hooks, self.name, checked_jobs(jobs, self.name)) as jobs:
+            return self._store(pack_jobs(jobs, self._encoder))
+
+    def add_flow(self, steps: Iterable[Step], on_failure: NewJob | None = None, name: str | None = None) -> Flow:
+        """Stores jobs that run step by step. It needs the rule `batches`.
+
+        Up to 1,000 jobs and 900 KB are stored whole or not at all. A larger flow can only lack its end.
+
+        Args:
+            steps: Each is a job or a list of jobs, and runs once all jobs of the step before are accepted.
+                Empty steps are left out. After a failure, the jobs of the later steps become dead letters.
+            on_failure: This job runs once if any step fails, and is cancelled otherwise.
+            name: Step N is the batch `NAME/N`, from 1 on. The default is random.
+        """
+        plan = plan_flow(steps, on_failure, name, job_of_flow)
+        return plan.flow(self.add_many(plan.jobs))
 
     async def add_async(
         self,
@@ -109,33 +133,44 @@ class Queue:
         timeout: Duration | None = None,
         backoff: Duration | None = None,
         ttl: Duration | None = None,
+        batch: str | None = None,
+        after: str | None = None,
+        when: When | None = None,
     ) -> Added:
         """Like `add`, without blocking the event loop. A cancelled call may still store its job."""
         job = NewJob(name=name, data=data, key=key, delay=delay, unique_id=unique_id, priority=priority,
-                     headers=headers, id=id, token=token, tries=tries, timeout=timeout, backoff=backoff, ttl=ttl)
+                     headers=headers, id=id, token=token, tries=tries, timeout=timeout, backoff=backoff, ttl=ttl,
+                     batch=batch, after=after, when=when)
         with hooked(self._hooks, self.name, [job]) as jobs:
-            return (await self._adder.add_async(self._topic, pack_jobs(jobs, self._encoder)))[0]
+            return (await self._store_async(pack_jobs(jobs, self._encoder)))[0]
 
     async def add_many_async(self, jobs: Iterable[NewJob]) -> list[Added]:
         """Like `add_many`, without blocking the event loop."""
-        with hooked(self._hooks, self.name, checked_jobs(list(jobs))) as jobs:
-            return await self._adder.add_async(self._topic, await asyncio.to_thread(pack_jobs, jobs, self._encoder))
+        with hooked(self._hooks, self.name, checked_jobs(list(jobs), self.name)) as jobs:
+            return await self._store_async(await asyncio.to_thread(pack_jobs, jobs, self._encoder))
+
+    async def add_flow_async(self, steps: Iterable[Step], on_failure: NewJob | None = None,
+                             name: str | None = None) -> Flow:
+        """Like `add_flow`, without blocking the event loop."""
+        plan = plan_flow(steps, on_failure, name, job_of_flow)
+        return plan.flow(await self.add_many_async(plan.jobs))
 
     @contextmanager
     def staging(self, job: NewJob) -> Iterator[NewJob]:
         """For an outbox: runs the hooks around the block, which stores the job with their headers elsewhere."""
-        with hooked(self._hooks, self.name, checked_jobs([job])) as jobs:
-            [staged] = jobs
-            pack_jobs([staged], self._encoder)
+        with self._staging([job]) as [staged]:
             yield staged
 
     def add_staged(self, jobs: Iterable[NewJob]) -> list[Added]:
         """Like `add_many`, for the jobs of `staging`. It runs no hooks."""
-        return self._adder.add(self._topic, pack_jobs(checked_jobs(jobs), self._encoder))
+        return self._store(pack_jobs(checked_jobs(jobs, self.name), self._encoder))
 
     def ensure(self, **rules: Unpack[QueueRules]) -> None:
         """Creates the queue, or alters only the given rules. Many processes may call it at once."""
         if not self._transport.has_rules:
+            # A FakeClient obeys only this rule.
+            if "batches" in rules:
+                self._transport.call(Request("PATCH", self._path, {"batches": rules["batches"]}))
             return
         wanted = {rule: _checks.seconds_as_ms(rule, value) if isinstance(value, timedelta) and rule.endswith("_ms")
                   else value for rule, value in rules.items()}
@@ -177,17 +212,31 @@ class Queue:
         """Returns the newest job with this id, or None. A finished job is known for the queue's `keep_ms`."""
         return self._find(_checks.text("The id of a job", id))
 
-    def jobs(self, state: str, *, key: str | None = None, error: str | None = None,
-             whole: bool = False) -> Iterator[JobInfo]:
+    def batch(self, name: str) -> BatchInfo | None:
+        """Returns the counts of a batch's members, or None if the batch is unknown or forgotten."""
+        path = f"{self._path}/batch?name={quote(_checks.batch_name('The name of a batch', name), safe='')}"
+        return cast(BatchInfo | None, self._transport.call_unless(Request("GET", path, since="0.6.0"), NOT_FOUND))
+
+    def batch_results(self, name: str) -> dict[str, Any]:
+        """Returns the results of a batch's accepted members, like `Job.results`. It raises for an unknown batch."""
+        texts = read_results(self._transport, self.name, _checks.batch_name("The name of a batch", name))
+        return decoded_results(texts, self._encoder)
+
+    def jobs(self, state: str, *, key: str | None = None, error: str | None = None, batch: str | None = None,
+             after: str | None = None, why: Why | None = None, whole: bool = False) -> Iterator[JobInfo]:
         """Lists jobs, and fetches further pages as you iterate. Keys and values are cut at 1 KiB.
 
         Args:
             state: `ready`, `locked`, `waiting`, `retrying`, `unfinished`, `dead` or `finished`.
             key: Only jobs with this key. It needs the state `waiting`, `retrying` or `unfinished`.
             error: Only waiting or retrying jobs with exactly this last error.
+            batch: Only the members of this batch.
+            after: Only the followers of this batch.
+            why: Only jobs that wait for this reason, such as `batch`.
             whole: Reads each cut job by a further request, so that it has its `data` too.
         """
-        query = {"state": _checks.text("state", state), "key": key, "error": error, "limit": PAGE_JOBS}
+        query = {"state": _checks.text("state", state), "key": key, "error": error, "batch": batch, "after": after,
+                 "why": why, "limit": PAGE_JOBS}
         while True:
             given = urlencode({name: value for name, value in query.items() if value is not None}, quote_via=quote)
             page = self._transport.call(Request("GET", f"{self._path}/jobs?{given}", since="0.3.0"))
@@ -202,12 +251,12 @@ class Queue:
         """Deletes the ready, locked and waiting jobs, and returns their number."""
         return int(self._transport.call(Request("POST", f"{self._path}/purge", may_repeat=False))["purged"])
 
-    def redrive(self, *, reason: str | None = None) -> int:
-        """Makes new jobs of this queue's dead letters, or of the letters with this reason. Returns their number."""
-        topic = self.describe()["dead_letters"]
+    def redrive(self, *, reason: str | None = None, batch: str | None = None, after: str | None = None) -> int:
+        """Makes new jobs of this queue's dead letters, or of those with these fields. Returns their number."""
+        topic = self.describe()["dead_letters"] if self._transport.has_rules else f"dlq.{self._topic}"
         if topic is None:
             raise KontikiError(f"The queue '{self.name}' keeps no dead letters. Give it the rule dead_letters.")
-        return move_letters(self._transport, topic, "redrive", self._topic, reason=reason)
+        return move_letters(self._transport, topic, "redrive", self._topic, reason=reason, batch=batch, after=after)
 
     def redrive_job(self, job: Place | str) -> bool:
         """Makes a new job of one dead letter, by its job's id or place. Returns False unless that job is dead."""
@@ -300,6 +349,18 @@ class Queue:
             raise KontikiError(message, 409, CONFLICT)
         self._transport.call_unless(request._replace(method="DELETE"), NOT_FOUND, NO_QUEUE)
 
+    def _store(self, jobs: list[PackedJob]) -> list[Added]:
+        return self._adder.add(self._topic, jobs)
+
+    async def _store_async(self, jobs: list[PackedJob]) -> list[Added]:
+        return await self._adder.add_async(self._topic, jobs)
+
+    @contextmanager
+    def _staging(self, jobs: Iterable[NewJob]) -> Iterator[list[NewJob]]:
+        with hooked(self._hooks, self.name, checked_jobs(jobs, self.name)) as jobs:
+            pack_jobs(staged := list(jobs), self._encoder)
+            yield staged
+
     def _rules(self) -> Mapping[str, Any]:
         """Like `describe`, also for a user who may not count the jobs. The list of queues lacks `keep_ms`."""
         try:
@@ -329,7 +390,8 @@ class Queue:
             # A cut value is no JSON, and a job with bad data must still show. Both lack the field.
             with suppress(Exception):
                 job["data"] = self._encoder.decode(json.loads(job["value"]).get("data"))
-        newer = "priority", "result_error", "ended_ms", "started_ms", "run_ms", "history", "history_incomplete"
+        newer = ("priority", "result_error", "ended_ms", "started_ms", "run_ms", "history", "history_incomplete",
+                 "batch", "after", "when")
         return cast(JobInfo, {**dict.fromkeys(newer), **job})
 
     def _find(self, job: Place | str) -> JobInfo | None:

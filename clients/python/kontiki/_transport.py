@@ -24,7 +24,7 @@ SILENCE_SECONDS_FIRST = 1
 SLOW_LINK_BYTES_PER_SECOND = 100_000
 ATTEMPT_SECONDS_MAX = 60
 ATTEMPT_SHARE_MAX = 0.8  # of the timeout. A single address may be a load balancer, so it gets a second attempt
-NEWER_FIELD = re.compile(r'field "(headers|priority|priorities|results_ms|ttl)" is unknown')
+NEWER_FIELD = re.compile(r'field "(headers|priority|priorities|results_ms|ttl|batch|after|when|batches)" is unknown')
 ENCODER = json.JSONEncoder(separators=(",", ":"))
 
 
@@ -178,7 +178,7 @@ def _read(address: Address, request: Request, response: Response) -> Answer:
             return Answer(fields)
         if status != 405 and isinstance(fields.get("error_code"), int) and "message" in fields:
             if status == 400 and (newer := NEWER_FIELD.search(str(fields["message"]))):
-                since = "0.6.0" if newer[1] == "ttl" else "0.5.0"
+                since = "0.5.0" if newer[1] in ("headers", "priority", "priorities", "results_ms") else "0.6.0"
                 fields["message"] = f"This option needs Kontiki {since} or later. {fields['message']}"
             return Answer(fields, error_in(fields))
     route = f"{request.method} {request.path.partition('?')[0]}"

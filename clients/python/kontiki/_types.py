@@ -4,6 +4,8 @@ from typing import Any, Literal, NotRequired, TypedDict, get_args
 
 Priority = Literal["highest", "high", "normal", "low", "lowest"]
 PRIORITIES: tuple[Priority, ...] = get_args(Priority)
+When = Literal["accepted", "failed", "ended"]
+Why = Literal["delay", "backoff", "key", "key-limit", "transaction", "batch"]
 
 
 @dataclass(frozen=True)
@@ -34,6 +36,7 @@ class QueueRules(TypedDict, total=False):
     partitions: int
     results_ms: int
     priorities: bool
+    batches: bool
 
 
 class QueueInfo(QueueRules):
@@ -45,12 +48,23 @@ class QueueInfo(QueueRules):
     locked: int | None
     waiting: int | None
     delayed: int | None
+    followers: NotRequired[int | None]
     dead: int | None
     written: int | None
     oldest_ready_ms: int | None
     has_workers: bool | None
     limited_by: Literal["rate", "concurrency"] | None
     blocking_key: dict[str, Any] | None
+
+
+class BatchInfo(TypedDict):
+    """The counts of a batch's members. Every end but an acceptance is `failed`."""
+
+    name: str
+    total: int
+    unfinished: int
+    accepted: int
+    failed: int
 
 
 class JobTry(TypedDict):
@@ -79,7 +93,7 @@ class JobInfo(TypedDict):
     headers: list[dict[str, str | None]]
     state: Literal["ready", "locked", "waiting", "dead", "finished"]
     outcome: Literal["accepted", "cancelled", "dropped", "redriven-or-dropped"] | None
-    why: Literal["delay", "backoff", "key", "key-limit", "transaction"] | None
+    why: Why | None
     age_ms: int
     due_ms: int | None
     delivery_count: int | None
@@ -88,6 +102,9 @@ class JobInfo(TypedDict):
     name: str | None
     data: NotRequired[Any]
     priority: Priority | None
+    batch: str | None
+    after: str | None
+    when: When | None
     progress: Any
     result: Any
     result_error: str | None

@@ -10,11 +10,13 @@ from contextlib import suppress
 from multiprocessing.connection import Connection
 from typing import Any
 
+from .._batch_results import ReadResults
 from .._errors import Aborted
 from .._time import clock
 from . import child_main
 from .handlers import Handlers
 from .progress_cell import ProgressCell
+from .results_line import answer_questions
 
 POLL_MS = 100
 EXIT_POLL_SECONDS = 0.002
@@ -40,18 +42,21 @@ class Child:
     def __init__(self, start_method: str, lock: threading.Lock, handlers: Handlers, max_memory: int | None) -> None:
         self.jobs = 0
         self._lock = lock
+        # From the child's first question for results on, a thread owns the line, and closes it.
+        self._has_answering_thread = False
         self._has_fork_server = start_method == "forkserver"
         context: Any = multiprocessing.get_context(start_method)
         with lock:
             self.progress = ProgressCell()
             self._pipe, its_pipe = context.Pipe()
             self._its_lifeline, self._lifeline = context.Pipe(duplex=False)
-            for end in (self._pipe, its_pipe):
+            self._line, its_line = context.Pipe()
+            for end in (self._pipe, its_pipe, self._line, its_line):
                 os.set_blocking(end.fileno(), True)  # gevent's sockets are not
-            _parent_ends.update((self._pipe, self._lifeline))
-            arguments = its_pipe, self._its_lifeline, self.progress, handlers.rebuild or handlers, max_memory
+            _parent_ends.update((self._pipe, self._lifeline, self._line))
+            arguments = its_pipe, self._its_lifeline, its_line, self.progress, handlers.rebuild or handlers, max_memory
             self._process = context.Process(target=child_main.main, name="kontiki-child", daemon=False, args=arguments)
-            with its_pipe:
+            with its_pipe, its_line:
                 try:
                     self._process.start()
                 except BaseException:
@@ -59,6 +64,8 @@ class Child:
                     raise
         self._poll = select.poll()
         self._poll.register(self._pipe, select.POLLIN)
+        self._poll.register(self._line, select.POLLIN)
+        self._pipe_number = self._pipe.fileno()
 
     def is_alive(self) -> bool:
         with self._lock:
@@ -69,9 +76,15 @@ class Child:
         with suppress(ConnectionError):  # `receive` notices the child's end
             self._pipe.send(message)
 
-    def receive(self, gives_up: Callable[[], bool]) -> Any:
+    def receive(self, gives_up: Callable[[], bool], read_results: ReadResults | None = None) -> Any:
         """Returns None if the child has ended, or once `gives_up` is true."""
-        while not self._poll.poll(POLL_MS):
+        while self._pipe_number not in (events := dict(self._poll.poll(POLL_MS))):
+            if events:
+                self._poll.unregister(self._line)
+                if read_results is not None and not events[self._line.fileno()] & select.POLLHUP:
+                    threading.Thread(target=self._answer, args=(read_results,), name="kontiki-results",
+                                     daemon=True).start()
+                    self._has_answering_thread = True
             if gives_up() or not self.is_alive():  # a process that it has forked may keep the pipe open
                 return None
         try:
@@ -114,6 +127,12 @@ class Child:
         with self._lock:
             self._close_pipes()
 
+    def _answer(self, read_results: ReadResults) -> None:
+        answer_questions(self._line, read_results)
+        with self._lock:
+            _parent_ends.discard(self._line)
+            self._line.close()
+
     def _may_be_orphan(self, exit_code: int | None) -> bool:
         """SIGTERM to the worker's process group ends the fork server, and its children run on."""
         return self._has_fork_server and exit_code == NO_FORK_SERVER
@@ -124,9 +143,10 @@ class Child:
             os.kill(self._process.pid, 0)
         except (ProcessLookupError, PermissionError):
             return False
-        return not any(events & select.POLLHUP for _, events in self._poll.poll(0))
+        return not dict(self._poll.poll(0)).get(self._pipe_number, 0) & select.POLLHUP
 
     def _close_pipes(self) -> None:
-        for end in (self._pipe, self._lifeline, self._its_lifeline):
+        lines = () if self._has_answering_thread else (self._line,)
+        for end in (self._pipe, self._lifeline, self._its_lifeline, *lines):
             _parent_ends.discard(end)
             end.close()

@@ -2,6 +2,7 @@
 
 The child sends READY. Then it gets a job's message, and answers with an Answer, until it gets None.
 For an abort the parent sends the reason, and then SIGUSR1. An aborted child gets no further job.
+The results of batches have a line of their own.
 """
 import os
 import pickle
@@ -21,6 +22,7 @@ from .coroutines import Coroutines
 from .handlers import Handlers, Rebuild
 from .progress_cell import ProgressCell
 from .reasons import summary_of, trace_of
+from .results_line import Asking
 from .verdict import Verdict
 
 READY = "ready"
@@ -72,22 +74,24 @@ class Answer(NamedTuple):
     stops_worker: bool
 
 
-def main(pipe: Connection, lifeline: Connection, progress: ProgressCell, source: Handlers | Rebuild,
+def main(pipe: Connection, lifeline: Connection, line: Connection, progress: ProgressCell, source: Handlers | Rebuild,
          max_memory: int | None) -> None:
     global _is_child
     _is_child = True
     os.setsid()
     _end_with_parent(lifeline)
     _leave_stops_to_parent()
-    os.set_inheritable(pipe.fileno(), False)
-    serve = partial(_serve, pipe, progress, max_memory)
+    for end in (pipe, line):
+        os.set_inheritable(end.fileno(), False)
+    serve = partial(_serve, pipe, Asking(line), progress, max_memory)
     if isinstance(source, Handlers):
         serve(source)
     else:
         source(serve)
 
 
-def _serve(pipe: Connection, progress: ProgressCell, max_memory: int | None, handlers: Handlers) -> None:
+def _serve(pipe: Connection, asking: Asking, progress: ProgressCell, max_memory: int | None,
+           handlers: Handlers) -> None:
     caller = Caller(handlers, Coroutines(None), lambda: False)
     job: Job[Any] | None = None
 
@@ -105,6 +109,7 @@ def _serve(pipe: Connection, progress: ProgressCell, max_memory: int | None, han
             errors: list[PackedError] = []
             job = job_in(message, is_last_try)
             job._progress.send = progress.write
+            job._members.read = asking.read_results
             verdict = caller.call(job, keeps_result, lambda: True,
                                   lambda error, _: errors.append(PackedError.of(error)))
             job._progress.send = None  # a thread that the handler has left must not report for the next job

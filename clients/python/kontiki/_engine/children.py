@@ -105,7 +105,7 @@ class Children:
 
         child.progress.write("")
         child.send((lease.message, job.is_last_try, lease.keeps_result))  # pickle cannot nest data as deeply as JSON
-        answer: Answer | None = child.receive(watch)
+        answer: Answer | None = child.receive(watch, job._members.read)
         if job.abort_reason is not None:
             if answer is None:
                 child.abort(job.abort_reason, clock() + ABORT_SECONDS)

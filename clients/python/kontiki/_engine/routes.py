@@ -2,9 +2,11 @@
 import json
 from collections import defaultdict
 from collections.abc import Callable, Iterator, Sequence
+from functools import partial
 from typing import NamedTuple, TypeVar
 
 from .._adder import BYTES_MAX
+from .._batch_results import read_results
 from .._errors import NO_GROUP, KontikiError, error_in
 from .._job import job_in
 from .._time import clock
@@ -55,6 +57,7 @@ class Routes:
         self.tries: dict[str, int | None] = {}  # by queue
         self.backoff = transport.new_backoff()  # of takes
         self._transport = transport
+        self._read_results = partial(read_results, transport)
         self._prefix = transport.prefix
         self._from = ",".join(self._prefix + queue for queue in queues)
         self._optional = {"worker": worker, "spare": "true"}  # parameters of takes, since 0.4.0 and 0.5.0
@@ -99,7 +102,7 @@ class Routes:
     def take(self, count: int) -> Reply:
         route = f"take?from={self._from}&" if self.group is None else f"{self._from}/{self.group}/take?"
         path = f"/queues/{route}max={count}&wait={TAKE_WAIT_SECONDS}s{self._lock}"
-        return _reply(clock(), self._post_take(path, None, TAKE_WAIT_SECONDS + self._take_timeout), [])
+        return self._take(path, None, TAKE_WAIT_SECONDS + self._take_timeout, [])
 
     def settle_and_take(self, verdicts: Sequence[tuple[Lease, Verdict]]) -> Reply:
         """Takes up to one job for each verdict, and does not wait for jobs. It serves only one queue."""
@@ -108,7 +111,7 @@ class Routes:
             choices = {name: text for name, text in (("reason", verdict.reason), ("wait", verdict.wait)) if text}
             body[verdict.kind].append(_entry(lease, verdict.own_fields | choices))
         path = f"{self._path_of(verdicts[0][0])}/next?max={len(verdicts)}{self._lock}"
-        return _reply(clock(), self._post_take(path, body, self._take_timeout), [lease for lease, _ in verdicts])
+        return self._take(path, body, self._take_timeout, [lease for lease, _ in verdicts])
 
     def settle(self, verdicts: Sequence[tuple[Lease, Verdict]], timeout: float) -> Reply:
         """The verdicts are of one queue, and differ only in their own fields."""
@@ -135,6 +138,12 @@ class Routes:
 
     def _send(self, action: str, leases: list[Lease], body: object, timeout: float) -> Reply:
         return _reply(clock(), self._post(f"{self._path_of(leases[0])}/{action}", body, timeout), leases)
+
+    def _take(self, path: str, body: object, timeout: float, sent: list[Lease]) -> Reply:
+        reply = _reply(clock(), self._post_take(path, body, timeout), sent)
+        for lease in reply.taken:
+            lease.job._members.read = self._read_results
+        return reply
 
     def _post_take(self, path: str, body: object, timeout: float) -> Answer:
         """Leaves out the parameters that an older broker refuses."""

@@ -1,7 +1,7 @@
 """Tasks without a framework."""
 import copy
 import inspect
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import nullcontext
 from dataclasses import replace
 from functools import update_wrapper
@@ -9,11 +9,12 @@ from typing import Any, Generic, ParamSpec, Self, TypedDict, TypeVar, Unpack, ca
 
 from .._client import Client
 from .._engine.handlers import Backoff
+from .._flow import Flow, Plan, Step, job_of_flow, plan_flow
 from .._job import Job
 from .._new_job import Added, NewJob
 from .._queue import Queue
 from .._time import Duration, Wait
-from .._types import Priority, QueueRules
+from .._types import Priority, QueueRules, When
 from .._worker import Worker
 from .connections import check_pools, fresh_connections, has_django, own_connections
 from .queues import Queues, default_urls
@@ -34,6 +35,9 @@ class AddOptions(TypedDict, total=False):
     timeout: Duration | None
     backoff: Duration | None
     ttl: Duration | None
+    batch: str | None
+    after: str | None
+    when: When | None
 
 
 class Task(Generic[Arguments, Result]):
@@ -56,8 +60,8 @@ class Task(Generic[Arguments, Result]):
 
     @property
     def queue(self) -> Queue:
-        """For `wait`, `get` and `cancel`."""
-        return self._app.client.queue(self._spec.queue)
+        """For `wait`, `get`, `cancel`, `batch` and `add_many`."""
+        return self._app._queues.queue(self._spec.queue)
 
     def using(self, *, queue: str | None = None, **options: Unpack[AddOptions]) -> Self:
         """Returns a copy that adds its jobs to this queue, and with these options of `Queue.add`."""
@@ -71,11 +75,15 @@ class Task(Generic[Arguments, Result]):
 
     def add(self, /, *args: Arguments.args, **kwargs: Arguments.kwargs) -> Added:
         """Stores a job that calls the function with these arguments."""
-        return self._app._queues.add(self._spec.queue, self._job(args, kwargs))
+        return self.queue.add_many([self._job(args, kwargs)])[0]
 
     async def add_async(self, /, *args: Arguments.args, **kwargs: Arguments.kwargs) -> Added:
         """Like `add`, without blocking the event loop."""
-        return await self._app._queues.add_async(self._spec.queue, self._job(args, kwargs))
+        return await self.queue.add_async(**cast(Any, self._job(args, kwargs)))
+
+    def job(self, /, *args: Arguments.args, **kwargs: Arguments.kwargs) -> NewJob:
+        """Returns such a job for `add_flow` or `add_many`. It stores nothing."""
+        return {**self._job(args, kwargs), "queue": self._spec.queue}
 
     def _job(self, args: Any, kwargs: Any) -> NewJob:
         try:
@@ -101,6 +109,7 @@ class App:
     Args:
         client: By default it has the addresses in `KONTIKI_URL`, or else `http://localhost:9094`.
         rules: The arguments of `Queue.ensure`, by queue. By default a queue has priorities, and results for a day.
+            It gets the rule `batches` with the first job that needs it.
         prefix: For the default client.
     """
 
@@ -146,6 +155,17 @@ class App:
             return task
         return decorate if function is None else decorate(function)
 
+    def add_flow(self, steps: Iterable[Step], on_failure: NewJob | None = None, name: str | None = None) -> Flow:
+        """Like `Queue.add_flow`, for the jobs of `Task.job`. Their tasks must have the same queue."""
+        plan = plan_flow(steps, on_failure, name, job_of_flow)
+        return plan.flow(self._queue_of(plan).add_many(plan.jobs) if plan.jobs else [])
+
+    async def add_flow_async(self, steps: Iterable[Step], on_failure: NewJob | None = None,
+                             name: str | None = None) -> Flow:
+        """Like `add_flow`, without blocking the event loop."""
+        plan = plan_flow(steps, on_failure, name, job_of_flow)
+        return plan.flow(await self._queue_of(plan).add_many_async(plan.jobs) if plan.jobs else [])
+
     def declare(self, queues: Sequence[str] | None = None) -> None:
         """Declares these queues and their schedules, by default all. The worker command calls it."""
         for name in queues or self._queue_names():
@@ -167,6 +187,11 @@ class App:
     def _cares_for_django(self) -> bool:
         """A FakeClient runs tasks within the transaction of a test, whose connection must stay."""
         return has_django() and self.client._transport.has_rules
+
+    def _queue_of(self, plan: Plan) -> Queue:
+        if (name := next((job["queue"] for job in plan.jobs if "queue" in job), None)) is None:
+            raise TypeError("No job of the flow names a queue. Make the jobs with task.job(...).")
+        return self._queues.queue(name)
 
     def _queue_names(self) -> list[str]:
         return sorted({task._spec.queue for task in self._tasks.values()} | set(self._queues.rules))

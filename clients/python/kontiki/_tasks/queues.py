@@ -4,13 +4,14 @@ import os
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
+from functools import partial
 from typing import Any
 
 from .._client import Client
 from .._engine.journal import logger
-from .._errors import NO_QUEUE, KontikiError, is_final
+from .._errors import NO_QUEUE, KontikiError, Unavailable, is_final
 from .._job import Job
-from .._new_job import Added, NewJob
+from .._new_job import Added, PackedJob, uses_batches
 from .._queue import Queue
 from .._transport import Request
 from .._worker import Worker
@@ -26,6 +27,27 @@ def default_urls() -> list[str]:
     return [url.strip() for url in (os.environ.get("KONTIKI_URL") or "http://localhost:9094").split(",")]
 
 
+class QueueOfTasks(Queue):
+    """It declares itself before an add, and sets the rule `batches` before the first job that needs it."""
+
+    def __init__(self, queues: "Queues", name: str) -> None:
+        client = queues.client
+        super().__init__(client._transport, client._adder, name, client._extensions, client._watchers)
+        self._queues = queues
+
+    def _store(self, jobs: list[PackedJob]) -> list[Added]:
+        with self._queues.noting_refusals(self.name):
+            for declare in self._queues.steps_before(self.name, jobs):
+                declare()
+            return super()._store(jobs)
+
+    async def _store_async(self, jobs: list[PackedJob]) -> list[Added]:
+        with self._queues.noting_refusals(self.name):
+            for declare in self._queues.steps_before(self.name, jobs):
+                await asyncio.to_thread(declare)
+            return await super()._store_async(jobs)
+
+
 class Queues:
     """Each process declares a queue at its first use, never at an import. Threads may share this."""
 
@@ -34,27 +56,35 @@ class Queues:
         self.rules = rules
         self._defaults = {"results_ms": DAY_MS, "priorities": True, **defaults}
         self._declared: set[str] = set()
+        self._with_batches: set[str] = set()
+
+    def queue(self, name: str) -> Queue:
+        return QueueOfTasks(self, name)
 
     @contextmanager
     def using(self, name: str) -> Iterator[Queue]:
-        """A queue that was deleted is declared again at its next use."""
         self._declare(name)
+        with self.noting_refusals(name):
+            yield self.queue(name)
+
+    @contextmanager
+    def noting_refusals(self, name: str) -> Iterator[None]:
+        """A queue that was deleted is declared again at its next use. One that was made anew may lack a rule."""
         try:
-            yield self.client.queue(name)
+            yield
         except KontikiError as error:
             if error.code == NO_QUEUE:
                 self._declared.discard(name)
+            if error.code == NO_QUEUE or error.status == 400:
+                self._with_batches.discard(name)
             raise
 
-    def add(self, name: str, job: NewJob) -> Added:
-        with self.using(name) as queue:
-            return queue.add(**job)
-
-    async def add_async(self, name: str, job: NewJob) -> Added:
+    def steps_before(self, name: str, jobs: list[PackedJob]) -> Iterator[Callable[[], None]]:
+        """Each of them blocks. Only a queue with flows gets the rule, because it forbids further partitions."""
         if name not in self._declared:
-            await asyncio.to_thread(self._declare, name)
-        with self.using(name) as queue:
-            return await queue.add_async(**job)
+            yield partial(self._declare, name)
+        if name not in self._with_batches and uses_batches(jobs):
+            yield partial(self._allow_batches, name)
 
     def handle(self, worker: Worker, task: TaskSpec, function: Callable[[Job[Any]], object]) -> None:
         worker.handle(task.name, function, self._tries_of(task), task.timeout, backoff=task.backoff)
@@ -78,6 +108,16 @@ class Queues:
                 with _warning(f"The queue {name!r} works without {rule}={value}"):
                     queue.ensure(**{rule: value})
         self._declared.add(name)
+
+    def _allow_batches(self, name: str) -> None:
+        try:
+            self.client.queue(name).ensure(batches=self.rules.get(name, {}).get("batches", True))
+        except KontikiError as error:
+            error.args = (f"No job is stored, because the queue {name!r} cannot get the rule batches. {error}",)
+            if isinstance(error, Unavailable):
+                error.may_have_effect = False
+            raise
+        self._with_batches.add(name)
 
     def _tries_of(self, task: TaskSpec) -> int | None:
         return task.tries or (None if "tries" in self.rules.get(task.queue, {}) else TRIES_USUAL)

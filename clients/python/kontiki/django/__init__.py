@@ -1,5 +1,6 @@
 """A backend for the tasks of Django 6. As an installed app, it brings `manage.py kontiki_worker` and the outbox."""
 from ._backend import Backend
+from ._flows import TaskCall, TaskFlow, add_flow, job
 from ._using import using
 
-__all__ = ["Backend", "using"]
+__all__ = ["Backend", "TaskCall", "TaskFlow", "add_flow", "job", "using"]

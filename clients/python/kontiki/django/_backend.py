@@ -38,6 +38,7 @@ class Backend(BaseTaskBackend):
     supports_async_task = True
     supports_get_result = True
     supports_priority = True
+    supports_batches = True
 
     def __init__(self, alias: str, params: dict[str, Any]) -> None:
         super().__init__(alias, params)
@@ -56,6 +57,11 @@ class Backend(BaseTaskBackend):
         _declared.note(task)
 
     def enqueue(self, task: AnyTask, args: Any, kwargs: dict[str, Any]) -> "TaskResult[Any, Any]":
+        job, result = self._prepare(task, args, kwargs)
+        self._enqueue([job], [result])
+        return result
+
+    def _prepare(self, task: AnyTask, args: Any, kwargs: dict[str, Any]) -> tuple[NewJob, AnyResult]:
         self.validate_task(task)
         options, encoder = self._options, self.client._extensions.encoder
         token, chosen = os.urandom(16).hex(), options_in(task)
@@ -64,30 +70,35 @@ class Backend(BaseTaskBackend):
         encoded = normalize_json(encoder.encode(data_of(task, args, kwargs, own_id and token)))
         what = f"By the option max_bytes, the arguments of {task.module_path}"
         data = encoder.decode(json.loads(bounded_json(what, encoded, options.max_bytes)))
-        job = NewJob(name=task.module_path, data=data, token=token, priority=level_of(task.priority))
+        job = NewJob(name=task.module_path, data=data, token=token, priority=level_of(task.priority),
+                     delay=task.run_after)
         job.update(cast(NewJob, chosen))
-        result = new_result(task, own_id or token, data)
+        return job, new_result(task, own_id or token, data)
+
+    def _enqueue(self, jobs: list[NewJob], results: list[AnyResult]) -> None:
+        """The jobs have one queue, and keep their order."""
+        options = self._options
+        queue = options.queues.queue(results[0].task.queue_name)
 
         def finish() -> None:
-            task_enqueued.send(type(self), task_result=update(result, enqueued_at=timezone.now()))
+            for result in results:
+                task_enqueued.send(type(self), task_result=update(result, enqueued_at=timezone.now()))
 
-        def add_at_commit(staged: NewJob) -> None:
-            with options.queues.using(task.queue_name) as queue:
-                queue.add_staged([{**staged, "delay": task.run_after}])
+        def add_at_commit(staged: list[NewJob]) -> None:
+            queue.add_staged(staged)
             finish()
 
         if options.enqueue == "outbox":
-            _outbox.store(options, task.queue_name, job, task.run_after)
+            _outbox.store(options, queue.name, jobs)
             _after_commit(options.database, finish)
         elif options.enqueue == "on_commit" and transaction.get_connection(options.database).in_atomic_block:
             # The hooks run now, because the caller's tenant, language and span may be gone at the commit.
-            with self.client.queue(task.queue_name).staging(job) as staged:
+            with queue._staging(jobs) as staged:
                 pass
             transaction.on_commit(lambda: add_at_commit(staged), options.database)
         else:
-            options.queues.add(task.queue_name, {**job, "delay": task.run_after})
+            queue.add_many(jobs)
             finish()
-        return result
 
     def get_result(self, result_id: str) -> AnyResult:
         queue, id = self._split(result_id)

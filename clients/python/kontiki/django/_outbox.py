@@ -6,20 +6,23 @@ import threading
 import time
 from collections import defaultdict
 from collections.abc import Iterator
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager, nullcontext, suppress
 from datetime import datetime
 from typing import Any, NamedTuple
+from weakref import WeakKeyDictionary
 
 from django.apps import apps
 from django.core.exceptions import ImproperlyConfigured
 from django.db import Error as DatabaseError
-from django.db import connections
+from django.db import connections, transaction
 from django.db.models import Case, F, Q, QuerySet, When
 
+from .. import _checks
 from .._adder import BYTES_MAX, JOBS_MAX, parts
 from .._engine.journal import logger
 from .._errors import KontikiError, is_final
-from .._new_job import NewJob, PackedJob, hooked, pack_jobs, with_delay
+from .._job import Job, current_job
+from .._new_job import NewJob, PackedJob, hooked, pack_jobs, quoted, uses_batches, with_delay
 from .._queue import Queue
 from .._time import clock
 from .._types import JobInfo
@@ -31,6 +34,10 @@ CLAIM_SECONDS = 15  # with the 100 s of an add, less than the two minutes for wh
 REFUSED_SECONDS = 60
 LOOKUP_SECONDS = 3  # of a round, so that a slow link leaves time for the add
 CLOSING_SECONDS = 0.5
+HELD_SECONDS = 1
+
+# A running member has added these rows to its own batch.
+_own_members: WeakKeyDictionary[Job[Any], list[tuple[Options, int]]] = WeakKeyDictionary()
 
 
 def rows_of(options: Options) -> "QuerySet[Any]":
@@ -52,18 +59,36 @@ def is_job_of(packed: str, job: JobInfo) -> bool:
     return bool(fields["token"] == job["id"] or fields["value"] == job.get("value"))
 
 
-def store(options: Options, queue: str, job: NewJob, run_after: datetime | None) -> None:
+def store(options: Options, queue: str, jobs: list[NewJob]) -> None:
+    """Stores all jobs or none. The delay of each is a time."""
     encoder, hooks = options.queues.client._extensions
-    with hooked(hooks, queue, [job]) as jobs:
-        [packed] = pack_jobs(jobs, encoder)
-        token = packed.id if packed.id == job["token"] else _digest(packed.id)
-        rows_of(options).create(backend=options.alias, queue=queue, token=token, job=packed.json,
-                                size=len(packed.json), run_after=run_after)
+    times = [job.pop("delay", None) for job in jobs]
+    for job, run_after in zip(jobs, times):
+        _checks.batch_fields(job.get("batch"), job.get("after"), job.get("when"), run_after is not None)
+    rows, running = rows_of(options), current_job()
+    with hooked(hooks, queue, jobs) as staged, transaction.atomic(rows.db) if len(jobs) > 1 else nullcontext():
+        for job, packed, run_after in zip(jobs, pack_jobs(staged, encoder), times):
+            token = packed.id if packed.id == job["token"] else _digest(packed.id)
+            row = rows.create(backend=options.alias, queue=queue, token=token, job=packed.json, size=len(packed.json),
+                              run_after=run_after)
+            if running is not None and running.batch is not None and packed.batch == running.batch:
+                _own_members.setdefault(running, []).append((options, row.id))
+
+
+def await_own_members(job: Job[Any]) -> None:
+    """A member must not end before the members that it has added are in the queue. Its followers would start."""
+    for options, id in _own_members.pop(job, ()):
+        while rows_of(options).filter(id=id).exists():
+            if job.aborted.wait(POLL_SECONDS):
+                return
 
 
 def withdraw(options: Options, queue: str, id: str) -> Any:
     """Deletes each row with this id once no relay has it. Returns the last of them, or None."""
     rows, ends_at, deleted = rows_by_id(options, queue, id), clock() + 2 * CLAIM_SECONDS, None
+    if any("batch" in json.loads(job) for job in rows.values_list("job", flat=True)):
+        raise KontikiError(f"The job {id} is a member of a batch, and is still in the outbox. Without it, the batch "
+                           "would count as accepted. Cancel it once a worker has relayed it.")
     while (row := rows.only("claims", "token").first()) is not None:
         is_free = Q(claimed_by=0) | Q(claimed_until__lte=int(time.time()))
         if rows.filter(is_free, id=row.id, claims=row.claims).update(claimed_until=int(time.time()) + CLAIM_SECONDS):
@@ -95,13 +120,36 @@ class Row(NamedTuple):
     run_after: datetime | None
     claims: int
 
+    def packed(self) -> PackedJob:
+        fields = json.loads(self.job) if '"batch":' in self.job or '"after":' in self.job else {}
+        job = PackedJob(self.token, None, self.job, fields.get("batch"), fields.get("after"))
+        return with_delay(job, self.run_after)
+
+
+class Blocker(NamedTuple):
+    """A member's row, and the time at which its followers are tried again."""
+
+    id: int
+    until: int
+
+
+def _first_member(rows: "QuerySet[Any]", batch: str) -> Blocker | None:
+    """The data of a job cannot match, because its quotes are escaped."""
+    members = rows.filter(job__contains=f'"batch":{quoted(batch)}')
+    row = members.only("claimed_by", "claimed_until").order_by("id").first()
+    if row is None:
+        return None
+    # A row that was put off comes back at its time. Another relay may add its row at any moment.
+    return Blocker(row.id, max(0 if row.claimed_by else row.claimed_until, int(time.time()) + HELD_SECONDS))
+
 
 class Round:
     """Claims the oldest rows, adds their jobs, and deletes them. It holds no lock of the database during a request."""
 
     def __init__(self, options: Options) -> None:
         self._queues = options.queues
-        self._rows = rows_of(options)
+        self._all_rows = self._rows = rows_of(options)
+        self._mark = secrets.randbits(62) + 1
         self._backend = options.alias
         self._began = clock()
         self._done: list[int] = []
@@ -124,7 +172,7 @@ class Round:
         return True
 
     def _claim(self) -> bool:
-        now, mark = int(time.time()), secrets.randbits(62) + 1
+        now, mark = int(time.time()), self._mark
         free = self._rows.filter(claimed_until__lte=now)
         # Without statistics, PostgreSQL takes the plain condition for rare, and sorts the whole table in each round.
         is_free = Case(When(backend=self._backend, claimed_until__lte=now, then=True), default=False)
@@ -161,23 +209,48 @@ class Round:
                 yield row
 
     def _add(self, queue: Queue, rows: list[Row]) -> None:
-        jobs = [with_delay(PackedJob(row.token, None, row.job), row.run_after) for row in rows]
         sent = 0
-        for part in parts(jobs):
+        for part in parts([row.packed() for row in rows]):
             if clock() >= self._began + CLAIM_SECONDS:
                 return
             chosen, sent = rows[sent:sent + len(part)], sent + len(part)
+            if uses_batches(part):
+                chosen = self._without_early_followers(chosen, part)
+                part = [row.packed() for row in chosen]
             try:
-                queue._adder.add(queue._topic, part)
+                queue._store(part)
                 self._done += [row.id for row in chosen]
             except KontikiError as error:
-                if error.status not in (400, 413):
+                # A queue that cannot get the rule batches still takes all other jobs.
+                if error.status not in (400, 413) and not (is_final(error) and uses_batches(part)):
                     raise
                 if len(chosen) == 1:
                     self._put_off(chosen, error, REFUSED_SECONDS)
                 else:  # one bad job must not hold up the others
                     self._add(queue, chosen[:len(chosen) // 2])
                     self._add(queue, chosen[len(chosen) // 2:])
+
+    def _without_early_followers(self, rows: list[Row], jobs: list[PackedJob]) -> list[Row]:
+        """Puts off each follower whose batch has an earlier member in the outbox that this round does not add."""
+        others = self._all_rows.filter(queue=rows[0].queue, id__lt=rows[-1].id).exclude(claimed_by=self._mark)
+        if not others.exists():
+            return rows
+        blockers: dict[str, Blocker | None] = {}
+        held = defaultdict(list)
+        going = []
+        for row, job in zip(rows, jobs):
+            if job.after is not None and job.after not in blockers:
+                blockers[job.after] = _first_member(others, job.after)
+            blocker = None if job.after is None else blockers[job.after]
+            if blocker is None or blocker.id > row.id:
+                going.append(row)
+                continue
+            held[blocker.until].append(row.id)
+            if job.batch is not None:
+                blockers[job.batch] = blocker
+        for until, ids in held.items():
+            self._rows.filter(id__in=ids).update(claimed_by=0, claimed_until=until)
+        return going
 
     def _put_off(self, rows: list[Row], error: KontikiError, seconds: int) -> None:
         logger.warning("%d job(s) for the queue %r stay in the outbox, from row %d on: %s",

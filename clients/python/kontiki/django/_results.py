@@ -63,6 +63,15 @@ def worker_ids(attempts: int, last: str | None) -> list[str]:
     return [UNKNOWN_WORKER] * (attempts - 1) + [last or UNKNOWN_WORKER] if attempts else []
 
 
+def value_of_member(id: str, stored: Any) -> object:
+    """For `Job.results`. A task stores its value with its times. A result of another worker stays as it is."""
+    if not isinstance(stored, dict) or not stored.keys() >= {"started_at", "finished_at", "worker"}:
+        return stored
+    if "value" not in stored:
+        raise KontikiError(f"The member {id} has returned a value that cannot be stored: {stored.get('error')}")
+    return stored["value"]
+
+
 def with_state(result: AnyResult, job: JobInfo) -> AnyResult:
     stored = job["result"] if isinstance(job["result"], dict) else {}
     update(result, enqueued_at=time_at(job["timestamp_ms"] / 1000),

@@ -27,9 +27,9 @@ from .._job import Job, Reject, Snooze, ungrouped
 from .._tasks.connections import check_pools, fresh_connections, own_connections
 from .._tasks.spec import arguments_of
 from .._worker import Worker
-from . import _declared
+from . import _declared, _outbox
 from ._backend import Backend
-from ._results import CLASS_NOTE, AnyTask, as_enqueued, new_result, time_at, update, worker_ids
+from ._results import CLASS_NOTE, AnyTask, as_enqueued, new_result, time_at, update, value_of_member, worker_ids
 
 
 class Project:
@@ -83,6 +83,7 @@ class Attempt:
 
     def __init__(self, backend: Backend, task: AnyTask, job: Job[Any]) -> None:
         args, kwargs = arguments_of(job)
+        job._members.unwrap = value_of_member
         self._sender, self._job, self._started_at = type(backend), job, time.time()
         self._encoder = backend.client._extensions.encoder
         self._result = update(
@@ -139,6 +140,7 @@ def _run(backend: Backend, task: AnyTask, job: Job[Any]) -> object:
             attempt = Attempt(backend, task, job)
             try:
                 value = attempt.call()
+                _outbox.await_own_members(job)
             except BaseException as error:
                 attempt.fail(error)
                 raise
@@ -153,6 +155,8 @@ async def _run_async(backend: Backend, task: AnyTask, job: Job[Any]) -> object:
         attempt = await sync_to_async(Attempt)(backend, task, job)
         try:
             value = await attempt.call()
+            if job.batch is not None:
+                await sync_to_async(_outbox.await_own_members)(job)
         except BaseException as error:
             await sync_to_async(attempt.fail)(error)
             raise

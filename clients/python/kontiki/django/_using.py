@@ -6,6 +6,7 @@ from typing import Any, TypedDict, TypeVar, Unpack, cast
 from django.tasks import Task
 
 from .._time import Duration
+from .._types import When
 from ._results import AnyTask
 
 SomeTask = TypeVar("SomeTask", bound=AnyTask)
@@ -20,6 +21,9 @@ class JobOptions(TypedDict, total=False):
     timeout: Duration | None
     backoff: Duration | None
     ttl: Duration | None
+    batch: str | None
+    after: str | None
+    when: When | None
 
 
 # Django's class is frozen, unlike its stub.
@@ -27,9 +31,18 @@ class JobOptions(TypedDict, total=False):
 class TaskWithOptions(AnyTask):  # type: ignore[misc]
     job_options: JobOptions = field(hash=False)
 
+    def __post_init__(self) -> None:
+        super().__post_init__()
+        # Another backend would run a follower at once, whatever its batch does.
+        if self.job_options.get("after") is not None and not getattr(self.get_backend(), "supports_batches", False):
+            raise ValueError(f"The option after needs 'kontiki.django.Backend', unlike the backend {self.backend!r}.")
+
 
 def using(task: SomeTask, *, queue: str | None = None, **options: Unpack[JobOptions]) -> SomeTask:
-    """Returns a copy of the task that adds its jobs with these options of `Queue.add`. Other backends ignore them."""
+    """Returns a copy of the task that adds its jobs with these options of `Queue.add`.
+
+    Other backends refuse `after`, and ignore the rest.
+    """
     if not isinstance(task, Task):
         raise TypeError(f"using() takes one of Django's tasks first, not {type(task).__name__}.")
     if unknown := options.keys() - JobOptions.__annotations__.keys():

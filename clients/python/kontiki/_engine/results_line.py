@@ -1,0 +1,46 @@
+"""A child process reads the results of a batch through its parent, because a client cannot always be pickled."""
+import os
+import threading
+from contextlib import suppress
+from multiprocessing.connection import Connection
+
+from .._batch_results import ReadResults
+from .._errors import KontikiError
+
+
+class Asking:
+    """The child's end. The threads of a handler may share it."""
+
+    def __init__(self, line: Connection) -> None:
+        self._line = line
+        self._lock = threading.Lock()
+        self._process = os.getpid()
+        self._number = 0
+
+    def read_results(self, queue: str, batch: str) -> dict[str, str | None]:
+        if os.getpid() != self._process:
+            raise KontikiError("A process that a handler has forked cannot read results. Read them before the fork.")
+        with self._lock:
+            self._number += 1
+            self._line.send((self._number, queue, batch))
+            # An exception may have ended an earlier call, whose answer then comes first.
+            while (reply := self._line.recv())[0] != self._number:
+                pass
+        answer: dict[str, str | None] | Exception = reply[1]
+        if isinstance(answer, Exception):
+            raise answer
+        return answer
+
+
+def answer_questions(line: Connection, read_results: ReadResults) -> None:
+    """Runs on a thread of the parent, until the child has ended."""
+    with suppress(EOFError, OSError):
+        while True:
+            number, queue, batch = line.recv()
+            try:
+                answer: object = read_results(queue, batch)
+            except KontikiError as error:
+                answer = error
+            except Exception as error:
+                answer = KontikiError(f"The results of the batch '{batch}' cannot be read: {error!r}")
+            line.send((number, answer))
