@@ -7,6 +7,8 @@ import type { Place } from "./types.js";
 
 const JOBS_MAX = 1000; // of a request
 const CHARACTERS_MAX = 300_000; // of a request with several jobs, which then passes a proxy's usual bound of 1 MiB
+/** A broker stores a request of this size whole or not at all. */
+const WHOLE_BYTES_MAX = 900_000;
 const REQUESTS_MAX = 2; // of a queue
 const HALVED_CALLS_MIN = 32;
 const PATIENCE_MS_MAX = 100_000; // a broker knows a token for two minutes, so a later repeat could store a second job
@@ -41,8 +43,13 @@ interface Lane {
     requests: number;
     /** Of the jobs that are under way. A later job of such a key waits, so that it cannot overtake. */
     keys: Set<string | undefined>;
+    /** Each request under way has the batches of its members here. A later follower of such a batch waits too. */
+    batches: Set<Set<string>>;
     refusal: LastRefusal;
 }
+
+/** The part of an Adder that a Queue uses. */
+export type JobAdder = Pick<Adder, "add" | "addMany" | "addWhole">;
 
 /** Sends the adds of a client. Those of one turn of the event loop share a request, as do those that wait for one. */
 export class Adder {
@@ -63,6 +70,7 @@ export class Adder {
             waiting: [],
             requests: 0,
             keys: new Set(),
+            batches: new Set(),
             refusal: new LastRefusal(),
         };
         this.#lanes.set(queue, lane);
@@ -91,9 +99,15 @@ export class Adder {
         return added;
     }
 
+    /** Keeps the jobs in one request if a broker stores that whole. Otherwise it is like `addMany`. */
+    addWhole(queue: string, jobs: PackedJob[]): Promise<Added[]> {
+        const bytes = jobs.reduce((sum, { json }) => sum + Buffer.byteLength(json) + 1, bodyOf([]).length - 1);
+        return jobs.length <= JOBS_MAX && bytes <= WHOLE_BYTES_MAX ? this.add(queue, jobs) : this.addMany(queue, jobs);
+    }
+
     #flush(lane: Lane): void {
         while (lane.requests < REQUESTS_MAX) {
-            let count = countFitting(lane.waiting, (call) => call.jobs, lane.keys);
+            let count = countFitting(lane.waiting, (call) => call.jobs, lane);
             if (count === 0) break;
             if (count === lane.waiting.length && gainsByHalves(lane)) count >>= 1;
             void this.#run(lane, lane.waiting.splice(0, count));
@@ -103,12 +117,20 @@ export class Adder {
 
     async #run(lane: Lane, calls: Call[]): Promise<void> {
         const keys = [];
-        for (const { jobs } of calls) for (const { key } of jobs) if (key !== undefined) keys.push(key);
+        const batches = new Set<string>();
+        for (const { jobs } of calls) {
+            for (const { key, batch } of jobs) {
+                if (key !== undefined) keys.push(key);
+                if (batch !== undefined) batches.add(batch);
+            }
+        }
         for (const key of keys) lane.keys.add(key);
+        lane.batches.add(batches);
         lane.requests += 1;
         await this.#send(lane, calls);
         lane.requests -= 1;
         for (const key of keys) lane.keys.delete(key);
+        lane.batches.delete(batches);
         setImmediate(() => this.#flush(lane)); // after the callers that go on at once
     }
 
@@ -142,7 +164,7 @@ export class Adder {
         const request: Request = {
             method: "POST",
             path: this.route.pathOf(queue),
-            body: `{"jobs":[${texts.join()}]}`,
+            body: bodyOf(texts),
             since: this.route.since,
             isIdempotent: true,
         };
@@ -164,6 +186,10 @@ export class Adder {
     }
 }
 
+function bodyOf(jobs: string[]): string {
+    return `{"jobs":[${jobs.join()}]}`;
+}
+
 /** Removes the calls whose deadlines have passed. The error is that of a request with all the calls. */
 function failOverdue(route: Route, calls: Call[], error: Unavailable, now: number): void {
     for (const call of calls) call.mayBeStored ||= error.mayHaveEffect;
@@ -179,16 +205,21 @@ function gainsByHalves({ requests, waiting }: Lane): boolean {
     return requests === 0 && waiting.length >= HALVED_CALLS_MIN && !waiting.some(hasKey);
 }
 
-/** The number of first items that fit into one request, and that have none of the keys. */
-function countFitting<Item>(items: Item[], jobsOf: (item: Item) => PackedJob[], keys?: Lane["keys"]): number {
+function wouldOvertake({ keys, batches }: Lane, { key, after }: PackedJob): boolean {
+    return keys.has(key) || (after !== undefined && [...batches].some((names) => names.has(after)));
+}
+
+/** The number of first items that fit into one request, and that need not wait for a request of the lane. */
+function countFitting<Item>(items: Item[], jobsOf: (item: Item) => PackedJob[], lane?: Lane): number {
     let count = 0;
     let jobs = 0;
     let characters = 0;
     for (const item of items) {
-        for (const { key, json } of jobsOf(item)) {
+        for (const job of jobsOf(item)) {
             jobs += 1;
-            characters += json.length;
-            if (keys?.has(key) || (count > 0 && (jobs > JOBS_MAX || characters > CHARACTERS_MAX))) return count;
+            characters += job.json.length;
+            if (count > 0 && (jobs > JOBS_MAX || characters > CHARACTERS_MAX)) return count;
+            if (lane && wouldOvertake(lane, job)) return count;
         }
         count += 1;
     }

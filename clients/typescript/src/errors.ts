@@ -1,6 +1,7 @@
 // The errors of calls, and the broker's codes that the library tells apart.
 import { brand } from "./brand.js";
 
+export const BAD_REQUEST = 40001;
 export const TOPIC_EXISTS = 40002;
 export const NO_QUEUE = 40401;
 export const NO_GROUP = 40405;

@@ -14,7 +14,7 @@ export interface OutgoingJob {
  * of the add or of the handler. Otherwise the outcome of `next` counts, whatever the hook returns.
  */
 export interface Hook {
-    /** Runs once for each call of `add` or `addMany`. */
+    /** Runs once for each call of `add`, `addMany` or `addFlow`. */
     aroundAdd?(queue: string, jobs: readonly OutgoingJob[], next: () => Promise<Added[]>): unknown;
     /** Runs once for each try. `next` rejects with the handler's error, also with `Retry`, `Reject` and `Snooze`. */
     aroundRun?(job: Job, next: () => Promise<unknown>): unknown;

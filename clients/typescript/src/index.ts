@@ -1,5 +1,7 @@
+export type { BatchInfo } from "./batches.js";
 export { Client, type ClientOptions } from "./client.js";
 export { JobFailed, KontikiError, Unavailable, WaitTimeout } from "./errors.js";
+export type { Flow, FlowJob, FlowOptions, FlowStep } from "./flow.js";
 export type { Hook, OutgoingJob } from "./hooks.js";
 export type { JobFilter, WaitOptions } from "./job-lookup.js";
 export type { HandlerOf, JobOf, JobTypes } from "./job-types.js";
@@ -9,7 +11,7 @@ export type { Added, AddOptions, NewJob, NewJobOf } from "./new-job.js";
 export { Queue } from "./queue.js";
 export type { ScheduleOptions } from "./schedules.js";
 export { Subscription, Topic, type PublishOptions, type SubscriptionRules, type TopicOptions } from "./topic.js";
-export type { JobInfo, JobTry, Place, Priority, QueueInfo, QueueRules } from "./types.js";
+export type { JobInfo, JobTry, Place, Priority, QueueInfo, QueueRules, When } from "./types.js";
 export {
     Aborted,
     GraceEnded,

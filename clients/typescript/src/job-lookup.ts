@@ -13,11 +13,19 @@ const POLL_MS_MAX = 1000;
 /** A wait that lasts so long looks its job up once, because another job may have its place. */
 const CHECK_MS = 10_000;
 
+export const FILTERS = ["key", "error", "batch", "after", "why"] as const;
+
 export interface JobFilter {
     /** It serves the states `waiting`, `retrying` and `unfinished`. */
     key?: string;
     /** The whole last error. It serves the states `waiting` and `retrying`. */
     error?: string;
+    /** Lists the members of this batch. */
+    batch?: string;
+    /** Lists the followers of this batch. */
+    after?: string;
+    /** Lists the followers that still wait. */
+    why?: "batch";
     /** Reads each cut job by a further request, so that it has its `data` too. */
     whole?: boolean;
 }
@@ -60,6 +68,7 @@ export function lookupOf(queue: string, job: Place | string): Request {
 export function decoded(job: JobInfo): JobInfo {
     const { progress, result, result_error = null, priority = null } = job;
     const { started_ms = null, run_ms = null, history = null, history_incomplete = null } = job;
+    const { batch = null, after = null, when = null } = job;
     const value = job.name ? parseObject(job.value ?? "") : undefined;
     return {
         ...job,
@@ -72,6 +81,9 @@ export function decoded(job: JobInfo): JobInfo {
         run_ms,
         history,
         history_incomplete,
+        batch,
+        after,
+        when,
     };
 }
 
@@ -79,11 +91,10 @@ export async function* pagesOf(
     caller: Caller,
     topic: string,
     state: string,
-    { key, error }: JobFilter,
+    filter: JobFilter,
 ): AsyncGenerator<JobInfo[]> {
     let path = `/api/queues/${topic}/jobs?limit=${PAGE_JOBS}${parameter("state", state)}`;
-    if (key !== undefined) path += parameter("key", key);
-    if (error !== undefined) path += parameter("error", error);
+    for (const name of FILTERS) if (filter[name] !== undefined) path += parameter(name, filter[name]);
     for (let cursor = ""; ;) {
         const request: Request = { method: "GET", path: path + cursor, since: "0.3.0" };
         const page = await caller.call<{ jobs: JobInfo[]; cursor: string | null }>(request);

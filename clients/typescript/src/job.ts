@@ -26,6 +26,12 @@ export interface Job<Data = unknown> {
     /** The headers with text, without the broker's own: `ttl`, `x-opt-*`, `kafka_*` and `__*`. */
     readonly headers: Readonly<Record<string, string>>;
     readonly priority: Priority;
+    /** The job is a member of this batch. Its handler may add further members. */
+    readonly batch: string | null;
+    /** The job follows this batch. */
+    readonly after: string | null;
+    /** Gives the results of the batch `after`, as `Queue.batchResults` does. A job that follows no batch has none. */
+    readonly results: <Result = unknown>() => Promise<Map<string, Result>>;
     /** Shows a JSON value of up to 1 KiB until this try ends. It returns at once, and only the newest value is sent. */
     readonly progress: (value: unknown) => void;
     /** Aborts at the timeout, after the grace of a stop, or when the lock is lost. The job is then never accepted. */

@@ -2,6 +2,7 @@
 import { randomUUID } from "node:crypto";
 import { inspect } from "node:util";
 
+import { packBatchFields, type BatchFields } from "./batch-fields.js";
 import { checkDuration, checkMs, checkOptions, checkText, checkWait } from "./checks.js";
 import type { DataOf, NameOf } from "./job-types.js";
 import { checkJson } from "./json.js";
@@ -20,9 +21,12 @@ const OPTIONS: (keyof AddOptions)[] = [
     "timeoutMs",
     "backoffMs",
     "ttlMs",
+    "batch",
+    "after",
+    "when",
 ];
 
-export interface AddOptions extends Limits {
+export interface AddOptions extends Limits, BatchFields {
     /** The customer or account of the job, for the queue's order, limits and fairness. */
     key?: string;
     /** No worker gets the job before this time has passed. A time in the past means now. */
@@ -77,10 +81,21 @@ export interface Added<Result = unknown> extends Awaitable<Result> {
     isRepeat: boolean;
 }
 
+/** A job before its hooks and its checks. */
+export interface GivenJob {
+    name: string;
+    data: unknown;
+    options: AddOptions;
+    /** It names a job of a flow in errors, such as "Step 2". */
+    place?: string;
+}
+
 /** Its JSON has its token, so every repeat of a request has the same. */
 export interface PackedJob {
     id: string;
     key: string | undefined;
+    batch: string | undefined;
+    after: string | undefined;
     json: string;
 }
 
@@ -89,7 +104,7 @@ export function jobValue(name: string, data: unknown): string {
 }
 
 export function packJob(name: string, data: unknown, options: AddOptions): PackedJob {
-    const { key, delayMs, uniqueId, priority, headers, id, ttlMs } = checkOptions(options, OPTIONS);
+    const { key, delayMs, uniqueId, priority, headers, id, ttlMs, batch, after } = checkOptions(options, OPTIONS);
     if (id !== undefined && uniqueId !== undefined) throw new TypeError("Give either id or uniqueId.");
     const token = options.token ?? randomUUID();
     const tokenJson = options.token === undefined ? `"${token}"` : quoted("token", token);
@@ -98,11 +113,22 @@ export function packJob(name: string, data: unknown, options: AddOptions): Packe
     if (delayMs !== undefined) json += `,"delay":"${checkDuration("delayMs", checkWait("delayMs", delayMs))}ms"`;
     if (ttlMs !== undefined) json += `,"ttl":"${checkDuration("ttlMs", checkMs("ttlMs", ttlMs, 1))}ms"`;
     if (priority !== undefined) json += `,"priority":"${checkPriority(priority)}"`;
+    json += packBatchFields(options, delayMs !== undefined);
     const all = headers === undefined ? limitHeaders(options) : { ...checkHeaders(headers), ...limitHeaders(options) };
     if (Object.keys(all).length > 0) json += `,"headers":${JSON.stringify(all)}`;
     if (uniqueId !== undefined) json += `,"unique_id":${quoted("uniqueId", uniqueId)}}`;
     else json += `,"id":${id === undefined ? tokenJson : quoted("id", id)}}`;
-    return { id: uniqueId ?? id ?? token, key, json };
+    return { id: uniqueId ?? id ?? token, key, batch, after, json };
+}
+
+/** Puts the job's place before the message of a failed check. */
+export function naming<Value>({ place }: GivenJob, check: () => Value): Value {
+    try {
+        return check();
+    } catch (cause) {
+        if (place === undefined || !(cause instanceof TypeError || cause instanceof RangeError)) throw cause;
+        throw new (cause instanceof TypeError ? TypeError : RangeError)(`${place}: ${cause.message}`, { cause });
+    }
 }
 
 export function headersIn(options: AddOptions): Record<string, string> {

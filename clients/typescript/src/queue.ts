@@ -1,10 +1,13 @@
-import type { Adder } from "./adder.js";
+import type { JobAdder } from "./adder.js";
+import { describeBatch, readResults, type BatchInfo } from "./batches.js";
 import { checkMs, checkOptions, checkQueueName, checkText } from "./checks.js";
 import { CONFLICT, KontikiError, NOT_FOUND } from "./errors.js";
+import { planFlow, type Flow, type FlowOptions, type FlowStep } from "./flow.js";
 import { around, type Hook } from "./hooks.js";
 import {
     awaitResult,
     decoded,
+    FILTERS,
     lookupOf,
     pagesOf,
     type JobFilter,
@@ -13,8 +16,8 @@ import {
 } from "./job-lookup.js";
 import type { DataOf, JobTypes, NameOf, ResultOf, Untyped } from "./job-types.js";
 import { moveLetters, type Action } from "./letters.js";
-import { headersIn, jobValue, packJob } from "./new-job.js";
-import type { AddArguments, Added, AddOptions, Awaitable, NewJob, NewJobOf } from "./new-job.js";
+import { headersIn, jobValue, naming, packJob } from "./new-job.js";
+import type { AddArguments, Added, AddOptions, Awaitable, GivenJob, NewJob, NewJobOf } from "./new-job.js";
 import { ensureQueue } from "./rules.js";
 import { deleteSchedule, putSchedule, type ScheduleOptions } from "./schedules.js";
 import { callUnless, type Caller, type Request } from "./transport.js";
@@ -25,7 +28,7 @@ import type { Watcher } from "./watcher.js";
 export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
     readonly name: string;
     readonly #transport: Caller;
-    readonly #adder: Pick<Adder, "add" | "addMany">;
+    readonly #adder: JobAdder;
     readonly #hooks: Hook[];
     readonly #waitLimit: WaitLimit;
     readonly #watcher?: Watcher;
@@ -36,7 +39,7 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
     /** @internal */
     constructor(
         transport: Caller,
-        adder: Pick<Adder, "add" | "addMany">,
+        adder: JobAdder,
         hooks: Hook[],
         waitLimit: WaitLimit,
         name: string,
@@ -74,6 +77,38 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
     addMany<Data = unknown>(jobs: Iterable<NewJobOf<Jobs, Data>>): Promise<Added[]>;
     async addMany(jobs: Iterable<NewJob>): Promise<Added[]> {
         return this.#addWithHooks([...jobs].map(({ name, data, ...options }) => ({ name, data, options })));
+    }
+
+    /**
+     * Stores steps, of which each waits until all jobs of the one before are accepted. It needs the rule `batches`.
+     * Up to 1,000 jobs and 900 KB are stored whole or not at all. A larger flow is stored as by `addMany`.
+     *
+     * @param steps A step is a job, or a list of jobs. Empty steps are left out.
+     * @example
+     * const flow = await queue.addFlow([parts.map((data) => ({ name: "store", data })), { name: "delete", data: 7 }]);
+     * await queue.wait(flow.jobs.at(-1)!);
+     */
+    addFlow(steps: readonly FlowStep<Jobs>[], options?: FlowOptions<Jobs>): Promise<Flow>;
+    async addFlow(steps: readonly FlowStep[], options: FlowOptions = {}): Promise<Flow> {
+        const { name, batches, jobs } = planFlow(steps, options);
+        const added = await this.#addWithHooks(jobs, "addWhole");
+        if (jobs.at(-1)?.options.when !== "failed") return { name, batches, jobs: added, onFailure: null };
+        return { name, batches, jobs: added.slice(0, -1), onFailure: added.at(-1)! };
+    }
+
+    /** Counts the members of a batch. Gives `null` for an unknown or forgotten one. */
+    batch(name: string): Promise<BatchInfo | null> {
+        return describeBatch(this.#transport, this.#topic, name);
+    }
+
+    /**
+     * Gives the result of each accepted member by its id, in the order of adding. It needs the rule `results_ms`.
+     * A second member with the same id has `ID#OFFSET`.
+     *
+     * @throws {KontikiError} A result is missing or has expired. With status 404, the batch is unknown or forgotten.
+     */
+    batchResults<Result = unknown>(name: string): Promise<Map<string, Result>> {
+        return readResults(this.#transport, this.#topic, name) as Promise<Map<string, Result>>;
     }
 
     /**
@@ -169,7 +204,7 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
             this.#transport,
             this.#topic,
             state,
-            checkOptions(filter, ["key", "error", "whole"]),
+            checkOptions(filter, [...FILTERS, "whole"]),
         )) {
             for (const job of page) yield (filter.whole && job.is_cut && (await this.#find(job))) || decoded(job);
         }
@@ -239,14 +274,18 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
         await deleteSchedule(this.#transport, this.#topic, id);
     }
 
-    async #addWithHooks(jobs: { name: string; data: unknown; options: AddOptions }[]): Promise<Added[]> {
+    async #addWithHooks(jobs: GivenJob[], way: "addMany" | "addWhole" = "addMany"): Promise<Added[]> {
         if (jobs.length === 0) return [];
-        const shown = jobs.map(({ name, data, options }) => ({ name, data, headers: headersIn(options) }));
+        const shown = jobs.map((job) => ({
+            name: job.name,
+            data: job.data,
+            headers: naming(job, () => headersIn(job.options)),
+        }));
         const send = () => {
-            const packed = jobs.map(({ name, data, options }, index) =>
-                packJob(name, data, { ...options, headers: shown[index]!.headers }),
+            const packed = jobs.map((job, index) =>
+                naming(job, () => packJob(job.name, job.data, { ...job.options, headers: shown[index]!.headers })),
             );
-            return this.#adder.addMany(this.#topic, packed);
+            return this.#adder[way](this.#topic, packed);
         };
         return around(this.#hooks, (hook, next) => hook.aroundAdd?.(this.name, shown, next), send);
     }

@@ -18,7 +18,8 @@ const FIRST_BYTE_MS = 1000;
 const SLOW_LINK_BYTES_PER_MS = 100;
 const ATTEMPT_MS_MAX = 60_000;
 const ATTEMPT_SHARE_MAX = 0.8; // of the timeout. A single address may be a load balancer, so it gets a second attempt
-const NEWER_FIELD = /field "(headers|priority|priorities|results_ms|ttl)" is unknown/;
+const NEWER_FIELD = /field "(headers|priority|priorities|results_ms|ttl|batch|batches|after)" is unknown/;
+const FIELDS_OF_0_6 = ["ttl", "batch", "batches", "after"];
 
 export interface Settings extends Credentials {
     urls: string[];
@@ -193,7 +194,9 @@ function read<Fields>(address: Address, request: Request, { status, text, retryA
     const { error_code, message } = fields ?? {};
     if (status !== 405 && typeof error_code === "number" && typeof message === "string") {
         const newer = status === 400 && NEWER_FIELD.exec(message)?.[1];
-        const hint = newer ? ` This field needs Kontiki ${newer === "ttl" ? "0.6.0" : "0.5.0"} or later.` : "";
+        const hint = newer
+            ? ` This field needs Kontiki ${FIELDS_OF_0_6.includes(newer) ? "0.6.0" : "0.5.0"} or later.`
+            : "";
         return {
             fields: fields as Partial<Fields>,
             error: errorIn({ error_code, message: message + hint }),

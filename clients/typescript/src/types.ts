@@ -12,6 +12,10 @@ export const RESERVED_HEADER = /^(x-opt-|__|kafka_|ttl$)/;
 export const PRIORITIES = ["highest", "high", "normal", "low", "lowest"] as const;
 export type Priority = (typeof PRIORITIES)[number];
 
+export const WHENS = ["accepted", "failed", "ended"] as const;
+/** The outcome of a batch after which its follower runs. */
+export type When = (typeof WHENS)[number];
+
 /** The rules of a queue. `null` means unlimited, for ever, off, or no dead letters. */
 export interface QueueRules {
     /** The tries before a job becomes a dead letter. */
@@ -44,6 +48,8 @@ export interface QueueRules {
     results_ms?: number;
     /** Jobs of a higher `priority` go first. */
     priorities?: boolean;
+    /** Jobs may be members and followers of batches, as those of `addFlow` are. It needs one partition. */
+    batches?: boolean;
     partitions?: number;
 }
 
@@ -55,6 +61,8 @@ export interface QueueInfo extends Required<QueueRules> {
     locked: number | null;
     waiting: number | null;
     delayed: number | null;
+    /** These jobs wait for a batch. They are a part of `waiting`. */
+    followers: number | null;
     dead: number | null;
     written: number | null;
     oldest_ready_ms: number | null;
@@ -82,6 +90,8 @@ export interface TakenMessage extends Message {
     /** Since Kontiki 0.6.0. Only a last try that follows another try has it. */
     is_suspect?: boolean;
     priority?: Priority;
+    batch?: string;
+    after?: string;
 }
 
 /** One try of a job. */
@@ -100,7 +110,7 @@ export interface JobInfo extends Message {
     id: string | null;
     state: "ready" | "locked" | "waiting" | "dead" | "finished";
     outcome: "accepted" | "cancelled" | "dropped" | "redriven-or-dropped" | null;
-    why: "delay" | "backoff" | "key" | "key-limit" | "transaction" | null;
+    why: "delay" | "backoff" | "key" | "key-limit" | "transaction" | "batch" | null;
     age_ms: number;
     due_ms: number | null;
     delivery_count: number | null;
@@ -121,6 +131,11 @@ export interface JobInfo extends Message {
     is_cut?: boolean;
     /** `null` in a queue without priorities. */
     priority: Priority | null;
+    /** The job is a member of this batch. */
+    batch: string | null;
+    /** The job follows this batch. */
+    after: string | null;
+    when: When | null;
     /** The newest value of `job.progress` in the running try. */
     progress: unknown;
     /** The value that the handler has returned. Lists lack it. */

@@ -102,6 +102,7 @@ export class Worker<Jobs extends JobTypes<Jobs> = Untyped> {
         this.#handlers = new Handlers(
             log,
             new UnknownNames(checkMs("unknownNameWaitMs", unknownNameWaitMs)),
+            (queue, batch) => client.queue(queue).batchResults(batch),
             client.hooks,
         );
         this.#runner = new Runner(plan, settings, this.#handlers, log);

@@ -21,6 +21,8 @@ export interface Delivery extends Pick<Job, "id" | "key" | "queue" | "partition"
     headers?: [name: string, value: string][];
     limits?: Limits;
     priority?: Priority;
+    batch?: string;
+    after?: string;
     keepsResult: boolean;
 }
 
@@ -53,8 +55,16 @@ export function deliveryOf(message: TakenMessage, keepsResult: boolean, prefix =
         headers,
         limits,
         priority: message.priority,
+        batch: message.batch,
+        after: message.after,
         keepsResult,
     };
+}
+
+/** The part of a worker that its jobs use. */
+interface Host {
+    find(name: string | null): { tries: number };
+    readonly readResults: (queue: string, batch: string) => Promise<Map<string, unknown>>;
 }
 
 export class DeliveredJob implements Job {
@@ -70,14 +80,13 @@ export class DeliveredJob implements Job {
     readonly addedAt: Date;
     readonly headers: Record<string, string>;
     readonly priority: Priority;
+    readonly batch: string | null;
+    readonly after: string | null;
+    readonly #host: Host;
     readonly #onProgress?: (text: string) => void;
     #controller?: AbortController; // made on demand, because it is costly
 
-    constructor(
-        delivery: Delivery,
-        handlers: { find(name: string | null): { tries: number } },
-        onProgress?: (text: string) => void,
-    ) {
+    constructor(delivery: Delivery, handlers: Host, onProgress?: (text: string) => void) {
         this.id = delivery.id;
         [this.name, this.data] = nameAndData(delivery);
         this.key = delivery.key;
@@ -90,7 +99,18 @@ export class DeliveredJob implements Job {
         this.addedAt = new Date(delivery.addedAtMs);
         this.headers = delivery.headers ? Object.fromEntries(delivery.headers) : {};
         this.priority = delivery.priority ?? "normal";
+        this.batch = delivery.batch ?? null;
+        this.after = delivery.after ?? null;
+        this.#host = handlers;
         this.#onProgress = onProgress;
+    }
+
+    get results(): Job["results"] {
+        return async <Result>() =>
+            (this.after === null ? new Map() : await this.#host.readResults(this.queue, this.after)) as Map<
+                string,
+                Result
+            >;
     }
 
     get progress(): (value: unknown) => void {

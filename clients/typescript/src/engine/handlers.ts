@@ -37,6 +37,7 @@ export class Handlers {
     constructor(
         private readonly log: WorkerLog,
         private readonly unknownNames: UnknownNames,
+        readonly readResults: (queue: string, batch: string) => Promise<Map<string, unknown>>,
         hooks: Hook[] = [],
     ) {
         this.#hooks = hooks.filter((hook) => hook.aroundRun !== undefined);

@@ -1,4 +1,4 @@
-import { checkOptions } from "../checks.js";
+import { checkOptions, checkText } from "../checks.js";
 import { Client, type ClientOptions } from "../client.js";
 import { deliveryOf } from "../engine/delivery.js";
 import { reasonOfFailure } from "../engine/handlers.js";
@@ -6,16 +6,17 @@ import { shortLine } from "../engine/verdict.js";
 import { KontikiError, needsBroker, NOT_FOUND } from "../errors.js";
 import { Reject } from "../job.js";
 import type { JobTypes, Untyped } from "../job-types.js";
+import type { Action } from "../letters.js";
 import { Queue } from "../queue.js";
 import { Topic, type SubscriptionRules } from "../topic.js";
 import type { Caller, Request } from "../transport.js";
 import type { Worker } from "../worker.js";
 import { Events, type RecordedEvent } from "./events.js";
-import { Store, type RecordedJob } from "./store.js";
+import { Store, type Entry, type RecordedJob } from "./store.js";
 
 const FOLLOW_UPS_MAX = 10_000; // of one drain
 
-/** Records jobs, and runs them inline. It needs no broker, and ignores the rules of queues. */
+/** Records jobs, and runs them inline. It needs no broker, and ignores the rules of queues but `batches`. */
 export class FakeClient extends Client {
     /** @internal */
     override readonly isFake = true;
@@ -28,7 +29,7 @@ export class FakeClient extends Client {
 
     /** The jobs that have not run, in the order of their adds. */
     get jobs(): RecordedJob[] {
-        return this.#store.ready.map(({ job }) => job);
+        return this.#store.pending.map(({ job }) => job);
     }
 
     /** All published events, in their order. */
@@ -54,13 +55,25 @@ export class FakeClient extends Client {
                 new Promise<Fields>((resolve) => resolve(this.#answer(name, request) as Fields)),
         };
         const queue = new Queue<Jobs>(caller, this.#store, this.hooks, this.waitLimit, name);
-        queue.ensure = queue.unschedule = queue.pause = queue.resume = () => Promise.resolve();
+        queue.unschedule = queue.pause = queue.resume = () => Promise.resolve();
+        queue.ensure = ({ batches } = {}) => {
+            if (batches !== undefined) this.#store.withoutBatches[batches ? "delete" : "add"](name);
+            return Promise.resolve();
+        };
+        queue.redrive = (options = {}) =>
+            new Promise((resolve) => {
+                const { reason } = checkOptions(options, ["reason"]);
+                if (reason !== undefined) checkText("reason", reason);
+                const isChosen = ({ job, info }: Entry) =>
+                    job.queue === name && (reason ?? info.last_error) === info.last_error;
+                resolve(this.#store.moveLetters("redrive", isChosen));
+            });
         return queue;
     }
 
     /**
      * Runs the jobs of the worker's queues and their follow-ups, whatever their delays. Gives their number.
-     * It rejects with the first error of a handler, and that job is then dead.
+     * It rejects with the first error of a handler, and that job is then dead. A further call runs the other jobs.
      */
     async drain(worker: Worker): Promise<number> {
         const { queues, group, run } = worker.inline;
@@ -76,9 +89,10 @@ export class FakeClient extends Client {
             if (!entry) return count;
             const {
                 info,
-                job: { id, priority },
+                job: { id, priority, batch, after },
             } = entry;
-            const delivery = { ...deliveryOf({ ...info, priority, delivery_count: 1, receipt: "" }, true), id };
+            const message = { ...info, priority, batch, after, delivery_count: 1, receipt: "" };
+            const delivery = { ...deliveryOf(message, true), id };
             try {
                 const { result, result_error } = await run(delivery, (progress) => (info.progress = progress));
                 this.#store.change(entry, { state: "finished", outcome: "accepted", result, result_error }, "accepted");
@@ -105,18 +119,26 @@ export class FakeClient extends Client {
 
     #answer(queue: string, { method, path, body }: Request): object {
         if (path.startsWith("/api/schedules/")) return {};
+        const action = /^\/api\/topics\/[^/]+\/dead-letters\/(redrive|drop)$/.exec(path)?.[1] as Action | undefined;
+        if (action) {
+            const { first } = (body as { ranges: [{ first: number }] }).ranges[0];
+            return { count: this.#store.moveLetters(action, ({ info }) => info.offset === first), is_complete: true };
+        }
         const [route, query] = path.slice(`/api/queues/${queue}`.length).split("?");
-        if (route === "/purge") return { purged: this.#store.end("dropped", (job) => job.queue === queue) };
+        if (route === "/purge") return { purged: this.#store.end("dropped", ({ job }) => job.queue === queue) };
+        const parameters = new URLSearchParams(query);
+        if (route === "/batch") return this.#store.batches.describe(queue, parameters.get("name")!);
+        if (route === "/batch/results") return this.#store.batches.results(queue, parameters.get("name")!);
         if (route === "/job") {
-            const parameters = new URLSearchParams(query);
             return this.#store.show(queue, parameters.get("id") ?? Number(parameters.get("offset")));
         }
         if (route === "/jobs/cancel-all") {
-            return { count: this.#store.end("cancelled", (job) => job.queue === queue && !job.delayMs), cursor: null };
+            const isReady = ({ job, info }: Entry) => job.queue === queue && info.state === "ready" && !job.delayMs;
+            return { count: this.#store.end("cancelled", isReady), cursor: null };
         }
         if (route !== "/jobs/cancel") throw needsBroker(`${method} ${path}`);
         const { ids } = body as { ids: string[] };
-        if (this.#store.end("cancelled", (job) => job.queue === queue && ids.includes(job.id)) > 0) return {};
+        if (this.#store.end("cancelled", ({ job }) => job.queue === queue && ids.includes(job.id)) > 0) return {};
         throw new KontikiError("No ready job has this id.", { status: 404, code: NOT_FOUND });
     }
 }

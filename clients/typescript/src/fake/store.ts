@@ -1,6 +1,8 @@
-import { KontikiError, NOT_FOUND } from "../errors.js";
+import { BAD_REQUEST, KontikiError, NOT_FOUND } from "../errors.js";
+import type { Action } from "../letters.js";
 import type { Added, PackedJob } from "../new-job.js";
-import { PRIORITIES, type JobInfo, type JobTry, type Priority } from "../types.js";
+import { PRIORITIES, type JobInfo, type JobTry, type Priority, type When } from "../types.js";
+import { Batches, REASON_OF_DEAD_FOLLOWER } from "./batches.js";
 
 /** A job that a FakeClient has got. */
 export interface RecordedJob {
@@ -15,6 +17,9 @@ export interface RecordedJob {
     priority: Priority;
     headers: Record<string, string>;
     ttlMs?: number;
+    batch?: string;
+    after?: string;
+    when?: When;
 }
 
 export interface Entry {
@@ -22,7 +27,7 @@ export interface Entry {
     info: JobInfo;
 }
 
-type Sent = Partial<Pick<RecordedJob, "priority" | "headers">> & {
+type Sent = Partial<Pick<RecordedJob, "priority" | "headers" | "when">> & {
     value: string;
     token: string;
     delay?: string;
@@ -50,6 +55,10 @@ const UNTOUCHED = {
     result_error: null,
 } as const;
 
+function isPending({ info }: Entry): boolean {
+    return info.state === "ready" || info.state === "waiting";
+}
+
 function noteTry(info: JobInfo, outcome: JobTry["outcome"]): void {
     const started_ms = (info.started_ms ??= Date.now());
     const ended_ms = outcome === "running" ? null : Math.max(Date.now(), started_ms);
@@ -63,16 +72,25 @@ export class Store {
     readonly #newest = new Map<string, Entry>(); // by queue and id
     readonly #byToken = new Map<string, Added>(); // by queue and token
     readonly #lines = new Map<string, Set<Entry>>(); // the ready jobs, by queue and priority
+    readonly batches = new Batches();
+    /** `ensure` has taken the rule `batches` from these queues. */
+    readonly withoutBatches = new Set<string>();
 
-    get ready(): Entry[] {
-        return this.#all.filter(({ info }) => info.state === "ready");
+    /** The jobs that are ready, or that wait for a batch. */
+    get pending(): Entry[] {
+        return this.#all.filter(isPending);
     }
 
     add(queue: string, jobs: PackedJob[]): Promise<Added[]> {
-        return Promise.resolve(jobs.map((job) => this.#add(queue, job)));
+        return new Promise((resolve) => {
+            this.#checkBatches(queue, jobs);
+            resolve(jobs.map((job) => this.#add(queue, job)));
+            this.#decideFollowers();
+        });
     }
 
     readonly addMany = this.add.bind(this);
+    readonly addWhole = this.add.bind(this);
 
     show(queue: string, idOrOffset: string | number): JobInfo {
         const entry =
@@ -93,48 +111,129 @@ export class Store {
 
     /** The job is no longer ready after it. With an `outcome`, its try begins or ends. */
     change(entry: Entry, fields: Partial<JobInfo>, outcome?: JobTry["outcome"]): Entry {
-        this.#line(entry.job.queue, entry.job.priority).delete(entry);
-        Object.assign(entry.info, { progress: null }, fields);
+        this.#change(entry, fields);
         if (outcome) noteTry(entry.info, outcome);
+        this.#decideFollowers();
         return entry;
     }
 
-    /** Gives the number of the ready jobs that it has ended. */
-    end(outcome: JobInfo["outcome"], isChosen: (job: RecordedJob) => boolean): number {
-        const chosen = this.ready.filter(({ job }) => isChosen(job));
-        for (const entry of chosen) this.change(entry, { state: "finished", outcome });
+    /** Gives the number of the pending jobs that it has ended. */
+    end(outcome: JobInfo["outcome"], isChosen: (entry: Entry) => boolean): number {
+        const chosen = this.pending.filter(isChosen);
+        for (const entry of chosen) this.#change(entry, { state: "finished", outcome });
+        this.#decideFollowers();
+        return chosen.length;
+    }
+
+    /** Gives the number of the dead letters that it has added again, or dropped. */
+    moveLetters(action: Action, isChosen: (entry: Entry) => boolean): number {
+        const chosen = this.#all.filter((entry) => entry.info.state === "dead" && isChosen(entry));
+        for (const entry of chosen) {
+            Object.assign(entry.info, { state: "finished", outcome: "redriven-or-dropped", letter: null });
+            if (action === "drop") continue;
+            this.batches.leave(entry);
+            this.#store({ ...entry.job, delayMs: undefined }, entry.info.value!);
+        }
+        this.#decideFollowers();
         return chosen.length;
     }
 
     clear(): void {
         this.#all.length = 0;
-        for (const map of [this.#newest, this.#byToken, this.#lines]) map.clear();
+        for (const map of [this.#newest, this.#byToken, this.#lines, this.batches]) map.clear();
     }
 
-    #add(queue: string, { id, key, json }: PackedJob): Added {
-        const { value, token, delay, ttl, unique_id, priority = "normal", headers = {} } = JSON.parse(json) as Sent;
+    #change(entry: Entry, fields: Partial<JobInfo>): void {
+        this.#line(entry.job.queue, entry.job.priority).delete(entry);
+        Object.assign(entry.info, { progress: null, why: null }, fields);
+        const { topic, offset, state } = entry.info;
+        if (state === "dead") entry.info.letter = { topic: `dlq.${topic}`, partition: 0, offset };
+        if (state !== "locked") this.batches.noteEnd(entry);
+    }
+
+    #decideFollowers(): void {
+        for (const [entry, decision] of this.batches.decisions()) {
+            if (decision === "kill") this.#change(entry, { state: "dead", last_error: REASON_OF_DEAD_FOLLOWER });
+            else if (decision === "cancel") this.#change(entry, { state: "finished", outcome: "cancelled" });
+            else this.#makeReady(entry);
+        }
+    }
+
+    #makeReady(entry: Entry): void {
+        Object.assign(entry.info, { state: "ready", why: null });
+        this.#line(entry.job.queue, entry.job.priority).add(entry);
+    }
+
+    /** A refusal comes before any job of the request is stored. */
+    #checkBatches(queue: string, jobs: PackedJob[]): void {
+        if (jobs.every(({ batch, after }) => batch === undefined && after === undefined)) return;
+        const refusal = (message: string) => new KontikiError(message, { status: 400, code: BAD_REQUEST });
+        if (this.withoutBatches.has(queue)) {
+            throw refusal(`A job has batch or after, but the queue '${queue}' lacks the rule batches.`);
+        }
+        const holders = new Map<string, Pick<RecordedJob, "batch">>();
+        for (const { batch, json } of jobs) {
+            const { unique_id, token } = JSON.parse(json) as Sent;
+            if (unique_id === undefined || this.#byToken.has(`${queue} ${token}`)) continue;
+            const holder = holders.get(unique_id) ?? this.#holderOf(queue, unique_id)?.job ?? { batch };
+            if (batch !== undefined && holder.batch !== batch) {
+                throw refusal(
+                    `A member of '${batch}' repeats the unique id '${unique_id}' of a job outside its batch.`,
+                );
+            }
+            holders.set(unique_id, holder);
+        }
+    }
+
+    #holderOf(queue: string, uniqueId: string): Entry | undefined {
+        const last = this.#newest.get(`${queue} ${uniqueId}`);
+        return last?.job.uniqueId && isPending(last) ? last : undefined;
+    }
+
+    #add(queue: string, { id, key, batch, after, json }: PackedJob): Added {
+        const {
+            value,
+            token,
+            delay,
+            ttl,
+            unique_id,
+            when,
+            priority = "normal",
+            headers = {},
+        } = JSON.parse(json) as Sent;
         const known = this.#byToken.get(`${queue} ${token}`);
         if (known) return known;
-        const last = this.#newest.get(`${queue} ${id}`);
-        if (unique_id && last?.job.uniqueId && last.info.state === "ready") {
-            return { id, partition: 0, offset: last.info.offset, isRepeat: true };
-        }
+        const holder = unique_id && this.#holderOf(queue, unique_id);
+        if (holder) return { id, partition: 0, offset: holder.info.offset, isRepeat: true };
         const { name, data } = JSON.parse(value) as RecordedJob;
-        const offset = this.#all.length;
         const delayMs = delay === undefined ? undefined : parseInt(delay);
+        const job: RecordedJob = { queue, id, name, data, key, delayMs, uniqueId: unique_id, priority, headers };
+        if (ttl !== undefined) job.ttlMs = parseInt(ttl);
+        if (batch !== undefined) job.batch = batch;
+        if (after !== undefined) job.after = after;
+        if (when !== undefined) job.when = when;
+        const added = { id, partition: 0, offset: this.#store(job, value), isRepeat: false };
+        this.#byToken.set(`${queue} ${token}`, added);
+        return added;
+    }
+
+    /** Gives the job's offset. */
+    #store(job: RecordedJob, value: string): number {
+        const { queue, id, name, key, priority, headers, batch = null, after = null } = job;
+        const offset = this.#all.length;
         const pairs = Object.entries(headers).map(([name, value]) => ({ name, value }));
         const message = { topic: queue, offset, timestamp_ms: Date.now(), key: key ?? null, value, headers: pairs };
+        const when = after === null ? null : (job.when ?? "accepted");
         const entry: Entry = {
-            job: { queue, id, name, data, key, delayMs, uniqueId: unique_id, priority, headers },
-            info: { ...UNTOUCHED, ...message, id, name, priority, history: [] },
+            job,
+            info: { ...UNTOUCHED, ...message, id, name, priority, batch, after, when, history: [] },
         };
-        if (ttl !== undefined) entry.job.ttlMs = parseInt(ttl);
-        const added = { id, partition: 0, offset, isRepeat: false };
         this.#all.push(entry);
         this.#newest.set(`${queue} ${id}`, entry);
-        this.#byToken.set(`${queue} ${token}`, added);
-        this.#line(queue, priority).add(entry);
-        return added;
+        this.batches.join(entry);
+        if (after === null) this.#makeReady(entry);
+        else Object.assign(entry.info, { state: "waiting", why: "batch" });
+        return offset;
     }
 
     #line(queue: string, priority: Priority): Set<Entry> {

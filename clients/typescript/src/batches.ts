@@ -1,0 +1,49 @@
+// Reads the counts and the results of a batch. `topic` is the cluster's name for its queue.
+import { checkBatchName } from "./batch-fields.js";
+import { KontikiError, NOT_FOUND } from "./errors.js";
+import { decode } from "./json.js";
+import { callUnless, type Caller, type Request } from "./transport.js";
+
+/** The numbers count members. Every end but an acceptance is `failed`. */
+export interface BatchInfo {
+    name: string;
+    total: number;
+    unfinished: number;
+    accepted: number;
+    failed: number;
+}
+
+export interface ResultPage {
+    results: { id: string | null; offset: number; result: string | null; result_error: string | null }[];
+    cursor: string | null;
+}
+
+export async function describeBatch(caller: Caller, topic: string, name: string): Promise<BatchInfo | null> {
+    return callUnless(caller, requestOf(topic, "batch", name), NOT_FOUND);
+}
+
+/** Gives a result for each accepted member, or throws. */
+export async function readResults(caller: Caller, topic: string, name: string): Promise<Map<string, unknown>> {
+    const first = requestOf(topic, "batch/results", name);
+    const results = new Map<string, unknown>();
+    for (let request = first; ;) {
+        const page = await caller.call<ResultPage>(request);
+        for (const row of page.results) {
+            // A queue with batches has one partition.
+            let id = row.id ?? `0-${row.offset}`;
+            if (row.result_error !== null) {
+                throw new KontikiError(`The member '${id}' of the batch '${name}' has no result: ${row.result_error}`);
+            }
+            // Members may share an id, and none of their results may get lost.
+            while (results.has(id)) id += `#${row.offset}`;
+            results.set(id, decode(row.result));
+        }
+        if (page.cursor === null) return results;
+        request = { ...first, path: `${first.path}&cursor=${encodeURIComponent(page.cursor)}` };
+    }
+}
+
+function requestOf(topic: string, route: string, name: string): Request {
+    const query = `name=${encodeURIComponent(checkBatchName("The name of a batch", name))}`;
+    return { method: "GET", path: `/api/queues/${topic}/${route}?${query}`, since: "0.6.0" };
+}
