@@ -13,11 +13,13 @@ from weakref import WeakValueDictionary
 
 from ._errors import KontikiError, Unavailable, with_sentence
 from ._last_refusal import LastRefusal
-from ._new_job import Added, PackedJob
+from ._new_job import Added, PackedJob, uses_batches
 from ._time import clock
 from ._transport import Request, Transport
 
 JOBS_MAX = 1000  # of a request
+# A queue with the rule `batches` takes more in one request, so that a flow is stored whole.
+JOBS_OF_BATCHES_MAX = 10_000
 BYTES_MAX = 900_000  # of a request with several jobs, which then passes a proxy's usual bound of 1 MiB
 REQUESTS_MAX = 2  # of a queue
 PATIENCE_SECONDS_MAX = 100  # a broker knows a token for two minutes, so a later repeat could store a second job
@@ -180,21 +182,21 @@ def _collecting(route: Route) -> Iterator[list[Added]]:
 
 
 def parts(jobs: list[PackedJob]) -> Iterator[list[PackedJob]]:
-    first = 0
+    first, jobs_max = 0, JOBS_OF_BATCHES_MAX if len(jobs) > JOBS_MAX and uses_batches(jobs) else JOBS_MAX
     while first < len(jobs):
-        count = _count_fitting([job] for job in jobs[first:first + JOBS_MAX])
+        count = _count_fitting(([job] for job in jobs[first:first + jobs_max]), jobs_max=jobs_max)
         yield jobs[first:first + count]
         first += count
 
 
-def _count_fitting(lists: Iterable[list[PackedJob]], keys: Container[str | None] = ()) -> int:
+def _count_fitting(lists: Iterable[list[PackedJob]], keys: Container[str | None] = (), jobs_max: int = JOBS_MAX) -> int:
     """The number of first lists that fit into one request, and that have none of the keys."""
     count = job_count = size = 0
     for jobs in lists:
         for job in jobs:
             job_count += 1
             size += len(job.json)
-            if job.key in keys or (count and (job_count > JOBS_MAX or size > BYTES_MAX)):
+            if job.key in keys or (count and (job_count > jobs_max or size > BYTES_MAX)):
                 return count
         count += 1
     return count

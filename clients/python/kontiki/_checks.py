@@ -66,7 +66,8 @@ def batch_name(name: str, value: str) -> str:
 
 def batch_fields(batch: str | None, after: str | None, when: When | None, has_delay: bool) -> dict[str, str]:
     """Returns those that are given. A broker refuses the same, but only after the earlier requests of a call."""
-    fields = {name: batch_name(name, value) for name, value in (("batch", batch), ("after", after)) if value is not None}
+    names = {"batch": batch, "after": after}
+    fields = {field: batch_name(field, name) for field, name in names.items() if name is not None}
     if when is not None:
         if when not in get_args(When):
             raise ValueError(f"when must be accepted, failed or ended, not {when!r}.")

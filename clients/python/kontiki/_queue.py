@@ -99,14 +99,14 @@ class Queue:
         return self.add_many([job])[0]
 
     def add_many(self, jobs: Iterable[NewJob]) -> list[Added]:
-        """Stores any number of jobs in their order, in requests of up to 1,000. An error says how many are stored."""
+        """Stores any number of jobs in their order, in requests of up to 900 KB. An error says how many are stored."""
         with hooked(self._hooks, self.name, checked_jobs(jobs, self.name)) as jobs:
             return self._store(pack_jobs(jobs, self._encoder))
 
     def add_flow(self, steps: Iterable[Step], on_failure: NewJob | None = None, name: str | None = None) -> Flow:
         """Stores jobs that run step by step. It needs the rule `batches`.
 
-        Up to 1,000 jobs and 900 KB are stored whole or not at all. A larger flow can only lack its end.
+        Up to 900 KB of JSON are stored whole or not at all. A larger flow can only lack its end.
 
         Args:
             steps: Each is a job or a list of jobs, and runs once all jobs of the step before are accepted.

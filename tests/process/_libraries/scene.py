@@ -17,6 +17,9 @@ HERE = Path(__file__).resolve().parent
 LANGUAGES = {"python": (sys.executable, HERE / "application.py"), "typescript": ("node", HERE / "application.mjs")}
 PROGRAMS = LANGUAGES | {way: (sys.executable, HERE / "python_worker.py", way)
                         for way in ("threads", "asyncio", "fork", "spawn", "forkserver")}
+FLOW_PROGRAMS = {"python-flows": (sys.executable, HERE / "flow_application.py"),
+                 "typescript-flows": ("node", HERE / "flow_application.mjs")}
+PROGRAMS |= FLOW_PROGRAMS
 LONG_LOCK_MS = 300_000
 SHORT_LOCK_MS = 6000
 
