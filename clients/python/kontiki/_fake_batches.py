@@ -5,10 +5,10 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ._errors import NOT_FOUND, KontikiError
+from ._flow import REASON_OF_DEAD_FOLLOWER
 from ._types import BatchInfo
 
 Entry = dict[str, Any]
-REASON_OF_DEAD_FOLLOWER = "a member of its batch has failed"
 
 
 @dataclass

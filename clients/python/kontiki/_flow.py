@@ -7,6 +7,8 @@ from typing import Any, NamedTuple
 from . import _checks
 from ._new_job import Added, NewJob, checked_job
 
+REASON_OF_DEAD_FOLLOWER = "a member of its batch has failed"
+
 Step = NewJob | Iterable[NewJob]
 # It gets the words that name a job's place in the flow, and the job as the caller has given it.
 Convert = Callable[[str, Any], NewJob]

@@ -178,12 +178,11 @@ def every_other_end_is_a_failure(flows):
     flows.add_flow([job("d"), job("e"), job("f")], name="g")
     same(flows.cancel("e"), True)
     flows.shows("f", **DEAD_FOLLOWER)
-    flows.add("job", [], id="h", after="g/1", when="failed")
     flows.add_many([job("x", batch="x", after="y"), job("y", batch="y", after="x")])
-    same(flows.cancel_ready() >= 1, True)
+    same(flows.cancel_ready(), 1)
     flows.counts("g/1", failed=1)
     flows.shows("x y", **WAITING)
-    flows.purge()
+    same(flows.purge(), 2)
     flows.counts("x", failed=1)
     flows.add("job", [], id="last")
     flows.runs("last")
@@ -198,8 +197,9 @@ def equal_ids_shorten_no_list(flows):
 
 def a_lost_result_raises(flows):
     flows.add_flow([[job("a", "return", 1), job("b", "return", "x" * 300_000)], job("c", "results")], name="f")
-    flows.work(2)
-    flows.refuses("member b of the batch 'f/1' has no result", "batch_results", "f/1")
+    seen = flows.runs("a b", "c")
+    message = flows.refuses("member '?b'? of the batch 'f/1' has no result", "batch_results", "f/1")["message"]
+    has(seen["c"]["error"], kind="KontikiError", message=message)
 
 
 def a_repeat_counts_nothing_and_stays_in_its_batch(flows):

@@ -1,0 +1,231 @@
+"""What only Python has for flows: tasks, hooks, encoders and child processes. Also the manual's recipes."""
+import asyncio
+import re
+import threading
+import unittest
+from contextlib import contextmanager
+from decimal import Decimal
+
+from _cluster import HANG_SECONDS
+from _libraries import ROOT
+from _libraries.proxy import SILENCE, Proxy
+from _libraries.python import FakeClient, PythonTest, kontiki, recipe
+from _libraries.scene import until
+
+TASKS = """
+import decimal, os, kontiki
+app = kontiki.App(kontiki.Client("http://localhost:9094", encoder=kontiki.Encoder()))
+
+@app.task
+def price(cents):
+    return decimal.Decimal(cents) / 100
+
+@app.task(tries=1)
+def total():
+    return sum(kontiki.current_job().results().values())
+
+@app.task(tries=1)
+def forking():
+    if (child := os.fork()) == 0:
+        try:
+            kontiki.current_job().results()
+        except kontiki.KontikiError:
+            os._exit(7)
+        os._exit(0)
+    return [os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]), len(kontiki.current_job().results())]
+"""
+
+
+def app_of(client, **options):
+    app = kontiki.App(client, **options)
+
+    @app.task(name="f")
+    def f(number):
+        return 12 // number
+
+    @app.task(name="g")
+    def g():
+        return list(kontiki.current_job().results().values())
+    return app, f, g
+
+
+class WithoutBroker(unittest.TestCase):
+    def test_the_page_for_celery(self):
+        page = (ROOT / "docs/learn/from-celery.md").read_text()
+        rows = re.findall(r"^\| `(group|chain|chord|link_error)\b.*`([^`]+)` \|$", page, re.M)
+        wanted = {"group": [6, 4], "chain": [12, [12]], "chord": [6, 4, [6, 4]], "link_error": [2]}
+        self.assertEqual([name for name, _ in rows], list(wanted))
+        for name, code in rows:
+            app, f, g = app_of(FakeClient())
+            added = eval(code, {"app": app, "f": f, "g": g, "undo": g, "xs": [2, 3], "steps": [f.job(6)]})
+            app.client.drain(app.worker())
+            self.assertEqual([f.queue.wait(one) for one in getattr(added, "jobs", added)], wanted[name])
+
+    def test_the_next_drain_runs_on_failure(self):
+        app, f, g = app_of(FakeClient())
+        flow = asyncio.run(app.add_flow_async([[f.job(3), f.job(0)]], on_failure=g.job(), name="n"))
+        self.assertEqual([(job.batch, job.after, job.when) for job in app.client.jobs],
+                         [("n/1", None, None), ("n/1", None, None), (None, "n/1", "failed")])
+        self.assertRaises(ZeroDivisionError, app.client.drain, app.worker())
+        self.assertEqual(asyncio.run(app.client.drain_async(app.worker())), 1)
+        self.assertEqual(g.queue.wait(flow.on_failure), [4])
+
+    def test_a_step_keeps_its_arguments_options_and_queue(self):
+        app, f, g = app_of(FakeClient())
+        self.assertRaisesRegex(TypeError, "wrong arguments", f.job)
+        elsewhere = g.using(queue="other").job()
+        self.assertRaisesRegex(ValueError, "belongs to the queue 'other'", app.add_flow, [f.job(1), elsewhere])
+        self.assertRaisesRegex(ValueError, "belongs to the queue 'other'", f.queue.add_many, [elsewhere])
+        self.assertRaisesRegex(TypeError, "Step 1 must be", app.add_flow, [f])
+        self.assertRaisesRegex(TypeError, "task.job", app.add_flow, [{"name": "f"}])
+        self.assertEqual([app.client.jobs, app.add_flow([[]]).jobs], [[], []])
+        step = f.using(key="ada", priority="high").job(1)
+        app.add_flow([step, step], name="n")
+        g.using(after="n/2", when="ended", batch="outer").add()
+        self.assertEqual([(job.key, job.priority, job.batch, job.when) for job in app.client.jobs],
+                         [("ada", "high", "n/1", None), ("ada", "high", "n/2", "accepted"),
+                          (None, "normal", "outer", "ended")])
+        self.assertNotIn("batch", step)
+
+    def test_the_rules_of_an_app_can_forbid_flows(self):
+        app, f, _ = app_of(FakeClient(), rules={"default": {"batches": False}})
+        self.assertRaisesRegex(kontiki.KontikiError, "batches", app.add_flow, [f.job(1)])
+
+    def test_a_hook_surrounds_a_whole_flow(self):
+        calls = []
+
+        class Noting(kontiki.Hook):
+            @contextmanager
+            def around_add(self, queue, jobs):
+                calls.append([job.name for job in jobs])
+                for job in jobs:
+                    job.headers["tenant"] = "ada"
+                yield
+
+        client = FakeClient(hooks=[Noting()])
+        client.queue("q").add_flow([({"name": name} for name in "ab"), {"name": "c"}], {"name": "undo"})
+        self.assertEqual(calls, [["a", "b", "c", "undo"]])
+        self.assertEqual([job.headers for job in client.jobs], [{"tenant": "ada"}] * 4)
+
+
+class WithBroker(PythonTest):
+    def run_worker(self, worker):
+        thread = threading.Thread(target=worker.run, daemon=True)
+        thread.start()
+        self.addCleanup(thread.join)
+        self.addCleanup(worker.stop)
+
+    def test_only_a_flow_sets_the_rule(self):
+        app, f, g = app_of(self.library)
+        app.declare()
+        f.add(1)
+        self.assertIs(f.queue.describe()["batches"], False)
+        flow = f.queue.add_flow([f.job(2), g.job()])
+        self.assertIs(f.queue.describe()["batches"], True)
+        self.run_worker(app.worker())
+        self.assertEqual(g.queue.wait(flow.jobs[-1], HANG_SECONDS), [6])
+
+        added = asyncio.run(g.using(queue="new", after="nothing").add_async())
+        self.assertEqual(self.library.queue("new").get(added.id)["after"], "nothing")
+
+    def test_a_queue_with_partitions_refuses_only_flows(self):
+        app, f, _ = app_of(self.library, rules={"default": {"partitions": 2}})
+        with self.assertNoLogs("kontiki"):
+            app.declare()
+        self.assertRaisesRegex(kontiki.KontikiError, "No job is stored.*one partition", app.add_flow, [f.job(1)])
+        self.assertEqual(f.add(1).offset, 0)
+
+    def test_the_command_gives_results_to_its_children(self):
+        self.save("tasks.py", TASKS)
+        self.program("-m", "kontiki", "worker", "tasks:app", "--processes", "1", "--max-jobs", "2").logs("has started")
+        self.program("-c", """if True:
+            from tasks import *
+            flow = app.add_flow([[price.job(110), price.job(225)], [total.job(), forking.job(), total.job()]])
+            results = [total.queue.wait(one) for one in flow.jobs[2:]]
+            assert results == [decimal.Decimal("3.35"), [7, 2], decimal.Decimal("3.35")], results
+            """).ends()
+
+    def test_a_child_that_waits_for_results_times_out(self):
+        proxy = self.enterContext(Proxy(self.broker))
+        self.addCleanup(proxy.shutdown)
+        proxy.fate = lambda path: SILENCE if "/batch/results" in path else None
+        queue = self.library.queue("q")
+        queue.ensure(batches=True, results_ms=60_000, backoff_ms=0)
+        added = queue.add("job", after="nothing", timeout=0.5, tries=1)
+        self.save("work.py", f"""if True:
+            import kontiki
+            worker = kontiki.Worker(kontiki.Client("{proxy.url}"), "q", processes=1, start_method="fork")
+            worker.handle("job", lambda job: job.results())
+            worker.run()""")
+        self.program("work.py")
+        self.assertRaisesRegex(kontiki.JobFailed, "timeout", queue.wait, added, HANG_SECONDS)
+        proxy.fate = lambda path: None
+        self.assertEqual(queue.wait(queue.add("job", after="nothing"), HANG_SECONDS), {})
+
+    def test_results_pass_the_encoder(self):
+        client = self.enterContext(kontiki.Client(self.url, encoder=kontiki.Encoder()))
+        app, f, _ = app_of(client)
+        flow = app.add_flow([f.using(id="a").job(Decimal(4))])
+        self.run_worker(app.worker())
+        f.queue.wait(flow.jobs[0], HANG_SECONDS)
+        self.assertEqual(repr(f.queue.batch_results(flow.batches[0])), "{'a': Decimal('3')}")
+
+    def recipes(self, print_job):
+        """Runs the page's two handlers, with another handler for the other queue."""
+        names = {}
+        text = recipe("flows.md", "hand_over").replace("http://localhost:9094", self.url)
+        exec(text.partition("worker = ")[0], names)
+        self.addCleanup(names["client"].close)
+        worker = kontiki.Worker(self.library, ["print-orders", "printer"], 2, on_error=lambda *_: None)
+        worker.handle("wait", names["wait_for_printer"])
+        worker.handle("print", print_job)
+
+        def fail_after_the_first_add(job):
+            id = names["hand_over"](job)
+            if job.attempt == 1:
+                raise ValueError("The handler runs twice.")
+            return id
+        worker.handle("hand over", fail_after_the_first_add, backoff=0)
+        self.run_worker(worker)
+        return names["orders"], names["printer"]
+
+    def test_the_recipes_add_one_job_each_and_hold_the_follower(self):
+        may_print = threading.Event()
+        self.addCleanup(may_print.set)
+        orders, printer = self.recipes(lambda job: may_print.wait(HANG_SECONDS) and job.data.upper())
+        flow = orders.add_flow([{"name": "wait", "data": "poster"}, {"name": "hand over"}])
+        until("the member has snoozed twice", lambda: sum(
+            one["outcome"] == "snoozed" for one in orders.get(flow.jobs[0].id)["history"] or ()) >= 2)
+        self.assertEqual(orders.get(flow.jobs[1].id)["why"], "batch")
+        may_print.set()
+        self.assertEqual(printer.wait(orders.wait(flow.jobs[1], HANG_SECONDS), HANG_SECONDS), "INVOICE FOR POSTER")
+        self.assertEqual(printer.add("print", "next").offset, 2)
+
+    def test_a_failure_in_the_other_queue_fails_the_flow_until_a_redrive(self):
+        def print_job(job):
+            if job.offset == 0:
+                raise kontiki.Reject("out of paper")
+            return job.data.upper()
+        orders, printer = self.recipes(print_job)
+        flow = orders.add_flow([{"name": "wait", "data": "poster"}, {"name": "hand over"}])
+        self.assertRaisesRegex(kontiki.JobFailed, "out of paper", orders.wait, flow.jobs[0], HANG_SECONDS)
+        self.assertRaisesRegex(kontiki.JobFailed, "member of its batch", orders.wait, flow.jobs[1], HANG_SECONDS)
+        until("both have letters", lambda: orders.describe()["dead"] == 2)
+        self.assertEqual(orders.redrive(), 2)
+        self.assertEqual(printer.wait(orders.wait(flow.jobs[1].id, HANG_SECONDS), HANG_SECONDS), "INVOICE FOR POSTER")
+
+
+class BelowTheLevel(PythonTest):
+    def cluster(self, *ids):
+        return super().cluster(*ids, options=["--feature-level", "10"])
+
+    def test_tasks_work_and_a_flow_names_the_level(self):
+        app, f, _ = app_of(self.library)
+        with self.assertNoLogs("kontiki"):
+            app.declare()
+        self.assertRaisesRegex(kontiki.KontikiError, "No job is stored.*level 11", app.add_flow, [f.job(1)])
+        self.assertEqual(f.add(1).offset, 0)
+
+
+if __name__ == "__main__":
+    unittest.main()
