@@ -6,11 +6,13 @@ import kontiki
 from django.contrib.auth.models import User
 from django.db import transaction
 from django.tasks import default_task_backend as backend
-from django.tasks import task, task_backends
+from django.tasks import signals, task, task_backends
 from django.utils import timezone
 from kontiki.django import add_flow, job, using
 
-from .work import echo, find_nobody
+from .checks import once as ended
+from .tasks import count_users, welcome
+from .work import echo, find_nobody, note
 
 check = unittest.TestCase()
 
@@ -36,11 +38,6 @@ def give_an_object():
     return object()
 
 
-def ended(result):
-    from .checks import once
-    return once(result)
-
-
 def queue():
     return backend.client.queue("default")
 
@@ -62,7 +59,6 @@ def beside_a_worker(page):
     check.assertIn("cannot be stored", ended(add_flow([job(give_an_object), job(collect)]).jobs[1]).errors[0].traceback)
 
     User.objects.get_or_create(username="ada")
-    from .tasks import count_users, welcome
     names = {"User": User, "welcome": welcome, "count_users": count_users}
     exec(page, names)
     check.assertEqual([ended(one).return_value for one in names["flow"].jobs], ["Welcome, ada", 1])
@@ -80,6 +76,9 @@ def mistakes():
 def with_other_backends():
     def statuses(flow):
         return [one.status for one in (*flow.jobs, flow.on_failure)]
+    # This receiver needs Kontiki's job.
+    for signal in (signals.task_started, signals.task_finished):
+        signal.disconnect(note)
     good, bad = job(echo.using(backend="inline"), 1), job(find_nobody.using(backend="inline"))
     check.assertEqual(statuses(add_flow([good, good], good)), ["SUCCESSFUL", "SUCCESSFUL", "FAILED"])
     check.assertEqual(statuses(add_flow([[bad, good], good, good], good)),
