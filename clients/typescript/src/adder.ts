@@ -7,8 +7,9 @@ import type { Place } from "./types.js";
 
 const JOBS_MAX = 1000; // of a request
 const CHARACTERS_MAX = 300_000; // of a request with several jobs, which then passes a proxy's usual bound of 1 MiB
-/** A broker stores a request of this size whole or not at all. */
+/** A queue with batches stores a request within these bounds whole, if its records fit into max.message.bytes. */
 const WHOLE_BYTES_MAX = 900_000;
+const WHOLE_JOBS_MAX = 10_000;
 const REQUESTS_MAX = 2; // of a queue
 const HALVED_CALLS_MIN = 32;
 const PATIENCE_MS_MAX = 100_000; // a broker knows a token for two minutes, so a later repeat could store a second job
@@ -102,7 +103,9 @@ export class Adder {
     /** Keeps the jobs in one request if a broker stores that whole. Otherwise it is like `addMany`. */
     addWhole(queue: string, jobs: PackedJob[]): Promise<Added[]> {
         const bytes = jobs.reduce((sum, { json }) => sum + Buffer.byteLength(json) + 1, bodyOf([]).length - 1);
-        return jobs.length <= JOBS_MAX && bytes <= WHOLE_BYTES_MAX ? this.add(queue, jobs) : this.addMany(queue, jobs);
+        return jobs.length <= WHOLE_JOBS_MAX && bytes <= WHOLE_BYTES_MAX
+            ? this.add(queue, jobs)
+            : this.addMany(queue, jobs);
     }
 
     #flush(lane: Lane): void {

@@ -48,8 +48,9 @@ export function planFlow(
         const fields = { batch: `${name}/${batches.length + 1}`, after: batches.at(-1) };
         if (isList(step)) {
             if (step.length === 0) continue;
-            for (const [at, job] of step.entries())
+            for (const [at, job] of step.entries()) {
                 jobs.push(placed(job, `Job ${at + 1} of step ${index + 1}`, fields));
+            }
         } else {
             jobs.push(placed(step, `Step ${index + 1}`, fields));
         }

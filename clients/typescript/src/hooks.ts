@@ -1,6 +1,6 @@
 // The application's code around each add and each run.
 import type { Job } from "./job.js";
-import type { Added } from "./new-job.js";
+import { headersIn, naming, packJob, type Added, type GivenJob, type PackedJob } from "./new-job.js";
 
 /** A job on its way into a queue. A hook may change its headers. */
 export interface OutgoingJob {
@@ -27,6 +27,28 @@ export function checkHooks(hooks: readonly Hook[]): Hook[] {
     };
     if (typeof hooks?.every === "function" && hooks.every(isHook)) return [...hooks];
     throw new TypeError("hooks must be a list of objects with the method aroundAdd or aroundRun.");
+}
+
+/** Packs all jobs inside the hooks, so `send` gets none unless each has passed its checks. */
+export async function addWithHooks(
+    hooks: readonly Hook[],
+    queue: string,
+    jobs: GivenJob[],
+    send: (packed: PackedJob[]) => Promise<Added[]>,
+): Promise<Added[]> {
+    if (jobs.length === 0) return [];
+    const shown = jobs.map((job) => ({
+        name: job.name,
+        data: job.data,
+        headers: naming(job, () => headersIn(job.options)),
+    }));
+    const pack = (job: GivenJob, index: number) =>
+        naming(job, () => packJob(job.name, job.data, { ...job.options, headers: shown[index]!.headers }));
+    return around(
+        hooks,
+        (hook, next) => hook.aroundAdd?.(queue, shown, next),
+        () => send(jobs.map(pack)),
+    );
 }
 
 /** The first hook is the outermost. */

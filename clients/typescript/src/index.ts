@@ -6,6 +6,7 @@ export type { Hook, OutgoingJob } from "./hooks.js";
 export type { JobFilter, WaitOptions } from "./job-lookup.js";
 export type { HandlerOf, JobOf, JobTypes } from "./job-types.js";
 export { Reject, Retry, Snooze, type Job } from "./job.js";
+export type { LetterFilter } from "./letters.js";
 export type { Logger } from "./logger.js";
 export type { Added, AddOptions, NewJob, NewJobOf } from "./new-job.js";
 export { Queue } from "./queue.js";

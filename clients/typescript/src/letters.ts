@@ -1,8 +1,27 @@
 // Dead letters.
-import { checkText } from "./checks.js";
+import { checkBatchName } from "./batch-fields.js";
+import { checkOptions, checkText } from "./checks.js";
 import type { Caller, Request } from "./transport.js";
 
 export type Action = "redrive" | "drop";
+
+/** A letter must match each given field. */
+export interface LetterFilter {
+    /** The whole reason. */
+    reason?: string;
+    /** Chooses the members of this batch. */
+    batch?: string;
+    /** Chooses the followers of this batch. */
+    after?: string;
+}
+
+export function checkLetterFilter(filter: LetterFilter): LetterFilter {
+    const { reason, batch, after } = checkOptions(filter, ["reason", "batch", "after"]);
+    if (reason !== undefined) checkText("reason", reason);
+    if (batch !== undefined) checkBatchName("batch", batch);
+    if (after !== undefined) checkBatchName("after", after);
+    return { reason, batch, after };
+}
 
 /** The cluster's name for the rule `dead_letters`. A broker wants `dlq.` at its start. */
 export function letterTopic(prefix: string, name: string): string {
@@ -14,7 +33,7 @@ export async function moveLetters(
     caller: Caller,
     topic: string,
     action: Action,
-    choice: { topic: string; reason?: string; ranges?: unknown },
+    choice: LetterFilter & { topic: string; ranges?: unknown },
 ): Promise<number> {
     if (choice.reason !== undefined) checkText("reason", choice.reason);
     const path = `/api/topics/${topic}/dead-letters/${action}`;

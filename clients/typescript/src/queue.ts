@@ -3,7 +3,7 @@ import { describeBatch, readResults, type BatchInfo } from "./batches.js";
 import { checkMs, checkOptions, checkQueueName, checkText } from "./checks.js";
 import { CONFLICT, KontikiError, NOT_FOUND } from "./errors.js";
 import { planFlow, type Flow, type FlowOptions, type FlowStep } from "./flow.js";
-import { around, type Hook } from "./hooks.js";
+import { addWithHooks, around, type Hook } from "./hooks.js";
 import {
     awaitResult,
     decoded,
@@ -15,8 +15,8 @@ import {
     type WaitOptions,
 } from "./job-lookup.js";
 import type { DataOf, JobTypes, NameOf, ResultOf, Untyped } from "./job-types.js";
-import { moveLetters, type Action } from "./letters.js";
-import { headersIn, jobValue, naming, packJob } from "./new-job.js";
+import { checkLetterFilter, moveLetters, type Action, type LetterFilter } from "./letters.js";
+import { headersIn, jobValue, packJob } from "./new-job.js";
 import type { AddArguments, Added, AddOptions, Awaitable, GivenJob, NewJob, NewJobOf } from "./new-job.js";
 import { ensureQueue } from "./rules.js";
 import { deleteSchedule, putSchedule, type ScheduleOptions } from "./schedules.js";
@@ -81,7 +81,7 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
 
     /**
      * Stores steps, of which each waits until all jobs of the one before are accepted. It needs the rule `batches`.
-     * Up to 1,000 jobs and 900 KB are stored whole or not at all. A larger flow is stored as by `addMany`.
+     * A flow of up to 900 KB is stored whole or not at all. A larger flow is stored as by `addMany`.
      *
      * @param steps A step is a job, or a list of jobs. Empty steps are left out.
      * @example
@@ -165,12 +165,12 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
         return (await this.#transport.call<{ purged: number }>(request)).purged;
     }
 
-    /** Adds the queue's dead letters again, or only those with this whole reason. Gives their number. */
-    async redrive(options: { reason?: string } = {}): Promise<number> {
-        const { reason } = checkOptions(options, ["reason"]);
+    /** Adds the queue's dead letters again, or only those that match. Gives their number. */
+    async redrive(options: LetterFilter = {}): Promise<number> {
+        const filter = checkLetterFilter(options);
         const { dead_letters } = await this.describe();
         if (!dead_letters) throw new KontikiError(`The queue '${this.name}' keeps no dead letters.`);
-        return moveLetters(this.#transport, dead_letters, "redrive", { topic: this.#topic, reason });
+        return moveLetters(this.#transport, dead_letters, "redrive", { topic: this.#topic, ...filter });
     }
 
     /** Makes a new job of one dead letter, by its job's id or place. Gives `false` unless that job is dead. */
@@ -274,20 +274,8 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
         await deleteSchedule(this.#transport, this.#topic, id);
     }
 
-    async #addWithHooks(jobs: GivenJob[], way: "addMany" | "addWhole" = "addMany"): Promise<Added[]> {
-        if (jobs.length === 0) return [];
-        const shown = jobs.map((job) => ({
-            name: job.name,
-            data: job.data,
-            headers: naming(job, () => headersIn(job.options)),
-        }));
-        const send = () => {
-            const packed = jobs.map((job, index) =>
-                naming(job, () => packJob(job.name, job.data, { ...job.options, headers: shown[index]!.headers })),
-            );
-            return this.#adder[way](this.#topic, packed);
-        };
-        return around(this.#hooks, (hook, next) => hook.aroundAdd?.(this.name, shown, next), send);
+    #addWithHooks(jobs: GivenJob[], way: "addMany" | "addWhole" = "addMany"): Promise<Added[]> {
+        return addWithHooks(this.#hooks, this.name, jobs, (packed) => this.#adder[way](this.#topic, packed));
     }
 
     async #find(job: Place | string): Promise<JobInfo | null> {

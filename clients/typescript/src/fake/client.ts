@@ -1,4 +1,4 @@
-import { checkOptions, checkText } from "../checks.js";
+import { checkOptions } from "../checks.js";
 import { Client, type ClientOptions } from "../client.js";
 import { deliveryOf } from "../engine/delivery.js";
 import { reasonOfFailure } from "../engine/handlers.js";
@@ -6,7 +6,7 @@ import { shortLine } from "../engine/verdict.js";
 import { KontikiError, needsBroker, NOT_FOUND } from "../errors.js";
 import { Reject } from "../job.js";
 import type { JobTypes, Untyped } from "../job-types.js";
-import type { Action } from "../letters.js";
+import { checkLetterFilter, type Action } from "../letters.js";
 import { Queue } from "../queue.js";
 import { Topic, type SubscriptionRules } from "../topic.js";
 import type { Caller, Request } from "../transport.js";
@@ -62,10 +62,14 @@ export class FakeClient extends Client {
         };
         queue.redrive = (options = {}) =>
             new Promise((resolve) => {
-                const { reason } = checkOptions(options, ["reason"]);
-                if (reason !== undefined) checkText("reason", reason);
+                const { reason, batch, after } = checkLetterFilter(options);
+                const matches = (wanted: string | undefined, own: string | null) =>
+                    wanted === undefined || wanted === own;
                 const isChosen = ({ job, info }: Entry) =>
-                    job.queue === name && (reason ?? info.last_error) === info.last_error;
+                    job.queue === name &&
+                    matches(reason, info.last_error) &&
+                    matches(batch, info.batch) &&
+                    matches(after, info.after);
                 resolve(this.#store.moveLetters("redrive", isChosen));
             });
         return queue;
