@@ -12,6 +12,7 @@ NUMBER = r"\d+\.\d+\.\d+"
 # The text before each copy.
 COPIES = {
     "clients/python/kontiki/__init__.py": r'^__version__ = "',
+    "package.json": r'^  "version": "',
     "clients/typescript/package.json": r'^  "version": "',
     "clients/typescript/package-lock.json": r'"name": "kontiki",\s+"version": "',
     "clients/typescript/README.md": r"packages/kontiki-",
