@@ -18,7 +18,7 @@ QUEUE_PAGE = PAGE.with_name("queue-figures.md")
 OF_QUEUES = {"kept_results",
              "workers", "rounds", "waiting", "due", "ordered", "backlog", "http_rounds", "idle_worker", "sqs", "jobs",
              "depth", "jobs_by_id", "limits", "job_cores", "libraries", "outbox", "schedules", "many_queues",
-             "share_groups", "priorities", "library_speed", "retrying"}
+             "share_groups", "priorities", "library_speed", "retrying", "flows"}
 
 
 def rows(result: dict[str, Any]) -> Iterator[str]:

@@ -9,6 +9,7 @@ import { setTimeout as sleep } from "node:timers/promises";
  * @property {"kontiki" | "redis" | "postgres"} [store] of library_workers.js
  * @property {boolean} [results] each job gives its data as its result
  * @property {boolean} [priorities] the jobs spread over five levels
+ * @property {number} [members] the jobs come in batches of this size, each with a follower
  * @property {number} [prefetch] of Kontiki's worker
  * @property {[number, number]} [jobMs] the shortest and the longest time of a job that a caller waits for
  * @property {number} [queues] the workers spread over QUEUE0, QUEUE1, ...

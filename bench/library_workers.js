@@ -1,4 +1,4 @@
-// The loads of the scenarios `libraries` and `library_speed`, through Kontiki's library or BullMQ.
+// The loads of the scenarios `libraries`, `library_speed` and `flows`, through Kontiki's library or BullMQ.
 import { EventEmitter, once } from "node:events";
 import { createRequire } from "node:module";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -8,12 +8,16 @@ import { FILLED_AT_ONCE, host, meter, options, port, printRun } from "./job_mete
  * @typedef {object} Library
  * @property {(data: string) => Promise<unknown>} add
  * @property {(jobs: {name: string, data: string, level: number}[]) => Promise<unknown>} addMany
+ * @property {(members: string[], follower: string) => Promise<unknown>} addFlow takes the data of the jobs
  * @property {(handler: (job: {data: string}) => Promise<unknown>, over: Promise<unknown>) => Promise<unknown>} work
  * @property {(data: string) => Promise<unknown>} call adds a job, and gives its result
  * @property {() => Promise<unknown>} [close]
  */
 
 const LEVELS = ["highest", "high", "normal", "low", "lowest"];
+const FLOWS_AT_ONCE = 8;
+/** The broker and the worker are idle again after this time. */
+const REST_MS = 2;
 
 /** @returns {Library} */
 function openKontiki() {
@@ -25,6 +29,8 @@ function openKontiki() {
     call: async (data) => queue.wait(await queue.add("job", data)),
     addMany: (jobs) =>
       queue.addMany(jobs.map(({ level, ...job }) => (options.priorities ? { ...job, priority: LEVELS[level] } : job))),
+    addFlow: (members, follower) =>
+      queue.addFlow([members.map((data) => ({ name: "job", data })), { name: "job", data: follower }]),
     work(handler, over) {
       const worker = new Worker(client, [options.queue], { concurrency: options.workers, prefetch: options.prefetch });
       worker.handle("job", handler);
@@ -35,13 +41,18 @@ function openKontiki() {
 
 /** @returns {Library} */
 function openBullmq() {
-  const { Queue, QueueEvents, Worker, createPostgresBackend } = createRequire(`${options.modules}/`)("bullmq");
+  const { FlowProducer, Queue, QueueEvents, Worker, createPostgresBackend } = createRequire(`${options.modules}/`)(
+    "bullmq",
+  );
   const backend = options.store === "postgres" ? createPostgresBackend : undefined;
   const connection = { host, port: Number(port), ...(backend && { user: "postgres", migrate: true }) };
   const queue = new Queue(options.queue, { connection }, backend);
   const events = options.kind === "wait" ? new QueueEvents(options.queue, { connection }) : undefined;
+  const flows = options.members ? new FlowProducer({ connection }) : undefined;
+  const inFlow = (/** @type {string} */ data) => ({ name: "job", queueName: options.queue, data });
   return {
     add: (data) => queue.add("job", data),
+    addFlow: (members, follower) => flows.add({ ...inFlow(follower), children: members.map(inFlow) }),
     async call(data) {
       await events.waitUntilReady();
       return (await queue.add("job", data)).waitUntilFinished(events);
@@ -55,7 +66,7 @@ function openBullmq() {
       await over;
       await worker.close();
     },
-    close: () => Promise.all([queue.close(), events?.close()]),
+    close: () => Promise.all([queue.close(), events?.close(), flows?.close()]),
   };
 }
 
@@ -117,9 +128,78 @@ async function count() {
   return options.results ? data : undefined;
 }
 
+/** @param {number} members */
+async function fillWithFlows(members) {
+  let added = 0;
+  for (; added < options.backlog; added += FLOWS_AT_ONCE * (members + 1)) {
+    await Promise.all(Array.from({ length: FLOWS_AT_ONCE }, () => library.addFlow(Array(members).fill(data), data)));
+  }
+  console.log(JSON.stringify({ added }));
+}
+
+/** Each caller adds a flow, and then waits for its follower. A follower that overtakes a member fails the run. */
+function runFlows() {
+  const members = options.members ?? 1;
+  const followers = new EventEmitter();
+  const unfinished = /** @type {Record<string, number>} */ ({});
+  const handle = async (/** @type {{data: string}} */ job) => {
+    const [role, caller] = job.data.split(" ", 2);
+    meter.done += 1;
+    if (role === "member") unfinished[caller] -= 1;
+    else followers.emit(caller, unfinished[caller]);
+  };
+  const keepAddingFlows = async (/** @type {string} */ caller) => {
+    const [member, follower] = ["member", "follower"].map((role) => `${role} ${caller}`.padEnd(options.size));
+    while (!meter.isOver) {
+      unfinished[caller] = members;
+      const [[left]] = await Promise.all([
+        once(followers, caller),
+        library.addFlow(Array(members).fill(member), follower),
+      ]);
+      if (left !== 0) throw new Error(`A follower has started with ${left} members unfinished.`);
+    }
+  };
+  return library.work(
+    handle,
+    Promise.all(Array.from({ length: FLOWS_AT_ONCE }, (_, caller) => keepAddingFlows(String(caller)))),
+  );
+}
+
+/**
+ * A round ends when a job starts. It begins with the job's add, or with the end of the one member that the job follows.
+ * @param {boolean} isFollower
+ */
+function timeStarts(isFollower) {
+  const starts = new EventEmitter();
+  let beganAt = 0;
+  let adding = /** @type {Promise<unknown>} */ (Promise.resolve());
+  const handle = async (/** @type {{data: string}} */ job) => {
+    if (job.data === "member") {
+      await adding;
+      await sleep(REST_MS);
+      beganAt = performance.now();
+    } else {
+      meter.rounds.push((performance.now() - beganAt) * 1000);
+      meter.done += 1;
+      starts.emit("start");
+    }
+    return options.results ? data : undefined;
+  };
+  const keepStarting = async () => {
+    while (!meter.isOver) {
+      beganAt = performance.now();
+      adding = isFollower ? library.addFlow(["member"], data) : library.add(data);
+      await Promise.all([once(starts, "start"), adding]);
+      await sleep(REST_MS);
+    }
+  };
+  return library.work(handle, keepStarting());
+}
+
 /** @type {Record<string, () => Promise<unknown>>} */
 const KINDS = {
   async fill() {
+    if (options.members) return fillWithFlows(options.members);
     for (let left = options.backlog; left > 0; left -= FILLED_AT_ONCE) {
       const length = Math.min(left, FILLED_AT_ONCE);
       await library.addMany(
@@ -132,6 +212,9 @@ const KINDS = {
   add: () => printRun(() => Array.from({ length: options.workers }, keepAdding)),
   delay: () => printRun(() => [library.work(noteDelay, addEachMillisecond())]),
   wait: () => printRun(() => [library.work(takeTime, callTogether())]),
+  flows: () => printRun(() => [runFlows()]),
+  start: () => printRun(() => [timeStarts(false)]),
+  "follower's start": () => printRun(() => [timeStarts(true)]),
   async memory() {
     const samples = /** @type {number[]} */ ([]);
     const sampledAt = [options.backlog / 10, options.backlog];

@@ -25,6 +25,7 @@ import table
 from scenarios import builds, by_id, cluster, depth, failover, features, healing, in_turn, job_limits, job_rates, jobs, many_queues, mirror_checks, mirroring, nearest, over_http, peers, producing, queues, quotas, reading, schedules, schemas, scrubbing, shards, steady
 from scenarios import buckets
 from scenarios import backups, compacted, compressing, job_cores, job_libraries, job_priorities, kept_results, mirror_links, outbox
+from scenarios.flows import flows
 from scenarios.library_speed import library_speed
 from scenarios.retrying import retrying
 from scenarios.share_groups import share_groups
@@ -36,7 +37,7 @@ SCENARIOS = {one.__name__: one for one in (producing.latency, producing.throughp
                                             queues.workers, queues.rounds, queues.waiting, queues.due,
                                             jobs.ordered, jobs.backlog, jobs.http_rounds, jobs.idle_worker, jobs.sqs, job_rates.jobs, depth.depth,
                                             by_id.jobs_by_id, retrying, kept_results.kept_results, job_limits.limits, job_priorities.priorities,
-                                            job_cores.job_cores, job_libraries.libraries, library_speed, outbox.outbox, mirror_links.mirror_links,
+                                            job_cores.job_cores, job_libraries.libraries, library_speed, flows, outbox.outbox, mirror_links.mirror_links,
                                             over_http.http_produce, over_http.listeners, peers.peers, compressing.compression, in_turn.in_turn,
                                             steady.retention, steady.returning, steady.own_disk, shards.shards, quotas.quota, backups.backup,
                                             scrubbing.scrub, mirroring.mirror, mirror_checks.mirror_check, schedules.schedules, many_queues.many_queues, schemas.schemas, builds.other_build)}
