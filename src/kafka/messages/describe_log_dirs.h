@@ -27,12 +27,15 @@ struct DescribeLogDirsRequest {
 
   std::optional<std::vector<Topic>> topics = std::vector<Topic>();  // null: all
   bool include_floor = false;                                       // Kontiki's own
+  // Kontiki's own. The answer then has the figures of tiered partitions.
+  bool include_tier = false;
 
   friend bool operator==(const DescribeLogDirsRequest&, const DescribeLogDirsRequest&) = default;
   template <class V>
   void fields(V& v) {
     v("topics", topics);
     v.tagged("include_floor", include_floor, 32000, since(2));
+    v.tagged("include_tier", include_tier, 32080, since(2));
   }
 };
 
@@ -42,6 +45,12 @@ struct DescribeLogDirsResponse {
     std::int64_t partition_size = 0;
     std::int64_t offset_lag = 0;
     bool is_future_key = false;
+    // These are Kontiki's own, and -1 unless the partition is tiered. The size above counts only the local bytes.
+    std::int64_t bucket_bytes = -1;
+    // The committed messages that no object has yet.
+    std::int64_t upload_lag_messages = -1;
+    // For how long the oldest of them has waited at this leader. A follower answers -1.
+    std::int64_t upload_lag_ms = -1;
 
     friend bool operator==(const Partition&, const Partition&) = default;
     template <class V>
@@ -50,6 +59,9 @@ struct DescribeLogDirsResponse {
       v("partition_size", partition_size);
       v("offset_lag", offset_lag);
       v("is_future_key", is_future_key);
+      v.tagged("bucket_bytes", bucket_bytes, 32080, since(2), std::int64_t{-1});
+      v.tagged("upload_lag_messages", upload_lag_messages, 32081, since(2), std::int64_t{-1});
+      v.tagged("upload_lag_ms", upload_lag_ms, 32082, since(2), std::int64_t{-1});
     }
   };
 
