@@ -34,6 +34,12 @@ ShardBroker::ShardBroker(ClusterNode& broker, ConnectionQuota& quota, std::size_
     : ShardContext(broker.options(), broker.clock(), broker.node(), number, broker.shards()),
       broker_(broker),
       quota_(quota),
+      downloads_(*this, {.has_news =
+                             [this](LogId log_id) {
+                               if (PartitionHost* reader = host(log_id)) reader->wake();
+                             },
+                         .bucket_fails =
+                             [this](const std::string& message) { report_bucket_failure(*this, message); }}),
       producer_ids_([this](SubmitDone done) {
         submit(metadata::AllocateProducerIds{self(), limits::kProducerIdBlock}, kProducerIdsTimeoutUs,
                [this, then = std::move(done)](SubmitResult result) mutable {
@@ -144,6 +150,7 @@ void ShardBroker::upkeep() {
 Metrics ShardBroker::collect() {
   Metrics all = metrics_;
   connections().count(all);
+  tiers_.count(all.tier);
   if (number() == 0) {
     all.state_budget_bytes = options_.limits.state_bytes_max;
     all.schemas = cluster_.registry().size();
@@ -202,6 +209,8 @@ void ShardBroker::stop() {
   produces_.clear();
   fetches_.clear();
   share_runs_.clear();
+  downloads_.stop();
+  tiers_.stop();
   deadlines_.clear();
 }
 

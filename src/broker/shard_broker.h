@@ -18,6 +18,7 @@
 #include "broker/cluster/producer_ids.h"
 #include "broker/connections/connection_quota.h"
 #include "broker/connections/connections.h"
+#include "broker/log/downloads.h"
 #include "broker/queue/batch_cutter.h"
 #include "broker/queue/hold_requests.h"
 #include "broker/queue/moves/read_ahead_budget.h"
@@ -29,6 +30,7 @@
 #include "broker/replicas/state_budget.h"
 #include "broker/shard/fresh_metadata.h"
 #include "broker/shard/shard_context.h"
+#include "broker/tier/tiers.h"
 #include "kafka/error.h"
 #include "metadata/cluster.h"
 #include "model/entry.h"
@@ -66,6 +68,9 @@ class ShardBroker final : public ShardContext {
   EarlyExpiry& early_expiry() override { return early_expiry_; }
   StateBudget& state_budget() override { return state_budget_; }
   QueueEvents& queue_events() override { return queues_; }
+  Downloads& downloads() override { return downloads_; }
+  TierEvents& tier_events() override { return tiers_; }
+  Tiers& tiers() override { return tiers_; }
   ClusterNode& broker() override { return broker_; }
   ProducerIds& producer_ids() override { return producer_ids_; }
   const MetadataQuorum& quorum() const override { return quorum_; }
@@ -130,6 +135,8 @@ class ShardBroker final : public ShardContext {
   // The parts. Each may use those before it until it is destroyed.
   ReadAheadBudget read_ahead_budget_;
   StateBudget state_budget_{*this};
+  Downloads downloads_;
+  Tiers tiers_{*this};
   Replicas replicas_{cluster_};
   EarlyExpiry early_expiry_{*this};
   HoldRequests hold_requests_{*this};

@@ -86,6 +86,7 @@ void ShardBroker::metadata_caught_up() {
 void ShardBroker::follow_later() {
   if (cluster_.level() >= metadata::kLevelOfWalNotes) raft_.write_wal_notes();
   if (cluster_.level() >= metadata::kLevelOfKnownLosses) raft_.mark_flushes();
+  if (caught_up_) tiers_.follow_metadata();
   if (follow_posted_ || (changes_.empty() && !restored_)) return;
   follow_posted_ = true;
   executor().post([this] {

@@ -62,7 +62,7 @@ Result<void, std::string> check_place(const std::string& place, const Access& ac
   if (!is_url(place)) {
     if (access == Access{}) return {};
     return unexpected<std::string>(
-        "--bucket-endpoint, --bucket-keys and --bucket-instance-role need backups at s3://NAME/PREFIX");
+        "--bucket-endpoint, --bucket-keys and --bucket-instance-role need backups at s3://NAME/PREFIX, or --bucket");
   }
   if (const auto address = Address::parse(place); !address)
     return unexpected("the place of backups " + address.error());

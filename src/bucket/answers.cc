@@ -30,7 +30,8 @@ Refusal Refusal::of(const posix::WebAnswer& answer, const std::string& secret) {
                         answer.status == 408 || refusal.code == "RequestTimeout" ||
                         refusal.code == "BadDigest";
   if (may_pass) refusal.exit_code = ExitCode::kUnreachable;
-  if (answer.status == 404) refusal.exit_code = ExitCode::kNotFound;
+  // The second status answers a range behind the end of an object.
+  if (answer.status == 404 || answer.status == 416) refusal.exit_code = ExitCode::kNotFound;
   return refusal;
 }
 

@@ -43,6 +43,10 @@ Outcome<std::string> url_of_bucket(const std::string& name, std::string endpoint
 
 }  // namespace
 
+bool lacks_object(const Failure& failure) {
+  return failure.code == ExitCode::kNotFound && !failure.message.contains("NoSuchBucket");
+}
+
 Outcome<Bucket> Bucket::open(Address address, const Access& access) {
   std::string region = region_of_variables();
   if (region.find_first_not_of("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_") !=
@@ -74,6 +78,18 @@ Outcome<std::string> Bucket::get(const std::string& name) {
   return send("read " + address_of(name), {.url = url_ + address_.prefix + name});
 }
 
+Outcome<std::string> Bucket::get_range(const std::string& name, std::uint64_t at, std::size_t bytes) {
+  if (bytes == 0) return std::string();
+  auto body =
+      send("read " + address_of(name), {.url = url_ + address_.prefix + name,
+                                        .headers = {fmt::format("Range: bytes={}-{}", at, at + bytes - 1)}});
+  if (!body || body->size() == bytes) return body;
+  // A server may ignore the range, and send the whole object.
+  if (body->size() >= at + bytes) return body->substr(at, bytes);
+  return failed(ExitCode::kNotFound,
+                fmt::format("cannot read {}: it has fewer than {} bytes", address_of(name), at + bytes));
+}
+
 Outcome<void> Bucket::remove(const std::string& name) {
   const auto sent =
       send("delete " + address_of(name), {.url = url_ + address_.prefix + name, .method = "DELETE"});
@@ -82,8 +98,17 @@ Outcome<void> Bucket::remove(const std::string& name) {
 }
 
 Outcome<std::vector<std::string>> Bucket::list(const std::string& start, bool only_folders) {
-  const std::string action = "list " + address_of(start), whole_start = address_.prefix + start;
+  auto listed = list_sized(start, only_folders, {}, SIZE_MAX);
+  if (!listed) return unexpected(listed.error());
   std::vector<std::string> names;
+  for (SizedObject& one : *listed) names.push_back(std::move(one.name));
+  return names;
+}
+
+Outcome<std::vector<SizedObject>> Bucket::list_sized(const std::string& start, bool only_folders,
+                                                     const std::string& before_name, std::size_t count_max) {
+  const std::string action = "list " + address_of(start), whole_start = address_.prefix + start;
+  std::vector<SizedObject> names;
   std::string token;
   for (std::size_t pages = 0; pages < kListedMax && names.size() <= kListedMax; ++pages) {
     // libcurl signs the query as it is, so it must be sorted and encoded.
@@ -96,10 +121,16 @@ Outcome<std::vector<std::string>> Bucket::list(const std::string& start, bool on
     pugi::xml_document document;
     const bool is_xml = document.load_buffer(body->data(), body->size());
     const pugi::xml_node page = document.child("ListBucketResult");
+    bool is_behind = false;
     for (const pugi::xml_node& one : page.children(only_folders ? "CommonPrefixes" : "Contents")) {
       std::string_view name = one.child_value(only_folders ? "Prefix" : "Key");
       if (only_folders && name.ends_with('/')) name.remove_suffix(1);
-      if (name.starts_with(whole_start)) names.emplace_back(name.substr(address_.prefix.size()));
+      if (!name.starts_with(whole_start)) continue;
+      name.remove_prefix(address_.prefix.size());
+      if (!before_name.empty() && name >= before_name)
+        is_behind = true;
+      else if (names.size() < count_max)
+        names.push_back({std::string(name), one.child("Size").text().as_ullong()});
     }
     const bool has_more = page.child("IsTruncated").text().as_bool();
     const std::string before = std::exchange(token, page.child_value("NextContinuationToken"));
@@ -107,7 +138,7 @@ Outcome<std::vector<std::string>> Bucket::list(const std::string& start, bool on
       return failed(
           ExitCode::kRefused,
           fmt::format("cannot {}: {} does not answer as S3 does; check --bucket-endpoint", action, url_));
-    if (!has_more) return names;
+    if (!has_more || is_behind || names.size() >= count_max) return names;
   }
   return failed(
       ExitCode::kRefused,

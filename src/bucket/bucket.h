@@ -7,12 +7,22 @@
 #include "bucket/address.h"
 #include "bucket/key_sources.h"
 
+#include <cstddef>
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 namespace kontiki::bucket {
+
+struct SizedObject {
+  std::string name;
+  std::uint64_t bytes = 0;
+};
+
+// The bucket exists, but lacks the object or the bytes that were asked for.
+bool lacks_object(const Failure& failure);
 
 class Bucket {
  public:
@@ -25,10 +35,17 @@ class Bucket {
   Outcome<void> put(const std::string& name, std::string_view bytes);
   // kNotFound if the object or the bucket does not exist.
   Outcome<std::string> get(const std::string& name);
+  // Exactly these bytes of the object. kNotFound also if the object is shorter.
+  Outcome<std::string> get_range(const std::string& name, std::uint64_t at, std::size_t bytes);
   // It is no failure if the object does not exist.
   Outcome<void> remove(const std::string& name);
   // All objects whose names begin with `start`.
   Outcome<std::vector<std::string>> objects(const std::string& start) { return list(start, false); }
+  // The first `count_max` of them, with their sizes. Unless `before` is empty, the listing ends before that name.
+  Outcome<std::vector<SizedObject>> sized_objects(const std::string& start, const std::string& before = {},
+                                                  std::size_t count_max = SIZE_MAX) {
+    return list_sized(start, false, before, count_max);
+  }
   // The folders directly below the prefix, without a slash.
   Outcome<std::vector<std::string>> folders() { return list("", true); }
 
@@ -40,6 +57,8 @@ class Bucket {
         keys_(std::move(source)) {}
 
   Outcome<std::vector<std::string>> list(const std::string& start, bool only_folders);
+  Outcome<std::vector<SizedObject>> list_sized(const std::string& start, bool only_folders,
+                                               const std::string& before_name, std::size_t count_max);
   // `action` follows "cannot" in a failure.
   Outcome<std::string> send(const std::string& action, posix::WebRequest request);
   Outcome<std::string> send_once(posix::WebRequest request, const Keys& keys);

@@ -4,6 +4,7 @@
 #include "base/printable.h"
 #include "broker/shard/metric_names.h"
 #include "http/metrics_page.h"
+#include "http/tier_metrics.h"
 
 #include <algorithm>
 #include <limits>
@@ -465,6 +466,7 @@ std::string metrics_text(const broker::Metrics& metrics, const Vitals& vitals) {
   show_requests(page, metrics);
   show_traffic(page, metrics);
   show_storage(page, metrics);
+  show_tier(page, metrics.tier);
   show_topics(page, metrics.usage);
   show_queues(page, metrics.usage);
   show_consumers(page, metrics.usage);

@@ -28,76 +28,6 @@ bool are_within_limits(const Configs& configs) {
 
 }  // namespace
 
-const char* to_string(Error error) {
-  switch (error) {
-    case Error::kNone:
-      return "none";
-    case Error::kClusterIdSet:
-      return "the cluster has an id already";
-    case Error::kNodeIdInUse:
-      return "the node id belongs to another peer address";
-    case Error::kPeerAddressInUse:
-      return "another node has this peer address, seed slot or data folder";
-    case Error::kInvalidNode:
-      return "the node's registration is not valid";
-    case Error::kUnknownNode:
-      return "the node is not registered";
-    case Error::kInvalidName:
-      return "the topic name is not 1 to 249 of a-z, A-Z, 0-9, '.', '_' and '-'";
-    case Error::kCollides:
-      return "the topic name differs from an existing one only by '.' and '_'";
-    case Error::kTopicExists:
-      return "the topic exists already";
-    case Error::kUnknownTopic:
-      return "the topic does not exist";
-    case Error::kInvalidPartitions:
-      return "the number of partitions is not valid";
-    case Error::kInvalidReplicationFactor:
-      return "the replication factor is not between 1 and the number of nodes";
-    case Error::kInvalidAssignment:
-      return "the replicas are uneven, repeated or not registered";
-    case Error::kInvalidConfig:
-      return "a setting is unknown or not valid";
-    case Error::kInvalidRequest:
-      return "the request is not valid";
-    case Error::kLimit:
-      return "the cluster has as many nodes or partitions as it can hold";
-    case Error::kNoReassignment:
-      return "no such reassignment of the partition is under way";
-    case Error::kUnknownUser:
-      return "the user has no such credential";
-    case Error::kInvalidCredential:
-      return "the user's name or credential is not valid";
-    case Error::kNodeInUse:
-      return "partitions have replicas on the node";
-    case Error::kInvalidAcl:
-      return "the rule names no user, host or resource, or one that is too long";
-    case Error::kScheduleExists:
-      return "another schedule has this name";
-    case Error::kUnknownSchedule:
-      return "the schedule does not exist";
-    case Error::kTooManySchedules:
-      return "the cluster has as many schedules as it can hold";
-    case Error::kFolderRetired:
-      return "the data folder was removed or replaced";
-    case Error::kUnknownMirror:
-      return "the mirror does not exist";
-    case Error::kMirrorExists:
-      return "the mirror exists already";
-    case Error::kIsCopy:
-      return "a mirror's copy is not promoted yet";
-    case Error::kPromoted:
-      return "the mirror is promoted";
-    case Error::kOtherSource:
-      return "the cluster is not the mirror's source";
-    case Error::kNotAsExpected:
-      return "a setting does not have the expected value";
-    case Error::kOvertaken:
-      return "the partition or a broker has changed since the move was planned";
-  }
-  return "?";
-}
-
 // ---- queries --------------------------------------------------------------------------------------------
 
 const Node* Cluster::node(NodeId id) const {
@@ -383,7 +313,8 @@ Error Cluster::check_command(const CreateTopic& command) const {
   if (collisions_.contains(collision_key(command.name))) return Error::kCollides;
   if (command.id.is_zero() || names_.contains(command.id)) return Error::kInvalidRequest;
   if (command.is_by_hand && level_ < kLevelOfHealing) return Error::kInvalidRequest;
-  if (!are_within_limits(command.configs)) return Error::kInvalidConfig;
+  if (!are_within_limits(command.configs) || !allows_tiering({}, command.configs))
+    return Error::kInvalidConfig;
   if (command.partitions.size() > limits::kPartitionsPerTopicMax) return Error::kInvalidPartitions;
   return check_replicas(command.partitions, 0);
 }
@@ -398,11 +329,15 @@ void Cluster::execute(const CreateTopic& command, const PreparedEntry& entry, Ap
 }
 
 Error Cluster::check_command(const DeleteTopic& command) const {
-  return names_.contains(command.id) ? Error::kNone : Error::kUnknownTopic;
+  const Topic* found = topic(command.id);
+  if (found == nullptr) return Error::kUnknownTopic;
+  const bool has_room = tiering_.tombstones.size() < Tiering::kTombstonesMax;
+  return has_room || !leaves_tombstone(*found) ? Error::kNone : Error::kLimit;
 }
 
 void Cluster::execute(const DeleteTopic& command, ApplyResult& result) {
   const auto it = topics_.find(names_.at(command.id));
+  if (leaves_tombstone(it->second)) tiering_.tombstones.emplace(command.id, it->first);
   for (const PartitionInfo& partition : it->second.partitions) {
     places_.remove_from(partition.log_id);
     count_replicas(partition, -1);
@@ -449,7 +384,9 @@ Error Cluster::check_command(const SetTopicConfigs& command) const {
     if (stored == found->configs.end() ? !value.empty() : stored->second != value)
       return Error::kNotAsExpected;
   }
-  return are_within_limits(changed(found->configs, command)) ? Error::kNone : Error::kInvalidConfig;
+  const Configs after = changed(found->configs, command);
+  return are_within_limits(after) && allows_tiering(found->configs, after) ? Error::kNone
+                                                                           : Error::kInvalidConfig;
 }
 
 void Cluster::execute(const SetTopicConfigs& command, ApplyResult& result) {

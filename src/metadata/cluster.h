@@ -154,6 +154,9 @@ class Cluster {
   const Quotas& quotas() const { return quotas_; }
   const Registry& registry() const { return registry_.get(); }
   const Schedules& schedules() const { return schedules_; }
+  const Tiering& tiering() const { return tiering_; }
+  // It looks at every topic.
+  bool has_tiered_topics() const;
   // What all registered brokers know; see kLevelOfShareGroups.
   std::uint32_t level() const { return level_; }
   // Settings of share groups, by group; without those that have none of their own.
@@ -219,6 +222,10 @@ class Cluster {
   Error check_command(const ReleaseTopics& command) const;
   Error check_command(const MakeQueue& command) const;
   Error check_command(const NoteLineage& command) const;
+  Error check_command(const NameBucket& command) const;
+  Error check_command(const ForgetTombstone& command) const;
+  bool allows_tiering(const Configs& before, const Configs& after) const;
+  bool leaves_tombstone(const Topic& deleted) const;
   Error check_replicas(const std::vector<Replicas>& partitions, std::size_t replication_factor) const;
 
   // Carry out a command that check_command() has passed.
@@ -227,6 +234,8 @@ class Cluster {
   void execute(const CreateTopic& command, const PreparedEntry& entry, ApplyResult& result);
   void execute(const DeleteTopic& command, ApplyResult& result);
   void execute(const NoteLineage& command, ApplyResult& result);
+  void execute(const NameBucket& command, ApplyResult& result);
+  void execute(const ForgetTombstone& command, ApplyResult& result);
   void execute(const CreatePartitions& command, const PreparedEntry& entry, ApplyResult& result);
   void execute(const ChangeMirror& command, ApplyResult& result);
   void execute(const ChangeCopy& command, const PreparedEntry& entry, ApplyResult& result);
@@ -302,6 +311,7 @@ class Cluster {
   bool has_healing_state() const;
   void write_healing(ByteWriter& out) const;
   bool read_healing(ByteReader& in);
+  bool read_tiering(ByteReader& in);
 
   Index applied_;
   Uuid cluster_id_;
@@ -332,6 +342,7 @@ class Cluster {
   std::set<NodeId> gone_;     // Invariant: each is registered, and has no replica.
   bool knows_all_pins_ = false;
   HeldRegistry registry_;
+  Tiering tiering_;
 
   // Derived from the above.
   std::unordered_map<Uuid, Outcome> outcomes_;               // of tokens_

@@ -12,6 +12,7 @@
 #include "metadata/schemas/handles.h"
 #include "metadata/security/acls.h"
 #include "metadata/security/quotas.h"
+#include "metadata/tiering.h"
 #include "metadata/types.h"
 
 #include <cstdint>
@@ -224,7 +225,7 @@ using CommandBody =
                  AllocateProducerIds, ReassignPartition, FinishReassignment, SetUserCredentials, SetAccessKey,
                  RemoveNode, ChangeAcls, RaiseLevel, SetGroupConfigs, SetBrokerConfigs, HoldTopic,
                  ReleaseTopics, MakeQueue, MoveReplicas, MarkBroker, KeepSeeds, SetQuotas, ChangeMirror,
-                 ChangeCopy, ChangeSchedule, NoteLineage, ChangeSchemas>;
+                 ChangeCopy, ChangeSchedule, NoteLineage, ChangeSchemas, NameBucket, ForgetTombstone>;
 
 struct Command {
   Uuid token;  // of the request: a retry carries the same one and is applied once. Zero: not remembered

@@ -58,6 +58,8 @@ using Kinds = CommandKinds<CommandBody,
     KindRow<61, ChangeCopy>,
     KindRow<kSelectiveMirrorChange, ChangeMirror>,
     KindRow<63, NoteLineage>,
+    KindRow<85, NameBucket>,
+    KindRow<86, ForgetTombstone>,
     KindRow<kStopCopiedPartition, ChangeCopy>>;
 // clang-format on
 
@@ -160,6 +162,8 @@ struct CommandFields : MetadataFields {
     io(self.exclude, self.only, self.promoted, self.copies_schemas);
     io.require(self.is_selective());
   }
+  void fields(auto& io, Is<NameBucket> auto& self) const { io(self.address); }
+  void fields(auto& io, Is<ForgetTombstone> auto& self) const { io(self.id); }
   void fields(auto& io, Is<NoteLineage> auto& self) const { io(self.id, self.earlier_ids); }
   void fields(auto& io, Is<ChangeCopy> auto& self) const {
     io(self.mirror, self.id, self.name, self.source_id, self.existing, self.added, self.set, self.remove,

@@ -32,7 +32,7 @@ constexpr auto kFeaturesOfLevels = std::to_array<std::string_view>({
     "ids that are skipped after a start from old copies, mirrors that keep lost schemas, "
     "deleted keys that stay deleted, adds that can be repeated after added partitions, "
     "ends of jobs that survive a restart, results, progress, priorities",
-    "compacted topics that keep no empty batches, compression.type, more broker defaults for topics, "
+    "tiered topics, compacted topics that keep no empty batches, compression.type, more broker defaults for topics, "
     "publishing events, cancelling all ready jobs, waits for jobs, stored tries of jobs",
 });
 static_assert(kFeaturesOfLevels.size() == kLevelMax + 1, "each level says what it brings");

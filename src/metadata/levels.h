@@ -80,6 +80,7 @@ inline constexpr std::uint32_t kLevelOfJobEnds = 10;
 inline constexpr std::uint32_t kLevelOfSpareTries = 10;
 inline constexpr std::uint32_t kLevelOfTries = 11;
 inline constexpr std::uint32_t kLevelOfHeldCompaction = 11;
+inline constexpr std::uint32_t kLevelOfTiering = 11;
 // A topic that is no queue has the tokens of its events.
 inline constexpr std::uint32_t kLevelOfEvents = 11;
 inline constexpr std::uint32_t kLevelOfCancelReady = 11;

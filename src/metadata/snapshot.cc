@@ -27,7 +27,8 @@ constexpr std::uint16_t kVersionOfHealing = 10;  // and of kept seeds
 constexpr std::uint16_t kVersionOfMirrors = 11;  // and of schedules
 constexpr std::uint16_t kVersionOfLevel9 = 12;
 constexpr std::uint16_t kVersionOfTopicHistory = 13;
-constexpr std::uint16_t kVersionMax = kVersionOfTopicHistory;
+constexpr std::uint16_t kVersionOfTiering = 14;
+constexpr std::uint16_t kVersionMax = kVersionOfTiering;
 
 // What a reassignment ends in must be a partition too.
 bool is_sound(const PartitionInfo& partition) {
@@ -42,6 +43,7 @@ bool is_sound(const PartitionInfo& partition) {
 }  // namespace
 
 std::uint16_t Cluster::needed_version() const {
+  if (!tiering_.bucket.empty()) return kVersionOfTiering;
   if (has_topic_history()) return kVersionOfTopicHistory;
   if (!registry().is_blank()) return kVersionOfLevel9;
   if (!schedules_.skipping().empty()) return kVersionOfLevel9;
@@ -95,6 +97,7 @@ void Cluster::write_state(ByteWriter& out) const {
   if (version >= kVersionOfLevel9) writer(lineages());
   if (version >= kVersionOfLevel9) registry().write(out);
   if (version >= kVersionOfTopicHistory) write_topic_history(out);
+  if (version >= kVersionOfTiering) writer(tiering_.bucket, tiering_.tombstones);
 }
 
 Result<void, RestoreError> Cluster::restore(Bytes snapshot) {
@@ -126,6 +129,7 @@ bool Cluster::read_state(ByteReader& in, std::uint16_t version) {
          (version < kVersionOfLevel9 || read_lineages(in)) &&
          (version < kVersionOfLevel9 || registry_.edit().read(in)) &&
          (version < kVersionOfTopicHistory || read_topic_history(in)) &&
+         (version < kVersionOfTiering || read_tiering(in)) &&
          (version < kVersionOfBrokerConfigs || version == needed_version()) && in.at_end() &&
          next_producer_id_ >= ProducerId(0);
 }

@@ -46,6 +46,10 @@ constexpr auto kFindingRows = std::to_array<FindingRow>({
     {"backup_fails", Severity::kWarning},
     {"backup_late", Severity::kDegraded},
     {"mixed_copies", Severity::kDegraded},
+    {"bucket_fails", Severity::kDegraded},
+    {"wrong_bucket", Severity::kDegraded},
+    {"missing_object", Severity::kDegraded},
+    {"too_many_objects", Severity::kDegraded},
 });
 static_assert(kFindingRows.size() == kFindingKinds);
 

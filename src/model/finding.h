@@ -51,8 +51,12 @@ enum class FindingKind : std::uint8_t {
   kBackupFails = 27,
   kBackupLate = 28,
   kMixedCopies = 29,  // the data folders are copies of different moments
+  kBucketFails = 30,
+  kWrongBucket = 31,
+  kMissingObject = 32,
+  kTooManyObjects = 33,
 };
-inline constexpr std::size_t kFindingKinds = 30;
+inline constexpr std::size_t kFindingKinds = 34;
 
 // From bad to harmless. Only the first two fail `kontiki cluster health`.
 enum class Severity : std::uint8_t { kUnavailable = 0, kDegraded = 1, kWarning = 2, kNote = 3 };

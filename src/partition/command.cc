@@ -36,6 +36,8 @@ using Kinds = CommandKinds<Command,                                    //
                            KindRow<42, share::NoteJobs>,               //
                            KindRow<kPromoteCopyWithCut, PromoteCopy>,  //
                            KindRow<50, NoteGaps>,                      //
+                           KindRow<80, AddObject>,                     //
+                           KindRow<81, ReplaceObjects>,                //
                            KindRow<60, share::AdoptNotes>>;
 
 std::uint8_t kind_of_command(const Command& command) {
@@ -60,6 +62,8 @@ bool read_unique_jobs(ByteReader& in, UniqueJobs& jobs) {
 
 struct CommandFields {
   void fields(auto& io, Is<DeleteRecords> auto& self) const { io(self.offset); }
+  void fields(auto& io, Is<AddObject> auto& self) const { io(self.row); }
+  void fields(auto& io, Is<ReplaceObjects> auto& self) const { io(self.end, self.rows); }
   void fields(auto&, Is<ExpireProducers> auto&) const {}
   void fields(auto& io, Is<BeginTransaction> auto& self) const {
     io.by(self.event, write_event, read_event);

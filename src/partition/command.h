@@ -14,6 +14,7 @@
 #include "partition/copy_state.h"
 #include "partition/move_commands.h"
 #include "partition/scheduled_jobs.h"
+#include "partition/tier.h"
 #include "partition/uniqueness.h"
 #include "share/change.h"
 #include "share/job_notes.h"
@@ -50,10 +51,10 @@ struct NoteGaps {
 
 // share::Change and the commands after it are proposed only once all brokers know share groups.
 // CancelRecords and the plan of a redrive need level 2, KeepJobsInPlace and CancelJobs level 7, the commands of copies and schedules level 8.
-using Command =
-    std::variant<DeleteRecords, ExpireProducers, BeginTransaction, share::Change, ScheduleRecords, MovePlan,
-                 EndMove, CancelRecords, UniqueJobs, KeepJobsInPlace, CancelJobs, FollowSource, PromoteCopy,
-                 ForgetSchedules, share::NoteJobs, NoteGaps, IdPage, SkipTime, share::AdoptNotes>;
+using Command = std::variant<DeleteRecords, ExpireProducers, BeginTransaction, share::Change, ScheduleRecords,
+                             MovePlan, EndMove, CancelRecords, UniqueJobs, KeepJobsInPlace, CancelJobs,
+                             FollowSource, PromoteCopy, ForgetSchedules, share::NoteJobs, NoteGaps, IdPage,
+                             SkipTime, share::AdoptNotes, AddObject, ReplaceObjects>;
 
 Slice encode(const Command& command);
 std::optional<Command> decode(Bytes bytes);

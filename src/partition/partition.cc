@@ -286,6 +286,10 @@ void Partition::apply_command(const Entry& entry, RecentEnds* ends, TryLog* trie
   if (tries != nullptr) tries->note(*command, *share_groups_, *job_notes_);
   if (const auto* remove = std::get_if<DeleteRecords>(&*command)) {
     delete_below(remove->offset);
+  } else if (const auto* object = std::get_if<AddObject>(&*command)) {
+    rare_.edit().tier.apply(*object, entry.header.term, log_start_, high_watermark_);
+  } else if (const auto* objects = std::get_if<ReplaceObjects>(&*command)) {
+    rare_.edit().tier.apply(*objects, entry.header.term, log_start_, high_watermark_);
   } else if (const auto* follow = std::get_if<FollowSource>(&*command)) {
     rare_.edit().copy.apply(*follow, high_watermark_);
     follow_source_start();
@@ -345,6 +349,7 @@ void Partition::apply_command(const Entry& entry, RecentEnds* ends, TryLog* trie
 void Partition::delete_below(Offset offset) {
   log_start_ = std::max(log_start_, std::min(offset, high_watermark_));
   epochs_.cut(log_start_);
+  if (Rare* rare = rare_.find()) rare->tier.delete_below(log_start_);
   if (Moves* moves = moves_.find()) moves->delete_below(log_start_);
   // A copy follows the retention of its source this way, and ids outlast that.
   if (Uniqueness* unique = uniqueness_.find(); unique != nullptr && log_start_ > copy().source_start())
@@ -371,7 +376,7 @@ void Partition::forget_fates(Offset below, std::size_t bytes_kept) {
 // ---- queries --------------------------------------------------------------------------------------------
 
 Offset Partition::log_start_offset() const {
-  return std::min(std::max(log_start_, local_start_), high_watermark_);
+  return std::min(std::max(log_start_, first_kept_offset()), high_watermark_);
 }
 
 Offset Partition::log_end_offset() const {

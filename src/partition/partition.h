@@ -57,6 +57,8 @@ enum class TimestampType : std::uint8_t { kCreateTime, kLogAppendTime };
 struct PartitionConfig {
   std::uint32_t max_message_bytes = limits::kMessageBytesMax;  // of a whole batch with its header
   TimestampType timestamp_type = TimestampType::kCreateTime;
+  // All replicas need this one, for the start of their log.
+  bool is_tiered = false;
   std::int64_t message_timestamp_after_max_ms = 3'600'000;  // ahead of the broker's clock
   std::int64_t message_timestamp_before_max_ms = std::numeric_limits<std::int64_t>::max();
   std::int64_t producer_id_expiration_ms = 86'400'000;
@@ -158,6 +160,7 @@ class Partition {
   Index applied() const { return applied_; }
   Offset high_watermark() const { return high_watermark_; }  // offset after the last applied record
   // Of the records that can be read here: deleted ones and those that local retention removed lie below.
+  // The records in the bucket count.
   Offset log_start_offset() const;
   Offset deleted_below() const { return log_start_; }  // by DeleteRecords, on every replica
   Offset log_end_offset() const;                       // high watermark plus what is pending
@@ -180,6 +183,11 @@ class Partition {
   const share::JobNotes& job_notes() const { return *job_notes_; }
   const Uniqueness& uniqueness() const { return *uniqueness_; }
   const OffsetGaps& gaps() const { return rare_->gaps; }
+  const Tier& tier() const { return rare_->tier; }
+  // Its settings say so, or it has had objects.
+  bool is_tiered() const;
+  // It is tiered, and its log has gone back in time. So it does not know its objects until the leader has listed them.
+  bool awaits_objects() const;
   // The offsets from `from` to the high watermark, without the gaps.
   std::int64_t messages_from(Offset from) const { return gaps().messages_in(from, high_watermark_); }
   // The offsets of the gaps in this range that the group has neither finished nor been given.
@@ -218,9 +226,11 @@ class Partition {
     CopyState copy;
     OffsetGaps gaps;  // also those below the start of the log
     share::SpentKeys spent_keys;
+    Tier tier;
     friend bool operator==(const Rare&, const Rare&) = default;
   };
 
+  Offset first_kept_offset() const;
   void forget_fates(Offset below, std::size_t bytes_kept);
   Admission judge_producer(const RecordBatchView& batch) const;
   std::optional<Admission> refused_by_transaction(const RecordBatchView& batch) const;

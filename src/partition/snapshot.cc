@@ -80,17 +80,22 @@ Slice Partition::snapshot(const RecentEnds* ends, const TryLog* tries) const {
   if (version >= kLevel9Version) spent_keys().write(out);
   if (version >= kJobEndsVersion) ends->write(out);
   if (has_tries) tries->write(out);
-  return end_saved_state(std::move(out));
+  return tier().around(end_saved_state(std::move(out)));
 }
 
 Result<void, RestoreError> Partition::restore(Bytes snapshot, RecentEnds* ends, TryLog* tries) {
-  auto saved = open_saved_state(snapshot, kMagic, kTriesVersion);
+  Tier saved_tier;
+  const auto inside = saved_tier.take_from(snapshot);
+  if (!inside) return unexpected(inside.error());
+  auto saved = open_saved_state(*inside, kMagic, kTriesVersion);
   if (!saved) return unexpected(saved.error());
   Partition restored(config_);
   RecentEnds restored_ends;
   TryLog restored_tries;
   if (!restored.read_state(saved->in, saved->version, restored_ends, restored_tries))
     return unexpected(RestoreError::kDamaged);
+  if (saved_tier.end() > restored.high_watermark_) return unexpected(RestoreError::kDamaged);
+  if (!saved_tier.is_blank()) restored.rare_.edit().tier = std::move(saved_tier);
   restored.local_start_ = local_start_;
   *this = std::move(restored);
   if (ends != nullptr) *ends = std::move(restored_ends);

@@ -23,6 +23,7 @@
 #include "server/audit_log.h"
 #include "server/backup_watch.h"
 #include "server/broker_time.h"
+#include "server/bucket_store.h"
 #include "server/http_port.h"
 #include "server/local_clients.h"
 #include "server/mirror_options.h"
@@ -218,12 +219,14 @@ class Server {
 
   [[noreturn]] void run(bucket::RunBackups run_backups) {
     started_us_ = clock_.monotonic_us();
+    open_bucket();
     open_access();
     start_http();
     std::vector<env::Executor*> executors;
     for (auto& executor : executors_) executors.push_back(executor.get());
     broker::BrokerOptions options = broker_options(config_, executors.size());
     options.access = access_;
+    options.tier.store = bucket_.get();
     auto broker = broker::Broker::start(
         clock_, disk_, networks_.peers(), executors, std::move(options),
         {&networks_.clients(), &networks_.external_clients(), [this] { return networks_.new_for_peers(); }});
@@ -276,6 +279,13 @@ class Server {
 
   std::size_t shard_count_before_open() const {
     return config_.shards != 0 ? config_.shards : default_shards();
+  }
+
+  void open_bucket() {
+    if (config_.tier_bucket.empty()) return;
+    auto store = BucketStore::open(config_.tier_bucket, config_.backups.access);
+    if (!store) fatal(Reason::kUsage, store.error().message);
+    bucket_ = std::move(*store);
   }
 
   void open_access() {
@@ -419,6 +429,7 @@ class Server {
   std::optional<Providers> providers_;
   std::optional<AuditLog> audit_;
   broker::AccessOptions access_ = config_.access;  // with the functions of these two
+  std::unique_ptr<BucketStore> bucket_;
   std::unique_ptr<broker::Broker> broker_;
   std::optional<ServiceWatch> service_;
   std::optional<Reload> reload_;

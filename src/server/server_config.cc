@@ -22,7 +22,14 @@ ConfigResult check_backups(const ServerConfig& config) {
   const std::string& place = config.backups.place;
   if (place.empty() && (config.given.contains("backup-every") || config.given.contains("backup-keep")))
     return wrong("--backup-every and --backup-keep need --backup-to FOLDER, or --backup-to s3://NAME/PREFIX");
-  if (auto checked = bucket::check_place(place, config.backups.access); !checked) return checked;
+  const bool only_tier_has_bucket = !config.tier_bucket.empty() && !bucket::is_url(place);
+  if (auto checked =
+          bucket::check_place(only_tier_has_bucket ? config.tier_bucket : place, config.backups.access);
+      !checked)
+    return checked;
+  for (const char* name : {"bucket-cache", "bucket-object-size", "bucket-upload-every"})
+    if (config.tier_bucket.empty() && config.given.contains(name))
+      return wrong(std::string("--") + name + " needs --bucket s3://NAME/PREFIX");
   if (place.empty() || bucket::is_url(place)) return {};
   const auto whole = [](const std::string& path) {
     std::error_code no_working_folder;

@@ -47,6 +47,8 @@ struct ServerConfig : broker::BrokerOptions {
   OauthConfig oauth;
   std::string audit_file;  // empty: there is no audit log
   bucket::BackupSchedule backups;
+  // It is empty without --bucket. The bucket is reached as that of the backups.
+  std::string tier_bucket;
   std::size_t mirror_memory_bytes = 32U << 20;
   bool share_groups = true;  // false: the older way to say --feature-level 0
   std::size_t shards = 0;    // 0: as the data folder has, else one per processor

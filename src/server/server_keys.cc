@@ -328,6 +328,29 @@ std::vector<ServerKey> backup_keys() {
   };
 }
 
+ConfigResult set_tier_bucket(std::string& into, const std::string& text) {
+  if (const auto address = bucket::Address::parse(text); !address) return wrong(address.error());
+  into = text;
+  return {};
+}
+
+std::vector<ServerKey> tiering_keys() {
+  return {
+      text_key(
+          {{"bucket"}}, "ADDRESS", "none",
+          "Keeps the messages of topics with remote.storage.enable=true at s3://NAME/PREFIX. Give each broker the same. "
+          "The flags of backups say how the bucket is reached.",
+          KONTIKI_TEXT(set_tier_bucket, tier_bucket)),
+      number_key({{"bucket-cache"}}, {kSize, 4 << 20, 1ll << 40}, KONTIKI_FIELD(tier.cache_bytes),
+                 "Memory for the downloads of all consumers of old messages."),
+      number_key({{"bucket-object-size"}}, {kSize, 64 << 10, 32 << 20}, KONTIKI_FIELD(tier.object_bytes),
+                 "A partition uploads an object when so many bytes wait."),
+      number_key({{"bucket-upload-every", Spelling::kNeedsUnit}}, {kDuration, 1000, 7 * kDayMs},
+                 KONTIKI_FIELD(tier.upload_every_ms),
+                 "A partition uploads an object when a message has waited so long."),
+  };
+}
+
 std::vector<ServerKey> monitoring_keys() {
   return {
       live_key({{"log-level"}, {"log.level"}}),
@@ -345,15 +368,12 @@ std::vector<ServerKey> monitoring_keys() {
 }  // namespace
 
 std::span<const KeySection> key_sections() {
-  static const std::vector<KeySection> kSections = {{"Cluster", cluster_keys()},
-                                                    {"Addresses", address_keys()},
-                                                    {"Topics", topic_keys()},
-                                                    {"Security", security_keys()},
-                                                    {"Single sign-on", oauth_keys()},
-                                                    {"Limits", limit_keys()},
-                                                    {"Groups", group_keys()},
-                                                    {"Backups", backup_keys()},
-                                                    {"Log and metrics", monitoring_keys()}};
+  static const std::vector<KeySection> kSections = {
+      {"Cluster", cluster_keys()},       {"Addresses", address_keys()},
+      {"Topics", topic_keys()},          {"Security", security_keys()},
+      {"Single sign-on", oauth_keys()},  {"Limits", limit_keys()},
+      {"Groups", group_keys()},          {"Backups", backup_keys()},
+      {"Tiered topics", tiering_keys()}, {"Log and metrics", monitoring_keys()}};
   return kSections;
 }
 

@@ -149,6 +149,8 @@ Result<std::vector<Entry>, Error> Store::read(LogId log_id, Index first, Index l
 
 Result<std::vector<Entry>, Error> Store::read_from_offset(LogId log_id, Offset from, Index last,
                                                           std::size_t bytes_max, Wait wait) {
+  const bool is_once = wait == Wait::kNoAndOnce;
+  if (is_once) wait = Wait::kNo;
   Log& log = parts_->find(log_id);
   if (from < log.start.next_offset || from > log.next_offset()) {
     return unexpected(
@@ -172,7 +174,7 @@ Result<std::vector<Entry>, Error> Store::read_from_offset(LogId log_id, Offset f
     if (!out.add(entry)) return std::move(out.entries);
   if (is_in_segments && cached.empty()) {
     if (log.damage) return unexpected(broken(log));
-    parts_->note_cold_read(log);
+    if (!is_once) parts_->note_cold_read(log);
     const auto begin = std::ranges::upper_bound(log.segments, from, {}, &Segment::next_offset);
     for (auto segment = begin; segment != log.segments.end() && segment->first() <= out.last; ++segment) {
       bool full = false;

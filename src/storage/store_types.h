@@ -70,7 +70,9 @@ struct Error {
   // A read that has entries returns these, and the next read gets the error.
   bool may_end_read() const { return code == ErrorCode::kNotCached || is_damage(); }
 };
-enum class Wait : bool { kNo, kForDevice };
+// Only read_from_offset() takes the last. It is kNo for a reader that passes the records once, such as an upload.
+// Other readers of segments make the shard keep its new writes in the page cache.
+enum class Wait : std::uint8_t { kNo, kForDevice, kNoAndOnce };
 
 // Terms of a run of entries: (previous run's last, last] have `term`.
 struct TermSpan {

@@ -8,6 +8,7 @@
 #include "metadata/queues.h"
 #include "metadata/result_topics.h"
 #include "metadata/settings/queue_partitioners.h"
+#include "metadata/tiering.h"
 #include "metadata/topic_links.h"
 
 #include <fmt/format.h>
@@ -149,6 +150,8 @@ AdminResult<void> QueuePlanner::add_dead_letters(const std::string& queue, const
   if (metadata::topic_config_value(topic->configs, metadata::kTakesDeadLetters) != "true")
     changed.set.emplace(metadata::kTakesDeadLetters, "true");
   if (!topic->configs.contains("retention.unfinished")) changed.set.emplace("retention.unfinished", "true");
+  if (auto message = metadata::check_tiering(topic->configs, metadata::changed(topic->configs, changed)))
+    return bad_dead_letters(*message);
   if (!changed.set.empty()) {
     if (auto may = need(AclOperation::kAlterConfigs, "change the settings of", target); !may) return may;
     command.changed.push_back(std::move(changed));

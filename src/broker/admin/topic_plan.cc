@@ -2,6 +2,7 @@
 
 #include "base/limits.h"
 #include "broker/admin/own_settings.h"
+#include "broker/admin/tiering_plan.h"
 #include "metadata/move_targets.h"
 #include "metadata/names.h"
 #include "metadata/queues.h"
@@ -282,6 +283,8 @@ AdminResult<metadata::CreateTopic> TopicPlanner::plan(const kafka::CreateTopicsR
     if (auto message = metadata::check_results_topic(wanted.name, *configs))
       return refused(ErrorCode::kInvalidConfig, std::move(*message));
   }
+  if (const auto tiering = check_tiering_here(view_.cluster, options_, {}, *configs); !tiering)
+    return unexpected(tiering.error());
   if (const auto room = reserve(wanted.assignments.size()); !room) return unexpected(room.error());
   std::int32_t partitions = wanted.num_partitions;
   // A due record goes to the partition of the same number, which is that of its key only if both topics have as many.

@@ -9,7 +9,7 @@ void serve(ShardContext& at, const FollowerOfferCall& call, CallDone<FollowerOff
   if (host == nullptr || !host->reader().can_serve_as_follower()) return done(FollowerOffer{});
   constexpr std::int64_t kOfferUsedUs = 1'000'000;  // the leader keeps it half as long
   at.rack_consumers().stay_until(at.clock().monotonic_us() + kOfferUsedUs);
-  done(FollowerOffer{.first = host->log_start(), .last = host->replica()->next_offset()});
+  done(FollowerOffer{.first = host->partition_log().local_start(), .last = host->replica()->next_offset()});
 }
 
 void serve(ShardContext& at, const SendCommitsCall& call, CallDone<SendCommitsCall> done) {

@@ -1,5 +1,6 @@
 #include "broker/log/cursor.h"
 
+#include "broker/log/bucket_reader.h"
 #include "model/record_batch.h"
 
 #include <algorithm>
@@ -25,10 +26,10 @@ Stretch Cursor::next(const ReadBudget& budget) {
   stretch.more = position_ < end;
   if (!log_.is_readable())
     stretch.error = kafka::ErrorCode::kNotLeaderOrFollower;
-  else if (position_ < log_.partition_.log_start_offset())
+  else if (position_ < (log_.partition_.is_tiered() ? log_.start() : log_.partition_.log_start_offset()))
     stretch.error = kafka::ErrorCode::kOffsetOutOfRange;
   else if (stretch.more && (budget.bytes_max > 0 || budget.whole_first))
-    read(budget, end, stretch);
+    position_ < log_.bucket_end() ? read_bucket(budget, end, stretch) : read(budget, end, stretch);
   if (stretch.pending) log_.wake_later(*stretch.pending, wake_up_);
   stretch.end = position_;
   return stretch;
@@ -40,11 +41,12 @@ Stretch Cursor::next_sound(const ReadBudget& budget) {
 }
 
 // `end` is of use only for held segments.
-Result<storage::HeldRecords, storage::Error> Cursor::read_entries(std::size_t bytes) const {
+Result<storage::HeldRecords, storage::Error> Cursor::read_entries(std::size_t bytes,
+                                                                  bool is_only_pass) const {
   constexpr auto kWait = storage::Wait::kNo;
   multiraft::Replica& replica = *log_.replica_;
   if (position_ < replica.log_start().next_offset) return replica.read_held_records(position_, bytes, kWait);
-  auto entries = replica.read_from_offset(position_, bytes, kWait);
+  auto entries = replica.read_from_offset(position_, bytes, is_only_pass ? storage::Wait::kNoAndOnce : kWait);
   if (!entries) return unexpected(std::move(entries.error()));
   return storage::HeldRecords{std::move(*entries), position_};
 }
@@ -56,7 +58,7 @@ void Cursor::read(const ReadBudget& budget, Offset end, Stretch& stretch) {
     return;
   }
   const std::size_t bytes = std::min(budget.step_bytes, budget.bytes_max);
-  auto entries = read_entries(bytes);
+  auto entries = read_entries(bytes, budget.is_only_pass);
   if (!entries && entries.error().code == storage::ErrorCode::kNotCached) {
     Loads& loads = log_.notes_.edit().loads;
     loads.missed(place, std::move(*entries.error().piece));
@@ -71,6 +73,21 @@ void Cursor::read(const ReadBudget& budget, Offset end, Stretch& stretch) {
   }
   stretch.batches = std::move(entries->entries);
   take(budget, end, entries->end, stretch);
+}
+
+void Cursor::read_bucket(const ReadBudget& budget, Offset end, Stretch& stretch) {
+  std::optional<BucketReader> bucket = log_.bucket();
+  auto batches = bucket ? bucket->read(position_, std::min(budget.step_bytes, budget.bytes_max))
+                        : unexpected(BucketReader::Stop::kFailed);
+  if (batches) {
+    stretch.batches = std::move(batches->entries);
+    if (stretch.batches.empty()) stretch.skipped_bytes = kSkippedBytes;
+    take(budget, end, batches->end, stretch);
+  } else if (batches.error() == BucketReader::Stop::kPending) {
+    stretch.pending = ReadPlace::of_download(position_);
+  } else {
+    stretch.error = kafka::ErrorCode::kKafkaStorageError;
+  }
 }
 
 // Keeps the entries that the reader gets, and moves behind them. Clients never get a batch without records: some take

@@ -21,11 +21,13 @@ struct ReadBudget {
   std::size_t step_bytes = 0;  // about so much is read, since the shard has others to serve
   std::size_t bytes_max = std::numeric_limits<std::size_t>::max();  // of the batches that are returned
   bool whole_first = true;                                          // the first batch may exceed bytes_max
+  // No other reader will follow this one, so the page cache need not keep new records for it.
+  bool is_only_pass = false;
 };
 
 // The result of one step. With an error, or while it is pending, it has no batches.
 struct Stretch {
-  // OFFSET_OUT_OF_RANGE: the records were deleted. KAFKA_STORAGE_ERROR: they cannot be read.
+  // OFFSET_OUT_OF_RANGE: the records were deleted. KAFKA_STORAGE_ERROR: they cannot be read, here or from the bucket.
   // NOT_LEADER_OR_FOLLOWER: this replica lacks a part of its log.
   kafka::ErrorCode error = kafka::ErrorCode::kNone;
   std::optional<ReadPlace> pending = {};
@@ -54,7 +56,8 @@ class Cursor {
 
  private:
   void read(const ReadBudget& budget, Offset end, Stretch& stretch);
-  Result<storage::HeldRecords, storage::Error> read_entries(std::size_t bytes) const;
+  void read_bucket(const ReadBudget& budget, Offset end, Stretch& stretch);
+  Result<storage::HeldRecords, storage::Error> read_entries(std::size_t bytes, bool is_only_pass) const;
   void take(const ReadBudget& budget, Offset end, Offset read_to, Stretch& stretch);
 
   const PartitionLog log_;

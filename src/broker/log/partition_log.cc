@@ -1,6 +1,7 @@
 #include "broker/log/partition_log.h"
 
 #include "base/log.h"
+#include "broker/log/bucket_reader.h"
 #include "broker/shard/shard_context.h"
 
 #include <algorithm>
@@ -10,8 +11,25 @@
 namespace kontiki::broker {
 
 Offset PartitionLog::start() const {
+  return partition_.tier().rows().empty() && !partition_.awaits_objects() ? local_start()
+                                                                          : partition_.log_start_offset();
+}
+
+Offset PartitionLog::local_start() const {
   const Offset of_log = replica_ == nullptr ? Offset(0) : replica_->first_offset();
   return std::max(of_log, partition_.log_start_offset());
+}
+
+// Local retention may take records out of the middle of held segments, so the objects come before those.
+Offset PartitionLog::bucket_end() const {
+  if (!partition_.is_tiered() || replica_ == nullptr) return Offset(0);
+  const Offset uploaded_held = std::min(replica_->log_start().next_offset, partition_.tier().end());
+  return std::max(local_start(), uploaded_held);
+}
+
+std::optional<BucketReader> PartitionLog::bucket() const {
+  if (partition_.awaits_objects()) return std::nullopt;
+  return BucketReader(shard_.downloads(), replica_->id(), partition_.tier(), bucket_end());
 }
 
 // Retention may have taken the first records of an open transaction.
@@ -52,7 +70,7 @@ PartitionLog::FoundEntry PartitionLog::entry_at(Index index, WakeUp* wake_up) co
     auto piece = replica_->read_held(index, index, 1, storage::Wait::kNo);
     if (piece || piece.error().code != storage::ErrorCode::kNotCached) {
       was_read(place);
-      if (!piece) return {.error = report(piece.error(), start())};
+      if (!piece) return {.error = report(piece.error(), local_start())};
       if (piece->entries.empty()) return {};
       return {.entry = std::move(piece->entries.front())};
     }
@@ -65,6 +83,8 @@ PartitionLog::FoundEntry PartitionLog::entry_at(Index index, WakeUp* wake_up) co
 }
 
 void PartitionLog::await(const ReadPlace& place, env::Task task) const {
+  if (place.is_download() && replica_ != nullptr)
+    return shard_.downloads().await(replica_->id(), std::move(task));
   ReadNotes* notes = replica_ == nullptr ? nullptr : notes_.find();
   auto* waiters = notes == nullptr ? nullptr : notes->loads.waiters_of(*replica_, place);
   if (waiters == nullptr) return shard_.executor().post(std::move(task));
@@ -76,7 +96,10 @@ void PartitionLog::wake_later(const ReadPlace& place, WakeUp* wake_up) const {
 }
 
 kafka::ErrorCode PartitionLog::report(const storage::Error& error, Offset offset) const {
-  if (error.code == storage::ErrorCode::kNotFound) return kafka::ErrorCode::kOffsetOutOfRange;
+  // That error resets consumers, and the bucket may have the record.
+  const bool may_be_deleted = !partition_.is_tiered() || offset < start();
+  if (error.code == storage::ErrorCode::kNotFound && may_be_deleted)
+    return kafka::ErrorCode::kOffsetOutOfRange;
   log(LogLevel::kError, "Partition {}-{}: cannot read offset {}: {}", name_.topic, name_.partition,
       offset.value, error.message);
   return kafka::ErrorCode::kKafkaStorageError;

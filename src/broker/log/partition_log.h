@@ -22,6 +22,7 @@
 namespace kontiki::broker {
 
 class ShardContext;
+class BucketReader;
 
 // Kafka's isolation levels. Neither shows a record that raft has not committed.
 enum class Isolation : std::uint8_t {
@@ -47,6 +48,8 @@ class PartitionLog {
 
   // The first offset that can be read.
   Offset start() const;
+  // The first offset that this replica can read without the bucket.
+  Offset local_start() const;
   // Behind the last offset that can be read.
   Offset end(Isolation isolation) const {
     return isolation == Isolation::kReadCommitted ? last_stable_offset() : partition_.high_watermark();
@@ -84,6 +87,10 @@ class PartitionLog {
   friend class TimeLookup;
 
   Offset last_stable_offset() const;
+  // Offsets below this one are read from the bucket. It is 0 unless the partition is tiered.
+  Offset bucket_end() const;
+  // None while the partition does not know its objects.
+  std::optional<BucketReader> bucket() const;
   std::vector<storage::LostEntries> lost() const;
   // The replica has all entries that the partition has applied.
   bool is_readable() const {

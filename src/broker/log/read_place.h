@@ -17,6 +17,11 @@ struct ReadPlace {
   static ReadPlace of_entry(Index index) {
     return {Offset(static_cast<std::int64_t>(index.value)), std::numeric_limits<std::int64_t>::min() + 1};
   }
+  // Of a read that waits for the bucket.
+  static ReadPlace of_download(Offset offset) {
+    return {offset, std::numeric_limits<std::int64_t>::min() + 2};
+  }
+  bool is_download() const { return *this == of_download(offset); }
   friend auto operator<=>(const ReadPlace&, const ReadPlace&) = default;
 };
 

@@ -1,5 +1,6 @@
 #include "broker/log/time_lookup.h"
 
+#include "broker/log/bucket_reader.h"
 #include "broker/shard/shard_context.h"
 
 #include <algorithm>
@@ -11,9 +12,32 @@ TimeLookup::Step TimeLookup::next(const PartitionLog& partition_log, WakeUp* wak
   if (!partition_log.is_readable()) return {.error = kafka::ErrorCode::kNotLeaderOrFollower};
   from_ = std::max(from_, partition_log.start());
   if (best_ && best_->offset < partition_log.start()) best_.reset();
-  const Step step = partition_log.is_loading(place()) ? Step{.pending = place()} : search(partition_log);
-  if (step.pending) partition_log.wake_later(*step.pending, wake_up);
-  return step;
+  std::optional<Step> step = search_bucket(partition_log);
+  if (!step) step = partition_log.is_loading(place()) ? Step{.pending = place()} : search(partition_log);
+  if (step->pending) partition_log.wake_later(*step->pending, wake_up);
+  return *step;
+}
+
+std::optional<TimeLookup::Step> TimeLookup::search_bucket(const PartitionLog& partition_log) {
+  if (from_ >= partition_log.bucket_end()) return std::nullopt;
+  std::optional<BucketReader> bucket = partition_log.bucket();
+  if (!bucket) return Step{.error = kafka::ErrorCode::kKafkaStorageError};
+  // Local retention may have taken the segments that an earlier step has searched.
+  progress_ = {};
+  const bool is_newest = wanted_ == Wanted::kNewestRecord;
+  for (;;) {
+    const std::int64_t newer_ms = best_ && best_->timestamp < INT64_MAX ? best_->timestamp + 1 : 0;
+    const auto batch = bucket->find(from_, is_newest ? newer_ms : time_ms_, is_newest);
+    if (!batch && batch.error() == BucketReader::Stop::kPending)
+      return Step{.pending = ReadPlace::of_download(from_)};
+    if (!batch) return Step{.error = kafka::ErrorCode::kKafkaStorageError};
+    if (!*batch) return std::nullopt;
+    const Entry& entry = **batch;
+    if (look_into(partition_log.shard_, {entry.header.max_timestamp, entry.header, entry.payload}) &&
+        !is_newest)
+      return Step{.found = best_};
+    from_ = entry.header.next_offset();
+  }
 }
 
 ReadPlace TimeLookup::place() const {

@@ -34,6 +34,8 @@ class TimeLookup {
   TimeLookup(Wanted wanted, std::int64_t time_ms) : wanted_(wanted), time_ms_(time_ms) {}
   ReadPlace place() const;
   Step search(const PartitionLog& partition_log);
+  // None if the search goes on in the local log.
+  std::optional<Step> search_bucket(const PartitionLog& partition_log);
   bool look_into(ShardContext& shard, const storage::TimestampOffset& batch);
 
   Wanted wanted_;

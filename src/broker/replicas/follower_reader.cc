@@ -30,7 +30,8 @@ std::optional<FetchAnswer> PartitionReader::fetch_as_follower(const kafka::Fetch
                                                               const FetchLimits& limits) {
   // Each replica cuts its own log, so the leader may still have records below this one's start.
   const Offset offset(want.fetch_offset);
-  if (offset < log_start() || (offset <= state().high_watermark() && diverges(want))) return std::nullopt;
+  if (offset < partition_log().local_start() || (offset <= state().high_watermark() && diverges(want)))
+    return std::nullopt;
 
   FetchAnswer answer;
   answer.from_follower = true;

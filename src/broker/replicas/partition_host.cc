@@ -3,6 +3,7 @@
 #include "broker/replicas/queue_events.h"
 #include "broker/replicas/replicas.h"
 #include "broker/replicas/state_budget.h"
+#include "broker/replicas/tier_events.h"
 #include "broker/replicas/usable_state.h"
 #include "broker/shard/shard_context.h"
 
@@ -18,6 +19,7 @@ partition::PartitionConfig config_of(const metadata::TopicSettings& settings, co
                                                    : partition::TimestampType::kCreateTime;
   config.message_timestamp_after_max_ms = settings.message_timestamp_after_max_ms;
   config.message_timestamp_before_max_ms = settings.message_timestamp_before_max_ms;
+  config.is_tiered = settings.is_tiered;
   config.producer_id_expiration_ms = limits.producer_id_expiration_ms;
   return config;
 }
@@ -57,6 +59,7 @@ void PartitionHost::set_settings(const metadata::TopicSettings& settings) {
   follow_copy_role();
   set_queue_settings(settings.queue);
   retention_.set_settings(settings);
+  if (partition_.is_tiered()) shard_.tier_events().applied(*this, {});
 }
 
 void PartitionHost::gone(kafka::ErrorCode why) {
@@ -118,6 +121,7 @@ void PartitionHost::apply(std::span<const Entry> entries) {
   }
   if (const StateBytes state = StateBytes::of(partition_); state != state_before)
     shard_.state_budget().count(id_, state);
+  if (partition_.is_tiered()) shard_.tier_events().applied(*this, entries);
   if (was_copy) {
     has_released |= !is_copy();
     promote_in(0);

@@ -223,7 +223,8 @@ void PartitionReader::read(const kafka::FetchRequest::Partition& want, std::int8
   answer.data.error_code = stretch.error;
   if (stretch.error == kafka::ErrorCode::kKafkaStorageError)
     name_loss(shard().raft().entry_fetcher().end_of_loss(host_.id(), stretch.end), answer.data);
-  answer.pending = stretch.pending;
+  answer.is_downloading = stretch.pending && stretch.pending->is_download();
+  if (!answer.is_downloading) answer.pending = stretch.pending;
   answer.batches.reserve(stretch.batches.size());
   for (Entry& entry : stretch.batches) answer.batches.push_back(std::move(entry.payload));
   answer.bytes = stretch.bytes;
@@ -252,8 +253,8 @@ kafka::ListOffsetsResponse::Partition PartitionReader::list_offsets(
     answer.error_code = kafka::ErrorCode::kUnsupportedVersion;
     return answer;
   }
-  if (want.timestamp == kLatestTiered || want.timestamp == kEarliestPendingUpload)
-    return answer;  // -1: nothing is kept anywhere else
+  const bool is_of_tier = want.timestamp == kLatestTiered || want.timestamp == kEarliestPendingUpload;
+  if (is_of_tier && !state().is_tiered()) return answer;  // -1: nothing is kept anywhere else
   // A new consumer of a stopped partition must get as far as the fetch that reports the loss.
   if (!serves() &&
       !(want.timestamp == kEarliest && shard().raft().entry_fetcher().is_stopped_by_loss(*replica()))) {
@@ -264,9 +265,21 @@ kafka::ListOffsetsResponse::Partition PartitionReader::list_offsets(
   }
   if (want.include_gaps)
     for (const OffsetGap& gap : state().gaps().all()) answer.gaps.push_back({gap.from.value, gap.to.value});
-  if (want.timestamp == kEarliest || want.timestamp == kEarliestLocal) {
-    answer.offset = log_start().value;
-    answer.leader_epoch = state().leader_epoch_of_offset(log_start());
+  const Offset local_start = partition_log().local_start();
+  if (state().awaits_objects() &&
+      (is_of_tier || (want.timestamp == kEarliest && log_start() < local_start))) {
+    answer.error_code = kafka::ErrorCode::kKafkaStorageError;
+    return answer;
+  }
+  if (want.timestamp == kLatestTiered && state().tier().rows().empty()) return answer;
+  if (is_of_tier || want.timestamp == kEarliest || want.timestamp == kEarliestLocal) {
+    const Offset tier_end = state().tier().end();
+    const Offset offset = want.timestamp == kEarliest        ? log_start()
+                          : want.timestamp == kEarliestLocal ? local_start
+                          : want.timestamp == kLatestTiered  ? tier_end - 1
+                                                             : std::max(tier_end, local_start);
+    answer.offset = offset.value;
+    answer.leader_epoch = state().leader_epoch_of_offset(offset);
     return answer;
   }
   const Offset end = partition_log().end(isolation_of(isolation_level != 0));

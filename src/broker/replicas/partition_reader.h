@@ -41,6 +41,8 @@ struct FetchAnswer {
   bool from_follower = false;
   bool redirects = false;            // the consumer has to get data.preferred_read_replica at once
   std::optional<ReadPlace> pending;  // only the disk has the next records
+  // The next records are on their way from the bucket. The partition wakes its fetches when they come.
+  bool is_downloading = false;
 };
 
 class PartitionReader {

@@ -27,6 +27,10 @@ void RetentionPolicy::set_settings(const metadata::TopicSettings& settings) {
                               .segment_ms = settings.segment_ms,
                               .deletions_stay_ms = settings.delete_retention_ms};
   if (settings.segment_ms != rare_->segment_ms) rare_.edit().segment_ms = settings.segment_ms;
+  const LocalLimits local{settings.local_retention_ms, settings.local_retention_bytes};
+  const bool is_lowered = storage::is_lower_limit(local.time_ms, rare_->local.time_ms) ||
+                          storage::is_lower_limit(local.bytes, rare_->local.bytes);
+  if (local != rare_->local) rare_.edit().local = local;
   multiraft::Replica* replica = host_.replica();
   if (replica == nullptr) return;
   // A segment is compacted only when it takes no more entries.
@@ -34,11 +38,13 @@ void RetentionPolicy::set_settings(const metadata::TopicSettings& settings) {
   replica->set_segment_bytes(rare_->compacted ? std::min(segment_bytes, kCompactedSegmentBytes)
                                               : segment_bytes);
   replica->set_retention({.bytes = settings.retention_bytes, .time_ms = settings.retention_ms});
+  if (is_lowered) replica->give_back_soon();
 }
 
 void RetentionPolicy::upkeep() {
   if (ends_to_note() != nullptr) return;
-  if (!rare_->compacted && rare_->segment_ms == Rare().segment_ms) return rare_.reset();
+  if (!rare_->compacted && rare_->segment_ms == Rare().segment_ms && rare_->local == LocalLimits())
+    return rare_.reset();
   rare_.edit().ends = {};
 }
 
@@ -125,6 +131,23 @@ bool RetentionPolicy::keeps_unfinished() const {
 }
 
 void RetentionPolicy::adjust(storage::Retention& retention) const {
+  adjust_for_jobs(retention);
+  if (!state().is_tiered()) return;
+  const multiraft::Replica* replica = host_.replica();
+  retention.segment_ms = rare_->segment_ms;
+  retention.counted = storage::Counted::kWithoutCommands;
+  keep_until_uploaded(
+      retention, rare_->local, state(),
+      replica != nullptr && replica->has_held() ? replica->log_start().next_offset : Offset(0));
+}
+
+bool RetentionPolicy::awaits_upload(Offset end) const {
+  const multiraft::Replica& replica = *host_.replica();
+  if (replica.has_held() && replica.log_start().next_offset > state().tier().end()) return true;
+  return replica.would_free_more(end, Offset(0));
+}
+
+void RetentionPolicy::adjust_for_jobs(storage::Retention& retention) const {
   retention.segment_ms = rare_->segment_ms;
   if (host_.is_copy()) {
     // Its start follows the source. Behind a job that waits, it frees the finished ones by the source's rules.
@@ -156,7 +179,8 @@ std::optional<storage::Holding> RetentionPolicy::holding() const {
                           (!host_.is_copy() || host_.takes_copied());
   const multiraft::Replica& replica = *host_.replica();
   const std::uint32_t level = host_.shard().cluster().level();
-  const bool erases_overdue = level >= metadata::kLevelOfHeldSegments;
+  // A rewrite would take expired records whether or not they are uploaded.
+  const bool erases_overdue = level >= metadata::kLevelOfHeldSegments && !state().is_tiered();
   const bool holds_some = takes_more || (erases_overdue && replica.state.has_overdue) ||
                           (rare_->compacted && level >= metadata::kLevelOfHeldCompaction);
   // A leader's snapshot may bring held segments, whatever this broker knows of the topic's settings.

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "base/lazy.h"
+#include "broker/replicas/local_retention.h"
 #include "broker/replicas/partition_context.h"
 #include "partition/recent_ends.h"
 
@@ -42,6 +43,10 @@ class RetentionPolicy {
   bool holds_segments() const;
   // The leader finishes the jobs that are older than retention.ms.
   bool expires_jobs_itself() const;
+  // No record below this offset has yet to be moved.
+  Offset to_be_moved_from() const;
+  // Local retention of a tiered partition would take more if the records below `end` were uploaded.
+  bool awaits_upload(Offset end) const;
 
   // multiraft::StateMachine explains these.
   void adjust(storage::Retention& retention) const;
@@ -50,13 +55,14 @@ class RetentionPolicy {
   std::unique_ptr<storage::Compaction> compaction(std::int64_t wall_ms);
 
  private:
-  // Only queues, compacted topics and topics with their own segment.ms have any of this.
+  // Only queues, compacted or tiered topics, and topics with their own segment.ms have any of this.
   struct Rare {
     std::optional<multiraft::CompactionRule> compacted;
     std::int64_t segment_ms = metadata::TopicSettings().segment_ms;
     // A queue keeps a job for so long after its end. A negative time is no limit. Other topics have none.
     std::optional<std::int64_t> keep_ms;
     partition::RecentEnds ends;
+    LocalLimits local;
   };
 
   const partition::Partition& state() const { return host_.partition(); }
@@ -64,8 +70,7 @@ class RetentionPolicy {
   // A group that reads the topic has not begun here, so no record is finished.
   bool awaits_group() const;
   bool keeps_unfinished() const;
-  // No record below this offset has yet to be moved.
-  Offset to_be_moved_from() const;
+  void adjust_for_jobs(storage::Retention& retention) const;
 
   const PartitionContext& host_;
   Lazy<Rare> rare_;

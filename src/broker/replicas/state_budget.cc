@@ -37,10 +37,11 @@ StateBytes StateBytes::of(const partition::Partition& partition) {
   // With the nodes and buckets of their containers.
   constexpr std::size_t kTimedId = 112, kUntilId = 160, kDelayed = 32, kProducer = 300, kRange = 128;
   const partition::Uniqueness& ids = partition.uniqueness();
-  StateBytes bytes{
-      .charged = (ids.applied.size() + ids.tokens.size()) * kTimedId + ids.until.size() * kUntilId +
-                 partition.moves().waiting().size() * kDelayed,
-      .other = partition.producers().size() * kProducer + partition.transactions().fates_bytes()};
+  StateBytes bytes{.charged = (ids.applied.size() + ids.tokens.size()) * kTimedId +
+                              ids.until.size() * kUntilId + partition.moves().waiting().size() * kDelayed,
+                   .other = partition.producers().size() * kProducer +
+                            partition.transactions().fates_bytes() +
+                            partition.tier().rows().size() * sizeof(partition::ObjectRow)};
   for (const auto& [group, window] : partition.share_groups().windows())
     bytes.other += window.ranges().size() * kRange + window.parked().saved_bytes();
   return bytes;

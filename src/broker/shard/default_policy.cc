@@ -3,6 +3,7 @@
 #include "metadata/queues.h"
 #include "metadata/result_topics.h"
 #include "metadata/settings/topic_configs.h"
+#include "metadata/tiering.h"
 
 namespace kontiki::broker {
 
@@ -32,7 +33,7 @@ bool follows_broker_default(const metadata::Configs& configs, std::string_view n
   const bool has_work = metadata::is_queue(configs) || metadata::takes_results(configs) ||
                         metadata::topic_config_value(configs, metadata::kTakesDeadLetters) == "true" ||
                         !metadata::topic_config_value(configs, metadata::kDeliveryTopic).empty();
-  return !has_work;
+  return !has_work && !metadata::is_tiered(configs);
 }
 
 std::string_view inherited_cleanup_policy(const metadata::Configs& configs, CleanupPolicy of_broker) {

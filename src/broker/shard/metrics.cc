@@ -48,6 +48,19 @@ void ScheduleMetrics::add(const ScheduleMetrics& other) {
   lateness.add(other.lateness);
 }
 
+void TierMetrics::add(const TierMetrics& other) {
+  is_shown |= other.is_shown;
+  lag_ms = std::max(lag_ms, other.lag_ms);
+  local_bytes += other.local_bytes;
+  bucket_bytes += other.bucket_bytes;
+  lag_messages += other.lag_messages;
+  cache_bytes += other.cache_bytes;
+  uploaded_bytes += other.uploaded_bytes;
+  downloaded_bytes += other.downloaded_bytes;
+  deleted_objects += other.deleted_objects;
+  failures += other.failures;
+}
+
 void RunTimes::record(std::int64_t ms, std::uint64_t tries) {
   buckets.at(static_cast<std::size_t>(std::ranges::lower_bound(kBoundsMs, ms) - kBoundsMs.begin())) += tries;
   sum_ms += static_cast<std::uint64_t>(ms) * tries;
@@ -124,6 +137,7 @@ void Metrics::add(const Metrics& other) {
     scrub_completed_ms = other.scrub_completed_ms;
   share.add(other.share);
   schedules.add(other.schedules);
+  tier.add(other.tier);
   schemas += other.schemas;
   schema_bytes += other.schema_bytes;
   flush_times.add(other.flush_times);

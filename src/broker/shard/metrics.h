@@ -87,6 +87,24 @@ struct ScheduleMetrics {
   void add(const ScheduleMetrics& other);
 };
 
+struct TierMetrics {
+  // The broker has a bucket or a tiered replica.
+  bool is_shown = false;
+  // These four are of the partitions that this broker leads. The time is the longest one.
+  std::uint64_t local_bytes = 0;
+  std::uint64_t bucket_bytes = 0;
+  std::uint64_t lag_messages = 0;
+  std::int64_t lag_ms = 0;
+  std::uint64_t cache_bytes = 0;
+  // These are counters.
+  std::uint64_t uploaded_bytes = 0;
+  std::uint64_t downloaded_bytes = 0;
+  std::uint64_t deleted_objects = 0;
+  std::uint64_t failures = 0;
+
+  void add(const TierMetrics& other);
+};
+
 struct TopicMetrics {
   std::uint64_t produced_messages = 0;  // acknowledged
   std::uint64_t produced_bytes = 0;
@@ -191,6 +209,7 @@ struct Metrics {
   std::array<std::uint64_t, 3> throttled_us{};  // of all connections, by metadata::QuotaKind
   ShareMetrics share;
   ScheduleMetrics schedules;
+  TierMetrics tier;
   std::uint64_t schemas = 0;  // of the cluster; shard 0 fills these two
   std::uint64_t schema_bytes = 0;
 

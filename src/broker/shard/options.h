@@ -25,6 +25,10 @@
 #include <string>
 #include <vector>
 
+namespace kontiki::env {
+class ObjectStore;
+}
+
 namespace kontiki::broker {
 
 // Of the whole broker where nothing else is said. Names in brackets are Kafka's.
@@ -74,6 +78,15 @@ enum class Balance : std::uint8_t {
 
 // The values of log.cleanup.policy, in the order of its row in live_settings.cc.
 enum class CleanupPolicy : std::uint8_t { kDelete, kCompact, kCompactAndDelete, kNone };
+
+struct TierOptions {
+  // It is null without --bucket.
+  env::ObjectStore* store = nullptr;
+  // All shards share this memory for downloads.
+  std::size_t cache_bytes = 256u << 20;
+  std::int64_t upload_every_ms = 3'600'000;
+  std::size_t object_bytes = 32u << 20;
+};
 
 struct BrokerOptions {
   NodeId node_id{1};
@@ -150,6 +163,7 @@ struct BrokerOptions {
 
   std::uint64_t seed = 1;  // of every choice by chance; the broker mixes in its id and the time of its start
   BrokerLimits limits;
+  TierOptions tier;
   // Timing and sizes of the raft side. Broker::start fills in who this node is, its peers, folder and seed.
   multiraft::NodeOptions node;
 

@@ -41,6 +41,7 @@ class BatchCutter;
 class ClusterNode;
 class ConnectionQuota;
 class Connections;
+class Downloads;
 class EarlyExpiry;
 class FetchRun;
 class FetchSessions;
@@ -58,6 +59,8 @@ class ShareIndex;
 class ShareRun;
 class ShareSessions;
 class StateBudget;
+class TierEvents;
+class Tiers;
 struct ConnectedClient;
 struct LinkNews;
 struct MetadataQuorum;
@@ -133,18 +136,23 @@ class ShardContext {
   // The same with the replicas that keep up.
   const multiraft::LeaderTable& leaders() const { return raft_.leaders(); }
 
-  // The parts, by room. replicas:
+  // The parts, by room. log:
+  virtual Downloads& downloads() = 0;
+  // replicas:
   virtual Replicas& replicas() = 0;
   virtual PartitionHost* host(LogId log_id) = 0;  // short for replicas().host()
   virtual EarlyExpiry& early_expiry() = 0;
   virtual StateBudget& state_budget() = 0;
   virtual QueueEvents& queue_events() = 0;
+  virtual TierEvents& tier_events() = 0;
   // cluster:
   virtual ClusterNode& broker() = 0;
   virtual ProducerIds& producer_ids() = 0;
   virtual GoneTopics& gone_topics() = 0;
   virtual FreshMetadata& fresh_metadata() = 0;
   virtual const MetadataQuorum& quorum() const = 0;
+  // tier:
+  virtual Tiers& tiers() = 0;
   // queue:
   virtual Queues& queues() = 0;
   virtual HoldRequests& hold_requests() = 0;

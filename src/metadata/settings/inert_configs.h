@@ -8,7 +8,8 @@
 
 namespace kontiki::metadata {
 
-inline constexpr std::string_view kNotTiered = "all records are kept on the brokers themselves";
+inline constexpr std::string_view kNotTiered =
+    "tiering has only remote.storage.enable and local.retention.*, and cannot be turned off";
 
 std::vector<TopicConfig> settings_without_effect();
 std::vector<TopicConfig> settings_of_missing_features();

@@ -7,6 +7,7 @@
 #include "metadata/settings/queue_configs.h"
 #include "metadata/settings/queue_restoring.h"
 #include "metadata/settings/sqs_configs.h"
+#include "metadata/tiering.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -180,6 +181,7 @@ const std::vector<TopicConfig>& table() {
   static const std::vector<TopicConfig> kTable = [] {
     std::vector<TopicConfig> all = settings();
     for (TopicConfig& config : compression_settings()) all.push_back(std::move(config));
+    for (TopicConfig& config : tiering_configs()) all.push_back(std::move(config));
     all.push_back(partitioner_setting());
     all.push_back(queue_partitioners_setting());
     all.push_back({kQueueRestoring, ConfigType::kBoolean, "false",
@@ -421,7 +423,10 @@ TopicSettings topic_settings(const Configs& configs) {
                     .rules = rules,
                     .takes_results = !rules && readable(kTakesResults) == "true"},
           .checks_schemas = checks_key_schemas(configs) || checks_value_schemas(configs),
-          .compression = compression_of(configs)};
+          .compression = compression_of(configs),
+          .is_tiered = is_tiered(configs),
+          .local_retention_ms = std::max<std::int64_t>(integer(kLocalRetentionMs), -1),
+          .local_retention_bytes = std::max<std::int64_t>(integer(kLocalRetentionBytes), -1)};
 }
 
 }  // namespace kontiki::metadata

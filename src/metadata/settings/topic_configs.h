@@ -87,6 +87,9 @@ struct TopicSettings {
   QueueSettings queue = {};
   bool checks_schemas = false;
   Compression compression = {};
+  bool is_tiered = false;
+  std::int64_t local_retention_ms = -1;
+  std::int64_t local_retention_bytes = -1;
   friend bool operator==(const TopicSettings&, const TopicSettings&) = default;
 };
 // A value that this program cannot read (set by a newer one) counts as the default.

@@ -7,10 +7,12 @@
 #include "broker/api/handlers.h"
 #include "broker/cluster/cluster_node.h"
 #include "broker/cluster/health/disk_watch.h"
+#include "broker/replicas/partition_host.h"
 #include "broker/replicas/replica_host.h"
 #include "broker/replicas/replicas.h"
 #include "broker/shard/gather.h"
 #include "broker/shard/shard_context.h"
+#include "broker/tier/tiers.h"
 
 #include <algorithm>
 #include <map>
@@ -26,11 +28,15 @@ struct DescribeLogDirsLookup {
   std::string topic;
   std::int32_t partition = 0;
   std::optional<std::uint64_t> bytes;  // none: there is no replica here
+  std::optional<Tiers::Figures> tier = {};
 };
 
 void look_up(ShardContext& shard, DescribeLogDirsLookup& lookup) {
   ReplicaHost* host = shard.replicas().replica(lookup.log_id);
   if (host != nullptr && host->replica() != nullptr) lookup.bytes = host->replica()->size_bytes();
+  const PartitionHost* messages = shard.host(lookup.log_id);
+  if (lookup.bytes && messages != nullptr && messages->partition().is_tiered())
+    lookup.tier = shard.tiers().figures_of(*messages);
 }
 
 using WantedLogDirs = std::map<std::string, std::optional<std::set<std::int32_t>>>;  // none: all partitions
@@ -63,7 +69,7 @@ std::vector<DescribeLogDirsLookup> lookups_of(const ShardContext& shard,
 
 kafka::DescribeLogDirsResponse::Result folder_of(ShardContext& shard,
                                                  const std::vector<DescribeLogDirsLookup>& found,
-                                                 bool includes_floor) {
+                                                 bool includes_floor, bool includes_tier) {
   kafka::DescribeLogDirsResponse::Result folder;
   folder.log_dir = shard.options().data_dir;
   for (const DescribeLogDirsLookup& replica : found) {
@@ -72,6 +78,11 @@ kafka::DescribeLogDirsResponse::Result folder_of(ShardContext& shard,
       folder.topics.push_back({replica.topic, {}});
     folder.topics.back().partitions.push_back(
         {.partition_index = replica.partition, .partition_size = static_cast<std::int64_t>(*replica.bytes)});
+    if (!includes_tier || !replica.tier) continue;
+    auto& shown = folder.topics.back().partitions.back();
+    shown.bucket_bytes = replica.tier->bucket_bytes;
+    shown.upload_lag_messages = replica.tier->lag_messages;
+    shown.upload_lag_ms = replica.tier->lag_ms.value_or(-1);
   }
   if (const auto space = shard.broker().disk().space(folder.log_dir)) {
     folder.total_bytes = static_cast<std::int64_t>(space->total_bytes);
@@ -95,10 +106,10 @@ void handle(const RequestContext& context, kafka::DescribeLogDirsRequest request
   ShardContext& shard = context.shard;
   gather<DescribeLogDirsLookup>(
       shard, lookups_of(shard, request), &look_up,
-      [&shard, includes_floor = request.include_floor,
+      [&shard, includes_floor = request.include_floor, includes_tier = request.include_tier,
        respond = std::move(respond)](const std::vector<DescribeLogDirsLookup>& found) mutable {
         kafka::DescribeLogDirsResponse response;
-        response.results.push_back(folder_of(shard, found, includes_floor));
+        response.results.push_back(folder_of(shard, found, includes_floor, includes_tier));
         respond(response);
       });
 }

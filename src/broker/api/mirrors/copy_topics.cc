@@ -4,6 +4,7 @@
 
 #include "base/utf8.h"
 #include "broker/admin/admin_timeout.h"
+#include "broker/admin/tiering_plan.h"
 #include "broker/admin/topic_plan.h"
 #include "broker/api/handlers.h"
 #include "broker/api/hidden_topics.h"
@@ -78,8 +79,9 @@ AdminResult<metadata::ChangeCopy> plan_copy(ShardContext& shard, TopicPlanner& p
   }
   const std::size_t replicas =
       (topic == nullptr ? command.added.front() : topic->partitions.front().target()).size();
-  plan_copied_settings(wanted, topic == nullptr ? metadata::Configs() : topic->configs, replicas, command,
-                       left_out);
+  const metadata::Configs present = topic == nullptr ? metadata::Configs() : topic->configs;
+  plan_copied_settings(wanted, present, replicas, command, left_out);
+  leave_out_unfit_tiering(shard.cluster(), shard.options(), present, command, left_out);
   return command;
 }
 

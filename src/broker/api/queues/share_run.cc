@@ -99,7 +99,8 @@ void serve(ShardContext& shard, SharePass& pass, SharePass::Visit& visit) {
   pass.request.records_max -= decided.records;
   pass.request.bytes_max -= std::min(pass.request.bytes_max, decided.bytes);
   pass.taken += decided.records;
-  visit.pending = decided.pending;
+  // A download wakes the run as a commit does, so the other partitions do not wait for the bucket.
+  if (decided.pending && !decided.pending->is_download()) visit.pending = decided.pending;
   visit.lacks_start = decided.lacks_start;
 }
 

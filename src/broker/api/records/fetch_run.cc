@@ -236,7 +236,8 @@ bool FetchRun::is_enough() const {
   const bool redirects = has_rack && any_answer(&FetchAnswer::redirects);
   // An undecided partition gets an error, so the others wait the one round trip to a follower.
   const bool asks_follower = has_rack && any_answer(&FetchAnswer::asks_follower);
-  if (asks_follower || (bytes_ == 0 && !redirects && any_answer(&FetchAnswer::undecided)))
+  const bool awaits_news = any_answer(&FetchAnswer::undecided) || any_answer(&FetchAnswer::is_downloading);
+  if (asks_follower || (bytes_ == 0 && !redirects && awaits_news))
     return expired_ && shard_.clock().monotonic_us() - begun_us_ >= kNewLeaderWaitUsMax;
   if (redirects) return true;
   if (expired_ || reads_.empty() || bytes_ >= min_bytes_) return true;
@@ -293,6 +294,8 @@ void FetchRun::finish() {
     // Some clients take an answer without records below the high watermark for a gap, and go on behind it.
     const bool is_gap = read.answer.undecided || (!has_room_ && read.answer.more);
     if (is_gap) read.answer = refusal(read.want.partition, kafka::ErrorCode::kNotLeaderOrFollower);
+    if (read.answer.is_downloading && bytes_ == 0)
+      read.answer = refusal(read.want.partition, kafka::ErrorCode::kKafkaStorageError);
     places_[read.place].answer = std::move(read.answer);
   }
   FetchSession* session = session_id_ == 0 ? nullptr : shard_.sessions().find(session_id_);

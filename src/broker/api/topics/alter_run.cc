@@ -1,5 +1,6 @@
 #include "broker/api/topics/alter_run.h"
 
+#include "broker/admin/tiering_plan.h"
 #include "broker/api/hidden_topics.h"
 #include "broker/api/topics/sender.h"
 #include "broker/api/topics/topic_rights.h"
@@ -104,6 +105,11 @@ PlannedCommand plan_for_topic(const RequestContext& context, const std::string& 
   if (!command) return unexpected(command.error());
   if (auto message = metadata::check_queue_configs(cluster, name, command->set))
     return refused(ErrorCode::kInvalidConfig, std::move(*message));
+  const metadata::Configs& stored = cluster.topic(name)->configs;
+  if (const auto tiering =
+          check_tiering_here(cluster, shard.options(), stored, metadata::changed(stored, *command));
+      !tiering)
+    return unexpected(tiering.error());
   if (auto change = checked(cluster, *command); !change || !*change) return change;
   // The puller would put the source's values back. It leaves a stopped copy alone.
   if (const metadata::Topic& topic = *cluster.topic(name); topic.is_copy() && !topic.copy->has_ended())

@@ -98,6 +98,16 @@ class BacklogReader : public std::enable_shared_from_this<BacklogReader> {
     backlog.offset = std::max(backlog.offset, host.log_start());
     backlog.messages = host.partition().messages_from(backlog.offset);
     if (backlog.messages == 0) backlog.age_ms = 0;
+    // A download for each scrape would cost too much. The newest record of the object stands for the first unread one.
+    const partition::Tier& tier = host.partition().tier();
+    if (backlog.offset < host.partition_log().local_start()) {
+      std::size_t row = tier.row_from(backlog.offset);
+      while (row < tier.rows().size() && tier.rows()[row].name.newest_ms < 0) ++row;
+      if (row < tier.rows().size())
+        backlog.age_ms =
+            unread_age_ms(tier.rows()[row].name.newest_ms, std::nullopt, shard_.clock().wall_ms());
+      return false;
+    }
     return backlog.messages > 0 && shard_.clock().monotonic_us() < deadline_us_;
   }
 

@@ -1,0 +1,55 @@
+#include "broker/tier/rebuild.h"
+
+#include "broker/replicas/partition_host.h"
+#include "broker/shard/shard_context.h"
+#include "broker/tier/sweep.h"
+#include "broker/tier/upload.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <utility>
+#include <vector>
+
+namespace kontiki::broker {
+
+partition::ReplaceObjects rows_of_listing(std::span<const env::ListedObject> listed, Offset start,
+                                          Offset end) {
+  std::vector<ObjectName> names;
+  std::map<std::pair<Offset, ObjectId>, std::uint64_t> sizes;
+  for (const env::ListedObject& object : listed) {
+    const auto path = ObjectPath::parse(object.name);
+    if (!path || path->name.end <= start) continue;
+    names.push_back(path->name);
+    sizes[{path->name.first, path->name.id}] = object.bytes;
+  }
+  partition::ReplaceObjects replace;
+  for (auto chain = chain_of(names, end); !chain.empty(); chain = chain_of(names, chain.front().first))
+    for (auto name = chain.rbegin(); name != chain.rend(); ++name)
+      replace.rows.push_back({*name, sizes.at({name->first, name->id})});
+  std::ranges::reverse(replace.rows);
+  if (!replace.rows.empty()) replace.end = std::min(replace.rows.back().name.end, end);
+  return replace;
+}
+
+// Objects are needed only below the next upload, since every replica has the later records itself. That offset lies before the
+// era's skip. The bucket may have later objects, but their records are no part of this log any more.
+Rebuild::Rebuild(PartitionHost& host, const std::string& folder, Done done)
+    : Errand(host.shard(), std::move(done)) {
+  constexpr std::size_t kListedMax = 2 * partition::Tier::kRowsMax;
+  const Offset start = host.partition().deleted_below();
+  const Offset end = next_upload_of(host);
+  store().list({folder, name_bound_at(folder, end), kListedMax}, shard_.executor(),
+               lifetime_.guard([this, log_id = host.id(), term = host.replica()->term(), folder, start,
+                                end](const Result<std::vector<env::ListedObject>, env::ObjectError>& listed) {
+                 if (!listed) return fail(listed.error());
+                 const partition::ReplaceObjects replace = rows_of_listing(*listed, start, end);
+                 if (listed->size() == kListedMax || replace.rows.size() > partition::Tier::kRowsMax)
+                   return fail({fmt::format("{}{} has more objects than a partition can have",
+                                            store().address(), folder)});
+                 commit(log_id, term, replace);
+               }));
+}
+
+}  // namespace kontiki::broker

@@ -1,0 +1,274 @@
+#include "broker/tier/tiers.h"
+
+#include "broker/log/downloads.h"
+#include "broker/replicas/partition_host.h"
+#include "broker/shard/shard_context.h"
+#include "broker/tier/rebuild.h"
+#include "broker/tier/sweep.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+namespace kontiki::broker {
+namespace {
+
+constexpr std::int64_t kTierRoundMs = 1000;
+constexpr std::size_t kUploadsAtOnce = 2;
+constexpr std::size_t kListingsAtOnce = 4;
+// It follows a failure. It also lies between two uploads for local retention, and between two listings.
+constexpr std::int64_t kTierPauseUs = 5'000'000;
+constexpr std::int64_t kUploadPatienceUs = 20'000'000;
+// An upload that was given up may land after the start has passed it.
+constexpr std::int64_t kSweepAgainUs = 3'600'000'000;
+
+// The share of the log's size that the messages from there on would have if all were alike.
+std::uint64_t estimated_bytes_from(const PartitionHost& host, Offset from) {
+  const partition::Partition& state = host.partition();
+  const std::int64_t all = std::max<std::int64_t>(state.messages_from(host.partition_log().local_start()), 1);
+  return static_cast<std::uint64_t>(static_cast<double>(host.replica()->size_bytes()) *
+                                    static_cast<double>(state.messages_from(from)) /
+                                    static_cast<double>(all));
+}
+
+Finding too_many_objects(NodeId broker, LogId log_id) {
+  return {
+      FindingKind::kTooManyObjects, broker, log_id,
+      fmt::format("it has {} objects in the bucket, and can have no more", partition::Tier::kRowsMax),
+      "New messages stay on the brokers' disks. Lower the topic's retention.ms or retention.bytes, or trim it."};
+}
+
+// Visits the entries behind `last`, and then those up to it, until `visit` returns false.
+void visit_in_turn(auto& entries, LogId last, auto visit) {
+  auto at = entries.upper_bound(last);
+  for (std::size_t left = entries.size(); left > 0; --left, ++at) {
+    if (at == entries.end()) at = entries.begin();
+    if (!visit(at->first, at->second)) return;
+  }
+}
+
+}  // namespace
+
+Tiers::Tiers(ShardContext& shard) : shard_(shard), timer_(shard.deadlines(), [this] { tend(); }) {}
+
+void Tiers::follow_metadata() {
+  if (shard_.number() != 0 || shard_.is_stopped()) return;
+  if (!watch_) watch_.emplace(shard_);
+  if (!tombstones_) tombstones_.emplace(shard_);
+  if (shard_.options().tier.store != nullptr || !shard_.cluster().tiering().bucket.empty())
+    timer_.within(kTierRoundMs);
+}
+
+void Tiers::bucket_failed(const std::string& message) {
+  if (watch_) watch_->failed(message);
+}
+
+void Tiers::stop() {
+  uploads_.clear();
+  listings_.clear();
+  tombstones_.reset();
+  watch_.reset();
+  tiered_.clear();
+}
+
+void Tiers::applied(PartitionHost& host, std::span<const Entry> entries) {
+  if (shard_.is_stopped()) return;
+  const auto [at, is_new] = tiered_.try_emplace(host.id());
+  if (is_new) {
+    timer_.within(kTierRoundMs);
+    shard_.post_to_shard(0, [](ShardContext& first) {
+      if (!first.is_stopped()) first.tiers().timer_.within(kTierRoundMs);
+    });
+  }
+  if (!at->second) return;
+  UploadBacklog& backlog = at->second->backlog;
+  const std::uint64_t before = backlog.bytes();
+  const std::int64_t now_us = shard_.clock().monotonic_us();
+  for (const Entry& entry : entries)
+    if (entry.header.kind == EntryKind::kData)
+      backlog.add(entry.header.base_offset, entry.payload.size(), now_us);
+  const std::size_t full = shard_.options().tier.object_bytes;
+  if (before <= full && backlog.bytes() > full) timer_.within(0);
+}
+
+void Tiers::tend() {
+  if (shard_.is_stopped()) return;
+  std::vector<Finding> full;
+  for (auto at = tiered_.begin(); at != tiered_.end();) {
+    PartitionHost* host = shard_.host(at->first);
+    const bool is_gone = host == nullptr || host->replica() == nullptr || !host->partition().is_tiered();
+    shard_.downloads().note_start(at->first, is_gone ? share::kOffsetMax : host->log_start());
+    if (is_gone) {
+      at = tiered_.erase(at);
+      continue;
+    }
+    if (Lead* lead = lead_of(*host)) {
+      lead->backlog.pass(next_upload_of(*host), host->partition().high_watermark());
+      expire(*host, *lead);
+      if (host->partition().tier().rows().size() >= partition::Tier::kRowsMax)
+        full.push_back(too_many_objects(shard_.self(), at->first));
+    }
+    ++at;
+  }
+  shard_.findings().replace(FindingKind::kTooManyObjects, std::move(full));
+  for (const auto& [log_id, upload] : uploads_)
+    if (upload->unanswered_us() >= kUploadPatienceUs)
+      shard_.post_to_shard(0, [](ShardContext& first) {
+        first.tiers().bucket_failed(fmt::format("an upload to {} has taken over {} s",
+                                                first.options().tier.store->address(),
+                                                kUploadPatienceUs / 1'000'000));
+      });
+  begin_errands();
+  const bool watches = watch_ && watch_->tend();
+  if (tombstones_) tombstones_->tend();
+  if (watches || !tiered_.empty()) timer_.within(kTierRoundMs);
+}
+
+// Null unless the host serves.
+Tiers::Lead* Tiers::lead_of(PartitionHost& host) {
+  std::optional<Lead>& lead = tiered_.at(host.id());
+  const auto ref = shard_.cluster().partition(host.id());
+  if (!host.serves() || !ref) {
+    lead.reset();
+    return nullptr;
+  }
+  if (lead && lead->term == host.replica()->term()) return &*lead;
+  lead = Lead{host.replica()->term(), partition_folder(ref->topic->name, ref->topic->id, ref->partition)};
+  if (const Offset next = next_upload_of(host); next < host.partition().high_watermark())
+    lead->backlog.add(next, estimated_bytes_from(host, next), shard_.clock().monotonic_us());
+  return &*lead;
+}
+
+Tiers::Lead* Tiers::lead_in(LogId log_id, Term term) {
+  const auto at = tiered_.find(log_id);
+  return at != tiered_.end() && at->second && at->second->term == term ? &*at->second : nullptr;
+}
+
+// The start of a mirror's copy follows its source.
+void Tiers::expire(PartitionHost& host, Lead& lead) {
+  const partition::Partition& state = host.partition();
+  const std::int64_t steady_ms = shard_.clock().monotonic_us() / 1000;
+  lead.expiry.let_rest(state.high_watermark(), steady_ms, shard_.options().node.storage.retention_rest_ms);
+  if (host.is_copy() || state.awaits_objects() || !may_change_bucket(shard_)) return;
+  storage::Retention retention = host.replica()->retention();
+  retention.keep_from = host.retention_policy().to_be_moved_from();
+  const Offset below =
+      lead.expiry.expired_below(state.tier(), retention, steady_ms + shard_.wall_ahead().expiring_ms);
+  if (below <= state.deleted_below()) return;
+  const multiraft::Proposal proposal{.kind = EntryKind::kCommand,
+                                     .payload = partition::encode(partition::DeleteRecords{below}),
+                                     .urgency = multiraft::Urgency::kUrgent};
+  // The next round repeats a proposal that was refused or lost.
+  (void)host.replica()->propose({&proposal, 1});
+}
+
+void Tiers::begin_errands() {
+  if (!may_change_bucket(shard_)) return;
+  const auto leader = [this](LogId log_id, const std::optional<Lead>& lead) {
+    PartitionHost* host = lead ? shard_.host(log_id) : nullptr;
+    return host != nullptr && host->serves() && host->replica()->term() == lead->term ? host : nullptr;
+  };
+  visit_in_turn(tiered_, last_upload_, [&](LogId log_id, std::optional<Lead>& lead) {
+    if (uploads_.size() >= kUploadsAtOnce) return false;
+    PartitionHost* host = leader(log_id, lead);
+    if (host != nullptr && !uploads_.contains(log_id) && is_upload_due(*host, *lead))
+      begin_upload(*host, *lead);
+    return true;
+  });
+  visit_in_turn(tiered_, last_listing_, [&](LogId log_id, const std::optional<Lead>& lead) {
+    if (listings_.size() >= kListingsAtOnce) return false;
+    PartitionHost* host = leader(log_id, lead);
+    if (host != nullptr && !listings_.contains(log_id)) begin_listing(*host, *lead);
+    return true;
+  });
+}
+
+bool Tiers::is_upload_due(const PartitionHost& host, Lead& lead) {
+  const partition::Partition& state = host.partition();
+  const std::int64_t now_us = shard_.clock().monotonic_us();
+  const Offset decided = host.partition_log().end(Isolation::kReadCommitted);
+  if (now_us < lead.upload_from_us || state.awaits_objects() || next_upload_of(host) >= decided ||
+      state.tier().rows().size() >= partition::Tier::kRowsMax)
+    return false;
+  const TierOptions& options = shard_.options().tier;
+  if (lead.backlog.bytes() > options.object_bytes) return true;
+  if (now_us < lead.ask_retention_from_us) return false;
+  lead.ask_retention_from_us = now_us + std::min(kTierPauseUs, options.upload_every_ms * 1000);
+  if (lead.backlog.waited_us(now_us) >= options.upload_every_ms * 1000) return true;
+  return host.retention_policy().awaits_upload(decided);
+}
+
+void Tiers::begin_upload(PartitionHost& host, const Lead& lead) {
+  const LogId log_id = last_upload_ = host.id();
+  const auto ended = [this, log_id, known_bytes = lead.backlog.bytes()](bool has_succeeded) {
+    const std::unique_ptr<Upload> upload = std::move(uploads_.extract(log_id).mapped());
+    Lead* same = lead_in(log_id, upload->term());
+    const PartitionHost* still = shard_.host(log_id);
+    if (same != nullptr && !has_succeeded)
+      same->upload_from_us = shard_.clock().monotonic_us() + kTierPauseUs;
+    if (same != nullptr && has_succeeded && still != nullptr) {
+      // A full object that was larger than the estimate may have any amount behind it.
+      const std::uint64_t estimate = same->backlog.bytes();
+      const std::uint64_t done =
+          upload->is_full() ? upload->read_bytes() : std::max(known_bytes, upload->read_bytes());
+      const std::uint64_t unknown = upload->is_full() ? shard_.options().tier.object_bytes + 1 : 0;
+      same->backlog.set_bytes(estimate > done ? estimate - done : unknown);
+      same->backlog.pass(next_upload_of(*still), still->partition().high_watermark());
+    }
+    begin_errands();
+  };
+  uploads_[log_id] = std::make_unique<Upload>(host, lead.folder, ended);
+}
+
+void Tiers::begin_listing(PartitionHost& host, const Lead& lead) {
+  const std::int64_t now_us = shard_.clock().monotonic_us();
+  const Offset start = host.partition().deleted_below();
+  const bool rebuilds = host.partition().awaits_objects();
+  const bool sweeps = start > lead.swept_below || (start > Offset(0) && now_us >= lead.sweep_again_us);
+  if (now_us < lead.listing_from_us || (!rebuilds && !sweeps)) return;
+  const LogId log_id = last_listing_ = host.id();
+  const auto ended = [this, log_id, term = lead.term, start, rebuilds](bool has_succeeded) {
+    listings_.erase(log_id);
+    if (Lead* same = lead_in(log_id, term)) {
+      same->listing_from_us = shard_.clock().monotonic_us() + kTierPauseUs;
+      if (has_succeeded && !rebuilds) {
+        same->swept_below = start;
+        same->sweep_again_us = shard_.clock().monotonic_us() + kSweepAgainUs;
+      }
+    }
+    begin_errands();
+  };
+  if (rebuilds)
+    listings_[log_id] = std::make_unique<Rebuild>(host, lead.folder, ended);
+  else
+    listings_[log_id] = std::make_unique<Sweep>(shard_, lead.folder, start, ended);
+}
+
+Tiers::Figures Tiers::figures_of(const PartitionHost& host) const {
+  Figures figures{.bucket_bytes = static_cast<std::int64_t>(host.partition().tier().bytes()),
+                  .lag_messages = host.partition().messages_from(next_upload_of(host)),
+                  .lag_ms = {}};
+  if (!host.serves()) return figures;
+  const auto at = tiered_.find(host.id());
+  const bool waits = figures.lag_messages > 0 && at != tiered_.end() && at->second;
+  figures.lag_ms = waits ? at->second->backlog.waited_us(shard_.clock().monotonic_us()) / 1000 : 0;
+  return figures;
+}
+
+void Tiers::count(TierMetrics& metrics) const {
+  metrics.is_shown = shard_.options().tier.store != nullptr || !tiered_.empty();
+  metrics.cache_bytes = shard_.downloads().bytes();
+  for (const auto& [log_id, lead] : tiered_) {
+    const PartitionHost* host = shard_.host(log_id);
+    if (host == nullptr || !host->serves()) continue;
+    const Figures figures = figures_of(*host);
+    metrics.local_bytes += host->replica()->size_bytes();
+    metrics.bucket_bytes += static_cast<std::uint64_t>(figures.bucket_bytes);
+    metrics.lag_messages += static_cast<std::uint64_t>(figures.lag_messages);
+    metrics.lag_ms = std::max(metrics.lag_ms, figures.lag_ms.value_or(0));
+  }
+}
+
+}  // namespace kontiki::broker
