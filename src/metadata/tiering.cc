@@ -7,7 +7,6 @@
 #include "metadata/names.h"
 #include "metadata/queues.h"
 #include "metadata/result_topics.h"
-#include "metadata/settings/topic_configs.h"
 
 #include <fmt/format.h>
 
@@ -28,10 +27,11 @@ std::string_view use_that_needs_local_records(const Configs& configs) {
   if (is_queue(configs)) return "be a queue";
   if (takes_results(configs)) return "keep the results of a queue";
   if (stored_or(configs, "cleanup.policy", "").contains("compact")) return "be compacted";
-  if (!stored_or(configs, kDeliveryTopic, "").empty()) return "have a delivery.topic";
+  if (!stored_or(configs, "delivery.topic", "").empty()) return "have a delivery.topic";
   if (stored_or(configs, "retention.finished.ms", "-1") != "-1") return "have retention.finished.ms";
   if (stored_or(configs, "retention.unfinished", "") == "true") return "have retention.unfinished";
-  if (stored_or(configs, "retention.unfinished", stored_or(configs, kTakesDeadLetters, "")) == "true")
+  if (stored_or(configs, "retention.unfinished",
+                stored_or(configs, "errors.deadletterqueue.group.enable", "")) == "true")
     return "keep open dead letters";
   return {};
 }

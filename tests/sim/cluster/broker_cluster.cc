@@ -62,6 +62,7 @@ broker::BrokerOptions BrokerCluster::options_of(std::size_t i) const {
   options.seed = options_.seed * 1000 + starts_;
   if (options_.racks != 0) options.rack = rack(i % options_.racks);
   options.limits = options_.limits;
+  options.tier = options_.tier;
   options.users = options_.users;
   options.acls = options_.acls;
   options.access = options_.access;

@@ -46,6 +46,7 @@ class BrokerCluster {
     multiraft::NodeOptions node = {};  // sizes and timing
     std::int32_t replication = 0;      // of the topics that brokers create; 0: their default
     std::string prefix = "n";          // of the names of its hosts
+    broker::TierOptions tier = {};
   };
   struct Flags {
     std::vector<env::Address> seeds;

@@ -143,7 +143,7 @@ TEST_F(AdminConfigs, AChangeIsActedOn) {
 TEST_F(AdminConfigs, WhatCannotBeKeptIsRefusedWithASentence) {
   start(3);
   for (const auto& [name, value, why] : {std::tuple{"no.such.setting", "1", "no topic setting"},
-                                         {"remote.storage.enable", "true", "on the brokers themselves"},
+                                         {"remote.storage.enable", "true", "with --bucket"},
                                          {"max.compaction.lag.ms", "0", "from 1"},
                                          {"compression.type", "fast", "zstd"},
                                          {"unclean.leader.election.enable", "true", "lost"},

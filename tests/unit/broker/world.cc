@@ -56,7 +56,7 @@ void TestClient::read() {
 // ---- World ----------------------------------------------------------------------------------------------
 
 World::World(Options options)
-    : options_(options), sim_(options.seed), cluster_(sim_, [&options] {
+    : options_(options), sim_(options.seed), cluster_(sim_, [this, &options] {
         sim::BrokerCluster::Options out{.nodes = options.nodes,
                                         .seeds = options.seeds,
                                         .shards = options.shards,
@@ -72,6 +72,10 @@ World::World(Options options)
                                         .node = {}};
         out.node.uncommitted_bytes_max = options.uncommitted_bytes_max;
         out.node.replicas_at_once = options.replicas_at_once;
+        if (options.tier) {
+          out.tier = *options.tier;
+          out.tier.store = &bucket_;
+        }
         if (options.small_wal) {
           out.node.storage.wal_file_bytes = 64u << 10;
           out.node.storage.wal_bytes_max = 128u << 10;

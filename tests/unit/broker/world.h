@@ -9,6 +9,7 @@
 #include "kafka/messages/produce.h"
 #include "model/record_batch.h"
 #include "sim/cluster/broker_cluster.h"
+#include "sim/sim_bucket.h"
 #include "sim/simulation.h"
 
 #include <gtest/gtest.h>
@@ -113,11 +114,14 @@ class World {
     std::size_t old_brokers = 0;  // the first so many answer as an older release until they start again
     std::uint32_t old_level = 0;  // that they offer
     bool external = false;        // port 19092 is for others, who log in; those inside need not
+    // With a value, the brokers have bucket().
+    std::optional<TierOptions> tier = {};
   };
   explicit World(Options options);
 
   sim::Simulation& sim() { return sim_; }
   sim::BrokerCluster& cluster() { return cluster_; }
+  sim::SimBucket& bucket() { return bucket_; }
   std::size_t size() const { return options_.nodes; }
   static NodeId node_id(std::size_t i) { return sim::BrokerCluster::node_id(i); }  // not 0, 1, 2
   static std::string name(std::size_t i) { return sim::BrokerCluster::name(i); }
@@ -160,6 +164,7 @@ class World {
  private:
   const Options options_;
   sim::Simulation sim_;
+  sim::SimBucket bucket_{sim_.scheduler(), options_.seed};
   sim::BrokerCluster cluster_;
 };
 

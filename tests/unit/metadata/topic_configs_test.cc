@@ -62,9 +62,7 @@ TEST(TopicConfigsTest, WhatKafkaHasOnlyForItselfMayHaveItsDefault) {
                                     {"local.retention.bytes", "-2"},
                                     {"local.retention.ms", "-2"},
                                     {"remote.storage.enable", "false"}}));
-  EXPECT_EQ(check_topic_config("local.retention.ms", "1000"),
-            "local.retention.ms must be -2, not \"1000\": all records are kept on the brokers themselves");
-  EXPECT_NE(check_topic_config("remote.storage.enable", "true"), std::nullopt);
+  EXPECT_NE(check_topic_config("remote.log.copy.disable", "true"), std::nullopt);
 }
 
 TEST(TopicConfigsTest, SettingsOfATopicAreItsOwnOrTheDefaults) {
