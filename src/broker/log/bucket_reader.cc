@@ -80,7 +80,7 @@ Result<BucketReader::Batches, BucketReader::Stop> BucketReader::read(Offset from
       downloads_.passed({log_id_, tier_.rows()[*row], &piece});
   }
   if (read.end == end_of(*row)) downloads_.passed({log_id_, tier_.rows()[*row]});
-  downloads_.note_read(log_id_, from);
+  downloads_.note_read(log_id_, from, read.end);
   return read;
 }
 

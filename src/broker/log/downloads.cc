@@ -78,6 +78,7 @@ Downloads::Found Downloads::need(const Part& part) {
   if (!may_read_bucket(shard_) || !shard_.cluster().partition(part.log_id))
     return {.failure = Failure::kBucket};
   Slot* slot = find(key_of(part));
+  if (slot != nullptr) slot->is_passed = false;
   if (slot != nullptr && !slot->is_loading) return slot->found;
   const std::int64_t since_us = slot != nullptr ? slot->begun_us : progress_us_;
   if (slot == nullptr && loading_ < kDownloadsMax && make_room(bytes_max_)) {
@@ -215,12 +216,12 @@ void Downloads::note_missing(LogId log_id, Offset from, Offset end, const std::s
 
 void Downloads::note_start(LogId log_id, Offset start) {
   const auto known = missing_.find(log_id);
-  if (known != missing_.end() && known->second.second <= start) note_read(log_id, known->second.first);
+  if (known != missing_.end() && known->second.second <= start) note_read(log_id, Offset(0), start);
 }
 
-void Downloads::note_read(LogId log_id, Offset offset) {
+void Downloads::note_read(LogId log_id, Offset from, Offset end) {
   const auto known = missing_.find(log_id);
-  if (known == missing_.end() || known->second.first != offset) return;
+  if (known == missing_.end() || known->second.first < from || known->second.first >= end) return;
   missing_.erase(known);
   shard_.findings().clear(FindingKind::kMissingObject, shard_.self(), log_id);
 }

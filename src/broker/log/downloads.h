@@ -64,9 +64,9 @@ class Downloads {
 
   // The offsets of this range cannot be read, which raises a finding. `why` is a clause.
   void note_missing(LogId log_id, Offset from, Offset end, const std::string& why);
-  // The finding ends if its offsets were deleted, or if one of them has been read.
+  // The finding ends if its offsets were deleted, or if the first of them has been read.
   void note_start(LogId log_id, Offset start);
-  void note_read(LogId log_id, Offset offset);
+  void note_read(LogId log_id, Offset from, Offset end);
 
   std::size_t bytes() const { return bytes_; }
   void stop() { lifetime_.end(); }

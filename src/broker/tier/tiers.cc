@@ -99,7 +99,9 @@ void Tiers::tend() {
   for (auto at = tiered_.begin(); at != tiered_.end();) {
     PartitionHost* host = shard_.host(at->first);
     const bool is_gone = host == nullptr || host->replica() == nullptr || !host->partition().is_tiered();
-    shard_.downloads().note_start(at->first, is_gone ? share::kOffsetMax : host->log_start());
+    // Only the leader reads objects, so only it can see that a missing one is back.
+    shard_.downloads().note_start(at->first,
+                                  is_gone || !host->leads() ? share::kOffsetMax : host->log_start());
     if (is_gone) {
       at = tiered_.erase(at);
       continue;
