@@ -25,6 +25,7 @@ struct BackupSchedule {
   Access access = {};
   std::int64_t every_ms = 86'400'000;
   std::int32_t keep = 7;
+  bool saves_tiered = true;
 };
 
 struct BackupRole {

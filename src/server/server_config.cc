@@ -22,6 +22,8 @@ ConfigResult check_backups(const ServerConfig& config) {
   const std::string& place = config.backups.place;
   if (place.empty() && (config.given.contains("backup-every") || config.given.contains("backup-keep")))
     return wrong("--backup-every and --backup-keep need --backup-to FOLDER, or --backup-to s3://NAME/PREFIX");
+  if (place.empty() && config.given.contains("backup-tiered"))
+    return wrong("--backup-tiered needs --backup-to FOLDER, or --backup-to s3://NAME/PREFIX");
   const bool only_tier_has_bucket = !config.tier_bucket.empty() && !bucket::is_url(place);
   if (auto checked =
           bucket::check_place(only_tier_has_bucket ? config.tier_bucket : place, config.backups.access);

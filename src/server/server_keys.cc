@@ -318,6 +318,9 @@ std::vector<ServerKey> backup_keys() {
                  KONTIKI_FIELD(backups.every_ms), "Makes a backup when the newest whole one is so old."),
       number_key({{"backup-keep"}}, {kCount, 1, 1000}, KONTIKI_FIELD(backups.keep),
                  "Keeps so many whole backups of this cluster, and deletes older ones."),
+      bool_key(
+          {{"backup-tiered"}}, KONTIKI_FIELD(backups.saves_tiered),
+          "With false, a backup leaves out the messages that tiered topics have in the bucket. A restore then needs --bucket."),
       text_key({{"bucket-endpoint"}}, "URL", "AWS, in AWS_REGION", "The S3-compatible server of the bucket.",
                KONTIKI_TEXT(set_bucket_endpoint, backups.access.endpoint)),
       text_key({{"bucket-keys"}}, "FILE", "those of the AWS_ variables",
