@@ -40,7 +40,9 @@ using Kinds = CommandKinds<Command,                                    //
                            KindRow<60, share::AdoptNotes>,             //
                            KindRow<70, JoinBatches>,                   //
                            KindRow<71, BatchPage>,                     //
-                           KindRow<72, ForgetBatches>>;
+                           KindRow<72, ForgetBatches>,                 //
+                           KindRow<80, AddObject>,                     //
+                           KindRow<81, ReplaceObjects>>;
 
 std::uint8_t kind_of_command(const Command& command) {
   if (const auto* plan = std::get_if<MovePlan>(&command); plan && plan->is_redrive()) return kPlanRedrive;
@@ -74,6 +76,8 @@ bool read_batch_command(ByteReader& in, Value& command) {
 
 struct CommandFields {
   void fields(auto& io, Is<DeleteRecords> auto& self) const { io(self.offset); }
+  void fields(auto& io, Is<AddObject> auto& self) const { io(self.row); }
+  void fields(auto& io, Is<ReplaceObjects> auto& self) const { io(self.end, self.rows); }
   void fields(auto&, Is<ExpireProducers> auto&) const {}
   void fields(auto& io, Is<BeginTransaction> auto& self) const {
     io.by(self.event, write_event, read_event);

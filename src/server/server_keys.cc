@@ -318,6 +318,9 @@ std::vector<ServerKey> backup_keys() {
                  KONTIKI_FIELD(backups.every_ms), "Makes a backup when the newest whole one is so old."),
       number_key({{"backup-keep"}}, {kCount, 1, 1000}, KONTIKI_FIELD(backups.keep),
                  "Keeps so many whole backups of this cluster, and deletes older ones."),
+      bool_key(
+          {{"backup-tiered"}}, KONTIKI_FIELD(backups.saves_tiered),
+          "With false, a backup leaves out the messages that tiered topics have in the bucket. A restore then needs --bucket."),
       text_key({{"bucket-endpoint"}}, "URL", "AWS, in AWS_REGION", "The S3-compatible server of the bucket.",
                KONTIKI_TEXT(set_bucket_endpoint, backups.access.endpoint)),
       text_key({{"bucket-keys"}}, "FILE", "those of the AWS_ variables",
@@ -325,6 +328,29 @@ std::vector<ServerKey> backup_keys() {
                KONTIKI_TEXT(set_file, backups.access.keys_file)),
       bool_key({{"bucket-instance-role"}}, KONTIKI_FIELD(backups.access.uses_instance_role),
                "Takes the keys of the bucket from the role of this EC2 instance."),
+  };
+}
+
+ConfigResult set_tier_bucket(std::string& into, const std::string& text) {
+  if (const auto address = bucket::Address::parse(text); !address) return wrong(address.error());
+  into = text;
+  return {};
+}
+
+std::vector<ServerKey> tiering_keys() {
+  return {
+      text_key(
+          {{"bucket"}}, "ADDRESS", "none",
+          "Keeps the messages of topics with remote.storage.enable=true at s3://NAME/PREFIX. Give each broker the same. "
+          "The flags of backups say how the bucket is reached.",
+          KONTIKI_TEXT(set_tier_bucket, tier_bucket)),
+      number_key({{"bucket-cache"}}, {kSize, 4 << 20, 1ll << 40}, KONTIKI_FIELD(tier.cache_bytes),
+                 "Memory for the downloads of all consumers of old messages."),
+      number_key({{"bucket-object-size"}}, {kSize, 64 << 10, 32 << 20}, KONTIKI_FIELD(tier.object_bytes),
+                 "A partition uploads an object when so many bytes wait."),
+      number_key({{"bucket-upload-every", Spelling::kNeedsUnit}}, {kDuration, 1000, 7 * kDayMs},
+                 KONTIKI_FIELD(tier.upload_every_ms),
+                 "A partition uploads an object when a message has waited so long."),
   };
 }
 
@@ -345,15 +371,12 @@ std::vector<ServerKey> monitoring_keys() {
 }  // namespace
 
 std::span<const KeySection> key_sections() {
-  static const std::vector<KeySection> kSections = {{"Cluster", cluster_keys()},
-                                                    {"Addresses", address_keys()},
-                                                    {"Topics", topic_keys()},
-                                                    {"Security", security_keys()},
-                                                    {"Single sign-on", oauth_keys()},
-                                                    {"Limits", limit_keys()},
-                                                    {"Groups", group_keys()},
-                                                    {"Backups", backup_keys()},
-                                                    {"Log and metrics", monitoring_keys()}};
+  static const std::vector<KeySection> kSections = {
+      {"Cluster", cluster_keys()},       {"Addresses", address_keys()},
+      {"Topics", topic_keys()},          {"Security", security_keys()},
+      {"Single sign-on", oauth_keys()},  {"Limits", limit_keys()},
+      {"Groups", group_keys()},          {"Backups", backup_keys()},
+      {"Tiered topics", tiering_keys()}, {"Log and metrics", monitoring_keys()}};
   return kSections;
 }
 

@@ -41,7 +41,8 @@ StateBytes StateBytes::of(const partition::Partition& partition) {
   StateBytes bytes{
       .charged = (ids.applied.size() + ids.tokens.size()) * kTimedId + ids.until.size() * kUntilId +
                  partition.moves().waiting().size() * kDelayed + partition.batches().bytes(),
-      .other = partition.producers().size() * kProducer + partition.transactions().fates_bytes()};
+      .other = partition.producers().size() * kProducer + partition.transactions().fates_bytes() +
+               partition.tier().rows().size() * sizeof(partition::ObjectRow)};
   for (const auto& [group, window] : partition.share_groups().windows())
     bytes.other += window.ranges().size() * kRange + window.parked().saved_bytes();
   return bytes;
