@@ -1,6 +1,6 @@
 // The partitions of a topic on a map of the brokers.
 import { get, topicPath } from "./api.js";
-import { bytes, count, rounded } from "./format.js";
+import { bytes, count, duration, rounded } from "./format.js";
 import { pagedList } from "./list.js";
 import { routes } from "./page.js";
 import { Rates } from "./rates.js";
@@ -15,6 +15,20 @@ function role({ leader, replicas, in_sync }, broker) {
   if (leader === broker) return badge("good", "leader");
   return in_sync.includes(broker) ? badge("plain", "in sync") : badge("warn", "behind");
 }
+
+/** @param {Partition} partition */
+function uploadLag({ upload_lag_messages: messages, upload_lag_ms: ms }) {
+  return messages ? `${count(messages)}, for ${duration(ms)}` : count(messages);
+}
+
+const SIZE_COLUMNS = [
+  { title: "Size", kind: "number", cell: (/** @type {Partition} */ one) => bytes(one.size_bytes) },
+];
+const TIER_COLUMNS = [
+  { ...SIZE_COLUMNS[0], title: "Local" },
+  { title: "In bucket", kind: "number", cell: (/** @type {Partition} */ one) => bytes(one.bucket_bytes) },
+  { title: "Not uploaded", kind: "number", cell: uploadLag },
+];
 
 /** @param {import("./page.js").Page} page @param {string} topic */
 export function partitionsTab(page, topic) {
@@ -46,7 +60,7 @@ export function partitionsTab(page, topic) {
             kind: "number wide",
             cell: ({ partition }) => rounded(perSecond.get(String(partition))),
           },
-          { title: "Size", kind: "number", cell: ({ size_bytes }) => bytes(size_bytes) },
+          ...(partitions.some((one) => "bucket_bytes" in one) ? TIER_COLUMNS : SIZE_COLUMNS),
         ],
         "The topic has no partitions.",
       ),

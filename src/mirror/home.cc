@@ -2,6 +2,7 @@
 
 #include "broker/broker.h"
 #include "broker/cluster/controller.h"
+#include "kafka/sourceless_mirror.h"
 
 #include <utility>
 
@@ -18,10 +19,14 @@ void for_each_led(const broker::ShardContext& shard, const metadata::Topic& topi
       visit(static_cast<std::int32_t>(number), log_id);
 }
 
+bool needs_puller(const metadata::Mirror& mirror) {
+  return mirror.phase != metadata::MirrorPhase::kPromoted && mirror.from != kafka::kNoMirrorSource;
+}
+
 // All zero while no mirror has work.
 View::Version version_in(broker::Broker& broker) {
   const broker::ShardContext& shard = broker.shard(0);
-  const auto has_work = [](const auto& one) { return one.second.phase != metadata::MirrorPhase::kPromoted; };
+  const auto has_work = [](const auto& one) { return needs_puller(one.second); };
   if (!broker.shards_open() || shard.is_stopped() ||
       std::ranges::none_of(shard.cluster().mirrors(), has_work))
     return {};
@@ -41,7 +46,7 @@ View view_in(const broker::ShardContext& shard, const View::Version& version) {
   view.level = shard.cluster().level();
   view.size = shard.cluster().topics().size();
   for (const auto& [name, mirror] : shard.cluster().mirrors())
-    if (mirror.phase != metadata::MirrorPhase::kPromoted) view.mirrors[mirror.id] = {name, mirror, {}};
+    if (needs_puller(mirror)) view.mirrors[mirror.id] = {name, mirror, {}};
   for (const auto& [name, topic] : shard.cluster().topics()) {
     view.topics.insert(view.topics.end(), name);
     if (topic.copy && topic.copy->is_promoted) {

@@ -104,6 +104,10 @@ constexpr AlertRule kAlertRules[] = {
     {"KontikiBackupOld", "critical", "5m",
      "max by (job) (kontiki_backup_age_seconds) > 2 * max by (job) (kontiki_backup_interval_seconds)",
      "The newest whole backup is {{ $value | humanizeDuration }} old. `kontiki cluster health` says why."},
+    // KontikiFinding covers a bucket that fails. By default a message waits up to an hour for its upload.
+    {"KontikiUploadBehind", "warning", "10m", "kontiki_tier_upload_lag_seconds > 7200",
+     "A message of a tiered topic has waited {{ $value | humanizeDuration }} for its upload. `kontiki topic describe` "
+     "shows each partition."},
     {"KontikiTransactionOpen", "warning", "1m", "kontiki_oldest_open_transaction_seconds > 120",
      "A transaction has been open for {{ $value | humanizeDuration }}. It blocks read_committed consumers."},
 };

@@ -23,6 +23,7 @@ struct BackupOptions {
   std::string place;
   bucket::Access access;
   bool with_records = false;
+  bool saves_tiered = true;
   std::vector<std::string> topics;  // empty: all
   bool is_only_named = false;
   std::int64_t wait_ms = kBackupWaitMs;
@@ -54,6 +55,9 @@ void print_backup(Io& io, const BackupOptions& options, const BackupJob& job, st
     fmt::print(io.out, "saved {}\n", count_of(manifest.schedules.size(), "schedule"));
   if (schemas > 0) fmt::print(io.out, "saved {}\n", count_of(schemas, "schema"));
   if (!options.with_records) fmt::print(io.out, "add --records to save the messages, too\n");
+  if (!manifest.left_in_bucket.empty())
+    fmt::print(io.out, "left the uploaded messages of {} in their bucket; a restore needs --bucket\n",
+               count_of(manifest.left_in_bucket.size(), "tiered topic"));
   if (job.expired > 0)
     fmt::print(io.out, "left out up to {} that expired, finished or were purged meanwhile\n",
                count_of(static_cast<std::size_t>(job.expired), "message"));
@@ -79,6 +83,7 @@ Outcome<void> run_backup(Io& io, Session& session, const BackupOptions& options)
   const auto writer = open_backup_writer(session, **store, options.place);
   if (!writer) return unexpected(writer.error());
   BackupJob job{session, io.err, **writer, options.topics, options.wait_ms};
+  job.saves_tiered = options.saves_tiered;
   const auto schemas = save_cluster(job, options.with_records, options.is_only_named);
   if (!schemas) return unexpected(schemas.error());
   print_backup(io, options, job, *schemas);
@@ -105,6 +110,15 @@ void add_backup_command(Syntax kontiki) {
   command
       .duration("--wait DURATION", options.wait_ms,
                 "how long to wait for an open transaction or a redrive that hides messages (default: 30s)")
+      .needs(records);
+  const auto take_tiered = [&options](const std::string& word) -> Syntax::Taken {
+    options.saves_tiered = word == "true";
+    return {};
+  };
+  command
+      .on_value("--backup-tiered BOOL", take_tiered,
+                "false: leave out the messages that tiered topics have in their bucket (default: true)")
+      .one_of({"true", "false"})
       .needs(records);
   const auto topics = command.texts(
       "-t,--topic TOPIC", options.topics,

@@ -235,6 +235,11 @@ std::string manifest_text(const Manifest& manifest, const PartCounts* parts) {
                    {"schemas", tally_json(manifest.schemas)},
                    {"lacks", lacks_json(manifest.lacks)},
                    {"facts", tally_json(manifest.facts)}};
+  json::array left;
+  for (const auto& [id, partitions] : manifest.left_in_bucket)
+    for (const auto& [partition, below] : partitions)
+      left.push_back({{"topic_id", id.text()}, {"partition", partition}, {"below", below}});
+  if (!left.empty()) all["left_in_bucket"] = std::move(left);
   if (parts != nullptr) {
     json::array counts;
     for (const auto& [file, count] : *parts) counts.push_back({{"file", file}, {"parts", count}});
@@ -268,6 +273,14 @@ Outcome<Manifest> parse_manifest(std::string_view text, const std::string& path)
   if (fields.has("facts")) manifest.facts = saved_tally({fields.field("facts"), error});
   if (fields.has("schemas")) manifest.schemas = saved_tally({fields.field("schemas"), error});
   if (fields.has("unfinished")) manifest.unfinished = saved_tally({fields.field("unfinished"), error});
+  if (fields.has("left_in_bucket"))
+    for (const json::value& one : fields.array("left_in_bucket")) {
+      const JsonFields left(one, error);
+      const auto id = Uuid::parse(left.text("topic_id"));
+      if (!id) left.reject("topic_id", "the id of a topic");
+      manifest.left_in_bucket[id.value_or(Uuid())][count_field(left, "partition", 0)] =
+          left.number("below", 0, Syntax::kLongMax);
+    }
   manifest.is_scheduled = fields.flag("scheduled");
   if (fields.has("files")) {
     PartCounts& parts = manifest.parts.emplace();

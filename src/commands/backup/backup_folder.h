@@ -15,6 +15,7 @@
 
 #include <cstdint>
 #include <cstdio>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -86,6 +87,8 @@ struct Manifest {
   RecordTally facts = {};        // the pages of facts_file.h
   bool has_job_details = false;  // a fact or a rank, which only level 9 takes
   std::vector<BackupLack> lacks = {};
+  // By topic id and partition: the messages below this offset were not saved, because objects had them.
+  std::map<Uuid, std::map<std::int32_t, std::int64_t>> left_in_bucket = {};
   // The brokers have made it, and may delete it.
   bool is_scheduled = false;
   // Only the manifest of a compressed backup has them, once it is read.

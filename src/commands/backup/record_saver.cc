@@ -1,7 +1,9 @@
 #include "commands/backup/record_saver.h"
 
+#include "cli/notice.h"
 #include "commands/backup/facts_file.h"
 #include "commands/backup/saved_topics.h"
+#include "commands/backup/tiered_topics.h"
 #include "commands/backup/unfinished_file.h"
 #include "commands/terminal/table.h"
 #include "commands/terminal/times.h"
@@ -77,7 +79,11 @@ Outcome<void> RecordSaver::begin() {
   if (auto added = add_savers(); !added) return added;
   Savers all;
   for (TopicSaver& saver : savers_) all.push_back(&saver);
-  const auto starts = offsets_of(all, kafka_client::kBeginning, kafka_client::Isolation::kUncommitted);
+  auto starts = offsets_of(all, kafka_client::kBeginning, kafka_client::Isolation::kUncommitted);
+  for (const TopicSaver& saver : savers_)
+    if (auto begun = starts ? begin_tiered_topic(job_, saver.topic(), *starts) : Outcome<void>{}; !begun)
+      return begun;
+  if (job_.tiered_bytes != 0) cli::print_notice(job_.err, "kontiki: {}\n", tiered_backup_warning(job_));
   const auto ends =
       starts ? offsets_of(all, kafka_client::kEnd, kafka_client::Isolation::kUncommitted) : starts;
   if (!ends) return unexpected(ends.error());

@@ -2,6 +2,7 @@
 #include "base/limits.h"
 #include "cli/notice.h"
 #include "commands/backup/backup_list.h"
+#include "commands/backup/bucket_topics.h"
 #include "commands/backup/merger.h"
 #include "commands/backup/queue_parts.h"
 #include "commands/backup/restorer.h"
@@ -77,24 +78,29 @@ Outcome<void> show_restore_plan(Io& io, Session& session, const RestoreOptions& 
   Table table({"TOPIC", "PARTITIONS", "MESSAGES"});
   json::array names;
   for (const SavedTopic& topic : manifest.topics) {
-    table.add({topic.name, number_text(topic.partitions), number_text(topic.records.count)});
+    table.add({topic.name, number_text(topic.partitions),
+               number_text(plan.is_from_bucket(topic) ? -1 : topic.records.count)});
     names.emplace_back(topic.name);
   }
   if (options.json) {
-    print_json(io.out, {{"dry_run", true},
-                        {"topics", manifest.topics.size()},
-                        {"topic_names", names},
-                        {"messages", manifest.messages()},
-                        {"groups", manifest.groups.size()},
-                        {"rules", manifest.rules.size()},
-                        {"quotas", manifest.quotas.size()},
-                        {"schemas", *schemas},
-                        {"schedules", manifest.schedules.size()},
-                        {"lacks", lacks_json(manifest.lacks)}});
+    json::object fields{
+        {"dry_run", true},
+        {"topics", manifest.topics.size()},
+        {"topic_names", names},
+        {"messages", plan.bucket == nullptr ? json::value(manifest.messages()) : json::value()},
+        {"groups", manifest.groups.size()},
+        {"rules", manifest.rules.size()},
+        {"quotas", manifest.quotas.size()},
+        {"schemas", *schemas},
+        {"schedules", manifest.schedules.size()},
+        {"lacks", lacks_json(manifest.lacks)}};
+    if (plan.bucket != nullptr) plan.bucket->add_objects_json(fields);
+    print_json(io.out, fields);
     return {};
   }
   tell_lacks(io.err, manifest);
   table.print(io.out);
+  if (plan.bucket != nullptr) fmt::print(io.out, "would read {}\n", plan.bucket->objects_text());
   fmt::print(io.out, "would restore these topics, {}, {}, {}, {} and {}; nothing was changed\n",
              count_of(manifest.groups.size(), "group"), count_of(manifest.schedules.size(), "schedule"),
              count_of(*schemas, "schema"), count_of(manifest.rules.size(), "rule"),
@@ -108,10 +114,23 @@ int run_restore(Io& io, const RestoreOptions& given) {
     return fail(io,
                 {ExitCode::kUsage, fmt::format("{} takes exactly one --topic; run the command once for each",
                                                options.merges ? "--merge" : "--as")});
-  const auto store = BackupStore::open(options.place, options.access);
+  if (options.place.empty() && options.bucket.empty())
+    return fail(io,
+                {ExitCode::kUsage, "FOLDER is required, unless --bucket names the objects of tiered topics"});
+  // The flags of buckets may be meant only for --bucket.
+  const bool is_folder_beside_bucket = !options.bucket.empty() && !bucket::is_url(options.place);
+  const auto store =
+      BackupStore::open(options.place, is_folder_beside_bucket ? bucket::Access() : options.access);
   if (!store) return fail(io, store.error());
-  auto manifest = read_manifest(io, **store, options);
+  auto manifest = options.place.empty() ? Manifest() : read_manifest(io, **store, options);
   if (!manifest) return fail(io, manifest.error());
+  std::unique_ptr<BucketTopics> tiered;
+  const auto find_tiered = [&](Session& session) {
+    return BucketTopics::find(io, session, options, *manifest).transform([&](auto found) {
+      tiered = std::move(found);
+    });
+  };
+  if (const int code = options.bucket.empty() ? 0 : run_in_session(io, find_tiered); code != 0) return code;
   if (const auto checked = check_chosen_topics(options, *manifest); !checked)
     return fail(io, checked.error());
   auto renaming = rename_chosen(io, options, *manifest);
@@ -121,7 +140,7 @@ int run_restore(Io& io, const RestoreOptions& given) {
     if (options.merges) return merge_queue(io, session, options, reader, std::move(*manifest));
     if (!options.is_only_named && options.new_name.empty())
       if (auto added = add_parts_to_restore(session, io.err, *manifest, options.topics); !added) return added;
-    auto plan = plan_restore(io, session, options, reader, std::move(*manifest));
+    auto plan = plan_restore(io, session, options, reader, std::move(*manifest), tiered.get());
     if (!plan) return unexpected(plan.error());
     if (options.is_dry_run) return show_restore_plan(io, session, options, *plan);
     catch_interrupts();
@@ -137,12 +156,11 @@ void add_restore_command(Syntax kontiki) {
       "kontiki restore monday -b new1:9092\nkontiki restore monday --replication-factor 1 --keep-expired\n"
       "kontiki restore s3://my-bucket/kontiki\n"
       "kontiki restore monday --topic jobs --as jobs-monday --dry-run\n"
-      "kontiki restore monday --topic jobs --merge");
+      "kontiki restore monday --topic jobs --merge\n"
+      "kontiki restore monday --bucket s3://my-bucket/tiered");
   auto& options = runs_on_cluster(command, run_restore);
-  command
-      .path("FOLDER", options.place,
-            "a backup in a folder, or s3://NAME/PREFIX/BACKUP; a place with several backups lists them")
-      .required();
+  command.path("FOLDER", options.place,
+               "a backup in a folder, or s3://NAME/PREFIX/BACKUP; a place with several backups lists them");
   const auto topics = command.texts(
       "-t,--topic TOPIC", options.topics,
       "restore only this topic or queue and its groups, without rules, quotas and users; may be repeated");
@@ -171,6 +189,19 @@ void add_restore_command(Syntax kontiki) {
   command
       .boolean("--keep-expired", options.keeps_expired,
                "set retention.ms=-1 on topics with messages that are older than their retention")
+      .excludes(merge);
+  const auto tiered =
+      command
+          .name("--bucket ADDRESS", options.bucket,
+                "take tiered topics from their objects at s3://NAME/PREFIX; FOLDER may then be left out")
+          .excludes(merge);
+  command
+      .texts("--topic-id ID", options.topic_ids,
+             "choose among topics with one name in the bucket; may be repeated")
+      .needs(tiered);
+  command
+      .boolean("--skip-missing", options.skips_missing,
+               "go on without the messages of missing or damaged objects")
       .excludes(merge);
   add_bucket_flags(command, options.access);
   command.json(options.json);

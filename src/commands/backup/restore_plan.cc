@@ -3,7 +3,9 @@
 #include "base/limits.h"
 #include "cli/notice.h"
 #include "cli/units.h"
+#include "commands/backup/bucket_topics.h"
 #include "commands/backup/facts_file.h"
+#include "commands/backup/tiered_topics.h"
 #include "commands/backup/unfinished_file.h"
 #include "commands/terminal/progress.h"
 #include "commands/terminal/table.h"
@@ -13,6 +15,7 @@
 #include "metadata/settings/queue_restoring.h"
 #include "metadata/settings/queue_rules.h"
 #include "metadata/settings/topic_configs.h"
+#include "metadata/tiering.h"
 
 #include <fmt/format.h>
 
@@ -82,6 +85,11 @@ class RestorePlanner {
     if (auto learnt = learn_skipping(); !learnt) return learnt;
     if (auto checked = check_facts(); !checked) return checked;
     if (auto looked = look_at_existing(); !looked) return looked;
+    if (auto planned = plan_tiered_topics(io_, session_, options_, plan_); !planned) return planned;
+    for (SavedTopic& topic : topics_)
+      if (plan_.is_from_bucket(topic))
+        if (auto planned = plan_.bucket->plan(io_, session_, options_, plan_, topic); !planned)
+          return planned;
     if (auto fitted = fit_settings(); !fitted) return fitted;
     if (auto checked = check_unfinished(); !checked) return checked;
     if (auto checked = check_schedules(); !checked) return checked;
@@ -110,7 +118,8 @@ class RestorePlanner {
     for (SavedTopic& topic : topics_) {
       if (cluster->topic(topic.name) != nullptr) plan_.begun[topic.name];
       if (options_.replication_factor > 0) topic.replication_factor = options_.replication_factor;
-      if (topic.replication_factor > brokers && !plan_.begun.contains(topic.name))
+      if (topic.replication_factor > brokers && !plan_.begun.contains(topic.name) &&
+          !plan_.is_from_bucket(topic))
         return failed(
             ExitCode::kRefused,
             fmt::format(
@@ -357,7 +366,7 @@ class RestorePlanner {
 
   Outcome<void> check_begun(const SavedTopic& topic) {
     const auto begun = plan_.begun.find(topic.name);
-    if (begun == plan_.begun.end()) return {};
+    if (begun == plan_.begun.end() || plan_.is_from_bucket(topic)) return {};
     // The mark names the backup, and says that all records are loaded.
     const bool is_finished = plan_.finished.contains(topic.name) || !plan_.marked.empty();
     if (std::ssize(begun->second) != topic.partitions)
@@ -400,7 +409,8 @@ NamedValues loading_settings() {
       {kTimestampType, "CreateTime"}, {"message.timestamp.after.max.ms", std::to_string(Syntax::kLongMax)}};
 }
 
-NamedValues first_settings(const SavedTopic& topic, const SettingValues& defaults, bool keeps_append_times) {
+NamedValues first_settings(const SavedTopic& topic, const RestorePlan& plan, bool keeps_append_times) {
+  const SettingValues& defaults = plan.defaults;
   NamedValues settings = loading_settings();
   if (keeps_append_times) {
     std::erase_if(settings, [](const auto& one) { return one.first == kTimestampType; });
@@ -411,6 +421,11 @@ NamedValues first_settings(const SavedTopic& topic, const SettingValues& default
   const auto usual = defaults.find("compression.type");
   if (!codec.empty() && (usual == defaults.end() || usual->second != codec))
     settings.emplace_back("compression.type", codec);
+  if (!metadata::is_tiered(topic.settings)) return settings;
+  // Local retention deletes whole segments.
+  for (const auto& [name, value] : topic.settings)
+    if (name == metadata::kRemoteStorage || name.starts_with("local.retention.") || name == "segment.bytes")
+      settings.emplace_back(name, value);
   return settings;
 }
 
@@ -438,6 +453,10 @@ bool has_restore_mark(const SettingValues& values) {
   return mark < Syntax::kLongMax && mark >= Syntax::kLongMax - 1 - UINT32_MAX;
 }
 
+bool RestorePlan::is_from_bucket(const SavedTopic& topic) const {
+  return bucket != nullptr && bucket->has(topic);
+}
+
 Outcome<void> check_chosen_topics(const RestoreOptions& options, const Manifest& manifest) {
   for (const std::string& name : options.topics)
     if (std::ranges::count(manifest.topics, name, &SavedTopic::name) == 0)
@@ -446,11 +465,11 @@ Outcome<void> check_chosen_topics(const RestoreOptions& options, const Manifest&
 }
 
 Outcome<RestorePlan> plan_restore(Io& io, Session& session, const RestoreOptions& options,
-                                  const BackupReader& reader, Manifest manifest) {
+                                  const BackupReader& reader, Manifest manifest, BucketTopics* bucket) {
   if (!options.topics.empty()) manifest.keep_only(options.topics);
   drop_redrives_of_queues(manifest);
   RestoredOffsets offsets(manifest.topics);
-  RestorePlan plan{reader, std::move(manifest), std::move(offsets)};
+  RestorePlan plan{reader, std::move(manifest), std::move(offsets), bucket};
   if (const auto checked = RestorePlanner(io, session, options, plan).run(); !checked)
     return unexpected(checked.error());
   return plan;

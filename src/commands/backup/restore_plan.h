@@ -19,8 +19,15 @@
 
 namespace kontiki::commands {
 
+class BucketTopics;
+struct RestorePlan;
+
 struct RestoreOptions {
+  // One of these two may be empty.
   std::string place;
+  std::string bucket;
+  std::vector<std::string> topic_ids;
+  bool skips_missing = false;
   bucket::Access access;
   std::vector<std::string> topics;      // empty: all
   std::int32_t replication_factor = 0;  // 0: as saved
@@ -36,9 +43,9 @@ struct RestoreOptions {
 
 // While the records are loaded, a topic accepts every one of them unchanged and deletes none.
 NamedValues loading_settings();
-// Those, and the topic's compression.type, because brokers compress only the records that come after it.
+// Those, and the topic's compression.type and tiering, which apply to the records as they come.
 // With `keeps_append_times`, the brokers mark the time of each batch as LogAppendTime.
-NamedValues first_settings(const SavedTopic& topic, const SettingValues& defaults, bool keeps_append_times);
+NamedValues first_settings(const SavedTopic& topic, const RestorePlan& plan, bool keeps_append_times);
 bool has_loading_settings(const SettingValues& values);
 // The mark is a huge value of this setting, which has no effect. It differs from backup to backup.
 inline constexpr const char* kRestoreMarkSetting = "flush.ms";
@@ -49,6 +56,8 @@ struct RestorePlan {
   const BackupReader& reader;
   Manifest manifest;  // with the options applied
   RestoredOffsets offsets;
+  // It is null without --bucket.
+  BucketTopics* bucket = nullptr;
   SettingValues defaults = {};             // of topics in this cluster
   std::set<std::string> deep_queues = {};  // the state of their jobs is too large for the memory
   // These topics have LogAppendTime, and the cluster can keep that.
@@ -62,6 +71,8 @@ struct RestorePlan {
   std::set<std::string> finished =
       {};                   // those with their own settings; then all records and offsets are restored
   std::string marked = {};  // the topic with the mark, which counts as finished; or empty
+
+  bool is_from_bucket(const SavedTopic& topic) const;
 };
 
 // kNotFound if the backup lacks a topic of --topic.
@@ -69,6 +80,6 @@ Outcome<void> check_chosen_topics(const RestoreOptions& options, const Manifest&
 
 // Reads all files. Fails if one is damaged, or if a topic exists that no interrupted restore of this backup has created.
 Outcome<RestorePlan> plan_restore(Io& io, Session& session, const RestoreOptions& options,
-                                  const BackupReader& reader, Manifest manifest);
+                                  const BackupReader& reader, Manifest manifest, BucketTopics* bucket);
 
 }  // namespace kontiki::commands

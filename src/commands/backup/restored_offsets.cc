@@ -39,6 +39,14 @@ void RestoredOffsets::reserve(const TopicPartition& partition, std::int64_t offs
   empty.count = empty.reserved = offsets;
 }
 
+void RestoredOffsets::keep(const TopicPartition& partition, std::int64_t first, std::int64_t end) {
+  Partition& kept = topics_.at(partition.topic).partitions[partition.partition];
+  kept.runs = {{first, 0}};
+  kept.count = end - first;
+  kept.base = first;
+  kept.saved_end = end;
+}
+
 void RestoredOffsets::add(const RecordView& record) {
   Partition& partition = topics_.find(record.topic)->second.partitions[record.partition];
   if (partition.runs.empty() ||

@@ -29,6 +29,8 @@ class RestoredOffsets {
   // Before add(): so many offsets lie between the base and the first record.
   void reserve(const TopicPartition& partition, std::int64_t offsets);
   std::int64_t reserved(const TopicPartition& partition) const { return partition_at(partition).reserved; }
+  // In place of add(), for a partition whose records stay at their offsets.
+  void keep(const TopicPartition& partition, std::int64_t first, std::int64_t end);
   // Takes every saved record once, each partition in order.
   void add(const RecordView& record);
   // Whether letters point into the topic that only timestamps can tie to it. Then date() takes all its records after add().

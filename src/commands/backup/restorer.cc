@@ -1,14 +1,15 @@
 #include "commands/backup/restorer.h"
 
 #include "cli/notice.h"
+#include "commands/backup/bucket_topics.h"
 #include "commands/backup/facts_file.h"
 #include "commands/backup/first_places.h"
 #include "commands/backup/record_loader.h"
+#include "commands/backup/restore_report.h"
 #include "commands/backup/restore_skips.h"
 #include "commands/backup/restored_results.h"
 #include "commands/backup/saved_schemas.h"
 #include "commands/backup/unfinished_file.h"
-#include "commands/terminal/json.h"
 #include "commands/terminal/progress.h"
 #include "commands/terminal/table.h"
 #include "commands/topics/topic_command.h"
@@ -88,7 +89,9 @@ class Restore {
       rules_ = manifest_.rules.size();
     if (!stop_) remove_mark();
     if (stop_) return incomplete(*stop_);
-    print_result(users);
+    print_restored(io_, options_, plan_,
+                   {manifest_.groups.size() - failed_groups_.size(), rules_, quotas_, schemas_, schedules_,
+                    users, problems_});
     if (problems_.empty()) return {};
     return failed(ExitCode::kRefused,
                   fmt::format("these parts were not restored:\n  {}", fmt::join(problems_, "\n  ")));
@@ -108,9 +111,10 @@ class Restore {
   Outcome<void> load_topics() {
     for (const SavedTopic& topic : manifest_.topics) {
       if (!goes_on()) return unexpected(*stop_);
-      if (plan_.begun.contains(topic.name)) continue;
-      const auto settings =
-          first_settings(topic, plan_.defaults, plan_.with_append_times.contains(topic.name));
+      if (plan_.is_from_bucket(topic))
+        if (auto loaded = plan_.bucket->load(io_, session_, options_, plan_, topic); !loaded) return loaded;
+      if (plan_.begun.contains(topic.name) || plan_.is_from_bucket(topic)) continue;
+      const auto settings = first_settings(topic, plan_, plan_.with_append_times.contains(topic.name));
       if (auto created =
               create_topic(session_, {topic.name, topic.partitions, topic.replication_factor, settings});
           !created)
@@ -436,32 +440,6 @@ class Restore {
     if (const auto present = session_.wait(kafka_client::list_users(session_.client())))
       for (const kafka_client::ScramUser& user : *present) std::erase(missing, user.user);
     return missing;
-  }
-
-  void print_result(const std::vector<std::string>& users) const {
-    const std::size_t groups = manifest_.groups.size() - failed_groups_.size();
-    if (options_.json)
-      return print_json(io_.out, {{"topics", manifest_.topics.size()},
-                                  {"messages", manifest_.messages()},
-                                  {"groups", groups},
-                                  {"rules", rules_},
-                                  {"quotas", quotas_},
-                                  {"schemas", schemas_},
-                                  {"schedules", schedules_},
-                                  {"users_without_password", json::array(users.begin(), users.end())},
-                                  {"lacks", lacks_json(manifest_.lacks)},
-                                  {"problems", json::array(problems_.begin(), problems_.end())}});
-    fmt::print(io_.out, "restored {}, {}, {} and {}\n", count_of(manifest_.topics.size(), "topic"),
-               count_of(manifest_.messages(), "message"), count_of(groups, "group"),
-               count_of(rules_, "rule"));
-    if (schemas_ > 0)
-      fmt::print(io_.out, "restored {}\nrestart the producers, which may remember the ids of lost schemas\n",
-                 count_of(schemas_, "schema"));
-    if (quotas_ > 0) fmt::print(io_.out, "restored {}\n", count_of(quotas_, "quota"));
-    if (schedules_ > 0) fmt::print(io_.out, "restored {}\n", count_of(schedules_, "schedule"));
-    if (!users.empty())
-      fmt::print(io_.out, "these users need a password; set it with `kontiki user add USER`:\n");
-    for (const std::string& user : users) fmt::print(io_.out, "  {}\n", printable(user));
   }
 
   Io& io_;

@@ -4,6 +4,7 @@
 #include "commands/backup/backup_list.h"
 #include "commands/backup/cluster_saver.h"
 #include "commands/backup/saved_topics.h"
+#include "commands/backup/tiered_topics.h"
 #include "commands/terminal/files.h"
 #include "commands/terminal/times.h"
 
@@ -155,6 +156,7 @@ class BackupScheduler {
     const auto saved = save_cluster(job, true, false);
     session_->client().close_idle_links();
     session_->client().forget_topics();
+    if (job.tiered_bytes != 0) log(LogLevel::kWarning, "{}", tiered_backup_warning(job));
     if (!saved) return unexpected(saved.error());
     log(LogLevel::kInfo, "saved {} and {} in {}", count_of(job.manifest.topics.size(), "topic"),
         count_of(job.manifest.messages(), "message"), writer->address());

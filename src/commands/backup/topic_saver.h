@@ -27,6 +27,10 @@ struct BackupJob {
   Manifest manifest = {};
   SchemaMarks marks = {};    // of the saved records, if topics are chosen
   std::int64_t expired = 0;  // offsets that were deleted before they were read, and are no lack
+  // With false, the messages that tiered topics have in their bucket are left out.
+  bool saves_tiered = true;
+  // It is the size of the objects whose messages are saved, or -1 if that is not known.
+  std::int64_t tiered_bytes = 0;
 };
 
 class TopicSaver {

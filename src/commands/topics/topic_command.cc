@@ -12,6 +12,8 @@
 #include "commands/topics/topic_alter.h"
 #include "kafka_client/offsets.h"
 #include "kafka_client/settings.h"
+#include "kafka_client/tier_figures.h"
+#include "metadata/tiering.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -30,6 +32,8 @@ struct DescribedTopic {
   kafka_client::Offsets starts = {};
   kafka_client::Offsets ends = {};
   std::optional<kafka_client::SettingValues> configs = {};  // its own; none if the cluster does not say
+  // It is empty unless the topic is tiered.
+  kafka_client::TiersFigures tiers = {};
 
   // -1 if it is not known.
   std::int64_t earliest(std::int32_t partition) const { return offset_in(starts, {info.name, partition}); }
@@ -54,7 +58,24 @@ DescribedTopic describe_topic(Session& session, TopicInfo info) {
   if (const auto settings = session.wait(kafka_client::read_settings(
           session.client(), kafka_client::SettingsOf::kTopic, described.info.name)))
     described.configs = kafka_client::own_values_of(*settings);
+  if (!described.configs || !metadata::is_tiered(*described.configs)) return described;
+  const std::vector<TopicPartition> partitions = partitions_in(described.info);
+  described.tiers = session.wait(kafka_client::tier_figures(session.client(), partitions))
+                        .value_or(kafka_client::TiersFigures());
   return described;
+}
+
+void print_tiers(Io& io, const kafka_client::TiersFigures& tiers) {
+  const auto size = [](std::int64_t bytes) { return bytes < 0 ? "?" : cli::size_text(bytes); };
+  Table table({"partition", "local", "in bucket", "not uploaded", "waiting for"});
+  for (const auto& [at, one] : tiers)
+    table.add({std::to_string(at.partition), size(one.local_bytes), size(one.bucket_bytes),
+               one.lag_messages < 0 ? "?" : count_of(static_cast<std::size_t>(one.lag_messages), "message"),
+               one.lag_ms < 0 ? "?"
+               : one.lag_messages == 0
+                   ? "-"
+                   : cli::duration_text(one.lag_ms < 1000 ? one.lag_ms : one.lag_ms / 1000 * 1000)});
+  table.print(io.out, "  ");
 }
 
 void print_text(Io& io, const DescribedTopic& topic) {
@@ -67,6 +88,7 @@ void print_text(Io& io, const DescribedTopic& topic) {
                join(p.in_sync), offset_text(topic.earliest(p.id)), offset_text(topic.latest(p.id))});
   }
   table.print(io.out, "  ");
+  if (!topic.tiers.empty()) print_tiers(io, topic.tiers);
   if (!topic.configs) {
     fmt::print(io.out, "  settings: not available\n");
   } else if (topic.configs->empty()) {
@@ -85,6 +107,10 @@ json::value to_json(const DescribedTopic& topic) {
                           {"in_step", json::array(p.in_sync.begin(), p.in_sync.end())},
                           {"earliest", number_json(topic.earliest(p.id))},
                           {"latest", number_json(topic.latest(p.id))}});
+    const auto tier = topic.tiers.find({topic.info.name, p.id});
+    if (tier == topic.tiers.end()) continue;
+    partitions.back().as_object()["local_bytes"] = number_json(tier->second.local_bytes);
+    kafka_client::add_tier_json(tier->second, partitions.back().as_object());
   }
   json::value configs(nullptr);
   if (topic.configs) {

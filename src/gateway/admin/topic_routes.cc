@@ -9,6 +9,8 @@
 #include "kafka_client/offsets.h"
 #include "kafka_client/removal.h"
 #include "kafka_client/settings.h"
+#include "kafka_client/tier_figures.h"
+#include "metadata/tiering.h"
 
 #include <fmt/format.h>
 
@@ -100,6 +102,16 @@ Task<Answer> list_topics(Call& call) {
   co_return Answer(json::object{{"total", survey.total}, {"topics", sorting.cut(std::move(topics), page)}});
 }
 
+// It is empty unless the topic is tiered. A user who may not read the topic's settings gets no figures.
+Task<kafka_client::TiersFigures> tiers_of(Client& client, const std::string& topic,
+                                          const std::vector<TopicPartition>& partitions) {
+  const auto reading = read_settings(client, client.home(), SettingsOf::kTopic, topic);
+  const auto settings = co_await attempt(reading);
+  if (!settings || !metadata::is_tiered(kafka_client::values_of(*settings)))
+    co_return kafka_client::TiersFigures();
+  co_return co_await kafka_client::tier_figures(client, partitions);
+}
+
 Task<Answer> show_topic(Call& call) {
   Page page = co_await Page::of(call);
   const TopicRef topic = co_await call.client->topic(call.arguments[0]);
@@ -107,6 +119,7 @@ Task<Answer> show_topic(Call& call) {
   for (TopicPartition& one : partitions_of(*topic))
     if (page.takes_next()) partitions.push_back(std::move(one));
   const Extents extents = co_await extents_of(*call.client, partitions);
+  const kafka_client::TiersFigures tiers = co_await tiers_of(*call.client, call.arguments[0], partitions);
   json::array shown;
   for (const TopicPartition& one : partitions) {
     const auto& partition = topic->partitions[one.partition];
@@ -117,6 +130,7 @@ Task<Answer> show_topic(Call& call) {
                                  {"start", number_json(offset_in(extents.starts, one))},
                                  {"end", number_json(offset_in(extents.ends, one))},
                                  {"size_bytes", number_json(offset_in(extents.sizes, one))}});
+    if (tiers.contains(one)) kafka_client::add_tier_json(tiers.at(one), shown.back().as_object());
   }
   co_return Answer(
       json::object{{"name", *topic->name}, {"total", page.total}, {"partitions", std::move(shown)}});

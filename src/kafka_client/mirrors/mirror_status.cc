@@ -1,5 +1,6 @@
 // The pure functions of kafka_client/mirrors/mirrors.h.
 #include "base/printable.h"
+#include "kafka/sourceless_mirror.h"
 #include "kafka_client/mirrors/mirrors.h"
 #include "metadata/types.h"
 #include "records/json_fields.h"
@@ -107,6 +108,8 @@ MirrorStatus joined_status(kafka::MirrorsResponse::Mirror stored,
     status.contact_ms = one.contact_ms;
     status.notes = one.notes;
   }
+  if (status.stored.from == kafka::kNoMirrorSource)
+    status.reason = "`kontiki restore --bucket` fills its topic. If that command has ended, run it again.";
   if (phase == metadata::MirrorPhase::kPromoting) status.state = mirror_state::kPromoting;
   if (is_promoted) status.state = mirror_state::kPromoted;
   if (status.stored.hides_topics && !is_promoted)

@@ -1,6 +1,7 @@
 #include "kafka_client/mirrors/mirrors.h"
 
 #include "kafka/messages/list_offsets.h"
+#include "kafka/sourceless_mirror.h"
 #include "kafka_client/mirrors/inspection.h"
 #include "kafka_client/network_dialer.h"
 #include "kafka_client/offsets.h"
@@ -68,7 +69,7 @@ Outcome<MirrorsRequest> mirror_change_request(std::int8_t action, const std::str
     request.from.emplace();
     for (const env::Address& address : parse_brokers(*change.from))
       *request.from += (request.from->empty() ? "" : ",") + address.text();
-    if (request.from->empty())
+    if (request.from->empty() || *request.from == kafka::kNoMirrorSource)
       return refuse(Code::kBadRequest, "The source must be HOST:PORT,..., such as kafka1:9092,kafka2:9092.");
   }
   if (!change.access) return request;

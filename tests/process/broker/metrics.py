@@ -93,7 +93,8 @@ class Metrics(ProcessTest):
         self.assertEqual(set(re.findall(r"(?:kontiki|process)_\w+", asked)) - shown,
                          {"kontiki_certificate_days", "kontiki_oauth_keys_failures", "kontiki_mirror_state",
                           "kontiki_mirror_lag_seconds", "kontiki_mirror_lost_offsets_total",
-                          "kontiki_backup_age_seconds", "kontiki_backup_interval_seconds"}
+                          "kontiki_backup_age_seconds", "kontiki_backup_interval_seconds",
+                          "kontiki_tier_local_bytes", "kontiki_tier_bucket_bytes", "kontiki_tier_upload_lag_seconds"}
                          | ({"kontiki_findings"} - shown))
 
         self.kontiki("queue", "delete", "jobs", "-b", broker.kafka)

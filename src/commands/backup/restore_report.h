@@ -1,0 +1,25 @@
+// What `kontiki restore` prints at its end.
+#pragma once
+
+#include "commands/backup/restore_plan.h"
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+namespace kontiki::commands {
+
+struct RestoredParts {
+  std::size_t groups = 0;
+  std::size_t rules = 0;
+  std::size_t quotas = 0;
+  std::size_t schemas = 0;
+  std::size_t schedules = 0;
+  std::vector<std::string> users_without_password;
+  std::vector<std::string> problems;
+};
+
+void print_restored(Io& io, const RestoreOptions& options, const RestorePlan& plan,
+                    const RestoredParts& parts);
+
+}  // namespace kontiki::commands

@@ -1,0 +1,96 @@
+#include "commands/backup/tiered_topics.h"
+
+#include "cli/notice.h"
+#include "cli/units.h"
+#include "commands/backup/bucket_topics.h"
+#include "kafka_client/tier_figures.h"
+#include "metadata/tiering.h"
+#include "model/message_runs.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace kontiki::commands {
+namespace {
+
+// The reason is empty if the cluster would take such a topic.
+Outcome<std::string> why_topic_is_not_tiered(Session& session, const RestorePlan& plan,
+                                             const std::string& name) {
+  if (plan.begun.contains(name)) {
+    const auto settings =
+        session.run(kafka_client::read_settings(session.client(), kafka_client::SettingsOf::kTopic, name),
+                    fmt::format("read the settings of topic '{}'", name));
+    if (!settings) return unexpected(settings.error());
+    return metadata::is_tiered(kafka_client::values_of(*settings)) ? "" : "An earlier run has made it so.";
+  }
+  const kafka_client::NewTopic trial{
+      name, 1, 1, {{"cleanup.policy", "delete"}, {std::string(metadata::kRemoteStorage), "true"}}, true};
+  const auto made = session.wait(kafka_client::create_topic(session.client(), trial));
+  if (made) return std::string();
+  if (made.error().error == kafka::ErrorCode::kInvalidConfig) return made.error().message;
+  return unexpected(session.failure(made.error(), fmt::format("create topic '{}'", name)));
+}
+
+}  // namespace
+
+// The ends are older than the lags. So a start that is counted back from an end lies at or before the next upload.
+Outcome<void> begin_tiered_topic(BackupJob& job, const SavedTopic& topic, kafka_client::Offsets& starts) {
+  if (!metadata::is_tiered(topic.settings) || !topic.id) return {};
+  const std::vector<TopicPartition> partitions = topic.all_partitions();
+  const std::string what = fmt::format("look up the offsets of topic '{}'", topic.name);
+  const auto ends = job.session.run(kafka_client::ends_with_gaps(job.session.client(), partitions), what);
+  if (!ends) return unexpected(ends.error());
+  const auto figures = job.session.run(kafka_client::tier_figures(job.session.client(), partitions), what);
+  if (!figures) return unexpected(figures.error());
+  for (const auto& [at, one] : *figures) {
+    if (job.saves_tiered) {
+      job.tiered_bytes =
+          one.bucket_bytes < 0 || job.tiered_bytes < 0 ? -1 : job.tiered_bytes + one.bucket_bytes;
+      continue;
+    }
+    if (one.lag_messages < 0)
+      return failed(ExitCode::kRefused,
+                    fmt::format("the leader of partition {} of topic '{}' does not tell what it has "
+                                "uploaded, which --backup-tiered false needs; that takes a Kontiki, and the "
+                                "right to describe the cluster",
+                                at.partition, at.topic));
+    const std::int64_t start = starts.at(at), end = ends->offsets.at(at);
+    if (one.bucket_bytes == 0 || ends->messages_from(at, start) <= one.lag_messages) continue;
+    starts[at] =
+        MessageRuns(ends->gaps_of(at), Offset(start), Offset(end)).start_of_last(one.lag_messages).value;
+    job.manifest.left_in_bucket[*topic.id][at.partition] = starts[at];
+  }
+  return {};
+}
+
+std::string tiered_backup_warning(const BackupJob& job) {
+  if (job.tiered_bytes == 0) return {};
+  return fmt::format(
+      "this backup copies the messages that tiered topics have in their bucket ({}); --backup-tiered false "
+      "leaves them out",
+      job.tiered_bytes < 0 ? "their size is not known" : cli::size_text(job.tiered_bytes));
+}
+
+Outcome<void> plan_tiered_topics(Io& io, Session& session, const RestoreOptions& options, RestorePlan& plan) {
+  for (SavedTopic& topic : plan.manifest.topics) {
+    if (!metadata::is_tiered(topic.settings)) continue;
+    if (options.bucket.empty() && topic.id && plan.manifest.left_in_bucket.contains(*topic.id)) {
+      const Failure missing{ExitCode::kUsage,
+                            fmt::format("the backup has left the older messages of topic '{}' in the bucket, "
+                                        "and only --bucket s3://NAME/PREFIX brings them back",
+                                        topic.name)};
+      if (auto told = tell_missing(io, options, missing); !told) return told;
+    }
+    const auto why = why_topic_is_not_tiered(session, plan, topic.name);
+    if (!why) return unexpected(why.error());
+    if (why->empty()) continue;
+    cli::print_notice(io.err,
+                      "kontiki: topic '{}' is not tiered here, so all its messages go to the disks. {}\n",
+                      topic.name, *why);
+    for (const auto& config : metadata::tiering_configs()) topic.settings.erase(std::string(config.name));
+  }
+  return {};
+}
+
+}  // namespace kontiki::commands

@@ -1,0 +1,21 @@
+// What a backup and a restore do about tiered topics, apart from reading objects. The functions block.
+#pragma once
+
+#include "commands/backup/restore_plan.h"
+#include "commands/backup/topic_saver.h"
+
+#include <string>
+
+namespace kontiki::commands {
+
+// Before the records of a topic are saved. A backup with `saves_tiered` notes the size of the topic's objects. Any other raises
+// the starts to the messages that are not uploaded yet, and enters that into the manifest.
+Outcome<void> begin_tiered_topic(BackupJob& job, const SavedTopic& topic, kafka_client::Offsets& starts);
+// A sentence for the user, unless the backup reads nothing from the bucket.
+std::string tiered_backup_warning(const BackupJob& job);
+
+// A step of the plan. It fails if the backup has left messages to a bucket that the restore does not read. A cluster that cannot
+// tier gets the topics without these settings.
+Outcome<void> plan_tiered_topics(Io& io, Session& session, const RestoreOptions& options, RestorePlan& plan);
+
+}  // namespace kontiki::commands
