@@ -125,10 +125,11 @@ int run_restore(Io& io, const RestoreOptions& given) {
   auto manifest = options.place.empty() ? Manifest() : read_manifest(io, **store, options);
   if (!manifest) return fail(io, manifest.error());
   std::unique_ptr<BucketTopics> tiered;
-  const auto find_tiered = [&](Session& session) {
-    return BucketTopics::find(io, session, options, *manifest).transform([&](auto found) {
-      tiered = std::move(found);
-    });
+  const auto find_tiered = [&](Session& session) -> Outcome<void> {
+    auto found = BucketTopics::find(io, session, options, *manifest);
+    if (!found) return unexpected(found.error());
+    tiered = std::move(*found);
+    return {};
   };
   if (const int code = options.bucket.empty() ? 0 : run_in_session(io, find_tiered); code != 0) return code;
   if (const auto checked = check_chosen_topics(options, *manifest); !checked)

@@ -144,7 +144,7 @@ class Restore {
       // Other topics keep their gap, so that no consumer's offset is out of range.
       if (topic.frees_finished() && plan_.offsets.first(at) > 0) starts[at] = plan_.offsets.first(at);
     }
-    if (topic.records.count == 0 && starts.empty()) return {};
+    if (plan_.is_from_bucket(topic) || (topic.records.count == 0 && starts.empty())) return {};
     if (auto skipped = skip_offsets(session_, bases); !skipped) return skipped;
     BatchForm form = batch_form_of(topic, topic.codec);
     form.has_one_time = plan_.with_append_times.contains(topic.name);
