@@ -153,6 +153,7 @@ class BackupScheduler {
     const auto writer = BackupWriter::compressed(*store_, name);
     BackupJob job{*session_, quiet(), *writer, {}, kBackupWaitMs};
     job.manifest.is_scheduled = true;
+    job.saves_tiered = schedule_.saves_tiered;
     const auto saved = save_cluster(job, true, false);
     session_->client().close_idle_links();
     session_->client().forget_topics();
