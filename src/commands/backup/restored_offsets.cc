@@ -1,5 +1,6 @@
 #include "commands/backup/restored_offsets.h"
 
+#include "model/batch_headers.h"
 #include "model/era.h"
 #include "model/offset_gaps.h"
 
@@ -171,6 +172,16 @@ bool RestoredOffsets::translate_letter(RecordView& record, const TopicIds& ids) 
     offset_text_ = std::to_string(translate({letter->topic, letter->partition}, letter->offset));
     set_header(record, kafka::kLetterOffsetHeader, offset_text_);
     if (id == ids.end()) return true;
+    id_text_ = id->second.text();
+    set_header(record, kafka::kLetterTopicIdHeader, id_text_);
+    return true;
+  }
+  // A batch knows its member by the old offset, and takes no letter of another queue with this name.
+  const bool is_of_batch = header_in(record, kBatchHeader) || header_in(record, kAfterHeader);
+  if (const auto saved = topics_.find(letter->topic);
+      is_of_batch && saved != topics_.end() && id != ids.end() && letter->topic_id &&
+      (letter->topic_id == saved->second.id ||
+       std::ranges::count(saved->second.earlier_ids, *letter->topic_id) > 0)) {
     id_text_ = id->second.text();
     set_header(record, kafka::kLetterTopicIdHeader, id_text_);
     return true;
