@@ -210,7 +210,8 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
       mark_as_redriven(record, content, target->only_group);
     if (!stays_letter && target->queue.rules &&
         headers_after_redrive(letter.facts, request_.target_topic) != LetterHeaders::kNone)
-      mark_as_returned(record, content, Offset(std::max<std::int64_t>(letter.facts.offset, 0)));
+      mark_as_returned(record, content,
+                       earlier_offset(letter.facts, *shard_.cluster().topic(letter.facts.topic)));
     const std::size_t bytes = record.size() + kLetterFrameBytes;
     const bool fits = bytes_ + bytes <= std::min(target->batch_bytes_max, limits::kMessageBytesMax);
     if (!records_.empty() && (target->partition != target_ || !fits)) return false;

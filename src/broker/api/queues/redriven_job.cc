@@ -5,7 +5,9 @@
 #include "kafka/job_headers.h"
 #include "model/batch_headers.h"
 #include "model/time_headers.h"
+#include "share/extremes.h"
 
+#include <algorithm>
 #include <string>
 
 namespace kontiki::broker {
@@ -51,6 +53,12 @@ void mark_as_redriven(NewRecord& job, const RecordBatchView::Record& content, st
   const std::string count = std::to_string(kafka::count_in_header(content, kafka::kRedrivesHeader) + 1);
   job.add({kafka::kRedrivesHeader, as_bytes(count)});
   if (!group.empty()) job.add({kafka::kRedriveGroupHeader, as_bytes(group)});
+}
+
+Offset earlier_offset(const kafka::DeadLetter& letter, const metadata::Topic& queue) {
+  const bool is_same_queue = !letter.topic_id || letter.topic_id == queue.id ||
+                             (queue.copy && std::ranges::count(queue.copy->lineage(), *letter.topic_id) > 0);
+  return is_same_queue && letter.offset >= 0 ? Offset(letter.offset) : share::kOffsetMax;
 }
 
 void mark_as_returned(NewRecord& job, const RecordBatchView::Record& content, Offset earlier) {

@@ -3,6 +3,7 @@
 
 #include "kafka/dead_letter.h"
 #include "metadata/settings/topic_configs.h"
+#include "metadata/types.h"
 #include "model/record_headers.h"
 
 #include <cstddef>
@@ -28,6 +29,8 @@ NewRecord job_again(const RecordBatchView::Record& content, LetterHeaders kept,
                     const metadata::QueueSettings& target, std::int64_t now_ms);
 // Adds the number of this redrive, and the only group that may get the job, unless `group` is empty.
 void mark_as_redriven(NewRecord& job, const RecordBatchView::Record& content, std::string_view group);
+// The offset that the letter's job had in this queue. It is one that no job has if the queue was made anew since.
+Offset earlier_offset(const kafka::DeadLetter& letter, const metadata::Topic& queue);
 // A member or a follower gets the offset that it had in its queue.
 void mark_as_returned(NewRecord& job, const RecordBatchView::Record& content, Offset earlier);
 
