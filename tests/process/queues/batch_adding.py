@@ -107,10 +107,10 @@ class Adding(BatchTest):
         self.assertEqual(self.record_batches()[4:], [500])
         self.assert_counts("b", unfinished=999)
 
-        text = lines([*members("f", 20_000), job("end", after="f")])
-        self.assertAlmostEqual(len(text), 800_000, delta=100_000)
+        text = lines([*members("f", 26_000), job("end", after="f")])
+        self.assertAlmostEqual(len(text), 900_000, delta=10_000)
         self.do("produce jobs --input json -z zstd", stdin=text)
-        self.assertEqual(self.record_batches()[5:], [20_001])
+        self.assertEqual(self.record_batches()[5:], [26_001])
 
     def test_a_larger_input_can_only_lack_its_end(self):
         self.start("--unique-for 1h")

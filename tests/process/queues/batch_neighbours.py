@@ -115,7 +115,8 @@ class Neighbours(BatchTest):
                         lambda: self.attempt("queue create jobs --batches --results 1h")[0] == 0)
         self.do("user add worker", stdin="password\n")
         self.do("produce jobs --batch b", stdin="member\n")
-        self.do("queue work jobs -e --exec cat")
+        self.http = Http(brokers[0], "admin:secret")
+        self.finish("member")
         worker = Http(brokers[0], "worker:password")
 
         def statuses():
@@ -127,7 +128,7 @@ class Neighbours(BatchTest):
         self.assertIn("results.jobs", worker.ask("GET", "/api/queues/jobs/batch/results?name=b")[1]["message"])
         self.do("acl allow worker read --topic results.jobs")
         self.eventually("the worker may read results", lambda: statuses() == [200] * 4)
-        self.assertEqual(worker.get("/api/queues/jobs/batch/results?name=b")["results"][0]["result"].strip(), "member")
+        self.assertEqual(worker.get("/api/queues/jobs/batch/results?name=b")["results"][0]["result"], "MEMBER")
 
 
 if __name__ == "__main__":

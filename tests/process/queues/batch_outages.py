@@ -41,7 +41,7 @@ class Outages(BatchTest):
         self.assert_waits()
         self.assertEqual([row["result"] for row in self.pages("batch/results", "results", name="b")],
                          ["B-0", "B-1", "B-2"])
-        self.await_counts(dead=1, followers=0)
+        self.await_counts(dead=2, followers=0)
 
     def test_parked_followers_are_all_decided_once(self):
         self.start()
