@@ -114,6 +114,11 @@ DeadLetter read_dead_letter(const RecordBatchView::Record& record) {
   return read_dead_letter(headers, record.key || record.value);
 }
 
+bool is_letter_of_other_topic(const RecordBatchView::Record& record, std::string_view topic) {
+  const auto header = last_header(record, kLetterTopicHeader);
+  return header && as_text(header->value.value_or(Bytes())) != topic;
+}
+
 bool is_dead_letter_header(std::string_view name) {
   return name.starts_with("kafka_dlt-") || name.starts_with("kafka_exception-") ||
          std::ranges::any_of(kDeadLetterStyles, [&](const DeadLetterStyle& style) {

@@ -1,7 +1,5 @@
 #include "kafka/job_headers.h"
 
-#include "kafka/dead_letter.h"
-
 #include <algorithm>
 #include <charconv>
 
@@ -44,11 +42,6 @@ std::optional<std::string> mistake_in_priority(const RecordBatchView::Record& re
 bool is_for_group(const RecordBatchView::Record& record, std::string_view group) {
   const auto header = last_header(record, kRedriveGroupHeader);
   return !header || !header->value || as_text(*header->value) == group;
-}
-
-bool is_letter_of_other_topic(const RecordBatchView::Record& record, std::string_view topic) {
-  const auto header = last_header(record, kLetterTopicHeader);
-  return header && as_text(header->value.value_or(Bytes())) != topic;
 }
 
 }  // namespace kontiki::kafka

@@ -30,15 +30,15 @@ bool DoubtfulFollowers::is_doubtful(const partition::JobRun& followers) const {
          (listed_earlier && listed_earlier->first < from_) || members.next_of(batch, followers.first);
 }
 
-void DoubtfulFollowers::limit(UnfinishedRun& run) const {
-  const auto followers = batches_ == nullptr ? std::nullopt : batches_->followers().next(run.first);
-  if (!followers || followers->first > run.last) return;
-  if (followers->first > run.first) {
-    run.last = followers->first - 1;
-    return;
+bool DoubtfulFollowers::limit(Offset first, Offset& last) const {
+  const auto followers = batches_ == nullptr ? std::nullopt : batches_->followers().next(first);
+  if (!followers || followers->first > last) return false;
+  if (followers->first > first) {
+    last = followers->first - 1;
+    return false;
   }
-  run.last = std::min(run.last, followers->last);
-  if (is_doubtful(*followers)) run = {run.first, run.last};
+  last = std::min(last, followers->last);
+  return is_doubtful(*followers);
 }
 
 }  // namespace kontiki::broker

@@ -3,7 +3,6 @@
 // It lives for one page, on the partition's shard. See docs/design/batches.md.
 #pragma once
 
-#include "broker/queue/unfinished_jobs.h"
 #include "partition/partition.h"
 
 #include <set>
@@ -16,8 +15,8 @@ class DoubtfulFollowers {
   // The listing has begun at `first`, and this page begins at `from`.
   DoubtfulFollowers(const partition::Partition& state, const std::string& group, Offset first, Offset from);
 
-  // Cuts the run where a follower begins or ends. A doubtful follower loses its tries, its back-off and its rank.
-  void limit(UnfinishedRun& run) const;
+  // Cuts a run of jobs where a follower begins or ends. It returns true if what remains are doubtful followers.
+  bool limit(Offset first, Offset& last) const;
 
  private:
   bool is_doubtful(const partition::JobRun& followers) const;

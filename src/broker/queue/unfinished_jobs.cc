@@ -95,7 +95,9 @@ UnfinishedJobs unfinished_page(PartitionHost& host, const std::string& group, Of
       if (ranked == at) run.rank = window->rank_of(at);
     }
     if (!tells_ranks) run.rank.reset();
-    if (part.state != share::State::kFinished) followers.limit(run);
+    // A doubtful follower loses its tries, its back-off and its rank.
+    if (part.state != share::State::kFinished && followers.limit(run.first, run.last))
+      run = {run.first, run.last};
     at = run.last + 1;
     if (part.state == share::State::kFinished) continue;
     UnfinishedRun* before = page.runs.empty() ? nullptr : &page.runs.back();

@@ -5,6 +5,7 @@
 #include "commands/backup/bucket_topics.h"
 #include "commands/backup/merger.h"
 #include "commands/backup/queue_parts.h"
+#include "commands/backup/restore_planner.h"
 #include "commands/backup/restorer.h"
 #include "commands/common/client_commands.h"
 

@@ -1,5 +1,4 @@
-// RestorePlan: what `kontiki restore` finds in the backup and in the cluster before it changes anything. Making it blocks
-// the command's thread.
+// RestorePlan: what `kontiki restore` finds in the backup and in the cluster before it changes anything.
 //
 // A topic has the loading settings from its creation until its last step. A later run knows an interrupted restore by them.
 // Schedules, rules and quotas come after that. So one topic has a mark from the end of the loading until the end of the restore.
@@ -41,6 +40,9 @@ struct RestoreOptions {
   bool json = false;
 };
 
+inline constexpr const char* kTimestampType = "message.timestamp.type";
+inline constexpr const char* kAppendTime = "LogAppendTime";
+
 // While the records are loaded, a topic accepts every one of them unchanged and deletes none.
 NamedValues loading_settings();
 // Those, and the topic's compression.type and tiering, which apply to the records as they come.
@@ -79,9 +81,5 @@ struct RestorePlan {
 
 // kNotFound if the backup lacks a topic of --topic.
 Outcome<void> check_chosen_topics(const RestoreOptions& options, const Manifest& manifest);
-
-// Reads all files. Fails if one is damaged, or if a topic exists that no interrupted restore of this backup has created.
-Outcome<RestorePlan> plan_restore(Io& io, Session& session, const RestoreOptions& options,
-                                  const BackupReader& reader, Manifest manifest, BucketTopics* bucket);
 
 }  // namespace kontiki::commands
