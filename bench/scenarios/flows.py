@@ -126,8 +126,8 @@ def costs(name: str, batches: int, members: int) -> list[Row]:
         def serves() -> bool:
             status, batch = Http(other).ask("GET", f"/api/queues/large/batch?name={name_of(batches - 1)}")
             return status == 200 and batch["unfinished"] == members and bool(take(other, "large", "wait=1s"))
-        leader.kill()
-        seconds = seconds_of(lambda: wait_until("a new leader serves", serves, FILL_SECONDS_MAX))
+        seconds = seconds_of(leader.kill)
+        seconds += seconds_of(lambda: wait_until("a new leader serves", serves, FILL_SECONDS_MAX))
         followers = Http(other).get("/api/queues/large")["followers"]
         if followers != batches:
             raise RuntimeError(f"{followers} followers wait at the new leader, and not {batches}")

@@ -24,7 +24,7 @@ export interface JobFilter {
     batch?: string;
     /** Lists the followers of this batch. */
     after?: string;
-    /** Lists the followers that still wait. */
+    /** Lists the followers that still wait. It serves the state `waiting`. */
     why?: "batch";
     /** Reads each cut job by a further request, so that it has its `data` too. */
     whole?: boolean;

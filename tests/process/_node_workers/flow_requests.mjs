@@ -108,14 +108,14 @@ export async function listsHaveFilters() {
     await queue.ensure({ batches: true });
     const [first, second, third] = ["first", "second", "third"].map((id) => ({ name: "job", id }));
     await queue.addFlow([first, second, third], { name: "a&b" });
-    const ids = async (filter) => {
+    const ids = async (filter, state = "unfinished") => {
         const found = [];
-        for await (const { id } of queue.jobs("unfinished", filter)) found.push(id);
+        for await (const { id } of queue.jobs(state, filter)) found.push(id);
         return found;
     };
     assert.deepEqual(await ids({ batch: "a&b/1" }), ["first"]);
     assert.deepEqual(await ids({ after: "a&b/1" }), ["second"]);
-    assert.deepEqual(await ids({ why: "batch" }), ["second", "third"]);
+    assert.deepEqual(await ids({ why: "batch" }, "waiting"), ["second", "third"]);
     const { batches, followers } = await queue.describe();
     assert.deepEqual([batches, followers], [true, 2]);
     await assert.rejects(queue.batchResults("a&b/1"), { status: 409 });
