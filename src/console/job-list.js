@@ -54,7 +54,14 @@ const STATES = {
       ],
     },
   ],
-  any: ["Unfinished jobs come first, then dead and finished ones.", { title: "State", kind: "wide", cell: stateOf }],
+  any: [
+    "Unfinished jobs come first, then the dead and finished ones that are still kept.",
+    {
+      title: "State",
+      kind: "wide",
+      cell: (job) => [stateOf(job), job.why === "batch" && h("small", {}, " for a batch")],
+    },
+  ],
 };
 
 /** @param {string} label @param {boolean} checked @param {() => void} onchange */

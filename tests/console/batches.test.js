@@ -118,7 +118,10 @@ async function followLinks() {
   ]) {
     await tab.follow(link);
     await lists(...ids);
-    if (link === "Followers") await picture("batches-followers");
+    if (link === "Followers") {
+      await tab.sees("waiting for a batch", region("Jobs"));
+      await picture("batches-followers");
+    }
     await tab.follow(NAME);
     await batches.getByText(NAME).waitFor();
     assert.equal(await batches.count(), 1);
