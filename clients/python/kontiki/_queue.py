@@ -232,7 +232,7 @@ class Queue:
             error: Only waiting or retrying jobs with exactly this last error.
             batch: Only the members of this batch.
             after: Only the followers of this batch.
-            why: Only jobs that wait for this reason, such as `batch`.
+            why: Only jobs that wait for this reason, such as `batch`. It needs the state `waiting`.
             whole: Reads each cut job by a further request, so that it has its `data` too.
         """
         query = {"state": _checks.text("state", state), "key": key, "error": error, "batch": batch, "after": after,

@@ -50,9 +50,9 @@ async function handle(job, tries) {
     }
 }
 
-async function work(queue, count) {
+async function work(queue, count, concurrency = 1) {
     const tries = [];
-    const worker = new kontiki.Worker(client, [queue], { onError: () => {} });
+    const worker = new kontiki.Worker(client, [queue], { concurrency, onError: () => {} });
     worker.handle("*", (job) => handle(job, tries), { tries: 1 });
     let ends = 0;
     for (const event of ["completed", "failed"]) worker.on(event, () => ++ends >= count && !isFake && worker.stop());

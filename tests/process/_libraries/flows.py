@@ -251,9 +251,13 @@ def a_mistake_stores_nothing(flows):
 
 def results_come_in_pages(flows):
     members = [job(f"m{number}", "return", number) for number in range(1100)]
-    members += [job(f"large{number}", "return", "x" * 250_000) for number in range(6)]
     flows.add_flow([members, job("last", "results")])
-    has(flows.work(len(members) + 1)[-1], results=[[one["id"], one["data"][1]] for one in members])
+    has(flows.work(len(members) + 1, 32)[-1], results=[[one["id"], one["data"][1]] for one in members])
+
+
+def large_results_come_in_pages(flows):
+    flows.add_flow([[job(id, "return", id * 250_000) for id in "abcdef"], job("last", "results")])
+    has(flows.runs("a b c d e f", "last")["last"], results=[[id, id * 250_000] for id in "abcdef"])
 
 
 def a_member_without_an_id_has_its_place(flows):
@@ -275,7 +279,8 @@ def lists_choose_members_and_followers(flows):
     flows.add("job", [], id="e", delay=3600)
     flows.shows("d", **WAITING)
     for filters, ids in (({"batch": "f/1"}, "ab"), ({"after": "f/1"}, "c"), ({"why": "batch"}, "cd")):
-        same([one["id"] for one in flows.jobs("unfinished", **filters)], list(ids))
+        state = "waiting" if "why" in filters else "unfinished"
+        same([one["id"] for one in flows.jobs(state, **filters)], list(ids))
 
 
 def a_flow_is_one_request_and_a_lost_answer_stores_it_once(flows):

@@ -25,6 +25,7 @@ WITH_BOTH = (
     flows.the_end_of_the_rule_refuses_new_jobs_and_releases_none,
     flows.a_mistake_stores_nothing,
     flows.results_come_in_pages,
+    flows.large_results_come_in_pages,
 )
 WITH_BROKERS = (
     flows.a_member_without_an_id_has_its_place,
@@ -37,7 +38,7 @@ WITH_BROKERS = (
 WAYS_OF_PYTHON = {
     "async": ({"is_async": True}, (flows.a_flow_runs_step_by_step, flows.a_large_flow_can_only_lack_its_end)),
     "fork": ({"start_method": "fork"}, (flows.when_decides, flows.results_need_their_rule)),
-    "spawn": ({"start_method": "spawn"}, (flows.results_come_in_pages, flows.a_prefix_holds_for_results)),
+    "spawn": ({"start_method": "spawn"}, (flows.large_results_come_in_pages, flows.a_prefix_holds_for_results)),
 }
 
 
