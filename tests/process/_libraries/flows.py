@@ -294,18 +294,18 @@ def a_flow_is_one_request_and_a_lost_answer_stores_it_once(flows):
 
 
 def a_large_flow_can_only_lack_its_end(flows):
-    proxy = flows.through_proxy(timeout=3)
-    proxy.fate = lambda path: 503 if "/add" in path and proxy.seen("/add") else None
-    members = [job(id, "x" * 400_000) for id in "abcde"]
+    proxy = flows.through_proxy(timeout=8)
+    proxy.fate = lambda path: 503 if "/add" in path and len(proxy.seen("/add")) >= 2 else None
+    members = [job(id, "x" * 500_000) for id in "abcd"]
     flows.refuses("first 2 jobs are stored", "add_flow", [members, job("z")], on_failure=job("undo"), name="f")
-    same({one["id"] for request in proxy.seen("/add") for one in json.loads(request.body)["jobs"]}, set("abcd"))
+    same({one["id"] for request in proxy.seen("/add") for one in json.loads(request.body)["jobs"]}, set("abc"))
     flows.counts("f/1", unfinished=2)
     same(flows.batch("f/2"), None)
 
     proxy.fate = lambda path: None
     flow = flows.add_flow([members, job("z")], name="g")
-    same([one["offset"] for one in flow["jobs"]], list(range(2, 8)))
-    flows.runs("a b a b c d e", "z")
+    same([one["offset"] for one in flow["jobs"]], list(range(2, 7)))
+    flows.runs("a b a b c d", "z")
 
 
 def a_prefix_holds_for_results(flows):
