@@ -172,11 +172,12 @@ class WithBroker(PythonTest):
 
     def recipes(self, print_job):
         """Runs the page's two handlers, with another handler for the other queue."""
+        self.enterContext(self.assertLogs("kontiki"))
         names = {}
         text = recipe("flows.md", "hand_over").replace("http://localhost:9094", self.url)
         exec(text.partition("worker = ")[0], names)
         self.addCleanup(names["client"].close)
-        worker = kontiki.Worker(self.library, ["print-orders", "printer"], 2, on_error=lambda *_: None)
+        worker = kontiki.Worker(self.library, ["print-orders", "printer"], 2)
         worker.handle("wait", names["wait_for_printer"])
         worker.handle("print", print_job)
 
