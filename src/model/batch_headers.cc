@@ -60,7 +60,8 @@ std::optional<std::string> BatchFields::mistake(bool has_delay, std::string_view
 }
 
 std::string BatchFields::returned_mark(Offset earlier) const {
-  const std::string names = fmt::format("{} {}{}", batch.value_or("").size(), batch.value_or(""), after.value_or(""));
+  const std::string names =
+      fmt::format("{} {}{}", batch.value_or("").size(), batch.value_or(""), after.value_or(""));
   return fmt::format("{} {:x}", earlier.value, fnv1a(as_bytes(names)));
 }
 

@@ -100,8 +100,8 @@ struct DescribeShareRecordsResponse {
     std::int64_t moving_offset = -1;
     std::int64_t moving_letters = 0;  // all such records; 0 from an older broker
     // The following are also told before the group has begun. `ready` is -1 from a broker without queues.
-    std::int64_t ready = -1;           // unfinished records that are due, and neither locked nor backing off
-    std::int64_t delayed = 0;          // not due yet
+    std::int64_t ready = -1;   // unfinished records that are due, and neither locked nor backing off
+    std::int64_t delayed = 0;  // not due yet
     // This part of `delayed` waits for a batch.
     std::int64_t followers = 0;
     std::int64_t oldest_ready_ms = 0;  // since it is ready

@@ -108,7 +108,8 @@ struct ListJobsResponse {
   // Times are ms since 1970, and -1 where they do not apply.
   struct Job {
     // The values of `why` and of `outcome`.
-    static constexpr std::int8_t kDelay = 1, kBackOff = 2, kKey = 3, kKeyLimit = 4, kTransaction = 5, kBatch = 6;
+    static constexpr std::int8_t kDelay = 1, kBackOff = 2, kKey = 3, kKeyLimit = 4, kTransaction = 5,
+                                 kBatch = 6;
     static constexpr std::int8_t kAccepted = 0, kCancelled = 1, kDropped = 3;
 
     std::int64_t offset = 0;

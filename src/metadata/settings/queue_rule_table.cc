@@ -78,7 +78,8 @@ std::vector<QueueRule> rules_of_a_job() {
        .initial = "0, which drops results",
        .level = kLevelOfResults},
       {.config = switch_config(
-           kQueueBatches, "Whether jobs may join and follow batches, by their headers x-opt-batch and x-opt-after."),
+           kQueueBatches,
+           "Whether jobs may join and follow batches, by their headers x-opt-batch and x-opt-after."),
        .form = RuleForm::kSwitch,
        .field = &QueueRules::has_batches,
        .json = "batches",

@@ -64,7 +64,8 @@ Permit<kafka::ListFactsResponse> permit(const CallerRef& caller, kafka::ListFact
   return need_topic<kafka::ListFactsResponse>(caller, AclOperation::kRead, request.topic);
 }
 
-Permit<kafka::DescribeBatchesResponse> permit(const CallerRef& caller, kafka::DescribeBatchesRequest& request) {
+Permit<kafka::DescribeBatchesResponse> permit(const CallerRef& caller,
+                                              kafka::DescribeBatchesRequest& request) {
   return need_topic<kafka::DescribeBatchesResponse>(caller, AclOperation::kRead, request.topic);
 }
 
