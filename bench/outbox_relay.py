@@ -19,10 +19,10 @@ def main(broker: str, postgres: str, jobs: int, rounds: int) -> None:
     django.setup()
     call_command("migrate", verbosity=0)
     options = _options.Options("default", {"urls": [f"http://{broker}"]})
-    job = {"name": "shop.tasks.job", "data": {"args": ["x" * 100], "kwargs": {}}}
+    job: dict[str, object] = {"name": "shop.tasks.job", "data": {"args": ["x" * 100], "kwargs": {}}}
     for number in range(rounds):
         with options.queues.using(f"outbox-{number}") as queue:
-            _outbox.store(options, queue.name, [job])
+            _outbox.store(options, queue.name, [{**job, "token": f"{number:032x}"}])
             copy_row(jobs - 1)
             began = time.monotonic()
             while _outbox.Round(options).run():
