@@ -22,7 +22,7 @@ def main(broker: str, postgres: str, jobs: int, rounds: int) -> None:
     job: dict[str, object] = {"name": "shop.tasks.job", "data": {"args": ["x" * 100], "kwargs": {}}}
     for number in range(rounds):
         with options.queues.using(f"outbox-{number}") as queue:
-            _outbox.store(options, queue.name, [{**job, "token": f"{number:032x}"}])
+            _outbox.store(options, queue.name, [dict(job, token=f"{number:032x}")])
             copy_row(jobs - 1)
             began = time.monotonic()
             while _outbox.Round(options).run():
