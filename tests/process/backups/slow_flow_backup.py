@@ -5,10 +5,16 @@ from _flow_site import RULES, FlowTest, follower, members
 from _gate import FETCH, GateTest
 
 LIST_UNFINISHED, LIST_FACTS = 32022, 32053
-# The backup reads the unfinished jobs, the records, the members and the followers, in this order.
-STEPS = {"unfinished": lambda key, request: key == LIST_UNFINISHED and b"dlq" not in request,
+
+
+def lists_jobs(key, request):
+    return key == LIST_UNFINISHED and b"dlq" not in request
+
+
+# The backup lists the unfinished jobs, looks up the end, and then reads the records, the members and the followers.
+STEPS = {"unfinished": lists_jobs,
+         "end": lambda key, request: not lists_jobs(key, request),
          "records": lambda key, _: key == FETCH,
-         "members": lambda key, request: key == LIST_FACTS and b"members" in request,
          "followers": lambda key, request: key == LIST_FACTS and b"followers" in request}
 
 
@@ -23,10 +29,12 @@ class SlowBackup(FlowTest, GateTest):
                 self.go_to(source)
                 self.queue = f"q{list(STEPS).index(step)}"
                 self.do(f"queue create {self.queue} {RULES}")
-                jobs, pending = before(), [action]
+                jobs, pending, listings = before(), [action], []
 
-                def hook(key, request, jobs=jobs, pending=pending, is_step=is_step):
-                    if pending and is_step(key, request):
+                def hook(key, request, jobs=jobs, pending=pending, listings=listings, is_step=is_step):
+                    if lists_jobs(key, request):
+                        listings.append(request)
+                    if pending and listings and is_step(key, request):
                         pending.pop()(jobs)
                 code, _, err = self.gated(f"backup {self.home / step} --records --topic {self.queue}", hook)
                 self.assertEqual((code, pending), (0, []), err)
@@ -64,10 +72,10 @@ class SlowBackup(FlowTest, GateTest):
 
         def check(step):
             # A backup without the child has its parent as unfinished.
-            first = "child" if step == "unfinished" else "b"
-            jobs = self.take(first)
+            ready = {"unfinished": ["child"], "end": ["b", "child"]}.get(step, ["b"])
+            jobs = self.take(*ready)
             self.assert_waiting("join", "undo")
-            if first == "b":
+            if "child" not in ready:
                 self.add(members("1", "child"))
                 self.accept(jobs)
                 jobs = self.take("child")
@@ -106,10 +114,11 @@ class SlowBackup(FlowTest, GateTest):
             self.await_finished(unfinished=1)
 
         def check(step):
-            if step != "unfinished":
+            if step in ("records", "followers"):
                 self.await_counts("1", accepted=1, failed=1)
                 self.take()
                 self.redrive(2)
+            if step != "unfinished":
                 self.work("b")
             self.work("join")
             self.await_counts("1", accepted=2)

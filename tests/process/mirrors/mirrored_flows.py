@@ -1,7 +1,7 @@
 """After a promotion no follower starts early, and the counts, results and redrives of batches work."""
 import unittest
 
-from _commands import REFUSED
+from _commands import DEGRADED, REFUSED
 from _flow_site import FlowTest, follower, members
 
 
@@ -80,7 +80,7 @@ class Mirrored(FlowTest):
         for name in "q", "later":
             self.assertIn("need feature level 11", self.await_topic(name, "failing")["reason"])
         self.assertFalse(self.ranges("q"))
-        self.fails("mirror check old", REFUSED, "need feature level 11")
+        self.fails("mirror check old", DEGRADED, "need feature level 11")
         self.fails("mirror promote old", REFUSED, "need feature level 11")
 
         broker, = self.new
