@@ -76,12 +76,14 @@ class FlowTest(MirrorTest):
     def take(self, *ids):
         """Exactly these jobs are ready. Returns them by id.
 
-        A follower of an empty batch is added behind them. So a follower that is wrongly released has its chance to come."""
+        A follower of an empty batch is added behind them. So a wrongly released follower has its chance to come."""
         probe = f"probe-{next(self.probes)}"
         self.add(follower(probe, probe))
         jobs = self.take_until(probe, *ids)
-        self.accept(jobs, probe)
-        self.assertCountEqual(jobs.keys() - {probe}, ids)
+        # A slow backup may bring earlier ones back.
+        probes = {one for one in jobs if one.startswith("probe-")}
+        self.accept(jobs, *probes)
+        self.assertCountEqual(jobs.keys() - probes, ids)
         return {one: jobs[one] for one in ids}
 
     def take_until(self, *ids):

@@ -39,7 +39,7 @@ class Merged(FlowTest):
         self.assertEqual(self.merge(saved, "--dry-run")["jobs"], 5)
         self.assertEqual(self.counts("1"), (0, 1, 2))
         merged = self.merge(saved)
-        self.assertEqual([merged[one] for one in ("jobs", "members_without_batch", "followers_without_batch")], [5, 0, 0])
+        self.assertEqual((merged["jobs"], merged["members_without_batch"] + merged["followers_without_batch"]), (5, 0))
         self.assertEqual(self.merge(saved)["jobs"], 0)
         self.assert_waiting("join", "last", "undo")
         self.purge()

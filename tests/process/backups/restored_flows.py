@@ -180,9 +180,10 @@ class Killed(FlowTest, GateTest):
         self.go_to_gated()
 
         def is_new(key, request):
-            change = (key, request[8:] if key == SKIP_OFFSETS else self.ends(self.nodes, "q")[0] if key == PRODUCE else 0)
-            is_first = key in (SKIP_OFFSETS, PRODUCE) and change not in seen and len(seen) < 5
-            return is_first and not seen.add(change)
+            if key not in (SKIP_OFFSETS, PRODUCE) or len(seen) == 5:
+                return False
+            change = request[8:] if key == SKIP_OFFSETS else self.ends(self.nodes, "q")[0]
+            return change not in seen and not seen.add(change)
         while (code := self.restore_until(saved, is_new)) == -signal.SIGKILL:
             pass
         self.assertEqual((code, len(seen)), (0, 5))

@@ -1,10 +1,10 @@
-"""Members end, add members, fail and are redriven between the steps of a backup. Its restore starts no follower early."""
+"""Members end, add members, fail and are redriven between the steps of a backup. No follower starts early."""
 import unittest
 
 from _flow_site import RULES, FlowTest, follower, members
 from _gate import FETCH, GateTest
 
-LIST_UNFINISHED, LIST_FACTS = 32022, 32053
+LIST_OFFSETS, LIST_UNFINISHED, LIST_FACTS = 2, 32022, 32053
 
 
 def lists_jobs(key, request):
@@ -13,7 +13,7 @@ def lists_jobs(key, request):
 
 # The backup lists the unfinished jobs, looks up the end, and then reads the records, the members and the followers.
 STEPS = {"unfinished": lists_jobs,
-         "end": lambda key, request: not lists_jobs(key, request),
+         "end": lambda key, _: key == LIST_OFFSETS,
          "records": lambda key, _: key == FETCH,
          "followers": lambda key, request: key == LIST_FACTS and b"followers" in request}
 

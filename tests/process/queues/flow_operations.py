@@ -130,8 +130,8 @@ class Operations(FlowTest):
         survivor.wait_ready()
         self.go_to([survivor])
         for name in "bc":
-            self.eventually(f"{name} is released", lambda name=name: self.job(name)["state"] != "locked" or self.attempt(
-                f"queue job release q {name}")[0] == 0)
+            self.eventually(f"{name} is released", lambda name=name: (
+                self.job(name)["state"] != "locked" or self.attempt(f"queue job release q {name}")[0] == 0))
         self.finish_filled(batches)
 
     def test_the_rule_works_after_the_last_broker_of_a_rolling_upgrade(self):
