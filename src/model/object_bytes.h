@@ -38,7 +38,8 @@ struct ObjectIndex {
   std::vector<ObjectPiece> pieces;
 
   // `tail` is the end of the object: all of it, or at least kObjectFooterBytesMax. The footer must match the name and the size.
-  static Result<ObjectIndex, std::string> read(const ObjectName& name, std::uint64_t object_bytes, Bytes tail);
+  static Result<ObjectIndex, std::string> read(const ObjectName& name, std::uint64_t object_bytes,
+                                               Bytes tail);
   // The number of the first piece that ends above the offset, or the count of the pieces.
   std::size_t piece_from(Offset offset) const;
 };

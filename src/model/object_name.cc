@@ -37,7 +37,8 @@ auto rank_in_chain(const ObjectName& name) {
 
 ObjectId make_object_id(Term term, std::uint64_t random) {
   const auto epoch = static_cast<std::uint64_t>(leader_epoch_of(term));
-  return ObjectId(epoch << kObjectEpochShift | std::max(static_cast<std::uint32_t>(random), std::uint32_t{1}));
+  return ObjectId(epoch << kObjectEpochShift |
+                  std::max(static_cast<std::uint32_t>(random), std::uint32_t{1}));
 }
 
 std::string ObjectName::text() const {

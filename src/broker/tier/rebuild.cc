@@ -1,9 +1,11 @@
 #include "broker/tier/rebuild.h"
 
+#include "base/log.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
 #include "broker/tier/sweep.h"
 #include "broker/tier/upload.h"
+#include "model/era.h"
 
 #include <fmt/format.h>
 
@@ -14,17 +16,27 @@
 
 namespace kontiki::broker {
 
-partition::ReplaceObjects rows_of_listing(std::span<const env::ListedObject> listed, Offset start,
-                                          Offset end) {
+partition::ReplaceObjects rows_of_listing(std::span<const env::ListedObject> listed,
+                                          const partition::Tier& old, Offset start, Offset end, Term term) {
+  // An earlier return to another copy may have used this era. Its objects skip records that this copy has.
+  const ObjectId of_era = make_object_id(Term(era_of(term) * kSkippedTerms), 0);
   std::vector<ObjectName> names;
   std::map<std::pair<Offset, ObjectId>, std::uint64_t> sizes;
   for (const env::ListedObject& object : listed) {
     const auto path = ObjectPath::parse(object.name);
-    if (!path || path->name.end <= start) continue;
+    if (!path || path->name.end <= start || path->name.id >= of_era) continue;
     names.push_back(path->name);
     sizes[{path->name.first, path->name.id}] = object.bytes;
   }
   partition::ReplaceObjects replace;
+  if (old.end() >= end) {
+    const auto is_listed = [&](const partition::ObjectRow& row) {
+      return sizes.contains({row.name.first, row.name.id});
+    };
+    replace.rows.assign(std::ranges::find_if(old.rows(), is_listed), old.rows().end());
+    if (!replace.rows.empty()) replace.end = old.end();
+    return replace;
+  }
   for (auto chain = chain_of(names, end); !chain.empty(); chain = chain_of(names, chain.front().first))
     for (auto name = chain.rbegin(); name != chain.rend(); ++name)
       replace.rows.push_back({*name, sizes.at({name->first, name->id})});
@@ -40,16 +52,23 @@ Rebuild::Rebuild(PartitionHost& host, const std::string& folder, Done done)
   constexpr std::size_t kListedMax = 2 * partition::Tier::kRowsMax;
   const Offset start = host.partition().deleted_below();
   const Offset end = next_upload_of(host);
-  store().list({folder, name_bound_at(folder, end), kListedMax}, shard_.executor(),
-               lifetime_.guard([this, log_id = host.id(), term = host.replica()->term(), folder, start,
-                                end](const Result<std::vector<env::ListedObject>, env::ObjectError>& listed) {
-                 if (!listed) return fail(listed.error());
-                 const partition::ReplaceObjects replace = rows_of_listing(*listed, start, end);
-                 if (listed->size() == kListedMax || replace.rows.size() > partition::Tier::kRowsMax)
-                   return fail({fmt::format("{}{} has more objects than a partition can have",
-                                            store().address(), folder)});
-                 commit(log_id, term, replace);
-               }));
+  store().list(
+      {folder, name_bound_at(folder, end), kListedMax}, shard_.executor(),
+      lifetime_.guard([this, log_id = host.id(), term = host.replica()->term(), folder, start,
+                       end](const Result<std::vector<env::ListedObject>, env::ObjectError>& listed) {
+        if (!listed) return fail(listed.error());
+        const PartitionHost* leader = leader_in(log_id, term);
+        if (leader == nullptr) return finish(false);
+        const partition::ReplaceObjects replace =
+            rows_of_listing(*listed, leader->partition().tier(), start, end, term);
+        if (listed->size() == kListedMax || replace.rows.size() > partition::Tier::kRowsMax)
+          return fail(
+              {fmt::format("{}{} has more objects than a partition can have", store().address(), folder)});
+        log(LogLevel::kInfo, "{} has gone back in time. It goes on with {} objects of {}{}, and had {}.",
+            leader->log_name(), replace.rows.size(), store().address(), folder,
+            leader->partition().tier().rows().size());
+        commit(log_id, term, replace);
+      }));
 }
 
 }  // namespace kontiki::broker

@@ -10,9 +10,10 @@
 
 namespace kontiki::broker {
 
-// The rows for the offsets from `start` to before `end`. Older objects count also if one between is missing.
-partition::ReplaceObjects rows_of_listing(std::span<const env::ListedObject> listed, Offset start,
-                                          Offset end);
+// The rows for the offsets from `start` to before `end`, for a leader in `term`. If the old rows reach so far, only the oldest
+// ones can go. Otherwise the chain of the listing counts, and also the objects before one that is missing.
+partition::ReplaceObjects rows_of_listing(std::span<const env::ListedObject> listed,
+                                          const partition::Tier& old, Offset start, Offset end, Term term);
 
 class Rebuild final : public Errand {
  public:

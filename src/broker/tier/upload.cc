@@ -12,6 +12,16 @@ namespace {
 
 constexpr std::size_t kUploadStepBytes = 128u << 10;
 
+// A log that a recovery has begun anew starts with a gap. An object that covered it would hide the objects of the lost log
+// from a restore.
+Offset first_offset_of_upload(const PartitionHost& host) {
+  Offset first = next_upload_of(host);
+  if (!host.partition().tier().rows().empty()) return first;
+  for (const OffsetGap& gap : host.partition().gaps().all())
+    if (gap.from <= first) first = std::max(first, gap.to);
+  return first;
+}
+
 }  // namespace
 
 Offset next_upload_of(const PartitionHost& host) {
@@ -23,8 +33,8 @@ Upload::Upload(PartitionHost& host, std::string folder, Done done)
       log_id_(host.id()),
       term_(host.replica()->term()),
       folder_(std::move(folder)),
-      name_{.first = next_upload_of(host),
-            .end = next_upload_of(host),
+      name_{.first = first_offset_of_upload(host),
+            .end = first_offset_of_upload(host),
             .id = make_object_id(term_, shard_.prng().next()),
             .previous = host.partition().tier().last_id()} {
   shard_.executor().post(wake_up_.set());

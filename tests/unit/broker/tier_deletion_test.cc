@@ -1,5 +1,6 @@
 // The rules by which a tiered topic deletes local records and objects, and what they make of a way back in time.
 #include "broker/tier/rebuild.h"
+#include "model/era.h"
 #include "sim/disk_copy.h"
 #include "unit/broker/tiered_topic.h"
 
@@ -11,6 +12,7 @@ namespace {
 class TierDeletion : public TieredTopic {
  protected:
   void copy_disks() {
+    copies.clear();
     for (std::size_t i = 0; i < world.size(); ++i) copies.push_back(sim::copy_of(world.node(i).disk()));
     copied = acknowledged;
   }
@@ -189,6 +191,39 @@ TEST_F(TierDeletion, AnOldCopyGoesOnFromItsOwnObjectsAndDeletesNoOthers) {
   EXPECT_EQ(chain_of(listed), named);
 }
 
+TEST_F(TierDeletion, AReturnToTheWrongCopyHidesNothingFromTheRightOne) {
+  create();
+  produce(100);
+  ASSERT_TRUE(becomes_remote());
+  run(1);
+  copy_disks();
+  const auto older = std::pair(copies, copied);
+  produce(100);
+  ASSERT_TRUE(becomes_remote());
+  run(1);
+  copy_disks();
+  const auto newer = std::pair(copies, copied);
+  for (const auto& moment : {older, newer}) {
+    std::tie(copies, copied) = moment;
+    go_back();
+    produce(100);
+    ASSERT_TRUE(becomes_remote(900));
+    EXPECT_TRUE(reads_all());
+  }
+}
+
+TEST_F(TierDeletion, TheFirstObjectOfALogLeavesItsLeadingGapToOlderObjects) {
+  create();
+  std::optional<ErrorCode> skipped;
+  host().skip_to(Offset(kSkippedOffsets), [&](ErrorCode error) { skipped = error; });
+  ASSERT_TRUE(world.wait([&] { return skipped == ErrorCode::kNone; }));
+  run(30);
+  produce(100);
+  ASSERT_TRUE(becomes_remote());
+  EXPECT_EQ(objects().at(0).name.first, Offset(kSkippedOffsets));
+  EXPECT_TRUE(reads_all(host().log_start().value));
+}
+
 TEST_F(TierDeletion, TheStartOfAnOldCopyRisesToTheOldestObjectThatIsLeft) {
   create();
   produce(200);
@@ -227,9 +262,9 @@ TEST(TierRebuild, AnObjectThatReachesBehindTheLocalStartCountsOnlyUpToIt) {
   three.name = {Offset(20), Offset(30), 3, ObjectId(3), ObjectId(2)};
   const std::vector<env::ListedObject> listed{
       {one.text(), 5}, {two.text(), 6}, {three.text(), 7}, {"t/x", 1}};
-  EXPECT_EQ(rows_of_listing(listed, Offset(0), Offset(15)),
+  EXPECT_EQ(rows_of_listing(listed, {}, Offset(0), Offset(15), Term(kSkippedTerms)),
             (partition::ReplaceObjects{{{one.name, 5}, {two.name, 6}}, Offset(15)}));
-  EXPECT_EQ(rows_of_listing(listed, Offset(10), Offset(40)),
+  EXPECT_EQ(rows_of_listing(listed, {}, Offset(10), Offset(40), Term(kSkippedTerms)),
             (partition::ReplaceObjects{{{two.name, 6}, {three.name, 7}}, Offset(30)}));
 }
 

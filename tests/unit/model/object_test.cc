@@ -42,8 +42,9 @@ TEST(ObjectName, HasAFixedText) {
 
 TEST(ObjectName, OtherTextIsNoName) {
   const std::string good = object_named(5, 70, 3, 1).text();
-  for (const std::string& text : {std::string(), good + "x", good + "-1", good.substr(1), "x" + good.substr(1),
-                                  object_named(70, 70, 3, 1).text(), std::string("probe")})
+  for (const std::string& text :
+       {std::string(), good + "x", good + "-1", good.substr(1), "x" + good.substr(1),
+        object_named(70, 70, 3, 1).text(), std::string("probe")})
     EXPECT_FALSE(ObjectName::parse(text)) << text;
 }
 
