@@ -21,9 +21,7 @@ function uploadLag({ upload_lag_messages: messages, upload_lag_ms: ms }) {
   return messages ? `${count(messages)}, for ${duration(ms)}` : count(messages);
 }
 
-const SIZE_COLUMNS = [
-  { title: "Size", kind: "number", cell: (/** @type {Partition} */ one) => bytes(one.size_bytes) },
-];
+const SIZE_COLUMNS = [{ title: "Size", kind: "number", cell: (/** @type {Partition} */ one) => bytes(one.size_bytes) }];
 const TIER_COLUMNS = [
   { ...SIZE_COLUMNS[0], title: "Local" },
   { title: "In bucket", kind: "number", cell: (/** @type {Partition} */ one) => bytes(one.bucket_bytes) },

@@ -121,16 +121,23 @@ class Bucket(Mock):
         if not name:
             return 200, self.listing(dict(parse_qsl(url.query, True))).encode()
         body = self.objects.get(name)
-        return error(404, "NoSuchKey") if body is None else (200, body)
+        if body is None:
+            return error(404, "NoSuchKey")
+        if part := re.fullmatch(r"bytes=(\d+)-(\d+)", request.headers.get("Range", "")):
+            first, last = map(int, part.groups())
+            return (206, body[first:last + 1]) if first < len(body) else error(416, "InvalidRange")
+        return 200, body
 
     def listing(self, query: dict[str, str]) -> str:
         prefix, after = query["prefix"], query.get("continuation-token", "").removeprefix("a+b= ")
-        names = {name for name in list(self.objects) if name.startswith(prefix)}
+        objects = dict(self.objects)
+        names = {name for name in objects if name.startswith(prefix)}
         if "delimiter" in query:
             names = {prefix + "".join(name.removeprefix(prefix).partition("/")[:2]) for name in names}
         left = sorted(name for name in names if name > after)
         rows = "".join(f"<CommonPrefixes><Prefix>{name}</Prefix></CommonPrefixes>" if name.endswith("/") else
-                       f"<Contents><Key>{name}</Key></Contents>" for name in left[:PAGE])
+                       f"<Contents><Key>{name}</Key><Size>{len(objects[name])}</Size></Contents>"
+                       for name in left[:PAGE])
         more = f"<NextContinuationToken>a+b= {left[PAGE - 1]}</NextContinuationToken>" if left[PAGE:] else ""
         return f"<ListBucketResult><IsTruncated>{str(bool(more)).lower()}</IsTruncated>{more}{rows}</ListBucketResult>"
 
