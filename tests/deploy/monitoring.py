@@ -99,7 +99,9 @@ class Monitoring(DeployTest):
         self.kontiki("mirror", "promote", "old", "--force", "-b", addresses)
 
     def check_dashboard(self, began):
-        panels = json.loads(self.kontiki("metrics", "dashboard"))["panels"]
+        # These brokers have no bucket. tests/process/tiering checks the series of tiered topics.
+        panels = [panel for panel in json.loads(self.kontiki("metrics", "dashboard"))["panels"]
+                  if "kontiki_tier_" not in panel["targets"][0]["expr"]]
         queries = [panel["targets"][0]["expr"].replace("$job", "queue").replace("$__rate_interval", "5s")
                    for panel in panels]
         as_rules = [{"record": f"panel_{number}", "expr": query} for number, query in enumerate(queries)]
