@@ -28,6 +28,14 @@ std::optional<std::string> mistake_of_joining(const BatchFields& fields, const O
   if (batch.header().is_transactional())
     return fmt::format("a job with the header {} cannot be part of a transaction: add it after the commit",
                        header);
+  bool follows_several = false;
+  for_each_header(record, [&](const RecordHeader& one) {
+    if (one.name == kAfterHeader && as_text(one.value.value_or(Bytes())) != fields.after)
+      follows_several = true;
+  });
+  if (follows_several)
+    return fmt::format("a job follows one batch, so give it one header {}: put all members into that batch",
+                       kAfterHeader);
   const auto times = partition::RecordTimes::of(record);
   return fields.mistake(times.due_ms(0) > 0, "x-opt-");
 }

@@ -69,6 +69,7 @@ void ShareHost::made_anew() {
 
 void ShareHost::appended(const Slice& batch) {
   log_.appended(batch);
+  followers_.appended(batch);
   members_.hand_out();
 }
 

@@ -144,6 +144,24 @@ TEST_F(BatchesTest, OneRedriveContinuesAChain) {
   EXPECT_EQ(counts("1"), Jobs({0, 1, 0}));
 }
 
+TEST_F(BatchesTest, ARedrivenFollowerWaitsForALaterLetterOfItsMember) {
+  send({member("a"), follower("a")});
+  say(share::VerdictKind::kReject, take());
+  run(2);
+  const auto redrive_letter = [this](std::int64_t letter) {
+    kafka::RedriveDeadLettersRequest request;
+    request.topic = kOut;
+    request.offsets = {letter};
+    EXPECT_EQ(ask(request, kOut).count, 1);
+  };
+  redrive_letter(1);
+  run(1);
+  redrive_letter(0);
+  EXPECT_EQ(take(), Jobs({3}));
+  accept({3});
+  EXPECT_EQ(take(), Jobs({2}));
+}
+
 TEST_F(BatchesTest, ACancelledMemberFailsAlthoughItsWorkerAcceptsIt) {
   send({member("a"), follower("a")});
   EXPECT_EQ(take(), Jobs({0}));
@@ -191,6 +209,8 @@ TEST_F(BatchesTest, AFollowerHoldsUpNobodyAndJoinsTheEndOfItsKey) {
 TEST_F(BatchesTest, OnlyARunThatNamesFollowersReleasesOne) {
   send({member("a"), follower("a")});
   set_topic("queue.batches", "false");
+  // The first take of a group only begins it.
+  EXPECT_EQ(take("g"), Jobs());
   EXPECT_EQ(take("g"), Jobs({0, 1}));
   EXPECT_EQ(ask(kafka::SteerJobsRequest{.topic = "t", .offsets = {1}}).changed, 0);
   EXPECT_EQ(take(), Jobs({0}));
@@ -209,6 +229,7 @@ TEST_F(BatchesTest, ARefusedJobStoresNoneOfItsBatch) {
                             {{kWhenHeader, "ended"}},
                             {{kAfterHeader, "a"}, {kWhenHeader, "soon"}},
                             {{kAfterHeader, "a"}, {kBatchHeader, "a"}},
+                            {{kAfterHeader, "a"}, {kAfterHeader, "b"}},
                             {{kAfterHeader, "a"}, {kDelay, "5000"}},
                             {{kAfterHeader, "a"}, {kWhenHeader, "failed"}, {kBatchHeader, "b"}},
                             {{kBatchHeader, "a"}, {"x-opt-unique-id", "outside"}}})

@@ -14,6 +14,9 @@ using partition::Fate;
 
 constexpr std::int64_t kFollowersAtOnce = 4096;
 constexpr std::int64_t kFollowersAgainMs = 20;
+// A redrive counts as ended after so long without a further job.
+constexpr std::int64_t kRedriveQuietMs = 3000;
+constexpr std::size_t kRedrivenRunsMax = 100'000;
 constexpr std::size_t kFollowersReadBytes = 256u << 10;
 // Followers may make so many ranges beyond the group's room, as expired jobs may.
 constexpr std::int64_t kFollowerRangesMax = 2048;
@@ -38,6 +41,16 @@ void Followers::changed() {
   if (has_work()) timer_.within(0);
 }
 
+void Followers::appended(const Slice& batch) {
+  if (host_.partition().batches().is_empty()) return;
+  const auto view = RecordBatchView::parse(batch.bytes());
+  if (!view || !partition::move_number(*view)) return;
+  const std::int64_t now_us = shard_.clock().monotonic_us();
+  if (now_us >= redrive_ends_us_ || redriven_.runs().size() >= kRedrivenRunsMax) redriven_ = {};
+  redriven_.insert(view->base_offset(), view->base_offset() + view->last_offset_delta());
+  redrive_ends_us_ = now_us + 1000 * kRedriveQuietMs;
+}
+
 // A decision rests only on applied state, so it holds whatever becomes of this leader's other proposals.
 void Followers::decide() {
   const std::string& group = host_.name().topic;
@@ -49,6 +62,10 @@ void Followers::decide() {
     return timer_.within(ShareLog::kRetryMs);
   index_upkeep_.indexes().read(group, std::numeric_limits<std::int64_t>::max(), kFollowersReadBytes);
   if (!host_.serves()) return;
+
+  const std::int64_t redrive_left_us = redrive_ends_us_ - shard_.clock().monotonic_us();
+  if (redrive_left_us <= 0) redriven_ = {};
+  if (!redriven_.empty()) timer_.within(redrive_left_us / 1000 + 1);
 
   const share::Change empty{.group = group, .start = {}, .lock = {}, .parts = {}};
   Step step{.released = empty,
@@ -76,6 +93,11 @@ void Followers::add_batch(partition::BatchNumber batch, const share::Settings& r
         continue;
       }
       --step.left;
+      // The letter of the failed member may stand behind this job's, and so return in a later step of the redrive.
+      if (const auto redriven = members.failed > 0 ? redriven_.run_of(job) : std::nullopt) {
+        job = redriven->last;
+        continue;
+      }
       // Only the index knows the job's place among those of its key.
       if (job >= read_end) return void(step.must_look_again = true);
       add_job(job, partition::fate_of(run->state.when, members), rules, step);

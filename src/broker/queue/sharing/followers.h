@@ -20,6 +20,8 @@ class Followers : SharePart {
 
   // The log or the topic's settings have changed.
   void changed();
+  // The leader has proposed these records.
+  void appended(const Slice& batch);
 
  private:
   struct Step {
@@ -48,6 +50,9 @@ class Followers : SharePart {
   JobAdmin& job_admin_;
   // The decisions on these jobs are proposed, and not applied yet. It has at most two steps.
   share::OffsetSet deciding_;
+  // A redrive that may still go on has brought these jobs back. It has a run for each step of the redrive.
+  share::OffsetSet redriven_;
+  std::int64_t redrive_ends_us_ = 0;
   bool awaits_rows_ = false;
   Timer timer_;
 };
