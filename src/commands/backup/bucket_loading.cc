@@ -4,6 +4,7 @@
 #include "commands/backup/restore_plan.h"
 #include "commands/terminal/progress.h"
 #include "kafka/compression.h"
+#include "metadata/tiering.h"
 #include "model/object_bytes.h"
 #include "model/record_batch_builder.h"
 
@@ -149,8 +150,10 @@ Outcome<void> BucketTopics::load(Io& io, Session& session, const RestoreOptions&
                                  const RestorePlan& plan, const SavedTopic& topic) {
   const Topic& stored = topics_.at(topic.id.value_or(Uuid()));
   const NamedValues settings = first_settings(topic, plan, false);
-  const kafka_client::WantedCopy copy{
+  kafka_client::WantedCopy copy{
       topic.name, topic.id.value_or(Uuid()), topic.partitions, {settings.begin(), settings.end()}};
+  // Messages that are too young for local.retention.ms could fill the disks, and stop the loading.
+  if (metadata::is_tiered(topic.settings)) copy.settings[std::string(metadata::kLocalRetentionBytes)] = "1";
   if (stored.stage != kafka_client::CopyStage::kPromoted) {
     const auto id = session.run(kafka_client::open_copy(session.client(), copy),
                                 fmt::format("create topic '{}'", topic.name));

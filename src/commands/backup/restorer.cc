@@ -23,6 +23,7 @@
 #include "metadata/settings/queue_restoring.h"
 #include "metadata/settings/queue_rules.h"
 #include "metadata/settings/topic_configs.h"
+#include "metadata/tiering.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -379,6 +380,7 @@ class Restore {
       for (const auto& [name, value] : holding_settings()) changes[name] = std::nullopt;
     if (plan_.with_append_times.contains(topic.name))
       changes[std::string(metadata::kQueueRestoring)] = std::nullopt;
+    if (plan_.is_from_bucket(topic)) changes[std::string(metadata::kLocalRetentionBytes)] = std::nullopt;
     SettingValues inherited = topic.inherited;
     // A topic of a cluster without this setting left the choice to each writer. No key may move to another partition.
     inherited.emplace("key.partitioner", "per-writer");
