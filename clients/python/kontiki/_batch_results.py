@@ -7,17 +7,27 @@ from ._encoder import Encoder, value_in
 from ._errors import KontikiError
 from ._transport import Request, Transport
 
-# It gets the application's name of a queue and the name of a batch. It returns each result's text by its id.
-ReadResults = Callable[[str, str], dict[str, str | None]]
+# It gets the arguments of `read_followed` behind the transport.
+ReadResults = Callable[[str, str, bool], dict[str, str | None]]
+
+
+def read_followed(transport: Transport, queue: str, batch: str, allows_failures: bool) -> dict[str, str | None]:
+    """Reads for a follower. One that has started may meet a late or redriven member, or may be released by hand."""
+    texts = read_results(transport, queue, batch)
+    counts = _get(transport, queue, "batch", {"name": batch})
+    if counts["unfinished"] or counts["accepted"] != len(texts):
+        raise KontikiError(f"The batch '{batch}' has an unfinished member, so its results are not complete yet.")
+    if counts["failed"] and not allows_failures:
+        raise KontikiError(f"The batch '{batch}' has a failed member, so its results are not complete. Redrive it.")
+    return texts
 
 
 def read_results(transport: Transport, queue: str, batch: str) -> dict[str, str | None]:
-    """Returns one entry for each accepted member, or raises."""
+    """Returns the text of each accepted member's result by its id, or raises. `queue` has no prefix."""
     texts: dict[str, str | None] = {}
     query = {"name": batch}
     while True:
-        path = f"/api/queues/{transport.prefix}{queue}/batch/results?{urlencode(query, quote_via=quote)}"
-        page = transport.call(Request("GET", path, since="0.6.0"))
+        page = _get(transport, queue, "batch/results", query)
         for row in page["results"]:
             # A queue with batches has one partition, so this is the member's `job.id`.
             id = row["id"] or f"0-{row['offset']}"
@@ -33,3 +43,8 @@ def read_results(transport: Transport, queue: str, batch: str) -> dict[str, str 
 
 def decoded_results(texts: dict[str, str | None], encoder: Encoder) -> dict[str, Any]:
     return {id: value_in(text, encoder) for id, text in texts.items()}
+
+
+def _get(transport: Transport, queue: str, route: str, query: dict[str, str]) -> Any:
+    path = f"/api/queues/{transport.prefix}{queue}/{route}?{urlencode(query, quote_via=quote)}"
+    return transport.call(Request("GET", path, since="0.6.0"))

@@ -12,7 +12,7 @@ from operator import itemgetter
 from typing import Any
 from urllib.parse import parse_qsl
 
-from ._batch_results import read_results
+from ._batch_results import read_followed
 from ._client import Client
 from ._encoder import Encoder
 from ._engine.caller import acceptance
@@ -280,8 +280,8 @@ class FakeClient(Client):
         job = Job(entry["id"], value["name"], value["data"], entry["key"], entry["topic"], attempt=1, partition=0,
                   offset=entry["offset"], headers=headers, priority=entry["priority"], is_last_try=True,
                   added_at=datetime.fromtimestamp(entry["timestamp_ms"] / 1000, timezone.utc),
-                  batch=entry.get("batch"), after=entry.get("after"))
-        job._members.read = partial(read_results, self._memory)
+                  batch=entry.get("batch"), after=entry.get("after"), _when=entry.get("when"))
+        job._members.read = partial(read_followed, self._memory)
         job._progress.send = lambda text: entry.update(progress=text)
         _note_try(entry, "running")
         try:

@@ -15,7 +15,7 @@ from ._encoder import Encoder, Plain, bounded_json
 from ._errors import Aborted, KontikiError
 from ._limits import Limits, pop_limits
 from ._time import Wait
-from ._types import Priority
+from ._types import Priority, When
 
 PROGRESS_BYTES_MAX = 1024
 LATEST_SECONDS = 32_503_680_000  # a producer may set any timestamp, and datetime cannot hold all
@@ -74,6 +74,7 @@ class Job(Generic[Data]):
     """The batch of which the job is a member. A handler may add further members to it."""
     after: str | None = None
     """The batch that the job follows."""
+    _when: When | None = field(default=None, repr=False)
     _members: Members = field(default_factory=Members, repr=False)
 
     def results(self) -> dict[str, Any]:
@@ -83,14 +84,16 @@ class Job(Generic[Data]):
         If members share an id, each later one has the key `ID#OFFSET`.
 
         Raises:
-            KontikiError: A result is missing or has expired. The dictionary never lacks an accepted member.
+            KontikiError: A result is missing or has expired, or a member is unfinished. A failed member is an
+                error only for a job with `when="accepted"`.
         """
         read, unwrap = self._members.read, self._members.unwrap
         if self.after is None:
             return {}
         if read is None:
             raise KontikiError("Only a job from a worker or a FakeClient has results.")
-        values = decoded_results(read(self.queue, self.after), self._progress.encoder)
+        texts = read(self.queue, self.after, self._when in ("failed", "ended"))
+        values = decoded_results(texts, self._progress.encoder)
         return values if unwrap is None else {id: unwrap(id, value) for id, value in values.items()}
 
     async def results_async(self) -> dict[str, Any]:
@@ -179,6 +182,7 @@ def job_in(message: dict[str, Any], is_last_try: bool = False) -> Job[Any]:
         _limits=pop_limits(texts),
         batch=message.get("batch"),
         after=message.get("after"),
+        _when=message.get("when"),
     )
 
 

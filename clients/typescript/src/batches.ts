@@ -43,6 +43,32 @@ export async function readResults(caller: Caller, topic: string, name: string): 
     }
 }
 
+/** It gets the application's name of a queue. */
+export type ReadFollowed = (queue: string, batch: string, allowsFailures: boolean) => Promise<Map<string, unknown>>;
+
+interface Batches {
+    batch(name: string): Promise<BatchInfo | null>;
+    batchResults(name: string): Promise<Map<string, unknown>>;
+}
+
+/** Reads for a follower. One that has started may meet a late or redriven member, or may be released by hand. */
+export async function readFollowed(
+    queue: Batches,
+    name: string,
+    allowsFailures: boolean,
+): Promise<Map<string, unknown>> {
+    const results = await queue.batchResults(name);
+    const counts = await queue.batch(name);
+    if (counts === null) throw new KontikiError(`The batch '${name}' is forgotten.`);
+    if (counts.unfinished > 0 || counts.accepted !== results.size) {
+        throw new KontikiError(`The batch '${name}' has an unfinished member, so its results are not complete yet.`);
+    }
+    if (counts.failed > 0 && !allowsFailures) {
+        throw new KontikiError(`The batch '${name}' has a failed member, so its results are not complete. Redrive it.`);
+    }
+    return results;
+}
+
 function requestOf(topic: string, route: string, name: string): Request {
     const query = `name=${encodeURIComponent(checkBatchName("The name of a batch", name))}`;
     return { method: "GET", path: `/api/queues/${topic}/${route}?${query}`, since: "0.6.0" };

@@ -30,7 +30,10 @@ export interface Job<Data = unknown> {
     readonly batch: string | null;
     /** The job follows this batch. */
     readonly after: string | null;
-    /** Gives the results of the batch `after`, as `Queue.batchResults` does. A job that follows no batch has none. */
+    /**
+     * Gives the results of the batch `after`, as `Queue.batchResults` does. A job that follows no batch has none.
+     * It throws while a member is unfinished. For a job with `when: "accepted"`, it also throws if one has failed.
+     */
     readonly results: <Result = unknown>() => Promise<Map<string, Result>>;
     /** Shows a JSON value of up to 1 KiB until this try ends. It returns at once, and only the newest value is sent. */
     readonly progress: (value: unknown) => void;

@@ -92,6 +92,7 @@ export interface TakenMessage extends Message {
     priority?: Priority;
     batch?: string;
     after?: string;
+    when?: When | null;
 }
 
 /** One try of a job. */

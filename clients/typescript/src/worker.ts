@@ -1,6 +1,7 @@
 // The worker as an application sees it. The folder `engine` does its work.
 import { hostname } from "node:os";
 
+import { readFollowed } from "./batches.js";
 import { checkCount, checkMs, checkOptions, checkQueueName, checkText } from "./checks.js";
 import { Client } from "./client.js";
 import type { Delivery } from "./engine/delivery.js";
@@ -102,7 +103,7 @@ export class Worker<Jobs extends JobTypes<Jobs> = Untyped> {
         this.#handlers = new Handlers(
             log,
             new UnknownNames(checkMs("unknownNameWaitMs", unknownNameWaitMs)),
-            (queue, batch) => client.queue(queue).batchResults(batch),
+            (queue, batch, allowsFailures) => readFollowed(client.queue(queue), batch, allowsFailures),
             client.hooks,
         );
         this.#runner = new Runner(plan, settings, this.#handlers, log);

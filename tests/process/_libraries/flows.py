@@ -195,6 +195,26 @@ def equal_ids_shorten_no_list(flows):
         results=[["a", 0], ["a#2", 1], ["a#2#2", 2], ["7", 3], ["__proto__", 4]])
 
 
+def a_late_member_shortens_no_list(flows):
+    flows.add("job", ["return", 1], id="a", batch="x")
+    flows.runs("a")
+    flows.add_many([job("b", "results", after="x"), job("c", "results", after="x", when="ended")])
+    flows.shows("b c", state="ready")
+    flows.add_many([job("late", batch="x", after="y"), job("circle", batch="y", after="x")])
+    for seen in flows.runs("b c").values():
+        assert "has an unfinished member" in seen["error"]["message"], seen
+
+    flows.add("job", ["return", 2], id="d", batch="z")
+    flows.runs("d")
+    flows.add_many([job("e", "results", after="z"), job("f", "results", after="z", when="ended")])
+    flows.shows("e f", state="ready")
+    flows.add("job", [], id="cancelled", batch="z")
+    same(flows.cancel("cancelled"), True)
+    seen = flows.runs("e f")
+    assert "has a failed member" in seen["e"]["error"]["message"], seen
+    has(seen["f"], results=[["d", 2]])
+
+
 def a_lost_result_raises(flows):
     flows.add_flow([[job("a", "return", 1), job("b", "return", "x" * 300_000)], job("c", "results")], name="f")
     seen = flows.runs("a b", "c")

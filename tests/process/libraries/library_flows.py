@@ -20,6 +20,7 @@ WITH_BOTH = (
     flows.a_delayed_member_holds_its_follower,
     flows.every_other_end_is_a_failure,
     flows.equal_ids_shorten_no_list,
+    flows.a_late_member_shortens_no_list,
     flows.a_lost_result_raises,
     flows.a_repeat_counts_nothing_and_stays_in_its_batch,
     flows.the_end_of_the_rule_refuses_new_jobs_and_releases_none,

@@ -17,12 +17,12 @@ class Asking:
         self._process = os.getpid()
         self._number = 0
 
-    def read_results(self, queue: str, batch: str) -> dict[str, str | None]:
+    def read_results(self, queue: str, batch: str, allows_failures: bool) -> dict[str, str | None]:
         if os.getpid() != self._process:
             raise KontikiError("A process that a handler has forked cannot read results. Read them before the fork.")
         with self._lock:
             self._number += 1
-            self._line.send((self._number, queue, batch))
+            self._line.send((self._number, queue, batch, allows_failures))
             # An exception may have ended an earlier call, whose answer then comes first.
             while (reply := self._line.recv())[0] != self._number:
                 pass
@@ -36,9 +36,9 @@ def answer_questions(line: Connection, read_results: ReadResults) -> None:
     """Runs on a thread of the parent, until the child has ended."""
     with suppress(EOFError, OSError):
         while True:
-            number, queue, batch = line.recv()
+            number, queue, batch, allows_failures = line.recv()
             try:
-                answer: object = read_results(queue, batch)
+                answer: object = read_results(queue, batch, allows_failures)
             except KontikiError as error:
                 answer = error
             except Exception as error:

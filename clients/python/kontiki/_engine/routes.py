@@ -6,7 +6,7 @@ from functools import partial
 from typing import NamedTuple, TypeVar
 
 from .._adder import BYTES_MAX
-from .._batch_results import read_results
+from .._batch_results import read_followed
 from .._errors import NO_GROUP, KontikiError, error_in
 from .._job import job_in
 from .._time import clock
@@ -57,7 +57,7 @@ class Routes:
         self.tries: dict[str, int | None] = {}  # by queue
         self.backoff = transport.new_backoff()  # of takes
         self._transport = transport
-        self._read_results = partial(read_results, transport)
+        self._read_results = partial(read_followed, transport)
         self._prefix = transport.prefix
         self._from = ",".join(self._prefix + queue for queue in queues)
         self._optional = {"worker": worker, "spare": "true"}  # parameters of takes, since 0.4.0 and 0.5.0

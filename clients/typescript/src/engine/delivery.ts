@@ -1,4 +1,5 @@
 // The way from a message of a take to a Job.
+import type { ReadFollowed } from "../batches.js";
 import type { Job } from "../job.js";
 import { encode, parseObject } from "../json.js";
 import { limitIn, type Limits } from "../limits.js";
@@ -23,6 +24,8 @@ export interface Delivery extends Pick<Job, "id" | "key" | "queue" | "partition"
     priority?: Priority;
     batch?: string;
     after?: string;
+    /** The follower may run after a member has failed. */
+    allowsFailures?: boolean;
     keepsResult: boolean;
 }
 
@@ -57,6 +60,7 @@ export function deliveryOf(message: TakenMessage, keepsResult: boolean, prefix =
         priority: message.priority,
         batch: message.batch,
         after: message.after,
+        allowsFailures: message.when === "failed" || message.when === "ended",
         keepsResult,
     };
 }
@@ -64,7 +68,7 @@ export function deliveryOf(message: TakenMessage, keepsResult: boolean, prefix =
 /** The part of a worker that its jobs use. */
 interface Host {
     find(name: string | null): { tries: number };
-    readonly readResults: (queue: string, batch: string) => Promise<Map<string, unknown>>;
+    readonly readResults: ReadFollowed;
 }
 
 export class DeliveredJob implements Job {
@@ -82,6 +86,7 @@ export class DeliveredJob implements Job {
     readonly priority: Priority;
     readonly batch: string | null;
     readonly after: string | null;
+    readonly #allowsFailures: boolean;
     readonly #host: Host;
     readonly #onProgress?: (text: string) => void;
     #controller?: AbortController; // made on demand, because it is costly
@@ -101,16 +106,16 @@ export class DeliveredJob implements Job {
         this.priority = delivery.priority ?? "normal";
         this.batch = delivery.batch ?? null;
         this.after = delivery.after ?? null;
+        this.#allowsFailures = delivery.allowsFailures ?? false;
         this.#host = handlers;
         this.#onProgress = onProgress;
     }
 
     get results(): Job["results"] {
-        return async <Result>() =>
-            (this.after === null ? new Map() : await this.#host.readResults(this.queue, this.after)) as Map<
-                string,
-                Result
-            >;
+        return async <Result>() => {
+            if (this.after === null) return new Map<string, Result>();
+            return (await this.#host.readResults(this.queue, this.after, this.#allowsFailures)) as Map<string, Result>;
+        };
     }
 
     get progress(): (value: unknown) => void {

@@ -1,5 +1,6 @@
 import { types } from "node:util";
 
+import type { ReadFollowed } from "../batches.js";
 import { checkWait } from "../checks.js";
 import { KontikiError } from "../errors.js";
 import { around, type Hook } from "../hooks.js";
@@ -37,7 +38,7 @@ export class Handlers {
     constructor(
         private readonly log: WorkerLog,
         private readonly unknownNames: UnknownNames,
-        readonly readResults: (queue: string, batch: string) => Promise<Map<string, unknown>>,
+        readonly readResults: ReadFollowed,
         hooks: Hook[] = [],
     ) {
         this.#hooks = hooks.filter((hook) => hook.aroundRun !== undefined);
