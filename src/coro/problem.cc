@@ -43,7 +43,8 @@ Meaning meaning_of(kafka::ErrorCode error) {
           "the feature is off; `kontiki cluster health` names the brokers that hold its feature level back"};
     case kKafkaStorageError:
       return {Code::kUnavailable,
-              "a disk or its data is damaged; `kontiki cluster health` says how to go on"};
+              "a disk or its data is damaged, or the bucket of a tiered topic does not answer; "
+              "`kontiki cluster health` says how to go on"};
     case kSecurityDisabled:
       return {Code::kTurnedOff, "the broker runs without --acls true"};
     case kInvalidTopicException:

@@ -332,6 +332,8 @@ std::vector<ServerKey> backup_keys() {
 }
 
 ConfigResult set_tier_bucket(std::string& into, const std::string& text) {
+  if (!text.starts_with("s3://"))
+    return wrong("must be s3://NAME/PREFIX, since only a bucket can hold tiered topics");
   if (const auto address = bucket::Address::parse(text); !address) return wrong(address.error());
   into = text;
   return {};
