@@ -91,7 +91,7 @@ class TierTest(BucketTest):
         with closing(Wire(self.leader_of(self.running(), "t"))) as wire:
             return struct.unpack_from(">ihqq", wire.call(2, 8, request, flexible=True), 9)[3]
 
-    def offload(self):
+    def offload(self, least_bytes=900_000):
         """Waits until only the bucket has the oldest messages. A restart shortens their rest."""
         self.await_upload()
         self.lose_cluster()
@@ -100,8 +100,22 @@ class TierTest(BucketTest):
         # Local retention takes a segment's size at once, and may leave less than that.
         def has_left_the_disks():
             sizes = [series([broker], "kontiki_topic_size_bytes").get('topic="t"', 0) for broker in self.nodes]
-            return self.local_start() > 0 and max(sizes) < sum(map(len, self.ledger)) - 900_000
+            return self.local_start() > 0 and max(sizes) < sum(map(len, self.ledger)) - least_bytes
         self.eventually("the disks lack the old messages", has_left_the_disks, REST_SECONDS)
+
+    def begin_offloaded(self, count=3, *options):
+        self.begin(count, (*WITH_BUCKET, *options))
+        self.create(f"-r {count}")
+        self.write()
+        self.offload()
+
+    def assert_restorable(self):
+        self.await_upload()
+        had = self.read()
+        self.lose_cluster()
+        self.begin(options=())
+        self.do(f"restore --bucket {TIER}")
+        self.assert_same(self.read(), had)
 
     def fetch_error(self, offset):
         request = numbers("iiiibi", -1, 100, 1, 1 << 20, 0, 1) + text("t") + numbers("iiqqi", 1, 0, offset, -1, 1 << 20)
