@@ -1,4 +1,4 @@
-// What `kontiki restore` prints at its end.
+// These functions print the report at the end of `kontiki restore`.
 #pragma once
 
 #include "commands/backup/restore_plan.h"

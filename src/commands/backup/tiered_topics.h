@@ -1,4 +1,4 @@
-// What a backup and a restore do about tiered topics, apart from reading objects. The functions block.
+// These functions handle tiered topics in a backup and a restore, apart from reading objects. They block.
 #pragma once
 
 #include "commands/backup/restore_plan.h"

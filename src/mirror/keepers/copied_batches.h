@@ -1,4 +1,4 @@
-// What the keepers need to know about the batches of a copied queue. Arguments outlive the Task.
+// These functions tell a mirror about the batches of a copied queue. Arguments outlive the Task.
 #pragma once
 
 #include "mirror/trouble.h"
