@@ -322,6 +322,14 @@ class ProcessTest(Brokers, unittest.TestCase):
     def setUp(self):
         Brokers.__init__(self)
         self.addCleanup(lambda: self.remove(show_logs=self.has_failed()))
+        self.addCleanup(self.show_failures)
+
+    def show_failures(self):
+        """They come before the brokers' logs, since a report may keep only the beginning of the output."""
+        result = self._outcome.result
+        for test, text in getattr(result, "failures", []) + getattr(result, "errors", []):
+            if getattr(test, "test_case", test) is self:
+                print(f"\n--- {test}\n{text}", flush=True)
 
     def make_brokers(self, *node_ids, options=()):
         made = super().make_brokers(*node_ids, options=options)
