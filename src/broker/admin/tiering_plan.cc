@@ -1,5 +1,6 @@
 #include "broker/admin/tiering_plan.h"
 
+#include "broker/shard/live_settings.h"
 #include "env/object_store.h"
 #include "metadata/settings/topic_configs.h"
 #include "metadata/tiering.h"
@@ -8,6 +9,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <tuple>
 #include <utility>
 
 namespace kontiki::broker {
@@ -42,6 +44,30 @@ AdminResult<void> check_tiering_here(const metadata::Cluster& cluster, const Bro
       message = fmt::format("{} needs {}=true. Without it, all records are kept on the brokers themselves.",
                             name, metadata::kRemoteStorage);
   if (message) return refused(kafka::ErrorCode::kInvalidConfig, std::move(*message));
+  return {};
+}
+
+AdminResult<void> check_local_limits(const BrokerOptions& options, const metadata::Configs& before,
+                                     const metadata::Configs& after) {
+  if (!metadata::is_tiered(after)) return {};
+  const metadata::TopicSettings limits = topic_settings(after, options);
+  const auto changes = [&](std::string_view name) {
+    return metadata::topic_config_value(before, name) != metadata::topic_config_value(after, name) ||
+           before.contains(std::string(name)) != after.contains(std::string(name));
+  };
+  for (const auto& [local_name, local, whole_name, whole] :
+       {std::tuple(metadata::kLocalRetentionMs, limits.local_retention_ms, "retention.ms",
+                   limits.retention_ms),
+        std::tuple(metadata::kLocalRetentionBytes, limits.local_retention_bytes, "retention.bytes",
+                   limits.retention_bytes)}) {
+    const bool lowers_whole = metadata::is_tiered(before) && changes(whole_name);
+    if (whole >= 0 && local > whole && changes(local_name) && !lowers_whole)
+      return refused(
+          kafka::ErrorCode::kInvalidConfig,
+          fmt::format("{0}={1} is above {2}={3}, which deletes messages from the disks and from the "
+                      "bucket. Raise {2}, or lower {0}.",
+                      local_name, local, whole_name, whole));
+  }
   return {};
 }
 

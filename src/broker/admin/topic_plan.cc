@@ -285,6 +285,8 @@ AdminResult<metadata::CreateTopic> TopicPlanner::plan(const kafka::CreateTopicsR
   }
   if (const auto tiering = check_tiering_here(view_.cluster, options_, {}, *configs); !tiering)
     return unexpected(tiering.error());
+  if (const auto limits = check_local_limits(options_, {}, *configs); !limits)
+    return unexpected(limits.error());
   if (const auto room = reserve(wanted.assignments.size()); !room) return unexpected(room.error());
   std::int32_t partitions = wanted.num_partitions;
   // A due record goes to the partition of the same number, which is that of its key only if both topics have as many.

@@ -16,10 +16,14 @@
 
 namespace kontiki::broker {
 
+ObjectId first_object_id_of_era(Term term) {
+  return make_object_id(Term(era_of(term) * kSkippedTerms), 0);
+}
+
 partition::ReplaceObjects rows_of_listing(std::span<const env::ListedObject> listed,
                                           const partition::Tier& old, Offset start, Offset end, Term term) {
   // An earlier return to another copy may have used this era. Its objects skip records that this copy has.
-  const ObjectId of_era = make_object_id(Term(era_of(term) * kSkippedTerms), 0);
+  const ObjectId of_era = first_object_id_of_era(term);
   std::vector<ObjectName> names;
   std::map<std::pair<Offset, ObjectId>, std::uint64_t> sizes;
   for (const env::ListedObject& object : listed) {

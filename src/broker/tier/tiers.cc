@@ -191,9 +191,11 @@ bool Tiers::is_upload_due(const PartitionHost& host, Lead& lead) {
   const partition::Partition& state = host.partition();
   const std::int64_t now_us = shard_.clock().monotonic_us();
   const Offset decided = host.partition_log().end(Isolation::kReadCommitted);
-  if (now_us < lead.upload_from_us || state.awaits_objects() || next_upload_of(host) >= decided ||
+  if (now_us < lead.upload_from_us || state.awaits_objects() ||
       state.tier().rows().size() >= partition::Tier::kRowsMax)
     return false;
+  if (has_expired_behind_objects(host)) return true;
+  if (next_upload_of(host) >= decided) return false;
   const TierOptions& options = shard_.options().tier;
   if (lead.backlog.bytes() > options.object_bytes) return true;
   if (now_us < lead.ask_retention_from_us) return false;

@@ -3,6 +3,7 @@
 #include "broker/log/cursor.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
+#include "broker/tier/rebuild.h"
 
 #include <algorithm>
 #include <utility>
@@ -15,6 +16,7 @@ constexpr std::size_t kUploadStepBytes = 128u << 10;
 // A log that a recovery has begun anew starts with a gap. An object that covered it would hide the objects of the lost log
 // from a restore.
 Offset first_offset_of_upload(const PartitionHost& host) {
+  if (has_expired_behind_objects(host)) return host.partition().tier().end();
   Offset first = next_upload_of(host);
   if (!host.partition().tier().rows().empty()) return first;
   for (const OffsetGap& gap : host.partition().gaps().all())
@@ -28,13 +30,20 @@ Offset next_upload_of(const PartitionHost& host) {
   return std::max(host.partition().tier().end(), host.partition_log().local_start());
 }
 
+// Behind an object of an earlier era, such a gap may be a lost object instead. That must stay an error.
+bool has_expired_behind_objects(const PartitionHost& host) {
+  const partition::Tier& tier = host.partition().tier();
+  return !tier.rows().empty() && tier.end() < next_upload_of(host) &&
+         tier.last_id() >= first_object_id_of_era(host.replica()->term());
+}
+
 Upload::Upload(PartitionHost& host, std::string folder, Done done)
     : Errand(host.shard(), std::move(done)),
       log_id_(host.id()),
       term_(host.replica()->term()),
       folder_(std::move(folder)),
       name_{.first = first_offset_of_upload(host),
-            .end = first_offset_of_upload(host),
+            .end = std::max(first_offset_of_upload(host), next_upload_of(host)),
             .id = make_object_id(term_, shard_.prng().next()),
             .previous = host.partition().tier().last_id()} {
   shard_.executor().post(wake_up_.set());

@@ -15,10 +15,13 @@ namespace kontiki::broker {
 
 // The first offset that the next object of this replica would have.
 Offset next_upload_of(const PartitionHost& host);
+// Retention has taken the records behind the newest object from this replica, before the topic became tiered. An earlier
+// leader still had them. The next object covers their offsets, so that readers pass them.
+bool has_expired_behind_objects(const PartitionHost& host);
 
 class Upload final : public Errand {
  public:
-  // Requires that the host serves, and has decided records from next_upload_of() on.
+  // Requires that the host serves, and has decided records or expired ones behind its newest object.
   Upload(PartitionHost& host, std::string folder, Done done);
 
   Term term() const { return term_; }

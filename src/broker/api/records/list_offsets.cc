@@ -14,12 +14,16 @@
 
 #include <deque>
 #include <memory>
+#include <optional>
 #include <unordered_set>
 #include <utility>
 #include <vector>
 
 namespace kontiki::broker {
 namespace {
+
+// The later answers of a connection wait behind this one, and some clients wait only five seconds.
+constexpr std::int64_t kLookupDownloadWaitUs = 3'000'000;
 
 struct ListOffsetsLookup {
   std::size_t shard = 0;
@@ -32,6 +36,8 @@ struct ListOffsetsLookup {
   kafka::ListOffsetsResponse::Partition answer;
   PartitionReader::OffsetSearch search = {};
   bool is_confirmed = false;  // a majority has confirmed the lead since the request came
+  // It has waited for the download of this place since that time.
+  std::optional<std::pair<ReadPlace, std::int64_t>> download = {};
 };
 
 void look_up(ShardContext& shard, ListOffsetsLookup& lookup) {
@@ -74,7 +80,21 @@ struct ListRun {
   std::int64_t deadline_us;
   std::vector<ListOffsetsLookup> early = {};   // their leaders do not serve yet
   std::deque<ListOffsetsLookup> pending = {};  // they wait for the disk
+  // A download was late, so the request waits for no other.
+  bool is_bucket_late = false;
 };
+
+// The download goes on, so the client's next attempt may find its result.
+void give_up_late_download(ListRun& run, ListOffsetsLookup& lookup) {
+  const std::optional<ReadPlace>& place = lookup.search.pending;
+  if (!place || !place->is_download()) return;
+  const std::int64_t now_us = run.shard.clock().monotonic_us();
+  if (!lookup.download || lookup.download->first != *place) lookup.download = {*place, now_us};
+  run.is_bucket_late |= now_us - lookup.download->second >= kLookupDownloadWaitUs;
+  if (!run.is_bucket_late) return;
+  lookup.search = {};
+  lookup.answer.error_code = kafka::ErrorCode::kKafkaStorageError;
+}
 
 // What only a leader that has just been elected says.
 bool passes_soon(kafka::ErrorCode error) {
@@ -102,6 +122,7 @@ void ask_after_load(const std::shared_ptr<ListRun>& run) {
 void looked_up(const std::shared_ptr<ListRun>& run, std::vector<ListOffsetsLookup> lookups) {
   const bool may_wait = run->shard.clock().monotonic_us() < run->deadline_us;
   for (ListOffsetsLookup& lookup : lookups) {
+    give_up_late_download(*run, lookup);
     if (lookup.search.pending)
       run->pending.push_front(std::move(lookup));
     else if (may_wait && passes_soon(lookup.answer.error_code))

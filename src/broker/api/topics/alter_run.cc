@@ -106,10 +106,11 @@ PlannedCommand plan_for_topic(const RequestContext& context, const std::string& 
   if (auto message = metadata::check_queue_configs(cluster, name, command->set))
     return refused(ErrorCode::kInvalidConfig, std::move(*message));
   const metadata::Configs& stored = cluster.topic(name)->configs;
-  if (const auto tiering =
-          check_tiering_here(cluster, shard.options(), stored, metadata::changed(stored, *command));
-      !tiering)
+  const metadata::Configs after = metadata::changed(stored, *command);
+  if (const auto tiering = check_tiering_here(cluster, shard.options(), stored, after); !tiering)
     return unexpected(tiering.error());
+  if (const auto limits = check_local_limits(shard.options(), stored, after); !limits)
+    return unexpected(limits.error());
   if (auto change = checked(cluster, *command); !change || !*change) return change;
   // The puller would put the source's values back. It leaves a stopped copy alone.
   if (const metadata::Topic& topic = *cluster.topic(name); topic.is_copy() && !topic.copy->has_ended())

@@ -1,0 +1,78 @@
+// A topic that becomes tiered while its replicas start at different offsets, the limits that it may get, and the
+// wait of a lookup.
+#include "unit/broker/tiered_topic.h"
+
+#include <gmock/gmock.h>
+
+namespace kontiki::broker {
+namespace {
+
+using testing::HasSubstr;
+
+TEST_F(TieredTopic, ALocalLimitAboveTheWholeOneIsRefused) {
+  create({{"retention.ms", "60000"}, {"retention.bytes", "5000"}});
+  EXPECT_THAT(alter("t", "local.retention.ms", "60001"), HasSubstr("above retention.ms=60000"));
+  EXPECT_THAT(alter("t", "local.retention.bytes", "5001"), HasSubstr("above retention.bytes=5000"));
+  EXPECT_EQ(alter("t", "local.retention.ms", "60000"), "");
+  EXPECT_EQ(alter("t", "retention.ms", "1000"), "");
+  EXPECT_EQ(alter("t", "segment.ms", "600000"), "");
+  EXPECT_EQ(alter("t", "retention.ms", std::nullopt), "");
+  EXPECT_THAT(alter("t", "local.retention.ms", "604800001"), HasSubstr("above retention.ms=604800000"));
+}
+
+TEST_F(TieredTopic, ALookupByTimeWaitsOnlyBrieflyForAHangingBucket) {
+  create();
+  produce(100);
+  ASSERT_TRUE(becomes_remote());
+  bucket().set_faults({.hanging = 100});
+  const std::int64_t began_ms = now_ms();
+  EXPECT_EQ(look_up(times_ms.at(5)).error_code, ErrorCode::kKafkaStorageError);
+  EXPECT_LT(now_ms() - began_ms, 4500);
+}
+
+// The replica `behind` misses the retention that the others apply, so it starts at 0 and they do not.
+TEST_F(TieredTopic, ANewLeaderCoversTheExpiredRecordsThatItLacks) {
+  world.create_topic("t", 1, 3, {{"retention.ms", "-1"}, {"segment.bytes", "1048576"}});
+  produce(1500);
+  run(1);
+  const std::size_t behind = other_than(leader());
+  world.crash(behind);
+  const auto set = [&](metadata::Configs configs) {
+    const metadata::SetTopicConfigs change{metadata().topic("t")->id, std::move(configs), {}};
+    ASSERT_TRUE(world.submit(leader(), change));
+  };
+  set({{"retention.bytes", "100000"}});
+  ASSERT_TRUE(within(300, [&] {
+    const std::size_t third = 3 - behind - leader();
+    return host().replica()->first_offset() > Offset(150) &&
+           world.host(third, "t", 0)->replica()->first_offset() > Offset(150);
+  }));
+  set({{"retention.bytes", "-1"}});
+  run(5);
+  const std::size_t ahead = leader();
+  const Offset local_start = host().replica()->first_offset();
+  world.start(behind);
+  const auto hand_over = [&](std::size_t to) {
+    return within(60, [&] {
+      if (leader() != to) (void)host().replica()->transfer_leader(World::node_id(to));
+      return world.leader("t", 0) == to;
+    });
+  };
+  ASSERT_TRUE(world.wait_ready());
+  ASSERT_TRUE(hand_over(behind));
+  ASSERT_EQ(host().partition_log().local_start(), Offset(0));
+  set({{"remote.storage.enable", "true"}});
+  ASSERT_TRUE(world.wait([&] { return !world.host(behind, "t", 0)->partition().tier().rows().empty(); }));
+  bucket().set_faults({.refused = 100});
+  ASSERT_TRUE(hand_over(ahead));
+  const Offset uploaded = host().partition().tier().end();
+  ASSERT_LT(uploaded, local_start);
+  bucket().set_faults({});
+  run(20);
+  acknowledged.erase(acknowledged.find(uploaded.value), acknowledged.find(local_start.value));
+  EXPECT_TRUE(reads_all());
+  EXPECT_THAT(health(), testing::Not(HasSubstr("missing_object")));
+}
+
+}  // namespace
+}  // namespace kontiki::broker
