@@ -7,5 +7,6 @@
 namespace kontiki::kafka {
 
 inline constexpr std::string_view kNoMirrorSource = "no-source.invalid:1";
+inline constexpr std::string_view kRestoreMirrorPrefix = "restore-";
 
 }  // namespace kontiki::kafka

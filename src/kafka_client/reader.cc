@@ -224,6 +224,7 @@ Task<bool> Reader::take(const Fetch& fetch, records::FetchedRecords& into) {
         continue;
       }
       if (answer.error_code != kafka::ErrorCode::kNone) {
+        has_met_storage_error_ |= answer.error_code == kafka::ErrorCode::kKafkaStorageError;
         trouble_ = check_fetched(*client_, answer, from, positions_[from]).error();
         if (!trouble_->passes()) co_await unexpected(*trouble_);
         continue;
@@ -252,6 +253,7 @@ Task<records::FetchedRecords> Reader::read(std::int64_t wait_us) {
   const std::int64_t deadline_us = loop.now_us() + wait_us;
   records::FetchedRecords fetched;
   reset_partitions_.clear();
+  has_met_storage_error_ = false;
   do {
     trouble_.reset();
     const Task<> starting = start_fetches();

@@ -44,6 +44,8 @@ class Reader {
   const std::vector<TopicPartition>& reset_partitions() const { return reset_partitions_; }
   // The reason why the last read may have missed records.
   const std::optional<Problem>& trouble() const { return trouble_; }
+  // In the last read, a broker could not get records from its disk or its bucket. A later answer hides that from trouble().
+  bool has_met_storage_error() const { return has_met_storage_error_; }
   // Every read has had trouble for as long as the client's patience.
   bool has_lasting_trouble() const;
   // From now on, reads go on behind offsets of which no broker has a sound copy, and add them to `lost`.
@@ -77,6 +79,7 @@ class Reader {
   LostOffsets* lost_ = nullptr;
   BatchWatch watch_;
   bool is_throttled_ = false;
+  bool has_met_storage_error_ = false;
   Signal answered_;
   std::map<std::int32_t, Fetch> fetches_;  // by leader
   std::size_t turn_ = 0;

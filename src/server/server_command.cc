@@ -1,4 +1,5 @@
 // `kontiki server`: runs a broker, checks its settings, or lists them.
+#include "bucket/key_sources.h"
 #include "server/key_names.h"
 #include "server/server.h"
 #include "server/server_commands.h"
@@ -52,6 +53,16 @@ int list_settings(cli::Io& io) {
   return 0;
 }
 
+// It reads a file of keys, but asks no server for any.
+bucket::Outcome<void> check_bucket_keys(const ServerConfig& config) {
+  if (config.backups.access.keys_file.empty()) return {};
+  auto source = bucket::choose_key_source(config.backups.access, "");
+  if (!source) return unexpected(source.error());
+  if (const auto keys = bucket::KeyCache(std::move(*source)).current(); !keys)
+    return unexpected(keys.error());
+  return {};
+}
+
 // Opens no address and no data folder, so it can run beside the broker.
 int check_settings(cli::Io& io, const ServerConfig& config) {
   set_up_log(LogFormat::kText, LogLevel::kWarning);
@@ -60,6 +71,8 @@ int check_settings(cli::Io& io, const ServerConfig& config) {
   if (!config.users_file.empty())
     if (const auto users = read_users(config.users_file); !users)
       return cli::fail(io, {cli::ExitCode::kUsage, users.error()});
+  if (const auto usable = check_bucket_keys(config); !usable)
+    return cli::fail(io, {cli::ExitCode::kUsage, usable.error().message});
   for (const std::string& warning : warnings_of(config)) log_line(LogLevel::kWarning, warning);
   constexpr std::string_view kSources[] = {"file", "environment", "flag"};
   for (const auto& [name, given] : config.given)

@@ -66,10 +66,13 @@ SavedTopic saved_topic(const JsonFields& fields) {
       const auto earlier = one.is_string() ? Uuid::parse(one.get_string()) : std::nullopt;
       earlier ? earlier_ids.push_back(*earlier) : fields.reject("earlier_ids", "a list of ids of topics");
     }
-  std::vector<std::int64_t> ends;
-  if (fields.has("ends"))
-    for (const json::value& one : fields.array("ends"))
-      one.is_int64() ? ends.push_back(one.get_int64()) : fields.reject("ends", "a list of offsets");
+  const auto offsets = [&fields](const char* name) {
+    std::vector<std::int64_t> all;
+    if (fields.has(name))
+      for (const json::value& one : fields.array(name))
+        one.is_int64() ? all.push_back(one.get_int64()) : fields.reject(name, "a list of offsets");
+    return all;
+  };
   return {
       std::string(fields.text("topic")),
       count_field(fields, "partitions", 1),
@@ -80,10 +83,11 @@ SavedTopic saved_topic(const JsonFields& fields) {
       id,
       fields.flag("only_waiting"),
       std::move(earlier_ids),
-      std::move(ends),
+      offsets("ends"),
       {},
       static_cast<Codec>(fields.has("codec") ? fields.number("codec", 0, static_cast<int>(Codec::kZstd)) : 0),
-      fields.flag("batches")};
+      fields.flag("batches"),
+      offsets("starts")};
 }
 
 SavedGroup saved_group(const JsonFields& fields, std::string& error) {
@@ -126,6 +130,10 @@ std::vector<TopicPartition> SavedTopic::all_partitions() const {
   std::vector<TopicPartition> all;
   for (std::int32_t number = 0; number < partitions; ++number) all.push_back({name, number});
   return all;
+}
+
+std::int64_t SavedTopic::start_of(std::int32_t partition) const {
+  return partition < std::ssize(starts) ? starts[static_cast<std::size_t>(partition)] : 0;
 }
 
 std::string SavedTopic::value_of(std::string_view setting) const {
@@ -201,6 +209,8 @@ std::string manifest_text(const Manifest& manifest, const PartCounts* parts) {
                       {"codec", static_cast<int>(topic.codec)},
                       {"only_waiting", topic.has_only_waiting}});
     if (topic.has_batches) topics.back().as_object()["batches"] = true;
+    if (!topic.starts.empty())
+      topics.back().as_object()["starts"] = json::array(topic.starts.begin(), topic.starts.end());
   }
   for (const SavedGroup& group : manifest.groups) {
     json::array offsets;

@@ -50,7 +50,11 @@ struct SavedTopic {
   Codec codec = Codec::kNone;
   // The queue has the rule, knows a batch, or has the record of a follower. Only level 11 can take it.
   bool has_batches = false;
+  // The earliest offsets of a tiered topic's partitions. An object may still have deleted records below them.
+  std::vector<std::int64_t> starts = {};
 
+  // It is 0 if it is not known.
+  std::int64_t start_of(std::int32_t partition) const;
   std::vector<TopicPartition> all_partitions() const;
   std::string value_of(std::string_view setting) const;  // its own or the inherited one; else empty
   // The limit of retention.ms or retention.bytes. -1 if that setting deletes none of the saved records.

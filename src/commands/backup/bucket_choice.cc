@@ -50,6 +50,18 @@ SavedTopic topic_of_objects(const std::string& name, const Uuid& id) {
   return topic;
 }
 
+// The backup knows which messages were deleted. The bucket may have kept their objects until the cluster was lost.
+void leave_out_deleted(const SavedTopic& topic, StoredLogs& logs) {
+  for (auto& [partition, log] : logs) {
+    const std::int64_t start = topic.start_of(partition);
+    std::erase_if(log, [start](const StoredObject& object) { return object.below <= start; });
+    if (log.empty() || log.front().missing_from < 0) continue;
+    StoredObject& first = log.front();
+    first.missing_from = start < first.name.first.value ? std::max(first.missing_from, start) : -1;
+  }
+  std::erase_if(logs, [](const auto& one) { return one.second.empty(); });
+}
+
 class FolderChoice {
  public:
   FolderChoice(Io& io, const RestoreOptions& options, bucket::Bucket& bucket, Manifest& manifest)
@@ -117,6 +129,8 @@ class FolderChoice {
     const Uuid id = *topic.id;
     auto logs = std::ranges::count(ids, id) > 0 ? list_stored_logs(bucket_, {topic.name, id}) : StoredLogs();
     if (!logs) return unexpected(logs.error());
+    const std::int32_t stored_partitions = logs->empty() ? 0 : logs->rbegin()->first + 1;
+    leave_out_deleted(topic, *logs);
     if (logs->empty() && !manifest_.left_in_bucket.contains(id)) return {};
     // The topic may have become tiered after the backup.
     SettingValues tiered = topic.settings;
@@ -127,7 +141,7 @@ class FolderChoice {
                                 "the backup, or without --bucket",
                                 topic.name));
     topic.settings = std::move(tiered);
-    if (!logs->empty()) topic.partitions = std::max(topic.partitions, logs->rbegin()->first + 1);
+    topic.partitions = std::max(topic.partitions, stored_partitions);
     chosen_[id] = std::move(*logs);
     return {};
   }

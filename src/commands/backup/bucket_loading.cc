@@ -33,11 +33,13 @@ class CopyFiller {
   std::int64_t end() const { return part_.end; }
 
   Outcome<void> add(const RecordBatchView& batch) {
-    if (batch.base_offset().value + batch.last_offset_delta() < end()) return {};
+    if (batch.base_offset().value + batch.last_offset_delta() < std::max(end(), part_.start)) return {};
     if (waiting_.size() + batch.size() > kCopiedRequestBytes)
       if (auto flushed = flush(); !flushed) return flushed;
     waiting_.append(as_text(batch.bytes()));
-    messages_ += static_cast<std::size_t>(batch.record_count());
+    const std::int64_t deleted =
+        std::clamp<std::int64_t>(part_.start - batch.base_offset().value, 0, batch.record_count());
+    messages_ += static_cast<std::size_t>(batch.record_count() - deleted);
     return {};
   }
 
@@ -160,8 +162,8 @@ Outcome<void> BucketTopics::load(Io& io, Session& session, const RestoreOptions&
     if (!id) return unexpected(id.error());
     CopyFiller filler(io, session, *id, messages_);
     for (const auto& [partition, log] : stored.logs) {
-      if (auto turned = filler.turn_to({topic.name, partition}, log.front().name.first.value); !turned)
-        return turned;
+      const TopicPartition at{topic.name, partition};
+      if (auto turned = filler.turn_to(at, plan.offsets.first(at)); !turned) return turned;
       for (const StoredObject& object : log)
         if (object.below > filler.end())
           if (auto loaded = load_object(io, options, bucket_, object, filler); !loaded) return loaded;

@@ -84,7 +84,7 @@ Outcome<void> BucketTopics::check_whole(Io& io, const RestoreOptions& options, c
   const auto left = manifest.left_in_bucket.find(topic.id.value_or(Uuid()));
   if (left == manifest.left_in_bucket.end()) return {};
   for (const auto& [partition, below] : left->second)
-    if (stored.objects_end(partition) < below)
+    if (std::max(stored.objects_end(partition), topic.start_of(partition)) < below)
       if (auto told = lacks(partition, stored.objects_end(partition), below); !told) return told;
   return {};
 }
@@ -93,12 +93,12 @@ Outcome<void> BucketTopics::plan_offsets(Io& io, RestorePlan& plan, SavedTopic& 
   Topic& stored = topics_.at(topic.id.value_or(Uuid()));
   OffsetRanges ranges;
   for (const auto& [partition, log] : stored.logs)
-    ranges[partition] = {log.front().name.first.value, log.back().below};
+    ranges[partition] = {std::max(log.front().name.first.value, topic.start_of(partition)), log.back().below};
   std::size_t earlier = 0;
   auto read = plan.reader.read_records(topic, [&](const RecordView& record) {
     OffsetRange& range =
         ranges.try_emplace(record.partition, OffsetRange{record.offset, record.offset}).first->second;
-    if (record.offset < range.begin) ++earlier;
+    if (record.offset < range.begin && record.offset >= topic.start_of(record.partition)) ++earlier;
     if (record.offset >= range.end) {
       range.end = record.offset + 1;
       stored.later = topic.records;

@@ -5,6 +5,7 @@
 #include "commands/backup/queue_parts.h"
 #include "commands/backup/record_saver.h"
 #include "commands/backup/saved_topics.h"
+#include "commands/backup/tiered_topics.h"
 #include "commands/terminal/table.h"
 #include "kafka_client/jobs/schedules.h"
 #include "kafka_client/quotas.h"
@@ -129,6 +130,7 @@ Outcome<std::size_t> save_files(BackupJob& job, bool with_records, bool is_only_
   const auto cluster = session.cluster();
   if (!cluster) return unexpected(cluster.error());
   note_partition_ends(session, manifest, with_records);
+  note_tiered_starts(session, manifest);
   for (SavedTopic& topic : manifest.topics)
     topic.has_batches |= topic.value_of(metadata::kQueueBatches) == "true";
   std::ranges::sort(manifest.topics, {}, &SavedTopic::name);

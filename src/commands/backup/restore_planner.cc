@@ -175,7 +175,8 @@ class RestorePlanner {
   }
 
   Outcome<void> check_unfinished() {
-    std::map<std::string, std::size_t> runs;  // by topic
+    // The key is the topic.
+    std::map<std::string, std::size_t> runs;
     auto read =
         read_unfinished(plan_.reader, plan_.manifest, [&](const UnfinishedPage& page) -> Outcome<void> {
           runs[page.topic] += page.runs.size();
@@ -400,9 +401,10 @@ class RestorePlanner {
   const RestoreOptions& options_;
   RestorePlan& plan_;
   std::vector<SavedTopic>& topics_;
-  std::map<TopicPartition, RecordPrint>
-      last_;                           // of the partitions that an interrupted restore has written to
-  std::set<TopicPartition> matching_;  // those that end with the record that the backup has there
+  // These are the last records of the partitions that an interrupted restore has written to.
+  std::map<TopicPartition, RecordPrint> last_;
+  // These partitions end with the record that the backup has there.
+  std::set<TopicPartition> matching_;
 };
 
 }  // namespace

@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
 
 namespace kontiki::commands {
 namespace {
@@ -62,6 +63,21 @@ Outcome<void> begin_tiered_topic(BackupJob& job, const SavedTopic& topic, kafka_
     job.manifest.left_in_bucket[*topic.id][at.partition] = starts[at];
   }
   return {};
+}
+
+void note_tiered_starts(Session& session, Manifest& manifest) {
+  std::vector<TopicPartition> tiered;
+  for (const SavedTopic& topic : manifest.topics)
+    if (metadata::is_tiered(topic.settings))
+      std::ranges::move(topic.all_partitions(), std::back_inserter(tiered));
+  if (tiered.empty()) return;
+  const kafka_client::Offsets starts =
+      session.wait(kafka_client::known_offsets_at(session.client(), tiered, kafka_client::kBeginning))
+          .value_or(kafka_client::Offsets());
+  for (SavedTopic& topic : manifest.topics)
+    if (metadata::is_tiered(topic.settings))
+      for (const TopicPartition& at : topic.all_partitions())
+        topic.starts.push_back(std::max<std::int64_t>(kafka_client::offset_in(starts, at), 0));
 }
 
 std::string tiered_backup_warning(const BackupJob& job) {

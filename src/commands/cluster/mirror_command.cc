@@ -8,6 +8,7 @@
 #include "commands/terminal/json.h"
 #include "commands/terminal/progress.h"
 #include "commands/terminal/table.h"
+#include "kafka/sourceless_mirror.h"
 #include "kafka_client/mirrors/mirror_checks.h"
 #include "kafka_client/mirrors/mirrors.h"
 #include "metadata/levels.h"
@@ -217,9 +218,13 @@ Outcome<void> run_mirror_alter(Io& io, Session& session, const MirrorOptions& op
   return {};
 }
 
+std::string mirror_source_text(const MirrorStatus& status) {
+  return status.stored.from == kafka::kNoMirrorSource ? "a bucket" : status.stored.from;
+}
+
 void print_mirror_status(Io& io, const MirrorStatus& status) {
   const auto& stored = status.stored;
-  fmt::print(io.out, "mirror {} of {}: {}\n", stored.name, stored.from, status.state);
+  fmt::print(io.out, "mirror {} of {}: {}\n", stored.name, mirror_source_text(status), status.state);
   if (!status.reason.empty()) fmt::print(io.out, "{}\n", printable(status.reason));
   if (status.troubled_topics > 0 && !kafka_client::is_mirror_trouble(status.state))
     fmt::print(io.out, "with trouble: {} of {}\n", status.troubled_topics,
@@ -254,7 +259,7 @@ Outcome<void> run_mirror_list(Io& io, Session& session, const MirrorOptions& opt
   Table table({"mirror", "from", "state", "topics", "with trouble", "lag", "behind", "last contact"});
   json::array rows;
   for (const MirrorStatus& one : *all) {
-    table.add({one.stored.name, one.stored.from, one.state, std::to_string(one.topics.size()),
+    table.add({one.stored.name, mirror_source_text(one), one.state, std::to_string(one.topics.size()),
                std::to_string(one.troubled_topics), number_text(one.lag), mirror_time_text(one.lag_ms),
                mirror_time_text(one.contact_ms)});
     rows.push_back(kafka_client::mirror_json(one));

@@ -29,6 +29,8 @@ std::string reason_of(kafka::ErrorCode error) {
       return "it is the group of a queue; use `kontiki queue purge` or `kontiki queue delete`";
     case kafka::ErrorCode::kInvalidGroupId:
       return "the name of the group is not valid";
+    case kafka::ErrorCode::kKafkaStorageError:
+      return "a disk, or the bucket of a tiered topic, does not give the messages; see `kontiki cluster health`";
     case kafka::ErrorCode::kTopicAuthorizationFailed:
     case kafka::ErrorCode::kGroupAuthorizationFailed:
     case kafka::ErrorCode::kClusterAuthorizationFailed:

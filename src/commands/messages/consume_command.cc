@@ -103,7 +103,7 @@ class Reading {
   Outcome<void> read(TopicWatch& watch) {
     Progress progress(io_.err, "consumed");
     Silence silence(client_, io_.err);
-    LossWatch losses(client_.session(), options_.topic);
+    LossWatch losses(client_.session(), io_.err, options_.topic);
     while (!interrupted() && !is_complete()) {
       if (watch.is_due())
         if (const auto seen = watch.look(); !seen) return unexpected(seen.error());

@@ -87,7 +87,7 @@ class Member {
   Outcome<void> read() {
     Progress progress(io_.err, "consumed");
     Silence silence(client_, io_.err);
-    LossWatch losses(client_.session(), options_.topic);
+    LossWatch losses(client_.session(), io_.err, options_.topic);
     while (!interrupted() && !is_complete()) {
       if (auto kept = commit_if_due(); !kept) return kept;
       const Message message(

@@ -74,6 +74,7 @@ Outcome<std::size_t> read_ranges(Session& session, const std::string& topic, con
   std::size_t deleted = 0;
   auto heard_at = SteadyClock::now();
   int empty_reads = 0;  // since then
+  bool lacks_stored = false;
   while (!positions.empty()) {
     const kafka_client::Offsets before = positions;
     const auto fetched = session.wait(reader.read(coro::kSecondUs));
@@ -97,14 +98,18 @@ Outcome<std::size_t> read_ranges(Session& session, const std::string& topic, con
       if (!goes_on) return unexpected(goes_on.error());
       if (!*goes_on) return deleted;
     }
+    lacks_stored |= reader.has_met_storage_error();
     if (positions != before || reader.is_throttled()) {
       heard_at = SteadyClock::now();
       empty_reads = 0;
+      lacks_stored = false;
     } else if (const auto exists = session.topic(topic);
                !exists && exists.error().code == ExitCode::kNotFound) {
       return unexpected(exists.error());
     } else if (++empty_reads >= kEmptyReadsMin && SteadyClock::now() - heard_at > kRangeSilenceMax) {
-      return unexpected(session.failure(kafka_client::unanswered(kafka_client::kAnyBroker).error(), what));
+      return unexpected(
+          lacks_stored ? refused(what, kafka::ErrorCode::kKafkaStorageError)
+                       : session.failure(kafka_client::unanswered(kafka_client::kAnyBroker).error(), what));
     }
     std::erase_if(positions,
                   [&](const auto& one) { return one.second >= ranges.at(one.first.partition).end; });

@@ -26,8 +26,9 @@ constexpr std::int64_t kFillingPatienceUs = 5 * kMinuteUs;
 
 std::string filling_mirror_name(const std::string& topic) {
   constexpr std::size_t kNameBytesMax = 200;
-  if (topic.size() <= kNameBytesMax) return "restore-" + topic;
-  return fmt::format("restore-{}-{:08x}", topic.substr(0, kNameBytesMax), crc32c(as_bytes(topic)));
+  if (topic.size() <= kNameBytesMax) return std::string(kafka::kRestoreMirrorPrefix) + topic;
+  return fmt::format("{}{}-{:08x}", kafka::kRestoreMirrorPrefix, topic.substr(0, kNameBytesMax),
+                     crc32c(as_bytes(topic)));
 }
 
 Task<FillingMirror> ask_filling_mirror(Client& client, const kafka::MirrorsRequest& request) {
@@ -146,9 +147,12 @@ Task<std::int64_t> append_to_copy(Client& client, const CopiedPart& part) {
 Task<> close_copy(Client& client, const WantedCopy& wanted) {
   const FillingMirror mirror = co_await find_filling_mirror(client, wanted.topic);
   if (!mirror) co_return;
+  kafka::MirrorsRequest request;
+  request.action = kafka::MirrorsRequest::kForcePromotion;
+  request.name = mirror->name;
+  const FillingMirror forced = co_await ask_filling_mirror(client, request);
   const WantedPromotion promotion{mirror->name, "", true};
-  const std::int64_t number = co_await begin_promotion(client, promotion);
-  co_await await_promotion(client, promotion, number, client.patience_us());
+  co_await await_promotion(client, promotion, forced.value_or(*mirror).attempt, client.patience_us());
   co_await cuts_of_copy(client, wanted.topic);
   co_await delete_mirror(client, mirror->name);
 }

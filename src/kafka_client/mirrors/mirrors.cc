@@ -271,6 +271,18 @@ Task<std::int64_t> begin_promotion(Client& client, const WantedPromotion& wanted
       .name = wanted.name,
       .only = wanted.only};
   co_await require_mirrors(client);
+  // The next run of the restore would take a promoted topic for complete.
+  if (wanted.name.starts_with(kafka::kRestoreMirrorPrefix)) {
+    const MirrorsRequest listing{.name = wanted.name};
+    const StoredMirrors listed = co_await ask_mirrors(client, listing, "promote");
+    const auto* stored = co_await only_entry(listed);
+    if (stored->from == kafka::kNoMirrorSource)
+      co_await refuse(
+          Code::kConflict,
+          fmt::format("The mirror '{}' belongs to an incomplete `kontiki restore --bucket`. Run that "
+                      "command again. To give up, delete the topic and then the mirror.",
+                      wanted.name));
+  }
   const StoredMirrors changed = co_await ask_mirrors(client, request, "promote");
   const auto* mirror = co_await only_entry(changed);
   co_return mirror->attempt;
