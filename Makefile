@@ -238,6 +238,7 @@ released: released-builds
 	  export RELEASED=build/released/$$version-quick/kontiki; \
 	  /usr/bin/python3 -B tests/released/upgrade.py || exit; \
 	  case " $(BEFORE_QUEUES) " in *" $$version "*) ;; *) /usr/bin/python3 -B tests/released/upgrade_queues.py || exit ;; esac; \
+	  [ $$version != 3eab2f77 ] || /usr/bin/python3 -B tests/released/upgrade_to_tiers.py || exit; \
 	done
 
 fuzz: setup-build setup-test
