@@ -29,6 +29,7 @@ from scenarios.flows import flows
 from scenarios.library_speed import library_speed
 from scenarios.retrying import retrying
 from scenarios.share_groups import share_groups
+from scenarios.tiering import tiering
 
 SCENARIOS = {one.__name__: one for one in (producing.latency, producing.throughput, producing.small, producing.partitions,
                                             features.transactions, features.tls, reading.catch_up, reading.cold,
@@ -45,7 +46,7 @@ NAMED = {**SCENARIOS, **peers.ROWS}  # a run of everything has these rows in `pe
 NAMED["library_targets"] = job_libraries.library_targets  # a part of `libraries`
 NAMED["share_groups"] = share_groups  # only by name: even a tiny run downloads and starts Kafka
 # Only by name, since they download an S3 server.
-NAMED |= {one.__name__: one for one in (buckets.bucket, buckets.scheduled_backup, buckets.bucket_memory)}
+NAMED |= {one.__name__: one for one in (buckets.bucket, buckets.scheduled_backup, buckets.bucket_memory, tiering)}
 TINY_SHARE = 500  # what --tiny divides counts by
 TINY_COUNT_MIN = 12
 TINY_TRIES = 3  # each twice as long as the last, since a busy machine may answer later than such a run ends
