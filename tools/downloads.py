@@ -19,7 +19,7 @@ STEP_SECONDS = 1800
 COPY_JARS = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies"
 POM = """<project><modelVersion>4.0.0</modelVersion><groupId>kontiki</groupId><artifactId>jars</artifactId>
 <version>1</version><dependencies>{}</dependencies></project>"""
-DEPENDENCY = "<dependency><groupId>{}</groupId><artifactId>{}</artifactId><version>{}</version></dependency>"
+COORDINATES = ("groupId", "artifactId", "version", "classifier")
 
 
 class NotInstalled(Exception):
@@ -51,9 +51,13 @@ def cached(name: str, inputs: object, fill: Callable[[Path], None]) -> Path:
 
 
 def jars(name: str, *artifacts: str) -> str:
-    """The class path of Maven's artifacts (group:name:version) and their dependencies."""
+    """The class path of Maven's artifacts (group:name:version, perhaps with :classifier) and their dependencies."""
+    def dependency(artifact: str) -> str:
+        parts = "".join(f"<{tag}>{value}</{tag}>" for tag, value in zip(COORDINATES, artifact.split(":")))
+        return f"<dependency>{parts}</dependency>"
+
     def fill(folder: Path) -> None:
-        (folder / "pom.xml").write_text(POM.format("".join(DEPENDENCY.format(*one.split(":")) for one in artifacts)))
+        (folder / "pom.xml").write_text(POM.format("".join(map(dependency, artifacts))))
         run("mvn", "-B", "-q", COPY_JARS, "-DincludeScope=runtime", "-DoutputDirectory=libs", cwd=folder,
             MAVEN_OPTS=" ".join([os.environ.get("MAVEN_OPTS", ""), *QUICK_JVM]))
     return f"{cached(name, artifacts, fill)}/libs/*"
