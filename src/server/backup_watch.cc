@@ -8,11 +8,11 @@
 #include "kafka_client/dialer.h"
 #include "local_client/local_broker.h"
 #include "posix/side_thread.h"
+#include "server/thread_priority.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <sys/resource.h>
 #include <unistd.h>
 
 namespace kontiki::server {
@@ -43,14 +43,6 @@ std::string backup_age_text(std::int64_t ms) {
   return ms < kUnitMs ? "less than 1h" : cli::duration_text(ms - ms % kUnitMs);
 }
 
-// On Linux the value is that of one thread, and the threads that it starts inherit it.
-void yield_to_shards() {
-  constexpr int kNiceness = 10;
-  const auto thread = static_cast<id_t>(::gettid());
-  if (::setpriority(PRIO_PROCESS, thread, ::getpriority(PRIO_PROCESS, thread) + kNiceness) != 0)
-    log(LogLevel::kWarning, "cannot lower the priority of backups, so they may slow clients down");
-}
-
 }  // namespace
 
 BackupWatch::BackupWatch(const bucket::BackupSchedule& schedule, bucket::RunBackups run,
@@ -73,7 +65,7 @@ BackupWatch::BackupWatch(const bucket::BackupSchedule& schedule, bucket::RunBack
                                   status_ = status;
                                 }};
   posix::start_side_thread("backup", [run, &schedule, host](const std::stop_token&) {
-    yield_to_shards();
+    yield_to_shards("backups");
     run(schedule, host);
   }).detach();
 }

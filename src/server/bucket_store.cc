@@ -1,6 +1,7 @@
 #include "server/bucket_store.h"
 
 #include "base/log.h"
+#include "server/thread_priority.h"
 
 #include <algorithm>
 #include <cstring>
@@ -97,6 +98,7 @@ void BucketStore::put(std::string name, std::vector<std::string> parts, env::Exe
 void BucketStore::get(std::string name, std::uint64_t at, std::size_t bytes, env::Executor& executor,
                       Done<Slice> done) {
   auto request = [name = std::move(name), at, bytes](bucket::Bucket& client) {
+    yield_to_shards("downloads");
     return read_range(client, name, at, bytes);
   };
   run<Slice>(readers_, std::move(request), executor, std::move(done));

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
 #include <curl/curl.h>
 #include <memory>
@@ -19,6 +20,7 @@ constexpr long kWebTimeoutMs = 10'000;
 // A transfer of a bucket has stalled if it is slower than this for so long.
 constexpr long kStallBytesPerSecond = 1024;
 constexpr long kStallSeconds = 30;
+constexpr long kStoreReadBytes = 256L << 10;
 
 // Empty if the URL has no such part, or does not parse.
 std::string url_part(const std::string& url, CURLUPart which) {
@@ -45,10 +47,20 @@ std::string system_authorities() {
   return {};
 }
 
+struct ArrivingBody {
+  CURL* curl;
+  std::string& text;
+};
+
 template <std::size_t kBytesMax>
 std::size_t keep_body(const char* bytes, std::size_t, std::size_t count, void* into) {
-  auto& body = *static_cast<std::string*>(into);
+  auto& [curl, body] = *static_cast<ArrivingBody*>(into);
   if (body.size() + count > kBytesMax) return 0;
+  // A text that grows is copied again and again.
+  if (curl_off_t announced = 0;
+      body.empty() && curl_easy_getinfo(curl, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &announced) == CURLE_OK &&
+      announced > 0)
+    body.reserve(std::min(static_cast<std::size_t>(announced), kBytesMax));
   body.append(bytes, count);
   return count;
 }
@@ -129,6 +141,7 @@ Result<WebAnswer, std::string> WebClient::send(const WebRequest& request, std::s
   set(CURLOPT_NOSIGNAL, 1L);
   set(is_signed ? CURLOPT_CONNECTTIMEOUT_MS : CURLOPT_TIMEOUT_MS, kWebTimeoutMs);
   if (is_signed) {
+    set(CURLOPT_BUFFERSIZE, kStoreReadBytes);
     set(CURLOPT_LOW_SPEED_LIMIT, kStallBytesPerSecond);
     set(CURLOPT_LOW_SPEED_TIME, kStallSeconds);
     set(CURLOPT_AWS_SIGV4, request.signature.c_str());
@@ -143,7 +156,8 @@ Result<WebAnswer, std::string> WebClient::send(const WebRequest& request, std::s
   set(CURLOPT_ERRORBUFFER, error.data());
   set(CURLOPT_WRITEFUNCTION,
       is_for_store ? &keep_body<kLargeAnswerBytesMax> : &keep_body<kWebAnswerBytesMax>);
-  set(CURLOPT_WRITEDATA, &answer.body);
+  ArrivingBody arriving{curl_.get(), answer.body};
+  set(CURLOPT_WRITEDATA, &arriving);
   set(CURLOPT_NOPROGRESS, 0L);
   set(CURLOPT_XFERINFOFUNCTION, &is_stop_requested);
   set(CURLOPT_XFERINFODATA, &stop);
