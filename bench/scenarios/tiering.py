@@ -1,6 +1,9 @@
 """Tiered topics on rclone's S3 server, which shares the machine with the brokers and the clients."""
+import math
+import os
 import shutil
 import socket
+import statistics
 import subprocess
 import threading
 import time
@@ -27,6 +30,8 @@ LOCAL_BYTES = 200_000_000
 CONSUMERS = 20
 CACHE_MIB = 256
 DELAY_SECONDS = 0.03
+# A shorter replay would leave much of its reading ahead unused.
+REPLAY_SECONDS = 15
 TIERED = {"remote_storage_enable": "true", "segment_bytes": MIB}
 
 
@@ -73,7 +78,9 @@ class DelayingRelay:
 
 
 def p99_ms(run: Run, flow: str) -> float:
-    return float(run[flow]["latency_us"]["p99"]) / 1000
+    """It is endless if no message of the measured time has arrived."""
+    latency = run[flow]["latency_us"]
+    return float(latency["p99"]) / 1000 if latency["count"] else math.inf
 
 
 def produce_at_half(bench: Any, servers: Kontiki, result: Result) -> None:
@@ -115,7 +122,7 @@ def fill_history(bench: Any, servers: Kontiki) -> None:
 def replay(bench: Any, servers: Kontiki, **options: Any) -> Run:
     run: Run = servers.load(topic="old", no_create=True, partitions=CONSUMERS, producers=0,
                             from_beginning=True, read_bytes=history_count(bench) * KIB * 9 // 10, warmup=0,
-                            **{"consumers": 2, "seconds": max(bench.seconds, 5), **options})
+                            **{"consumers": 2, "seconds": 5 if bench.tiny else REPLAY_SECONDS, **options})
     return run
 
 
@@ -153,11 +160,19 @@ def replay_rates(bench: Any, servers: Kontiki, folder: Path, relay: DelayingRela
 
 
 def replay_beside_live(bench: Any, servers: Kontiki, result: Result) -> None:
+    # A broker keeps the memory that the earlier loads have needed.
+    for broker in servers.brokers:
+        broker.stop()
+        broker.start()
+        broker.wait_ready(120)
+    servers.pids = [broker.process.pid for broker in servers.brokers]
     servers.create_topic("live", 1, **TIERED)
+    servers.host.kontiki("cluster", "health", "--wait", "-b", servers.addresses)
     live = partial(servers.load, topic="live", no_create=True, partitions=1, size=KIB, rate=1000, linger_ms=0,
-                   consumers=1, warmup=bench.warmup(1), seconds=bench.seconds)
+                   window=100_000, consumers=1, warmup=bench.warmup(1), seconds=bench.seconds)
     caches: list[float] = []
     growths: list[int] = []
+    rates: list[float] = []
     before = servers.resident_bytes()
 
     def beside() -> Run:
@@ -169,7 +184,7 @@ def replay_beside_live(bench: Any, servers: Kontiki, result: Result) -> None:
                 caches.extend(series([one], "kontiki_tier_cache_bytes")[""] for one in servers.brokers)
                 growths.extend(now - then for now, then in zip(servers.resident_bytes(), before))
                 time.sleep(0.25)
-            replaying.result()
+            rates.append(replaying.result()["consumed"]["bytes_per_second"] / 1e6)
         run: Run = measuring.result()
         return run
     turns = take_turns(bench, 3, {"beside a replay": beside, "alone": live})
@@ -178,9 +193,18 @@ def replay_beside_live(bench: Any, servers: Kontiki, result: Result) -> None:
         # The cache may pass its bound by one piece on each shard.
         Row(f"{CONSUMERS} replaying consumers: the largest cache of a broker", max(caches) / MIB, "MiB", CACHE_MIB,
             "--bucket-cache", at_most=1.05),
+        Row("their rate", statistics.median(rates), "MB/s"),
         Row("the largest growth of a broker's memory meanwhile", max(growths) / MIB, "MiB"),
         *rows_of("live consumers' p99 meanwhile", "ms", ours, others, "without a replay", at_most=2)]
     turns.add_to(result)
+
+
+def let_yield(*pids: int) -> None:
+    """The S3 server and the relay stand for another machine. Their later threads inherit the policy."""
+    for thread in (int(task.name) for pid in pids for task in Path(f"/proc/{pid}/task").iterdir()):
+        with suppress(ProcessLookupError):
+            if thread != os.getpid():
+                os.sched_setscheduler(thread, os.SCHED_IDLE, os.sched_param(0))
 
 
 def replace_broker(servers: Kontiki, result: Result) -> None:
@@ -203,7 +227,7 @@ def replace_broker(servers: Kontiki, result: Result) -> None:
 def tiering(bench: Any) -> Result:
     """Producers, replays and a new broker, with topics whose history is in a bucket."""
     result = Result()
-    with local_bucket() as (folder, _, flags), closing(DelayingRelay(int(flags[1].rpartition(":")[2]))) as relay:
+    with local_bucket() as (folder, s3_pid, flags), closing(DelayingRelay(int(flags[1].rpartition(":")[2]))) as relay:
         # The tiny history would fit into the usual cache.
         cache = "4MiB" if bench.tiny else f"{CACHE_MIB}MiB"
         with kontiki(3, "--bucket", "s3://safe/tier", "--bucket-endpoint", relay.url, *flags[2:],
@@ -211,6 +235,8 @@ def tiering(bench: Any) -> Result:
             produce_at_half(bench, servers, result)
             fill_history(bench, servers)
             replay_rates(bench, servers, folder, relay, result)
+            if bench.clients_yield:
+                let_yield(s3_pid, os.getpid())
             replay_beside_live(bench, servers, result)
             replace_broker(servers, result)
     return result
