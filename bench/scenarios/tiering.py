@@ -29,6 +29,7 @@ LOCAL_BYTES = 200_000_000
 # Each replaying consumer has a partition of its own.
 CONSUMERS = 20
 CACHE_MIB = 256
+OBJECT_MESSAGES = 32 * KIB
 DELAY_SECONDS = 0.03
 # A shorter replay would leave much of its reading ahead unused.
 REPLAY_SECONDS = 15
@@ -89,8 +90,15 @@ def produce_at_half(bench: Any, servers: Kontiki, result: Result) -> None:
     load = partial(servers.load, no_create=True, partitions=12, size=KIB, window=bench.count(20_000), linger_ms=5,
                    warmup=bench.warmup(1), seconds=min(bench.seconds, 5))
     highest = checked(load(topic="local"))["produced"]["bytes_per_second"] / KIB
-    turns = take_turns(bench, 5, {topic: partial(load, topic=topic, rate=max(1, int(highest / 2)))
-                                  for topic in ("tiered", "local")})
+
+    def turn(topic: str) -> Run:
+        """It leaves no full object to the next turn."""
+        run: Run = load(topic=topic, rate=max(1, int(highest / 2)))
+        wait_until("the uploads have caught up", lambda: all(
+            0 <= one.get("upload_lag_messages", -1) <= OBJECT_MESSAGES
+            for one in servers.host.describe(servers.brokers, "tiered")), 300, 1)
+        return run
+    turns = take_turns(bench, 5, {topic: partial(turn, topic) for topic in ("tiered", "local")})
     ours, others = ([p99_ms(run, "produced") for run in runs] for runs in turns.runs.values())
     result.rows += rows_of(f"producers' p99 to a tiered topic, at {highest / 2:,.0f} messages a second", "ms", ours,
                            others, "to a local one", at_most=1.5)
@@ -194,7 +202,8 @@ def replay_beside_live(bench: Any, servers: Kontiki, result: Result) -> None:
         Row(f"{CONSUMERS} replaying consumers: the largest cache of a broker", max(caches) / MIB, "MiB", CACHE_MIB,
             "--bucket-cache", at_most=1.05),
         Row("their rate", statistics.median(rates), "MB/s"),
-        Row("the largest growth of a broker's memory meanwhile", max(growths) / MIB, "MiB"),
+        Row("the largest growth of a broker's memory meanwhile", max(growths) / MIB, "MiB", CACHE_MIB,
+            "--bucket-cache", at_most=2),
         *rows_of("live consumers' p99 meanwhile", "ms", ours, others, "without a replay", at_most=2)]
     turns.add_to(result)
 

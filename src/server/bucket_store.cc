@@ -16,8 +16,8 @@ constexpr std::size_t kBucketWriters = 16;
 constexpr std::size_t kBucketRangeBytesMax = 32u << 20;
 
 bucket::Outcome<Slice> read_range(bucket::Bucket& client, const std::string& name, std::uint64_t at,
-                                  std::size_t bytes) {
-  Buffer whole(bytes);
+                                  Buffer& whole) {
+  const std::size_t bytes = whole.size();
   for (std::size_t done = 0; done < bytes; done += kBucketRangeBytesMax) {
     const auto part = client.get_range(name, at + done, std::min(bytes - done, kBucketRangeBytesMax));
     if (!part) return unexpected(part.error());
@@ -69,6 +69,7 @@ bucket::Outcome<bucket::Bucket> BucketStore::take_client() {
 template <class T, class Request>
 void BucketStore::run(posix::Workers& workers, Request request, env::Executor& executor, Done<T> done) {
   workers.add([this, request = std::move(request), &executor, done = std::move(done)]() mutable {
+    yield_to_shards("uploads and downloads");
     auto client = take_client();
     bucket::Outcome<T> outcome = client ? request(*client) : unexpected(client.error());
     if (client) {
@@ -97,9 +98,9 @@ void BucketStore::put(std::string name, std::vector<std::string> parts, env::Exe
 
 void BucketStore::get(std::string name, std::uint64_t at, std::size_t bytes, env::Executor& executor,
                       Done<Slice> done) {
-  auto request = [name = std::move(name), at, bytes](bucket::Bucket& client) {
-    yield_to_shards("downloads");
-    return read_range(client, name, at, bytes);
+  // The shard allocates the piece. The allocator would keep a peak of its own for each group of the downloading threads.
+  auto request = [name = std::move(name), at, whole = Buffer(bytes)](bucket::Bucket& client) mutable {
+    return read_range(client, name, at, whole);
   };
   run<Slice>(readers_, std::move(request), executor, std::move(done));
 }
