@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""Three brokers of a released version get this one under load. Their topic then becomes tiered, and their queue runs a flow.
+"""Three brokers of a released version get this one under load, and then use tiering and flows.
 
-    RELEASED=build/released/3eab2f77/kontiki KONTIKI=build/release/kontiki /usr/bin/python3 -B tests/released/upgrade_to_tiers.py
+    RELEASED=build/released/3eab2f77/kontiki KONTIKI=build/release/kontiki \
+        /usr/bin/python3 -B tests/released/upgrade_to_tiers.py
 """
 import os
 import sys

@@ -5,7 +5,6 @@
 #include "broker/shard/shard_context.h"
 #include "broker/tier/sweep.h"
 #include "broker/tier/upload.h"
-#include "model/era.h"
 
 #include <fmt/format.h>
 
@@ -15,10 +14,6 @@
 #include <vector>
 
 namespace kontiki::broker {
-
-ObjectId first_object_id_of_era(Term term) {
-  return make_object_id(Term(era_of(term) * kSkippedTerms), 0);
-}
 
 partition::ReplaceObjects rows_of_listing(std::span<const env::ListedObject> listed,
                                           const partition::Tier& old, Offset start, Offset end, Term term) {

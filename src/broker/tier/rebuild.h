@@ -10,9 +10,6 @@
 
 namespace kontiki::broker {
 
-// The objects of earlier eras have lower ids.
-ObjectId first_object_id_of_era(Term term);
-
 // The rows for the offsets from `start` to before `end`, for a leader in `term`. If the old rows reach so far, only the oldest
 // ones can go. Otherwise the chain of the listing counts, and also the objects before one that is missing.
 partition::ReplaceObjects rows_of_listing(std::span<const env::ListedObject> listed,

@@ -3,7 +3,7 @@
 #include "broker/log/cursor.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
-#include "broker/tier/rebuild.h"
+#include "model/era.h"
 
 #include <algorithm>
 #include <utility>
@@ -25,6 +25,10 @@ Offset first_offset_of_upload(const PartitionHost& host) {
 }
 
 }  // namespace
+
+ObjectId first_object_id_of_era(Term term) {
+  return make_object_id(Term(era_of(term) * kSkippedTerms), 0);
+}
 
 Offset next_upload_of(const PartitionHost& host) {
   return std::max(host.partition().tier().end(), host.partition_log().local_start());

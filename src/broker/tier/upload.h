@@ -13,6 +13,9 @@
 
 namespace kontiki::broker {
 
+// The objects of earlier eras have lower ids.
+ObjectId first_object_id_of_era(Term term);
+
 // The first offset that the next object of this replica would have.
 Offset next_upload_of(const PartitionHost& host);
 // Retention has taken the records behind the newest object from this replica, before the topic became tiered. An earlier
