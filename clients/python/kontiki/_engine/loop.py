@@ -1,7 +1,9 @@
 """One thread owns a worker's state. Daemon threads run everything that blocks, and post the results to it."""
 import queue
 import threading
+from collections import deque
 from collections.abc import Callable
+from contextlib import suppress
 from functools import partial
 from typing import Any, TypeVar
 
@@ -9,22 +11,27 @@ Result = TypeVar("Result")
 
 
 class Loop:
+    """SimpleQueue does not fit: its `get` waits for ever if a signal or a pause outlasts the rest of the timeout."""
+
     def __init__(self) -> None:
-        self._events: queue.SimpleQueue[Callable[[], None]] = queue.SimpleQueue()
+        self._events: deque[Callable[[], None]] = deque()
+        # Each post unlocks it, and each turn locks it again.
+        self._quiet = threading.Lock()
+        self._quiet.acquire()
 
     def post(self, event: Callable[[], None]) -> None:
         """Any thread may call it."""
-        self._events.put(event)
+        self._events.append(event)
+        if self._quiet.locked():
+            # Another thread may have been quicker.
+            with suppress(RuntimeError):
+                self._quiet.release()
 
     def turn(self, timeout: float) -> None:
-        """Waits for one event, and handles all that have arrived."""
-        try:
-            event = self._events.get(timeout=max(timeout, 0))
-        except queue.Empty:
-            return
-        event()
-        for _ in range(self._events.qsize()):
-            self._events.get()()
+        """Waits for one event, and handles all that have arrived. It may return early without one."""
+        self._quiet.acquire(timeout=max(timeout, 0))
+        for _ in range(len(self._events)):
+            self._events.popleft()()
 
 
 class Pool:
