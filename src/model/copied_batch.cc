@@ -25,8 +25,11 @@ std::optional<Slice> batch_from_offset(const RecordBatchView& batch, Bytes recor
   std::vector<std::byte> kept(records.size());  // a smaller delta takes no more bytes
   std::byte* end = kept.data();
   std::int32_t count = 0;
+  std::int64_t newest_ms = -1, newest_kept_ms = -1;
   const bool is_readable = batch.for_each(records, [&](const RecordBatchView::Record& record) {
+    newest_ms = std::max(newest_ms, record.timestamp);
     if (record.offset_delta < shift) return true;
+    newest_kept_ms = std::max(newest_kept_ms, record.timestamp);
     batch_format::RecordReader in(record.whole);
     in.varint32();
     const Bytes body = in.rest();
@@ -46,6 +49,9 @@ std::optional<Slice> batch_from_offset(const RecordBatchView& batch, Bytes recor
   const std::span<std::byte> out = cut.writable();
   stamp(out, from, batch.leader_epoch());
   batch_format::store(out, batch_format::kLastOffsetDeltaAt, batch.last_offset_delta() - shift);
+  // A lookup by time would stop at a batch that has the timestamp of a record that it lacks. A broker's own date stays.
+  if (!batch.is_log_append_time() && batch.max_timestamp() == newest_ms)
+    batch_format::store(out, batch_format::kMaxTimestampAt, newest_kept_ms);
   batch_format::store(out, batch_format::kCrcAt, crc32c(out.subspan(batch_format::kAttributesAt)));
   return cut;
 }

@@ -146,10 +146,11 @@ void CopiedBatches::add(const RecordBatchView& batch) {
   }
   stamp(stored.writable(), place_.end, place_.leader_epoch);
   announce_jobs(*RecordBatchView::parse(stored.bytes()), is_moved);
+  const std::int64_t date_ms = date_of(*RecordBatchView::parse(stored.bytes()), is_moved);
   const Offset behind = source_offset_behind(batch);
   entries_.push_back({.payload = std::move(stored),
                       .offset_count = static_cast<std::uint32_t>(behind - place_.end),
-                      .max_timestamp = std::max<std::int64_t>(date_of(batch, is_moved), -1)});
+                      .max_timestamp = std::max<std::int64_t>(date_ms, -1)});
   place_.end = behind;
 }
 
