@@ -1,5 +1,6 @@
-// A topic that becomes tiered while its replicas start at different offsets, the limits that it may get, and the
-// wait of a lookup.
+// The edges of a tiered topic: its limits, the wait of a lookup, and holes between its objects.
+#include "broker/log/bucket_reader.h"
+#include "model/era.h"
 #include "unit/broker/tiered_topic.h"
 
 #include <gmock/gmock.h>
@@ -28,6 +29,23 @@ TEST_F(TieredTopic, ALookupByTimeWaitsOnlyBrieflyForAHangingBucket) {
   const std::int64_t began_ms = now_ms();
   EXPECT_EQ(look_up(times_ms.at(5)).error_code, ErrorCode::kKafkaStorageError);
   EXPECT_LT(now_ms() - began_ms, 4500);
+}
+
+// A rebuild from a listing leaves such a hole where an object is lost.
+TEST_F(TieredTopic, AReaderStopsAtAHoleBetweenTwoRows) {
+  create();
+  produce(200);
+  ASSERT_TRUE(becomes_remote());
+  const partition::Tier& whole = host().partition().tier();
+  partition::ReplaceObjects replace{{whole.rows().begin(), whole.rows().end()}, whole.end()};
+  const ObjectName lost = replace.rows.at(1).name;
+  replace.rows.erase(replace.rows.begin() + 1);
+  partition::Tier tier;
+  tier.apply(replace, Term(kSkippedTerms), Offset(0), whole.end());
+  ASSERT_EQ(tier.rows().size(), replace.rows.size());
+  BucketReader reader(host().shard().downloads(), host().id(), tier, tier.end());
+  EXPECT_EQ(reader.read(lost.first, 1000).error(), BucketReader::Stop::kFailed);
+  EXPECT_EQ(reader.read(lost.end, 1000).error(), BucketReader::Stop::kPending);
 }
 
 // The replica `behind` misses the retention that the others apply, so it starts at 0 and they do not.
