@@ -72,8 +72,10 @@ SetTopicConfigs settings_change_of(const ChangeCopy& command) {
 }  // namespace
 
 std::string copy_refusal(std::string_view topic) {
-  return fmt::format("the topic '{}' is a mirror's copy, and is read-only until `kontiki mirror promote`",
-                     topic);
+  return fmt::format(
+      "the topic '{}' is a mirror's copy, and is read-only until `kontiki mirror promote`, "
+      "or until its `kontiki restore --bucket` has run to its end",
+      topic);
 }
 
 const Mirror* Cluster::mirror(const Uuid& id) const {

@@ -55,9 +55,11 @@ int list_settings(cli::Io& io) {
 
 // It reads a file of keys, but asks no server for any.
 bucket::Outcome<void> check_bucket_keys(const ServerConfig& config) {
-  if (config.backups.access.keys_file.empty()) return {};
+  if (config.tier_bucket.empty() && !bucket::is_url(config.backups.place)) return {};
   auto source = bucket::choose_key_source(config.backups.access, "");
-  if (!source) return unexpected(source.error());
+  // The service may have variables that this shell lacks.
+  if (!source) log_line(LogLevel::kWarning, source.error().message);
+  if (!source || config.backups.access.keys_file.empty()) return {};
   if (const auto keys = bucket::KeyCache(std::move(*source)).current(); !keys)
     return unexpected(keys.error());
   return {};

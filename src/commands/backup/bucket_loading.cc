@@ -1,4 +1,5 @@
 // BucketTopics: the way of objects, and of the backup's later records, into a topic.
+#include "cli/notice.h"
 #include "commands/backup/bucket_topics.h"
 #include "commands/backup/record_loader.h"
 #include "commands/backup/restore_plan.h"
@@ -176,8 +177,13 @@ Outcome<void> BucketTopics::load(Io& io, Session& session, const RestoreOptions&
     if (auto loaded = load_later_records(plan, saved, ends, filler); !loaded) return loaded;
     if (auto flushed = filler.flush(); !flushed) return flushed;
   }
-  return session.run(kafka_client::close_copy(session.client(), copy),
-                     fmt::format("open topic '{}' for writes", topic.name));
+  auto closed = session.run(kafka_client::close_copy(session.client(), copy),
+                            fmt::format("open topic '{}' for writes", topic.name));
+  if (!closed || stored.logs.empty()) return closed;
+  const std::string& path = stored.logs.begin()->second.front().path;
+  cli::print_notice(io.err, "kontiki: topic '{}' has come from {}, which stays as it is\n", topic.name,
+                    bucket_.address_of(path.substr(0, path.find('/') + 1)));
+  return {};
 }
 
 }  // namespace kontiki::commands

@@ -74,8 +74,9 @@ Outcome<void> BucketTopics::check_whole(Io& io, const RestoreOptions& options, c
   const auto lacks = [&](std::int32_t partition, std::int64_t from, std::int64_t to) {
     return tell_missing(
         io, options,
-        {ExitCode::kDamaged, fmt::format("{} lacks the offsets {} to {} of partition {} of topic '{}'",
-                                         options.bucket, from, to - 1, partition, topic.name)});
+        {ExitCode::kDamaged,
+         fmt::format("{} lacks the offsets {} to {} of partition {} of topic '{}'", options.bucket, from,
+                     to - 1, partition, options.new_name.empty() ? topic.name : options.topics.front())});
   };
   for (const auto& [partition, log] : stored.logs)
     for (const StoredObject& object : log)

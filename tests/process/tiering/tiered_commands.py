@@ -5,7 +5,7 @@ import unittest
 
 from _bucket import KEY, SECRET
 from _cluster import HANG_SECONDS, Brokers
-from _commands import REFUSED, USAGE
+from _commands import REFUSED, USAGE, hours_ago
 from _tiers import TIER, TIERED, TierTest, away
 
 RESTORE = f"restore --bucket {TIER}"
@@ -55,6 +55,19 @@ class TieredCommands(TierTest):
         self.assertEqual(self.describe(self.nodes, "t")[0]["earliest"], start)
         self.assert_same(self.read(), list(enumerate(self.ledger))[start:])
 
+    def test_a_restored_topic_has_no_timestamp_of_a_trimmed_message(self):
+        self.begin()
+        self.create()
+        base = hours_ago(1)
+        self.send("t", *({"value": "v", "timestamp_ms": base + ms} for ms in (9000, 1000, 2000, 3000)))
+        self.await_upload()
+        self.do("topic trim t --before-offset 1 -y")
+        self.do(f"backup {self.home / 'backup'}")
+        folder = self.objects()[0].split("/")[1]
+        self.fails(f"restore {self.home / 'backup'} --bucket {TIER} --topic t --as u", 0, f"{TIER}/{folder}/,")
+        for ms, offset in (1500, 2), (5000, -1):
+            self.assertEqual(int(self.kcat(self.at[1], "-Q", "-t", f"u:0:{base + ms}").split()[-1]), offset)
+
     def test_an_incomplete_restore_cannot_be_promoted(self):
         self.begin()
         self.create()
@@ -83,6 +96,8 @@ class TieredCommands(TierTest):
         self.assertIn(str(keys), err)
         keys.write_text(f"[default]\naws_access_key_id={KEY}\naws_secret_access_key={SECRET}\n")
         self.assertEqual(Brokers.try_kontiki(*check)[0], 0)
+        self.set_variables()
+        self.assertIn("needs keys", Brokers.try_kontiki(*check[:-2])[2])
 
 
 if __name__ == "__main__":
