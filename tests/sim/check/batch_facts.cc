@@ -48,7 +48,9 @@ BatchFacts facts(const RecordBatchView& batch) {
           .sequence = batch.base_sequence(),
           .is_transactional = batch.is_transactional(),
           .is_control = batch.is_control(),
-          .commits = end && end->kind == TransactionEvent::Kind::kCommit};
+          .commits = end && end->kind == TransactionEvent::Kind::kCommit,
+          .max_timestamp = batch.max_timestamp(),
+          .lacks_records = batch.record_count() <= batch.last_offset_delta()};
 }
 
 }  // namespace

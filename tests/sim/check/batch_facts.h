@@ -33,6 +33,8 @@ struct BatchFacts {
   bool is_transactional = false;
   bool is_control = false;  // the end of a transaction:
   bool commits = false;
+  std::int64_t max_timestamp = -1;
+  bool lacks_records = false;
 
   Offset end() const { return base + count; }
   bool is_moved() const { return producer != kNoProducer && epoch < 0; }  // by a broker: see MovedRecords

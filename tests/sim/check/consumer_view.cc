@@ -4,7 +4,8 @@
 
 namespace kontiki::sim {
 
-std::string ConsumerView::consumed(int consumer, const PartitionKey& key, const Consumed& answer) {
+std::string ConsumerView::consumed(int consumer, const PartitionKey& key, const Consumed& answer,
+                                   const HasExpired& has_expired) {
   const auto broken = [&](std::string_view what) {
     return fmt::format("{}: consumer {} asked for offset {}: {}", key.text(), consumer, answer.asked.value,
                        what);
@@ -12,6 +13,7 @@ std::string ConsumerView::consumed(int consumer, const PartitionKey& key, const 
   Offset at = answer.asked;
   for (const BatchFacts& batch : answer.batches) {
     const bool first = &batch == &answer.batches.front();
+    if (batch.base > at && has_expired && has_expired(at, batch.base)) at = batch.base;
     const bool joins = first ? batch.base <= at && at < batch.end() : batch.base == at;
     if (!joins) return broken(fmt::format("got {} where {} was due", batch.text(), at.value));
     if (batch.end() > answer.high_watermark)

@@ -1,9 +1,10 @@
-// ConsumerView: what a consumer is given: batches without a hole from the offset that it asked for, nothing
-// beyond the high watermark, and no high watermark that falls within a leader's epoch.
+// ConsumerView: what a consumer is given: batches from the offset that it asked for, with no hole but of expired
+// records, nothing beyond the high watermark, and no high watermark that falls within a leader's epoch.
 #pragma once
 
 #include "sim/check/batch_facts.h"
 
+#include <functional>
 #include <map>
 #include <string>
 #include <utility>
@@ -23,8 +24,10 @@ struct Consumed {
 
 class ConsumerView {
  public:
+  using HasExpired = std::function<bool(Offset from, Offset to)>;
   // Answers to one consumer, in their order. Empty, or what is wrong.
-  std::string consumed(int consumer, const PartitionKey& key, const Consumed& answer);
+  std::string consumed(int consumer, const PartitionKey& key, const Consumed& answer,
+                       const HasExpired& has_expired = {});
 
  private:
   struct Seen {

@@ -7,8 +7,11 @@
 namespace kontiki::sim {
 
 void Watch::consumed(int consumer, const PartitionKey& key, const Consumed& answer) {
-  if (!compacts(key.topic)) judge("consumer view", view.consumed(consumer, key, answer));
+  const auto has_expired = [&](Offset from, Offset to) { return expiry.covers(key, from, to, ledger); };
+  if (!compacts(key.topic)) judge("consumer view", view.consumed(consumer, key, answer, has_expired));
   for (const BatchFacts& batch : answer.batches) {
+    // An expired batch keeps only the records that wait for a move. A marker stands for a gap at the log's end.
+    if ((batch.lacks_records || batch.is_control) && has_expired(batch.base, batch.end())) continue;
     if (!compacts(key.topic)) seen(key, batch, fmt::format("consumer {}", consumer));
     records_consumed_ += static_cast<std::uint64_t>(batch.count);
     if (answer.from_follower) records_from_followers_ += static_cast<std::uint64_t>(batch.count);

@@ -7,6 +7,7 @@
 #include "sim/check/deletions.h"
 #include "sim/check/exactly_once.h"
 #include "sim/check/exemptions.h"
+#include "sim/check/expiry.h"
 #include "sim/check/group_history.h"
 #include "sim/check/held_jobs.h"
 #include "sim/check/high_watermark.h"
@@ -43,6 +44,7 @@ class Watch {
   HighWatermark watermarks;
   Deletions deletions;
   MetadataHistory topics;
+  Expiry expiry;
   GroupHistory groups;
   TransactionHistory transactions;
   WholeLogs whole_logs;

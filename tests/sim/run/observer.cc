@@ -128,14 +128,17 @@ void Observer::find_queues() {
     const WholeLogs::Topic* topic = watch_.whole_logs.topic(group.key.topic);
     if (topic == nullptr) continue;
     if (std::ranges::count(queues_, group.id, &Queue::id) == 0)
-      queues_.push_back({group.id, &watch_.whole_logs.partition(group.key), topic->segment_bytes});
+      queues_.push_back({group.id, group.key, &watch_.whole_logs.partition(group.key), topic->segment_bytes});
   }
 }
 
 void Observer::sample_queues(bool are_clocks_right) {
-  for (std::size_t i = 0; i < cluster_.size() && !queues_.empty(); ++i)
-    if (cluster_.runs(i) && cluster_.node(i).owns_stream(sim_.scheduler().current_stream()))
-      for (const Queue& queue : queues_) sample_queue(i, queue, are_clocks_right);
+  for (std::size_t i = 0; i < cluster_.size(); ++i) {
+    if (!cluster_.runs(i) || !cluster_.node(i).owns_stream(sim_.scheduler().current_stream())) continue;
+    watch_.expiry.clock_shows(cluster_.node(i).clock().wall_ms(),
+                              SimClock::kWallStartMs + sim_.now_us() / 1000);
+    for (const Queue& queue : queues_) sample_queue(i, queue, are_clocks_right);
+  }
 }
 
 void Observer::sample_queue(std::size_t i, const Queue& queue, bool are_clocks_right) {
@@ -161,7 +164,9 @@ void Observer::sample_queue(std::size_t i, const Queue& queue, bool are_clocks_r
     for (const Entry& entry : *entries)
       WholeLogs::committed(whole, entry, are_clocks_right ? std::optional(now_ms) : std::nullopt);
   }
-  WholeLogs::seen(whole, i, replica.applied(), replica.first_offset(), start.next_offset);
+  // The expired records of held segments may go at any time, while the earliest offset stays.
+  const Offset kept = watch_.expiry.first_live(queue.key, replica.first_offset(), start.next_offset, whole.log);
+  WholeLogs::seen(whole, i, replica.applied(), kept, start.next_offset);
 }
 
 // A replica may have a snapshot of its state that is ahead of its log, after it lost what it had not synced:

@@ -50,6 +50,7 @@ class Observer {
 
   // For WholeLogs. A replica may drop records and die in the next moment, so the run calls sample_queues() after
   // every event. It looks at the partitions that the last find_queues() has found, on the node of that event.
+  // It also reads that node's clock for Expiry.
   void find_queues();
   void sample_queues(bool are_clocks_right);
 
@@ -70,6 +71,7 @@ class Observer {
   std::string replay(std::size_t node, std::size_t shard, storage::Store& store);
   struct Queue {
     LogId id;
+    PartitionKey key;
     WholeLogs::Partition* whole = nullptr;
     std::size_t segment_bytes = 0;
   };

@@ -193,6 +193,7 @@ bool Run::create_topic(const TopicPlan& topic) {
         create.id, {.name = topic.name,
                     .groups = share_groups(),
                     .segment_bytes = topic.forgets() ? static_cast<std::size_t>(topic.segment_bytes) : 0});
+  if (topic.forgets() && topic.retention_ms >= 0) watch_.expiry.follow(create.id, topic.retention_ms);
   if (topic.log_append_time) create.configs["message.timestamp.type"] = "LogAppendTime";
   if (topic.compacted) {
     create.configs["cleanup.policy"] = "compact";

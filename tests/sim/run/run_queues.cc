@@ -83,6 +83,8 @@ bool Run::create_queue(const std::string& name, std::int32_t partitions, metadat
                        std::vector<std::string> groups) {
   const Uuid id = Uuid::random(sim_.prng());
   const bool keeps_unfinished = configs.at("retention.unfinished") == "true";
+  if (!keeps_unfinished && configs.contains("retention.ms"))
+    watch_.expiry.follow(id, std::stoll(configs.at("retention.ms")));
   watch_.whole_logs.follow(id, {.name = name,
                                 .groups = std::move(groups),
                                 .keeps_unfinished = keeps_unfinished,

@@ -1,0 +1,27 @@
+#include "sim/check/expiry.h"
+
+#include <iterator>
+
+namespace kontiki::sim {
+
+bool Expiry::covers(const PartitionKey& key, Offset from, Offset to, const OffsetLedger& ledger) const {
+  if (!retention_ms_.contains(key.topic)) return false;
+  const OffsetLedger::Partition* known = ledger.find(key);
+  if (known == nullptr) return true;
+  auto at = known->lower_bound(from);
+  if (at != known->begin() && std::prev(at)->second.facts.end() > from) --at;
+  for (; at != known->end() && at->first < to; ++at)
+    if (!has_expired(key.topic, at->second.facts.max_timestamp)) return false;
+  return true;
+}
+
+Offset Expiry::first_live(const PartitionKey& key, Offset from, Offset to, const FoundLog& log) const {
+  if (from >= to || !retention_ms_.contains(key.topic)) return from;
+  const auto end_of = [](const Entry& entry) { return entry.header.next_offset(); };
+  for (auto at = std::ranges::upper_bound(log.entries, from, {}, end_of);
+       at != log.entries.end() && from < to && has_expired(key.topic, at->header.max_timestamp); ++at)
+    from = end_of(*at);
+  return std::min(from, to);
+}
+
+}  // namespace kontiki::sim
