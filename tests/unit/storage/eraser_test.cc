@@ -77,10 +77,10 @@ class EraserTest : public testing::Test {
     for (const Entry& entry : all_entries(world.store(), kOther)) left.emplace_back(entry.payload.text());
     EXPECT_TRUE(left == others);
   }
-  void mix_secrets_with_large_payloads(std::size_t secret_bytes) {
-    for (int i = 0; i < 20; ++i) {
+  void mix_secrets_with_large_payloads(std::size_t secret_bytes, int large_between = 4) {
+    for (int i = 0; i < 80 / large_between; ++i) {
       put(kLog, std::string(kSecret) + std::string(secret_bytes, '.') + std::string(kSecret));
-      put_others(4, 3000);
+      put_others(large_between, 3000);
     }
     put_others(80, 3000);
     expire_secrets();
@@ -126,7 +126,8 @@ TEST_F(EraserTest, AKeptFileLosesTheEdgesOfALargeRecord) {
 
 // Its batches are gone, so a list that is made anew would name no payload.
 TEST_F(EraserTest, AnErasedFileThatLosesItsListStays) {
-  mix_secrets_with_large_payloads(0);
+  // The header of a batch between two live payloads would stay, and show that the file has more batches.
+  mix_secrets_with_large_payloads(0, 1);
   const std::string kept = files_with_secret().front();
   run(kEraseSeconds);
   EXPECT_TRUE(dump_file(world.disk(), kept, [](std::string_view) {}).value_or(false));
