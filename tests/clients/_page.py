@@ -17,7 +17,7 @@ RESULTS = Path(__file__).resolve().parent / "results.json"
 PAGE = ROOT / "docs/reference/kafka-support.md"
 API_VERSIONS = 18
 SHARE_FETCH = 78
-MARKS = {"works": "yes", "lacks": "–", "fails": "**fails**"}
+MARKS = {"works": "", "lacks": "", "fails": "**fails:** "}
 
 
 def api_names():
@@ -58,14 +58,14 @@ def span(low, high):
 
 
 def clients_part(results):
-    """The tables of clients, with numbered notes for every cell that is not a plain yes."""
+    """The tables of clients, which name only those that do not plainly pass, with numbered notes."""
     clients = results["clients"]
     notes = []
 
-    def mark(outcome):
+    def mark(client, outcome):
         if outcome is None:
-            return "not run"
-        text = MARKS[outcome["outcome"]]
+            return f"**not run:** {client}"
+        text = MARKS[outcome["outcome"]] + client
         if not outcome["note"]:
             return text
         if outcome["note"] not in notes:
@@ -75,11 +75,17 @@ def clients_part(results):
     lines = [row(["client", "version", "from"]), row(["---"] * 3)]
     lines += [row([one["name"], one["version"], one["origin"]]) for one in clients]
     for section in dict.fromkeys(one["section"] for one in results["capabilities"]):
-        lines += ["", f"### {section}", "", row(["", *(one["name"] for one in clients)]), row(["---"] * (len(clients) + 1))]
+        lines += ["", f"### {section}", "", row(["scenario", "clients that cannot", "passes with a note"]), row(["---"] * 3)]
         for capability in results["capabilities"]:
             if capability["section"] == section:
-                cells = (mark(found.get((capability["name"], one["key"]))) for one in clients)
-                lines.append(row([capability["text"], *cells]))
+                cannot, noted = [], []
+                for one in clients:
+                    outcome = found.get((capability["name"], one["key"]))
+                    if outcome is None or outcome["outcome"] != "works":
+                        cannot.append(mark(one["name"], outcome))
+                    elif outcome["note"]:
+                        noted.append(mark(one["name"], outcome))
+                lines.append(row([capability["text"], ", ".join(cannot), ", ".join(noted)]))
     lines += [""] + [f"{number}. {note}." for number, note in enumerate(notes, 1)]
     return lines
 
@@ -89,8 +95,8 @@ def page(served, results):
     lines = ["# What of Kafka is there", "",
              "<!-- Written by `make kafka-support`; do not edit. -->", "",
              "The first table is what a running broker answers to ApiVersions. The others are results of real clients against a",
-             "cluster of three brokers (`make clients`). *yes*: the scenario in `tests/clients` passes.",
-             "–: the client cannot do that by itself; the number says why.", "",
+             "cluster of three brokers (`make clients`). **Each client passes each scenario, unless its row names it.**",
+             "A number points to the reason at the end of the page.", "",
              "## APIs and the versions served", "", row(["key", "API", "versions"]), row(["---"] * 3)]
     lines += [row([str(key), names.get(key, "?"), span(low, high)]) for key, low, high in sorted(served)]
     lines += ["", "Versions 0 to 2 of Produce are listed and refused, as in Kafka: without them librdkafka up to 2.11.0 does not",
