@@ -138,6 +138,8 @@ TEST_F(EraserTest, AnErasedFileThatLosesItsListStays) {
 }
 
 TEST_F(EraserTest, RestartsDoNotPostponeIt) {
+  // A store without marks would count as one of an older release, which is erased anyway.
+  run(1);
   put(kLog, std::string(kSecret));
   put_others(3, 100);
   expire_secrets();
