@@ -57,6 +57,12 @@ class UpgradeQueues(CommandTest):
         self.assertEqual(health["level_held_back_by"], [])
         self.wait_for_work()
 
+    def assert_restored_follower_waits(self):
+        self.do(f"restore {self.home / 'saved'} --topic jobs --as copy")
+        self.assertEqual(self.do("consume copy --share copy -e").split(), ["part", "other"])
+        self.do("queue job run-all copy --why batch --yes")
+        self.assertEqual(self.do("consume copy --share copy -n 1").split(), ["join"])
+
     def test_next_settles_and_takes_at_a_leader_of_the_release(self):
         self.do("queue create jobs --ordered")
         self.do("produce jobs --key-delimiter :", stdin="k:a\nk:b\nk:c\n")
@@ -86,11 +92,16 @@ class UpgradeQueues(CommandTest):
         self.do("produce jobs --batch parts", stdin="part\n")
         self.do("produce jobs --after parts", stdin="join\n")
         self.do("produce jobs", stdin="other\n")
-        # The release cannot carry batches, so its backup fails. Its worker obeys them.
+        # The release cannot carry batches, so its backup fails if it saves the states of jobs. Its worker obeys them.
         at = ("-b", self.addresses(self.all))
         backup = subprocess.run([RELEASED, "backup", self.home / "saved", "--records", *at], capture_output=True,
                                 timeout=HANG_SECONDS, check=False)
-        self.assertNotEqual(backup.returncode, 0)
+        if subprocess.check_output([RELEASED, "--version"], text=True).split()[1] == "0.1.0":
+            self.assertEqual(backup.returncode, 0)
+            self.assert_restored_follower_waits()
+        else:
+            self.assertIn(b"UNSUPPORTED_VERSION", backup.stderr)
+            self.assertNotEqual(backup.returncode, 0)
         work = subprocess.run([RELEASED, "consume", "jobs", "--share", "jobs", "-n", "3", *at], capture_output=True,
                               text=True, timeout=HANG_SECONDS, check=True)
         self.assertEqual(work.stdout.split(), ["part", "other", "join"])
