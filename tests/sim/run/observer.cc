@@ -165,7 +165,8 @@ void Observer::sample_queue(std::size_t i, const Queue& queue, bool are_clocks_r
       WholeLogs::committed(whole, entry, are_clocks_right ? std::optional(now_ms) : std::nullopt);
   }
   // The expired records of held segments may go at any time, while the earliest offset stays.
-  const Offset kept = watch_.expiry.first_live(queue.key, replica.first_offset(), start.next_offset, whole.log);
+  const Offset kept =
+      watch_.expiry.first_live(queue.key, replica.first_offset(), start.next_offset, whole.log);
   WholeLogs::seen(whole, i, replica.applied(), kept, start.next_offset);
 }
 
