@@ -22,7 +22,6 @@ struct PeerServer::Incoming {
   env::Address address = {};  // of one that is no seed, as it said
   Uuid folder = {};
   std::uint64_t process = 0;
-  std::int64_t accepted_us = 0;
   Uuid cluster_id = {};
   env::TimerId greeting_timer = env::TimerId::kNone;
   std::int64_t reported_us = 0;  // when Liveness was last told
@@ -65,12 +64,17 @@ void PeerServer::abandon(NodeId slot, const char* why) {
 }
 
 // A late hello of a dead process withdraws the leaderships of the living one. New connections announce them again.
-void PeerServer::close_younger_process(const Hello& hello, std::int64_t accepted_us) {
+// Nothing tells which process is the living one: a shard that hangs also accepts its connections late.
+void PeerServer::close_other_processes(const Hello& hello) {
+  if (hello.process == 0) return;
   for (std::size_t i = 0; i < places_.size(); ++i)
-    node_.executors_[i]->post([this, i, slot = hello.slot, process = hello.process, accepted_us] {
-      for (auto& incoming : places_[i].connections)
-        if (incoming->slot == slot && incoming->process != process && incoming->accepted_us >= accepted_us)
-          close(*incoming, "the hello of an earlier process came late");
+    node_.executors_[i]->post([this, i, slot = hello.slot, process = hello.process] {
+      for (auto& incoming : places_[i].connections) {
+        if (incoming->slot != slot || incoming->process == process) continue;
+        // The broker has just said hello, so it must not count as lost.
+        incoming->slot = kNoNode;
+        close(*incoming, "another process of its broker has said hello");
+      }
     });
 }
 
@@ -170,7 +174,6 @@ void PeerServer::accepted(std::size_t executor, std::unique_ptr<env::Connection>
   if (!has_room(executor, *connection)) return;
   auto incoming = std::make_unique<Incoming>();
   incoming->executor = executor;
-  incoming->accepted_us = node_.clock_.monotonic_us();
   incoming->connection = std::move(connection);
   Incoming& from = *incoming;
   places_[executor].connections.push_back(std::move(incoming));
@@ -318,14 +321,14 @@ bool PeerServer::greet(Incoming& from, const Hello& hello) {
   from.folder = hello.incarnation;
   from.process = hello.process;
   from.cluster_id = hello.cluster_id;
-  node_.executors_[0]->post([this, hello, accepted_us = from.accepted_us] {
+  node_.executors_[0]->post([this, hello] {
     node_.founding_->met_cluster(
         hello.cluster_id);  // first: the seeds' founding may be complete with this one
     node_.founding_->met(hello.slot, hello.incarnation);
     const auto& admitted = node_.admission_->admitted();  // it may have changed its mind since
     if (admitted == nullptr || admitted->has(hello.slot, hello.address, hello.incarnation))
       node_.liveness_->greeted(hello);
-    close_younger_process(hello, accepted_us);
+    close_other_processes(hello);
   });
   for (auto& shard : node_.shards_)
     shard->executor().post([&shard = *shard, slot = hello.slot] { shard.parts().links.reconnected(slot); });
@@ -358,7 +361,6 @@ void PeerServer::move(Incoming& from, std::size_t executor, const SharedRoster& 
   moved->address = from.address;
   moved->folder = from.folder;
   moved->process = from.process;
-  moved->accepted_us = from.accepted_us;
   moved->cluster_id = from.cluster_id;
   moved->reported_us = from.reported_us;
   from.closed = true;

@@ -54,7 +54,7 @@ class PeerServer {
 
   bool is_stranger(const Incoming& from) const;
   void close_strangers(std::size_t executor);
-  void close_younger_process(const Hello& hello, std::int64_t accepted_us);
+  void close_other_processes(const Hello& hello);
   bool has_room(std::size_t executor, const env::Connection& connection) const;
   void accepted(std::size_t executor, std::unique_ptr<env::Connection> connection);
   void read(Incoming& from);
