@@ -27,7 +27,8 @@ TEST(ReplacedConnection, ALateAppendOfAnEndedProcessLeavesNoLeaderBehind) {
   world.restart(leader);
   const Replica& follower = *world.host(followers[0]).replicas.at(kLog);
   const Index before = follower.core().last_index();
-  ASSERT_TRUE(world.simulation.run_until([&] { return follower.core().last_index() > before; }, 400'000));
+  world.simulation.run_for(400'000);
+  EXPECT_EQ(follower.core().last_index(), before) << "the new hello closes the old connection";
 
   network.heal_all();
   EXPECT_NE(world.wait_for_leader(kLog), 0);
