@@ -69,12 +69,9 @@ void PeerServer::close_other_processes(const Hello& hello) {
   if (hello.process == 0) return;
   for (std::size_t i = 0; i < places_.size(); ++i)
     node_.executors_[i]->post([this, i, slot = hello.slot, process = hello.process] {
-      for (auto& incoming : places_[i].connections) {
-        if (incoming->slot != slot || incoming->process == process) continue;
-        // The broker has just said hello, so it must not count as lost.
-        incoming->slot = kNoNode;
-        close(*incoming, "another process of its broker has said hello");
-      }
+      for (auto& incoming : places_[i].connections)
+        if (incoming->slot == slot && incoming->process != process)
+          close(*incoming, "another process of its broker has said hello");
     });
 }
 

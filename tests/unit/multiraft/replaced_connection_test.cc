@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 namespace kontiki::multiraft::test {
 namespace {
 
@@ -27,6 +29,12 @@ TEST(ReplacedConnection, ALateAppendOfAnEndedProcessLeavesNoLeaderBehind) {
   world.restart(leader);
   const Replica& follower = *world.host(followers[0]).replicas.at(kLog);
   const Index before = follower.core().last_index();
+  const Host& host = world.host(followers[0]);
+  const int changes = host.node_changes;
+  // The new hello takes the broker down and up. The old connection may still deliver an append until it is closed.
+  ASSERT_TRUE(world.simulation.run_until([&] { return host.node_changes >= changes + 2; }, 100'000));
+  const auto is_down = [&] { return std::ranges::count(host.node->alive(), NodeId(leader)) == 0; };
+  EXPECT_TRUE(world.simulation.run_until(is_down, 1'000)) << "its end must take the broker down once more";
   world.simulation.run_for(400'000);
   EXPECT_EQ(follower.core().last_index(), before) << "the new hello closes the old connection";
 
