@@ -32,6 +32,8 @@ class TierLostState(BucketTest):
         broker.stop()
         broker.start()
         broker.wait_ready()
+        # The figures count a partition only once this broker leads it.
+        wait_until("the broker leads the partition", lambda: self.figure(broker, "bucket_bytes") > 0)
         wait_until("the disk has lost them", lambda: self.figure(broker, "local_bytes") < 3 << 20, 150)
         self.assertEqual(self.values("t --from beginning"), VALUES)
         self.assertGreater(self.figure(broker, "downloaded_bytes_total"), 3 << 20)
