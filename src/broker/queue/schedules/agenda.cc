@@ -88,6 +88,10 @@ void Agenda::wake(std::int64_t delay_ms) {
   timer_.within(std::max(delay_ms, rests_until_ms_ - shard_.clock().steady_ms()));
 }
 
+void Agenda::set_timer(std::int64_t now_ms) {
+  if (!by_time_.empty()) wake(std::clamp<std::int64_t>(first_ms() - now_ms, 0, kAgendaSleepMsMax));
+}
+
 void Agenda::step() {
   if (shard_.is_stopped()) return;
   read_last_jobs();
@@ -99,7 +103,7 @@ void Agenda::step() {
     if (shard_.clock().steady_ms() < rests_until_ms_) break;
     look(by_time_.begin()->second, *now_ms);
   }
-  if (!by_time_.empty()) wake(std::clamp<std::int64_t>(first_ms() - *now_ms, 0, kAgendaSleepMsMax));
+  set_timer(*now_ms);
 }
 
 void Agenda::look(Index id, std::int64_t now_ms, bool knows_last_job) {

@@ -39,11 +39,13 @@ class Agenda : public std::enable_shared_from_this<Agenda> {
 
   // The schedule is new or has changed.
   void look_at(Index schedule);
-  void wake(std::int64_t delay_ms = 0);
+  // The next step comes no later than the first look is due, if the clock goes on from `now_ms`.
+  void set_timer(std::int64_t now_ms);
   // No earlier time waits for a job that is not proposed yet.
   std::int64_t first_ms() const;
 
  private:
+  void wake(std::int64_t delay_ms = 0);
   void step();
   void look(Index id, std::int64_t now_ms, bool knows_last_job = false);
   void read_last_jobs();

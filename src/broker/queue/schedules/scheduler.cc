@@ -6,7 +6,6 @@
 #include "broker/shard/shard_context.h"
 
 #include <algorithm>
-#include <cstdlib>
 #include <set>
 #include <utility>
 
@@ -14,7 +13,6 @@ namespace kontiki::broker {
 namespace {
 
 constexpr std::int64_t kSchedulerWatchUs = 1'000'000;
-constexpr std::int64_t kSchedulerStepMs = 50;  // of the clock, after which the timers are set again
 constexpr std::int64_t kForgetPatienceUs = 5'000'000;
 
 }  // namespace
@@ -50,18 +48,19 @@ void Scheduler::schedule_changed(LogId partition, Index schedule) {
 }
 
 // The timers go by the steady clock, so a step of the wall clock makes them wrong.
+// An agenda may have seen a step that was undone before this watch, so each watch sets all timers.
 void Scheduler::watch_clock() {
   watch_ = Deadlines::Id::kNone;
   if (agendas_.empty()) return;
   watch_ = shard_.deadlines().after(kSchedulerWatchUs, [this] { watch_clock(); });
+  const auto now_ms = times_.now_ms();
   const auto offset_ms =
-      times_.now_ms().transform([this](std::int64_t ms) { return ms - shard_.clock().steady_ms(); });
-  if (offset_ms && offset_ms_ && std::abs(*offset_ms - *offset_ms_) <= kSchedulerStepMs) return;
+      now_ms.transform([this](std::int64_t ms) { return ms - shard_.clock().steady_ms(); });
   const bool went_back = offset_ms && offset_ms_ && *offset_ms_ - *offset_ms > ClusterClock::kSmallStepMs;
   offset_ms_ = offset_ms;
-  if (!offset_ms) return;
+  if (!now_ms) return;
   for (const auto& [partition, agenda] : agendas_) {
-    agenda->wake();
+    agenda->set_timer(*now_ms);
     if (!went_back) continue;
     // The look reports a schedule that rests now.
     for (const Index schedule : shard_.cluster().schedules().ids_in(partition)) agenda->look_at(schedule);

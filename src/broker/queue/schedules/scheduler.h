@@ -39,8 +39,8 @@ class Scheduler {
   PlannedTimes times_;
   std::map<LogId, std::shared_ptr<Agenda>> agendas_;  // bounded by the partitions that the shard leads
   Deadlines::Id watch_ = Deadlines::Id::kNone;
-  std::optional<std::int64_t>
-      offset_ms_;  // of the due time to the steady clock, by which the agendas have set their timers
+  // The last watch found the due time this far ahead of the steady clock.
+  std::optional<std::int64_t> offset_ms_;
 };
 
 }  // namespace kontiki::broker
