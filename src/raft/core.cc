@@ -127,9 +127,9 @@ void Core::send(std::vector<Message>& out, NodeId to, Term term, decltype(Messag
 bool Core::needs_tick() const {
   if (role_ != Role::kLeader) return leader_ == kNoNode && (may_campaign() || in_doubt());
   if (transfer_to_ != kNoNode || !reads_.empty() || !is_quorum_alive()) return true;
-  return std::any_of(peers_.begin(), peers_.end(), [&](const Progress& peer) {
-    return is_alive(peer.peer) && peer.mode != PeerStatus::Mode::kSnapshot && is_behind(peer);
-  });
+  // Only a tick measures the lag, and one answer can bring a peer from a snapshot to the log's end.
+  return std::any_of(peers_.begin(), peers_.end(),
+                     [&](const Progress& peer) { return is_alive(peer.peer) && is_behind(peer); });
 }
 
 std::vector<PeerStatus> Core::peers() const {
