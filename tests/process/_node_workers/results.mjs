@@ -69,17 +69,19 @@ export async function progressAndResultsPassABlockedEventLoop() {
         while (showNow(added[index].id)[field] !== JSON.stringify(value)) block(300);
     };
     const results = ["small", "large".repeat(1000)];
+    // Each last try comes in a request of its own, and these can overtake each other.
+    const started = [];
     const handle = ({ data, progress }) => {
-        if (data < 2) return results[data];
-        results.forEach((result, index) => blockUntil(index, "result", result));
+        if (started.push(data) < 3) return results[started.length - 1];
+        results.forEach((result, turn) => blockUntil(started[turn], "result", result));
         assert.throws(() => progress("é".repeat(512)), /1026 bytes/);
         for (const total of [1000, 2000]) {
             for (let done = 1; done <= total; done++) progress({ done });
-            blockUntil(2, "progress", { done: total });
+            blockUntil(data, "progress", { done: total });
         }
     };
     const worker = work(handle, { concurrency: 3 });
-    await queue.wait(added[2]);
+    for (const one of added) await queue.wait(one);
     await worker.end();
 }
 
