@@ -4,6 +4,6 @@
 
 namespace kontiki::cli {
 
-inline constexpr const char* kVersion = "0.6.0";
+inline constexpr const char* kVersion = "0.7.0";
 
 }  // namespace kontiki::cli

@@ -34,6 +34,7 @@ constexpr auto kFeaturesOfLevels = std::to_array<std::string_view>({
     "ends of jobs that survive a restart, results, progress, priorities",
     "tiered topics, compacted topics that keep no empty batches, compression.type, more broker defaults for topics, "
     "publishing events, cancelling all ready jobs, waits for jobs, stored tries of jobs, batches",
+    "one earliest offset for all replicas",
 });
 static_assert(kFeaturesOfLevels.size() == kLevelMax + 1, "each level says what it brings");
 

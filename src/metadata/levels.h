@@ -90,7 +90,12 @@ inline constexpr std::uint32_t kLevelOfBatches = 11;
 inline constexpr std::uint32_t kLevelOfCompression = 11;
 // The stored broker defaults of compression, rolling, cleanup, timestamps and in-sync replicas.
 inline constexpr std::uint32_t kLevelOfTopicDefaults = 11;
-inline constexpr std::uint32_t kLevelMax = 11;  // known to this program
+inline constexpr std::uint32_t kLevelOfSharedStarts = 12;
+inline constexpr std::uint32_t kLevelOfAgreedSettings = 12;
+inline constexpr std::uint32_t kLevelOfOrderedResults = 12;
+inline constexpr std::uint32_t kLevelOfGuardedSubscriptions = 12;
+inline constexpr std::uint32_t kLevelOfLongRetries = 12;
+inline constexpr std::uint32_t kLevelMax = 12;  // known to this program
 
 // What a level brings, for people. Requires level <= kLevelMax.
 std::string_view features_of_level(std::uint32_t level);

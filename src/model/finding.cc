@@ -50,6 +50,12 @@ constexpr auto kFindingRows = std::to_array<FindingRow>({
     {"wrong_bucket", Severity::kDegraded},
     {"missing_object", Severity::kDegraded},
     {"too_many_objects", Severity::kDegraded},
+    {"not_compacted", Severity::kWarning},
+    {"different_settings", Severity::kDegraded},
+    {"left_out_objects", Severity::kWarning},
+    {"unfinished_restore", Severity::kDegraded},
+    {"split_keys", Severity::kWarning},
+    {"few_replicas", Severity::kWarning},
 });
 static_assert(kFindingRows.size() == kFindingKinds);
 

@@ -55,8 +55,14 @@ enum class FindingKind : std::uint8_t {
   kWrongBucket = 31,
   kMissingObject = 32,
   kTooManyObjects = 33,
+  kNotCompacted = 34,
+  kDifferentSettings = 35,
+  kLeftOutObjects = 36,
+  kUnfinishedRestore = 37,
+  kSplitKeys = 38,
+  kFewReplicas = 39,
 };
-inline constexpr std::size_t kFindingKinds = 34;
+inline constexpr std::size_t kFindingKinds = 40;
 
 // From bad to harmless. Only the first two fail `kontiki cluster health`.
 enum class Severity : std::uint8_t { kUnavailable = 0, kDegraded = 1, kWarning = 2, kNote = 3 };
