@@ -37,7 +37,7 @@ function stripe(shares, props) {
 /** The bar, and below it the numbers, which are its legend. @param {string} queue @param {Batch} batch */
 export function batchBar(queue, batch) {
   const { name, total } = batch;
-  if (total === 0) return muted("It has followers, and no members.");
+  if (total === 0) return muted("It has followers, and no members. So its followers do not wait.");
   const numbers = PARTS.map((part) => {
     const words = `${count(batch[part])} ${part}`;
     // Only this count equals the length of a list. A failed member may be dead, cancelled or purged.

@@ -31,6 +31,7 @@ export function handleLetters(topic, way, title, choice, done) {
     action: verb,
     destroys: way === "drop",
     change: async (_, progress) => {
+      const warnings = new Set();
       for (let total = 0, left = 0, { ranges } = choice; ;) {
         /** @type {Handled} */
         const {
@@ -38,12 +39,14 @@ export function handleLetters(topic, way, title, choice, done) {
           is_complete,
           rest,
           without_value = 0,
+          warning,
         } = await send("POST", topicPath(topic, `/dead-letters/${way}`), { ...choice, ranges });
         total += count;
         ranges = rest;
         left += without_value;
         const remark = left > 0 ? ` Left out ${plural(left, "letter")} without a copy of the job.` : "";
-        const sentence = `${past} ${plural(total, "dead letter")}.${remark}`;
+        if (warning) warnings.add(warning);
+        const sentence = [`${past} ${plural(total, "dead letter")}.${remark}`, ...warnings].join(" ");
         if (is_complete || !progress(`${sentence} Close this dialog to stop.`)) return sentence;
       }
     },

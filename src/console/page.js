@@ -6,6 +6,8 @@ import { byId, h, update } from "./dom.js";
 
 const POLL_MS = 5000;
 const TOAST_MS = 6000;
+// A long warning needs more time to be read.
+const TOAST_MS_PER_LETTER = 100;
 
 /** Addresses of pages. The names of groups may hold anything, so they travel in the query. */
 export const routes = {
@@ -48,7 +50,8 @@ let toastTimer = 0;
 export function toast(sentence) {
   update(byId("toast"), h("p", {}, sentence));
   clearTimeout(toastTimer);
-  toastTimer = window.setTimeout(() => update(byId("toast")), TOAST_MS);
+  const shownMs = Math.max(TOAST_MS, TOAST_MS_PER_LETTER * sentence.length);
+  toastTimer = window.setTimeout(() => update(byId("toast")), shownMs);
 }
 
 export class Page {

@@ -14,6 +14,8 @@ namespace kontiki::kafka {
 
 inline constexpr std::string_view kResultJobHeader = "__result.job";
 inline constexpr std::string_view kResultErrorHeader = "__result.error";
+// A member of a batch has this header, without a value, if the key is its unique id.
+inline constexpr std::string_view kResultUniqueHeader = "__result.unique";
 
 // The value of kResultJobHeader.
 struct ResultJob {

@@ -30,6 +30,11 @@ bool is_batch_name(std::string_view name) {
   return !name.empty() && name.size() <= kBatchNameBytesMax && is_utf8(name);
 }
 
+bool is_step_of(std::string_view flow, std::string_view batch) {
+  return batch.size() > flow.size() + 1 && batch.starts_with(flow) && batch[flow.size()] == '/' &&
+         batch.find_first_not_of("0123456789", flow.size() + 1) == std::string_view::npos;
+}
+
 BatchFields BatchFields::of(const RecordBatchView::Record& record) {
   BatchFields fields;
   for_each_header(record, [&fields](const RecordHeader& header) {

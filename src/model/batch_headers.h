@@ -17,6 +17,8 @@ inline constexpr std::string_view kAfterHeader = "x-opt-after";
 inline constexpr std::string_view kWhenHeader = "x-opt-when";
 // A redrive or a merge gives this header to a member or a follower that it brings back. See returned_mark().
 inline constexpr std::string_view kReturnedHeader = "__batch.returned";
+// The libraries give this header to the first job of a flow that has a name. Its value is that name.
+inline constexpr std::string_view kBeginsFlowHeader = "kontiki-begins-flow";
 
 inline constexpr std::size_t kBatchNameBytesMax = 256;
 inline constexpr std::string_view kReasonOfDeadFollower = "a member of its batch has failed";
@@ -28,6 +30,8 @@ std::optional<When> parse_when(std::string_view text);
 std::string_view when_text(When when);
 
 bool is_batch_name(std::string_view name);
+// The steps of a flow are the batches FLOW/1, FLOW/2 and so on.
+bool is_step_of(std::string_view flow, std::string_view batch);
 // The header kReturnedHeader is none of these.
 inline bool is_batch_header(std::string_view name) {
   return name == kBatchHeader || name == kAfterHeader || name == kWhenHeader;

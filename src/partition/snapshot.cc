@@ -27,6 +27,8 @@ constexpr std::uint16_t kResultsVersion = 12;
 constexpr std::uint16_t kPrioritiesVersion = 13;
 constexpr std::uint16_t kTriesVersion = 14;
 constexpr std::uint16_t kBatchesVersion = 15;
+// The version 16 is that of Tier, which wraps any other.
+constexpr std::uint16_t kFirstAddsVersion = 17;
 
 share::Form form_of_groups(std::uint16_t version) {
   return version >= kParkedJobsVersion ? share::Form::kLong : share::Form::kShort;
@@ -55,21 +57,22 @@ Slice Partition::snapshot(const RecentEnds* ends, const TryLog* tries) const {
   const bool has_queue_state =
       has_jobs_state || !uniqueness_->is_empty() || share_groups_->has_reasons() || moves_->has_queue_plans();
   const PlanForm form = has_queue_state ? PlanForm::kLong : moves_->shortest_form();
-  const std::uint16_t version = has_batches                  ? kBatchesVersion
-                                : has_tries                  ? kTriesVersion
-                                : has_priorities             ? kPrioritiesVersion
-                                : has_results                ? kResultsVersion
-                                : has_ends                   ? kJobEndsVersion
-                                : has_level9_state           ? kLevel9Version
-                                : has_gaps                   ? kGapsVersion
-                                : has_level8_state           ? kLevel8Version
-                                : has_jobs_state             ? kParkedJobsVersion
-                                : has_queue_state            ? kQueuesVersion
-                                : form == PlanForm::kLong    ? kRedriveVersion
-                                : !moves_->is_empty()        ? kMovesVersion
-                                : !share_groups_->is_empty() ? kShareGroupsVersion
-                                : !transactions_->is_empty() ? kTransactionsVersion
-                                                             : kPlainVersion;
+  const std::uint16_t version = batches().has_level12_state() ? kFirstAddsVersion
+                                : has_batches                 ? kBatchesVersion
+                                : has_tries                   ? kTriesVersion
+                                : has_priorities              ? kPrioritiesVersion
+                                : has_results                 ? kResultsVersion
+                                : has_ends                    ? kJobEndsVersion
+                                : has_level9_state            ? kLevel9Version
+                                : has_gaps                    ? kGapsVersion
+                                : has_level8_state            ? kLevel8Version
+                                : has_jobs_state              ? kParkedJobsVersion
+                                : has_queue_state             ? kQueuesVersion
+                                : form == PlanForm::kLong     ? kRedriveVersion
+                                : !moves_->is_empty()         ? kMovesVersion
+                                : !share_groups_->is_empty()  ? kShareGroupsVersion
+                                : !transactions_->is_empty()  ? kTransactionsVersion
+                                                              : kPlainVersion;
   ByteWriter out = begin_saved_state(kMagic, version);
   write_fields(out, PlainFields{}, applied_, started_term_, high_watermark_, log_start_, epochs_, producers_);
   if (version >= kTransactionsVersion) transactions_->write(out);
@@ -93,7 +96,7 @@ Result<void, RestoreError> Partition::restore(Bytes snapshot, RecentEnds* ends, 
   Tier saved_tier;
   const auto inside = saved_tier.take_from(snapshot);
   if (!inside) return unexpected(inside.error());
-  auto saved = open_saved_state(*inside, kMagic, kBatchesVersion);
+  auto saved = open_saved_state(*inside, kMagic, kFirstAddsVersion);
   if (!saved) return unexpected(saved.error());
   Partition restored(config_);
   RecentEnds restored_ends;
@@ -127,7 +130,10 @@ bool Partition::read_state(ByteReader& in, std::uint16_t version, RecentEnds& en
   if (version >= kLevel9Version && !rare_.edit().spent_keys.read(in)) return false;
   if (version >= kJobEndsVersion && !ends.read(in)) return false;
   if (version >= kTriesVersion && !tries.read(in)) return false;
-  if (version >= kBatchesVersion && !rare_.edit().batches.edit().applied.read(in)) return false;
+  if (version > kBatchesVersion && version < kFirstAddsVersion) return false;
+  if (version >= kBatchesVersion &&
+      !rare_.edit().batches.edit().applied.read(in, version >= kFirstAddsVersion))
+    return false;
   if (!in.at_end()) return false;
   if (log_start_ < Offset(0) || log_start_ > high_watermark_) return false;
   const bool has_epochs = !epochs_.starts().empty();

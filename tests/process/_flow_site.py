@@ -205,5 +205,5 @@ class FlowTest(MirrorTest):
         self.redrive(3)
         self.work("bad-b", "bad-join", "bad-last")
         self.await_counts("bad-1", accepted=3)
-        self.assertEqual(self.results("bad-1"), ["bad-a", "bad-c", "bad-b"])
+        self.assertEqual(self.results("bad-1"), ["bad-a", "bad-b", "bad-c"])
         self.take()

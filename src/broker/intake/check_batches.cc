@@ -7,6 +7,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <functional>
 #include <set>
 #include <utility>
 
@@ -51,6 +53,27 @@ std::string_view batch_of_original(Offset job, const partition::JoinBatches& joi
   return member ? std::string_view(state.batches().all().at(member->batch).name) : std::string_view();
 }
 
+// The name of a flow is no batch, so such a follower would run at once. `joined` has the batches of the earlier records.
+bool follows_name_of_flow(std::string_view after, const std::set<std::string, std::less<>>& joined,
+                          const partition::Partition& state) {
+  if (joined.contains(after) || state.pending_joins().has_members_of(after)) return false;
+  const auto batch = state.batches().find(after);
+  if (batch && state.batches().members().tally_of(*batch).runs > 0) return false;
+  const std::string first_step = std::string(after) + "/1";
+  return joined.contains(first_step) || state.pending_joins().has_members_of(first_step) ||
+         !state.batches().steps_of(after).empty();
+}
+
+// All steps of the earlier run have ended, but its `on_failure` is not decided yet. That takes a moment.
+bool is_about_to_end(const std::string& flow, const JobBatches& known) {
+  bool is_due = false;
+  for (const partition::BatchNumber step : known.steps_of(flow)) {
+    if (known.members().tally_of(step).open > 0) return false;
+    is_due |= known.due().contains(step);
+  }
+  return is_due;
+}
+
 std::optional<Refusal> refusal_for_room(const partition::JoinBatches& join, const Arrival& arrival) {
   const JobBatches& known = arrival.partition.batches();
   std::set<std::string_view> new_names;
@@ -82,7 +105,9 @@ std::optional<Refusal> check_batches(const OpenBatch& batch, const Arrival& arri
   const bool is_moved = arrival.origin == Origin::kMove;
   if (!is_moved && !facts.has_batch_headers) return std::nullopt;
   const Offset base = arrival.partition.log_end_offset();
-  JoiningJobs joining(std::string(arrival.topic), base, arrival.now_ms, is_moved);
+  JoiningJobs joining(std::string(arrival.topic), base, arrival.now_ms, is_moved,
+                      arrival.cluster.level() >= metadata::kLevelOfOrderedResults);
+  std::set<std::string, std::less<>> joined;
   const ProducedRecords none;
   const ProducedRecords& answers = facts.unique ? facts.unique->records : none;
   BadRecords bad;
@@ -101,6 +126,11 @@ std::optional<Refusal> check_batches(const OpenBatch& batch, const Arrival& arri
         batch_of_original(Offset(answer->offset), joining.command(), arrival.partition) != *fields.batch)
       mistake =
           "a job outside of this batch has the same unique id, so a follower would not wait for it: use another id";
+    if (!mistake && is_stored && !is_moved && fields.after && !kafka::last_header(record, kReturnedHeader) &&
+        follows_name_of_flow(*fields.after, joined, arrival.partition))
+      mistake = "after names a flow, so the job would run at once: name the flow's last step, such as NAME/2";
+    if (fields.batch && !joined.contains(*fields.batch)) joined.emplace(*fields.batch);
+    if (!is_stored && fields.batch && Offset(answer->offset) < base) joining.note_repeat_in(*fields.batch);
     if (mistake)
       bad.add(record.offset_delta, ErrorCode::kInvalidRecord, std::move(mistake));
     else if (is_stored)
@@ -111,7 +141,11 @@ std::optional<Refusal> check_batches(const OpenBatch& batch, const Arrival& arri
   if (joining.command().jobs.empty() || arrival.cluster.level() < metadata::kLevelOfBatches)
     return std::nullopt;
   if (auto refusal = is_moved ? std::nullopt : refusal_for_room(joining.command(), arrival)) return refusal;
-  facts.joins = std::move(joining).take();
+  partition::JoinBatches join = std::move(joining).take();
+  for (const std::string& flow : join.begun_flows)
+    if (!is_moved && is_about_to_end(flow, arrival.partition.batches()))
+      return Refusal{ErrorCode::kNotEnoughReplicas, "the earlier run of this flow is just ending: try again"};
+  facts.joins = std::move(join);
   return std::nullopt;
 }
 

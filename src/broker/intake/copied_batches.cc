@@ -157,7 +157,7 @@ void CopiedBatches::add(const RecordBatchView& batch) {
 // A forced promotion then finds each copied member in its batch, although the source's facts come later.
 void CopiedBatches::announce_jobs(const RecordBatchView& stored, bool is_moved) {
   if (place_.queue.empty()) return;
-  JoiningJobs joining(place_.queue, place_.end, place_.now_ms, is_moved);
+  JoiningJobs joining(place_.queue, place_.end, place_.now_ms, is_moved, place_.has_level12_rules);
   const auto unpacked =
       kafka::unpack_each(stored, limits::kRequestBytesMax, [&](const RecordBatchView::Record& record) {
         joining.add(place_.end + std::int64_t{record.offset_delta}, joining.fields_of(record), record);

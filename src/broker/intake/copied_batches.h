@@ -32,6 +32,7 @@ class CopiedBatches {
     // This is the name of a queue whose members and followers are announced. It is empty for any other topic.
     std::string queue = {};
     bool has_batches = false;
+    bool has_level12_rules = false;
   };
   CopiedBatches(kafka::CopyRecordsRequest::Partition fetched, const Place& place);
 

@@ -4,13 +4,16 @@
 #include "share/extremes.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace kontiki::broker::intake {
 
-JoiningJobs::JoiningJobs(std::string queue, Offset base, std::int64_t now_ms, bool is_moved)
+JoiningJobs::JoiningJobs(std::string queue, Offset base, std::int64_t now_ms, bool is_moved,
+                         bool has_level12_rules)
     : command_{.group = std::move(queue),
                .at_ms = std::clamp<std::int64_t>(now_ms, 0, share::kTimeMaxMs),
-               .base = base},
+               .base = base,
+               .has_level12_rules = has_level12_rules},
       is_moved_(is_moved) {}
 
 BatchFields JoiningJobs::fields_of(const RecordBatchView::Record& record) const {
@@ -27,6 +30,11 @@ void JoiningJobs::add(Offset job, const BatchFields& fields, const RecordBatchVi
   const Offset earlier = marked ? std::min(*marked, share::kOffsetMax) : kNoOffset;
   const std::string_view batch = fields.batch.value_or(""), after = fields.after.value_or("");
   const When when = fields.when.and_then(parse_when).value_or(When::kAccepted);
+  const auto begins =
+      command_.has_level12_rules && !mark ? kafka::last_header(record, kBeginsFlowHeader) : std::nullopt;
+  if (const std::string_view flow = begins ? as_text(begins->value.value_or(Bytes())) : std::string_view();
+      !flow.empty() && is_step_of(flow, batch))
+    command_.begun_flows.emplace_back(flow);
   if (!command_.jobs.empty()) {
     partition::JoinBatches::Jobs& row = command_.jobs.back();
     const Offset next_earlier = row.earlier == kNoOffset ? kNoOffset : row.earlier + (job - row.first);
@@ -37,6 +45,14 @@ void JoiningJobs::add(Offset job, const BatchFields& fields, const RecordBatchVi
     }
   }
   command_.jobs.push_back({job, job, std::string(batch), std::string(after), when, earlier});
+}
+
+partition::JoinBatches JoiningJobs::take() && {
+  std::erase_if(command_.begun_flows, [this](const std::string& flow) {
+    const auto batch = with_repeats_.lower_bound(flow + "/0");
+    return batch != with_repeats_.end() && is_step_of(flow, *batch);
+  });
+  return std::move(command_);
 }
 
 }  // namespace kontiki::broker::intake

@@ -55,7 +55,8 @@ void list_batch_facts(const partition::Partition& state, kafka::FactPage& page) 
     numbers[kafka::kFactWhen] = std::to_underlying(run.state.when);
     numbers[kafka::kFactReplacedAt] = run.state.replaced_at.value;
     numbers[kafka::kFactBatchNumber] = run.state.batch.value;
-    page.rows.push_back({run.first.value, run.last.value, std::move(numbers), Slice::copy_of(name)});
+    page.rows.push_back(
+        {run.first.value, run.last.value, std::move(numbers), Slice::copy_of(name), run.state.moved_by});
   }
   page.end_offset = end.value;
 }
@@ -73,7 +74,8 @@ bool take_batch_facts(const partition::Partition& state, const std::string& queu
         .batch = partition::BatchNumber(row.numbers[kafka::kFactBatchNumber]),
         .replaced_at = replaced_at > state.high_watermark() ? Offset(0) : replaced_at,
         .when = static_cast<When>(when),
-        .has_failed = has_failed == 1};
+        .has_failed = has_failed == 1,
+        .moved_by = row.moved_by};
     append_batch_row(wanted.rows, {{Offset(row.first_offset), Offset(row.last_offset), run},
                                    std::string(row.text.text())});
   }

@@ -5,6 +5,7 @@
 #include "broker/queue/shown_results.h"
 #include "broker/replicas/log_walk.h"
 #include "broker/shard/shard_context.h"
+#include "kafka/job_headers.h"
 #include "kafka/job_result.h"
 #include "share/parking/page.h"
 
@@ -98,7 +99,8 @@ class ResultSearch : public std::enable_shared_from_this<ResultSearch> {
     if (!show_stored_result(shard_, *shard_.host(partition_), record, job)) return;
     FoundResult& found = results_[place->second];
     bytes_ -= bytes_of_found(found);
-    found = {true, std::move(job.id), std::move(job.result), std::move(job.result_error)};
+    found = {true, std::move(job.id), std::move(job.result), std::move(job.result_error),
+             kafka::last_header(record, kafka::kResultUniqueHeader).has_value()};
     bytes_ += bytes_of_found(found);
     for (; bytes_ > kListedResultBytesMax && results_.size() > 1; results_.pop_back())
       bytes_ -= bytes_of_found(results_.back());

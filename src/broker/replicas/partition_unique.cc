@@ -4,7 +4,9 @@
 #include "broker/intake/intake.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/replicas/state_budget.h"
+#include "broker/shard/live_settings.h"
 #include "broker/shard/shard_context.h"
+#include "metadata/levels.h"
 #include "metadata/settings/group_configs.h"
 
 #include <algorithm>
@@ -87,8 +89,16 @@ void PartitionHost::forget_expired_ids() {
 void PartitionHost::forget_ended_batches() {
   if (partition_.batches().is_empty() || !serves() || !has_room() || is_copy()) return;
   const auto time = [](std::int64_t ms) { return std::clamp<std::int64_t>(ms, 0, share::kTimeMaxMs); };
-  const partition::ForgetBatches forget{time(shard_.dating_ms()), time(shard_.clock().due_ms()),
-                                        shard_.state_budget().room_of(id_).is_full()};
+  partition::ForgetBatches forget{time(shard_.dating_ms()), time(shard_.clock().due_ms()),
+                                  shard_.state_budget().room_of(id_).is_full()};
+  if (shard_.cluster().level() >= metadata::kLevelOfOrderedResults) {
+    const metadata::QueueRules rules = queue_settings().rules.value_or(metadata::QueueRules());
+    const metadata::Topic* letters = shard_.cluster().topic(rules.dead_letter_topic);
+    const std::int64_t letters_ms =
+        letters == nullptr ? 0 : topic_settings(letters->configs, shard_.options()).retention_ms;
+    forget.needs = partition::ForgetBatches::Needs{time(rules.results_ms),
+                                                   letters_ms < 0 ? share::kTimeMaxMs : time(letters_ms)};
+  }
   if (!partition_.batches().is_changed_by(forget)) return;
   const multiraft::Proposal proposal{.kind = EntryKind::kCommand, .payload = partition::encode(forget)};
   // It is refused while the lead is handed over. The next leader proposes one.

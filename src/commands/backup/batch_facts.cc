@@ -7,6 +7,28 @@
 #include <utility>
 
 namespace kontiki::commands {
+namespace {
+
+// A member without a record keeps its offset.
+std::int64_t restored_member(const RestoredOffsets& offsets, const TopicPartition& at, std::int64_t saved) {
+  const std::int64_t restored = offsets.translate(at, saved);
+  return offsets.translate(at, saved + 1) > restored ? restored : saved;
+}
+
+// The restore may move each of these members, and its first add, by another distance.
+void add_returned_members(const kafka::JobFact& row, const RestoredOffsets& offsets, const TopicPartition& at,
+                          std::vector<kafka::JobFact>& rows) {
+  for (std::int64_t saved = row.first_offset; saved <= row.last_offset; ++saved) {
+    const std::int64_t job = restored_member(offsets, at, saved);
+    const std::int64_t moved_by = job - restored_member(offsets, at, saved - row.moved_by);
+    if (saved > row.first_offset && rows.back().last_offset + 1 == job && rows.back().moved_by == moved_by)
+      rows.back().last_offset = job;
+    else
+      rows.push_back({job, job, row.numbers, row.text, moved_by});
+  }
+}
+
+}  // namespace
 
 BatchFields batch_fields_in(const RecordView& job) {
   if (header_in(job, "__dlq.errors.topic").value_or(job.topic) != job.topic) return {};
@@ -27,6 +49,10 @@ std::vector<kafka::SetFactsRequest> restored_batch_pages(const kafka::SetFactsRe
   const TopicPartition at{saved.topic, saved.partition};
   std::vector<kafka::JobFact> rows;
   for (const kafka::JobFact& row : saved.page.rows) {
+    if (row.moved_by != 0) {
+      add_returned_members(row, offsets, at, rows);
+      continue;
+    }
     const auto add = [&](OffsetRange range) {
       if (range.begin < range.end) rows.push_back({range.begin, range.end - 1, row.numbers, row.text});
     };

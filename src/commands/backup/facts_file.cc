@@ -26,6 +26,7 @@ std::string line_of_facts(const TopicPartition& at, const kafka::FactPage& page)
     const std::size_t cut = text.find(kBeforeTrace);
     if (!text.empty()) one["text"] = text.substr(0, cut);
     if (cut != std::string_view::npos) one["trace"] = text.substr(cut + 1);
+    if (row.moved_by != 0) one["moved_by"] = row.moved_by;
     rows.push_back(std::move(one));
   }
   return json::serialize(json::object{{"topic", at.topic},
@@ -42,6 +43,8 @@ kafka::JobFact saved_fact(const JsonFields& fields) {
   std::string text(fields.has("text") ? fields.text("text") : std::string_view());
   if (fields.has("trace")) text.append(1, kBeforeTrace).append(fields.text("trace"));
   if (!text.empty()) row.text = Slice::copy_of(as_bytes(text));
+  if (fields.has("moved_by"))
+    row.moved_by = fields.number("moved_by", row.last_offset - Syntax::kLongMax + 1, row.first_offset);
   if (fields.has("numbers"))
     for (const json::value& one : fields.array("numbers"))
       one.is_int64() ? row.numbers.push_back(one.get_int64())

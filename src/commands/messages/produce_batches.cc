@@ -1,7 +1,8 @@
 #include "commands/messages/produce_batches.h"
 
-#include "commands/connection/session.h"
+#include "cli/notice.h"
 #include "kafka_client/jobs/batch_fields.h"
+#include "kafka_client/jobs/batches.h"
 #include "kafka_client/jobs/queues.h"
 #include "model/time_headers.h"
 
@@ -74,6 +75,22 @@ std::optional<std::string> mistake_in_batch_fields(const RecordView& record) {
 std::string lacks_batches_text(const std::string& topic) {
   return fmt::format("need a queue with batches, and '{0}' is none; see `kontiki queue alter {0} --batches`",
                      topic);
+}
+
+void FollowedBatches::note(const RecordView& record) {
+  const auto after = kafka_client::batch_fields_in(record.headers).after;
+  if (after && names_.size() < kNamesMax) names_.emplace(*after);
+}
+
+void FollowedBatches::warn_of_empty_ones(Io& io, Session& session, const std::string& queue) const {
+  if (names_.empty()) return;
+  const auto empty = session.wait(kafka_client::empty_batches(session.client(), queue, names_));
+  if (!empty)
+    return cli::print_notice(io.err,
+                             "kontiki: warning: cannot check that the followed batches have members: {}\n",
+                             session.failure(empty.error()).message);
+  for (const std::string& name : *empty)
+    cli::print_notice(io.err, "kontiki: warning: {}\n", kafka_client::empty_batch_warning(queue, name));
 }
 
 }  // namespace kontiki::commands

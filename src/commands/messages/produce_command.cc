@@ -64,6 +64,7 @@ class LineParser {
     if (mistake)
       return failed(ExitCode::kUsage, fmt::format("line {} of the input is wrong: {}", lines_, *mistake));
     idle_.check_headers(*record);
+    if (has_batches_) followed_.note(*record);
     has_key_ |= record->key.has_value();
     return std::move(*record);
   }
@@ -71,6 +72,7 @@ class LineParser {
   // The same input comes again. Its warnings do not.
   void rewind() { lines_ = 0; }
   bool has_batches() const { return has_batches_; }
+  const FollowedBatches& followed() const { return followed_; }
 
   void print_warnings(bool drops_repeats) const {
     if (lines_ > 0 && !has_key_ && !options_.key_delimiter.empty())
@@ -122,6 +124,7 @@ class LineParser {
   bool is_json_;
   bool detects_;  // until the format is chosen or the warning is printed
   IdleInputs idle_;
+  FollowedBatches followed_;
   records::JsonRecord json_;
   std::uint64_t lines_ = 0;
   bool has_key_ = false;
@@ -245,6 +248,7 @@ Outcome<void> produce_input(Io& io, const ProduceOptions& options) {
   if (!read) sender.drop_kept();
   auto flushed = sender.flush();
   parser.print_warnings(*drops_repeats);
+  if (read && flushed) parser.followed().warn_of_empty_ones(io, sender.session(), options.topic);
   if (options.json) {
     json::object reasons;
     for (const auto& [error, of_error] : sender.failures_by_error())

@@ -191,6 +191,12 @@ Outcome<void> move_letters(Io& io, Session& session, const DlqOptions& options) 
                {{"topic", options.topic}, {"dry_run", how.is_dry_run}, {"messages", letters.moved()}});
   else
     fmt::print(io.out, "{} {}\n", verb, count_of(static_cast<std::size_t>(letters.moved()), "dead letter"));
+  const std::string left_out = letters.flows().left_out_text(options.topic);
+  if (!how.drops && how.target.empty() && !left_out.empty())
+    cli::print_notice(io.err, "kontiki: {}\n", left_out);
+  if (letters.flows().kept() == 0) return moved;
+  if (moved) return failed(ExitCode::kRefused, letters.flows().kept_text());
+  cli::print_notice(io.err, "kontiki: {}\n", letters.flows().kept_text());
   return moved;
 }
 
@@ -254,6 +260,7 @@ void add_dlq_commands(Syntax kontiki) {
                                      "kontiki dlq redrive dlq.jobs --rate 10\n"
                                      "kontiki dlq redrive dlq.jobs --reason timeout");
   auto& redriving = add_dlq_flags(redrive, move_letters);
+  redriving.move.passes_followers = true;
   redrive.name("--to TOPIC", redriving.move.target, "send them to this topic instead");
   redrive.number("--rate N", redriving.rate, 1, 1'000'000, "send at most this many a second (default 100)");
   const Syntax drop = dlq.command("drop", "Mark dead letters as done without sending them",

@@ -10,6 +10,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -68,11 +69,13 @@ Outcome<void> print_batch_results(Io& io, Session& session, const kafka_client::
                                   const BatchOptions& options) {
   std::string cursor;
   std::size_t missing = 0;
+  std::set<std::string> unique_ids;
   do {
     auto page = session.run(kafka_client::list_batch_results(session.client(), queue, options.name,
                                                              kafka_client::kBatchRowsMax, cursor));
     if (!page) return unexpected(page.error());
     for (const kafka_client::MemberResult& member : page->results) {
+      if (member.is_unique && member.id && !unique_ids.emplace(member.id->text()).second) continue;
       if (options.json)
         print_json(io.out, kafka_client::member_result_json(member));
       else

@@ -140,7 +140,8 @@ Task<Answer> finish_dead_letters(Call& call, bool drops) {
   std::string error;
   const JsonFields fields(body, error);
   const kafka_client::LetterMove how{.drops = drops,
-                                     .target = fields.has("to") ? std::string(fields.text("to")) : ""};
+                                     .target = fields.has("to") ? std::string(fields.text("to")) : "",
+                                     .passes_followers = true};
   if (fields.has("to") && !is_valid_topic_name(how.target)) fields.reject("to", "the name of a topic");
   kafka_client::Letters letters(*call.client, call.arguments[0], letter_choice_in(body, fields, error));
   co_await check_body(error);
@@ -152,6 +153,12 @@ Task<Answer> finish_dead_letters(Call& call, bool drops) {
   } while (!letters.is_over() && call.services.loop.now_us() <= deadline_us);
   json::object answer{{"count", letters.moved()}, {"is_complete", letters.is_over()}};
   if (letters.without_value() > 0) answer["without_value"] = letters.without_value();
+  if (letters.flows().kept() > 0) answer["kept"] = letters.flows().kept();
+  std::string warning = letters.flows().kept_text();
+  if (const std::string left_out = letters.flows().left_out_text(call.arguments[0]);
+      !drops && how.target.empty() && !left_out.empty())
+    warning += (warning.empty() ? "" : " ") + left_out;
+  if (!warning.empty()) answer["warning"] = warning;
   json::array rest;
   for (const kafka_client::LetterRange& range : letters.rest())
     rest.push_back(

@@ -10,6 +10,7 @@
 #include "kafka/job_headers.h"
 #include "kafka/partitioner.h"
 #include "kafka_client/jobs/batch_fields.h"
+#include "kafka_client/jobs/batches.h"
 #include "kafka_client/jobs/queues.h"
 #include "metadata/levels.h"
 #include "metadata/settings/key_partitioner.h"
@@ -23,6 +24,8 @@
 #include <algorithm>
 #include <array>
 #include <iterator>
+#include <map>
+#include <set>
 #include <span>
 #include <utility>
 
@@ -61,6 +64,17 @@ struct QueueToWrite : TopicToWrite {
   bool may_have_grown = false;
   std::uint32_t partitioner_changes = 0;
   PartitionsOfTokens stored = {};  // those of this request, while a growth has not settled
+};
+
+// These are the followers of one request whose batches have no member in it.
+struct LoneFollowers {
+  void note(const BatchFields& job, std::size_t place) {
+    if (job.batch && !joined.contains(*job.batch)) joined.emplace(*job.batch);
+    if (job.after && !joined.contains(*job.after)) batches.emplace(place, *job.after);
+  }
+  std::set<std::string, std::less<>> joined = {};
+  // The key is the follower's place in the request.
+  std::map<std::size_t, std::string> batches = {};
 };
 
 JsonFields only_fields(const json::value& value, std::span<const std::string_view> known,
@@ -232,8 +246,10 @@ Outcome<> visit_jobs_to_add(std::string_view body, const QueueToWrite& queue, co
   return {};
 }
 
-Outcome<> pack_jobs(std::string_view body, const QueueToWrite& queue, std::int64_t now_ms, Producer& outbox) {
+Outcome<> pack_jobs(std::string_view body, const QueueToWrite& queue, std::int64_t now_ms, Producer& outbox,
+                    LoneFollowers& followers) {
   return visit_jobs_to_add(body, queue, [&](const JobToAdd& job, std::size_t place) {
+    followers.note(job.batches, place);
     return pack_job(job, place, queue, now_ms, outbox);
   });
 }
@@ -277,8 +293,19 @@ Task<QueueToWrite> queue_to_write(Client& client, const std::string& name, AddTa
   co_return found;
 }
 
+// Leaves the followers of empty batches. The jobs are stored, so a failure of this question must not fail the request.
+Task<> keep_those_of_empty_batches(Client& client, const std::string& queue, LoneFollowers& followers) {
+  std::set<std::string> names;
+  for (const auto& follower : followers.batches) names.insert(follower.second);
+  const Task<std::set<std::string>> asking = kafka_client::empty_batches(client, queue, names);
+  const Outcome<std::set<std::string>> empty = co_await attempt(asking);
+  std::erase_if(followers.batches,
+                [&empty](const auto& follower) { return !empty || !empty->contains(follower.second); });
+}
+
 // The status 400 promises that no job is stored, so a failure that may pass comes first.
-Outcome<std::string> report_of_adding(const std::vector<Outcome<Producer::Written>>& outcomes) {
+Outcome<std::string> report_of_adding(const std::vector<Outcome<Producer::Written>>& outcomes,
+                                      const LoneFollowers& of_empty_batches) {
   std::optional<Problem> refusal;
   if (const auto cause = kafka_client::cause_of_failure(outcomes)) {
     refusal = outcomes[*cause].error();
@@ -293,9 +320,10 @@ Outcome<std::string> report_of_adding(const std::vector<Outcome<Producer::Writte
     if (one->offset < 0)
       return refuse(Code::kUnavailable,
                     "A change of the leader has lost the answer. Send the request again.");
-    ++stored;
-    fmt::format_to(std::back_inserter(text), R"({{"partition":{},"offset":{},"is_repeat":{}}},)",
-                   one->partition, one->offset, one->is_repeat);
+    const bool is_lone = of_empty_batches.batches.contains(stored++);
+    fmt::format_to(std::back_inserter(text), R"({{"partition":{},"offset":{},"is_repeat":{}{}}},)",
+                   one->partition, one->offset, one->is_repeat,
+                   is_lone ? R"(,"follows_empty_batch":true)" : "");
   }
   if (refusal && stored > 0)
     return refuse(
@@ -327,11 +355,14 @@ Task<Answer> add_jobs(Call& call, AddTarget target, std::size_t turn, GrownQueue
   options.leaves_no_gap = true;
   outbox.set_options(options);
   outbox.expect(body.size() + body.size() / 4);
-  const Task<> packing =
-      call.work_on_body(body.size(), [&] { return pack_jobs(body.text(), queue, now_ms, outbox); });
+  LoneFollowers followers;
+  const Task<> packing = call.work_on_body(
+      body.size(), [&] { return pack_jobs(body.text(), queue, now_ms, outbox, followers); });
   co_await packing;
   const auto outcomes = co_await outbox.send(*call.client);
-  std::string report = co_await report_of_adding(outcomes);
+  if (!followers.batches.empty() && !kafka_client::cause_of_failure(outcomes))
+    co_await keep_those_of_empty_batches(*call.client, call.arguments[0], followers);
+  std::string report = co_await report_of_adding(outcomes, followers);
   co_return Answer::of_text(std::move(report));
 }
 

@@ -30,6 +30,11 @@ struct DescribeBatchesRequest {
   // A page has at most so many batches or members.
   std::int32_t count_max = 100;
   std::int32_t timeout_ms = 4000;
+  // The accepted members come in the order of their first adds, one for each. A broker before 0.7.0 ignores it.
+  bool by_first_add = false;
+  // If there are any, the answer only says which of these batches have no member. That takes the right to write to the
+  // queue, and not the right to read it. A broker before 0.7.0 ignores them.
+  std::vector<std::string> maybe_empty = {};
 
   friend bool operator==(const DescribeBatchesRequest&, const DescribeBatchesRequest&) = default;
   template <class V>
@@ -41,6 +46,8 @@ struct DescribeBatchesRequest {
     v("cursor", cursor);
     v("count_max", count_max);
     v("timeout_ms", timeout_ms);
+    v.tagged("by_first_add", by_first_add, 0, since(0));
+    v.tagged("maybe_empty", maybe_empty, 1, since(0));
   }
 };
 
@@ -67,10 +74,16 @@ struct DescribeBatchesResponse {
   ErrorCode error_code = ErrorCode::kNone;
   // It is empty if no batch has the name.
   std::vector<Batch> batches = {};
-  // These are the rising offsets of members.
+  // These are the offsets of members. They rise unless the request has `by_first_add`.
   std::vector<std::int64_t> accepted = {};
   // It is -1 after the last page.
   std::int64_t cursor = -1;
+  // With `by_first_add`, these are the rising offsets at which the members of `accepted` were added first.
+  std::vector<std::int64_t> first_adds = {};
+  // These are among the request's `maybe_empty`.
+  std::vector<std::string> empty = {};
+  // The queue has forgotten earlier members of the named batch, for room.
+  bool lacks_members = false;
 
   friend bool operator==(const DescribeBatchesResponse&, const DescribeBatchesResponse&) = default;
   template <class V>
@@ -79,6 +92,9 @@ struct DescribeBatchesResponse {
     v("batches", batches);
     v("accepted", accepted);
     v("cursor", cursor);
+    v.tagged("first_adds", first_adds, 0, since(0));
+    v.tagged("empty", empty, 1, since(0));
+    v.tagged("lacks_members", lacks_members, 2, since(0));
   }
 };
 
@@ -88,7 +104,7 @@ struct ListResultsRequest {
   // These two name the partition of results.QUEUE.
   std::string topic = {};
   std::int32_t partition = 0;
-  // The jobs have these rising offsets in this partition of the queue.
+  // The jobs have these distinct offsets in this partition of the queue. Below level 12 they must rise.
   std::int32_t job_partition = 0;
   std::vector<std::int64_t> jobs = {};
   std::int32_t timeout_ms = 4000;
@@ -112,6 +128,8 @@ struct ListResultsResponse {
     std::optional<Slice> id = {};
     std::optional<Slice> result = {};
     std::string result_error = {};
+    // The id is the job's unique id.
+    bool is_unique = false;
 
     friend bool operator==(const Result&, const Result&) = default;
     template <class V>
@@ -120,6 +138,7 @@ struct ListResultsResponse {
       v("id", id);
       v("result", result);
       v("result_error", result_error);
+      v.tagged("is_unique", is_unique, 0, since(0));
     }
   };
 

@@ -44,6 +44,8 @@ struct JobFact {
   // None of them is an offset, except kFactReplacedAt.
   std::vector<std::int64_t> numbers = {};
   Slice text = {};
+  // Members that have returned lie so many offsets behind their first adds. A cluster below level 12 drops it.
+  std::int64_t moved_by = 0;
 
   friend bool operator==(const JobFact&, const JobFact&) = default;
   template <class V>
@@ -52,6 +54,7 @@ struct JobFact {
     v("last_offset", last_offset);
     v("numbers", numbers);
     v("text", text);
+    v.tagged("moved_by", moved_by, 0, since(0));
   }
 };
 

@@ -35,6 +35,8 @@ struct RedriveDeadLettersRequest {
   // Not empty: only these letters, rising. An older broker ignores this and takes all, so send it only after an
   // `open_end` of DescribeShareRecords.
   std::vector<std::int64_t> offsets = {};
+  // The letter of a follower that cannot go stays open, and the request goes on. Otherwise that letter is refused.
+  bool passes_followers = false;
 
   friend bool operator==(const RedriveDeadLettersRequest&, const RedriveDeadLettersRequest&) = default;
   template <class V>
@@ -49,6 +51,7 @@ struct RedriveDeadLettersRequest {
     v("validate_from", validate_from);
     v("timeout_ms", timeout_ms);
     v.tagged("offsets", offsets, 0, since(0));
+    v.tagged("passes_followers", passes_followers, 5, since(0));
   }
 };
 
@@ -60,6 +63,7 @@ struct RedriveDeadLettersResponse {
   //   TOPIC_AUTHORIZATION_FAILED   a right for its target or origin is missing
   //   RESOURCE_NOT_FOUND           it only points to its record, which is deleted
   //   INVALID_RECORD               it has no key, and the target is compacted
+  //   INVALID_RECORD_STATE         it is a follower, and its target lacks its batch
   //   MESSAGE_TOO_LARGE            it exceeds max.message.bytes of the target
   //   POLICY_VIOLATION             too many letters that are done lie between open ones
   ErrorCode error_code = ErrorCode::kNone;
@@ -67,6 +71,9 @@ struct RedriveDeadLettersResponse {
   std::int64_t refused_offset = -1;  // -1: the error is not about a letter
   std::int64_t count = 0;  // letters that this request has dropped, or that their targets have committed
   std::int64_t next_offset = -1;  // the request has taken all its letters below; -1: not known
+  // With passes_followers, these letters below next_offset stay open. The text is about the first.
+  std::vector<std::int64_t> kept = {};
+  std::string why_kept = {};
 
   friend bool operator==(const RedriveDeadLettersResponse&, const RedriveDeadLettersResponse&) = default;
   template <class V>
@@ -76,6 +83,8 @@ struct RedriveDeadLettersResponse {
     v("refused_offset", refused_offset);
     v("count", count);
     v("next_offset", next_offset);
+    v.tagged("kept", kept, 5, since(0));
+    v.tagged("why_kept", why_kept, 6, since(0));
   }
 };
 

@@ -22,7 +22,7 @@ using kafka::DescribeBatchesResponse;
 // A page of results may end before the leader's page of members does. The next one then asks for those members again.
 struct BatchCursor {
   std::int64_t of_leader = -1;
-  // The members below this offset have been listed.
+  // The members that were first added below this offset have been listed.
   std::int64_t first_offset = 0;
 
   static Outcome<BatchCursor> of(std::string_view given) {
@@ -62,7 +62,8 @@ MemberResult result_of_member(std::int64_t offset, kafka::ListResultsResponse::R
             .error =
                 "No result is kept: it has expired or was deleted, or the job ended while the queue kept no "
                 "results."};
-  return {offset, std::move(stored.id), std::move(stored.result), std::move(stored.result_error)};
+  return {offset, std::move(stored.id), std::move(stored.result), std::move(stored.result_error),
+          stored.is_unique};
 }
 
 records::json::value batch_cursor_json(const std::string& cursor) {
@@ -75,6 +76,21 @@ Task<BatchCounts> find_batch(Client& client, const Queue& queue, const std::stri
   const DescribeBatchesRequest request{.topic = queue.name, .name = name};
   DescribeBatchesResponse answer = co_await describe_batches(client, request);
   co_return std::move(answer.batches.front());
+}
+
+Task<std::set<std::string>> empty_batches(Client& client, const std::string& queue,
+                                          const std::set<std::string>& names) {
+  DescribeBatchesRequest request{.topic = queue, .count_max = 1};
+  request.maybe_empty.assign(names.begin(), names.end());
+  const DescribeBatchesResponse answer = co_await describe_batches(client, request);
+  co_return std::set<std::string>(answer.empty.begin(), answer.empty.end());
+}
+
+std::string empty_batch_warning(const std::string& queue, const std::string& name) {
+  return fmt::format(
+      "the batch '{}' has no members in the queue '{}', so its follower does not wait; check the name, and add "
+      "the members first",
+      printable(name), queue);
 }
 
 Task<BatchPage> list_batches(Client& client, const Queue& queue, std::int32_t limit,
@@ -101,9 +117,20 @@ Task<ResultPage> list_batch_results(Client& client, const Queue& queue, const st
                                        .name = name,
                                        .lists_accepted = true,
                                        .cursor = from.of_leader,
-                                       .count_max = std::min(limit, kBatchRowsMax)};
+                                       .count_max = std::min(limit, kBatchRowsMax),
+                                       .by_first_add = true};
   DescribeBatchesResponse members = co_await describe_batches(client, request);
-  std::erase_if(members.accepted, [&from](std::int64_t offset) { return offset < from.first_offset; });
+  if (members.lacks_members)
+    co_await refuse(
+        Code::kConflict,
+        fmt::format("The queue '{}' had too many batches, and has forgotten earlier members of '{}'. So "
+                    "its results are not complete. Run the batch again under another name.",
+                    queue.name, printable(name)));
+  // An older broker lists the members by their own offsets.
+  if (members.first_adds.size() != members.accepted.size()) members.first_adds = members.accepted;
+  const auto listed = static_cast<std::ptrdiff_t>(
+      std::erase_if(members.first_adds, [&from](std::int64_t offset) { return offset < from.first_offset; }));
+  members.accepted.erase(members.accepted.begin(), members.accepted.begin() + listed);
   ResultPage page;
   if (members.cursor >= 0) page.cursor = BatchCursor{members.cursor, from.first_offset}.text();
   if (members.accepted.empty()) co_return page;
@@ -115,7 +142,7 @@ Task<ResultPage> list_batch_results(Client& client, const Queue& queue, const st
   const std::size_t rows = std::min(stored.results.size(), wanted.jobs.size());
   for (std::size_t i = 0; i < rows; ++i)
     page.results.push_back(result_of_member(wanted.jobs[i], std::move(stored.results[i])));
-  if (rows < wanted.jobs.size()) page.cursor = BatchCursor{from.of_leader, wanted.jobs[rows]}.text();
+  if (rows < wanted.jobs.size()) page.cursor = BatchCursor{from.of_leader, members.first_adds[rows]}.text();
   co_return page;
 }
 
@@ -139,6 +166,7 @@ records::json::object member_result_json(const MemberResult& member) {
   if (member.id) shown["id"] = text_or_hex(member.id->text());
   if (member.result) shown["result"] = as_utf8(std::string(member.result->text()));
   if (!member.error.empty()) shown["result_error"] = as_utf8(member.error);
+  if (member.is_unique) shown["is_unique"] = true;
   return shown;
 }
 

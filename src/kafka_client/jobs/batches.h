@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -18,6 +19,12 @@ inline constexpr std::int32_t kBatchRowsMax = kafka::DescribeBatchesRequest::kCo
 
 // It fails with Code::kNotFound if no batch has the name.
 Task<BatchCounts> find_batch(Client& client, const Queue& queue, const std::string& name);
+
+// Returns those of these followed batches that have no member. It takes the right to write to the queue. The answer is
+// empty if the queue's leader is older than 0.7.0.
+Task<std::set<std::string>> empty_batches(Client& client, const std::string& queue,
+                                          const std::set<std::string>& names);
+std::string empty_batch_warning(const std::string& queue, const std::string& name);
 
 // The cursor is empty for the first page, and after the last one.
 struct BatchPage {
@@ -34,13 +41,16 @@ struct MemberResult {
   std::optional<Slice> result = {};
   // It is empty unless the result is missing.
   std::string error = {};
+  // The id is a unique id. A later row with the same one repeats this job.
+  bool is_unique = false;
 };
 struct ResultPage {
   std::vector<MemberResult> results = {};
   std::string cursor = {};
 };
-// Every accepted member has a row, also if its result is gone. The rows come by rising offset, and a page has about 1 MiB
-// at most. It also needs the right to read the queue's results, and fails with Code::kConflict if the queue keeps none.
+// Every accepted member has a row, also if its result is gone. The rows have the order of the first adds, and a page has
+// about 1 MiB at most. It also needs the right to read the queue's results. It fails with Code::kConflict if the queue
+// keeps none, or has forgotten members of the batch.
 Task<ResultPage> list_batch_results(Client& client, const Queue& queue, const std::string& name,
                                     std::int32_t limit, const std::string& cursor);
 

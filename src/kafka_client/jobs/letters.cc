@@ -193,17 +193,23 @@ Task<std::vector<Letters::Letter>> Letters::read(std::int64_t count_max) {
     pass(record.offset + 1);
     kafka::DeadLetter facts = kafka::read_dead_letter(record.headers, record.key || record.value);
     if (skips_jobs_ && facts.topic.empty()) continue;
-    if (!choice_.takes(facts)) continue;
-    if (choice_.text.looks_at_batch() && facts.is_pointer) {
-      ++without_value_;
-      continue;
-    }
-    if (!choice_.text.takes_batch(record.headers)) continue;
-    if (choice_.text.looks_at_value() && facts.is_pointer) ++without_value_;
-    if (choice_.text.takes_value(record.value.value_or(""))) letters.push_back({&record, std::move(facts)});
+    const bool is_chosen = chooses(record, facts);
+    flows_.note(facts, record.headers, is_chosen);
+    if (is_chosen) letters.push_back({&record, std::move(facts)});
   }
   if (place_ == fetched_.records.size()) pass(fetched_.next_offset);
   co_return letters;
+}
+
+bool Letters::chooses(const records::RecordView& record, const kafka::DeadLetter& facts) {
+  if (!choice_.takes(facts)) return false;
+  if (choice_.text.looks_at_batch() && facts.is_pointer) {
+    ++without_value_;
+    return false;
+  }
+  if (!choice_.text.takes_batch(record.headers)) return false;
+  if (choice_.text.looks_at_value() && facts.is_pointer) ++without_value_;
+  return choice_.text.takes_value(record.value.value_or(""));
 }
 
 // Without a look at the letters. An offset may have no record.
@@ -259,18 +265,24 @@ Task<> Letters::ask_to_move(const LetterMove& how, const std::vector<std::int64_
   request.validate_only = how.is_dry_run;
   request.validate_from = offsets.front();
   if (takes_gaps_) request.offsets = offsets;
+  request.passes_followers = how.passes_followers && takes_gaps_;
   const std::string action =
       fmt::format("{} dead letters of topic '{}'", how.drops ? "drop" : "redrive", in_.topic);
   const std::int64_t moved_before = moved_;
   const OffsetGaps& gaps = ends_.gaps_of(in_);
+  std::set<std::int64_t> kept;
   const auto is_moved = [&](std::int64_t offset) {
-    return offset < request.validate_from && gaps.messages_in(Offset(offset), Offset(offset + 1)) > 0;
+    return offset < request.validate_from && !kept.contains(offset) &&
+           gaps.messages_in(Offset(offset), Offset(offset + 1)) > 0;
   };
   bool is_repeated = false;
   auto step = [&]() -> Task<> {
     const bool may_lack_counts = std::exchange(is_repeated, true);
     const auto response = co_await client_.call_leader(in_, request, Wait(request.timeout_ms));
     request.validate_from = std::max(request.validate_from, response.next_offset);
+    const std::int64_t kept_before = std::ssize(kept);
+    kept.insert(response.kept.begin(), response.kept.end());
+    flows_.note_kept(std::ssize(kept) - kept_before, response.why_kept);
     moved_ = moved_before + (may_lack_counts ? std::ranges::count_if(offsets, is_moved) : response.count);
     if (response.refused_offset >= 0) co_await refuse_letter(response);
     const std::optional<std::string> reason = response.error_message;

@@ -8,6 +8,7 @@
 #include "kafka/dead_letter.h"
 #include "kafka/messages/redrive_dead_letters.h"
 #include "kafka_client/client.h"
+#include "kafka_client/jobs/broken_flows.h"
 #include "kafka_client/jobs/text_filter.h"
 #include "kafka_client/lost_offsets.h"
 #include "kafka_client/offsets.h"
@@ -45,6 +46,8 @@ struct LetterMove {
   bool drops = false;
   std::string target = {};  // empty: the topic that each letter names
   bool is_dry_run = false;
+  // The letter of a follower that cannot go stays, and is not refused. The caller must then report flows().
+  bool passes_followers = false;
 };
 
 class Letters {
@@ -84,11 +87,13 @@ class Letters {
   const LostOffsets& lost() const { return lost_; }  // that reads have passed
   // The letters that a filter by name or batch has left out, because they have no copy of their job.
   std::int64_t without_value() const { return without_value_; }
+  const BrokenFlows& flows() const { return flows_; }
 
  private:
   Task<> add_open(const TopicPartition& partition, const std::vector<LetterRange>& wanted,
                   std::int64_t start);
   Task<> check_queue();
+  bool chooses(const records::RecordView& record, const kafka::DeadLetter& facts);
   Task<> skip_done_by_coordinator();
   Task<> ask_to_move(const LetterMove& how, const std::vector<std::int64_t>& offsets);
   Outcome<> refuse_letter(const kafka::RedriveDeadLettersResponse& response);
@@ -110,6 +115,7 @@ class Letters {
   std::int64_t without_value_ = 0;
   std::optional<Refusal> refusal_;
   LostOffsets lost_;
+  BrokenFlows flows_;
 };
 
 // How many letters of the partition are not done. `start` and `end` are those of its log. It asks once.

@@ -6,6 +6,7 @@
 #include "partition/batches/job_runs.h"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -32,6 +33,10 @@ struct JoinBatches {
   std::vector<Jobs> jobs = {};
   // The source of a mirror's copy had no record for some of their offsets. It may have deleted members there.
   bool lacks_records = false;
+  // It needs level 12. Members that return then note their first adds, and names can begin anew.
+  bool has_level12_rules = false;
+  // The records have the first jobs of these flows. Each begins anew if it has ended. It needs the field above.
+  std::vector<std::string> begun_flows = {};
   friend bool operator==(const JoinBatches&, const JoinBatches&) = default;
 };
 
@@ -53,11 +58,19 @@ struct BatchPage {
 
 // It dates the batches that have ended, and forgets the old ones. Both times are in ms since 1970.
 struct ForgetBatches {
+  // The queue keeps its results and its dead letters for so long.
+  struct Needs {
+    std::int64_t results_ms = 0;
+    std::int64_t letters_ms = 0;
+    friend bool operator==(const Needs&, const Needs&) = default;
+  };
   // This time is never behind.
   std::int64_t at_ms = 0;
   // This time is never ahead.
   std::int64_t due_ms = 0;
   bool lacks_memory = false;
+  // It needs level 12.
+  std::optional<Needs> needs = {};
   friend bool operator==(const ForgetBatches&, const ForgetBatches&) = default;
 };
 

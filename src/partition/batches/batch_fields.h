@@ -13,17 +13,29 @@ namespace kontiki::partition {
 
 struct StoredBatchFields {
   // The low two bits of a run's flags are its `when`.
-  static constexpr unsigned kIsOpen = 4, kHasFailed = 8, kWaits = 16, kIsReplaced = 32;
+  static constexpr unsigned kIsOpen = 4, kHasFailed = 8, kWaits = 16, kIsReplaced = 32, kHasMoved = 64;
   // A number stays below this bound, so that the search for a free one cannot overflow.
   static constexpr std::int64_t kNumberEnd = std::int64_t{1} << 62;
 
   static bool is_time(std::int64_t ms) { return ms >= 0 && ms <= share::kTimeMaxMs; }
 
+  // Level 12 has put a second flag into the byte of a bool.
+  static void two_flags(auto& io, auto& low, auto& high) {
+    auto bits = static_cast<std::uint8_t>((low ? 1 : 0) | (high ? 2 : 0));
+    io(bits);
+    io.require(bits < 4);
+    if constexpr (kIsRead<decltype(low)>) {
+      low = (bits & 1U) != 0;
+      high = (bits & 2U) != 0;
+    }
+  }
+
   static void fields(auto& io, Is<JobRun> auto& self) {
     auto& state = self.state;
     auto bits = static_cast<std::uint8_t>(std::to_underlying(state.when) | (state.is_open ? kIsOpen : 0) |
                                           (state.has_failed ? kHasFailed : 0) | (state.waits ? kWaits : 0) |
-                                          (state.replaced_at != Offset(0) ? kIsReplaced : 0));
+                                          (state.replaced_at != Offset(0) ? kIsReplaced : 0) |
+                                          (state.moved_by != 0 ? kHasMoved : 0));
     io(self.first, self.last, state.batch, bits);
     if constexpr (kIsRead<decltype(self)>) {
       state.when = static_cast<When>(bits % kIsOpen);
@@ -32,8 +44,12 @@ struct StoredBatchFields {
       state.waits = (bits & kWaits) != 0;
     }
     if ((bits & kIsReplaced) != 0) io(state.replaced_at);
+    if ((bits & kHasMoved) != 0) io(state.moved_by);
     io.require(share::is_stored_range(self.first, self.last) && share::is_stored_offset(state.replaced_at));
-    io.require(bits < 2 * kIsReplaced && ((bits & kIsReplaced) != 0) == (state.replaced_at != Offset(0)));
+    io.require(bits < 2 * kHasMoved && ((bits & kIsReplaced) != 0) == (state.replaced_at != Offset(0)));
+    io.require(((bits & kHasMoved) != 0) == (state.moved_by != 0));
+    io.require(state.moved_by <= self.first.value && self.last.value >= 0 &&
+               state.moved_by >= self.last.value - share::kOffsetMax.value);
     io.require(state.when <= When::kEnded && (state.is_open || !state.waits) && state.batch.value >= 0);
   }
   static void fields(auto& io, Is<JoinBatches::Jobs> auto& self) {
@@ -44,7 +60,9 @@ struct StoredBatchFields {
     io.require(self.earlier == kNoOffset || share::is_stored_offset(self.earlier));
   }
   static void fields(auto& io, Is<JoinBatches> auto& self) {
-    io(self.group, self.at_ms, self.base, self.jobs, self.lacks_records);
+    io(self.group, self.at_ms, self.base, self.jobs);
+    two_flags(io, self.lacks_records, self.has_level12_rules);
+    if (self.has_level12_rules) io(self.begun_flows);
     io.require(!self.group.empty() && is_time(self.at_ms) && share::is_stored_offset(self.base));
   }
   static void fields(auto& io, Is<BatchPage::Row> auto& self) {
@@ -60,8 +78,18 @@ struct StoredBatchFields {
       if (row.run.last < self.to) next = row.run.last + 1;
     }
   }
+  static void fields(auto& io, Is<ForgetBatches::Needs> auto& self) {
+    io(self.results_ms, self.letters_ms);
+    io.require(is_time(self.results_ms) && is_time(self.letters_ms));
+  }
   static void fields(auto& io, Is<ForgetBatches> auto& self) {
-    io(self.at_ms, self.due_ms, self.lacks_memory);
+    io(self.at_ms, self.due_ms);
+    bool has_needs = self.needs.has_value();
+    two_flags(io, self.lacks_memory, has_needs);
+    if constexpr (kIsRead<decltype(self)>) {
+      if (has_needs) self.needs = ForgetBatches::Needs{};
+    }
+    if (self.needs) io(*self.needs);
     io.require(is_time(self.at_ms) && is_time(self.due_ms));
   }
 };

@@ -27,6 +27,15 @@ std::optional<BatchNumber> JobBatches::find(std::string_view name) const {
   return at == numbers_.end() ? std::nullopt : std::optional(at->second);
 }
 
+std::vector<BatchNumber> JobBatches::steps_of(std::string_view flow) const {
+  std::vector<BatchNumber> steps;
+  // The colon follows the digits.
+  const auto end = numbers_.lower_bound(std::string(flow) + "/:");
+  for (auto at = numbers_.lower_bound(std::string(flow) + "/0"); at != end; ++at)
+    if (is_step_of(flow, at->first)) steps.push_back(at->second);
+  return steps;
+}
+
 bool JobBatches::has_room(std::int64_t new_batches, std::int64_t new_runs, std::int64_t at_ms) const {
   std::int64_t batches = std::ssize(batches_) + new_batches;
   std::int64_t runs = members_.tally().runs + followers_.tally().runs + new_runs;
@@ -43,8 +52,22 @@ bool JobBatches::is_full() const {
   return std::ssize(batches_) > kBatchesMax || members_.tally().runs + followers_.tally().runs > kRunsMax;
 }
 
-// A batch with a failure goes last, because a redrive needs it.
+std::optional<BatchNumber> JobBatches::oldest_beyond(std::int64_t due_ms,
+                                                     const ForgetBatches::Needs& needs) const {
+  for (const bool has_failed : {false, true}) {
+    const Ended& ended = ended_.at(has_failed ? 1 : 0);
+    const std::int64_t kept_ms =
+        std::max(needs.results_ms, has_failed ? std::max(kFailedKeptMs, needs.letters_ms) : kKeptMs);
+    if (!ended.empty() && ended.begin()->first <= due_ms - kept_ms) return ended.begin()->second;
+  }
+  return std::nullopt;
+}
+
+// For room, the batches that only their results or letters keep go first. Of the others, one with a failure goes last,
+// because a redrive needs it.
 std::optional<BatchNumber> JobBatches::oldest_to_forget(const ForgetBatches& forget) const {
+  if (forget.needs && !forget.lacks_memory && !is_full()) return oldest_beyond(forget.due_ms, *forget.needs);
+  if (const auto old = forget.needs ? oldest_beyond(forget.due_ms, {}) : std::nullopt) return old;
   for (const bool has_failed : {false, true}) {
     const Ended& ended = ended_.at(has_failed ? 1 : 0);
     const bool is_urgent = forget.lacks_memory && (!has_failed || ended_[0].empty());
@@ -55,15 +78,17 @@ std::optional<BatchNumber> JobBatches::oldest_to_forget(const ForgetBatches& for
 }
 
 bool JobBatches::is_changed_by(const ForgetBatches& forget) const {
-  return !undated_.empty() || oldest_to_forget(forget).has_value();
+  return !undated_.empty() || oldest_to_forget(forget).has_value() ||
+         (forget.needs && forgotten_.has_end_until(forget.due_ms - forget.needs->results_ms));
 }
 
 // The sizes include the nodes of the containers, and the headers of the allocator.
 std::size_t JobBatches::bytes() const {
-  constexpr std::size_t kBatchBytes = 400, kRunBytes = 144, kWaitingRunBytes = 48;
+  constexpr std::size_t kBatchBytes = 400, kRunBytes = 144, kWaitingRunBytes = 48, kForgottenBytes = 128;
   const auto runs = static_cast<std::size_t>(members_.tally().runs + followers_.tally().runs);
   return batches_.size() * kBatchBytes + 2 * name_bytes_ + runs * kRunBytes +
-         static_cast<std::size_t>(followers_.tally().runs) * kWaitingRunBytes;
+         static_cast<std::size_t>(followers_.tally().runs) * kWaitingRunBytes +
+         forgotten_.size() * kForgottenBytes;
 }
 
 // ---- new jobs -------------------------------------------------------------------------------------------
@@ -81,17 +106,44 @@ void JobBatches::drop_announcement() {
 void JobBatches::take_records(Offset base, Offset end, bool has_records) {
   if (!announced_ || announced_->base != base) return drop_announcement();
   const JoinBatches announced = *std::exchange(announced_, std::nullopt);
+  if (announced.has_level12_rules) forget_earlier_runs(announced);
   for (const JoinBatches::Jobs& jobs : announced.jobs) {
     if (jobs.first < base || jobs.last >= end) continue;
-    if (!jobs.after.empty()) join(jobs, true, end);
-    if (!jobs.batch.empty()) join(jobs, false, end);
+    if (!jobs.after.empty()) join(jobs, true, end, false);
+    if (!jobs.batch.empty()) join(jobs, false, end, announced.has_level12_rules);
   }
   if (!has_records) end_jobs(base, end - 1, End::kOther);
   if (announced.lacks_records) unseen_ = OffsetGap{unseen_ ? unseen_->from : base, end};
   settle();
   date_ended(announced.at_ms);
-  while (const auto oldest = is_full() ? oldest_to_forget({.due_ms = announced.at_ms}) : std::nullopt)
-    forget(*oldest);
+  ForgetBatches for_room{.due_ms = announced.at_ms};
+  if (announced.has_level12_rules) for_room.needs = ForgetBatches::Needs{};
+  while (const auto oldest = is_full() ? oldest_to_forget(for_room) : std::nullopt)
+    forget_oldest(*oldest, for_room);
+}
+
+// A name begins anew with a flow that has ended. It also does with a member, if its batch has had a follower and stays
+// only for its results or letters. A program that takes the same name each week relies on that.
+void JobBatches::forget_earlier_runs(const JoinBatches& join) {
+  const auto is_open = [this](BatchNumber step) {
+    return members_.tally_of(step).open + followers_.tally_of(step).open > 0;
+  };
+  for (const std::string& flow : join.begun_flows) {
+    const std::vector<BatchNumber> steps = steps_of(flow);
+    if (std::ranges::any_of(steps, is_open)) continue;
+    for (const BatchNumber step : steps) forget(step);
+    for (const JoinBatches::Jobs& jobs : join.jobs)
+      if (is_step_of(flow, jobs.batch)) forgotten_.erase(jobs.batch);
+  }
+  for (const JoinBatches::Jobs& jobs : join.jobs) {
+    const auto batch = jobs.earlier == kNoOffset ? find(jobs.batch) : std::nullopt;
+    if (!batch || followers_.tally_of(*batch).runs == 0) continue;
+    const std::int64_t ended_ms = batches_.at(*batch).ended_ms;
+    const std::int64_t kept_ms = ended_[1].contains({ended_ms, *batch}) ? kFailedKeptMs : kKeptMs;
+    if (ended_ms > 0 && ended_ms <= join.at_ms - kept_ms) forget(*batch);
+  }
+  // The last forgotten batch may have taken the group with it.
+  group_ = join.group;
 }
 
 BatchNumber JobBatches::find_or_add(const std::string& name, BatchNumber wanted) {
@@ -104,7 +156,8 @@ BatchNumber JobBatches::find_or_add(const std::string& name, BatchNumber wanted)
 }
 
 // A job that returns counts only in the batch that has its earlier self. A later batch of that name is another one.
-void JobBatches::join(const JoinBatches::Jobs& jobs, bool as_followers, Offset log_end) {
+void JobBatches::join(const JoinBatches::Jobs& jobs, bool as_followers, Offset log_end,
+                      bool notes_first_adds) {
   JobRuns& runs = as_followers ? followers_ : members_;
   const std::string& name = as_followers ? jobs.after : jobs.batch;
   const When when = as_followers ? jobs.when : When::kAccepted;
@@ -124,6 +177,7 @@ void JobBatches::join(const JoinBatches::Jobs& jobs, bool as_followers, Offset l
     runs.edit(run->first, run->last, [log_end](RunState& earlier) {
       if (earlier.has_failed && earlier.replaced_at == Offset(0)) earlier.replaced_at = log_end;
     });
+    if (notes_first_adds) state.moved_by = run->state.moved_by + distance;
     runs.put({run->first + distance, run->last + distance, state});
   }
 }
@@ -228,7 +282,18 @@ void JobBatches::promote() {
 
 void JobBatches::apply(const ForgetBatches& forget) {
   date_ended(forget.at_ms);
-  while (const auto oldest = oldest_to_forget(forget)) this->forget(*oldest);
+  // The older batches may free enough memory. If they do not, a further command comes.
+  const bool has_older = forget.needs && forget.lacks_memory && oldest_beyond(forget.due_ms, {});
+  while (const auto oldest = has_older ? oldest_beyond(forget.due_ms, {}) : oldest_to_forget(forget))
+    forget_oldest(*oldest, forget);
+  if (forget.needs) forgotten_.erase_until(forget.due_ms - forget.needs->results_ms);
+  settle();
+}
+
+void JobBatches::forget_oldest(BatchNumber number, const ForgetBatches& forget) {
+  if (forget.needs && (forget.lacks_memory || is_full()) && followers_.tally_of(number).runs == 0)
+    forgotten_.add(batches_.at(number).name, batches_.at(number).ended_ms);
+  this->forget(number);
 }
 
 void JobBatches::date_ended(std::int64_t at_ms) {
@@ -287,13 +352,20 @@ struct JobBatches::Fields : StoredBatchFields {
   }
 };
 
-void JobBatches::write(ByteWriter& out) const {
-  write_fields(out, Fields{}, group_, batches_, members_, followers_, announced_, unseen_);
+bool JobBatches::has_level12_state() const {
+  return members_.has_returned() || followers_.has_returned() || forgotten_.size() > 0 ||
+         (announced_ && announced_->has_level12_rules);
 }
 
-bool JobBatches::read(ByteReader& in) {
+void JobBatches::write(ByteWriter& out) const {
+  write_fields(out, Fields{}, group_, batches_, members_, followers_, announced_, unseen_);
+  if (has_level12_state()) forgotten_.write(out);
+}
+
+bool JobBatches::read(ByteReader& in, bool is_of_level12) {
   *this = JobBatches();
   if (!read_fields(in, Fields{}, group_, batches_, members_, followers_, announced_, unseen_)) return false;
+  if ((is_of_level12 && !forgotten_.read(in)) || has_level12_state() != is_of_level12) return false;
   std::set<BatchNumber> with_runs = members_.take_touched();
   with_runs.merge(followers_.take_touched());
   if (with_runs.size() != batches_.size() || members_.tally().waiting > 0) return false;
@@ -308,7 +380,8 @@ bool JobBatches::read(ByteReader& in) {
 
 bool operator==(const JobBatches& a, const JobBatches& b) {
   const auto stored = [](const JobBatches& of) {
-    return std::tie(of.group_, of.batches_, of.members_, of.followers_, of.announced_, of.unseen_);
+    return std::tie(of.group_, of.batches_, of.members_, of.followers_, of.announced_, of.unseen_,
+                    of.forgotten_);
   };
   return stored(a) == stored(b);
 }
@@ -321,7 +394,7 @@ std::string JobBatches::broken_invariant() const {
   const Slice saved = out.take();
   ByteReader in(saved.bytes());
   JobBatches anew;
-  if (!anew.read(in) || anew != *this) return "the batches differ from their runs";
+  if (!anew.read(in, has_level12_state()) || anew != *this) return "the batches differ from their runs";
   const auto derived = [](const JobBatches& of) {
     return std::tie(of.numbers_, of.name_bytes_, of.due_, of.undated_, of.ended_);
   };

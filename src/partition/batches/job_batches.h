@@ -6,6 +6,7 @@
 #include "base/bytes_io.h"
 #include "model/offset_gaps.h"
 #include "partition/batches/batch_commands.h"
+#include "partition/batches/forgotten_job_batches.h"
 #include "share/change.h"
 
 #include <array>
@@ -18,6 +19,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 namespace kontiki::partition {
 
@@ -47,10 +49,14 @@ class JobBatches {
     Offset log_start;
   };
 
-  bool is_empty() const { return batches_.empty() && !announced_ && !unseen_; }
+  bool is_empty() const { return batches_.empty() && !announced_ && !unseen_ && forgotten_.size() == 0; }
   const std::string& group() const { return group_; }
   const std::map<BatchNumber, Batch>& all() const { return batches_; }
   std::optional<BatchNumber> find(std::string_view name) const;
+  // These are the known batches FLOW/1, FLOW/2 and so on, in no order.
+  std::vector<BatchNumber> steps_of(std::string_view flow) const;
+  // The queue has forgotten members of this batch for room, although it still has their results.
+  bool lacks_members(std::string_view name) const { return forgotten_.contains(name); }
   const JobRuns& members() const { return members_; }
   const JobRuns& followers() const { return followers_; }
   const JobRuns& runs(bool of_followers) const { return of_followers ? followers_ : members_; }
@@ -75,9 +81,11 @@ class JobBatches {
   void apply(const ForgetBatches& forget);
   void promote();
 
+  // The bytes of write() then need a snapshot of level 12.
+  bool has_level12_state() const;
   void write(ByteWriter& out) const;
   // Returns false, and leaves an unspecified value, for bytes that write() does not make.
-  bool read(ByteReader& in);
+  bool read(ByteReader& in, bool is_of_level12);
   friend bool operator==(const JobBatches& a, const JobBatches& b);
 
   // Names the first invariant that does not hold. It is empty if all do.
@@ -89,13 +97,16 @@ class JobBatches {
   enum class End : std::uint8_t { kAccepted, kDead, kOther, kElsewhere };
 
   BatchNumber find_or_add(const std::string& name, BatchNumber wanted);
-  void join(const JoinBatches::Jobs& jobs, bool as_followers, Offset log_end);
+  void forget_earlier_runs(const JoinBatches& join);
+  void join(const JoinBatches::Jobs& jobs, bool as_followers, Offset log_end, bool notes_first_adds);
   void end_jobs(Offset first, Offset last, End end);
   void open_jobs(JobRuns& runs, Offset first, Offset last, bool is_open);
   void begin_anew(Offset start, const OffsetGaps& gaps, End below_start);
   void date_ended(std::int64_t at_ms);
   bool is_full() const;
+  std::optional<BatchNumber> oldest_beyond(std::int64_t due_ms, const ForgetBatches::Needs& needs) const;
   std::optional<BatchNumber> oldest_to_forget(const ForgetBatches& forget) const;
+  void forget_oldest(BatchNumber number, const ForgetBatches& forget);
   void forget(BatchNumber number);
   // Each change of runs ends with this call, which brings the derived members up to date.
   void settle();
@@ -109,6 +120,7 @@ class JobBatches {
   JobRuns followers_;
   std::optional<JoinBatches> announced_;
   std::optional<OffsetGap> unseen_;
+  ForgottenJobBatches forgotten_;
 
   // The further members are derived.
   std::map<std::string, BatchNumber, std::less<>> numbers_;

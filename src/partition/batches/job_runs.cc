@@ -47,6 +47,10 @@ std::optional<JobRun> JobRuns::next_waiting_of(BatchNumber batch, Offset from) c
   return next_in(waiting_places_, batch, from);
 }
 
+std::optional<JobRun> JobRuns::next_returned_of(BatchNumber batch, Offset from) const {
+  return next_in(returned_places_, batch, from);
+}
+
 std::optional<JobRun> JobRuns::next_in(const Places& places, BatchNumber batch, Offset from) const {
   const auto at = places.lower_bound({batch, from});
   if (at == places.end() || at->first != batch) return std::nullopt;
@@ -96,6 +100,7 @@ void JobRuns::add(const JobRun& run) {
   runs_.emplace_hint(runs_.end(), run.last, run);
   places_.emplace_hint(places_.end(), run.state.batch, run.last);
   if (run.state.waits) waiting_places_.emplace(run.state.batch, run.last);
+  if (run.state.moved_by != 0) returned_places_.emplace(run.state.batch, run.last);
   count(run, 1);
 }
 
@@ -104,6 +109,7 @@ void JobRuns::remove(Runs::iterator at) {
   runs_.erase(at);
   places_.erase({run.state.batch, run.last});
   if (run.state.waits) waiting_places_.erase({run.state.batch, run.last});
+  if (run.state.moved_by != 0) returned_places_.erase({run.state.batch, run.last});
   count(run, -1);
 }
 
@@ -141,7 +147,8 @@ std::string JobRuns::broken_invariant() const {
     derived.put(run);
   }
   if (derived.runs_ != runs_) return "two runs overlap, or could be one";
-  if (derived.places_ != places_ || derived.waiting_places_ != waiting_places_)
+  if (derived.places_ != places_ || derived.waiting_places_ != waiting_places_ ||
+      derived.returned_places_ != returned_places_)
     return "the places of a batch differ from its runs";
   return derived.tallies_ == tallies_ && derived.all_ == all_ ? "" : "the counts differ from the runs";
 }

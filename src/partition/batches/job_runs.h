@@ -31,6 +31,10 @@ struct RunState {
   bool has_failed = false;
   // The jobs are open followers that nothing has released yet.
   bool waits = false;
+  // A member that has returned lies so many offsets behind its first add. It is 0 for any other job, and below level 12.
+  std::int64_t moved_by = 0;
+
+  bool is_accepted() const { return !is_open && !has_failed && replaced_at == Offset(0); }
   friend bool operator==(const RunState&, const RunState&) = default;
 };
 
@@ -57,10 +61,12 @@ class JobRuns {
   const RunTally& tally() const { return all_; }
   RunTally tally_of(BatchNumber batch) const;
   std::optional<RunState> state_of(Offset job) const;
-  // These three give the first run that has an offset from `from` on, without the offsets below it.
+  // These four give the first run that has an offset from `from` on, without the offsets below it.
   std::optional<JobRun> next(Offset from) const;
   std::optional<JobRun> next_of(BatchNumber batch, Offset from) const;
   std::optional<JobRun> next_waiting_of(BatchNumber batch, Offset from) const;
+  std::optional<JobRun> next_returned_of(BatchNumber batch, Offset from) const;
+  bool has_returned() const { return !returned_places_.empty(); }
 
   // The run replaces whatever its offsets had.
   void put(const JobRun& run);
@@ -94,6 +100,7 @@ class JobRuns {
   // The further members are derived. A place has the last offset of its run.
   Places places_;
   Places waiting_places_;
+  Places returned_places_;
   std::map<BatchNumber, RunTally> tallies_;
   RunTally all_;
   std::set<BatchNumber> touched_;

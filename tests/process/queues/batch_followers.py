@@ -92,7 +92,7 @@ class Followers(BatchTest):
         self.assert_waits()
         self.assert_counts("f/0", accepted=2)
         self.assert_counts("f/2", accepted=1)
-        self.assertEqual([row["id"] for row in self.get("batch/results", name="f/0")["results"]], ["f/0-1", "f/0-0"])
+        self.assertEqual([row["id"] for row in self.get("batch/results", name="f/0")["results"]], ["f/0-0", "f/0-1"])
 
     def test_members_add_members_and_repeats_count_nothing(self):
         self.start("--unique-for 1h")

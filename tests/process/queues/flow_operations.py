@@ -56,14 +56,14 @@ class Operations(FlowTest):
         self.assertEqual(self.batches(), [])
         self.add(members("1", "x", "y"), follower("new-join", "1"))
         jobs = self.take("x", "y")
-        self.redrive(2)
+        self.fails("dlq redrive dlq.made_anew", REFUSED, "has forgotten or begun anew")
         self.work("b")
         self.take()
         self.await_counts("1", unfinished=2)
         self.accept(jobs)
         self.work("new-join")
         self.assertEqual(self.results("1"), ["x", "y"])
-        self.assert_waiting("join")
+        self.await_letters(1)
 
     def check_partitions(self):
         self.add(members("1", "a"), follower("join", "1"))

@@ -1,4 +1,5 @@
 // Brokers of different versions understand each other. The hand-written encoders of level 3 wrote the bytes here.
+#include "broker/api/queues/redriven_followers.h"
 #include "broker/api/transactions/join_call.h"
 #include "broker/cluster/clocks/clock_watch.h"
 #include "broker/cluster/compacted_call.h"
@@ -201,6 +202,11 @@ TEST(PeerCallBytes, OfTombstonesAndTokens) {
   expect_peer_bytes(KnownTokensCall{LogId(7), 3, {{4, 5}}},
                     "01470700000000000000030000000100000004000000000000000500000000000000", {9, {2}},
                     "010009000000000000000100000002000000");
+}
+
+TEST(PeerCallBytes, OfFollowedBatches) {
+  expect_peer_bytes(FollowedBatchesCall{LogId(7), {Offset(4)}},
+                    "01560700000000000000010000000400000000000000", {{"a"}}, "0100010000000100000061");
 }
 
 TEST(PeerCallBytes, OfOrphanedTransactions) {

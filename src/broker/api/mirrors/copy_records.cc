@@ -61,6 +61,7 @@ class CopyRun : public std::enable_shared_from_this<CopyRun> {
     if (const auto& rules = host.queue_settings().rules; rules && level >= metadata::kLevelOfBatches) {
       place.queue = host.name().topic;
       place.has_batches = rules->has_batches || !state.batches().is_empty();
+      place.has_level12_rules = level >= metadata::kLevelOfOrderedResults;
     }
     return place;
   }

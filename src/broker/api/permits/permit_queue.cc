@@ -66,7 +66,8 @@ Permit<kafka::ListFactsResponse> permit(const CallerRef& caller, kafka::ListFact
 
 Permit<kafka::DescribeBatchesResponse> permit(const CallerRef& caller,
                                               kafka::DescribeBatchesRequest& request) {
-  return need_topic<kafka::DescribeBatchesResponse>(caller, AclOperation::kRead, request.topic);
+  const AclOperation operation = request.maybe_empty.empty() ? AclOperation::kRead : AclOperation::kWrite;
+  return need_topic<kafka::DescribeBatchesResponse>(caller, operation, request.topic);
 }
 
 Permit<kafka::ListResultsResponse> permit(const CallerRef& caller, kafka::ListResultsRequest& request) {

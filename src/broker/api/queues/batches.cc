@@ -7,9 +7,11 @@
 #include "broker/queue/shown_results.h"
 #include "broker/replicas/log_walk.h"
 #include "metadata/result_topics.h"
+#include "partition/batches/job_batch_queries.h"
 
 #include <algorithm>
 #include <iterator>
+#include <set>
 #include <utility>
 
 namespace kontiki::broker {
@@ -23,7 +25,8 @@ constexpr std::int64_t kLookAtResultsUs = 2'000;
 kafka::DescribeBatchesResponse::Batch shown_batch(const partition::JobBatches& batches,
                                                   partition::BatchNumber number) {
   const partition::RunTally members = batches.members().tally_of(number);
-  return {batches.all().at(number).name, members.open, members.succeeded, members.failed};
+  const std::int64_t accepted = members.succeeded - partition::accepted_repeats(batches.members(), number);
+  return {batches.all().at(number).name, members.open, accepted, members.failed};
 }
 
 void add_newest_batches(const partition::JobBatches& batches, const kafka::DescribeBatchesRequest& request,
@@ -40,12 +43,31 @@ void add_accepted_members(const partition::JobRuns& members, partition::BatchNum
                           kafka::DescribeBatchesResponse& response) {
   const Offset from = std::clamp(Offset(request.cursor), Offset(0), share::kOffsetMax);
   for (auto run = members.next_of(batch, from); run; run = members.next_of(batch, run->last + 1)) {
-    if (run->state.is_open || run->state.has_failed || run->state.replaced_at != Offset(0)) continue;
+    if (!run->state.is_accepted()) continue;
     for (Offset job = run->first; job <= run->last; ++job) {
       if (std::ssize(response.accepted) == request.count_max) return void(response.cursor = job.value);
       response.accepted.push_back(job.value);
     }
   }
+}
+
+void add_members_by_first_add(const partition::JobRuns& members, partition::BatchNumber batch,
+                              const kafka::DescribeBatchesRequest& request,
+                              kafka::DescribeBatchesResponse& response) {
+  const Offset from = std::clamp(Offset(request.cursor), Offset(0), share::kOffsetMax);
+  const auto count = static_cast<std::size_t>(request.count_max);
+  for (const auto& [first_add, job] : partition::accepted_by_first_add(members, batch, from, count + 1)) {
+    if (response.accepted.size() == count) return void(response.cursor = first_add.value);
+    response.accepted.push_back(job.value);
+    response.first_adds.push_back(first_add.value);
+  }
+}
+
+void add_empty_batches(const partition::JobBatches& batches, const kafka::DescribeBatchesRequest& request,
+                       kafka::DescribeBatchesResponse& response) {
+  for (const std::string& name : request.maybe_empty)
+    if (const auto batch = batches.find(name); batch && batches.members().tally_of(*batch).runs == 0)
+      response.empty.push_back(name);
 }
 
 // A member counts as accepted before its result has reached its topic.
@@ -75,11 +97,15 @@ void answer_batches(ShardContext& at, LogId partition, kafka::DescribeBatchesReq
     if (host == nullptr) return answer({ErrorCode::kNotLeaderOrFollower});
     const partition::JobBatches& batches = host->partition().batches();
     kafka::DescribeBatchesResponse response;
-    if (!asked.name) {
+    if (!asked.maybe_empty.empty()) {
+      add_empty_batches(batches, asked, response);
+    } else if (!asked.name) {
       add_newest_batches(batches, asked, response);
     } else if (const auto batch = batches.find(*asked.name)) {
       response.batches.push_back(shown_batch(batches, *batch));
-      if (asked.lists_accepted) add_accepted_members(batches.members(), *batch, asked, response);
+      response.lacks_members = batches.lacks_members(*asked.name);
+      const auto add_members = asked.by_first_add ? add_members_by_first_add : add_accepted_members;
+      if (asked.lists_accepted) add_members(batches.members(), *batch, asked, response);
     }
     answer_when_stored(at, partition, std::move(response), deadline_us, std::move(answer));
   };
@@ -93,7 +119,7 @@ void answer_results(ShardContext& at, LogId partition, kafka::ListResultsRequest
   if (topic == nullptr) return done({ErrorCode::kUnknownTopicOrPartition});
   if (!metadata::takes_results(topic->configs)) return done({ErrorCode::kInvalidTopicException});
   if (request.jobs.empty() || request.jobs.size() > kafka::ListResultsRequest::kJobsMax ||
-      std::ranges::adjacent_find(request.jobs, std::greater_equal()) != request.jobs.end())
+      std::set<std::int64_t>(request.jobs.begin(), request.jobs.end()).size() != request.jobs.size())
     return done({ErrorCode::kInvalidRequest});
   list_results(at, partition, std::move(request), deadline_us, std::move(done));
 }

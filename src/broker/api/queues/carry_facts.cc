@@ -19,6 +19,7 @@ std::int64_t digest_of_facts(const kafka::FactPage& page) {
     all.push_back(row.last_offset);
     all.push_back(static_cast<std::int64_t>(fnv1a(row.text.bytes())));
     all.insert(all.end(), row.numbers.begin(), row.numbers.end());
+    if (row.moved_by != 0) all.push_back(row.moved_by);
   }
   return static_cast<std::int64_t>(fnv1a(std::as_bytes(std::span(all))) | 1U);
 }

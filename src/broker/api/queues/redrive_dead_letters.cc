@@ -9,7 +9,9 @@
 #include "broker/api/queues/letter_kind.h"
 #include "broker/api/queues/open_letters.h"
 #include "broker/api/queues/queue_request.h"
+#include "broker/api/queues/redriven_followers.h"
 #include "broker/api/queues/redriven_job.h"
+#include "broker/api/queues/redriven_letter.h"
 #include "broker/cluster/metadata_check.h"
 #include "broker/intake/key_places.h"
 #include "broker/queue/queues.h"
@@ -29,23 +31,12 @@
 #include <algorithm>
 #include <deque>
 #include <memory>
-#include <set>
 #include <utility>
 
 namespace kontiki::broker {
 namespace {
 
 using kafka::ErrorCode;
-
-// The record points into the batch.
-RecordBatchView::Record only_record(const Slice& batch) {
-  RecordBatchView::Record only;
-  RecordBatchView::parse(batch.bytes())->for_each([&](const RecordBatchView::Record& record) {
-    only = record;
-    return false;
-  });
-  return only;
-}
 
 // One request. Its callbacks own it; its members are used on the connection's shard only.
 class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
@@ -75,17 +66,9 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
  private:
   static constexpr std::int64_t kLettersAtOnce = 1024;
   static_assert(kLettersAtOnce <= kRemoteRecordsMax);
-  static constexpr std::size_t kHeldBytesMax = 8u << 20;  // of contents; above it, originals come singly
-  static constexpr std::size_t kLetterFrameBytes = 24;    // of a record in a batch, at most
+  static constexpr std::size_t kLetterFrameBytes = 24;  // of a record in a batch, at most
 
-  struct Letter {
-    Offset offset;
-    kafka::DeadLetter facts;
-    std::int64_t timestamp_ms;
-    ProducerId mover;  // names the partition that wrote the letter; none if a client did
-    Slice content;     // a batch of one record; empty while that is still at the origin
-    Slice pointer;     // likewise the letter itself, if its content was not copied
-  };
+  using Letter = RedrivenLetter;
   struct Refusal {
     ErrorCode error;
     std::string message;
@@ -95,6 +78,7 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
     std::size_t batch_bytes_max = 0;
     metadata::QueueSettings queue = {};
     std::string only_group = {};  // empty: all share groups get the job
+    const metadata::Topic* topic = nullptr;
   };
 
   // For any shard: runs a step on the connection's shard, unless the request is answered by then.
@@ -147,15 +131,46 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
       if (would_take_job(letters_.front())) return gathered_ > 0 ? commit() : refuse_job();
       if (!request_.drops) {
         if (!settle_key_rule()) return later(&RedriveRun::gather);
+        if (ask_for_batches()) return;
         const auto added = letters_.front().content.empty() ? fetch_original() : add(letters_.front());
         if (!fetching_.empty()) return;
         if (added != true && gathered_ > 0) break;
+        if (!added && keep_follower(added.error())) continue;
         if (!added) return refuse_unless_behind(added.error());
       }
       ++gathered_;
       gathered_end_ = letters_.front().offset + 1;
     }
     gathered_ > 0 ? commit() : read();
+  }
+
+  // Returns true if the first letter is a follower whose queue has to be asked first. gather() then comes again.
+  bool ask_for_batches() {
+    const Letter& first = letters_.front();
+    const metadata::Topic* queue = shard_.cluster().topic(first.facts.topic);
+    if (queue == nullptr || first.content.empty() ||
+        headers_after_redrive(first.facts, request_.target_topic) == LetterHeaders::kNone ||
+        !followers_.needs_answer(shard_, first.facts, only_record(first.content), *queue))
+      return false;
+    std::vector<Offset> jobs;
+    for (const Letter& letter : letters_)
+      if (letter.facts.topic == first.facts.topic) jobs.push_back(earlier_offset(letter.facts, *queue));
+    RedrivenFollowers::ask(shard_, *queue, std::move(jobs), then(&RedriveRun::got_batches));
+    return true;
+  }
+
+  void got_batches(Uuid queue, std::map<Offset, std::string> followed) {
+    if (followed.empty()) return later(&RedriveRun::gather);
+    followers_.take_answer(queue, std::move(followed));
+    gather();
+  }
+
+  bool keep_follower(const Refusal& refusal) {
+    if (refusal.error != ErrorCode::kInvalidRecordState || !request_.passes_followers) return false;
+    if (response_.kept.empty()) response_.why_kept = refusal.message;
+    response_.kept.push_back(letters_.front().offset.value);
+    response_.next_offset = letters_.front().offset.value + 1;
+    return true;
   }
 
   // A move task of SQS takes all messages of a dead-letter queue to another queue. A record without an origin and
@@ -187,6 +202,9 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
     const auto target = target_of(letter, content);
     if (!target) return unexpected(target.error());
     const bool stays_letter = target_keeps_letters_ && request_.target_topic != letter.facts.topic;
+    if (!stays_letter && target->queue.rules)
+      if (std::string why = followers_.objection(letter.facts, content, *target->topic); !why.empty())
+        return unexpected(Refusal{ErrorCode::kInvalidRecordState, std::move(why)});
     const auto pointer = letter.facts.is_pointer ? std::optional(only_record(letter.pointer)) : std::nullopt;
     NewRecord record = stays_letter
                            ? letter_again(content, pointer, target->queue, shard_.dating_ms())
@@ -286,7 +304,7 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
         name == letter.topic && (shard_.cluster().subscriptions_of((*topic)->id).contains(letter.group) ||
                                  (whole.mover != kNoProducer && request_.target_topic.empty()));
     return Target{partitions[number].log_id, static_cast<std::size_t>(settings.max_message_bytes),
-                  settings.queue, is_for_its_group ? letter.group : ""};
+                  settings.queue, is_for_its_group ? letter.group : "", *topic};
   }
 
   // Sets fetching_, or refuses the first letter.
@@ -313,29 +331,9 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
           ErrorCode::kResourceNotFound,
           fmt::format("its content was not copied, and the original was in an earlier topic named '{}'",
                       first.facts.topic)});
-    fetching_ = offsets_to_fetch();
+    fetching_ = offsets_to_fetch(letters_, fetches_singly_);
     read_records_anywhere(shard_, origin->log_id, fetching_, then(&RedriveRun::fetched));
     return false;
-  }
-
-  // Whether the letter waits for a record of the same partition as the first letter.
-  bool shares_origin(const Letter& letter) const {
-    const Letter& first = letters_.front();
-    return letter.content.empty() && letter.facts.offset >= 0 &&
-           letter.facts.partition == first.facts.partition && letter.mover == first.mover &&
-           letter.facts.topic_id == first.facts.topic_id && letter.facts.topic == first.facts.topic;
-  }
-
-  // One fetch serves many letters, so that a batch of originals is not unpacked once for each.
-  std::vector<Offset> offsets_to_fetch() const {
-    std::set<Offset> offsets;
-    std::size_t held = 0;
-    for (const Letter& letter : letters_) {
-      held += letter.content.size();
-      if (shares_origin(letter)) offsets.emplace(letter.facts.offset);
-    }
-    if (fetches_singly_ || held > kHeldBytesMax) return {Offset(letters_.front().facts.offset)};
-    return {offsets.begin(), offsets.end()};
   }
 
   void fetched(ErrorCode error, std::vector<Slice> batches) {
@@ -349,7 +347,7 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
       const auto at = std::ranges::lower_bound(offsets, Offset(letter.facts.offset));
       const auto place = static_cast<std::size_t>(at - offsets.begin());
       if (at == offsets.end() || at->value != letter.facts.offset || place >= batches.size() ||
-          !shares_origin(letter))
+          !letter.shares_origin(letters_.front()))
         continue;
       letter.content = batches[place];
       if (letter.content.empty()) letter.facts.offset = -1;
@@ -444,6 +442,7 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
   std::vector<NewRecord> records_;
   std::size_t bytes_ = 0;
   KeyRuleOfMoves key_rule_;
+  RedrivenFollowers followers_;
 
   std::vector<Offset> fetching_;  // of the first letter's origin; empty unless a fetch is under way
   bool fetches_singly_ = false;   // after an error, which may belong to any of the offsets

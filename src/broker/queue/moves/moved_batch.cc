@@ -7,6 +7,7 @@
 #include "kafka/first_place.h"
 #include "kafka/job_headers.h"
 #include "kafka/job_result.h"
+#include "model/batch_headers.h"
 #include "model/chosen_records.h"
 #include "partition/moves.h"
 #include "partition/record_times.h"
@@ -155,6 +156,9 @@ NewRecord MovedBatch::result_record(const Item& item, const RecordBatchView::Rec
   record.add({kafka::kResultJobHeader, as_bytes(origin.text())});
   if (const auto first = job == nullptr ? std::nullopt : kafka::last_header(*job, kafka::kFirstPlaceHeader))
     record.add(*first);
+  const auto unique = id ? kafka::last_header(*job, kafka::kUniqueIdHeader) : std::nullopt;
+  if (unique && as_text(unique->value.value_or(Bytes())) == *id && BatchFields::of(*job).batch)
+    record.add({kafka::kResultUniqueHeader, std::nullopt});
   if (!result.error().empty()) record.add({kafka::kResultErrorHeader, as_bytes(result.error())});
   return record;
 }

@@ -2,6 +2,7 @@
 
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
+#include "partition/batches/job_batch_queries.h"
 
 #include <algorithm>
 #include <limits>
@@ -14,6 +15,8 @@ using partition::Fate;
 
 constexpr std::int64_t kFollowersAtOnce = 4096;
 constexpr std::int64_t kFollowersAgainMs = 20;
+// The search for earlier steps then takes about a tenth of the time at most.
+constexpr std::int64_t kSearchedRunsPerMs = 100;
 // A redrive counts as ended after so long without a further job.
 constexpr std::int64_t kRedriveQuietMs = 3000;
 constexpr std::size_t kRedrivenRunsMax = 100'000;
@@ -38,7 +41,7 @@ bool Followers::has_work() const {
 }
 
 void Followers::changed() {
-  if (has_work()) timer_.within(0);
+  if (has_work()) timer_.within(pause_ms_);
 }
 
 void Followers::appended(const Slice& batch) {
@@ -76,6 +79,7 @@ void Followers::decide() {
   const share::Settings rules = rules_of(settings);
   const std::set<partition::BatchNumber>& due = host_.partition().batches().due();
   for (auto batch = due.begin(); batch != due.end() && step.left > 0; ++batch) add_batch(*batch, rules, step);
+  pause_ms_ = step.searched / kSearchedRunsPerMs;
   propose(std::move(step));
 }
 
@@ -85,8 +89,13 @@ void Followers::add_batch(partition::BatchNumber batch, const share::Settings& r
   if (host_.partition().pending_joins().has_members_of(batches.all().at(batch).name)) return;
   const partition::RunTally members = batches.members().tally_of(batch);
   const Offset read_end = log_.index(host_.name().topic)->end();
+  // A follower that cleans up after a failure must come behind all work that can still run.
+  const bool is_early =
+      members.failed > 0 && partition::has_unfinished_earlier_step(batches, host_.partition().pending_joins(),
+                                                                   batch, step.searched);
   for (auto run = batches.followers().next_waiting_of(batch, Offset(0)); run && step.left > 0;
-       run = batches.followers().next_waiting_of(batch, run->last + 1))
+       run = batches.followers().next_waiting_of(batch, run->last + 1)) {
+    if (is_early && run->state.when != When::kAccepted) continue;
     for (Offset job = run->first; job <= run->last && step.left > 0; ++job) {
       if (const auto decided = deciding_.run_of(job)) {
         job = decided->last;
@@ -102,6 +111,7 @@ void Followers::add_batch(partition::BatchNumber batch, const share::Settings& r
       if (job >= read_end) return void(step.must_look_again = true);
       add_job(job, partition::fate_of(run->state.when, members), rules, step);
     }
+  }
 }
 
 void Followers::add_job(Offset job, Fate fate, const share::Settings& rules, Step& step) const {

@@ -33,6 +33,8 @@ class Followers : SharePart {
     std::int64_t left = 0;
     // So many more jobs may end, since each may cost the window two ranges.
     std::int64_t room = 0;
+    // The search for unfinished earlier steps has visited so many runs.
+    std::int64_t searched = 0;
     bool must_look_again = false;
   };
 
@@ -53,6 +55,8 @@ class Followers : SharePart {
   // A redrive that may still go on has brought these jobs back. It has a run for each step of the redrive.
   share::OffsetSet redriven_;
   std::int64_t redrive_ends_us_ = 0;
+  // The batches that wait for earlier steps are searched in each step. So a long search delays the next one.
+  std::int64_t pause_ms_ = 0;
   bool awaits_rows_ = false;
   Timer timer_;
 };

@@ -1,0 +1,114 @@
+"""Results keep the order of the first adds, and a redrive says which flows it does not continue."""
+import unittest
+
+from _commands import REFUSED
+from _flow_site import MEMBER_FAILED, RULES, FlowTest, flow, follower, members
+from _gaps import GAP, skip_offsets
+
+
+class JobBatchRedrives(FlowTest):
+    def begin(self, count=1):
+        self.start(count=count)
+        self.await_level(12)
+
+    def fail_b(self):
+        self.add(flow())
+        jobs = self.take("a", "b", "c")
+        self.accept(jobs, "a", "c")
+        self.reject(jobs, "b")
+        self.work("undo")
+        self.await_letters(3)
+
+    def restore(self, saved):
+        self.nodes[0].kill()
+        self.new_site(1)
+        self.await_level(12)
+        self.do(f"restore {saved} -r 1")
+
+    def test_the_order_outlasts_a_merge_and_a_restore_that_moves_the_jobs(self):
+        self.begin()
+        self.fail_b()
+        skip_offsets(self.nodes, "q")
+        self.redrive(3)
+        saved = self.save("redriven")
+        self.do("queue purge q --yes")
+        self.await_finished(unfinished=0)
+        self.do(f"restore {saved} --topic q --merge")
+        self.work("b", "join", "last")
+        self.assertEqual(self.results("1"), ["a", "b", "c"])
+        self.await_finished(unfinished=0)
+        self.restore(self.save("without-the-first-records"))
+        self.assertEqual(self.results("1"), ["a", "b", "c"])
+
+        self.restore(saved)
+        self.assertGreater(self.job("join")["offset"], 2 * GAP)
+        self.work("b", "join", "last")
+        self.assertEqual(self.results("1"), ["a", "b", "c"])
+        pages = [self.api("batch/results?name=1&limit=1")]
+        while pages[-1]["cursor"]:
+            pages.append(self.api(f"batch/results?name=1&limit=1&cursor={pages[-1]['cursor']}"))
+        self.assertEqual([row["id"] for page in pages for row in page["results"]], ["a", "b", "c"])
+
+    def test_the_order_outlasts_a_promotion_of_a_copy_without_the_records(self):
+        self.begin()
+        self.fail_b()
+        self.redrive(3)
+        self.work("b", "join", "last")
+        self.await_finished(unfinished=0)
+        self.do(f"topic trim q --before-offset {self.job('last')['offset']} --yes")
+        self.source_at = self.at
+        self.new_site(1)
+        self.await_level(12)
+        self.create_mirror()
+        self.await_copy("q")
+        self.await_copy("results.q")
+        self.do("mirror promote old")
+        self.assertEqual(self.results("1"), ["a", "b", "c"])
+
+    def test_a_follower_goes_to_no_other_queue(self):
+        self.begin()
+        self.do(f"queue create large {RULES}")
+        self.fail_b()
+        self.add([{"value": "plain", "id": "plain"}])
+        self.reject(self.take("plain"), "plain")
+        self.await_letters(4)
+        self.fails("dlq redrive dlq.q --to large", REFUSED, "The letters of 2 followers stay")
+        self.await_letters(2)
+        self.assertEqual(self.ask("queue describe large")["ready"], 2)
+        answer = self.http.post("/api/topics/dlq.q/dead-letters/redrive", {"to": "large"})
+        self.assertEqual((answer["count"], answer["kept"]), (0, 2))
+        self.assertIn("would not wait for that in the queue 'large'", answer["warning"])
+
+    def test_a_redrive_of_one_reason_names_the_way_on(self):
+        self.begin(3)
+        self.fail_b()
+        code, _, err = self.attempt("dlq redrive dlq.q --batch 1 --dry-run")
+        self.assertEqual(code, 0)
+        self.assertIn(f"kontiki dlq redrive dlq.q --reason '{MEMBER_FAILED}'", err)
+        chosen = {"reason": self.job("b")["last_error"]}
+        self.assertIn("later steps", self.http.post("/api/topics/dlq.q/dead-letters/redrive", chosen)["warning"])
+        self.work("b")
+        answer = self.http.post("/api/topics/dlq.q/dead-letters/redrive", {"reason": MEMBER_FAILED})
+        self.assertEqual(answer, {"count": 2, "is_complete": True})
+        self.work("join", "last")
+
+    def test_on_failure_waits_for_the_step_before_an_expired_one(self):
+        self.begin()
+        self.add(members("1", "a"), follower("b", "1", batch="2", ttl="1ms"), follower("undo", "2", when="failed"))
+        jobs = self.take("a")
+        self.await_counts("2", failed=1)
+        self.take()
+        self.accept(jobs)
+        self.work("undo")
+
+    def test_produce_warns_of_an_empty_batch(self):
+        self.begin()
+        self.add(members("right", "a"))
+        jobs = self.home / "jobs"
+        jobs.write_text("job\n")
+        self.assertEqual(self.attempt(f"produce q --after right --file {jobs}")[::2], (0, ""))
+        self.assertIn("'rihgt' has no members", self.attempt(f"produce q --after rihgt --file {jobs}")[2])
+
+
+if __name__ == "__main__":
+    unittest.main()
