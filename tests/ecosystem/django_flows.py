@@ -38,13 +38,18 @@ class DjangoFlows(DjangoTest):
         self.assertEqual(self.rows(), [])
         self.assertRaisesRegex(Exception, "default", self.queue.describe)
 
+    def test_a_follower_in_another_queue_is_refused(self):
+        for mode in ("on_commit", "outbox"):
+            self.configure(enqueue=mode)
+            self.check("stray()")
+
     def test_no_follower_passes_a_member_in_the_outbox(self):
         self.configure(enqueue="outbox", max_bytes=3_000_000)
         self.check("stage('claimed', 1); stage('refused', 'x' * 2_000_000); stage('free', 1)")
         self.sql("update kontiki_outbox set claims = 1, claimed_by = 1, claimed_until = 9e9 "
                  "where job like '%claimed-0%'")
         self.manage("kontiki_worker", "--threads", "2")
-        stay = [f"{name}-{number}" for name in ("claimed", "refused") for number in (0, 2, 3)]
+        stay = [f"{name}-{number}" for name in ("claimed", "refused") for number in range(4)]
         until("the other rows are relayed", lambda: self.rows() == stay)
         self.queue.wait("free-3")
         until("a relay has passed over a follower twice", lambda: self.sql(

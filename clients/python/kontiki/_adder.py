@@ -1,6 +1,7 @@
 """Sends the adds of a client. Concurrent adds to one queue share requests, and no timer collects them."""
 import asyncio
 import copy
+import logging
 import math
 import os
 import threading
@@ -12,6 +13,7 @@ from typing import NamedTuple
 from weakref import WeakValueDictionary
 
 from ._errors import KontikiError, Unavailable, with_sentence
+from ._job_batch_homes import JobBatchHomes
 from ._last_refusal import LastRefusal
 from ._new_job import Added, PackedJob, uses_batches
 from ._time import clock
@@ -51,6 +53,7 @@ class Adder:
     """Threads and event loops may share it. It sends the requests of one call one after the other."""
 
     def __init__(self, transport: Transport, route: Route = JOBS) -> None:
+        self.homes = JobBatchHomes()
         self._route = route
         self._transport = transport
         self._lanes: WeakValueDictionary[tuple[int, str], Lane] = WeakValueDictionary()  # only those with work
@@ -78,6 +81,7 @@ class Lane:
 
     def __init__(self, transport: Transport, route: Route, queue: str) -> None:
         self._transport = transport
+        self._queue = queue
         self._path, self._since = route.path.format(queue), route.since
         self._patience = min(transport.timeout, PATIENCE_SECONDS_MAX)
         self._refusal = LastRefusal()
@@ -160,8 +164,13 @@ class Lane:
         body = '{"jobs":[' + ",".join(job.json for call in calls for job in call.jobs) + "]}"
         request = Request("POST", self._path, body.encode(), since=self._since, has_tokens=True)
         places = self._transport.call(request, self._patience, calls[0].deadline, self._refusal)["jobs"]
-        pairs = zip((job for call in calls for job in call.jobs), places, strict=True)
-        added = iter([Added(place["partition"], place["offset"], job.id, place["is_repeat"]) for job, place in pairs])
+        pairs = list(zip((job for call in calls for job in call.jobs), places, strict=True))
+        added = iter([Added(place["partition"], place["offset"], job.id, place["is_repeat"],
+                            "follows_empty_batch" in place) for job, place in pairs])
+        for batch in {job.after for job, place in pairs if "follows_empty_batch" in place}:
+            logging.getLogger("kontiki").warning(
+                "The batch %r has no members in the queue %r, so its follower does not wait. Check the name, and add "
+                "the members first.", batch, self._queue)
         for call in calls:
             call.added.set_result([next(added) for _ in call.jobs])
 

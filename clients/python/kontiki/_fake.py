@@ -20,7 +20,8 @@ from ._engine.handlers import Handler
 from ._engine.reasons import line_of
 from ._engine.verdict import short_line
 from ._errors import BAD_REQUEST, CONFLICT, NOT_FOUND, KontikiError, UnknownName
-from ._fake_batches import Entry, FakeBatches
+from ._fake_batches import Entry, FakeBatches, is_step_of
+from ._flow_marks import BEGINS_FLOW, pop_marks
 from ._hooks import Hook
 from ._job import Job, Reject
 from ._limits import pop_limits
@@ -101,7 +102,7 @@ class Memory(Transport):
         if route == ["add"]:
             jobs = json.loads(body)["jobs"]
             self._check_batches(queue, jobs)
-            return {"jobs": [self._add(queue, job) for job in jobs]}
+            return {"jobs": self._add_all(queue, jobs)}
         if request.method == "PATCH":
             self._allows_batches[queue] = body["batches"]
             return {}
@@ -110,7 +111,7 @@ class Memory(Transport):
         if route == ["batch", "results"]:
             return {"results": self.batches.results(queue, dict(parse_qsl(query))["name"]), "cursor": None}
         if route[:1] == ["dead-letters"] and queue == f"dlq.{body['topic']}":
-            return {"count": self._move_letters(body, is_redrive=route[1] == "redrive"), "is_complete": True}
+            return self._move_letters(body, is_redrive=route[1] == "redrive")
         if route == ["job"]:
             return self._show(queue, dict(parse_qsl(query)))
         if route == ["purge"]:
@@ -128,7 +129,14 @@ class Memory(Transport):
     def _check_batches(self, queue: str, jobs: list[dict[str, Any]]) -> None:
         """A broker refuses the whole request. `pack_jobs` has checked each job by itself."""
         firsts: dict[str, dict[str, Any]] = {}
+        joined = set()
         for place, job in enumerate(jobs):
+            after = job.get("after")
+            if after is not None and after not in joined and self.batches.is_empty(queue, after) and (
+                    f"{after}/1" in joined or self.batches.steps_of(queue, after)):
+                raise KontikiError(f"Job {place} is refused: after names a flow, so the job would run at once. Name "
+                                   "the flow's last step.", 400, BAD_REQUEST)
+            joined.add(job.get("batch"))
             if ("batch" in job or "after" in job) and not self._allows_batches.get(queue, True):
                 raise KontikiError(f"Job {place} has batch or after, but the queue lacks the rule queue.batches.",
                                    400, BAD_REQUEST)
@@ -141,6 +149,17 @@ class Memory(Transport):
     def _twin_of(self, queue: str, job: dict[str, Any]) -> Entry | None:
         entry = self._by_id.get((queue, job["unique_id"])) if "unique_id" in job else None
         return entry if entry is not None and entry["state"] in OPEN else None
+
+    def _add_all(self, queue: str, jobs: list[dict[str, Any]]) -> list[dict[str, Any]]:
+        for job in jobs:
+            flow = job.get("headers", {}).get(BEGINS_FLOW)
+            if flow is not None and is_step_of(flow, job.get("batch", "")):
+                self.batches.begin(queue, flow)
+        places = [self._add(queue, job) for job in jobs]
+        for job, place in zip(jobs, places):
+            if "after" in job and self.batches.is_empty(queue, job["after"]):
+                place["follows_empty_batch"] = True
+        return places
 
     def _add(self, queue: str, job: dict[str, Any]) -> dict[str, Any]:
         twin = self._twin_of(queue, job)
@@ -165,18 +184,22 @@ class Memory(Transport):
         # A released follower keeps its place among the jobs of its priority.
         insort(self.lines.setdefault((entry["topic"], entry["priority"]), deque()), entry, key=itemgetter("offset"))
 
-    def _move_letters(self, chosen: dict[str, Any], is_redrive: bool) -> int:
+    def _move_letters(self, chosen: dict[str, Any], is_redrive: bool) -> dict[str, Any]:
         """A letter has the offset of its job."""
         fields = {"topic": "topic", "reason": "last_error", "batch": "batch", "after": "after"}
         entries = [self.entries[one["first"]] for one in chosen["ranges"]] if "ranges" in chosen else self.entries
         dead = [one for one in entries if one["state"] == "dead"
                 and all(one[field] == chosen[name] for name, field in fields.items() if name in chosen)]
-        for entry in dead:
+        going = [one for one in dead if not is_redrive or self.batches.may_return(one)]
+        for entry in going:
             entry.update(state="finished", outcome="redriven-or-dropped")
             if is_redrive:
                 job = {name: value for name, value in self._added[entry["offset"]].items() if name != "delay"}
                 self._store(entry["topic"], job, entry)
-        return len(dead)
+        answer: dict[str, Any] = {"count": len(going), "is_complete": True}
+        if len(going) < len(dead):
+            answer["warning"] = "The letters of some followers stay, because their flow has begun anew."
+        return answer
 
     def _publish(self, topic: str, event: dict[str, Any]) -> dict[str, Any]:
         offset = self._published.setdefault((topic, event["token"]), len(self.events))
@@ -228,6 +251,7 @@ class FakeClient(Client):
     def clear(self) -> None:
         """Forgets all jobs and events."""
         self._memory.clear()
+        self._adder.homes.clear()
 
     def drain(self, worker: Worker) -> int:
         """Runs the jobs of the worker's queues on this thread, follow-up jobs too, and returns their number.
@@ -257,10 +281,11 @@ class FakeClient(Client):
         return count
 
     def _recorded(self, entry: dict[str, Any]) -> Recorded:
-        value = json.loads(entry["value"])
+        value, headers = json.loads(entry["value"]), dict(entry["headers"])
+        pop_marks(headers)
         return Recorded(entry["topic"], entry["id"], value["name"], self._extensions.encoder.decode(value["data"]),
                         entry["key"], _seconds_in(entry, "delay"), entry.get("unique_id"), entry["priority"],
-                        entry["headers"], _seconds_in(entry, "ttl"), entry.get("batch"), entry.get("after"),
+                        headers, _seconds_in(entry, "ttl"), entry.get("batch"), entry.get("after"),
                         entry.get("when"))
 
     def _next(self, worker: Worker) -> dict[str, Any] | None:
@@ -280,7 +305,8 @@ class FakeClient(Client):
         job = Job(entry["id"], value["name"], value["data"], entry["key"], entry["topic"], attempt=1, partition=0,
                   offset=entry["offset"], headers=headers, priority=entry["priority"], is_last_try=True,
                   added_at=datetime.fromtimestamp(entry["timestamp_ms"] / 1000, timezone.utc),
-                  batch=entry.get("batch"), after=entry.get("after"), _when=entry.get("when"))
+                  batch=entry.get("batch"), after=entry.get("after"), _when=entry.get("when"),
+                  _is_after_empty_step=pop_marks(headers))
         job._members.read = partial(read_followed, self._memory)
         job._progress.send = lambda text: entry.update(progress=text)
         _note_try(entry, "running")

@@ -5,6 +5,7 @@ from dataclasses import dataclass
 from typing import Any, NamedTuple
 
 from . import _checks
+from ._flow_marks import AFTER_EMPTY_STEP, BEGINS_FLOW
 from ._new_job import Added, NewJob, checked_job
 
 REASON_OF_DEAD_FOLLOWER = "a member of its batch has failed"
@@ -48,8 +49,10 @@ def plan_flow(steps: Iterable[object], on_failure: object, name: str | None, con
     plan = Plan(os.urandom(16).hex() if name is None else _checks.text("The name of a flow", name), [], [])
     batch_of_id: dict[str, str | None] = {}
 
-    def link(where: str, given: object, batch: str | None, after: str | None) -> NewJob:
+    def link(where: str, given: object, batch: str | None, after: str | None, marks: dict[str, str]) -> NewJob:
         job = convert(where, given)
+        if marks:
+            job["headers"] = _checks.headers(job.get("headers") or {}) | marks
         for field in ("batch", "after", "when"):
             if job.get(field) is not None:
                 raise ValueError(f"{where} has the option {field}, but a flow sets batch, after and when itself.")
@@ -61,14 +64,18 @@ def plan_flow(steps: Iterable[object], on_failure: object, name: str | None, con
         return job
 
     last = None
+    marks: dict[str, str] = {}
     for number, step in enumerate(steps, 1):
         if placed := list(_jobs_of(number, step)):
             batch = _checks.batch_name("The name of a flow, with its step's number,",
                                        f"{plan.name}/{len(plan.batches) + 1}")
-            plan.jobs.extend(link(where, job, batch, last) for where, job in placed)
+            for where, given in placed:
+                begins = name is not None and not plan.jobs
+                plan.jobs.append(link(where, given, batch, last, {BEGINS_FLOW: plan.name} if begins else marks))
             plan.batches.append(last := batch)
+        marks = {} if placed or last is None else {AFTER_EMPTY_STEP: "true"}
     if on_failure is not None:
-        job = link("on_failure", on_failure, None, last or plan.name)
+        job = link("on_failure", on_failure, None, last or plan.name, marks)
         if last is not None:
             plan.jobs.append({**job, "when": "failed"})
     return plan

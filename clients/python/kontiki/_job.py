@@ -13,6 +13,7 @@ from . import _checks
 from ._batch_results import ReadResults, decoded_results
 from ._encoder import Encoder, Plain, bounded_json
 from ._errors import Aborted, KontikiError
+from ._flow_marks import pop_marks
 from ._limits import Limits, pop_limits
 from ._time import Wait
 from ._types import Priority, When
@@ -76,19 +77,20 @@ class Job(Generic[Data]):
     """The batch that the job follows."""
     _when: When | None = field(default=None, repr=False)
     _members: Members = field(default_factory=Members, repr=False)
+    _is_after_empty_step: bool = field(default=False, repr=False)
 
     def results(self) -> dict[str, Any]:
         """Returns the results of the accepted members of the batch `after`, by id, in the order of their adds.
 
-        It needs the rule `results_ms`. A job that follows no batch gets an empty dictionary.
-        If members share an id, each later one has the key `ID#OFFSET`.
+        It needs the rule `results_ms`. A job that follows no batch, or an empty step, gets an empty dictionary.
+        A `unique_id` has one result. If members share an `id`, each later one has the key `ID#OFFSET`.
 
         Raises:
             KontikiError: A result is missing or has expired, or a member is unfinished. A failed member is an
                 error only for a job with `when="accepted"`.
         """
         read, unwrap = self._members.read, self._members.unwrap
-        if self.after is None:
+        if self.after is None or self._is_after_empty_step:
             return {}
         if read is None:
             raise KontikiError("Only a job from a worker or a FakeClient has results.")
@@ -183,6 +185,7 @@ def job_in(message: dict[str, Any], is_last_try: bool = False) -> Job[Any]:
         batch=message.get("batch"),
         after=message.get("after"),
         _when=message.get("when"),
+        _is_after_empty_step=pop_marks(texts),
     )
 
 

@@ -47,6 +47,8 @@ class Added(Place):
     """For `get` and `cancel`: the `unique_id`, the `id`, or else the token."""
     is_repeat: bool
     """The queue has dropped the job for its `unique_id`. The place is that of the job which has the id."""
+    follows_empty_batch: bool = False
+    """The batch `after` has no members in this queue, so the job does not wait. Brokers before 0.7.0 do not tell."""
 
 
 class PackedJob(NamedTuple):

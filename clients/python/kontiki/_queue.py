@@ -15,9 +15,10 @@ from . import _checks
 from ._adder import Adder
 from ._batch_results import decoded_results, read_results
 from ._encoder import value_in
-from ._errors import CONFLICT, NO_QUEUE, NOT_FOUND, TOPIC_EXISTS, KontikiError
+from ._errors import CONFLICT, NO_QUEUE, NOT_FOUND, TOPIC_EXISTS, KontikiError, is_final
 from ._flow import Flow, Step, job_of_flow, plan_flow
 from ._hooks import Extensions
+from ._job_batch_homes import refusal_of_stray
 from ._letters import Action, letter_topic, move_letters
 from ._new_job import Added, NewJob, PackedJob, checked_jobs, hooked, job_value, pack_jobs
 from ._rules import changed_rules
@@ -110,9 +111,10 @@ class Queue:
 
         Args:
             steps: Each is a job or a list of jobs, and runs once all jobs of the step before are accepted.
-                Empty steps are left out. After a failure, the jobs of the later steps become dead letters.
+                An empty step has no results. After a failure, the jobs of the later steps become dead letters.
             on_failure: This job runs once if any step fails, and is cancelled otherwise.
-            name: Step N is the batch `NAME/N`, from 1 on. The default is random.
+            name: Step N is the batch `NAME/N`, from 1 on. A flow whose name has ended begins anew.
+                The default is random.
         """
         plan = plan_flow(steps, on_failure, name, job_of_flow)
         return plan.flow(self.add_many(plan.jobs))
@@ -350,15 +352,33 @@ class Queue:
         self._transport.call_unless(request._replace(method="DELETE"), NOT_FOUND, NO_QUEUE)
 
     def _store(self, jobs: list[PackedJob]) -> list[Added]:
+        self._check_followers(jobs)
         return self._adder.add(self._topic, jobs)
 
     async def _store_async(self, jobs: list[PackedJob]) -> list[Added]:
+        if strays := self._adder.homes.note(self.name, jobs):
+            await asyncio.to_thread(self._refuse_strays, strays)
         return await self._adder.add_async(self._topic, jobs)
+
+    def _check_followers(self, jobs: list[PackedJob]) -> None:
+        self._refuse_strays(self._adder.homes.note(self.name, jobs))
+
+    def _refuse_strays(self, strays: dict[str, str]) -> None:
+        """This client has added the members of these batches to other queues. Another may have added some here."""
+        for name, home in strays.items():
+            try:
+                counts = self.batch(name)
+            except KontikiError as error:
+                if not is_final(error):
+                    raise
+                raise refusal_of_stray(name, self.name, home) from error
+            if counts is None or counts["total"] == 0:
+                raise refusal_of_stray(name, self.name, home)
 
     @contextmanager
     def _staging(self, jobs: Iterable[NewJob]) -> Iterator[list[NewJob]]:
         with hooked(self._hooks, self.name, checked_jobs(jobs, self.name)) as jobs:
-            pack_jobs(staged := list(jobs), self._encoder)
+            self._check_followers(pack_jobs(staged := list(jobs), self._encoder))
             yield staged
 
     def _rules(self) -> Mapping[str, Any]:

@@ -43,7 +43,7 @@ class Worker:
         signals: False leaves SIGTERM and SIGINT to the application.
         unknown_name_wait: For so many seconds, the jobs of a name without a handler wait for another worker.
         prefetch: The worker locks so many jobs beyond its slots. A stop gives them back, and a crash costs them a try.
-        burst: The worker stops once it has no job, and none has come for 2 seconds.
+        burst: The worker stops once it has no job, and none has come for 2 seconds, or for 4 while followers wait.
     """
 
     def __init__(

@@ -1,5 +1,7 @@
+import { warnOfEmptyBatch } from "./batches.js";
 import { nowMs, setImmediate } from "./clock.js";
 import { isAboutBody, KontikiError, reworded, Unavailable, withSentence } from "./errors.js";
+import { JobBatchHomes } from "./job-batch-homes.js";
 import { LastRefusal } from "./last-refusal.js";
 import type { Added, PackedJob } from "./new-job.js";
 import type { Request, Transport } from "./transport.js";
@@ -50,10 +52,11 @@ interface Lane {
 }
 
 /** The part of an Adder that a Queue uses. */
-export type JobAdder = Pick<Adder, "add" | "addMany" | "addWhole">;
+export type JobAdder = Pick<Adder, "add" | "addMany" | "addWhole" | "homes">;
 
 /** Sends the adds of a client. Those of one turn of the event loop share a request, as do those that wait for one. */
 export class Adder {
+    readonly homes = new JobBatchHomes();
     readonly #lanes = new Map<string, Lane>(); // only those with work
     readonly #patienceMs: number;
 
@@ -171,21 +174,25 @@ export class Adder {
             since: this.route.since,
             isIdempotent: true,
         };
-        const answer = await this.transport.call<{ jobs: (Place & { is_repeat: boolean })[] }>(
+        const answer = await this.transport.call<{ jobs: (Place & { is_repeat: boolean; follows_empty_batch?: true })[] }>(
             request,
             this.#patienceMs,
             deadline,
             refusal,
         );
         let next = 0;
+        const emptyBatches = new Set<string>();
         for (const call of calls) {
             call.resolve(
-                call.jobs.map(({ id }) => {
-                    const { partition, offset, is_repeat } = answer.jobs[next++]!;
-                    return { id, partition, offset, isRepeat: is_repeat };
+                call.jobs.map(({ id, after }): Added => {
+                    const { partition, offset, is_repeat, follows_empty_batch } = answer.jobs[next++]!;
+                    if (!follows_empty_batch) return { id, partition, offset, isRepeat: is_repeat };
+                    emptyBatches.add(after!);
+                    return { id, partition, offset, isRepeat: is_repeat, followsEmptyBatch: true };
                 }),
             );
         }
+        for (const batch of emptyBatches) warnOfEmptyBatch(queue, batch);
     }
 }
 

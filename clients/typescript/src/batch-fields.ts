@@ -4,6 +4,10 @@ import { inspect } from "node:util";
 import { WHENS, type When } from "./types.js";
 
 export const BATCH_NAME_BYTES_MAX = 256;
+/** The first job of a flow with a name has that name in this header. The broker then lets an ended flow begin anew. */
+export const BEGINS_FLOW = "kontiki-begins-flow";
+/** A job has this header if the step before it is empty. It follows an earlier step, whose results are not its own. */
+export const AFTER_EMPTY_STEP = "kontiki-after-empty-step";
 const LONE_SURROGATE = /\p{Surrogate}/u;
 
 /** They need the rule `batches`. */

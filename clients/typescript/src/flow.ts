@@ -2,10 +2,10 @@
 import { randomBytes } from "node:crypto";
 import { inspect } from "node:util";
 
-import { BATCH_NAME_BYTES_MAX, checkBatchName, type BatchFields } from "./batch-fields.js";
+import { AFTER_EMPTY_STEP, BATCH_NAME_BYTES_MAX, BEGINS_FLOW, checkBatchName, type BatchFields } from "./batch-fields.js";
 import { checkOptions } from "./checks.js";
 import type { Untyped } from "./job-types.js";
-import { naming, packJob, type Added, type GivenJob, type NewJobOf } from "./new-job.js";
+import { headersIn, naming, packJob, type Added, type GivenJob, type NewJobOf } from "./new-job.js";
 
 /** A job with a known token would be dropped, and its follower would start too soon. */
 const SET_BY_FLOW = ["batch", "after", "when", "token"] as const;
@@ -19,7 +19,7 @@ export type FlowStep<Jobs = Untyped> = FlowJob<Jobs> | readonly FlowJob<Jobs>[];
 export interface FlowOptions<Jobs = Untyped> {
     /** This job runs once if any step fails. Otherwise it is cancelled. */
     onFailure?: FlowJob<Jobs>;
-    /** The steps that have jobs are the batches `NAME/1`, `NAME/2` and so on. Default: a random text. */
+    /** The steps that have jobs are the batches `NAME/1`, `NAME/2` and so on. A name that has ended begins anew. Default: a random text. */
     name?: string;
 }
 
@@ -40,11 +40,12 @@ export function planFlow(
 ): { name: string; batches: string[]; jobs: GivenJob[] } {
     if (!isList(steps)) throw new TypeError("addFlow() takes a list of steps. A step is a job, or a list of jobs.");
     const { onFailure, name = randomBytes(16).toString("hex") } = checkOptions(options, ["onFailure", "name"]);
-    const count = steps.filter((step) => !isList(step) || step.length > 0).length;
+    const count = steps.filter((step) => !isEmpty(step)).length;
     checkBatchName("The name of this flow", name, BATCH_NAME_BYTES_MAX - `/${count}`.length);
     const batches: string[] = [];
     const jobs: GivenJob[] = [];
     for (const [index, step] of steps.entries()) {
+        const first = jobs.length;
         const fields = { batch: `${name}/${batches.length + 1}`, after: batches.at(-1) };
         if (isList(step)) {
             if (step.length === 0) continue;
@@ -54,10 +55,13 @@ export function planFlow(
         } else {
             jobs.push(placed(step, `Step ${index + 1}`, fields));
         }
+        if (first > 0 && isEmpty(steps[index - 1])) for (const job of jobs.slice(first)) mark(job, AFTER_EMPTY_STEP, "true");
         batches.push(fields.batch);
     }
+    if (jobs[0] && options.name !== undefined) mark(jobs[0], BEGINS_FLOW, name);
     if (onFailure !== undefined) {
         const job = placed(onFailure, "onFailure", { after: batches.at(-1) ?? name, when: "failed" });
+        if (isEmpty(steps.at(-1))) mark(job, AFTER_EMPTY_STEP, "true");
         if (jobs.length > 0) jobs.push(job);
         else naming(job, () => packJob(job.name, job.data, job.options));
     }
@@ -67,6 +71,14 @@ export function planFlow(
 
 function isList(value: unknown): value is readonly unknown[] {
     return Array.isArray(value);
+}
+
+function isEmpty(step: unknown): boolean {
+    return isList(step) && step.length === 0;
+}
+
+function mark(job: GivenJob, header: string, value: string): void {
+    job.options.headers = { ...naming(job, () => headersIn(job.options)), [header]: value };
 }
 
 function placed(job: FlowJob, place: string, fields: BatchFields): GivenJob {

@@ -31,7 +31,7 @@ export interface Job<Data = unknown> {
     /** The job follows this batch. */
     readonly after: string | null;
     /**
-     * Gives the results of the batch `after`, as `Queue.batchResults` does. A job that follows no batch has none.
+     * Gives the results of the batch `after`, as `Queue.batchResults` does. A job after no batch, or an empty step, has none.
      * It throws while a member is unfinished. For a job with `when: "accepted"`, it also throws if one has failed.
      */
     readonly results: <Result = unknown>() => Promise<Map<string, Result>>;

@@ -1,9 +1,10 @@
 import type { JobAdder } from "./adder.js";
-import { describeBatch, readResults, type BatchInfo } from "./batches.js";
+import { describeBatch, readFollowed, readResults, type BatchInfo } from "./batches.js";
 import { checkMs, checkOptions, checkQueueName, checkText } from "./checks.js";
-import { CONFLICT, KontikiError, NOT_FOUND } from "./errors.js";
+import { CONFLICT, isFinal, KontikiError, NOT_FOUND } from "./errors.js";
 import { planFlow, type Flow, type FlowOptions, type FlowStep } from "./flow.js";
 import { addWithHooks, around, type Hook } from "./hooks.js";
+import { refusalOfStray } from "./job-batch-homes.js";
 import {
     awaitResult,
     decoded,
@@ -17,7 +18,7 @@ import {
 import type { DataOf, JobTypes, NameOf, ResultOf, Untyped } from "./job-types.js";
 import { checkLetterFilter, moveLetters, type Action, type LetterFilter } from "./letters.js";
 import { headersIn, jobValue, packJob } from "./new-job.js";
-import type { AddArguments, Added, AddOptions, Awaitable, GivenJob, NewJob, NewJobOf } from "./new-job.js";
+import type { AddArguments, Added, AddOptions, Awaitable, GivenJob, NewJob, NewJobOf, PackedJob } from "./new-job.js";
 import { ensureQueue } from "./rules.js";
 import { deleteSchedule, putSchedule, type ScheduleOptions } from "./schedules.js";
 import { callUnless, type Caller, type Request } from "./transport.js";
@@ -69,7 +70,7 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
     async add(name: string, data?: unknown, options: AddOptions = {}): Promise<Added> {
         const added = await (this.#hooks.length > 0
             ? this.#addWithHooks([{ name, data, options }])
-            : this.#adder.add(this.#topic, [packJob(name, data, options)]));
+            : this.#store([packJob(name, data, options)], "add"));
         return added[0]!;
     }
 
@@ -83,7 +84,7 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
      * Stores steps, of which each waits until all jobs of the one before are accepted. It needs the rule `batches`.
      * A flow of up to 900 KB is stored whole or not at all. A larger flow is stored as by `addMany`.
      *
-     * @param steps A step is a job, or a list of jobs. Empty steps are left out.
+     * @param steps A step is a job, or a list of jobs. An empty step has no results.
      * @example
      * const flow = await queue.addFlow([parts.map((data) => ({ name: "store", data })), { name: "delete", data: 7 }]);
      * await queue.wait(flow.jobs.at(-1)!);
@@ -102,13 +103,18 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
     }
 
     /**
-     * Gives the result of each accepted member by its id, in the order of adding. It needs the rule `results_ms`.
-     * A second member with the same id has `ID#OFFSET`.
+     * Gives the result of each accepted member by its id, in the order of the first adds. It needs the rule `results_ms`.
+     * A `uniqueId` has one result. A second member with the same `id` has `ID#OFFSET`.
      *
      * @throws {KontikiError} A result is missing or has expired. With status 404, the batch is unknown or forgotten.
      */
-    batchResults<Result = unknown>(name: string): Promise<Map<string, Result>> {
-        return readResults(this.#transport, this.#topic, name) as Promise<Map<string, Result>>;
+    async batchResults<Result = unknown>(name: string): Promise<Map<string, Result>> {
+        return (await readResults(this.#transport, this.#topic, name)).results as Map<string, Result>;
+    }
+
+    /** @internal */
+    followedResults(name: string, allowsFailures: boolean): Promise<Map<string, unknown>> {
+        return readFollowed(this.#transport, this.#topic, name, allowsFailures);
     }
 
     /**
@@ -123,7 +129,8 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
         const shown = { name, data, headers: headersIn(options) };
         const keep = async () => {
             const staged = { ...options, headers: shown.headers };
-            packJob(name, data, staged);
+            const strays = this.#adder.homes.note(this.name, [packJob(name, data, staged)]);
+            if (strays) await this.#refuseStrays(strays);
             return [
                 { id: await store({ name, data, ...staged } as never), partition: -1, offset: -1, isRepeat: false },
             ];
@@ -136,7 +143,7 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
     addStaged<Data = unknown>(jobs: Iterable<NewJobOf<Jobs, Data>>): Promise<Added[]>;
     async addStaged(jobs: Iterable<NewJob>): Promise<Added[]> {
         const packed = [...jobs].map(({ name, data, ...options }) => packJob(name, data, options));
-        return this.#adder.addMany(this.#topic, packed);
+        return this.#store(packed, "addMany");
     }
 
     /** Creates the queue, or alters only the given rules. Many processes may call it at once. */
@@ -275,7 +282,24 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
     }
 
     #addWithHooks(jobs: GivenJob[], way: "addMany" | "addWhole" = "addMany"): Promise<Added[]> {
-        return addWithHooks(this.#hooks, this.name, jobs, (packed) => this.#adder[way](this.#topic, packed));
+        return addWithHooks(this.#hooks, this.name, jobs, (packed) => this.#store(packed, way));
+    }
+
+    #store(jobs: PackedJob[], way: "add" | "addMany" | "addWhole"): Promise<Added[]> {
+        const strays = this.#adder.homes.note(this.name, jobs);
+        if (!strays) return this.#adder[way](this.#topic, jobs);
+        return this.#refuseStrays(strays).then(() => this.#adder[way](this.#topic, jobs));
+    }
+
+    /** This client has added the members of these batches to other queues. Another may have added some here. */
+    async #refuseStrays(strays: Map<string, string>): Promise<void> {
+        for (const [name, home] of strays) {
+            const counts = await this.batch(name).catch((error: unknown) => {
+                if (error instanceof KontikiError && isFinal(error)) return null;
+                throw error;
+            });
+            if (!counts?.total) throw refusalOfStray(name, this.name, home);
+        }
     }
 
     async #find(job: Place | string): Promise<JobInfo | null> {

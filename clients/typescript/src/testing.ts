@@ -14,7 +14,7 @@ import { Address } from "./http/address.js";
 
 export { FakeClient } from "./fake/client.js";
 export type { RecordedEvent } from "./fake/events.js";
-export type { RecordedJob } from "./fake/store.js";
+export type { RecordedJob } from "./fake/entry.js";
 
 export interface BrokerOptions {
     /** By default the variable `KONTIKI`, or else `kontiki` on the PATH. */

@@ -1,7 +1,6 @@
 // The worker as an application sees it. The folder `engine` does its work.
 import { hostname } from "node:os";
 
-import { readFollowed } from "./batches.js";
 import { checkCount, checkMs, checkOptions, checkQueueName, checkText } from "./checks.js";
 import { Client } from "./client.js";
 import type { Delivery } from "./engine/delivery.js";
@@ -34,7 +33,7 @@ export interface WorkerOptions {
     signals?: boolean;
     /** Jobs of a name without a handler wait so long for a newer worker, and then fail. Default: 900,000. */
     unknownNameWaitMs?: number;
-    /** The worker stops once it has no job, and none has come for 2 seconds. Default: false. */
+    /** The worker stops once it has no job, and none has come for 2 seconds, or for 4 while followers wait. Default: false. */
     burst?: boolean;
     /** The worker locks so many jobs beyond its slots. A stop gives them back, and a crash costs them a try. Default: 0. */
     prefetch?: number;
@@ -103,7 +102,7 @@ export class Worker<Jobs extends JobTypes<Jobs> = Untyped> {
         this.#handlers = new Handlers(
             log,
             new UnknownNames(checkMs("unknownNameWaitMs", unknownNameWaitMs)),
-            (queue, batch, allowsFailures) => readFollowed(client.queue(queue), batch, allowsFailures),
+            (queue, batch, allowsFailures) => client.queue(queue).followedResults(batch, allowsFailures),
             client.hooks,
         );
         this.#runner = new Runner(plan, settings, this.#handlers, log);

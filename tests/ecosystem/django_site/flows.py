@@ -94,3 +94,9 @@ def stage(name, first):
     flow = add_flow([[job(using(echo, id=f"{name}-{number}"), value) for number, value in enumerate((first, 2))],
                      job(using(echo, id=f"{name}-2"), 3), job(using(echo, id=f"{name}-3"), 4)], name=name)
     check.assertRaisesRegex(kontiki.KontikiError, "still in the outbox", backend.cancel, flow.jobs[0].id)
+
+
+def stray():
+    with transaction.atomic():
+        using(echo, queue="bulk", batch="split").enqueue(1)
+        check.assertRaisesRegex(kontiki.KontikiError, "are in the queue 'bulk'", using(echo, after="split").enqueue, 2)

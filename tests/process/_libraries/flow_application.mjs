@@ -25,7 +25,7 @@ const client = isFake ? new FakeClient() : new kontiki.Client(plan.urls, transla
 
 function say(fields) {
     const plain = (_, value) => {
-        if (value?.isRepeat !== undefined) return { ...value, is_repeat: value.isRepeat };
+        if (value?.isRepeat !== undefined) return { ...value, is_repeat: value.isRepeat, follows_empty_batch: value.followsEmptyBatch ?? false };
         if (value?.onFailure !== undefined) return { ...value, on_failure: value.onFailure };
         return value instanceof Map ? [...value] : (value ?? null);
     };
@@ -50,9 +50,9 @@ async function handle(job, tries) {
     }
 }
 
-async function work(queue, count, concurrency = 1) {
+async function work(queue, count, concurrency = 1, burst = false) {
     const tries = [];
-    const worker = new kontiki.Worker(client, [queue], { concurrency, onError: () => {} });
+    const worker = new kontiki.Worker(client, [queue], { concurrency, burst, onError: () => {} });
     worker.handle("*", (job) => handle(job, tries), { tries: 1 });
     let ends = 0;
     for (const event of ["completed", "failed"]) worker.on(event, () => ++ends >= count && !isFake && worker.stop());

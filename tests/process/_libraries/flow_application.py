@@ -55,10 +55,10 @@ async def handle_async(job):
     return handle(job, lambda: results)
 
 
-def work(queue, count, concurrency=1):
+def work(queue, count, concurrency=1, burst=False):
     Path("tries").write_text("")
     processes = {"processes": 1, "start_method": START_METHOD} if START_METHOD else {}
-    worker = kontiki.Worker(client, [queue], concurrency, on_error=lambda *_: None, **processes)
+    worker = kontiki.Worker(client, [queue], concurrency, on_error=lambda *_: None, burst=burst, **processes)
     worker.handle("*", handle_async if IS_ASYNC else handle, tries=1)
     ends = []
 

@@ -72,8 +72,9 @@ class Flows:
 
 
 def a_flow_runs_step_by_step(flows):
-    flow = flows.add_flow([[job("a", "return", 1), job("b", "return", {"é": [2]}), job("c")], [],
-                           job("d", "results"), [job("e"), job("f")]], on_failure=job("undo"), name="a b/é?&")
+    flow = flows.add_flow([[job("a", "return", 1), job("b", "return", {"é": [2]}), job("c")],
+                           job("d", "results"), [], [job("e"), job("f")]],
+                          on_failure=job("undo"), name="a b/é?&")
     one, two, three = batches = [f"a b/é?&/{number}" for number in (1, 2, 3)]
     has(flow, name="a b/é?&", batches=batches)
     same([(one["id"], one["offset"]) for one in flow["jobs"]], list(zip("abcdef", range(6))))
@@ -105,7 +106,7 @@ def one_redrive_continues_a_failed_chain(flows):
     same(flows.redrive(), 3)
     flows.counts("f/1", accepted=1, unfinished=1)
     flows.shows("c d", **WAITING)
-    has(flows.runs("a", "c", "d")["c"], results=[["b", 2], ["a", None]])
+    has(flows.runs("a", "c", "d")["c"], results=[["a", None], ["b", 2]])
     flows.counts("f/1", accepted=2)
     flows.counts("f/3", accepted=1)
     flows.shows("undo", **ACCEPTED)

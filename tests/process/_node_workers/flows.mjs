@@ -30,7 +30,7 @@ async function counts(batch) {
 export async function aFollowerGetsAllResultsInOrder() {
     await queue.ensure(RULES);
     const members = ["9", "3", "same", "same", "nothing"].map((id, data) => named(id, { data }));
-    const flow = await queue.addFlow([[], members, [], named("sum")], { name: "a b&ü", onFailure: named("undo") });
+    const flow = await queue.addFlow([[], members, named("sum"), []], { name: "a b&ü", onFailure: named("undo") });
     assert.deepEqual([flow.name, flow.batches], ["a b&ü", ["a b&ü/1", "a b&ü/2"]]);
     assert.deepEqual([flow.jobs.length, flow.jobs.at(-1).id, flow.onFailure.id], [6, "sum", "undo"]);
     const { state, why, due_ms, batch, after, when } = await queue.get("sum");
@@ -98,7 +98,7 @@ export async function oneRedriveContinuesAChain() {
     assert.equal(await queue.redrive(), 2);
     assert.deepEqual(await counts("f/1"), [1, 1, 0]);
     assert.deepEqual(await runUntil("third", ({ id }) => id), ["bad", "second", "third"]);
-    assert.deepEqual([...(await queue.batchResults("f/1")).keys()], ["good", "bad"]);
+    assert.deepEqual([...(await queue.batchResults("f/1")).keys()], ["bad", "good"]);
 }
 
 export async function aMemberAddsMembers() {

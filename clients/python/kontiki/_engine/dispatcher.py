@@ -210,7 +210,8 @@ class Dispatcher:
             self._suspects.on_take(clock())
         # A job that ends during the take may have added another one.
         ends_burst = self._options.burst and not self._leases
-        self._requests.spawn(partial(self._routes.take, self._reserved), partial(self._on_taken, ends_burst))
+        take = self._routes.take_last if ends_burst else self._routes.take
+        self._requests.spawn(partial(take, self._reserved), partial(self._on_taken, ends_burst))
 
     def _on_taken(self, ends_burst: bool, reply: Reply) -> None:
         self._hold(reply.taken)

@@ -104,6 +104,18 @@ class Routes:
         path = f"/queues/{route}max={count}&wait={TAKE_WAIT_SECONDS}s{self._lock}"
         return self._take(path, None, TAKE_WAIT_SECONDS + self._take_timeout, [])
 
+    def take_last(self, count: int) -> Reply:
+        """A burst ends if this finds no job. A broker decides a redriven follower within the time of two takes."""
+        reply = self.take(count)
+        if reply.taken or reply.error is not None or self.group is not None:
+            return reply
+        for name in self.names:
+            request = Request("GET", f"/api/queues/{self._prefix}{name}")
+            queue, error = self._transport.attempt(request, self._take_timeout)
+            if error is not None or queue.get("followers"):
+                return self.take(count)
+        return reply
+
     def settle_and_take(self, verdicts: Sequence[tuple[Lease, Verdict]]) -> Reply:
         """Takes up to one job for each verdict, and does not wait for jobs. It serves only one queue."""
         body: dict[str, list[object]] = defaultdict(list)

@@ -22,6 +22,7 @@ from .._adder import BYTES_MAX, JOBS_MAX, parts
 from .._engine.journal import logger
 from .._errors import KontikiError, is_final
 from .._job import Job, current_job
+from .._flow_marks import BEGINS_FLOW
 from .._new_job import NewJob, PackedJob, hooked, pack_jobs, quoted, uses_batches, with_delay
 from .._queue import Queue
 from .._time import clock
@@ -67,7 +68,9 @@ def store(options: Options, queue: str, jobs: list[NewJob]) -> None:
         _checks.batch_fields(job.get("batch"), job.get("after"), job.get("when"), run_after is not None)
     rows, running = rows_of(options), current_job()
     with hooked(hooks, queue, jobs) as staged, transaction.atomic(rows.db) if len(jobs) > 1 else nullcontext():
-        for job, packed, run_after in zip(jobs, pack_jobs(staged, encoder), times):
+        all_packed = pack_jobs(staged, encoder)
+        options.queues.queue(queue)._check_followers(all_packed)
+        for job, packed, run_after in zip(jobs, all_packed, times):
             token = packed.id if packed.id == job["token"] else _digest(packed.id)
             row = rows.create(backend=options.alias, queue=queue, token=token, job=packed.json, size=len(packed.json),
                               run_after=run_after)
@@ -231,17 +234,26 @@ class Round:
                     self._add(queue, chosen[len(chosen) // 2:])
 
     def _without_early_followers(self, rows: list[Row], jobs: list[PackedJob]) -> list[Row]:
-        """Puts off each follower whose batch has an earlier member in the outbox that this round does not add."""
+        """Puts off each follower whose batch has an earlier member in the outbox that this round does not add.
+
+        The first step of a flow also waits for the flow's first job, with which the name may begin anew.
+        """
         others = self._all_rows.filter(queue=rows[0].queue, id__lt=rows[-1].id).exclude(claimed_by=self._mark)
         if not others.exists():
             return rows
         blockers: dict[str, Blocker | None] = {}
+        first_jobs = others.filter(job__contains=f'"{BEGINS_FLOW}":')
+        beginnings: dict[str, Blocker | None] | None = {} if first_jobs.exists() else None
         held = defaultdict(list)
         going = []
         for row, job in zip(rows, jobs):
             if job.after is not None and job.after not in blockers:
                 blockers[job.after] = _first_member(others, job.after)
             blocker = None if job.after is None else blockers[job.after]
+            if beginnings is not None and job.after is None and job.batch is not None:
+                if job.batch not in beginnings:
+                    beginnings[job.batch] = _first_member(first_jobs, job.batch)
+                blocker = beginnings[job.batch]
             if blocker is None or blocker.id > row.id:
                 going.append(row)
                 continue

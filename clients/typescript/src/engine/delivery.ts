@@ -1,4 +1,5 @@
 // The way from a message of a take to a Job.
+import { AFTER_EMPTY_STEP, BEGINS_FLOW } from "../batch-fields.js";
 import type { ReadFollowed } from "../batches.js";
 import type { Job } from "../job.js";
 import { encode, parseObject } from "../json.js";
@@ -26,16 +27,18 @@ export interface Delivery extends Pick<Job, "id" | "key" | "queue" | "partition"
     after?: string;
     /** The follower may run after a member has failed. */
     allowsFailures?: boolean;
+    isAfterEmptyStep?: boolean;
     keepsResult: boolean;
 }
 
 export function deliveryOf(message: TakenMessage, keepsResult: boolean, prefix = ""): Delivery {
-    let id, uniqueId, headers: Delivery["headers"], limits: Limits | undefined;
+    let id, uniqueId, headers: Delivery["headers"], limits: Limits | undefined, isAfterEmptyStep;
     for (const header of message.headers) {
         const { name, value } = header;
         if (name === "x-opt-delivery-id") id = header;
         else if (name === "x-opt-unique-id") uniqueId = header;
-        else if (typeof value === "string" && !RESERVED_HEADER.test(name)) {
+        else if (name === AFTER_EMPTY_STEP) isAfterEmptyStep = true;
+        else if (typeof value === "string" && name !== BEGINS_FLOW && !RESERVED_HEADER.test(name)) {
             const limit = limitIn(name, value);
             if (limit) limits = { ...limits, ...limit };
             else (headers ??= []).push([name, value]);
@@ -61,6 +64,7 @@ export function deliveryOf(message: TakenMessage, keepsResult: boolean, prefix =
         batch: message.batch,
         after: message.after,
         allowsFailures: message.when === "failed" || message.when === "ended",
+        isAfterEmptyStep,
         keepsResult,
     };
 }
@@ -87,6 +91,7 @@ export class DeliveredJob implements Job {
     readonly batch: string | null;
     readonly after: string | null;
     readonly #allowsFailures: boolean;
+    readonly #isAfterEmptyStep: boolean;
     readonly #host: Host;
     readonly #onProgress?: (text: string) => void;
     #controller?: AbortController; // made on demand, because it is costly
@@ -107,13 +112,14 @@ export class DeliveredJob implements Job {
         this.batch = delivery.batch ?? null;
         this.after = delivery.after ?? null;
         this.#allowsFailures = delivery.allowsFailures ?? false;
+        this.#isAfterEmptyStep = delivery.isAfterEmptyStep ?? false;
         this.#host = handlers;
         this.#onProgress = onProgress;
     }
 
     get results(): Job["results"] {
         return async <Result>() => {
-            if (this.after === null) return new Map<string, Result>();
+            if (this.after === null || this.#isAfterEmptyStep) return new Map<string, Result>();
             return (await this.#host.readResults(this.queue, this.after, this.#allowsFailures)) as Map<string, Result>;
         };
     }

@@ -182,7 +182,7 @@ export class Dispatcher {
         if (this.#reserved === 0) return;
         // A job that ends during the take may have added another one.
         const endsBurst = this.#plan.burst && this.#held.all.size === 0;
-        const { taken, error, retryAfterMs } = await this.routes.take(this.#reserved);
+        const { taken, error, retryAfterMs } = await this.routes[endsBurst ? "takeLast" : "take"](this.#reserved);
         this.#reserved = 0;
         if (isSingle && taken.length === 0) this.isolation.end(this);
         if (!error) {

@@ -58,11 +58,11 @@ export class Routes {
         this.#takeTimeoutMs = Math.min(Math.max(lockMs / 3, 5000), 30_000);
     }
 
-    async describe(queue: string, timeoutMs: number): Promise<Answer<Pick<QueueInfo, "tries" | "lock_ms">>> {
+    async describe(queue: string, timeoutMs: number): Promise<Answer<Pick<QueueInfo, "tries" | "lock_ms" | "followers">>> {
         if (this.group) {
             const path = `/api/group?name=${this.group}&limit=1`;
             const answer = await this.transport.attempt<object>({ method: "GET", path }, timeoutMs);
-            if (!answer.error) return { fields: { tries: null, lock_ms: LOCK_MS_USUAL } };
+            if (!answer.error) return { fields: { tries: null, lock_ms: LOCK_MS_USUAL, followers: 0 } };
             if (answer.error.code !== NO_GROUP) return answer;
             const message = `The subscription '${this.group}' does not exist. Call its ensure() first.`;
             return { error: new KontikiError(message, answer.error) };
@@ -82,6 +82,17 @@ export class Routes {
         const route = this.group ? `${from}/${this.group}/take?` : `take?from=${from}&`;
         const path = `/queues/${route}max=${count}&wait=${TAKE_WAIT_MS}ms${this.#lock}`;
         return this.#postTake(path, undefined, TAKE_WAIT_MS + this.#takeTimeoutMs);
+    }
+
+    /** A burst ends if this finds no job. A broker decides a redriven follower within the time of two takes. */
+    async takeLast(count: number): Promise<Reply> {
+        const reply = await this.take(count);
+        if (reply.taken.length > 0 || reply.error || this.group) return reply;
+        for (const queue of this.queues) {
+            const answer = await this.describe(queue, this.#takeTimeoutMs);
+            if (answer.error || answer.fields.followers) return this.take(count);
+        }
+        return reply;
     }
 
     /** Takes up to one job for each verdict, and does not wait for jobs. It serves only one queue. */

@@ -11,8 +11,9 @@ import { Queue } from "../queue.js";
 import { Topic, type SubscriptionRules } from "../topic.js";
 import type { Caller, Request } from "../transport.js";
 import type { Worker } from "../worker.js";
+import type { Entry, RecordedJob } from "./entry.js";
 import { Events, type RecordedEvent } from "./events.js";
-import { Store, type Entry, type RecordedJob } from "./store.js";
+import { Store } from "./store.js";
 
 const FOLLOW_UPS_MAX = 10_000; // of one drain
 

@@ -1,7 +1,7 @@
 import type { Added, PackedJob } from "../new-job.js";
 import type { SubscriptionRules } from "../topic.js";
 import type { TakenMessage } from "../types.js";
-import type { RecordedJob } from "./store.js";
+import type { RecordedJob } from "./entry.js";
 
 interface Sent {
     value: string;

@@ -1,31 +1,13 @@
+import { AFTER_EMPTY_STEP, BEGINS_FLOW } from "../batch-fields.js";
+import { warnOfEmptyBatch } from "../batches.js";
 import { BAD_REQUEST, KontikiError, NOT_FOUND } from "../errors.js";
+import { JobBatchHomes } from "../job-batch-homes.js";
 import type { Action } from "../letters.js";
+import { STDERR } from "../logger.js";
 import type { Added, PackedJob } from "../new-job.js";
-import { PRIORITIES, type JobInfo, type JobTry, type Priority, type When } from "../types.js";
-import { Batches, REASON_OF_DEAD_FOLLOWER } from "./batches.js";
-
-/** A job that a FakeClient has got. */
-export interface RecordedJob {
-    queue: string;
-    id: string;
-    name: string;
-    /** It has passed through JSON. */
-    data: unknown;
-    key: string | undefined;
-    delayMs: number | undefined;
-    uniqueId: string | undefined;
-    priority: Priority;
-    headers: Record<string, string>;
-    ttlMs?: number;
-    batch?: string;
-    after?: string;
-    when?: When;
-}
-
-export interface Entry {
-    job: RecordedJob;
-    info: JobInfo;
-}
+import { PRIORITIES, type JobInfo, type JobTry, type Priority } from "../types.js";
+import { Batches, isStepOf, REASON_OF_DEAD_FOLLOWER } from "./batches.js";
+import type { Entry, RecordedJob } from "./entry.js";
 
 type Sent = Partial<Pick<RecordedJob, "priority" | "headers" | "when">> & {
     value: string;
@@ -73,6 +55,7 @@ export class Store {
     readonly #byToken = new Map<string, Added>(); // by queue and token
     readonly #lines = new Map<string, Set<Entry>>(); // the ready jobs, by queue and priority
     readonly batches = new Batches();
+    readonly homes = new JobBatchHomes();
     /** `ensure` has taken the rule `batches` from these queues. */
     readonly withoutBatches = new Set<string>();
 
@@ -84,7 +67,13 @@ export class Store {
     add(queue: string, jobs: PackedJob[]): Promise<Added[]> {
         return new Promise((resolve) => {
             this.#checkBatches(queue, jobs);
-            resolve(jobs.map((job) => this.#add(queue, job)));
+            const added = jobs.map((job) => this.#add(queue, job));
+            for (const [place, { after }] of jobs.entries()) {
+                if (after === undefined || !this.batches.isEmpty(queue, after)) continue;
+                added[place]!.followsEmptyBatch = true;
+                warnOfEmptyBatch(queue, after);
+            }
+            resolve(added);
             this.#decideFollowers();
         });
     }
@@ -127,12 +116,13 @@ export class Store {
 
     /** Gives the number of the dead letters that it has added again, or dropped. */
     moveLetters(action: Action, isChosen: (entry: Entry) => boolean): number {
-        const chosen = this.#all.filter((entry) => entry.info.state === "dead" && isChosen(entry));
+        const dead = this.#all.filter((entry) => entry.info.state === "dead" && isChosen(entry));
+        const chosen = dead.filter((entry) => action === "drop" || this.batches.mayReturn(entry));
+        if (chosen.length < dead.length) STDERR.warn("The letters of some followers stay, because their flow has begun anew.");
         for (const entry of chosen) {
             Object.assign(entry.info, { state: "finished", outcome: "redriven-or-dropped", letter: null });
             if (action === "drop") continue;
-            this.batches.leave(entry);
-            this.#store({ ...entry.job, delayMs: undefined }, entry.info.value!);
+            this.#store({ ...entry.job, delayMs: undefined }, entry.info.value!, entry.info.headers, entry);
         }
         this.#decideFollowers();
         return chosen.length;
@@ -140,7 +130,7 @@ export class Store {
 
     clear(): void {
         this.#all.length = 0;
-        for (const map of [this.#newest, this.#byToken, this.#lines, this.batches]) map.clear();
+        for (const map of [this.#newest, this.#byToken, this.#lines, this.batches, this.homes]) map.clear();
     }
 
     #change(entry: Entry, fields: Partial<JobInfo>): void {
@@ -172,7 +162,13 @@ export class Store {
             throw refusal(`A job has batch or after, but the queue '${queue}' lacks the rule batches.`);
         }
         const holders = new Map<string, Pick<RecordedJob, "batch">>();
-        for (const { batch, json } of jobs) {
+        const joined = new Set<string | undefined>();
+        for (const { batch, after, json } of jobs) {
+            const isEmpty = after !== undefined && !joined.has(after) && this.batches.isEmpty(queue, after);
+            if (isEmpty && (joined.has(`${after}/1`) || this.batches.hasSteps(queue, after))) {
+                throw refusal("after names a flow, so the job would run at once. Name the flow's last step.");
+            }
+            joined.add(batch);
             const { unique_id, token } = JSON.parse(json) as Sent;
             if (unique_id === undefined || this.#byToken.has(`${queue} ${token}`)) continue;
             const holder = holders.get(unique_id) ?? this.#holderOf(queue, unique_id)?.job ?? { batch };
@@ -207,22 +203,25 @@ export class Store {
         if (holder) return { id, partition: 0, offset: holder.info.offset, isRepeat: true };
         const { name, data } = JSON.parse(value) as RecordedJob;
         const delayMs = delay === undefined ? undefined : parseInt(delay);
+        const pairs = Object.entries(headers).map(([name, value]) => ({ name, value }));
+        const flow = headers[BEGINS_FLOW];
+        if (flow !== undefined && isStepOf(flow, batch ?? "")) this.batches.begin(queue, flow);
+        for (const mark of [BEGINS_FLOW, AFTER_EMPTY_STEP]) delete headers[mark];
         const job: RecordedJob = { queue, id, name, data, key, delayMs, uniqueId: unique_id, priority, headers };
         if (ttl !== undefined) job.ttlMs = parseInt(ttl);
         if (batch !== undefined) job.batch = batch;
         if (after !== undefined) job.after = after;
         if (when !== undefined) job.when = when;
-        const added = { id, partition: 0, offset: this.#store(job, value), isRepeat: false };
+        const added = { id, partition: 0, offset: this.#store(job, value, pairs), isRepeat: false };
         this.#byToken.set(`${queue} ${token}`, added);
         return added;
     }
 
     /** Gives the job's offset. */
-    #store(job: RecordedJob, value: string): number {
-        const { queue, id, name, key, priority, headers, batch = null, after = null } = job;
+    #store(job: RecordedJob, value: string, headers: JobInfo["headers"], dead?: Entry): number {
+        const { queue, id, name, key, priority, batch = null, after = null } = job;
         const offset = this.#all.length;
-        const pairs = Object.entries(headers).map(([name, value]) => ({ name, value }));
-        const message = { topic: queue, offset, timestamp_ms: Date.now(), key: key ?? null, value, headers: pairs };
+        const message = { topic: queue, offset, timestamp_ms: Date.now(), key: key ?? null, value, headers };
         const when = after === null ? null : (job.when ?? "accepted");
         const entry: Entry = {
             job,
@@ -230,7 +229,7 @@ export class Store {
         };
         this.#all.push(entry);
         this.#newest.set(`${queue} ${id}`, entry);
-        this.batches.join(entry);
+        this.batches.join(entry, dead);
         if (after === null) this.#makeReady(entry);
         else Object.assign(entry.info, { state: "waiting", why: "batch" });
         return offset;

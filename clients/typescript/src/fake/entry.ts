@@ -1,0 +1,25 @@
+// A job in the memory of a FakeClient.
+import type { JobInfo, Priority, When } from "../types.js";
+
+/** A job that a FakeClient has got. */
+export interface RecordedJob {
+    queue: string;
+    id: string;
+    name: string;
+    /** It has passed through JSON. */
+    data: unknown;
+    key: string | undefined;
+    delayMs: number | undefined;
+    uniqueId: string | undefined;
+    priority: Priority;
+    headers: Record<string, string>;
+    ttlMs?: number;
+    batch?: string;
+    after?: string;
+    when?: When;
+}
+
+export interface Entry {
+    job: RecordedJob;
+    info: JobInfo;
+}

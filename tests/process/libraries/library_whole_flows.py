@@ -1,0 +1,47 @@
+"""A follower gets exactly its members' results, or does not run. Both libraries, with a broker and with their fakes."""
+import unittest
+
+from _cluster import ProcessTest
+from _http import Http
+from _libraries import compile_typescript, whole_flows
+from _libraries.flows import Flows
+from _libraries.scene import FLOW_PROGRAMS, play, until
+
+SITUATIONS = (
+    whole_flows.an_empty_step_has_no_results,
+    whole_flows.a_unique_id_has_one_result,
+    whole_flows.a_name_that_has_ended_begins_anew,
+    whole_flows.on_failure_comes_behind_all_steps,
+    whole_flows.a_follower_of_a_flows_name_is_refused,
+    whole_flows.a_follower_in_another_queue_is_refused,
+    whole_flows.an_add_says_that_its_batch_is_empty,
+)
+
+
+def rows(situations, **client):
+    def with_flows(situation):
+        def play_one(scene):
+            situation(Flows(scene, **client))
+        play_one.__name__ = situation.__name__
+        return play_one
+    return [(with_flows(situation), program) for situation in situations for program in FLOW_PROGRAMS]
+
+
+class LibraryWholeFlows(ProcessTest):
+    @classmethod
+    def setUpClass(cls):
+        compile_typescript()
+
+    def test_fake_clients(self):
+        self.http, self.urls = None, []
+        play(self, rows(SITUATIONS, is_fake=True), at_once=2)
+
+    def test_a_broker(self):
+        broker, = self.cluster(1)
+        self.http, self.urls = Http(broker), [f"http://{broker.http}"]
+        until("the broker has level 12", lambda: self.http.metric("kontiki_feature_level") >= 12)
+        play(self, rows((*SITUATIONS, whole_flows.a_burst_waits_for_a_redriven_follower)), at_once=3)
+
+
+if __name__ == "__main__":
+    unittest.main()
