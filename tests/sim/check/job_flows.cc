@@ -5,7 +5,9 @@
 #include "partition/command.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include <algorithm>
 #include <map>
 #include <utility>
 
@@ -25,6 +27,8 @@ class FlowHistory {
         std::string(fields.after.value_or("")), std::string(fields.when.value_or("accepted"))};
     Batch& batch = batches_[job.batch];
     ++batch.open;
+    first_adds_.emplace(job.name, offset);
+    if (!job.after.empty()) followed_[job.name] = job.after;
     if (const auto failure = batch.failed.find(job.name);
         failure != batch.failed.end() && kafka::last_header(record, kafka::kRedrivesHeader))
       batch.failed.erase(failure);
@@ -39,7 +43,22 @@ class FlowHistory {
     for (const share::Change& change : note->changes) apply(change);
   }
 
+  void judge(const ListedResults& list) {
+    const std::vector<Result>& all = batches_[list.batch].accepted;
+    // An acceptance stays, so the list has the first ones.
+    std::vector<Result> right(all.begin(), all.begin() + std::min(std::ssize(all), list.accepted));
+    std::ranges::sort(right);
+    const bool is_right =
+        std::ssize(list.jobs) == list.accepted &&
+        std::ranges::equal(right, list.jobs, {}, [](const Result& one) { return one.second.value; });
+    if (!is_right && mistake_.empty())
+      mistake_ = fmt::format("the batch {:?} counts {} accepted members, and lists the results of {}",
+                             list.batch, list.accepted, fmt::join(list.jobs, " "));
+  }
+
  private:
+  // These are the offsets of a member's first add, and of its accepted job.
+  using Result = std::pair<Offset, Offset>;
   struct Job {
     std::string name;
     std::string batch;
@@ -51,6 +70,7 @@ class FlowHistory {
   struct Batch {
     std::int64_t open = 0;
     std::multiset<std::string> failed = {};
+    std::vector<Result> accepted = {};
   };
 
   void apply(const share::Change& change) {
@@ -75,12 +95,26 @@ class FlowHistory {
     --batch.open;
     if (part.is_dead() || job.is_cancelled || !accepted_.contains(offset.value))
       batch.failed.insert(job.name);
+    else
+      batch.accepted.emplace_back(first_adds_.at(job.name), offset);
     return true;
+  }
+
+  // The steps of the simulator's flows form no circle.
+  bool has_open_earlier_step(const Batch& batch) {
+    std::set<std::string> steps;
+    for (const std::string& member : batch.failed)
+      if (followed_.contains(member)) steps.insert(followed_.at(member));
+    return std::ranges::any_of(steps, [this](const std::string& step) {
+      return batches_[step].open > 0 || has_open_earlier_step(batches_[step]);
+    });
   }
 
   void expect(Offset offset, const Job& job, std::string_view event) {
     const Batch& batch = batches_[job.after];
     const bool has_failed = !batch.failed.empty();
+    if (job.when != "accepted" && has_open_earlier_step(batch))
+      complain(offset, job, fmt::format("{} while an earlier step can still run", event));
     const std::string_view right = batch.open > 0                         ? "waits"
                                    : job.when == "accepted" && has_failed ? "dies"
                                    : job.when == "failed" && !has_failed  ? "is cancelled"
@@ -100,12 +134,16 @@ class FlowHistory {
   const std::set<std::int64_t>& accepted_;
   std::map<Offset, Job> open_;
   std::map<std::string, Batch> batches_;
+  // The keys of these two are the names of jobs.
+  std::map<std::string, Offset> first_adds_;
+  std::map<std::string, std::string> followed_;
   std::string mistake_;
 };
 
 }  // namespace
 
-std::string judge_job_flows(const FoundLog& log, const std::set<std::int64_t>& accepted) {
+std::string judge_job_flows(const FoundLog& log, const std::set<std::int64_t>& accepted,
+                            const std::vector<ListedResults>& lists) {
   FlowHistory history(accepted);
   for (const Entry& entry : log.entries) {
     if (entry.header.kind == EntryKind::kCommand)
@@ -116,6 +154,7 @@ std::string judge_job_flows(const FoundLog& log, const std::set<std::int64_t>& a
       return true;
     });
   }
+  for (const ListedResults& list : lists) history.judge(list);
   return history.mistake();
 }
 

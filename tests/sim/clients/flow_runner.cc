@@ -1,6 +1,7 @@
 #include "sim/clients/flow_runner.h"
 
 #include "kafka/job_headers.h"
+#include "kafka/messages/batches.h"
 #include "kafka/messages/produce.h"
 #include "kafka/messages/redrive_dead_letters.h"
 #include "kafka/messages/steer_jobs.h"
@@ -41,6 +42,7 @@ void FlowRunner::next() {
     if (wire == nullptr || choice % 8 == 4) client_.refresh([] {});
     if (wire == nullptr) return next();
     if (choice == 3) return cancel(*wire);
+    if (choice >= 21 && flows_ > 0) return list_results(*wire);
     held_.empty() ? take(*wire) : settle(*wire);
   });
 }
@@ -142,6 +144,21 @@ void FlowRunner::cancel(Wire& wire) {
       .cancels = true,
       .offsets = {held_.empty() ? std::max<std::int64_t>(recent, 0) : held_.back().offset}};
   wire.call<kafka::SteerJobsRequest>(request, 0, kAnswerTimeoutUs, [this](const auto&) { next(); });
+}
+
+void FlowRunner::list_results(Wire& wire) {
+  const std::uint64_t flow = 1 + client_.prng().below(flows_);
+  const kafka::DescribeBatchesRequest request{.topic = kTopic,
+                                              .name = fmt::format("{}/{}", flow, client_.prng().below(2)),
+                                              .lists_accepted = true,
+                                              .count_max = kafka::DescribeBatchesRequest::kCountMax,
+                                              .by_first_add = true};
+  wire.call<kafka::DescribeBatchesRequest>(request, 0, kAnswerTimeoutUs, [this](const auto& response) {
+    if (response && !response->batches.empty())
+      lists_.push_back(
+          {response->batches.front().name, response->batches.front().accepted, response->accepted});
+    next();
+  });
 }
 
 void FlowRunner::redrive() {

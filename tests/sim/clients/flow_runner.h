@@ -4,6 +4,7 @@
 
 #include "kafka/messages/settle_jobs.h"
 #include "model/record_headers.h"
+#include "sim/check/job_flows.h"
 #include "sim/check/watch.h"
 #include "sim/clients/kafka_client.h"
 
@@ -29,6 +30,7 @@ class FlowRunner {
   bool finished() const { return finishing_ && jobs_.empty(); }
   // It has sent an acceptance for these offsets.
   const std::set<std::int64_t>& accepted() const { return accepted_; }
+  const std::vector<ListedResults>& lists() const { return lists_; }
 
  private:
   void next();
@@ -39,6 +41,7 @@ class FlowRunner {
   void settle(Wire& wire);
   void cancel(Wire& wire);
   void redrive();
+  void list_results(Wire& wire);
 
   KafkaClient client_;
   Watch& watch_;
@@ -46,6 +49,7 @@ class FlowRunner {
   std::vector<NewRecord> jobs_;
   std::deque<kafka::SettleJobsRequest::Verdict> held_;
   std::set<std::int64_t> accepted_;
+  std::vector<ListedResults> lists_;
   std::int64_t newest_offset_ = 0;
   std::uint64_t flows_ = 0;
   std::uint64_t names_ = 0;

@@ -285,7 +285,7 @@ void Run::audit_queues() {
       continue;
     }
     if (topic->name == FlowRunner::kTopic) {
-      watch_.judge("flows", judge_job_flows(whole.log, flow_runner_->accepted()));
+      watch_.judge("flows", judge_job_flows(whole.log, flow_runner_->accepted(), flow_runner_->lists()));
       continue;
     }
     if (topic->name == kUniqueTopic)

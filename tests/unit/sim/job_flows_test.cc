@@ -11,8 +11,8 @@ namespace kontiki::sim {
 namespace {
 
 // The log has a member at offset 0, and its follower.
-std::string verdict_on_flow(const std::vector<share::Change>& changes,
-                            const std::set<std::int64_t>& accepted) {
+std::string verdict_on_flow(const std::vector<share::Change>& changes, const std::set<std::int64_t>& accepted,
+                            const std::vector<ListedResults>& lists = {}) {
   std::vector<NewRecord> jobs{{0, std::nullopt, as_bytes("member")}, {0, std::nullopt, as_bytes("follower")}};
   jobs[0].add({kBatchHeader, as_bytes("a")});
   jobs[1].add({kAfterHeader, as_bytes("a")});
@@ -26,7 +26,7 @@ std::string verdict_on_flow(const std::vector<share::Change>& changes,
     command.header.kind = EntryKind::kCommand;
     command.payload = partition::encode(change);
   }
-  return judge_job_flows(log, accepted);
+  return judge_job_flows(log, accepted, lists);
 }
 
 TEST(JobFlows, AFollowerNeedsItsBatchAndItsWhen) {
@@ -47,6 +47,9 @@ TEST(JobFlows, AFollowerNeedsItsBatchAndItsWhen) {
   EXPECT_THAT(verdict_on_flow({ends, releases}, {}), HasSubstr("1 failed"));
   EXPECT_THAT(verdict_on_flow({ends, dies}, {0}), HasSubstr("dies"));
   EXPECT_THAT(verdict_on_flow({ends, releases, releases}, {0}), HasSubstr("twice"));
+  EXPECT_EQ(verdict_on_flow({ends}, {0}, {{"a", 1, {0}}}), "");
+  EXPECT_THAT(verdict_on_flow({ends}, {0}, {{"a", 1, {}}}), HasSubstr("lists the results"));
+  EXPECT_THAT(verdict_on_flow({ends}, {0}, {{"a", 2, {0, 0}}}), HasSubstr("lists the results"));
 }
 
 }  // namespace
