@@ -1,6 +1,7 @@
 #include "share/acquisition.h"
 
 #include "share/acknowledgement.h"
+#include "share/deleted_parts.h"
 #include "share/index/job_index.h"
 
 #include <algorithm>
@@ -40,8 +41,7 @@ Acquisition::Acquisition(const Groups& groups, const std::string& group, Lock lo
       room_(groups.room_of(group)) {
   change_.group = group;
   change_.lock = std::move(lock);
-  if (window_.start() < log_start)
-    change_.parts.push_back({.first = window_.start(), .last = log_start - 1, .state = State::kFinished});
+  change_.parts = deleted_parts(window_, log_start);
   if (choice.index != nullptr) {
     const JobOrder& order = choice.index->order();
     if (choice.index->key_queues().awaits_locks() || choice.index->awaits_keys()) left_ = 0;
@@ -248,11 +248,8 @@ Change Acquisition::change() && {
 Leftovers leftovers(const Groups& groups, const std::string& group, const JobIndex& index,
                     const Settings& settings, Offset log_start, Offset passable_end) {
   const Window& window = *groups.find(group);
-  Leftovers found;
-  if (window.start() < log_start) {
-    found.parts.push_back({.first = window.start(), .last = log_start - 1, .state = State::kFinished});
-    return found;
-  }
+  Leftovers found{.parts = deleted_parts(window, log_start)};
+  if (!found.parts.empty()) return found;
   for (const auto& [first, last] : index.passable().runs()) {
     if (first >= passable_end || found.parts.size() >= kLeftoverPartsMax) break;
     found.parts.push_back(

@@ -164,6 +164,11 @@ void Queues::log_start_moved(PartitionHost& host) {
   waits_->changed(host.id());
 }
 
+void Queues::delete_below(PartitionHost& host, Offset end, std::int64_t deadline_us,
+                          std::move_only_function<void(kafka::ErrorCode)> done) {
+  share(host)->deleted().delete_below(end, deadline_us, std::move(done));
+}
+
 void Queues::lead_ended(PartitionHost& host) {
   scheduler_->lead_ended(host.id());
   waits_->lead_ended(host.id());

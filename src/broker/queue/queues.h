@@ -69,6 +69,8 @@ class Queues final : public QueueEvents {
   void log_start_moved(PartitionHost& host) override;
   void lead_ended(PartitionHost& host) override;
   void gone(PartitionHost& host) override;
+  void delete_below(PartitionHost& host, Offset end, std::int64_t deadline_us,
+                    std::move_only_function<void(kafka::ErrorCode)> done) override;
   ShareHost* share(PartitionHost& host) override;
   ShareHost* share_if_any(const PartitionHost& host) override;
 

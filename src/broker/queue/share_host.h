@@ -41,12 +41,14 @@ class ShareHost {
   void refine(Offset job, share::Standing& standing) const;  // adds what a view does not have
   void when_committed(ShareCommitted done);
 
+  bool has_waiting_deletion() const { return log_.has_waiting_deletion(); }
   void keep_verdicts(std::size_t ranges) { log_.leader().keep_verdicts(ranges); }
   std::string broken_invariant() const { return log_.leader().broken_invariant(); }
 
   const Revocations& revocations() const { return revocations_; }
   const JobJournal& journal() const { return journal_; }
   const Locks& locks() const { return locks_; }
+  DeletedJobs& deleted() { return deleted_; }
   Letters& letters() { return letters_; }
   GroupStarts& starts() { return starts_; }
   IndexUpkeep& index_upkeep() { return index_upkeep_; }

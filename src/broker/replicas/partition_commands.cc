@@ -3,6 +3,7 @@
 // start go with each replica's retention.
 
 #include "broker/replicas/partition_host.h"
+#include "broker/replicas/queue_events.h"
 #include "broker/shard/shard_context.h"
 #include "partition/command.h"
 
@@ -23,10 +24,13 @@ void PartitionHost::delete_records(Offset offset, std::int64_t deadline_us, Dele
   if (offset < Offset(0) || offset > high_watermark)
     return done(kafka::ErrorCode::kOffsetOutOfRange, kNoOffset);
   if (offset <= partition_.deleted_below()) return done(kafka::ErrorCode::kNone, log_start());
-  propose(partition::DeleteRecords{offset}, deadline_us,
-          [this, done = std::move(done)](kafka::ErrorCode error) mutable {
-            done(error, error == kafka::ErrorCode::kNone ? log_start() : kNoOffset);
-          });
+  CommandDone deleted = [this, answer = std::move(done)](kafka::ErrorCode error) mutable {
+    answer(error, error == kafka::ErrorCode::kNone ? log_start() : kNoOffset);
+  };
+  if (share_if_any() != nullptr && offset > partition_.deleted_below())
+    shard_.queue_events().delete_below(*this, offset, deadline_us, std::move(deleted));
+  else
+    propose(partition::DeleteRecords{offset}, deadline_us, std::move(deleted));
 }
 
 void PartitionHost::tell(const TransactionEvent& event, ToldDone done) {

@@ -4,7 +4,11 @@
 #pragma once
 
 #include "base/slice.h"
+#include "kafka/error.h"
 #include "model/entry.h"
+
+#include <cstdint>
+#include <functional>
 
 namespace kontiki::broker {
 
@@ -31,6 +35,9 @@ class QueueEvents {
   // The replica is about to be destroyed.
   virtual void gone(PartitionHost& host) = 0;
 
+  // Carries out a trim or a purge in a partition that has share groups. See DeletedJobs::delete_below().
+  virtual void delete_below(PartitionHost& host, Offset end, std::int64_t deadline_us,
+                            std::move_only_function<void(kafka::ErrorCode)> done) = 0;
   // See PartitionHost::share().
   virtual ShareHost* share(PartitionHost& host) = 0;
   virtual ShareHost* share_if_any(const PartitionHost& host) = 0;

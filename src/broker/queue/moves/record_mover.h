@@ -31,6 +31,10 @@ namespace kontiki::broker {
 class PartitionHost;
 class ShardContext;
 
+// False if the letters of a group with these settings only point to their records.
+bool letters_copy_records(ShardContext& shard, const PartitionHost& host,
+                          const metadata::GroupSettings& settings);
+
 class RecordMover : public std::enable_shared_from_this<RecordMover> {
  public:
   RecordMover(ShardContext& shard, PartitionHost& host);

@@ -39,6 +39,13 @@ std::optional<std::int64_t> arrival_time(ShardContext& shard) {
 
 }  // namespace
 
+bool letters_copy_records(ShardContext& shard, const PartitionHost& host,
+                          const metadata::GroupSettings& settings) {
+  const auto source = shard.cluster().partition(host.id());
+  return settings.copies_dead_letters ||
+         (source && needs_copied_letters(source->topic->configs, shard.options()));
+}
+
 // Only the leader unpacks batches and reads the clock. The other replicas get the due times by a command.
 void RecordMover::schedule() {
   const partition::Partition& state = host_.partition();
@@ -167,9 +174,7 @@ void RecordMover::begin_dead_letters(const std::string& group, const share::Wind
   Move& move = moves_.emplace_back();
   move.plan.target = target->partition;
   move.plan.group = last_group_ = group;
-  const auto source = shard_.cluster().partition(host_.id());
-  move.plan.copies_records = settings_of(group).copies_dead_letters ||
-                             (source && needs_copied_letters(source->topic->configs, shard_.options()));
+  move.plan.copies_records = letters_copy_records(shard_, host_, settings_of(group));
   std::int64_t left = kLettersAtOnce;
   for (const Offset first : window.archiving()) {
     const share::Window::Range& range = window.ranges().at(first);

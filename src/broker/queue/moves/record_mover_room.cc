@@ -4,6 +4,7 @@
 
 #include "base/limits.h"
 #include "broker/queue/moves/record_mover.h"
+#include "broker/queue/share_host.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
 
@@ -26,6 +27,8 @@ Offset start_without_letters(const share::Window& window) {
 // The answer costs a look at every waiting record, so it counts for a while.
 bool RecordMover::frees_room() {
   if (!host_.replica()->is_short_of_room()) return false;
+  if (const ShareHost* share = host_.share_if_any(); share != nullptr && share->has_waiting_deletion())
+    return true;
   const std::int64_t now_us = shard_.clock().monotonic_us();
   if (now_us >= frees_room_until_us_) {
     frees_room_ = would_free_room();

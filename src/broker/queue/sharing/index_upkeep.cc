@@ -101,7 +101,7 @@ bool IndexUpkeep::awaits_state(const metadata::GroupSettings& settings) const {
 std::vector<share::Part> IndexUpkeep::leftovers_of(const std::string& group,
                                                    const metadata::GroupSettings& settings) {
   // The state of a job that looks expired may be yet to come.
-  if (awaits_state(settings)) return {};
+  if (awaits_state(settings) || log_.has_waiting_deletion()) return {};
   share::Leftovers found = share::leftovers(log_.live(), group, *log_.index(group), rules_of(settings),
                                             host_.log_start(), indexes_.passable_end(group));
   shard_.metrics().share.expired += static_cast<std::uint64_t>(found.expired);

@@ -2,7 +2,10 @@
 
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
+#include "share/deleted_parts.h"
 
+#include <algorithm>
+#include <iterator>
 #include <memory>
 #include <utility>
 
@@ -27,16 +30,6 @@ void count_verdicts(ShareMetrics& metrics, share::VerdictKind kind, const share:
   if (kind == share::VerdictKind::kGiveBack) kind = share::VerdictKind::kRelease;
   metrics.acknowledged.at(static_cast<std::size_t>(kind)) +=
       static_cast<std::uint64_t>(share::records_in(change.parts));
-}
-
-// A job whose result waits stays as it is.
-void finish_below(const share::Window& window, Offset end, std::vector<share::Part>& parts) {
-  Offset from = window.start();
-  for (auto first = window.results().begin(); first != window.results().end() && *first < end; ++first) {
-    if (from < *first) parts.push_back({from, *first - 1, share::State::kFinished});
-    from = window.part_from(*first).last + 1;
-  }
-  if (from < end) parts.push_back({from, end - 1, share::State::kFinished});
 }
 
 // Without those of a repeated verdict.
@@ -81,7 +74,7 @@ share::Acknowledged Rulings::acknowledge(const ShareRequest& request, const shar
                   "These jobs are cancelled, so their locks cannot be renewed.");
   journal_.count_tries(request);
   // Retention has taken these records here, and the next leader may still have them.
-  if (window->start() < host_.log_start()) finish_below(*window, host_.log_start(), said->parts);
+  std::ranges::move(share::deleted_parts(*window, host_.log_start()), std::back_inserter(said->parts));
   ShareMetrics& metrics = shard_.metrics().share;
   for (std::size_t type = 0; type < metrics.acknowledged.size(); ++type)
     metrics.acknowledged[type] += static_cast<std::uint64_t>(said->records[type]);

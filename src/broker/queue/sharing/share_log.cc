@@ -44,7 +44,7 @@ std::int64_t ShareLog::now_ms() const {
 }
 
 bool ShareLog::may_propose() const {
-  return !is_astray_ && !host_.replica()->is_busy(multiraft::Urgency::kUrgent);
+  return !is_astray_ && !is_deleting_ && !host_.replica()->is_busy(multiraft::Urgency::kUrgent);
 }
 
 // Acknowledgements wait neither for producers nor for a disk that is behind: the records that were acquired bound them.
@@ -57,6 +57,12 @@ void ShareLog::defer(Deferred task) {
   if (deferred_.empty() && may_propose()) return task(true);
   if (deferred_.size() >= kDeferredMax) return task(false);
   deferred_.push_back(std::move(task));
+  retry_.within(kRetryMs);
+}
+
+void ShareLog::defer_first(Deferred task) {
+  if (may_propose()) return task(true);
+  deferred_.push_front(std::move(task));
   retry_.within(kRetryMs);
 }
 
@@ -126,6 +132,12 @@ void ShareLog::propose(Slice command, std::span<const share::Change> changes, Sh
   for (const share::Change& change : changes) stage(change);
   append(std::move(command),
          {.change = changes.empty() ? share::Change() : changes.front(), .done = std::move(done)});
+}
+
+void ShareLog::propose_deletion(Offset end) {
+  is_deleting_ = true;
+  append(partition::encode(partition::DeleteRecords{end}),
+         {.done = [this](ErrorCode) { is_deleting_ = false; }});
 }
 
 bool ShareLog::propose_staged(share::Change change) {

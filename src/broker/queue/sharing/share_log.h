@@ -66,11 +66,18 @@ class ShareLog {
   bool may_decide() const;  // also on further records, which come after all deferred tasks
   // Runs the task as soon as a command may be proposed, in the order of the calls.
   void defer(Deferred task);
+  // The task runs before those that are deferred already.
+  void defer_first(Deferred task);
+  // While a deletion waits for moves, no job is handed out and none expires. So the moves come to an end.
+  bool has_waiting_deletion() const { return has_waiting_deletion_; }
+  void set_waiting_deletion(bool waits) { has_waiting_deletion_ = waits; }
 
   // ---- proposing; only propose() takes a null `done` ----
   void propose(share::Change change, ShareCommitted done = nullptr);
   // A command that carries these changes. They begin no lock and no back-off. Only the first wakes requests.
   void propose(Slice command, std::span<const share::Change> changes, ShareCommitted done = nullptr);
+  // Deletes the records below `end`. Nothing else may be proposed until that is applied.
+  void propose_deletion(Offset end);
   // The group begins anew at `start`; none: it is forgotten here.
   void reset(const std::string& group, std::optional<Offset> start, ShareCommitted done);
 
@@ -115,6 +122,8 @@ class ShareLog {
   std::deque<Deferred> deferred_;  // bounded by kDeferredMax
   std::optional<Index> reserved_;
   bool is_astray_ = false;
+  bool is_deleting_ = false;
+  bool has_waiting_deletion_ = false;
   bool wakes_at_next_entry_ = false;
   std::shared_ptr<void> lifetime_ = std::make_shared<bool>();
   WakeUp after_apply_{[this] { run_deferred(); }};

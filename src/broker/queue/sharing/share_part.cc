@@ -17,6 +17,7 @@ metadata::GroupSettings SharePart::settings_of(const std::string& group) const {
   metadata::GroupSettings settings =
       in_topic(group_settings(shard_.cluster(), group, shard_.options()), host_.queue_settings());
   if (awaits_results(group)) settings.is_paused = true;
+  if (log_.has_waiting_deletion()) settings.is_paused = true;
   if (!host_.is_copy()) return settings;
   settings.is_paused = true;
   settings.start = metadata::GroupStart::kEarliest;  // until the source's state has come
