@@ -10,12 +10,15 @@
 #include <array>
 #include <atomic>
 #include <cerrno>
+#include <charconv>
 #include <chrono>
 #include <csignal>
 #include <cstring>
 #include <fcntl.h>
+#include <filesystem>
 #include <mutex>
 #include <poll.h>
+#include <set>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
@@ -109,6 +112,35 @@ int crash_of(const siginfo_t& exit) {
   return 0;
 }
 
+// A program such as `timeout` makes a process group of its own, but stays in the shell's session. The shell must not
+// have been reaped, since another process could get the session's number then.
+std::set<pid_t> groups_of_session(pid_t shell) {
+  std::set<pid_t> groups{shell};
+  std::error_code error;
+  for (std::filesystem::directory_iterator at("/proc", error), end; !error && at != end;
+       at.increment(error)) {
+    const std::string name = at->path().filename();
+    pid_t process = 0;
+    std::from_chars(name.data(), name.data() + name.size(), process);
+    const pid_t group = process > 0 && ::getsid(process) == shell ? ::getpgid(process) : 0;
+    if (group > 0) groups.insert(group);
+  }
+  return groups;
+}
+
+// It looks again, because a process may make a new group just before it is killed.
+std::set<pid_t> kill_session(pid_t shell) {
+  constexpr int kLooksMax = 10;
+  std::set<pid_t> killed;
+  for (int look = 0; look < kLooksMax; ++look) {
+    const std::size_t before = killed.size();
+    for (const pid_t group : groups_of_session(shell))
+      if (killed.insert(group).second) ::kill(-group, SIGKILL);
+    if (killed.size() == before) break;
+  }
+  return killed;
+}
+
 // Killed processes keep their files and locks for a moment. The wait has a limit, because zombies count for the group.
 void await_end_of_group(pid_t group) {
   for (int round = 0; round < 100 && ::kill(-group, 0) == 0; ++round) {
@@ -195,16 +227,16 @@ struct JobProcess::Running {
   void report(End end) {
     std::unique_lock lock(mutex);
     const bool leaves_group = signal == 0 && end.crash == 0;
+    std::set<pid_t> killed;
     if (leaves_group)
       for (const int one : lifeline.ends) ::fcntl(one, F_SETFL, 0);
     else
-      ::kill(-pid, SIGKILL);
+      killed = kill_session(pid);
     lifeline.close(0);
     lifeline.close(1);
-    const pid_t group = std::exchange(pid, 0);
-    ::waitpid(group, nullptr, 0);
+    ::waitpid(std::exchange(pid, 0), nullptr, 0);
     lock.unlock();
-    if (!leaves_group) await_end_of_group(group);
+    for (const pid_t group : killed) await_end_of_group(group);
     lock.lock();
     if (ended) ended(std::move(end));
   }
@@ -214,6 +246,8 @@ struct JobProcess::Running {
     if (pid == 0 || signal == SIGKILL) return;
     signal = number;
     if (::kill(-pid, number) != 0) ::kill(pid, SIGKILL);  // it has not made its group yet
+    for (const pid_t group : groups_of_session(pid))
+      if (group != pid) ::kill(-group, number);
   }
 
   JobPipe lifeline;

@@ -38,12 +38,12 @@ class JobProcess {
 
   // `ended` runs once on another thread, and never after the destructor has begun.
   static Outcome<std::unique_ptr<JobProcess>> start(Launch launch, Ended ended);
-  // Kills the group, unless the command has exited by itself without a crash: then its background processes go on.
+  // Kills the session, unless the command has exited by itself without a crash: then its background processes go on.
   ~JobProcess();
   JobProcess(const JobProcess&) = delete;
   JobProcess& operator=(const JobProcess&) = delete;
 
-  // Sends SIGTERM to the group. The command has then ended when no process holds its standard error any more.
+  // Sends SIGTERM to the session. The command has then ended when no process holds its standard error any more.
   void terminate();
   void kill();
   bool is_alive() const;  // the shell
