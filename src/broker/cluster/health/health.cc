@@ -4,6 +4,7 @@
 #include "broker/cluster/cluster_view.h"
 #include "broker/cluster/health/affected_partitions.h"
 #include "broker/cluster/health/disk_watch.h"
+#include "broker/cluster/health/few_replicas.h"
 #include "broker/cluster/health/finding_traits.h"
 #include "broker/cluster/health/joint_advice.h"
 #include "broker/cluster/health/status_board.h"
@@ -101,6 +102,7 @@ class HealthJudge {
       judge_metadata();
       for (ReportedFinding& risk : zone_risks(view_.cluster, view_.voters, heals_))
         add_finding(found_, std::move(risk));
+      if (auto few = few_replicas(view_.cluster)) add_finding(found_, std::move(*few));
     }
     add_reports();
     if (!reached.is_cut_off()) advise_on_lost_offsets();
