@@ -23,7 +23,10 @@ void RequestQueue::enter(env::Task task) {
 void RequestQueue::worked(std::int64_t us) {
   worked_us_ += us;
   if (worked_us_ < kTurnUs) return;
-  rest_until_us_ = clock_.monotonic_us() + kRestPerWork * std::exchange(worked_us_, 0);
+  // The time of a request also has any pause of the whole process in it.
+  constexpr std::int64_t kLongestRestUs = 500'000;
+  rest_until_us_ =
+      clock_.monotonic_us() + std::min(kRestPerWork * std::exchange(worked_us_, 0), kLongestRestUs);
 }
 
 void RequestQueue::arm() {

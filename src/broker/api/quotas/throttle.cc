@@ -247,7 +247,7 @@ void Throttle::begin_service() {
 // Urgent requests never wait and the others only for a second, so this debt needs a bound.
 void Throttle::worked(std::int64_t us) {
   if (debt_us(metadata::kRequestTime) < kTimeDebtUsMax)
-    spend(metadata::kRequestTime, static_cast<double>(us + kSocketWorkUs));
+    spend(metadata::kRequestTime, static_cast<double>(std::min(us, kTimeDebtUsMax) + kSocketWorkUs));
 }
 
 std::int32_t Throttle::waited_ms() const {
