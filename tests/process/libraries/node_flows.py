@@ -45,7 +45,7 @@ class NodeFlows(NodeTest):
         self.link_with_peers()
         self.save("outbox.mjs", printed("build/outbox-node.md", "The relay") + THROUGH_THE_OUTBOX)
         said = "\n".join(Program(self, "node", "outbox.mjs").ends().said())
-        self.assertEqual((said.count("keeps no order"), said.count("stored")), (2, 0))
+        self.assertEqual((said.count("takes no flow"), said.count("stored")), (2, 0))
 
 
 if __name__ == "__main__":

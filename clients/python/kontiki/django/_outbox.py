@@ -35,6 +35,7 @@ REFUSED_SECONDS = 60
 LOOKUP_SECONDS = 3  # of a round, so that a slow link leaves time for the add
 CLOSING_SECONDS = 0.5
 HELD_SECONDS = 1
+SCANNED_ROWS = 100
 
 # A running member has added these rows to its own batch.
 _own_members: WeakKeyDictionary[Job[Any], list[tuple[Options, int]]] = WeakKeyDictionary()
@@ -112,6 +113,11 @@ def _has_job(queue: Queue, packed: str) -> bool:
     return job is not None and is_job_of(packed, job)
 
 
+def _order_fields(packed: str) -> dict[str, Any]:
+    """Gives no field of a job that has neither a key nor a batch, which spares its parsing."""
+    return dict(json.loads(packed)) if any(name in packed for name in ('"key":', '"batch":', '"after":')) else {}
+
+
 class Row(NamedTuple):
     id: int
     queue: str
@@ -121,26 +127,40 @@ class Row(NamedTuple):
     claims: int
 
     def packed(self) -> PackedJob:
-        fields = json.loads(self.job) if '"batch":' in self.job or '"after":' in self.job else {}
-        job = PackedJob(self.token, None, self.job, fields.get("batch"), fields.get("after"))
+        fields = _order_fields(self.job)
+        job = PackedJob(self.token, fields.get("key"), self.job, fields.get("batch"), fields.get("after"))
         return with_delay(job, self.run_after)
 
 
 class Blocker(NamedTuple):
-    """A member's row, and the time at which its followers are tried again."""
+    """A row that holds up later ones, and the time at which those are tried again."""
 
     id: int
     until: int
+
+    @classmethod
+    def of(cls, row: Any) -> "Blocker":
+        """A row that was put off comes back at its time. Another relay may add its row at any moment."""
+        return cls(row.id, max(0 if row.claimed_by else row.claimed_until, int(time.time()) + HELD_SECONDS))
 
 
 def _first_member(rows: "QuerySet[Any]", batch: str) -> Blocker | None:
     """The data of a job cannot match, because its quotes are escaped."""
     members = rows.filter(job__contains=f'"batch":{quoted(batch)}')
     row = members.only("claimed_by", "claimed_until").order_by("id").first()
-    if row is None:
-        return None
-    # A row that was put off comes back at its time. Another relay may add its row at any moment.
-    return Blocker(row.id, max(0 if row.claimed_by else row.claimed_until, int(time.time()) + HELD_SECONDS))
+    return None if row is None else Blocker.of(row)
+
+
+def _first_of_keys(rows: "QuerySet[Any]", keys: set[str]) -> dict[str, Blocker]:
+    found: dict[str, Blocker] = {}
+    keyed = rows.filter(job__contains='"key":').only("job", "claimed_by", "claimed_until").order_by("id")
+    after = 0
+    while len(found) < len(keys) and (page := list(keyed.filter(id__gt=after)[:SCANNED_ROWS])):
+        for row in page:
+            if (key := _order_fields(row.job).get("key")) in keys:
+                found.setdefault(key, Blocker.of(row))
+        after = page[-1].id
+    return found
 
 
 class Round:
@@ -214,8 +234,8 @@ class Round:
             if clock() >= self._began + CLAIM_SECONDS:
                 return
             chosen, sent = rows[sent:sent + len(part)], sent + len(part)
-            if uses_batches(part):
-                chosen = self._without_early_followers(chosen, part)
+            if uses_batches(part) or any(job.key is not None for job in part):
+                chosen = self._without_early_rows(queue, chosen, part)
                 part = [row.packed() for row in chosen]
             try:
                 queue._store(part)
@@ -230,24 +250,34 @@ class Round:
                     self._add(queue, chosen[:len(chosen) // 2])
                     self._add(queue, chosen[len(chosen) // 2:])
 
-    def _without_early_followers(self, rows: list[Row], jobs: list[PackedJob]) -> list[Row]:
-        """Puts off each follower whose batch has an earlier member in the outbox that this round does not add."""
+    def _without_early_rows(self, queue: Queue, rows: list[Row], jobs: list[PackedJob]) -> list[Row]:
+        """Puts off each row that must follow an earlier one which this round does not add.
+
+        A follower comes after the members of its batch. In an ordered queue, a job comes after those of its key.
+        """
         others = self._all_rows.filter(queue=rows[0].queue, id__lt=rows[-1].id).exclude(claimed_by=self._mark)
         if not others.exists():
             return rows
-        blockers: dict[str, Blocker | None] = {}
+        keys = {job.key for job in jobs if job.key is not None}
+        is_ordered = bool(keys) and queue._rules()["ordered"]
+        of_keys = _first_of_keys(others, keys) if is_ordered else {}
+        of_batches: dict[str, Blocker | None] = {}
         held = defaultdict(list)
         going = []
         for row, job in zip(rows, jobs):
-            if job.after is not None and job.after not in blockers:
-                blockers[job.after] = _first_member(others, job.after)
-            blocker = None if job.after is None else blockers[job.after]
-            if blocker is None or blocker.id > row.id:
+            if job.after is not None and job.after not in of_batches:
+                of_batches[job.after] = _first_member(others, job.after)
+            found = (None if job.after is None else of_batches[job.after],
+                     None if job.key is None else of_keys.get(job.key))
+            blocker = next((one for one in found if one is not None and one.id < row.id), None)
+            if blocker is None:
                 going.append(row)
                 continue
             held[blocker.until].append(row.id)
             if job.batch is not None:
-                blockers[job.batch] = blocker
+                of_batches[job.batch] = blocker
+            if job.key is not None and is_ordered:
+                of_keys[job.key] = blocker
         for until, ids in held.items():
             self._rows.filter(id__in=ids).update(claimed_by=0, claimed_until=until)
         return going
