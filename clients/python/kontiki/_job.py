@@ -125,7 +125,7 @@ class Reject(Exception):
 
 
 class Retry(Exception):
-    """Raise it in a handler to fail this try. The next comes after `wait` seconds, 12 hours at most."""
+    """Raise it in a handler to fail this try. The next comes after `wait` seconds, 24 days at most."""
 
     def __init__(self, wait: Wait) -> None:
         super().__init__(wait)
@@ -133,7 +133,7 @@ class Retry(Exception):
 
 
 class Snooze(Exception):
-    """Raise it in a handler to put the job off by `wait` seconds, 12 hours at most. This costs no try.
+    """Raise it in a handler to put the job off by `wait` seconds, 24 days at most. This costs no try.
 
     The job's history shows the `reason`.
     """

@@ -53,7 +53,7 @@ export class Reject extends Error {
     }
 }
 
-/** Throw it in a handler to fail this try. The next comes after `waitMs`, 12 hours at most. */
+/** Throw it in a handler to fail this try. The next comes after `waitMs`, 24 days at most. */
 export class Retry extends Error {
     override name = "Retry";
     readonly waitMs: number;
@@ -65,7 +65,7 @@ export class Retry extends Error {
     }
 }
 
-/** Throw it in a handler to put the job off by `waitMs`, 12 hours at most. This costs no try. */
+/** Throw it in a handler to put the job off by `waitMs`, 24 days at most. This costs no try. */
 export class Snooze extends Error {
     override name = "Snooze";
     readonly waitMs: number;

@@ -33,6 +33,10 @@ bool takes_reason(Verdict::Kind kind) {
          kind == Verdict::Kind::kGiveBack;
 }
 
+std::int32_t time_ms_max(Verdict::Kind kind) {
+  return kind == Verdict::Kind::kExtend ? kafka_client::kLockMsMax : kafka::SettleJobsRequest::kWaitMsMax;
+}
+
 Outcome<std::optional<std::int32_t>> duration_in(std::string_view name, std::string_view text,
                                                  std::int32_t ms_max) {
   const auto ms = cli::parse_duration_ms(text, 1000);
@@ -116,7 +120,7 @@ Outcome<> add_entry(std::vector<Verdict>& verdicts, const VerdictName& named, Ve
   const std::string_view time = has_time ? fields.text(named.time) : "";
   if (!error.empty()) return check_body(error);
   if (has_time) {
-    const auto ms = duration_in(named.time, time, kafka_client::kLockMsMax);
+    const auto ms = duration_in(named.time, time, time_ms_max(named.kind));
     if (!ms) return unexpected(ms.error());
     like.ms = *ms;
   }
@@ -190,7 +194,7 @@ Task<std::vector<Verdict>> verdicts_of(Call& call, Verdict::Kind kind) {
     co_await refuse(Code::kBadRequest,
                     "Give ?receipt=, or a body {\"receipts\":[...]} with up to 1000 of them.");
   const std::string_view time = kind == Verdict::Kind::kExtend ? "lock" : "wait";
-  like.ms = co_await duration_parameter(call, time, kafka_client::kLockMsMax);
+  like.ms = co_await duration_parameter(call, time, time_ms_max(kind));
   std::vector<Verdict> verdicts;
   verdicts.reserve(count);
   const VerdictName& named = *std::ranges::find(kVerdictNames, kind, &VerdictName::kind);

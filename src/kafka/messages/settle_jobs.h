@@ -23,6 +23,8 @@ struct SettleJobsRequest {
   static constexpr std::size_t kLongOutputBytesMax = 16u << 10;
   static constexpr std::size_t kResultBytesMax = 256u << 10;
   static constexpr std::size_t kProgressBytesMax = 1024;
+  // The log stores the wait of a release in 31 bits. Brokers before 0.7.0 take only 12 hours.
+  static constexpr std::int32_t kWaitMsMax = 24 * 86'400'000;
   // The offset of a verdict of kind 5 for all records that its member holds in the partition.
   static constexpr std::int64_t kWholeTake = -1;
 

@@ -14,8 +14,7 @@
 namespace kontiki::kafka_client {
 
 inline constexpr std::int32_t kJobsAtOnceMax = 10'000;  // of a take, and of a settle
-inline constexpr std::int32_t kLockMsMax =
-    kafka::TakeJobsRequest::kLockMsMax;  // also of the wait of a release
+inline constexpr std::int32_t kLockMsMax = kafka::TakeJobsRequest::kLockMsMax;
 
 struct Job {
   records::RecordView record = {};          // topic, partition, offset, timestamp_ms, key, value, headers

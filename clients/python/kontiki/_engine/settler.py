@@ -12,7 +12,7 @@ from .lease import Lease
 from .loop import Pool
 from .reporter import Reporter
 from .routes import OLD_BROKER_SECONDS, Reply, Routes, batches
-from .verdict import GIVE_BACK, Verdict, without_result
+from .verdict import GIVE_BACK, OLD_WAIT_MS_MAX, WAIT_MS_MAX, Verdict, without_result
 
 REQUESTS_USUAL = 2
 TIMEOUT_SECONDS_FIRST = 2.0
@@ -51,6 +51,8 @@ class Settler:
             lease.is_decided = True
             if verdict.kind == "give_back" and clock() < self._plain_snoozes_until:
                 verdict = verdict._replace(reason=None)
+            if (verdict.wait_ms or 0) > WAIT_MS_MAX:
+                verdict = self._shortened(lease, verdict, WAIT_MS_MAX, "24 days. For more, add a job with a delay.")
             self._new.append(Entry(lease, verdict))
 
     def flush(self, *, may_take: bool) -> None:
@@ -108,7 +110,13 @@ class Settler:
             settled.append(lease)
         self.on_reply(settled, reply.taken)
 
+    def _shortened(self, lease: Lease, verdict: Verdict, wait_ms: int, bound: str) -> Verdict:
+        self.reporter.report(KontikiError(f"The job comes again earlier than asked. Its wait is cut to {bound}"), lease)
+        return verdict._replace(wait_ms=wait_ms)
+
     def _simplified(self, lease: Lease, verdict: Verdict, refusal: KontikiError) -> Verdict | None:
+        if refusal.status == 400 and (verdict.wait_ms or 0) > OLD_WAIT_MS_MAX:
+            return self._shortened(lease, verdict, OLD_WAIT_MS_MAX, "12 hours. A longer one needs Kontiki 0.7.0.")
         # Brokers before 0.6.0 refuse the reason of a snooze.
         if verdict.kind == "give_back" and verdict.reason:
             self._plain_snoozes_until = clock() + OLD_BROKER_SECONDS

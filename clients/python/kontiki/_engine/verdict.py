@@ -1,7 +1,10 @@
 """A worker's answer for one try of a job, within the broker's bounds."""
 from typing import Literal, NamedTuple
 
-WAIT_SECONDS_MAX = 12 * 3600
+HOUR_MS = 3_600_000
+WAIT_MS_MAX = 24 * 24 * HOUR_MS
+# Brokers before 0.7.0 refuse a longer wait.
+OLD_WAIT_MS_MAX = 12 * HOUR_MS
 REASON_BYTES_MAX = 4096
 REASON_HEAD_BYTES = 1024
 REASON_TAIL_BYTES = 3000
@@ -14,10 +17,14 @@ RESULT_BYTES_MAX = 256 * 1024
 class Verdict(NamedTuple):
     kind: Literal["accept", "release", "give_back", "reject"]
     reason: str | None = None
-    wait: str | None = None
+    wait_ms: int | None = None
     result: str | None = None
     result_error: str | None = None
     keep_place: bool = False
+
+    @property
+    def wait(self) -> str | None:
+        return None if self.wait_ms is None else f"{self.wait_ms}ms"
 
     @property
     def own_fields(self) -> dict[str, object]:
@@ -38,7 +45,7 @@ def failure(reason: str, *, is_last: bool, wait: float | None = None) -> Verdict
         reason = f"{short_line(line)}\n{trace or line}"
     if is_last:
         return Verdict("reject", _cut(reason))
-    return Verdict("release", _cut(reason), None if wait is None else _duration(wait))
+    return Verdict("release", _cut(reason), None if wait is None else _milliseconds(wait))
 
 
 def without_result(why: str) -> Verdict:
@@ -46,7 +53,7 @@ def without_result(why: str) -> Verdict:
 
 
 def snooze(wait: float, reason: str | None = None) -> Verdict:
-    return Verdict("give_back", short_line(reason) if reason else None, _duration(wait))
+    return Verdict("give_back", short_line(reason) if reason else None, _milliseconds(wait))
 
 
 def short_line(line: str) -> str:
@@ -57,8 +64,9 @@ def short_line(line: str) -> str:
     return text.decode(errors="ignore")
 
 
-def _duration(seconds: float) -> str:
-    return f"{round(min(seconds, WAIT_SECONDS_MAX) * 1000)}ms"
+def _milliseconds(seconds: float) -> int:
+    """An endless wait stays just above the bound, so that the Settler cuts it and reports that."""
+    return round(min(seconds * 1000, WAIT_MS_MAX + 1))
 
 
 def _cut(reason: str) -> str:

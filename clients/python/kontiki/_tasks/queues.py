@@ -11,6 +11,7 @@ from .._client import Client
 from .._engine.journal import logger
 from .._errors import NO_QUEUE, KontikiError, Unavailable, is_final
 from .._job import Job
+from .._limits import tries_in
 from .._new_job import Added, PackedJob, uses_batches
 from .._queue import Queue
 from .._transport import Request
@@ -57,6 +58,7 @@ class Queues:
         self._defaults = {"results_ms": DAY_MS, "priorities": True, **defaults}
         self._declared: set[str] = set()
         self._with_batches: set[str] = set()
+        self._most_job_tries: dict[str, int] = {}
 
     def queue(self, name: str) -> Queue:
         return QueueOfTasks(self, name)
@@ -75,6 +77,7 @@ class Queues:
         except KontikiError as error:
             if error.code == NO_QUEUE:
                 self._declared.discard(name)
+                self._most_job_tries.pop(name, None)
             if error.code == NO_QUEUE or error.status == 400:
                 self._with_batches.discard(name)
             raise
@@ -85,6 +88,8 @@ class Queues:
             yield partial(self._declare, name)
         if name not in self._with_batches and uses_batches(jobs):
             yield partial(self._allow_batches, name)
+        if (tries := max((tries_in(job.json) for job in jobs), default=0)) > self._most_job_tries.get(name, 0):
+            yield partial(self._allow_job_tries, name, tries)
 
     def handle(self, worker: Worker, task: TaskSpec, function: Callable[[Job[Any]], object]) -> None:
         worker.handle(task.name, function, self._tries_of(task), task.timeout, backoff=task.backoff)
@@ -136,6 +141,18 @@ class Queues:
             if task.queue == queue.name and tries is not None and (task.tries or 0) > tries:
                 raise KontikiError(f"The task {task.name!r} has {task.tries} tries, but the queue {queue.name!r} "
                                    f"allows only {tries}. Raise the queue's tries.")
+
+    def _allow_job_tries(self, name: str, wanted: int) -> None:
+        """A job's own tries raise the queue's, as those of a task do. The application's rules stay."""
+        if self.client._transport.has_rules:
+            queue = self.client.queue(name)
+            with _warning(f"A job asks for {wanted} tries, but the queue {name!r} keeps its tries"):
+                tries = queue._rules()["tries"]
+                if tries is not None and tries <= wanted and "tries" not in self.rules.get(name, {}):
+                    queue.ensure(tries=(tries := min(wanted + 1, TRIES_MAX)))
+                if tries is not None and tries < wanted:
+                    logger.warning("A job asks for %d tries, but the queue %r allows only %d.", wanted, name, tries)
+        self._most_job_tries[name] = wanted
 
     def _schedule(self, queue: Queue, tasks: Sequence[TaskSpec]) -> None:
         prefix = f"task.{queue.name}."

@@ -1,11 +1,20 @@
-import { isAboutBody, isFinal, type KontikiError } from "../errors.js";
+import { isAboutBody, isFinal, KontikiError } from "../errors.js";
 import { nowMs } from "../clock.js";
 import { ResultLost } from "../worker-errors.js";
 import { batchesBy } from "./batches.js";
 import type { Lease, Taken } from "./lease.js";
 import type { Reporter } from "./reporter.js";
 import { FALLBACK_MS, type Decision, type Reply, type Routes } from "./routes.js";
-import { ACCEPT, acceptWithoutResult, GIVE_BACK, type Verdict } from "./verdict.js";
+import {
+    ACCEPT,
+    acceptWithoutResult,
+    duration,
+    GIVE_BACK,
+    OLD_WAIT_MS_MAX,
+    WAIT_MS_MAX,
+    waitMsOf,
+    type Verdict,
+} from "./verdict.js";
 
 const REQUESTS_USUAL = 2;
 export const TIMEOUT_MS_FIRST = 2000;
@@ -39,6 +48,9 @@ export class Settler {
         lease.isDecided = true;
         if (verdict.kind === "give_back" && nowMs() < this.#plainSnoozesUntil) {
             verdict = { ...verdict, reason: undefined };
+        }
+        if (waitMsOf(verdict) > WAIT_MS_MAX) {
+            verdict = this.#shortened(lease, verdict, WAIT_MS_MAX, "24 days. For more, add a job with a delay.");
         }
         this.#new.push({ lease, verdict, timeoutMs: TIMEOUT_MS_FIRST });
     }
@@ -81,6 +93,9 @@ export class Settler {
             const error = reply.refusalOf(lease);
             if (isAboutBody(error) && entries.length > 1) {
                 this.#failed.push({ ...entry, needsOwnRequest: true });
+            } else if (error?.status === 400 && waitMsOf(verdict) > OLD_WAIT_MS_MAX) {
+                const bound = "12 hours. A longer one needs Kontiki 0.7.0.";
+                this.#failed.push({ ...entry, verdict: this.#shortened(lease, verdict, OLD_WAIT_MS_MAX, bound) });
             } else if (isAboutBody(error) && verdict.kind === "give_back" && verdict.reason) {
                 // Brokers before 0.6.0 refuse the reason of a snooze.
                 this.#plainSnoozesUntil = nowMs() + FALLBACK_MS;
@@ -99,6 +114,12 @@ export class Settler {
             }
         }
         this.onReply(settled, reply.taken);
+    }
+
+    #shortened(lease: Lease, verdict: Verdict, waitMs: number, bound: string): Verdict {
+        const problem = `The job comes again earlier than asked. Its wait is cut to ${bound}`;
+        this.reporter.report(new KontikiError(problem), lease);
+        return { ...verdict, wait: duration(waitMs) };
     }
 
     /** A refused result must not make its job run again. */

@@ -1,7 +1,9 @@
 // A worker's answer for one try of a job, within the broker's bounds.
 
 export const RESULT_BYTES_MAX = 256 * 1024;
-const WAIT_MS_MAX = 12 * 3_600_000;
+export const WAIT_MS_MAX = 24 * 86_400_000;
+/** Brokers before 0.7.0 refuse a longer wait. */
+export const OLD_WAIT_MS_MAX = 12 * 3_600_000;
 const REASON_BYTES_MAX = 4096;
 const REASON_HEAD_BYTES = 1024;
 const LINE_BYTES_MAX = 200;
@@ -53,8 +55,13 @@ export function shortLine(reason: string): string {
     return head.replace(/\ufffd$/, "") + LINE_GAP + tail.replace(/^\ufffd+/, "");
 }
 
-function duration(ms: number): string {
-    return `${Math.round(Math.min(ms, WAIT_MS_MAX))}ms`;
+export function waitMsOf({ wait }: Verdict): number {
+    return wait === undefined ? 0 : Number.parseInt(wait, 10);
+}
+
+/** An endless wait stays just above the bound, so that the Settler cuts it and reports that. */
+export function duration(ms: number): string {
+    return `${Math.round(Math.min(ms, WAIT_MS_MAX + 1))}ms`;
 }
 
 /** Brokers up to 0.3.3 refuse the whole request if a character spans the end of the head. Blanks move it behind. */

@@ -44,7 +44,7 @@ inline bool is_taker(const std::string& member) {
   return !member.empty() && member.size() <= kafka::TakeJobsRequest::kMemberBytesMax;
 }
 
-// A lock or a wait; -1 stands for the settings.
+// A lock; -1 stands for the settings.
 inline bool is_job_time(std::int32_t ms) {
   return ms >= -1 && ms <= kafka::TakeJobsRequest::kLockMsMax;
 }

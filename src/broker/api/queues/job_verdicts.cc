@@ -49,6 +49,11 @@ bool names_whole_take(const SentVerdict& verdict) {
          verdict.kind == static_cast<std::int8_t>(share::VerdictKind::kGiveBack);
 }
 
+bool has_sound_time(const SentVerdict& verdict) {
+  if (verdict.kind == static_cast<std::int8_t>(share::VerdictKind::kExtend)) return is_job_time(verdict.ms);
+  return verdict.ms >= -1 && verdict.ms <= kafka::SettleJobsRequest::kWaitMsMax;
+}
+
 bool has_sound_texts(const SentVerdict& verdict) {
   using Request = kafka::SettleJobsRequest;
   const auto kind = static_cast<share::VerdictKind>(verdict.kind);
@@ -76,7 +81,7 @@ ErrorCode check_verdict(const metadata::Topic& topic, const SentVerdict& verdict
   const bool is_sound = verdict.kind >= static_cast<std::int8_t>(share::VerdictKind::kAccept) &&
                         verdict.kind <= static_cast<std::int8_t>(share::VerdictKind::kGiveBack) &&
                         (names_delivery || names_whole_take(verdict)) && is_taker(verdict.member_id) &&
-                        is_job_time(verdict.ms) &&
+                        has_sound_time(verdict) &&
                         verdict.reason.size() <= kafka::SettleJobsRequest::kReasonBytesMax &&
                         verdict.output.size() <= kafka::SettleJobsRequest::kOutputBytesMax &&
                         verdict.long_output.size() <= kafka::SettleJobsRequest::kLongOutputBytesMax;

@@ -1,0 +1,30 @@
+// The waits that a handler asks for. library_asked.py expects the same of Python.
+import { assert, kontiki, proxied, queue, RULES, until, work } from "./rig.mjs";
+
+const HOUR_MS = 3_600_000;
+
+async function outcomeOf(error, options = {}) {
+    await queue.ensure(RULES);
+    const errors = [];
+    const onError = (one) => one instanceof kontiki.KontikiError && errors.push(one.message);
+    const worker = work(() => Promise.reject(error), { ...options, onError });
+    const { id } = await queue.add("job");
+    await until(async () => (await queue.get(id)).due_ms !== null);
+    await worker.end();
+    return [Math.round(((await queue.get(id)).due_ms - Date.now()) / HOUR_MS), errors.join()];
+}
+
+export async function aWaitOfDaysIsObeyed() {
+    assert.deepEqual(await outcomeOf(new kontiki.Retry(72 * HOUR_MS)), [72, ""]);
+    assert.deepEqual(await outcomeOf(new kontiki.Snooze(576 * HOUR_MS)), [576, ""]);
+}
+
+export async function aCutWaitIsReported() {
+    const [longest, bound] = await outcomeOf(new kontiki.Snooze(Infinity));
+    assert.equal(longest, 576);
+    assert.match(bound, /cut to 24 days/);
+    const by = await proxied((path, body) => `${path}${body}`.includes(`${72 * HOUR_MS}ms`) && 400);
+    const [hours, oldBound] = await outcomeOf(new kontiki.Retry(72 * HOUR_MS), { by });
+    assert.equal(hours, 12);
+    assert.match(oldBound, /cut to 12 hours/);
+}

@@ -1,0 +1,79 @@
+"""The wait and the tries that a program asks for are obeyed, or their cut is reported."""
+import math
+import threading
+import time
+import unittest
+
+from _cluster import HANG_SECONDS, wait_until
+from _libraries.proxy import Proxy
+from _libraries.python import kontiki
+from _node_workers import NodeTest
+
+HOUR = 3600
+
+
+class LibraryAsked(NodeTest):
+    def run_worker(self, worker):
+        thread = threading.Thread(target=worker.run, daemon=True)
+        thread.start()
+        self.addCleanup(thread.join)
+        self.addCleanup(worker.stop)
+
+    def test_the_waits_of_python(self):
+        self.serve()
+        proxy = self.enterContext(Proxy(self.brokers[0]))
+        self.addCleanup(proxy.shutdown)
+        client, errors = kontiki.Client([proxy.url]), []
+        queue = client.queue("q")
+        queue.ensure()
+        raised = {"retry": kontiki.Retry(72 * HOUR), "snooze": kontiki.Snooze(576 * HOUR), "fail": ValueError(),
+                  "endless": kontiki.Snooze(math.inf), "old": kontiki.Retry(100 * HOUR)}
+
+        def handler(job):
+            raise raised[job.data]
+
+        def outcome_of(name):
+            errors.clear()
+            added = queue.add("job", name)
+            due_ms = wait_until("the job waits", lambda: queue.get(added.id)["due_ms"], HANG_SECONDS)
+            return round((due_ms / 1000 - time.time()) / HOUR)
+
+        def is_reported(words):
+            return wait_until("the cut is reported", lambda: any(words in str(one) for one in errors), HANG_SECONDS)
+
+        worker = kontiki.Worker(client, "q", on_error=lambda error, *_: errors.append(error))
+        worker.handle("job", handler, backoff=48 * HOUR)
+        self.run_worker(worker)
+        self.assertEqual([outcome_of(name) for name in ("retry", "snooze", "fail", "endless")], [72, 576, 48, 576])
+        is_reported("cut to 24 days")
+        # A broker before 0.7.0 refuses the wait.
+        refusals = [400]
+        proxy.fate = lambda path: refusals.pop() if refusals and ("/next" in path or "/release" in path) else None
+        self.assertEqual(outcome_of("old"), 12)
+        is_reported("cut to 12 hours")
+
+    def test_the_waits_of_typescript(self):
+        self.serve()
+        self.run_each("waits_asked")
+
+    def test_a_job_raises_the_tries_of_its_queue_unless_the_application_has_chosen_them(self):
+        self.serve()
+        app = kontiki.App(kontiki.Client([self.url]), rules={"bounded": {"tries": 3}})
+
+        @app.task(name="send")
+        def send():
+            if (attempt := kontiki.current_job().attempt) < 10:
+                raise ConnectionError
+            return attempt
+
+        app.declare()
+        self.run_worker(app.worker(on_error=lambda *_: None))
+        self.assertEqual(send.queue.wait(send.using(tries=10, backoff=0).add(), HANG_SECONDS), 10)
+        with self.assertLogs("kontiki", "WARNING") as logs:
+            send.using(tries=10, queue="bounded").add()
+        self.assertIn("allows only 3", "".join(logs.output))
+        self.assertEqual(self.http.get("/api/queues/bounded")["tries"], 3)
+
+
+if __name__ == "__main__":
+    unittest.main()
