@@ -18,6 +18,8 @@ inline constexpr std::string_view kLetterTopicHeader = "__dlq.errors.topic";
 inline constexpr std::string_view kLetterOffsetHeader = "__dlq.errors.offset";
 // Kafka does not write these.
 inline constexpr std::string_view kLetterTopicIdHeader = "__dlq.errors.topic.id";
+// The letter of a queue's job has that job's timestamp here.
+inline constexpr std::string_view kLetterAddedHeader = "__dlq.errors.timestamp";
 inline constexpr std::string_view kLetterReasonHeader = "__dlq.errors.reason";  // the worker's
 inline constexpr std::string_view kLetterOutputHeader = "__dlq.errors.output";  // the end of the worker's
 inline constexpr std::string_view kLetterHopsHeader =

@@ -45,6 +45,9 @@ Task<> list_offsets(Client& client, std::int32_t leader, const std::vector<Topic
 // The answer has no room for a reason.
 Outcome<> check_deletion(const Client& client, const std::string& topic, kafka::ErrorCode error,
                          std::string_view action) {
+  if (error == kafka::ErrorCode::kRequestTimedOut)
+    return check(error, action,
+                 "it is incomplete, and may be waiting for dead letters or results of these messages");
   if (error != kafka::ErrorCode::kPolicyViolation)
     return client.check_needing(error, action, Need(AclOperation::kDelete, topic));
   return check(error, action, "it is a mirror's copy, or its cleanup.policy does not include \"delete\"");

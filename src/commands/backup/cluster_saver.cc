@@ -7,6 +7,7 @@
 #include "commands/backup/saved_topics.h"
 #include "commands/backup/tiered_topics.h"
 #include "commands/terminal/table.h"
+#include "kafka_client/jobs/earlier_moves.h"
 #include "kafka_client/jobs/schedules.h"
 #include "kafka_client/quotas.h"
 #include "kafka_client/schemas/requests.h"
@@ -94,6 +95,25 @@ void note_partition_ends(Session& session, Manifest& manifest, bool with_records
       topic.ends.push_back(std::max(topic.read[at.partition].end, kafka_client::offset_in(ends, at)));
 }
 
+// A job whose dead letter or result is not stored yet is saved as unfinished, so a restore would run it again.
+Outcome<void> await_ended_jobs(BackupJob& job) {
+  kafka_client::Client& client = job.session.client();
+  const std::int64_t until_us = client.loop().now_us() + client.patience_us() / 2;
+  for (const SavedTopic& topic : job.manifest.topics) {
+    if (topic.value_of(metadata::kQueueEnable) != "true") continue;
+    const kafka_client::MoveWait wait{.us = until_us - client.loop().now_us(), .has_results = true};
+    const auto have_arrived =
+        job.session.run(kafka_client::await_moves_from(client, topic.name, topic.name, wait));
+    if (!have_arrived) return unexpected(have_arrived.error());
+    if (!*have_arrived)
+      cli::print_notice(job.err,
+                        "kontiki: some dead letters or results of queue '{}' are not stored yet; "
+                        "the backup has their jobs as unfinished\n",
+                        topic.name);
+  }
+  return {};
+}
+
 Outcome<std::size_t> save_files(BackupJob& job, bool with_records, bool is_only_named) {
   Session& session = job.session;
   Manifest& manifest = job.manifest;
@@ -120,6 +140,7 @@ Outcome<std::size_t> save_files(BackupJob& job, bool with_records, bool is_only_
   if (saved && job.chosen.empty()) saved = save_access(session, manifest);
   if (saved && job.chosen.empty()) saved = save_quotas(job.err, session, manifest);
   if (saved) saved = save_schedules(session, manifest);
+  if (saved && with_records) saved = await_ended_jobs(job);
   // Offsets are saved before records. A restored group may then read a record again, but it never skips one.
   if (saved) saved = save_groups(session, manifest, job.chosen.empty());
   if (!job.chosen.empty()) manifest.keep_only(job.chosen);

@@ -9,6 +9,7 @@
 #include "commands/terminal/json.h"
 #include "commands/terminal/table.h"
 #include "commands/terminal/times.h"
+#include "kafka_client/jobs/earlier_moves.h"
 #include "kafka_client/jobs/error_counts.h"
 #include "kafka_client/jobs/letters.h"
 #include "model/error_line.h"
@@ -84,6 +85,8 @@ Outcome<void> visit_letters(Io& io, Session& session, const DlqOptions& options,
     left -= std::ssize(*some);
   }
   warn_of_lost_letters(io, letters, options.topic);
+  if (letters.has_late_letters())
+    cli::print_notice(io.err, "kontiki: the list is incomplete: {}\n", kafka_client::kLateLetters);
   return {};
 }
 
@@ -191,6 +194,10 @@ Outcome<void> move_letters(Io& io, Session& session, const DlqOptions& options) 
                {{"topic", options.topic}, {"dry_run", how.is_dry_run}, {"messages", letters.moved()}});
   else
     fmt::print(io.out, "{} {}\n", verb, count_of(static_cast<std::size_t>(letters.moved()), "dead letter"));
+  if (moved && letters.has_late_letters() && letters.moved() < options.count)
+    return failed(
+        ExitCode::kNotDelivered,
+        fmt::format("the {} is incomplete: {}", how.drops ? "drop" : "redrive", kafka_client::kLateLetters));
   return moved;
 }
 

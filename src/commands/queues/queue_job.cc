@@ -11,6 +11,7 @@
 #include "commands/terminal/times.h"
 #include "kafka/dead_letter.h"
 #include "kafka_client/jobs/batch_fields.h"
+#include "kafka_client/jobs/earlier_moves.h"
 #include "kafka_client/jobs/job_json.h"
 
 #include <fmt/format.h>
@@ -115,6 +116,8 @@ Outcome<void> run_job_list(Io& io, Session& session, const JobOptions& options) 
                                                              static_cast<std::int32_t>(left), cursor),
                             fmt::format("list the jobs of the queue '{}'", options.queue));
     if (!page) return unexpected(page.error());
+    if (page->has_late_letters)
+      cli::print_notice(io.err, "kontiki: the list may be incomplete: {}\n", kafka_client::kLateLetters);
     const std::int64_t now_ms = wall_clock_ms();
     for (const kafka_client::QueueJob& job : page->jobs) {
       const auto& facts = job.facts;

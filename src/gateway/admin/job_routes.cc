@@ -108,6 +108,7 @@ Task<Answer> list_queue_jobs(Call& call) {
   json::object shown{{"jobs", std::move(jobs)},
                      {"cursor", page.cursor.empty() ? json::value() : json::value(page.cursor)}};
   if (!selection.text.is_empty()) shown["searched"] = page.searched;
+  if (page.has_late_letters) shown["is_complete"] = false;
   co_return Answer(std::move(shown));
 }
 

@@ -2,6 +2,7 @@
 #include "gateway/admin/handlers.h"
 #include "gateway/admin/text_filters.h"
 #include "gateway/messages/search.h"
+#include "kafka_client/jobs/earlier_moves.h"
 #include "kafka_client/jobs/error_counts.h"
 #include "kafka_client/jobs/letters.h"
 #include "model/error_line.h"
@@ -105,7 +106,7 @@ Task<Answer> show_dead_letters(Call& call) {
   for (const kafka_client::ErrorCounts::Row& row : rows) reasons.push_back(letter_reason_json(row, examples));
   json::object shown{{"reasons", std::move(reasons)},
                      {"read", json::object{{"messages", messages}, {"bytes", bytes}}},
-                     {"is_complete", letters.is_over()}};
+                     {"is_complete", letters.is_over() && !letters.has_late_letters()}};
   if (letters.lost().count() > 0) shown["lost_offsets"] = letters.lost().count();
   if (letters.without_value() > 0) shown["without_value"] = letters.without_value();
   co_return Answer(std::move(shown));
@@ -150,7 +151,12 @@ Task<Answer> finish_dead_letters(Call& call, bool drops) {
     co_await letters.move(how);
     if (letters.moved() > 0) call.change = fmt::format("{} letters", letters.moved());
   } while (!letters.is_over() && call.services.loop.now_us() <= deadline_us);
-  json::object answer{{"count", letters.moved()}, {"is_complete", letters.is_over()}};
+  // A client repeats the request with the rest, and must not do so for ever.
+  if (letters.has_late_letters() && letters.is_over() && letters.moved() == 0)
+    co_await refuse(Code::kUnavailable, fmt::format("The {} is incomplete: {}.", drops ? "drop" : "redrive",
+                                                    kafka_client::kLateLetters));
+  json::object answer{{"count", letters.moved()},
+                      {"is_complete", letters.is_over() && !letters.has_late_letters()}};
   if (letters.without_value() > 0) answer["without_value"] = letters.without_value();
   json::array rest;
   for (const kafka_client::LetterRange& range : letters.rest())

@@ -32,6 +32,10 @@ struct DescribeShareRecordsRequest {
   // Of each partition, from its start on. An answer has 65,536 ranges at most, shared evenly by the partitions.
   std::int32_t ranges_max = 100;
   std::int64_t open_from = -1;  // not -1: the answer has `open` from this offset on, in place of `ranges`
+  // The answer waits up to so long, and 30 s at most, for the dead letters that are on their way now.
+  std::int32_t moves_wait_ms = 0;
+  // It also waits for such results.
+  bool awaits_results = false;
 
   friend bool operator==(const DescribeShareRecordsRequest&, const DescribeShareRecordsRequest&) = default;
   template <class V>
@@ -40,6 +44,8 @@ struct DescribeShareRecordsRequest {
     v("topics", topics);
     v("ranges_max", ranges_max);
     v.tagged("open_from", open_from, 0, since(0), std::int64_t{-1});
+    v.tagged("moves_wait_ms", moves_wait_ms, 1, since(0), std::int32_t{0});
+    v.tagged("awaits_results", awaits_results, 2, since(0), false);
   }
 };
 
@@ -123,6 +129,8 @@ struct DescribeShareRecordsResponse {
     bool is_copy = false;             // of a mirror
     std::int64_t gap_offsets = 0;     // a recovery has left so many before `end_offset` without messages
     std::int64_t result_offset = -1;  // like moving_offset, for results
+    // moves_wait_ms has passed, and some of those moves have not ended.
+    bool has_late_moves = false;
 
     friend bool operator==(const Partition&, const Partition&) = default;
     template <class V>
@@ -157,6 +165,7 @@ struct DescribeShareRecordsResponse {
       v.tagged("gap_offsets", gap_offsets, 30, since(0), std::int64_t{0});
       v.tagged("result_offset", result_offset, 40, since(0), std::int64_t{-1});
       v.tagged("followers", followers, 50, since(0), std::int64_t{0});
+      v.tagged("has_late_moves", has_late_moves, 60, since(0), false);
     }
   };
 

@@ -15,12 +15,27 @@
 
 namespace kontiki::kafka {
 
+// A share group, and a topic that it reads.
+struct LetterSource {
+  std::string topic = {};
+  std::string group = {};
+
+  friend bool operator==(const LetterSource&, const LetterSource&) = default;
+  template <class V>
+  void fields(V& v) {
+    v("topic", topic);
+    v("group", group);
+  }
+};
+
 struct TopicTies {
   std::string topic = {};
   std::vector<std::string> readers = {};  // share groups
   std::vector<std::string> senders = {};  // queues whose dead letters it takes
   std::vector<Uuid> earlier_ids = {};     // of the topics from which mirrors have copied it, the newest first
   bool has_results = false;               // the topic results.NAME exists, and takes results
+  // These write their dead letters to the topic. It is empty unless the request asks for it.
+  std::vector<LetterSource> letter_sources = {};
 
   friend bool operator==(const TopicTies&, const TopicTies&) = default;
   template <class V>
@@ -30,6 +45,7 @@ struct TopicTies {
     v("senders", senders);
     v("earlier_ids", earlier_ids);
     v.tagged("has_results", has_results, 0, since(0));
+    v.tagged("letter_sources", letter_sources, 10, since(0));
   }
 };
 
@@ -37,11 +53,14 @@ struct DescribeTiesRequest {
   static constexpr std::size_t kTopicsMax = 1000;
 
   std::vector<std::string> topics = {};
+  // The answer has only letter_sources. It also has them for a topic that its first letter will create.
+  bool wants_letter_sources = false;
 
   friend bool operator==(const DescribeTiesRequest&, const DescribeTiesRequest&) = default;
   template <class V>
   void fields(V& v) {
     v("topics", topics);
+    v.tagged("wants_letter_sources", wants_letter_sources, 10, since(0), false);
   }
 };
 

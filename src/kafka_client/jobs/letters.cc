@@ -1,6 +1,7 @@
 #include "kafka_client/jobs/letters.h"
 
 #include "kafka/messages/describe_share_records.h"
+#include "kafka_client/jobs/earlier_moves.h"
 #include "kafka_client/jobs/new_group.h"
 #include "kafka_client/offsets.h"
 #include "kafka_client/reader.h"
@@ -64,6 +65,7 @@ Letters::Letters(Client& client, std::string topic, LetterChoice choice)
 
 Task<> Letters::open() {
   co_await choice_.text.validate();
+  co_await await_arrivals();
   const TopicRef topic = co_await client_.current_topic(in_.topic);
   if (choice_.ranges.empty())
     for (const TopicPartition& one : partitions_of(*topic))
@@ -76,6 +78,9 @@ Task<> Letters::open() {
   const std::vector<TopicPartition> partitions(named.begin(), named.end());
   Offsets starts = co_await offsets_at(client_, partitions, kBeginning);
   ends_ = co_await ends_with_gaps(client_, partitions);
+  for (const LetterRange& range : choice_.ranges)
+    if (has_late_letters_ && range.last == LetterRange::kLastMax)
+      late_.push_back({range.partition, std::max(range.first, ends_.offsets[{in_.topic, range.partition}])});
   choice_.ranges = within_logs(std::move(choice_.ranges), in_.topic, starts, ends_.offsets);
   leaves_gaps_ = choice_.looks_at_headers();
   const bool asks_leaders = co_await client_.has_own_apis();
@@ -86,6 +91,21 @@ Task<> Letters::open() {
     const std::vector<LetterRange> ranges(wanted.begin(), wanted.end());
     if (!ranges.empty()) co_await add_open(one, ranges, starts[one]);
   }
+}
+
+Task<> Letters::await_arrivals() {
+  if (!choice_.ranges.empty() &&
+      std::ranges::count(choice_.ranges, LetterRange::kLastMax, &LetterRange::last) == 0)
+    co_return;
+  const bool have_arrived = co_await await_letters_to(client_, in_.topic, choice_.origin);
+  has_late_letters_ = !have_arrived;
+  if (have_arrived) co_return;
+  // A missing topic would look as if no job were dead.
+  const auto finding = client_.current_topic(in_.topic);
+  const auto topic = co_await attempt(finding);
+  if (!topic && topic.error().code == Code::kNoTopic)
+    co_await refuse(Code::kConflict,
+                    fmt::format("The topic '{}' does not exist, and {}.", in_.topic, kLateLetters));
 }
 
 // The broker knows whether a queue takes letters. A user who may not ask that cannot move letters either.
@@ -158,7 +178,7 @@ std::int64_t Letters::offsets_left() const {
 }
 
 std::vector<LetterRange> Letters::rest() const {
-  std::vector<LetterRange> rest;
+  std::vector<LetterRange> rest = late_;
   if (open_.empty()) return rest;
   const LetterRange& next = open_.front();
   for (LetterRange range : choice_.ranges) {

@@ -67,10 +67,13 @@ class Letters {
   Letters(const Letters&) = delete;
   Letters& operator=(const Letters&) = delete;
 
+  // open() first waits for the letters that are on their way, unless every range of the choice has an end.
   Task<> open();  // comes first; fails for a queue that takes no letters
   bool is_over() const { return open_.empty(); }
+  // Some of those letters had not arrived by the end of that wait.
+  bool has_late_letters() const { return has_late_letters_; }
   std::int64_t offsets_left() const;  // the letters that no step has passed yet, chosen or not
-  // The ranges with which another Letters goes on from here. Empty if it is over.
+  // The ranges with which another Letters goes on from here. Empty if it is over, and no letter is late.
   std::vector<LetterRange> rest() const;
 
   // The next chosen letters, at most `count_max`. There may be none, although it is not over.
@@ -88,6 +91,7 @@ class Letters {
  private:
   Task<> add_open(const TopicPartition& partition, const std::vector<LetterRange>& wanted,
                   std::int64_t start);
+  Task<> await_arrivals();
   Task<> check_queue();
   Task<> skip_done_by_coordinator();
   Task<> ask_to_move(const LetterMove& how, const std::vector<std::int64_t>& offsets);
@@ -106,6 +110,9 @@ class Letters {
   bool leaves_gaps_ = false;         // the choice may pass over open letters
   bool skips_jobs_ = false;          // the topic is a queue, and may have jobs between the letters
   bool is_prepared_ = false;
+  bool has_late_letters_ = false;
+  // The late letters will lie in these ranges.
+  std::vector<LetterRange> late_;
   std::int64_t moved_ = 0;
   std::int64_t without_value_ = 0;
   std::optional<Refusal> refusal_;

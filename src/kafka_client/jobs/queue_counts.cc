@@ -1,6 +1,7 @@
 // Counts the jobs of queues, and removes them.
 #include "kafka/dead_letter.h"
 #include "kafka_client/groups.h"
+#include "kafka_client/jobs/earlier_moves.h"
 #include "kafka_client/jobs/queues.h"
 #include "kafka_client/jobs/share_records.h"
 #include "kafka_client/mirrors/queue_state.h"
@@ -20,6 +21,10 @@ namespace {
 using PartitionCounts = kafka::DescribeShareRecordsResponse::Partition;
 
 constexpr std::size_t kCountedAtOnce = 8;  // queues; each takes a connection
+// A new topic has its leaders by then.
+constexpr std::int64_t kNewLeadersUs = 2 * kSecondUs;
+// A count waits only briefly for dead letters, because it is often asked for when something is stuck.
+constexpr MoveWait kCountedMoves{.us = kSecondUs};
 constexpr std::string_view kForceAdvice = "To delete them too, add --force, or ?force=true over HTTP.";
 
 // Of all partitions of the topic. It asks each leader once.
@@ -57,8 +62,9 @@ Task<std::int64_t> count_letters(Client& client, const std::string& topic) {
 }
 
 // The letters are counted first, so that a job which becomes one meanwhile is not counted twice.
-Task<JobCounts> count_once(Client& client, const Queue& queue) {
-  const auto counting = count_letters(client, queue.rules.dead_letter_topic);
+Task<JobCounts> count_once(Client& client, const Queue& queue, std::int64_t until_us) {
+  auto step = [&] { return count_letters(client, queue.rules.dead_letter_topic); };
+  const auto counting = client.insist(step, until_us - client.loop().now_us());
   const Outcome<std::int64_t> letters = co_await attempt(counting);
   const std::vector<PartitionCounts> partitions = co_await counts_in(client, queue.name, queue.name);
   JobCounts counts{.succeeded = 0, .failed = 0};
@@ -87,6 +93,11 @@ Task<JobCounts> count_once(Client& client, const Queue& queue) {
   // A letter on its way may be in its topic already, or not yet.
   counts.dead = letters ? counts.dead + std::max(*letters, moving) : -1;
   co_return counts;
+}
+
+Task<JobCounts> count_until(Client& client, const Queue& queue, std::int64_t until_us) {
+  auto step = [&] { return count_once(client, queue, until_us); };
+  co_return co_await client.insist(step, until_us - client.loop().now_us());
 }
 
 // Of the queue and its dead letters. Below level 9 that takes a look at all queues and groups.
@@ -175,7 +186,11 @@ Task<> delete_unused_group(Client& client, const std::string& name, const std::s
 }  // namespace
 
 Task<JobCounts> count_jobs(Client& client, const Queue& queue) {
-  auto step = [&] { return count_once(client, queue); };
+  // A letter that arrives between the two counts would be in neither.
+  if (!queue.rules.dead_letter_topic.empty())
+    co_await await_moves_from(client, queue.name, queue.name, kCountedMoves);
+  const std::int64_t until_us = client.loop().now_us() + kNewLeadersUs;
+  auto step = [&] { return count_once(client, queue, until_us); };
   co_return co_await client.insist(step);
 }
 
@@ -190,12 +205,13 @@ Task<std::vector<JobCounts>> count_jobs(Client& client, std::span<const Queue> q
                           .leaving = -1,
                           .oldest_ready_ms = -1,
                           .written = -1};
+  const std::int64_t until_us = client.loop().now_us() + kNewLeadersUs;
   std::vector<JobCounts> all;
   while (all.size() < queues.size()) {
     std::vector<Task<JobCounts>> asked;
     for (const Queue& queue :
          queues.subspan(all.size(), std::min(kCountedAtOnce, queues.size() - all.size())))
-      asked.push_back(count_once(client, queue));
+      asked.push_back(count_until(client, queue, until_us));
     for (const Task<JobCounts>& one : asked) {
       const Outcome<JobCounts> counts = co_await attempt(one);
       all.push_back(counts.value_or(unknown));
@@ -232,7 +248,17 @@ Task<std::int64_t> purge_queue(Client& client, const std::string& name) {
   // A repeat after a change of leaders names the same ends, and so deletes no newer job.
   const Offsets ends = co_await offsets_at(client, partitions, kEnd, Isolation::kUncommitted);
   const std::string action = fmt::format("purge the queue '{}'", name);
-  co_await delete_records(client, ends, action);
+  const Task<> deleting = delete_records(client, ends, action);
+  Outcome<> deleted = co_await attempt(deleting);
+  if (!deleted && deleted.error().error == kafka::ErrorCode::kRequestTimedOut)
+    co_await refuse(
+        Code::kUnavailable,
+        fmt::format(
+            "The purge of the queue '{}' is incomplete. It deletes no job from the first one on whose "
+            "dead letter or result is not stored yet. See `kontiki cluster health`, and purge again. "
+            "A queue whose dead letters and results are turned off does not wait for them.",
+            name));
+  co_await std::move(deleted);
   co_return counts.ready + counts.locked + counts.waiting;
 }
 

@@ -6,6 +6,7 @@
 #include "kafka/dead_letter.h"
 #include "kafka/first_place.h"
 #include "kafka/job_result.h"
+#include "kafka_client/jobs/earlier_moves.h"
 #include "kafka_client/jobs/job_tries.h"
 #include "kafka_client/partition_requests.h"
 #include "metadata/result_topics.h"
@@ -65,11 +66,20 @@ std::optional<QueueJob> job_of_letter(const Queue& queue, std::int32_t partition
   facts.last_error = letter.reason;
   if (letter.output != letter.reason) facts.trace = letter.output;
   QueueJob job{.place = {letter.partition, letter.offset}};
+  for (const auto& [name, value] : headers)
+    if (value && name == kafka::kLetterAddedHeader)
+      std::from_chars(value->data(), value->data() + value->size(), job.added_ms);
   if (facts.state == ListJobsRequest::kDead)
     job.letter = JobPlace{partition, facts.offset};
   else
     facts.outcome = QueueJob::kRedrivenOrDropped;
   job.facts = std::move(facts);
+  return job;
+}
+
+// Until then the job has the time of its letter, by which the search tells the newest one of a name.
+QueueJob dated_by_add(QueueJob job) {
+  if (job.added_ms >= 0) job.facts.timestamp_ms = job.added_ms;
   return job;
 }
 
@@ -286,10 +296,15 @@ Task<JobPage> list_jobs(Client& client, const Queue& queue, std::string_view sta
   if (by_priority)
     co_await require_level_for(client, ListJobsRequest::kLevelOfPriority, "sort jobs by priority");
   std::int32_t lanes = by_priority ? static_cast<std::int32_t>(kPriorities.size()) : queue.partitions;
+  JobPage page;
+  if (request.state == ListJobsRequest::kDead && cursor.empty()) {
+    const MoveWait usual;
+    const bool have_arrived = co_await await_moves_from(client, queue.name, queue.name, usual);
+    page.has_late_letters = !have_arrived;
+  }
   if (request.state == ListJobsRequest::kDead)
     lanes += co_await target_partitions(client, queue.rules.dead_letter_topic);
   const std::int64_t until_us = client.loop().now_us() + kJobPageUs;
-  JobPage page;
   for (std::size_t bytes = 0;
        next.lane < lanes && std::ssize(page.jobs) < limit && bytes < kJobPageBytesMax;) {
     const std::int32_t lane = by_priority ? 0 : next.lane;
@@ -318,7 +333,7 @@ Task<JobPage> list_jobs(Client& client, const Queue& queue, std::string_view sta
         bytes += header.name.size() + header.value.value_or(Slice()).size();
       bytes += facts.key.value_or(Slice()).size() + facts.value.value_or(Slice()).size();
       ++page.searched;
-      page.jobs.push_back(std::move(*job));
+      page.jobs.push_back(dated_by_add(std::move(*job)));
     }
     next = {answer.cursor < 0 ? next.lane + 1 : next.lane, answer.cursor};
     if (client.loop().now_us() >= until_us) break;
@@ -366,6 +381,12 @@ Task<QueueJob> find_job(Client& client, const Queue& queue, const JobName& name)
       fmt::format("find the job {} in the queue '{}'", job_name_text(name), queue.name);
   co_await require_jobs_by_id(client, action);
   std::optional<QueueJob> job = co_await job_named(client, queue, name, action);
+  if (job && job->facts.state == ListJobsRequest::kDead && !job->letter &&
+      !queue.rules.dead_letter_topic.empty()) {
+    const MoveWait usual;
+    const bool have_arrived = co_await await_moves_from(client, queue.name, queue.name, usual);
+    if (have_arrived) job = co_await job_named(client, queue, name, action);
+  }
   const bool may_have_moved = !job || (job->facts.state == ListJobsRequest::kFinished &&
                                        job->facts.outcome != ListedFacts::kAccepted);
   if (!name.id && may_have_moved) {
@@ -377,7 +398,7 @@ Task<QueueJob> find_job(Client& client, const Queue& queue, const JobName& name)
     co_await refuse(Code::kNotFound, unknown_jobs_text(queue, unknown));
   }
   job->history = history_of(job->facts);
-  co_return std::move(*job);
+  co_return dated_by_add(std::move(*job));
 }
 
 }  // namespace kontiki::kafka_client

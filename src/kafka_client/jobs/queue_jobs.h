@@ -35,6 +35,8 @@ struct QueueJob {
   JobPlace place = {};  // in the queue; -1 if a letter does not say
   kafka::ListJobsResponse::Job facts = {};
   std::optional<JobPlace> letter = {};  // of a dead job, in the queue's dead-letter topic
+  // A letter tells when its job was added. It is -1 for other jobs, and for the letters of older brokers.
+  std::int64_t added_ms = -1;
   // Only find_job() sets it.
   std::optional<JobHistory> history = {};
 };
@@ -54,6 +56,8 @@ struct JobPage {
   std::vector<QueueJob> jobs = {};  // about 2 MiB at most, with the start of each value
   std::string cursor = {};          // for the next page; empty: this is the last one
   std::int64_t searched = 0;        // jobs that a TextFilter has looked at for this page
+  // The list of dead jobs may lack some, because their letters have not arrived.
+  bool has_late_letters = false;
 };
 // Partition after partition. A page that has a cursor may be short. `cursor` is empty for the first page.
 // `by_priority` counts only for the ready jobs of a queue with priorities, and then needs level 11.

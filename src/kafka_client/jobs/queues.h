@@ -76,7 +76,7 @@ struct JobCounts {
 };
 // Waits for missing leaders, and fails if `ready`, `locked` and `waiting` stay unknown.
 Task<JobCounts> count_jobs(Client& client, const Queue& queue);
-// Asks once. The counts of each of `queues`.
+// The counts of each of `queues`. It waits for missing leaders only briefly.
 Task<std::vector<JobCounts>> count_jobs(Client& client, std::span<const Queue> queues);
 
 struct QueueReport {

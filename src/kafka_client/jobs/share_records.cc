@@ -18,7 +18,7 @@ Task<> add_share_records(Client& client, std::int32_t leader, kafka::DescribeSha
     for (std::size_t i = first; i < end; ++i)
       entry_for(request.topics, &kafka::DescribeShareRecordsRequest::Topic::name, partitions[i].topic)
           .partitions.push_back(partitions[i].partition);
-    auto response = co_await client.call(leader, request);
+    auto response = co_await client.call(leader, request, Wait(request.moves_wait_ms));
     if (response.error_code != kafka::ErrorCode::kNone)
       for (std::size_t i = first; i < end; ++i) into[partitions[i]].error_code = response.error_code;
     for (auto& topic : response.topics)
@@ -31,11 +31,14 @@ Task<> add_share_records(Client& client, std::int32_t leader, kafka::DescribeSha
 Task<ShareRecords> describe_share_records(Client& client, const std::string& group,
                                           const std::vector<TopicPartition>& partitions,
                                           std::int32_t ranges_max) {
+  const kafka::DescribeShareRecordsRequest request{.group_id = group, .topics = {}, .ranges_max = ranges_max};
+  co_return co_await describe_share_records(client, request, partitions);
+}
+
+Task<ShareRecords> describe_share_records(Client& client, const kafka::DescribeShareRecordsRequest& request,
+                                          const std::vector<TopicPartition>& partitions) {
   ShareRecords all;
   for (const TopicPartition& one : partitions) all[one].error_code = kafka::ErrorCode::kLeaderNotAvailable;
-  kafka::DescribeShareRecordsRequest request;
-  request.group_id = group;
-  request.ranges_max = ranges_max;
   const auto led = co_await client.by_leader(partitions);
   std::vector<Task<>> asked;
   for (const auto& [leader, its] : led) asked.push_back(add_share_records(client, leader, request, its, all));

@@ -19,6 +19,9 @@ using ShareRecords = std::map<TopicPartition, kafka::DescribeShareRecordsRespons
 Task<ShareRecords> describe_share_records(Client& client, const std::string& group,
                                           const std::vector<TopicPartition>& partitions,
                                           std::int32_t ranges_max);
+// The same with the choices of `request`, which names no topics.
+Task<ShareRecords> describe_share_records(Client& client, const kafka::DescribeShareRecordsRequest& request,
+                                          const std::vector<TopicPartition>& partitions);
 // Requires: the group has begun. A record counts as unfinished until its dead letter or its result is written.
 inline std::int64_t first_unfinished(const kafka::DescribeShareRecordsResponse::Partition& one) {
   const std::int64_t first =

@@ -65,10 +65,10 @@ class Flows:
         until(f"the batch has {wanted}", lambda: self.batch(name) == wanted)
 
     def mend(self, dead):
-        """Lets the failing handlers succeed, and waits for the letters of these jobs."""
+        """Lets the failing handlers succeed, once these jobs are dead."""
         (self.scene.folder / "mended").touch()
         for id in dead.split():
-            until(f"{id} has a letter", lambda: self.get(id)["letter"])
+            until(f"{id} is dead", lambda: self.get(id)["state"] == "dead")
 
 
 def a_flow_runs_step_by_step(flows):

@@ -5,7 +5,7 @@ import time
 
 from _http import b64
 
-from .scene import SHORT_LOCK_MS, has, same, until
+from .scene import SHORT_LOCK_MS, has, same
 
 HOUR = 3600
 
@@ -182,8 +182,6 @@ def each_end_of_a_handler_has_its_verdict(scene, queues=None):
     worker = scene.worker(queues=queues, handlers={"job": {"tries": 9}, "twice": {"tries": 2}}, concurrency=12,
                           unknown_name_wait=0)
     scene.counts(dead=9, waiting=2)
-    # A job counts as dead before its letter is written.
-    until("the letters are written", lambda: len(scene.http.messages(f"dlq.{scene.queue}")) >= 9)
     has(scene.job("fine"), outcome="accepted")
     for id, tries, reason in (("failed", 3, "no mailbox"), ("later", 3, "no stamp"), ("odd", 3, ""), ("long", 3, "€€"),
                               ("rejected", 1, "spam"), ("half", 1, "a"), ("limited", 2, "again"), ("insisting", 2, ""),
@@ -192,7 +190,7 @@ def each_end_of_a_handler_has_its_verdict(scene, queues=None):
         has(job, state="dead", delivery_count=tries)
         assert job["last_error"].split("Error: ", 1)[-1].startswith(reason), job
     assert "application." in json.dumps(scene.job("failed")["headers"]), "the letter has no trace"
-    for id, tries, hours in (("retried", 1, 12), ("snoozed", 0, 1)):
+    for id, tries, hours in (("retried", 1, 100), ("snoozed", 0, 1)):
         job = scene.job(id)
         same((job["delivery_count"], round((job["due_ms"] / 1000 - time.time()) / HOUR)), (tries, hours))
     same([event["attempt"] for event in worker.events("start", id="failed")], [1, 2, 3])

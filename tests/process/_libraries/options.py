@@ -1,5 +1,5 @@
 """Situations of prefixes, of a job's own limits, of listeners, and of the calls for listed jobs."""
-from .scene import has, same, until
+from .scene import has, same
 
 
 def a_prefix_parts_two_sites(scene):
@@ -92,7 +92,6 @@ def one_letter_is_redriven_or_dropped(scene):
     scene.counts(dead=3)
     call = scene.caller().call
     call("pause")
-    until("each job has its letter", lambda: len(call("jobs", "dead")["value"]) == 3)
     for method, id in (("redrive_job", "again"), ("drop_job", "gone")):
         same([call(method, one)["value"] for one in (id, id, "unknown")], [True, False, False])
     scene.counts(dead=1, ready=1)

@@ -4,7 +4,6 @@ import signal
 import unittest
 from typing import Any
 
-from _cluster import wait_until
 from _commands import REFUSED
 from _gate import GateTest
 from _schemas import Registry, record
@@ -21,7 +20,6 @@ class Killed(GateTest):
         for name in "gone", "bad", "waits":
             self.do(f"produce jobs -H x-opt-unique-id={name}", stdin=f"{name}\n")
         self.do("consume jobs --share jobs -n 2 --exec", "grep -q gone || exit 65")
-        wait_until("the letter is written", lambda: self.values("dlq.jobs"))
         self.do("topic create a -c cleanup.policy=compact -c retention.ms=30d -c message.timestamp.after.max.ms=60000")
         self.do("produce a -K :", stdin="k:1\nl:2\n")
         self.do("group reset-offsets readers -t a --to-offset 1")

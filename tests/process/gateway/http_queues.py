@@ -73,7 +73,7 @@ class Queues(ProcessTest):
                                   "member": held["receipt"].split(".")[0]}])
         tell(http, "reject", held)
         letters = "/api/topics/dlq.jobs/dead-letters"
-        reason, = wait_until("the letter is written", lambda: http.get(letters)["reasons"])
+        reason, = http.get(letters)["reasons"]
         self.assertEqual((reason["reason"], reason["topic"], reason["count"]), ("rejected", "jobs", 1))
         self.assertEqual([http.post(letters + "/redrive")["count"] for _ in range(2)], [1, 0])
         self.assertEqual(http.get(letters)["reasons"], [])

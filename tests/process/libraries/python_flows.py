@@ -211,8 +211,6 @@ class WithBroker(PythonTest):
         flow = orders.add_flow([{"name": "wait", "data": "poster"}, {"name": "hand over"}])
         self.assertRaisesRegex(kontiki.JobFailed, "out of paper", orders.wait, flow.jobs[0], HANG_SECONDS)
         self.assertRaisesRegex(kontiki.JobFailed, "member of its batch", orders.wait, flow.jobs[1], HANG_SECONDS)
-        # The count of dead jobs also has those whose letters are not written yet.
-        until("both have letters", lambda: all(orders.get(job.id)["letter"] for job in flow.jobs))
         self.assertEqual(orders.redrive(), 2)
         self.assertEqual(printer.wait(orders.wait(flow.jobs[1].id, HANG_SECONDS), HANG_SECONDS), "INVOICE FOR POSTER")
 

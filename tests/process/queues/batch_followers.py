@@ -77,7 +77,7 @@ class Followers(BatchTest):
         self.accept(other)
         self.finish("undo", "report")
         self.await_dead("f/0-0", "second", "third")
-        self.eventually("all have letters", lambda: self.listed(state="dead") == ["f/0-0", "second", "third"])
+        self.assertEqual(self.listed(state="dead"), ["f/0-0", "second", "third"])
         self.assertEqual(self.listed(state="dead", batch="f/1"), ["second"])
         self.assertEqual(self.listed(state="dead", after="f/1"), ["third"])
         self.assertEqual(self.ask("dlq redrive dlq.jobs --batch f/0 --dry-run")["messages"], 1)

@@ -3,7 +3,6 @@ import json
 import unittest
 from urllib.parse import urlencode
 
-from _cluster import wait_until
 from _commands import USAGE, CommandTest
 from _http import Http
 
@@ -70,7 +69,7 @@ class ErrorFilters(CommandTest):
 
     def test_dead_letters(self):
         self.play("reject")
-        wait_until("the letters are written", lambda: len(self.ask("dlq list dlq.q")) == 30)
+        self.assertEqual(len(self.ask("dlq list dlq.q")), 30)
         self.assertEqual(self.ask("dlq list dlq.q --grouped")[0], {"messages": 20, "topic": "q", "reason": PATTERN})
         group, = self.http.get(f"{LETTERS}?grouped=true&name=pay")["reasons"]
         self.assertEqual((group["reason"], group["count"], len(group["examples"])), (PATTERN, 20, 3))

@@ -110,7 +110,6 @@ class Incidents(CommandTest):
         self.broker.kill()
         self.broker.start()
         self.broker.wait_ready()
-        wait_until("the letter is written", lambda: self.values("dlq.q"), HANG_SECONDS)
         shown = [self.ask(f"queue job show q --offset {n}") for n in range(3)]
         self.assertEqual([(job["name"], job["last_error"], job["trace"], job["worker"]) for job in shown],
                          [('a"ö', ERROR, TRACE, None), (None, ERROR, TRACE, None), (None, None, None, WORKER)])

@@ -92,7 +92,6 @@ class JobHistory(CommandTest):
             broker.wait_ready()
         self.assertEqual([self.show(offset)["history"] for offset in (0, 1)], before)
         self.settle("release", held, reason="error 12")
-        wait_until("the letter is written", lambda: self.show(1)["letter"], HANG_SECONDS)
         job = self.show(1)
         self.assertEqual([error for *_, error in story(job)], [f"error {number}" for number in range(3, 13)])
         header, = (one["value"] for one in job["headers"] if one["name"] == "__dlq.errors.history")

@@ -54,7 +54,6 @@ class JobsById(CommandTest):
         self.add("behind", key="k")
         self.add("delayed", "--delay", "5h")
         self.do("produce jobs", stdin="no id\n")
-        wait_until("the letter is written", lambda: self.show("rejected", "letter") != [None])
 
         self.assertEqual({state: self.listed(state) for state in STATES},
                          {"ready": [None], "locked": ["locked"], "waiting": ["failing", "behind", "delayed"],

@@ -4,7 +4,7 @@ import unittest
 
 from confluent_kafka import Producer
 
-from _cluster import HANG_SECONDS, wait_until
+from _cluster import HANG_SECONDS
 from _commands import REFUSED, USAGE, CommandTest
 from _http import Http, v2_type
 
@@ -68,7 +68,7 @@ class LettersAndIds(CommandTest):
         self.send("jobs", *({"value": str(number), "unique_id": str(number)} for number in range(6)))
         for job, reason in zip(self.take(), ["timeout", "bad input", "timeout again"] * 2, strict=True):
             self.reject(job, reason)
-        wait_until("the letters are written", lambda: sum(self.reasons().values()) == 6)
+        self.assertEqual(sum(self.reasons().values()), 6)
 
         self.assertEqual(self.http.post(LETTERS + "/redrive", {"reason": "timeout"}), {"count": 2, "is_complete": True})
         self.assertEqual(self.ask("dlq drop dlq.jobs --offset 3-4")["messages"], 1)
@@ -81,7 +81,6 @@ class LettersAndIds(CommandTest):
         again = self.take()
         self.assertEqual([job["value"] for job in again], ["0", "3", "2", "5"])
         self.reject(again[0], "for good")
-        wait_until("the letter is written", lambda: "for good" in self.reasons())
         self.assertIn("redrives: 1", self.do("dlq show dlq.jobs --reason good"))
         ranges = [{"partition": 0, "first": 2, "last": 99}]
         self.assertEqual(self.http.post(LETTERS + "/drop", {"ranges": ranges})["count"], 1)

@@ -23,7 +23,6 @@ class RedrivenSchedule(CommandTest):
         self.do("schedule create s --queue q --every 100ms --value go --skip-unfinished")
         self.http.post("/queues/q/q/reject", {"receipts": self.take()})
         last = self.take()
-        wait_until("the dead letter is there", lambda: self.ask("dlq list dlq.q"))
         self.do("dlq redrive dlq.q")
         redriven = self.take()
         self.assert_skips()

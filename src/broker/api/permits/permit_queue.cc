@@ -86,6 +86,10 @@ Permit<kafka::DescribeTiesResponse> permit(const CallerRef& caller, kafka::Descr
   return amended(Permit<kafka::DescribeTiesResponse>{}, [caller](kafka::DescribeTiesResponse& response) {
     for (kafka::TopicTies& ties : response.topics) {
       drop_hidden(*caller, ties.senders);
+      std::erase_if(ties.letter_sources, [&](const kafka::LetterSource& source) {
+        return !caller->may(AclOperation::kDescribe, AclResource::kTopic, source.topic) ||
+               !caller->may(AclOperation::kDescribe, AclResource::kGroup, source.group);
+      });
       std::erase_if(ties.readers, [&](const std::string& group) {
         return !caller->may(AclOperation::kDescribe, AclResource::kGroup, group);
       });

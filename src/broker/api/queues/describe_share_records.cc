@@ -4,6 +4,7 @@
 
 #include "broker/api/pending_response.h"
 #include "broker/api/queues/queue_request.h"
+#include "broker/queue/earlier_moves.h"
 #include "broker/queue/job_counts.h"
 #include "broker/queue/page_walk.h"
 #include "broker/queue/share_host.h"
@@ -23,6 +24,7 @@ using ShareRecords = kafka::DescribeShareRecordsResponse;
 
 constexpr std::size_t kDescribedRangesMax = 262'144;  // in one answer
 constexpr std::int64_t kAwaitCountsUs = 2'000'000;    // then jobs that the leader has not read count as ready
+constexpr std::int64_t kMovesWaitMsMax = 30'000;
 
 static_assert(ShareRecords::kAvailable == static_cast<int>(share::State::kAvailable) &&
               ShareRecords::kLocked == static_cast<int>(share::State::kAcquired) &&
@@ -109,32 +111,53 @@ struct WantedWindow {
   bool shows_keys;
   std::shared_ptr<const std::string> group;
   std::optional<Offset> open_from;
+  std::int64_t moves_wait_us;
+  bool awaits_results;
 };
+
+using WindowDescribed = std::move_only_function<void(ShareRecords::Partition)>;
+
+void describe_partition(ShardContext& at, const WantedWindow& wanted, std::size_t ranges_max,
+                        ShareRecords::Partition shown, WindowDescribed done) {
+  with_known_jobs(at, wanted.log_id, *wanted.group, at.clock().monotonic_us() + kAwaitCountsUs,
+                  [&at, wanted, ranges_max, answer = std::move(shown),
+                   then = std::move(done)](PartitionHost* host) mutable {
+                    if (host == nullptr) answer.error_code = ErrorCode::kNotLeaderOrFollower;
+                    if (host != nullptr)
+                      describe_window(*host, *wanted.group, wanted.open_from ? 0 : ranges_max, answer);
+                    if (host != nullptr && wanted.open_from)
+                      describe_open(*host, *wanted.group, *wanted.open_from, ranges_max, answer);
+                    if (host != nullptr)
+                      describe_jobs(*host, *wanted.group, at.clock().wall_ms(), wanted.shows_keys, answer);
+                    then(std::move(answer));
+                  });
+}
 
 void ask_window(const PendingResponse<ShareRecords>::Shared& run, const WantedWindow& wanted,
                 std::size_t ranges_max) {
   run->add_part();
   const auto shown = run->response.topics[wanted.topic].partitions[wanted.partition];
-  run->shard.to_shard(run->shard.shard_of(wanted.log_id), [run = run, wanted, ranges_max, shown,
-                                                           home = run->shard.number()](
-                                                              ShardContext& at) mutable {
-    with_known_jobs(
-        at, wanted.log_id, *wanted.group, at.clock().monotonic_us() + kAwaitCountsUs,
-        [&at, home, run = std::move(run), wanted, ranges_max, answer = shown](PartitionHost* host) mutable {
-          if (host == nullptr) answer.error_code = ErrorCode::kNotLeaderOrFollower;
-          if (host != nullptr)
-            describe_window(*host, *wanted.group, wanted.open_from ? 0 : ranges_max, answer);
-          if (host != nullptr && wanted.open_from)
-            describe_open(*host, *wanted.group, *wanted.open_from, ranges_max, answer);
-          if (host != nullptr)
-            describe_jobs(*host, *wanted.group, at.clock().wall_ms(), wanted.shows_keys, answer);
+  run->shard.to_shard(
+      run->shard.shard_of(wanted.log_id),
+      [run = run, wanted, ranges_max, shown, home = run->shard.number()](ShardContext& at) mutable {
+        WindowDescribed done = [&at, home, run = std::move(run),
+                                wanted](ShareRecords::Partition described) mutable {
           at.to_shard(home,
-                      [run = std::move(run), wanted, answer = std::move(answer)](ShardContext&) mutable {
+                      [run = std::move(run), wanted, answer = std::move(described)](ShardContext&) mutable {
                         run->response.topics[wanted.topic].partitions[wanted.partition] = std::move(answer);
                         run->part_done();
                       });
-        });
-  });
+        };
+        if (wanted.moves_wait_us == 0)
+          return describe_partition(at, wanted, ranges_max, shown, std::move(done));
+        const std::int64_t deadline_us = at.clock().monotonic_us() + wanted.moves_wait_us;
+        await_earlier_moves(
+            at, {wanted.log_id, *wanted.group, wanted.awaits_results, deadline_us},
+            [&at, wanted, ranges_max, answer = shown, then = std::move(done)](bool have_arrived) mutable {
+              answer.has_late_moves = !have_arrived;
+              describe_partition(at, wanted, ranges_max, std::move(answer), std::move(then));
+            });
+      });
 }
 
 }  // namespace
@@ -149,6 +172,8 @@ void handle(const RequestContext& context, kafka::DescribeShareRecordsRequest re
   std::optional<Offset> open_from;
   if (request.open_from >= 0 && cluster.level() >= metadata::kLevelOfQueues)
     open_from = Offset(request.open_from);
+  const std::int64_t moves_wait_us =
+      std::clamp<std::int64_t>(request.moves_wait_ms, 0, kMovesWaitMsMax) * 1000;
   for (const auto& topic : request.topics) {
     const auto group = *asked_group == kafka::redrive_group(topic.name)
                            ? std::make_shared<const std::string>(letters_group(cluster, topic.name))
@@ -164,7 +189,7 @@ void handle(const RequestContext& context, kafka::DescribeShareRecordsRequest re
       const auto partition = queue_partition(cluster, topic.name, number);
       if (partition && seen.insert(*partition).second)
         found.push_back({*partition, run->response.topics.size() - 1, shown.partitions.size() - 1, may_read,
-                         group, open_from});
+                         group, open_from, moves_wait_us, request.awaits_results});
       else
         answer.error_code = partition ? ErrorCode::kInvalidRequest : partition.error();
     }

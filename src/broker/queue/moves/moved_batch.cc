@@ -191,6 +191,8 @@ std::optional<NewRecord> MovedBatch::dead_letter(const Item& item,
   if (!reason.empty()) letter.add({kafka::kLetterReasonHeader, as_bytes(reason)});
   if (!output.empty()) letter.add({kafka::kLetterOutputHeader, as_bytes(output)});
   if (item.history != JobHistory()) letter.add({kLetterHistoryHeader, as_bytes(history_text(item.history))});
+  if (original != nullptr && replica_ == source_.topic)
+    letter.add({kafka::kLetterAddedHeader, as_bytes(std::to_string(original->timestamp))});
   if (!source_id_.is_zero()) letter.add({kafka::kLetterTopicIdHeader, as_bytes(source_id_.text())});
   return letter;
 }
