@@ -94,7 +94,6 @@ inline constexpr std::uint32_t kLevelOfSharedStarts = 12;
 inline constexpr std::uint32_t kLevelOfAgreedSettings = 12;
 inline constexpr std::uint32_t kLevelOfOrderedResults = 12;
 inline constexpr std::uint32_t kLevelOfGuardedSubscriptions = 12;
-inline constexpr std::uint32_t kLevelOfLongRetries = 12;
 inline constexpr std::uint32_t kLevelMax = 12;  // known to this program
 
 // What a level brings, for people. Requires level <= kLevelMax.

@@ -12,7 +12,10 @@ class GrownCluster(CommandTest):
         return [one for one in findings if one["kind"] == "few_replicas"]
 
     def test_the_warning_lasts_until_the_spread(self):
-        first = self.use(*self.cluster(1))
+        first = self.use(*self.make_brokers(1))
+        first[0].has_company = True
+        first[0].start()
+        first[0].wait_ready()
         self.create_topic(first, "orders")
         self.assertEqual(self.warnings(), [])
         self.wait_for_brokers([*first, *self.join(first, 2, 3)], 3)

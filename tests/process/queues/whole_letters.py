@@ -23,10 +23,9 @@ class WholeLetters(CommandTest):
         return job
 
     def letters(self, topic, count):
-        def all_of_them():
-            found = [json.loads(line) for line in self.do(f"dlq show {topic} --json").splitlines()]
-            return len(found) == count and found
-        return wait_until(f"{topic} has {count} letters", all_of_them)
+        found = [json.loads(line) for line in self.do(f"dlq show {topic} --json").splitlines()]
+        self.assertEqual(len(found), count)
+        return found
 
     @staticmethod
     def headers(record):
