@@ -87,8 +87,12 @@ class ReleasedLimitsOfLevel9(ReleasedLimits):
     release = "ad3dc72"
 
 
-class NewestReleasedLimits(ReleasedLimits):
+class ReleasedLimitsOfLevel10(ReleasedLimits):
     release = "3eab2f77"
+
+
+class NewestReleasedLimits(ReleasedLimits):
+    release = "898ab7b0"
 
 
 if __name__ == "__main__":

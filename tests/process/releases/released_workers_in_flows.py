@@ -1,4 +1,4 @@
-"""Workers of the released libraries know no batches, and obey them. Today's library adds the flow."""
+"""Workers of the released libraries obey batches, even those that know none. Today's library adds the flow."""
 import json
 import subprocess
 import sys
@@ -64,6 +64,9 @@ class ReleasedWorkersInFlows(PythonTest):
 
     def test_3eab2f77(self):
         self.play("3eab2f77")
+
+    def test_898ab7b0(self):
+        self.play("898ab7b0")
 
 
 if __name__ == "__main__":
