@@ -1,7 +1,9 @@
 """The clients of the table: one user's commands, HTTP requests and librdkafka, and the four ways to write.
 
-A record is a dictionary with key, value and partition. It may have headers, as `kontiki produce --input json` has them.
+A record is a dictionary with key, value and partition. It may have headers and timestamp_ms, as
+`kontiki produce --input json` has them.
 """
+import itertools
 import json
 import subprocess
 import sys
@@ -9,6 +11,7 @@ import tempfile
 from pathlib import Path
 
 import confluent_kafka
+from kafka.partitioner.default import murmur2
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "process"))
 
@@ -50,8 +53,8 @@ class Running:
 class User:
     """Without a name it does not log in. With one, its password is its name."""
 
-    def __init__(self, brokers, folder, name=None):
-        self.folder, self.name = folder, name
+    def __init__(self, brokers, folder, name=None, clock=None):
+        self.brokers, self.folder, self.name, self.clock = brokers, folder, name, clock
         self.http = Http(brokers[0], name and f"{name}:{name}")
         self.flags = ["-b", Brokers.addresses(brokers)]
         self.settings = {"bootstrap.servers": Brokers.addresses(brokers), "reconnect.backoff.max.ms": 500}
@@ -63,9 +66,13 @@ class User:
             file.write_text("".join(f"{key}={value}\n" for key, value in login.items()))
             self.flags += ["-F", str(file)]
 
+    def attempt(self, line, stdin=""):
+        """Returns the exit code, the output and the errors of `kontiki line`."""
+        return Brokers.try_kontiki(*line.split(), *self.flags, stdin=stdin)
+
     def do(self, line, stdin=""):
         """Returns the output of `kontiki line`."""
-        code, out, err = Brokers.try_kontiki(*line.split(), *self.flags, stdin=stdin)
+        code, out, err = self.attempt(line, stdin)
         if code != 0:
             raise Refused(f"exit code {code}: {err}")
         return out
@@ -79,6 +86,17 @@ class User:
     def values(self, topic):
         return self.do(f"consume {topic} -e").splitlines()
 
+    def first_offsets(self, topic):
+        """Returns the earliest offset of each partition, and 0 for one that does not answer."""
+        status, answer = self.http.ask("GET", f"/api/topics/{topic}")
+        return [one["start"] or 0 for one in answer["partitions"]] if status == 200 else [0]
+
+    def dated(self, records, age_seconds=0):
+        """A Kafka client dates its records itself, so it must follow the brokers' stepped clock."""
+        if self.clock is None:
+            return records
+        return [{"timestamp_ms": self.clock.now_ms() - age_seconds * 1000, **one} for one in records]
+
     def request(self, method, path, body=None, **headers):
         status, answer = self.http.ask(method, path, body, **headers)
         if status >= 300:
@@ -90,11 +108,17 @@ class User:
                                          **{name.replace("_", "."): value for name, value in settings.items()}})
 
 
+def java_key(stem, partition, partitions):
+    """Returns a key that Java's partitioner puts into this partition, as SQS and the libraries do."""
+    keys = (f"{stem}-{number}" for number in itertools.count())
+    return next(one for one in keys if (murmur2(one.encode()) & 0x7fffffff) % partitions == partition)
+
+
 def send(producer, topic, records):
     errors = []
     producer.list_topics(topic, HANG_SECONDS)  # without this, the producer looks for the topic a second later
     for one in records:
-        producer.produce(topic, one["value"], one["key"], one["partition"],
+        producer.produce(topic, one["value"], one["key"], one["partition"], timestamp=one.get("timestamp_ms", 0),
                          headers=[(header["name"], header["value"]) for header in one.get("headers", [])],
                          on_delivery=lambda error, _: errors.append(error))
     assert producer.flush(HANG_SECONDS) == 0, "the producer got no answer"
@@ -105,12 +129,13 @@ def send(producer, topic, records):
 # The writers. One that is not `patient` gives up as early as its client allows.
 
 def by_librdkafka(user, topic, records, patient):
-    send(user.producer() if patient else user.producer(enable_idempotence=False, retries=0), topic, records)
+    producer = user.producer() if patient else user.producer(enable_idempotence=False, retries=0)
+    send(producer, topic, user.dated(records))
 
 
 def by_command(user, topic, records, patient):
     user.do(f"produce {topic} --input json -t {HANG_SECONDS * 1000 if patient else 8000}",
-            "".join(json.dumps(one) + "\n" for one in records))
+            "".join(json.dumps(one) + "\n" for one in user.dated(records)))
 
 
 def by_http_v2(user, topic, records, _patient):

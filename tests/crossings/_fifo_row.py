@@ -12,7 +12,7 @@ class SqsFifo(Sqs):
     def __init__(self, name, admin):
         super().__init__(name + ".fifo", admin)
         self.name = name
-        self.turns = count()
+        self.next_turns = count()
         self.sent = {}  # the turn, by value
         self.newest = {}  # the turn of the last finished message, by group
 
@@ -27,11 +27,14 @@ class SqsFifo(Sqs):
     def writer(self, _user, _topic, records, _patient):
         messages = []
         for one in records:
-            turn = self.sent[one["value"]] = next(self.turns)
+            turn = self.sent[one["value"]] = next(self.next_turns)
             group = self.group_for({"key": f"group-{turn // self.partitions % GROUPS}", "partition": one["partition"]})
             messages.append({"MessageBody": one["value"], "MessageGroupId": group})
         for at in range(0, len(messages), 10):
             self.call_batches("SendMessageBatch", messages[at:at + 10])
+
+    def allow_reordering(self):
+        self.newest.clear()
 
     def call(self, action, **arguments):
         if action == "ReceiveMessage":

@@ -4,12 +4,13 @@ import json
 import tempfile
 import zlib
 from collections import Counter
-
-import confluent_kafka
+from pathlib import Path
 
 from _clients import Refused, Running, by_http_v2, by_http_v3, by_librdkafka
 from _cluster import HANG_SECONDS, wait_until
 from _fifo_row import SqsFifo
+from _kafka_rows import CompactDelete, KafkaProtocol, Tiered
+from _library_rows import Flow, OrderedSubscription, Subscription
 from _sqs_row import Sqs
 from _way import POLL_SECONDS, Way, values_of
 
@@ -23,37 +24,9 @@ def is_served(way, status, answer):
     return status == 200
 
 
-class KafkaProtocol(Way):
-    """librdkafka's producer, and its consumer in a group."""
-    writer = staticmethod(by_librdkafka)
-    fetches_by_name = True
-    consumer = None
-
-    def read(self):
-        if self.consumer is None:
-            self.consumer = confluent_kafka.Consumer({
-                **self.user.settings, "log_level": 0, "group.id": self.group, "auto.offset.reset": "earliest",
-                "auto.commit.interval.ms": 200, "fetch.wait.max.ms": 100, "topic.metadata.refresh.interval.ms": 1000})
-            self.consumer.subscribe([self.topic])
-        messages = []  # Consumer.consume() of librdkafka 2.0 loses messages in a rebalance
-        while (message := self.consumer.poll(0 if messages else POLL_SECONDS)) is not None:
-            messages.append(message)
-        for error in filter(None, (one.error() for one in messages)):
-            if error.code() == confluent_kafka.KafkaError.TOPIC_AUTHORIZATION_FAILED:
-                self.stop()
-                raise Refused(error.str())
-            print(f"{self.name} goes on after: {error}")
-        return [one.value().decode() for one in messages if not one.error()]
-
-    def stop(self):
-        if self.consumer is not None:
-            self.consumer.close()
-            self.consumer = None
-
-
 class Commands(Way):
     """`kontiki produce` and `kontiki consume --group`."""
-    fetches_by_name = True
+    fetches_by_name = keeps_order = True
     flags = "--group {}"
     variables = ()
     running = None
@@ -66,6 +39,13 @@ class Commands(Way):
             ended, self.running = self.running, None
             raise Refused(f"exit code {ended.process.returncode}: {ended.last_words()}")
         return lines
+
+    def notice_deletion(self):
+        """The command ends, or says that it waits for a new topic."""
+        def has_noticed():
+            return self.refusal_of(self.step) or f"topic '{self.topic}'" in self.running.last_words()
+        wait_until("the command names the deleted topic", has_noticed, HANG_SECONDS, POLL_SECONDS)
+        self.stop()
 
     def stop(self):
         if self.running is not None:
@@ -84,6 +64,9 @@ class Follower(Commands):
         new, self.known = lines - self.known, self.known - lines
         return list(new.elements())
 
+    def notice_deletion(self):
+        """The command waits, and ends once there is a new topic."""
+
     def is_settled(self):
         return True
 
@@ -91,16 +74,29 @@ class Follower(Commands):
 class ShareSession(Commands):
     """`kontiki consume --share`, made to keep one share session with each leader as Kafka's clients do."""
     writer = staticmethod(by_librdkafka)
-    fetches_by_name = False
+    fetches_by_name = keeps_order = False
     is_queue = True
     flags = "--share {}"
     variables = ("KONTIKI_SHARE_SESSIONS=1",)
+
+    def fail(self, records):
+        self.stop()
+        handler = Path(self.user.folder, "fail.sh")
+        handler.write_text('#!/bin/sh\necho "$(cat)"\nexit 1\n')
+        handler.chmod(0o755)
+        self.running = self.user.spawn(f"consume {self.topic} --share {self.group} --exec {handler}", *self.variables)
+        letters = super().fail(records)
+        self.stop()
+        return letters
+
+    def fail_some(self):
+        return self.read()
 
 
 class HttpConsumer(Way):
     """The REST Proxy's v2 requests. The script makes its consumer again if the broker has forgotten it."""
     writer = staticmethod(by_http_v2)
-    lives_in_broker = True
+    lives_in_broker = keeps_order = True
     waits_for_assignment = True
     path = None
 
@@ -119,6 +115,9 @@ class HttpConsumer(Way):
         if answer:
             self.user.request("POST", self.path + "/offsets")
         return values_of(answer)
+
+    def notice_deletion(self):
+        """The consumer waits for a new topic, as in Kafka."""
 
     def stop(self):
         if self.path is not None:
@@ -156,6 +155,9 @@ class HttpQueue(Way):
         self.held = ()
         return values
 
+    def fail_some(self):
+        return self.answer("release", self.take())
+
     def stop(self):
         held, self.held = self.held, ()
         self.answer("release", held)
@@ -163,6 +165,7 @@ class HttpQueue(Way):
 
 class NamedQueue(HttpQueue):
     """The same on a queue that `kontiki queue create` has made. Its own counts say when all is finished."""
+    is_named_queue = has_alerts = True
 
     def create(self, partitions=2, settings=""):
         self.partitions = partitions
@@ -223,7 +226,7 @@ class PriorityQueue(NamedQueue):
 
 
 class BatchQueue(NamedQueue):
-    """A queue with batches, and so with one partition. The last job of each write follows the others."""
+    """A queue with batches, and so with one partition. The last job of each label follows the others."""
     writer = staticmethod(by_librdkafka)
 
     def create(self, partitions=1, settings=""):
@@ -234,11 +237,22 @@ class BatchQueue(NamedQueue):
         self.partitions = 1
         super().create_topic(name, settings + " queue.batches=true")
 
-    def stamp(self, records):
-        *members, follower = records
+    def records(self, label, count=6, padding=0):
+        *members, follower = records = super().records(label, count, padding)
         self.members_of[follower["value"]] = set(values_of(members))
-        return [{**one, "headers": [{"name": "x-opt-after" if one is follower else "x-opt-batch",
-                                     "value": follower["key"]}]} for one in records]
+        return records
+
+    def stamp(self, records):
+        return [{**one, "headers": [{"name": "x-opt-after" if one["value"] in self.members_of else "x-opt-batch",
+                                     "value": one["key"].rpartition("-")[0]}]} for one in records]
+
+    def fail(self, records):
+        """The follower dies of its members, without a try."""
+        self.write(records)
+        self.use_tries(values_of(records[:-1]))
+        wait_until("the follower is dead", lambda: self.admin.ask(f"queue describe {self.topic}")["waiting"] == 0,
+                   HANG_SECONDS, POLL_SECONDS)
+        return len(records)
 
     def take(self):
         jobs = super().take()
@@ -250,7 +264,7 @@ class BatchQueue(NamedQueue):
 class Stream(Way):
     """Server-sent events. Like a browser, the reader connects again with the last id when its connection ends."""
     writer = staticmethod(by_http_v2)
-    keeps_position = True
+    keeps_position = keeps_order = True
     running = last_id = None
 
     def read(self):
@@ -291,7 +305,9 @@ class Delay(Stream):
     """Delayed messages, read from their target. One more waits throughout, and one more is cancelled."""
     writer = staticmethod(Way.writer)
     keeps_copies = True
+    keeps_order = False
     delay_ms = 200
+    left = ("waits",)
 
     def create(self, partitions=2, settings=""):
         super().create(partitions, settings)
@@ -315,8 +331,12 @@ class Delay(Stream):
         self.write(records)
         del self.delay_ms
 
+    def days_have_passed(self):
+        self.due.update(self.left)
+        self.left = ()
+
     def is_settled(self):
-        return self.waiting() == ["waits"]
+        return self.waiting() == list(self.left)
 
 
 class DeadLetters(HttpQueue):
@@ -339,8 +359,12 @@ class DeadLetters(HttpQueue):
         self.rejected.update(self.answer("reject", [one for one in messages if one["value"] not in self.rejected]))
         return self.answer("accept", back)
 
-    def open_letters(self):
-        return sum(one["messages"] for one in self.admin.ask(f"dlq list {self.letters}"))
+    def fail(self, records):
+        self.rejected.update(values_of(records))
+        return super().fail(records)
+
+    def redrive(self):
+        """Each read does that."""
 
     def begin(self, records):
         self.write(records)
@@ -405,6 +429,7 @@ class SecondLetters(DeadLetters):
 
 class Backup(Way):
     """Saves the topic, restores it on a spare broker, and reads there what no earlier backup had."""
+    keeps_order = True
     spare = None  # the user of that broker
 
     def read(self):
@@ -414,6 +439,9 @@ class Backup(Way):
         restored = Counter(self.spare.values(self.topic))
         self.spare.do(f"topic delete {self.topic}")
         return list((restored - self.got).elements())
+
+    def is_settled(self):
+        return True
 
     def finish(self, settles=True):
         """One backup must have all that was acknowledged before it."""
@@ -427,4 +455,15 @@ ROWS = {"kafka": KafkaProtocol, "share-session": ShareSession, "commands": Comma
         "stream": Stream, "delay": Delay,
         "dead-letters": DeadLetters, "pointing-letters": PointingLetters, "second-letters": SecondLetters,
         "backup": Backup, "ordered-queue": OrderedQueue, "priority-queue": PriorityQueue,
-        "batch-queue": BatchQueue}
+        "batch-queue": BatchQueue, "subscription": Subscription, "ordered-subscription": OrderedSubscription,
+        "flow": Flow, "tiered": Tiered, "compact-delete": CompactDelete}
+
+
+def rows_with(trait):
+    return {name for name, row in ROWS.items() if getattr(row, trait)}
+
+
+# The reasons for which some columns leave these rows out.
+WITHOUT_TRIES = dict.fromkeys(("kafka", "commands", "follower", "http-consumer", "stream", "delay", "backup", "tiered",
+                               "compact-delete"), "its reader has no tries and no dead letters")
+WITHOUT_GROUP = dict.fromkeys(("follower", "stream", "delay", "backup"), "its reader has no group")

@@ -1,10 +1,7 @@
 """The row of SQS's protocol. Its requests are JSON, and go only to the broker's port."""
 from concurrent.futures import ThreadPoolExecutor
-from itertools import count
 
-from kafka.partitioner.default import murmur2
-
-from _clients import Refused
+from _clients import Refused, java_key
 from _cluster import HANG_SECONDS, wait_until
 from _sqs import ANY_KEY, JsonSqs, SqsError
 from _way import Way
@@ -14,7 +11,7 @@ AT_ONCE = 16  # requests; each has only ten messages
 
 class Sqs(Way):
     """Batches that send, receive and delete. A message that is under way is not visible."""
-    is_queue = True
+    is_queue = is_named_queue = has_alerts = True
     holds = True
     held = ()
     key = None
@@ -42,9 +39,7 @@ class Sqs(Way):
 
     def group_for(self, record):
         """SQS names no partition, so this finds a group that has the record's."""
-        groups = (f"{record['key']}-{number}" for number in count())
-        return next(one for one in groups
-                    if (murmur2(one.encode()) & 0x7fffffff) % self.partitions == record["partition"])
+        return java_key(record["key"], record["partition"], self.partitions)
 
     def call_all(self, action, all_arguments):
         with ThreadPoolExecutor(AT_ONCE) as pool:
@@ -76,6 +71,11 @@ class Sqs(Way):
         messages = self.held or self.take()
         self.settle("DeleteMessageBatch", messages)
         self.held = ()
+        return [one["Body"] for one in messages]
+
+    def fail_some(self):
+        messages = self.take()
+        self.settle("ChangeMessageVisibilityBatch", messages, VisibilityTimeout=0)
         return [one["Body"] for one in messages]
 
     def stop(self):

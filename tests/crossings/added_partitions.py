@@ -1,13 +1,14 @@
 """A writer can use added partitions at once. An open reader gets all their messages, even if its share group starts
-new topics at their end."""
+new topics at their end. The keys of an ordered subscription move then, so its user is warned."""
 import unittest
 
 from _table import Column
 
 
 class AddedPartitions(Column):
-    cannot_occur = dict.fromkeys(("fifo", "ordered-queue", "priority-queue", "batch-queue"),
+    cannot_occur = dict.fromkeys(("fifo", "ordered-queue", "priority-queue", "batch-queue", "flow"),
                                  "the queue refuses further partitions")
+    told = {"ordered-subscription"}
 
     def cell(self, way):
         way.create(partitions=1)
@@ -17,7 +18,11 @@ class AddedPartitions(Column):
         way.begin(way.records("during"))
         way.partitions = 3
         for topic in way.topics:
-            self.admin.do(f"topic alter {topic} --partitions 3")
+            code, _, warning = self.admin.attempt(f"topic alter {topic} --partitions 3")
+            self.assertEqual(code, 0, warning)
+        if way.guards_keys:
+            way.await_notice("a warning or a finding names the risk",
+                             lambda: way.group in warning or "split_keys" in self.findings())
         way.write(way.records("after"))
         way.verify()
         ends = [one["latest"] for one in self.admin.ask(f"topic describe {way.topic}")[0]["partitions"]]

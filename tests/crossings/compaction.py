@@ -4,12 +4,14 @@ import unittest
 
 from _table import Column  # first: it finds the helpers of tests/process
 from _cluster import HANG_SECONDS, wait_until
+from _rows import rows_with
 from _way import values_of
 
 
 class Compaction(Column):
-    cannot_occur = dict.fromkeys(("queue", "ordered-queue", "priority-queue", "batch-queue", "sqs", "fifo"),
-                                 "a queue refuses compaction")
+    cannot_occur = {**dict.fromkeys(rows_with("is_named_queue"), "a queue refuses compaction"),
+                    **dict.fromkeys(("subscription", "ordered-subscription"), "a compacted topic refuses it"),
+                    "tiered": "a tiered topic refuses compaction"}
 
     def cell(self, way):
         way.create(settings="cleanup.policy=compact segment.ms=100 min.cleanable.dirty.ratio=0")
@@ -24,7 +26,7 @@ class Compaction(Column):
         way.due -= replaced
 
         def is_compacted():
-            left = set(self.admin.values(way.topic))
+            left = set(way.stored())
             return way.due <= left and not replaced & left
         wait_until("the topic is compacted", is_compacted, 2 * HANG_SECONDS, 0.5)
         way.verify()

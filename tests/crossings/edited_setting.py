@@ -1,14 +1,17 @@
 """A Kafka tool changes one setting by replacing all of them, in each way that Kafka UI has. Every topic and group keeps
-Kontiki's settings, and the messages that are under way arrive."""
+Kontiki's settings, and the messages that are under way arrive. A tiered topic refuses the edit, as in Kafka."""
 import unittest
 
 from _table import Column  # first: it finds the helpers of tests/process
 from _edits import GROUP, TOPIC, Tool
 
-OWN = ("queue.", "sqs.", "delivery.", "errors.", "retention.finished", "retention.unfinished", "key.")
+OWN = ("queue.", "sqs.", "delivery.", "errors.", "retention.finished", "retention.unfinished", "key.",
+       "remote.", "local.")
 
 
 class EditedSetting(Column):
+    told = {"tiered"}
+
     def cell(self, way):
         tool = Tool(self.nodes[0])
 
@@ -22,7 +25,9 @@ class EditedSetting(Column):
         for edit in tool.replace_by_form, tool.change_by_form:
             for kind, name, setting in edited:
                 before = own(kind, name)
-                self.assertIsNone(edit(kind, name, setting))
+                refusal = edit(kind, name, setting)
+                self.assertEqual(refusal is not None, way.is_tiered and kind == TOPIC, refusal)
+                way.is_told |= refusal is not None
                 self.assertEqual(own(kind, name), before)
         way.write(way.records("after"))
         way.verify()

@@ -10,6 +10,7 @@ from _table import Column  # first: it finds the helpers of tests/process
 from _clients import Refused, by_librdkafka
 from _cluster import HANG_SECONDS, wait_until
 from _metrics import series
+from _rows import ROWS
 
 DISK_BYTES = 256 << 20
 SKIPPED = 77
@@ -17,6 +18,8 @@ INSIDE = "KONTIKI_CROSSINGS_INSIDE"
 
 
 class FullDisk(Column):
+    told = set(ROWS)
+
     def wait_for_full(self, value):
         wait_until(f"kontiki_disk_full is {value}", lambda: series(self.nodes, "kontiki_disk_full") == {"": value},
                    HANG_SECONDS, 0.1)
@@ -37,11 +40,11 @@ class FullDisk(Column):
         way.pass_on("before")
         way.begin(way.records("during"))
         yield self.fill
-        with self.assertRaisesRegex(Refused, "NOT_ENOUGH_REPLICAS" if way.writer is by_librdkafka else "disk"):
-            way.write(way.records("refused", 1), patient=False)
-        if len(way.topics) == 1:
+        reason = way.refusal_of(lambda: way.write(way.records("refused", 1), patient=False))
+        self.assertRegex(reason or "accepted", "NOT_ENOUGH_REPLICAS" if way.writer is by_librdkafka else "disk")
+        if len(way.topics + way.further_topics) == 1:
             way.finish()
-        else:  # a message that moves to another topic may have to wait for room there
+        else:  # a message or a result that moves to another topic may have to wait for room there
             try:
                 way.step()
             except Refused as refused:

@@ -2,12 +2,14 @@
 offsets are different there. The id of an event is refused there, and its user starts again."""
 import shutil
 import unittest
-from collections import Counter
 
-from _table import Column
+from _table import Column  # first: it finds the helpers of tests/process
+from _rows import rows_with
 
 
 class Restore(Column):
+    told = rows_with("keeps_position")
+
     def move_to_a_new_cluster(self):
         self.admin.do(f"backup {self.folder}/all --records")
         self.nodes[0].kill()
@@ -27,8 +29,7 @@ class Restore(Column):
         way.stop()
         yield self.move_to_a_new_cluster
         if way.keeps_position:
-            self.assertRegex(way.refusal(), "created again")
-            way.got -= Counter(self.admin.values(way.topic))
+            way.start_again()
         way.verify()
 
     def test_a_restore(self):

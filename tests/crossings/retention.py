@@ -26,7 +26,7 @@ class Retention(Column):
         way.stop()
         backlog = way.records("backlog", 32, padding=100_000)
         way.feed(self.admin.producer(batch_size=MIB // 4), backlog)
-        wait_until("the topic has the backlog", lambda: way.due <= set(self.admin.values(way.topic)), HANG_SECONDS, 0.5)
+        wait_until("the topic has the backlog", lambda: way.due <= set(way.stored()), HANG_SECONDS, 0.5)
         if way.needs_original:
             self.limit(way, MIB)  # from now on, the letters are copies
         way.hold(len(backlog))
@@ -35,7 +35,7 @@ class Retention(Column):
         if not way.is_queue:
             self.wait_for_retention(way, beyond=6)
             self.limit(way, -1)
-            way.due -= set(values_of(backlog)) - set(self.admin.values(way.topic))
+            way.due -= set(values_of(backlog)) - set(way.stored())
         yield self.retention_has_run
         way.finish()
         self.limit(way, MIB)

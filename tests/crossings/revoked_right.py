@@ -5,15 +5,18 @@ from pathlib import Path
 
 from _table import Column  # first: it finds the helpers of tests/process
 from _clients import Refused, User
+from _rows import ROWS
 
 REASON = "(?i)authoriz|permission|may not|not allowed"
 
 
 class RevokedRight(Column):
+    told = set(ROWS)
+
     def cell(self, way):
         way.create()
         way.user = User(self.nodes, self.folder, way.name)
-        topics = " ".join(f"--topic {topic}" for topic in way.topics)
+        topics = " ".join(f"--topic {topic}" for topic in way.topics + way.further_topics)
         self.admin.do(f"user add {way.name}", way.name)
         self.admin.do(f"acl allow {way.name} all --group *")
         self.admin.do(f"acl allow {way.name} describe describe-configs {topics}")

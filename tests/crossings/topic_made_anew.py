@@ -4,10 +4,13 @@ import unittest
 
 from _table import Column  # first: it finds the helpers of tests/process
 from _clients import Refused
+from _rows import rows_with
 from _way import values_of
 
 
 class TopicMadeAnew(Column):
+    told = rows_with("needs_original") | rows_with("keeps_position")
+
     def make_anew(self, way, label, count):
         """The new topic gets more messages than the old one had, so old offsets exist in it."""
         self.admin.do(f"topic delete {way.topic}")
@@ -21,7 +24,7 @@ class TopicMadeAnew(Column):
         old = way.records("old")
         way.begin(old)
         way.stop()
-        way.due.difference_update(values_of(old))
+        way.withdraw(values_of(old))
         if way.keeps_copies:
             way.excuse(values_of(old))  # a copy may have arrived before the deletion
         self.make_anew(way, "second", 40)

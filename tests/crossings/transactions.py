@@ -8,7 +8,7 @@ from _way import values_of
 
 
 class Transactions(Column):
-    cannot_occur = {"batch-queue": "a queue refuses members and followers in a transaction"}
+    cannot_occur = dict.fromkeys(("batch-queue", "flow"), "a queue refuses members and followers in a transaction")
 
     def cell(self, way):
         way.create()
