@@ -51,7 +51,9 @@ ctest = env -u ONLY ctest --preset $(1) --no-tests=error -j $(PLACES) $(2)
 
 help:
 	@echo 'make run                 build and start a broker on localhost:9092, data in $(DATA) (ARGS=... adds options)'
+	@echo 'make test                the unit tests of the core, the simulator, and real processes for each feature (ONLY=broker: one module or script)'
 	@echo 'make install PREFIX=dir  build and install it (default /usr/local; BUILD=tuned: the broker of the packages)'
+	@echo 'make demo                show what Kontiki does (ARGS=healing: a cluster outlives all its brokers)'
 	@echo 'make package             build a Debian package;   make tar: an archive for any Linux; both into build/packages'
 	@echo 'make tuned               build the profile-guided broker of package, tar, image and bench (BUILD=release: they do without)'
 	@echo 'make tar-arm64           cross-compile that archive for arm64, in a Debian 12 of its own; needs root'
@@ -60,7 +62,6 @@ help:
 	@echo 'make dist                all files of a release, for both processors, with checksums, into build/dist; needs root'
 	@echo 'make deploy-test         test image, chart, bare systems, dashboard, alerts and first steps with the real tools; needs root (ONLY=chart)'
 	@echo 'make settings-page       write the tables of docs/reference/settings.md and docs/reference/topic-settings.md from the code'
-	@echo 'make test                the unit tests of the core, the simulator, and real processes for each feature (ONLY=broker: one module or script)'
 	@echo 'make test-all            the same, then $(FURTHER_TESTS)'
 	@echo 'make release-check       the slow checks before a release: $(RELEASE_CHECKS) (ONLY=thread)'
 	@echo 'make test-tuned          pack the profile-guided broker, and run tests with real processes against it (LABELS=process)'
@@ -76,7 +77,6 @@ help:
 	@echo 'make beside-kafka        the same requests to Kafka itself and to Kontiki, and mirrors of Kafka 4 and 3.9 (needs Java)'
 	@echo 'make kafka-support       write docs/reference/kafka-support.md anew'
 	@echo 'make bench               measure the machine and Kontiki on it (ARGS="--scenario latency --seconds 5", ARGS=--list)'
-	@echo 'make demo                show what Kontiki does (ARGS=healing: a cluster outlives all its brokers)'
 	@echo 'make build PRESET=p TARGETS=...   just build (release, debug, asan, tsan, fuzz)'
 	@echo 'make check               formatting, layers, house rules and links;   make tidy: clang-tidy, flake8, mypy'
 	@echo 'make format FILES=...    reformat;   make clean: remove build/'
