@@ -24,7 +24,7 @@ COPIES = {
     "packaging/compose.yaml": r"localhost/kontiki:",
     "docs/run/installing.md": r"localhost/kontiki:|packages/kontiki-",
 }
-# Version 0.2 has level 7. The middle part rises with each further level.
+# Version 0.2 has level 7. Before 1.0.0, the middle part rises with each further level.
 LEVEL_MINUS_MIDDLE = 5
 
 
@@ -58,7 +58,8 @@ def problems(root: Path) -> list[str]:
     level = int(constant(root / "src/metadata/levels.h", r"kLevelMax = (\d+)"))
     found = [f"{file.relative_to(root)} does not name version {version}; run `make format`" for file in renewed(root)]
     middle = level - LEVEL_MINUS_MIDDLE
-    if int(version.split(".")[1]) != middle:
+    major, minor, _ = map(int, version.split("."))
+    if major == 0 and minor != middle:
         found.append(f"src/cli/version.h has {version}, but feature level {level} needs the middle part {middle}")
     if f"\n| {version} | {level} |" not in (root / "docs/run/upgrading.md").read_text():
         found.append(f"docs/run/upgrading.md has no row for version {version} with level {level}; add it to the table")

@@ -30,6 +30,14 @@ class Version(unittest.TestCase):
         problem, = version.problems(self.root)
         self.assertIn("docs/run/upgrading.md has no row", problem)
 
+    def test_version_1_needs_no_new_level(self):
+        old = version.version_of(self.root)
+        self.replace("src/cli/version.h", old, "1.0.0")
+        self.replace("docs/run/upgrading.md", f"| {old} |", "| 1.0.0 |")
+        for file, text in version.renewed(self.root).items():
+            file.write_text(text)
+        self.assertEqual(version.problems(self.root), [])
+
     def test_a_new_level_needs_a_new_middle_part(self):
         self.replace("src/metadata/levels.h", "kLevelMax = ", "kLevelMax = 1")
         self.assertIn("needs the middle part", version.problems(self.root)[0])
