@@ -53,6 +53,12 @@ class DjangoOutbox(DjangoTest):
         self.manage("kontiki_worker", "--processes", "1")
         self.shell("from shop.cancelling import *; beside_a_worker()").ends()
 
+    def test_the_rows_of_an_outbox_that_is_turned_off(self):
+        self.sign_up("left", 3).ends()
+        self.configure(enqueue="on_commit")
+        self.relay().logs("The outbox is off, but its table has")
+        self.check_ledger()
+
     def test_two_relays_under_kills_and_outages(self):
         def passes(count):
             until(f"{count} jobs are added", lambda: self.queue.describe()["written"] >= count)

@@ -57,6 +57,11 @@ class Aborted(BaseException):
     status: int | None = None
     code: int | None = None
 
+    def __init__(self, message: object = "", status: int | None = None, code: int | None = None) -> None:
+        super().__init__(message)
+        self.status = status
+        self.code = code
+
 
 class CallAborted(KontikiError, Aborted):
     """A wait or a handler was aborted for a reason that has no class of its own."""

@@ -119,7 +119,8 @@ class Memory(Transport):
             count = self._end(queue, "cancelled", lambda job: job["state"] == "ready" and not _seconds_in(job, "delay"))
             return {"count": count, "cursor": None}
         if route == ["jobs", "cancel"]:
-            if not self._end(queue, "cancelled", lambda job: job["id"] in body["ids"]):
+            if not self._end(queue, "cancelled", lambda job: job["id"] in body.get("ids", ())
+                             or {"partition": 0, "offset": job["offset"]} in body.get("jobs", ())):
                 raise KontikiError("The job is unknown or over.", 409, CONFLICT)
         elif request.method != "PUT" and route not in (["pause"], ["resume"]):
             raise KontikiError(NEEDS_BROKER)
@@ -167,9 +168,9 @@ class Memory(Transport):
 
     def _move_letters(self, chosen: dict[str, Any], is_redrive: bool) -> int:
         """A letter has the offset of its job."""
-        fields = {"topic": "topic", "reason": "last_error", "batch": "batch", "after": "after"}
+        fields = {"topic": "topic", "reason": "last_error", "name": "name", "batch": "batch", "after": "after"}
         entries = [self.entries[one["first"]] for one in chosen["ranges"]] if "ranges" in chosen else self.entries
-        dead = [one for one in entries if one["state"] == "dead"
+        dead = [one for one in entries if one["state"] == "dead" and chosen.get("error_contains", "") in one["last_error"]
                 and all(one[field] == chosen[name] for name, field in fields.items() if name in chosen)]
         for entry in dead:
             entry.update(state="finished", outcome="redriven-or-dropped")

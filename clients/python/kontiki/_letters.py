@@ -13,14 +13,16 @@ def letter_topic(prefix: str, name: str) -> str:
 
 
 def move_letters(transport: Transport, topic: str, action: Action, origin: str, *, reason: str | None = None,
-                 batch: str | None = None, after: str | None = None, ranges: object = None) -> int:
+                 error_contains: str | None = None, name: str | None = None, batch: str | None = None,
+                 after: str | None = None, ranges: object = None) -> int:
     """Returns the number of the chosen letters in the topic that have come from `origin`."""
     chosen: dict[str, object] = {"topic": origin}
-    if reason is not None:
-        chosen["reason"] = _checks.text("reason", reason)
-    for name, value in (("batch", batch), ("after", after)):
+    for field, value in (("reason", reason), ("error_contains", error_contains), ("name", name)):
         if value is not None:
-            chosen[name] = _checks.batch_name(name, value)
+            chosen[field] = _checks.text(field, value)
+    for field, value in (("batch", batch), ("after", after)):
+        if value is not None:
+            chosen[field] = _checks.batch_name(field, value)
     if ranges is not None:
         chosen["ranges"] = ranges
     request = Request("POST", f"/api/topics/{topic}/dead-letters/{action}", chosen, may_repeat=False)

@@ -208,9 +208,15 @@ class Queue:
         """Ends a pause."""
         self._transport.call(Request("POST", f"{self._path}/resume"))
 
-    def get(self, id: str) -> JobInfo | None:
-        """Returns the newest job with this id, or None. A finished job is known for the queue's `keep_ms`."""
-        return self._find(_checks.text("The id of a job", id))
+    def get(self, id: Place | str) -> JobInfo | None:
+        """Returns the job that `add` has returned, or the newest one with this id, or None.
+
+        A finished job is known for the queue's `keep_ms`.
+        """
+        found = self._find(id)
+        # In a recreated queue, another job may have the place.
+        is_other = found and isinstance(id, Added) and not id.is_repeat and found["id"] not in (None, id.id)
+        return None if is_other else found
 
     def batch(self, name: str) -> BatchInfo | None:
         """Returns the counts of a batch's members, or None if the batch is unknown or forgotten."""
@@ -251,12 +257,17 @@ class Queue:
         """Deletes the ready, locked and waiting jobs, and returns their number."""
         return int(self._transport.call(Request("POST", f"{self._path}/purge", may_repeat=False))["purged"])
 
-    def redrive(self, *, reason: str | None = None, batch: str | None = None, after: str | None = None) -> int:
-        """Makes new jobs of this queue's dead letters, or of those with these fields. Returns their number."""
+    def redrive(self, *, reason: str | None = None, error_contains: str | None = None, name: str | None = None,
+                batch: str | None = None, after: str | None = None) -> int:
+        """Makes new jobs of this queue's dead letters, or of those with these fields. Returns their number.
+
+        `reason` is the whole error, and `error_contains` a part of it. `name` is the job's name.
+        """
         topic = self.describe()["dead_letters"] if self._transport.has_rules else f"dlq.{self._topic}"
         if topic is None:
             raise KontikiError(f"The queue '{self.name}' keeps no dead letters. Give it the rule dead_letters.")
-        return move_letters(self._transport, topic, "redrive", self._topic, reason=reason, batch=batch, after=after)
+        return move_letters(self._transport, topic, "redrive", self._topic, reason=reason,
+                            error_contains=error_contains, name=name, batch=batch, after=after)
 
     def redrive_job(self, job: Place | str) -> bool:
         """Makes a new job of one dead letter, by its job's id or place. Returns False unless that job is dead."""
@@ -278,14 +289,23 @@ class Queue:
                 return count
             body["cursor"] = swept["cursor"]
 
-    def cancel(self, id: str) -> bool:
-        """Ends the jobs with this id, and returns False if all are unknown or over. It needs the right `delete`.
+    def cancel(self, id: Place | str) -> bool:
+        """Ends the job that `add` has returned, or all with this id. Returns False if all are unknown or over.
 
-        The handler of a running job is aborted within 5 seconds.
+        It needs the right `delete`. The handler of a running job is aborted within 5 seconds.
         """
-        _checks.text("The id of a job", id)
-        request = Request("POST", f"{self._path}/jobs/cancel", {"ids": [id]}, since="0.3.0")
-        return self._transport.call_unless(request, NOT_FOUND, CONFLICT) is not None
+        body: dict[str, object]
+        if not isinstance(id, Place):
+            body = {"ids": [_checks.text("The id of a job", id)]}
+        elif found := self.get(id):
+            body = {"jobs": [{"partition": found["partition"], "offset": found["offset"]}]}
+        else:
+            return False
+        request = Request("POST", f"{self._path}/jobs/cancel", body, since="0.3.0")
+        answer = self._transport.call_unless(request, NOT_FOUND, CONFLICT)
+        if answer and "warning" in answer:
+            logging.getLogger("kontiki").warning("%s", answer["warning"])
+        return answer is not None
 
     def wait(self, added: Place | str, timeout: Duration = 60, *, aborted: threading.Event | None = None) -> Any:
         """Returns the job's result once it is accepted, or None without the rule `results_ms`. It also takes an id.
@@ -374,7 +394,8 @@ class Queue:
             raise
 
     def _waiting(self, job: Place | str, timeout: Duration) -> Waiting:
-        source = Source(partial(self._watchers.listen, self._topic), self._decoded, partial(self._show, is_poll=True))
+        source = Source(partial(self._watchers.listen, self._topic), self._decoded, partial(self._show, is_poll=True),
+                        self._transport.has_rules)
         return Waiting(source, self.name, job, timeout)
 
     def _show(self, job: Place | str, timeout: float = math.inf, *, is_poll: bool = False) -> JobInfo:

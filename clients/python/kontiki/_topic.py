@@ -37,14 +37,22 @@ class Topic:
     def __repr__(self) -> str:
         return f"<kontiki.Topic {self.name!r}>"
 
-    def ensure(self, *, partitions: int | None = None, retention: Duration | None = None) -> None:
+    def ensure(self, *, partitions: int | None = None, retention_ms: int | timedelta | None = None,
+               retention: Duration | None = None) -> None:
         """Creates the topic, or alters it. Many processes may call it at once.
 
         Args:
             partitions: The least number. An existing topic with fewer is an error.
-            retention: Events stay so many seconds, and longer while a subscription has not finished them.
+            retention_ms: Events stay so long, and longer while a subscription has not finished them.
+            retention: The same in seconds.
         """
         settings = {}
+        if retention_ms is not None and retention is not None:
+            raise ValueError("Give either retention_ms or retention.")
+        if isinstance(retention_ms, timedelta):
+            retention = retention_ms
+        elif retention_ms is not None:
+            settings["retention.ms"] = str(_checks.count("retention_ms", retention_ms))
         if retention is not None:
             settings["retention.ms"] = str(_checks.seconds_as_ms("retention", retention))
         wanted = {} if partitions is None else {"partitions": _checks.count("partitions", partitions)}
@@ -125,6 +133,7 @@ class Subscription:
         path = f"/api/topics/{self.topic._topic}/subscriptions/{self.name}"
         self._transport.call(Request("PUT", path, body, since="0.6.0"))
 
-    def redrive(self, *, reason: str | None = None) -> int:
-        """Gives its dead letters, or those with this reason, to this subscription again. Returns their number."""
-        return move_letters(self._transport, f"dlq.{self._group}", "redrive", self.topic._topic, reason=reason)
+    def redrive(self, *, reason: str | None = None, error_contains: str | None = None, name: str | None = None) -> int:
+        """Gives its dead letters to this subscription again, and returns their number. It filters as a queue does."""
+        return move_letters(self._transport, f"dlq.{self._group}", "redrive", self.topic._topic, reason=reason,
+                            error_contains=error_contains, name=name)

@@ -1,5 +1,6 @@
 """Waits for the end of one job."""
 import asyncio
+import logging
 import threading
 import time
 from collections.abc import Callable
@@ -22,6 +23,7 @@ CHECK_SECONDS = 10
 ABORT_SECONDS = 0.05
 
 _open_waits: "set[Waiting]" = set()
+_queues_without_results: set[str] = set()
 
 
 def is_awaited(queue: str, place: Place) -> bool:
@@ -35,6 +37,7 @@ class Source(NamedTuple):
     listen: Callable[[Place], End | None]
     decode: Callable[[dict[str, Any]], JobInfo]
     show: Callable[[Place | str, float], JobInfo]
+    has_rules: bool = True
 
 
 class Waiting:
@@ -110,6 +113,7 @@ class Waiting:
             raise KontikiError(f"{self._subject} is gone. Another job has its place, as in a recreated queue.",
                                404, NOT_FOUND)
         if self._is_accepted(job):
+            self._warn_without_results(job)
             return None
         was_planned = isinstance(self._job, str) or clock() >= self._listens_until
         self._listens_until = self._deadline
@@ -120,6 +124,14 @@ class Waiting:
         if was_planned:
             return 0
         return min(max((now - self._began) / 4, POLL_SECONDS_MIN), POLL_SECONDS_MAX, self._deadline - now)
+
+    def _warn_without_results(self, job: JobInfo) -> None:
+        """Only a stored result has the time of its job's end."""
+        if self._source.has_rules and job["ended_ms"] is None and self._queue not in _queues_without_results:
+            _queues_without_results.add(self._queue)
+            logging.getLogger("kontiki").warning(
+                "The queue %r keeps no results, so wait() gives None. To get them, give it the rule results_ms.",
+                self._queue)
 
     def _sleep(self, pause: float, aborted: threading.Event | None) -> None:
         if aborted is None:

@@ -46,3 +46,21 @@ export function checkOptions<Options extends object>(options: Options, known: (k
     if (unknown !== undefined) throw new TypeError(`There is no option '${unknown}'. Use ${known.join(", ")}.`);
     return options;
 }
+
+type CamelCase<Name> = Name extends `${infer Head}_${infer Rest}` ? `${Head}${Capitalize<CamelCase<Rest>>}` : Name;
+/** Each rule may also be written in camel case, such as `backoffMs`. */
+export type InBothCases<Rules> = Rules & { [Name in keyof Rules as CamelCase<Name>]: Rules[Name] };
+
+/** Gives the rules by the names of the HTTP API. */
+export function inSnakeCase<Rules extends object>(rules: InBothCases<Rules>, what = "rules"): Rules {
+    if (typeof rules !== "object")
+        throw new TypeError(`Give the ${what} as an object${what === "rules" ? ", such as { tries: 7 }" : ""}.`);
+    const named = new Map<string, unknown>();
+    for (const [given, value] of Object.entries(rules)) {
+        const name = given.replace(/(?<=[a-z])[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
+        if (value === undefined) continue;
+        if (named.has(name)) throw new TypeError(`${name} is given in two spellings.`);
+        named.set(name, value);
+    }
+    return Object.fromEntries(named) as Rules;
+}

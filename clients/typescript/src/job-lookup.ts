@@ -3,6 +3,7 @@ import { checkText } from "./checks.js";
 import { atDeadline, jittered, nowMs, sleep } from "./clock.js";
 import { JobFailed, KontikiError, NOT_FOUND, Unavailable, WaitTimeout } from "./errors.js";
 import { decode, parseObject } from "./json.js";
+import { STDERR } from "./logger.js";
 import type { Caller, Request } from "./transport.js";
 import type { JobInfo, Place } from "./types.js";
 import type { Watcher } from "./watcher.js";
@@ -49,6 +50,16 @@ interface Wait {
 
 /** The open waits of this process. */
 const waits = new Set<Wait>();
+const queuesWithoutResults = new Set<string>();
+
+/** Only a stored result has the time of its job's end. */
+function warnWithoutResults(queue: string, job: JobInfo): void {
+    if (job.ended_ms || queuesWithoutResults.has(queue)) return;
+    queuesWithoutResults.add(queue);
+    STDERR.warn(
+        `The queue '${queue}' keeps no results, so wait() gives null. To get them, give it the rule resultsMs.`,
+    );
+}
 
 export function isAwaited(queue: string, { partition, offset }: Place): boolean {
     return [...waits].some(
@@ -144,6 +155,8 @@ async function follow(caller: Caller, wait: Wait, wanted: Wanted, patience: Pati
             });
         }
         if (isAccepted(job, subject)) {
+            // A FakeClient has no watcher, and keeps every result.
+            if (!job.result_error && patience.watcher) warnWithoutResults(queue, job);
             if (!job.result_error) return decode(job.result);
             throw new KontikiError(`${subject} is accepted, but has no result: ${job.result_error}`);
         }

@@ -1,6 +1,6 @@
 // Dead letters.
 import { checkBatchName } from "./batch-fields.js";
-import { checkOptions, checkText } from "./checks.js";
+import { checkOptions, checkText, inSnakeCase, type InBothCases } from "./checks.js";
 import type { Caller, Request } from "./transport.js";
 
 export type Action = "redrive" | "drop";
@@ -9,18 +9,30 @@ export type Action = "redrive" | "drop";
 export interface LetterFilter {
     /** The whole reason. */
     reason?: string;
+    /** A part of the reason. */
+    error_contains?: string;
+    /** The job's name. */
+    name?: string;
     /** Chooses the members of this batch. */
     batch?: string;
     /** Chooses the followers of this batch. */
     after?: string;
 }
 
-export function checkLetterFilter(filter: LetterFilter): LetterFilter {
-    const { reason, batch, after } = checkOptions(filter, ["reason", "batch", "after"]);
+export function checkLetterFilter(filter: InBothCases<LetterFilter>): LetterFilter {
+    const { reason, error_contains, name, batch, after } = checkOptions(inSnakeCase<LetterFilter>(filter, "options"), [
+        "reason",
+        "error_contains",
+        "name",
+        "batch",
+        "after",
+    ]);
+    if (error_contains !== undefined) checkText("error_contains", error_contains);
+    if (name !== undefined) checkText("name", name);
     if (reason !== undefined) checkText("reason", reason);
     if (batch !== undefined) checkBatchName("batch", batch);
     if (after !== undefined) checkBatchName("after", after);
-    return { reason, batch, after };
+    return { reason, error_contains, name, batch, after };
 }
 
 /** The cluster's name for the rule `dead_letters`. A broker wants `dlq.` at its start. */
@@ -35,7 +47,6 @@ export async function moveLetters(
     action: Action,
     choice: LetterFilter & { topic: string; ranges?: unknown },
 ): Promise<number> {
-    if (choice.reason !== undefined) checkText("reason", choice.reason);
     const path = `/api/topics/${topic}/dead-letters/${action}`;
     for (let count = 0, body = choice; ;) {
         const request: Request = { method: "POST", path, body, isSentOnce: true };

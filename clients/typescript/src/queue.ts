@@ -1,6 +1,6 @@
 import type { JobAdder } from "./adder.js";
 import { describeBatch, readResults, type BatchInfo } from "./batches.js";
-import { checkMs, checkOptions, checkQueueName, checkText } from "./checks.js";
+import { checkMs, checkOptions, checkQueueName, checkText, inSnakeCase, type InBothCases } from "./checks.js";
 import { CONFLICT, KontikiError, NOT_FOUND } from "./errors.js";
 import { planFlow, type Flow, type FlowOptions, type FlowStep } from "./flow.js";
 import { addWithHooks, around, type Hook } from "./hooks.js";
@@ -16,6 +16,7 @@ import {
 } from "./job-lookup.js";
 import type { DataOf, JobTypes, NameOf, ResultOf, Untyped } from "./job-types.js";
 import { checkLetterFilter, moveLetters, type Action, type LetterFilter } from "./letters.js";
+import { STDERR } from "./logger.js";
 import { headersIn, jobValue, packJob } from "./new-job.js";
 import type { AddArguments, Added, AddOptions, Awaitable, GivenJob, NewJob, NewJobOf } from "./new-job.js";
 import { ensureQueue } from "./rules.js";
@@ -23,6 +24,10 @@ import { deleteSchedule, putSchedule, type ScheduleOptions } from "./schedules.j
 import { callUnless, type Caller, type Request } from "./transport.js";
 import type { JobInfo, Place, QueueInfo, QueueRules } from "./types.js";
 import type { Watcher } from "./watcher.js";
+
+function isPlace(job: Place | string): job is Place {
+    return Number.isInteger((job as Place)?.offset);
+}
 
 /** A queue, from `Client.queue`. Every call can fail with a `KontikiError`, with status 404 if the queue is missing. */
 export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
@@ -140,8 +145,8 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
     }
 
     /** Creates the queue, or alters only the given rules. Many processes may call it at once. */
-    async ensure(rules: QueueRules & { replication_factor?: number } = {}): Promise<void> {
-        await ensureQueue(this.#transport, this.name, rules);
+    async ensure(rules: InBothCases<QueueRules & { replication_factor?: number }> = {}): Promise<void> {
+        await ensureQueue(this.#transport, this.name, inSnakeCase<QueueRules>(rules));
     }
 
     /** Gives the queue's rules, and the counts of its jobs. */
@@ -166,7 +171,7 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
     }
 
     /** Adds the queue's dead letters again, or only those that match. Gives their number. */
-    async redrive(options: LetterFilter = {}): Promise<number> {
+    async redrive(options: InBothCases<LetterFilter> = {}): Promise<number> {
         const filter = checkLetterFilter(options);
         const { dead_letters } = await this.describe();
         if (!dead_letters) throw new KontikiError(`The queue '${this.name}' keeps no dead letters.`);
@@ -210,24 +215,37 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
         }
     }
 
-    /** Gives the newest job with this id, or `null`. A finished job is known for `keep_ms` or `results_ms`. */
-    async get(id: string): Promise<JobInfo | null> {
-        return this.#find(checkText("The id of a job", id));
+    /**
+     * Gives the job that `add` has given, or the newest one with this id, or `null`.
+     * A finished job is known for `keep_ms` or `results_ms`.
+     */
+    async get(job: Place | string): Promise<JobInfo | null> {
+        if (!isPlace(job)) return this.#find(checkText("The id of a job", job));
+        const found = await this.#find(job);
+        const { id, isRepeat } = job as Partial<Added>;
+        // In a recreated queue, another job may have the place.
+        return found?.id && id && !isRepeat && found.id !== id ? null : found;
     }
 
     /**
-     * Ends the jobs with this id, and gives `false` if all are unknown or over. It needs the right `delete`.
-     * The handler of a running job is aborted within 5 seconds.
+     * Ends the job that `add` has given, or all with this id. Gives `false` if all are unknown or over.
+     * It needs the right `delete`. The handler of a running job is aborted within 5 seconds.
      */
-    async cancel(id: string): Promise<boolean> {
-        checkText("The id of a job", id);
+    async cancel(job: Place | string): Promise<boolean> {
+        const chosen = isPlace(job) ? await this.get(job) : checkText("The id of a job", job);
+        if (chosen === null) return false;
         const request: Request = {
             method: "POST",
             path: `${this.#path}/jobs/cancel`,
-            body: { ids: [id] },
+            body:
+                typeof chosen === "string"
+                    ? { ids: [chosen] }
+                    : { jobs: [{ partition: chosen.partition, offset: chosen.offset }] },
             since: "0.3.0",
         };
-        return (await this.#callUnless(request, NOT_FOUND, CONFLICT)) !== null;
+        const answer = await this.#callUnless<{ warning?: string }>(request, NOT_FOUND, CONFLICT);
+        if (answer?.warning) STDERR.warn(answer.warning);
+        return answer !== null;
     }
 
     /**
@@ -284,9 +302,7 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
     }
 
     async #moveLetter(action: Action, job: Place | string): Promise<boolean> {
-        const found = await this.#find(
-            Number.isInteger((job as Place)?.offset) ? job : checkText("The id of a job", job as string),
-        );
+        const found = await this.#find(isPlace(job) ? job : checkText("The id of a job", job));
         if (found?.state !== "dead" || !found.letter) return false;
         const { topic, partition, offset } = found.letter;
         const ranges = [{ partition, first: offset, last: offset }];

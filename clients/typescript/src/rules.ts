@@ -17,7 +17,6 @@ const UNIT_SECONDS: Record<string, number> = { s: 1, m: 60, h: 3600, d: 86_400 }
 
 export async function ensureQueue(caller: Caller, name: string, rules: QueueRules): Promise<void> {
     const topic = caller.prefix + name;
-    if (typeof rules !== "object") throw new TypeError("Give the rules as an object, such as { tries: 7 }.");
     for (const [rule, value] of Object.entries(rules)) {
         // JSON would turn it into null, which lifts the limit.
         if (Number.isNaN(value)) throw new RangeError(`${rule} must be a number, not NaN.`);

@@ -1,10 +1,10 @@
 // Events: a topic, and its subscriptions. A subscription is a share group.
 import type { Adder } from "./adder.js";
-import { checkCount, checkDuration, checkOptions, checkQueueName } from "./checks.js";
+import { checkCount, checkDuration, checkOptions, checkQueueName, inSnakeCase, type InBothCases } from "./checks.js";
 import { KontikiError, NO_QUEUE, TOPIC_EXISTS } from "./errors.js";
 import { around, type Hook } from "./hooks.js";
 import type { DataOf, JobTypes, NameOf, Untyped } from "./job-types.js";
-import { moveLetters } from "./letters.js";
+import { checkLetterFilter, moveLetters, type LetterFilter } from "./letters.js";
 import { checkHeaders, packJob, type Added } from "./new-job.js";
 import { callUnless, type Caller, type Request } from "./transport.js";
 
@@ -140,16 +140,19 @@ export class Subscription {
      * Creates the subscription, or alters only the given rules. Many processes may call it at once.
      * The topic then keeps each event until the subscription has finished it.
      */
-    async ensure(rules: SubscriptionRules = {}): Promise<void> {
+    async ensure(given: InBothCases<SubscriptionRules> = {}): Promise<void> {
+        const rules = inSnakeCase<SubscriptionRules>(given);
         const body = checkOptions(rules, ["start", "tries", "backoff_ms", "backoff_max_ms", "lock_ms", "ordered"]);
         const path = `/api/topics/${this.source.prefix}${this.source.topic}/subscriptions/${this.name}`;
         await this.#publisher.caller.call({ method: "PUT", path, body, since: "0.6.0" });
     }
 
-    /** Gives its dead letters, or those with this whole reason, to this subscription again. Gives their number. */
-    async redrive(options: { reason?: string } = {}): Promise<number> {
-        const { reason } = checkOptions(options, ["reason"]);
+    /** Gives its dead letters, or those that match, to this subscription again. Gives their number. */
+    async redrive(
+        options: InBothCases<Pick<LetterFilter, "reason" | "error_contains" | "name">> = {},
+    ): Promise<number> {
+        const filter = checkLetterFilter(checkOptions(options, ["reason", "errorContains", "error_contains", "name"]));
         const { prefix, topic, group } = this.source;
-        return moveLetters(this.#publisher.caller, `dlq.${group}`, "redrive", { topic: prefix + topic, reason });
+        return moveLetters(this.#publisher.caller, `dlq.${group}`, "redrive", { topic: prefix + topic, ...filter });
     }
 }

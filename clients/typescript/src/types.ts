@@ -143,5 +143,7 @@ export interface JobInfo extends Message {
     result: unknown;
     /** Says why an accepted job has no result. */
     result_error: string | null;
+    /** The time of the acceptance, if the queue has stored a result. */
+    ended_ms?: number | null;
     letter: (Place & { topic: string }) | null;
 }

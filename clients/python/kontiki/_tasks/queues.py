@@ -155,6 +155,8 @@ class Queues:
                 continue
             if id in known:
                 queue.unschedule(id)
+                logger.warning("The schedule %s is deleted, because its task has no cron in this worker. If this is an "
+                               "older version, start a new worker to bring it back.", name)
             else:  # a newer worker may know it
                 logger.warning("The schedule %s has no task here. To end it: kontiki schedule delete %s", name, name)
 

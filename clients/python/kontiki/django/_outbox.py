@@ -259,6 +259,25 @@ class Round:
             claimed_by=0, claimed_until=int(time.time()) + seconds, error=str(error))
 
 
+def needs_relay(options: Options) -> bool:
+    """An outbox that was turned off may still have rows."""
+    if options.enqueue == "outbox" or not apps.is_installed("kontiki.django"):
+        return options.enqueue == "outbox"
+    database = connections[options.database]
+    try:
+        rows = rows_of(options)
+        count = rows.count() if rows.model._meta.db_table in database.introspection.table_names() else 0
+    except (DatabaseError, ImproperlyConfigured) as error:
+        logger.warning("The outbox is off, and its table cannot be checked for jobs that are left: %s", error)
+        return False
+    finally:
+        if not database.in_atomic_block:
+            database.close()
+    if count:
+        logger.warning("The outbox is off, but its table has %d jobs. This worker relays them.", count)
+    return bool(count)
+
+
 @contextmanager
 def relaying(options: Options) -> Iterator[None]:
     """Runs rounds on a thread. It survives outages of the database and of the brokers."""

@@ -43,7 +43,7 @@ const hooks: Hook[] = []; // for tracing, tenants or metrics
     imports: [
         KontikiModule.forRoot({ urls: process.env.KONTIKI_URL ?? "http://localhost:9094", hooks }),
         KontikiModule.registerQueue("invoices", {
-            rules: { tries: 5, results_ms: 3_600_000 },
+            rules: { tries: 5, resultsMs: 3_600_000 },
             worker: { concurrency: 10 },
         }),
     ],

@@ -62,12 +62,13 @@ export class FakeClient extends Client {
         };
         queue.redrive = (options = {}) =>
             new Promise((resolve) => {
-                const { reason, batch, after } = checkLetterFilter(options);
-                const matches = (wanted: string | undefined, own: string | null) =>
-                    wanted === undefined || wanted === own;
+                const { reason, error_contains = "", name: wanted, batch, after } = checkLetterFilter(options);
+                const matches = (given: string | undefined, own: string | null) => given === undefined || given === own;
                 const isChosen = ({ job, info }: Entry) =>
                     job.queue === name &&
                     matches(reason, info.last_error) &&
+                    (info.last_error ?? "").includes(error_contains) &&
+                    matches(wanted, job.name) &&
                     matches(batch, info.batch) &&
                     matches(after, info.after);
                 resolve(this.#store.moveLetters("redrive", isChosen));
@@ -141,8 +142,10 @@ export class FakeClient extends Client {
             return { count: this.#store.end("cancelled", isReady), cursor: null };
         }
         if (route !== "/jobs/cancel") throw needsBroker(`${method} ${path}`);
-        const { ids } = body as { ids: string[] };
-        if (this.#store.end("cancelled", ({ job }) => job.queue === queue && ids.includes(job.id)) > 0) return {};
+        const { ids = [], jobs = [] } = body as { ids?: string[]; jobs?: { offset: number }[] };
+        const isNamed = ({ job, info }: Entry) =>
+            job.queue === queue && (ids.includes(job.id) || jobs.some(({ offset }) => offset === info.offset));
+        if (this.#store.end("cancelled", isNamed) > 0) return {};
         throw new KontikiError("No ready job has this id.", { status: 404, code: NOT_FOUND });
     }
 }

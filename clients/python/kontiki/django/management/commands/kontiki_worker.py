@@ -11,7 +11,7 @@ from ...._errors import KontikiError
 from ...._tasks import command
 from ...._tasks.reloading import supervise_if_asked
 from ..._children import run_pending, within_main
-from ..._outbox import relaying
+from ..._outbox import needs_relay, relaying
 from ..._running import Project
 
 
@@ -36,7 +36,7 @@ class Command(BaseCommand):
         supervise_if_asked(flags)
         try:
             project = Project(flags["backend"])
-            relay = relaying(project.options) if project.options.enqueue == "outbox" else nullcontext()
+            relay = relaying(project.options) if needs_relay(project.options) else nullcontext()
             command.run(partial(Project, flags["backend"], project.modules), flags, relay, self._set_up)
         except (ImproperlyConfigured, KontikiError, ValueError) as error:
             raise CommandError(error) from error
