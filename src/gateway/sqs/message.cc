@@ -215,9 +215,7 @@ json::object system_attributes(const records::RecordView& record, const HeaderVa
                                const Reception& reception) {
   json::object all;
   const auto add = [&](std::string_view name, std::string_view value) {
-    const bool is_asked = asks_for(list_in(reception.arguments, "AttributeNames"), name) ||
-                          asks_for(list_in(reception.arguments, "MessageSystemAttributeNames"), name);
-    if (is_asked && !value.empty())
+    if (asks_for_system_attribute(reception.arguments, name) && !value.empty())
       all[name] = is_xml_text(value) ? std::string(value) : sasl::to_base64(value);
   };
   // A dead letter has a new timestamp, and counts on.
@@ -227,7 +225,8 @@ json::object system_attributes(const records::RecordView& record, const HeaderVa
   add("SenderId", kAccount);
   add("SentTimestamp", std::to_string(sent_ms));
   add("ApproximateReceiveCount", std::to_string(receives));
-  add("ApproximateFirstReceiveTimestamp", std::to_string(receives == 1 ? reception.now_ms : sent_ms));
+  // The send is the best estimate of a first receive that no history has any more.
+  add(kFirstReceive, std::to_string(receives == 1 ? reception.now_ms : reception.first_ms.value_or(sent_ms)));
   add("MessageGroupId", record.key.value_or(""));
   add(kTraceAttribute, value_named(headers, kTraceHeader));
   const std::string_view origin = value_named(headers, "__dlq.errors.topic");
@@ -242,6 +241,11 @@ json::object system_attributes(const records::RecordView& record, const HeaderVa
 }
 
 }  // namespace
+
+bool asks_for_system_attribute(const json::object& arguments, std::string_view name) {
+  return asks_for(list_in(arguments, "AttributeNames"), name) ||
+         asks_for(list_in(arguments, "MessageSystemAttributeNames"), name);
+}
 
 std::string md5_of(const Attributes& attributes) {
   std::string bytes;

@@ -49,7 +49,11 @@ struct Reception {
   const json::object& arguments;
   std::string_view region;
   std::int64_t now_ms;
+  // A message that was received before had its first receive at this time.
+  std::optional<std::int64_t> first_ms = {};
 };
+inline constexpr std::string_view kFirstReceive = "ApproximateFirstReceiveTimestamp";
+bool asks_for_system_attribute(const json::object& arguments, std::string_view name);
 // With the attributes that the arguments ask for, and without the ReceiptHandle. The record may be any producer's.
 json::object message_json(const records::RecordView& record, std::int64_t deliveries,
                           const Reception& reception);

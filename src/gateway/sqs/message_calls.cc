@@ -1,6 +1,7 @@
 // The calls that send, receive and settle messages.
 #include "gateway/sqs/actions.h"
 #include "gateway/sqs/message.h"
+#include "kafka_client/jobs/job_tries.h"
 #include "kafka_client/jobs/jobs.h"
 #include "metadata/settings/sqs_configs.h"
 
@@ -193,6 +194,31 @@ Outcome<kafka_client::Wanted> wanted_by(const json::object& arguments, const Que
   return wanted;
 }
 
+// A dead letter counts on, so the history in its headers comes first.
+Task<std::optional<std::int64_t>> first_receive_of(kafka_client::Client& client,
+                                                   const kafka_client::Job& job) {
+  JobHistory history;
+  for (const auto& [name, value] : job.record.headers)
+    if (value && name == kLetterHistoryHeader) history = kafka_client::parse_history(*value);
+  if (history.tries.empty() && job.receipt.deliveries > 1) {
+    kafka::ListJobsRequest request;
+    request.topic = job.record.topic;
+    request.partition = job.record.partition;
+    request.offset = job.record.offset;
+    request.jobs_max = 1;
+    // Only the look-up of a whole job has its history.
+    request.value_bytes_max = INT32_MAX;
+    const kafka_client::TopicPartition place{request.topic, request.partition};
+    // The message is locked by now, so a failed look-up must not fail the receive.
+    const auto asking = client.call_leader(place, request);
+    const auto answer = co_await attempt(asking);
+    if (answer && !answer->jobs.empty()) history = kafka_client::history_of(answer->jobs.front());
+  }
+  const bool is_known = !history.tries.empty() && history.tries.front().started_ms >= 0 &&
+                        history.tries.front().outcome != TryOutcome::kRunning;
+  co_return is_known ? std::optional(history.tries.front().started_ms) : std::nullopt;
+}
+
 }  // namespace
 
 Task<json::object> send_message(Request& request) {
@@ -230,9 +256,11 @@ Task<json::object> receive_messages(Request& request) {
   const Task<kafka_client::Jobs> unpacking =
       kafka_client::unpack_jobs(*request.call.client, std::move(packed));
   const kafka_client::Jobs taken = co_await unpacking;
-  const Reception reception{queue, request.arguments, request.region, request.now_ms()};
+  const bool wants_first_receive = asks_for_system_attribute(request.arguments, kFirstReceive);
+  Reception reception{queue, request.arguments, request.region, request.now_ms()};
   json::array messages;
   for (const kafka_client::Job& job : taken.jobs) {
+    if (wants_first_receive) reception.first_ms = co_await first_receive_of(*request.call.client, job);
     json::object message = message_json(job.record, job.receipt.deliveries, reception);
     message["ReceiptHandle"] = job.receipt.text();
     messages.emplace_back(std::move(message));
