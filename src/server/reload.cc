@@ -12,7 +12,24 @@ void Reload::begin() {
   log(LogLevel::kInfo, "SIGHUP: reading settings, certificates and users again");
   read_settings();
   networks_.look_after_certificates(config_.node_id, broker_.shard(0).findings());
+  if (!config_.users_file.empty()) read_users_soon();
+}
+
+// A file that is gone has the earliest time, so its loss is a change that the next read reports.
+std::filesystem::file_time_type Reload::time_of_users() const {
+  std::error_code missing;
+  return std::filesystem::last_write_time(config_.users_file, missing);
+}
+
+// A file counts only once it has stayed the same between two looks, because its writer may not have finished.
+void Reload::look_after_users() {
   if (config_.users_file.empty()) return;
+  const auto time = time_of_users();
+  if (std::exchange(seen_time_, time) == time && time != read_time_) read_users_soon();
+}
+
+void Reload::read_users_soon() {
+  read_time_ = time_of_users();
   if (is_reading_) {
     is_due_again_ = true;
   } else {

@@ -251,6 +251,7 @@ class Server {
     executors_[0]->post([this] { look_after_scheduling(); });
     executors_[0]->post([this] { look_after_disk(); });
     executors_[0]->post([this] { look_after_certificates(); });
+    if (!config_.users_file.empty()) executors_[0]->post([this] { look_after_users(); });
     for (auto& executor : executors_) executor->post([this] { spare_memory_.serve_this_thread(); });
     for (std::size_t i = 1; i < executors_.size(); ++i) executors_[i]->start(fmt::format("shard-{}", i));
     executors_[0]->run();
@@ -380,6 +381,11 @@ class Server {
   void look_after_backups() {
     if (backups_) backups_->look();
     executors_[0]->schedule(kSecondUs, [this] { look_after_backups(); });
+  }
+
+  void look_after_users() {
+    if (reload_) reload_->look_after_users();
+    executors_[0]->schedule(2 * kSecondUs, [this] { look_after_users(); });
   }
 
   void say_ready() {
