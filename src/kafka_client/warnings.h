@@ -19,6 +19,9 @@ Task<std::string> group_warning(Client& client, const std::string& group, GroupC
 // Before the settings of a topic change: it is a FIFO queue of SQS, and the change ends its order.
 Task<std::string> fifo_warning(Client& client, const std::string& topic, const SettingChanges& changes);
 
+// Before the settings of a topic change: it gets a delivery.topic, which also gets the messages that it already has.
+Task<std::string> delivery_warning(Client& client, const std::string& topic, const SettingChanges& changes);
+
 // Before the queue is created: its dead-letter topic has open letters already.
 Task<std::string> new_queue_warning(Client& client, const NewQueue& wanted);
 

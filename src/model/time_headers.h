@@ -27,4 +27,9 @@ std::optional<std::int64_t> read_milliseconds(Bytes value);
 // more than other topics.
 std::optional<std::string> mistake_in_time(const RecordHeader& header, bool is_queue);
 
+// A job with a key keeps its place in the order through a delay of up to this length.
+inline constexpr std::int64_t kInPlaceWithKeyMs = 900'000;
+inline constexpr std::string_view kLongDelayLosesPlace =
+    "a job that is delayed by more than 15 minutes loses its place in the order, so later jobs of its key overtake it";
+
 }  // namespace kontiki

@@ -32,7 +32,7 @@ struct RecordTimes {
 struct JobTimes {
   // A longer delay is a long one. Such a job holds up no other, and joins the end of its key's order when it is due.
   static constexpr std::int64_t kInPlaceMs = 60'000;
-  static constexpr std::int64_t kInPlaceWithKeyMs = 900'000;
+  static constexpr std::int64_t kInPlaceWithKeyMs = kontiki::kInPlaceWithKeyMs;
 
   std::int64_t timestamp_ms = 0;
   std::int64_t due_ms = 0;  // 0: at once

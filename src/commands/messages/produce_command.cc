@@ -1,6 +1,7 @@
 #include "commands/messages/produce_command.h"
 
 #include "cli/notice.h"
+#include "cli/units.h"
 #include "commands/common/client_commands.h"
 #include "commands/common/common_flags.h"
 #include "commands/connection/client.h"
@@ -8,6 +9,7 @@
 #include "commands/messages/produce_batches.h"
 #include "commands/messages/produce_delay.h"
 #include "commands/messages/produce_effects.h"
+#include "commands/messages/produce_keys.h"
 #include "commands/records/record_format.h"
 #include "commands/sending/gapless_sender.h"
 #include "commands/sending/key_router.h"
@@ -79,7 +81,7 @@ class LineParser {
                         options_.key_delimiter);
     if (lines_ > 1 && drops_repeats)
       cli::print_notice(io_.err,
-                        "kontiki: all {} lines have the same --id, so the queue stores one at most; "
+                        "kontiki: all {} lines have the same --unique-id, so the queue stores one at most; "
                         "with --input json, each line can have its own \"unique_id\"\n",
                         lines_);
     if (has_only_returns_)
@@ -129,16 +131,25 @@ class LineParser {
   bool has_only_returns_ = false;  // as line ends
 };
 
+// The record has a key.
+Outcome<void> place_by_key(RecordView& record, KeyRouter& router, SplitKeys& split) {
+  if (record.partition >= 0) return record.value ? split.check_placed(record) : Outcome<void>();
+  const auto partition = router.partition_of(record.key.value_or(""));
+  if (!partition) return unexpected(partition.error());
+  record.partition = *partition;
+  return record.value ? Outcome<void>() : split.check_deletion();
+}
+
 // Fails if the input does, or if the rule for keys cannot be read.
-Outcome<void> send_lines(Sender& sender, LineReader& lines, LineParser& parser, KeyRouter& router) {
+Outcome<void> send_lines(Io& io, const ProduceOptions& options, Sender& sender, LineReader& lines,
+                         LineParser& parser) {
+  KeyRouter router(sender.session(), sender.topic());
+  SplitKeys split(io, sender.session(), router, sender.topic());
   while (const auto line = lines.next()) {
     auto record = parser.parse(*line);
     if (!record) return unexpected(record.error());
-    if (*record && (*record)->key && (*record)->partition < 0) {
-      const auto partition = router.partition_of(*(*record)->key);
-      if (!partition) return unexpected(partition.error());
-      (*record)->partition = *partition;
-    }
+    if (*record && (*record)->key && options.partition < 0)
+      if (auto placed = place_by_key(**record, router, split); !placed) return placed;
     if (*record) sender.send(**record);
     // The jobs of a slow writer must not wait for the end of its input.
     if (parser.has_batches() && lines.pauses_for(std::chrono::seconds(1))) sender.send_kept();
@@ -192,11 +203,11 @@ Outcome<void> check_topic_has_priorities(Io& io, const ProduceOptions& options) 
 
 // Whether the topic drops repeats.
 Outcome<bool> check_topic_takes_ids(Io& io, const ProduceOptions& options) {
-  const auto rules = rules_for_flag(io, options, "--id");
+  const auto rules = rules_for_flag(io, options, "--unique-id");
   if (!rules) return unexpected(rules.error());
   if (rules->drops_repeats()) return true;
   cli::print_notice(io.err,
-                    "kontiki: warning: --id names the job, but '{0}' drops no repeats; "
+                    "kontiki: warning: --unique-id names the job, but '{0}' drops no repeats; "
                     "see --unique-until and --unique-for of `kontiki queue alter {0}`\n",
                     options.topic);
   return false;
@@ -239,9 +250,8 @@ Outcome<void> produce_input(Io& io, const ProduceOptions& options) {
   const int input = *file ? fileno(file->get()) : io.in;
   LineReader lines = lines_to_produce(input, options);
   LineParser parser(io, options, static_cast<std::int32_t>(topic.partitions.size()), *has_batches);
-  KeyRouter router(sender.session(), topic);
   auto read = *has_batches ? check_whole_file(input, options, parser) : Outcome<void>();
-  if (read) read = send_lines(sender, lines, parser, router);
+  if (read) read = send_lines(io, options, sender, lines, parser);
   if (!read) sender.drop_kept();
   auto flushed = sender.flush();
   parser.print_warnings(*drops_repeats);
@@ -259,6 +269,20 @@ Outcome<void> produce_input(Io& io, const ProduceOptions& options) {
   return failed(read.error().code, fmt::format("{}; {} before it {} delivered", read.error().message,
                                                count_of(sender.delivered(), "message"),
                                                sender.delivered() == 1 ? "was" : "were"));
+}
+
+void add_timeout_flags(const Syntax& command, ProduceOptions& options) {
+  const auto take = [&options](const std::string& text) -> Syntax::Taken {
+    const auto ms = cli::parse_duration_ms(text, 1000);
+    if (!ms) return unexpected(ms.error());
+    if (*ms < 1 || *ms > Syntax::kIntMax) return unexpected("must be from 1ms to 24d");
+    options.timeout_ms = static_cast<std::int32_t>(*ms);
+    return {};
+  };
+  const cli::Flag timeout =
+      command.on_value("--timeout TIME", take, "time limit for each message, retries included (default 30s)");
+  command.number("-t,--timeout-ms N", options.timeout_ms, 1, Syntax::kIntMax, "the same in milliseconds")
+      .excludes(timeout);
 }
 
 }  // namespace
@@ -301,8 +325,8 @@ void add_produce_command(Syntax kontiki) {
     options.has_id = true;
     return {};
   };
-  command.on_value("--id ID", take_id,
-                   "the job's id; --unique-until or --unique-for of a queue drops repeats");
+  command.on_value("--id,--unique-id ID", take_id,
+                   "the job's unique id; --unique-until or --unique-for of a queue drops repeats");
   const auto take_priority = [&options](const std::string& level) -> Syntax::Taken {
     if (!parse_priority(level)) return unexpected(fmt::format("must be {}", kPriorityForms));
     options.headers.emplace_back(kPriorityHeader, level);
@@ -319,8 +343,7 @@ void add_produce_command(Syntax kontiki) {
   command.on_switch(
       "--idempotent,!--no-idempotent", [&options](bool is_on) { options.idempotent = is_on; },
       "prevent duplicates from retries (default with --acks all)");
-  command.number("-t,--timeout-ms N", options.timeout_ms, 1, Syntax::kIntMax,
-                 "time limit for each message, retries included (default 30000)");
+  add_timeout_flags(command, options);
   command.path("-f,--file FILE", options.file, "read this file instead of standard input");
   command.boolean("--json", options.json,
                   "write the summary as JSON, and read the output of `consume --json` as records");

@@ -2,6 +2,7 @@
 #include "cli/notice.h"
 #include "commands/common/client_commands.h"
 #include "commands/common/common_flags.h"
+#include "commands/common/warn.h"
 #include "commands/connection/session.h"
 #include "commands/queues/selected_jobs.h"
 #include "commands/records/message_writer.h"
@@ -10,8 +11,11 @@
 #include "commands/terminal/table.h"
 #include "commands/terminal/times.h"
 #include "kafka_client/jobs/error_counts.h"
+#include "kafka_client/jobs/letter_twins.h"
 #include "kafka_client/jobs/letters.h"
+#include "kafka_client/jobs/queues.h"
 #include "model/error_line.h"
+#include "model/job_limits.h"
 
 #include <fmt/format.h>
 
@@ -43,14 +47,33 @@ struct DlqOptions {
   kafka_client::TextFilter text;
   bool is_grouped = false;
   kafka_client::LetterMove move;
-  std::int64_t rate = 100;  // letters a second
+  JobRate rate{.jobs = 100};
   bool json = false;
+  // Only the letters of this queue count.
+  std::optional<std::string> origin;
 };
+
+// The name of a queue stands for its own letters, unless the queue itself takes letters. The broker knows that.
+DlqOptions with_letter_topic(Session& session, DlqOptions options) {
+  const auto queue = session.wait(kafka_client::find_queue(session.client(), options.topic));
+  if (!queue || queue->rules.dead_letter_topic.empty()) return options;
+  Letters own(session.client(), options.topic, {.ranges = {{.last = 0}}});
+  const auto opened = session.wait(own.open());
+  if (!opened && opened.error().error == kafka::ErrorCode::kInvalidRequest)
+    options.origin = std::exchange(options.topic, queue->rules.dead_letter_topic);
+  return options;
+}
+
+template <auto kRun>
+Outcome<void> run_on_letters(Io& io, Session& session, const DlqOptions& options) {
+  return kRun(io, session, with_letter_topic(session, options));
+}
 
 Outcome<kafka_client::LetterChoice> letters_chosen(Session& session, const DlqOptions& options) {
   const auto topic = session.topic(options.topic);
   if (!topic) return unexpected(topic.error());
-  kafka_client::LetterChoice choice{.ranges = options.offsets, .words = options.reason, .text = options.text};
+  kafka_client::LetterChoice choice{
+      .ranges = options.offsets, .words = options.reason, .origin = options.origin, .text = options.text};
   if (options.offsets.empty()) {
     for (const std::int32_t partition : options.partitions) choice.ranges.push_back({.partition = partition});
     return choice;
@@ -93,12 +116,20 @@ Outcome<void> list_letters(Io& io, Session& session, const DlqOptions& options) 
   ErrorCounts counts(options.is_grouped || !options.json ? ErrorCounts::By::kPattern
                                                          : ErrorCounts::By::kError);
   std::int64_t others = 0;
+  std::size_t plain = 0;
   auto read = visit_letters(io, session, options, [&](const RecordView&, const DeadLetter& letter) {
+    if (letter.topic.empty() && letter.reason.empty()) {
+      ++plain;
+      return Outcome<void>{};
+    }
     counts.add(letter.reason, 1, letter.topic, std::nullopt, error_place(letter.output));
     ++others;
     return Outcome<void>{};
   });
   if (!read) return read;
+  if (plain > 0)
+    cli::print_notice(io.err, "kontiki: left out {} without the headers of a dead letter\n",
+                      count_of(plain, "message"));
   std::vector<ErrorCounts::Row> rows = counts.most_frequent(kReasonsMax);
   for (const ErrorCounts::Row& row : rows) others -= row.count;
   if (others > 0) rows.push_back({.text = "(other reasons)", .count = others});
@@ -157,16 +188,20 @@ Outcome<void> move_at_rate(Session& session, const DlqOptions& options, Letters&
   constexpr std::int64_t kRequestsPerSecond = 20;
   const bool is_paced = !options.move.drops && !options.move.is_dry_run;
   const std::int64_t at_once =
-      is_paced ? std::max<std::int64_t>(options.rate / kRequestsPerSecond, 1) : Letters::kStepMax;
+      is_paced ? std::max<std::int64_t>(
+                     options.rate.jobs * std::int64_t{1000} / options.rate.per_ms / kRequestsPerSecond, 1)
+               : Letters::kStepMax;
   do {
     const auto began = std::chrono::steady_clock::now();
     const std::int64_t before = letters.moved();
     auto moved = session.run(letters.move(options.move, std::min(at_once, options.count - before)));
     if (letters.refusal()) return refused_letter(*letters.refusal(), options.move.drops);
     if (!moved || letters.is_over() || letters.moved() >= options.count) return moved;
-    if (is_paced)
+    const auto due = began + std::chrono::microseconds(std::chrono::milliseconds(options.rate.per_ms)) *
+                                 (letters.moved() - before) / options.rate.jobs;
+    while (is_paced && !interrupted() && std::chrono::steady_clock::now() < due)
       std::this_thread::sleep_until(
-          began + std::chrono::nanoseconds(std::chrono::seconds(letters.moved() - before)) / options.rate);
+          std::min(due, std::chrono::steady_clock::now() + std::chrono::milliseconds(200)));
   } while (!interrupted());
   return {};
 }
@@ -181,6 +216,8 @@ Outcome<void> move_letters(Io& io, Session& session, const DlqOptions& options) 
   Letters letters(session.client(), options.topic, *choice);
   if (auto opened = session.run(letters.open()); !opened) return opened;
   if (auto prepared = session.run(letters.prepare(how)); !prepared) return prepared;
+  if (!how.drops)
+    print_warning(io, session.wait(kafka_client::twins_warning(session.client(), options.topic, *choice)));
   catch_interrupts();
   auto moved = move_at_rate(session, options, letters);
   warn_of_lost_letters(io, letters, options.topic);
@@ -209,9 +246,19 @@ Syntax::Take take_letter_offsets(std::vector<kafka_client::LetterRange>& into) {
   };
 }
 
-DlqOptions& add_dlq_flags(Syntax command, Outcome<void> (*run)(Io&, Session&, const DlqOptions&)) {
-  auto& options = runs_connected(command, run);
-  command.name("TOPIC", options.topic, "the dead-letter topic").required();
+Syntax::Take take_letter_rate(JobRate& into) {
+  return [&into](const std::string& text) -> Syntax::Taken {
+    const auto rate = parse_job_rate(text.contains('/') ? text : text + "/s");
+    if (!rate || !rate->is_set()) return unexpected("must be a number a second, or such as 10/s, 5/m or 2/h");
+    into = *rate;
+    return {};
+  };
+}
+
+template <auto kRun>
+DlqOptions& add_dlq_flags(Syntax command) {
+  auto& options = runs_connected(command, run_on_letters<kRun>);
+  command.name("TOPIC", options.topic, "the dead-letter topic, or a queue for its own letters").required();
   command.ids("-p,--partition N", options.partitions, "only this partition; may be repeated");
   command
       .on_value("--offset N[-M]", take_letter_offsets(options.offsets),
@@ -227,14 +274,14 @@ DlqOptions& add_dlq_flags(Syntax command, Outcome<void> (*run)(Io&, Session&, co
     return take_reason(text);
   };
   command.on_value("--reason TEXT",
-                   run == move_letters ? Syntax::Take(take_some_reason) : Syntax::Take(take_reason),
+                   kRun == move_letters ? Syntax::Take(take_some_reason) : Syntax::Take(take_reason),
                    "only letters whose reason contains this text");
   add_text_filter_flags(command, options.text);
-  if (run == list_letters)
+  if (kRun == list_letters)
     command.boolean("--grouped", options.is_grouped,
                     "group similar reasons in the JSON too, as the table does");
   command.number("-n,--count N", options.count, 1, Syntax::kLongMax, "stop after this many letters");
-  if (run == move_letters)
+  if (kRun == move_letters)
     command.boolean("--dry-run", options.move.is_dry_run, "count the letters and change nothing");
   command.json(options.json);
   return options;
@@ -244,21 +291,19 @@ DlqOptions& add_dlq_flags(Syntax command, Outcome<void> (*run)(Io&, Session&, co
 
 void add_dlq_commands(Syntax kontiki) {
   const Syntax dlq = kontiki.family("dlq", "List, show, send back and drop dead letters");
-  add_dlq_flags(
-      dlq.command("list", "Count the waiting dead letters by origin and reason", "kontiki dlq list dlq.jobs"),
-      list_letters);
-  add_dlq_flags(dlq.command("show", "Write the waiting dead letters",
-                            "kontiki dlq show dlq.jobs --reason timeout -n 10"),
-                show_letters);
+  add_dlq_flags<list_letters>(dlq.command("list", "Count the waiting dead letters by origin and reason",
+                                          "kontiki dlq list dlq.jobs"));
+  add_dlq_flags<show_letters>(dlq.command("show", "Write the waiting dead letters",
+                                          "kontiki dlq show dlq.jobs --reason timeout -n 10"));
   const Syntax redrive = dlq.command("redrive", "Send dead letters back to their topics",
-                                     "kontiki dlq redrive dlq.jobs --rate 10\n"
+                                     "kontiki dlq redrive dlq.jobs --rate 10/s\n"
                                      "kontiki dlq redrive dlq.jobs --reason timeout");
-  auto& redriving = add_dlq_flags(redrive, move_letters);
+  auto& redriving = add_dlq_flags<move_letters>(redrive);
   redrive.name("--to TOPIC", redriving.move.target, "send them to this topic instead");
-  redrive.number("--rate N", redriving.rate, 1, 1'000'000, "send at most this many a second (default 100)");
+  redrive.on_value("--rate RATE", take_letter_rate(redriving.rate), "send at most so many (default 100/s)");
   const Syntax drop = dlq.command("drop", "Mark dead letters as done without sending them",
                                   "kontiki dlq drop dlq.jobs -p 0 --offset 17");
-  add_dlq_flags(drop, move_letters).move.drops = true;
+  add_dlq_flags<move_letters>(drop).move.drops = true;
   add_yes_flag(drop);
 }
 

@@ -4,6 +4,7 @@
 #include "base/utf8.h"
 #include "cli/units.h"
 #include "commands/common/common_flags.h"
+#include "commands/common/warn.h"
 #include "commands/queues/job_wait.h"
 #include "commands/queues/selected_jobs.h"
 #include "commands/terminal/json.h"
@@ -243,6 +244,7 @@ Outcome<void> run_job_steering(Io& io, Session& session, const JobOptions& optio
                                                : "run the job",
                                    "`kontiki queue job show` tells the state of a job");
   if (!steered) return unexpected(steered.error());
+  print_warning(io, steered->warning);
   const std::string jobs = count_of(static_cast<std::size_t>(steered->changed), "job");
   if (options.json)
     print_json(io.out, kafka_client::steered_json(*steered));

@@ -35,6 +35,7 @@ metadata::Removal warn_of_effects(Io& io, Session& session, const AlterOptions& 
         "kontiki: with another {}, new messages of a key can go to another partition than its old ones\n",
         rule->first);
   print_warning(io, session.wait(kafka_client::fifo_warning(session.client(), options.topic, changes)));
+  print_warning(io, session.wait(kafka_client::delivery_warning(session.client(), options.topic, changes)));
   if (!metadata::RemovalPreview::is_needed(changes)) return {-1, -1};
   const auto counted = session.run(kafka_client::preview_removal(session.client(), options.topic, changes),
                                    "count the messages");

@@ -78,8 +78,19 @@ void WorkerLog::waiting(std::string_view cause) const {
   print(fmt::format("still waiting: {}", cause));
 }
 
-void WorkerLog::ended(const HeldJob& held, const JobResult& result) const {
+void WorkerLog::warn_of_own_limits(const HeldJob& held) {
+  for (const auto& [name, value] : held.job.record.headers)
+    if ((name == "kontiki-tries" || name == "kontiki-timeout-ms" || name == "kontiki-backoff-ms") &&
+        !std::exchange(has_warned_of_limits_, true))
+      print_job(
+          "warning: ignored the own limits of", held,
+          "only the libraries' workers obey a job's tries, timeout and back-off; here the queue's settings and "
+          "--job-timeout count");
+}
+
+void WorkerLog::ended(const HeldJob& held, const JobResult& result) {
   using Kind = kafka_client::Verdict::Kind;
+  warn_of_own_limits(held);
   if (result.cause.empty()) return;
   if (result.is_cancelled) return print_job("ended the command of", held, result.cause);
   if (!result.verdict)

@@ -28,7 +28,7 @@ class WorkerLog {
   void stopping(std::uint64_t running) const;
   void stopped() const;
   void waiting(std::string_view cause) const;
-  void ended(const HeldJob& held, const JobResult& result) const;
+  void ended(const HeldJob& held, const JobResult& result);
   void stuck(const HeldJob& held) const;
   // Names the first verdict that has not counted.
   void ruled(std::size_t queue, const std::vector<kafka_client::Verdict>& verdicts,
@@ -36,6 +36,7 @@ class WorkerLog {
 
  private:
   bool is_service() const;
+  void warn_of_own_limits(const HeldJob& held);
   void print(std::string_view line) const;
   void print_job(std::string_view done, const HeldJob& held, std::string_view cause) const;
 
@@ -43,6 +44,7 @@ class WorkerLog {
   const kafka_client::Wanted& wanted_;
   const WorkOptions& options_;
   RulesOfQueues rules_;
+  bool has_warned_of_limits_ = false;
 };
 
 }  // namespace kontiki::commands

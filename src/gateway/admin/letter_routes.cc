@@ -3,6 +3,7 @@
 #include "gateway/admin/text_filters.h"
 #include "gateway/messages/search.h"
 #include "kafka_client/jobs/error_counts.h"
+#include "kafka_client/jobs/letter_twins.h"
 #include "kafka_client/jobs/letters.h"
 #include "model/error_line.h"
 #include "model/topic_name.h"
@@ -142,8 +143,13 @@ Task<Answer> finish_dead_letters(Call& call, bool drops) {
   const kafka_client::LetterMove how{.drops = drops,
                                      .target = fields.has("to") ? std::string(fields.text("to")) : ""};
   if (fields.has("to") && !is_valid_topic_name(how.target)) fields.reject("to", "the name of a topic");
-  kafka_client::Letters letters(*call.client, call.arguments[0], letter_choice_in(body, fields, error));
+  const kafka_client::LetterChoice choice = letter_choice_in(body, fields, error);
+  kafka_client::Letters letters(*call.client, call.arguments[0], choice);
   co_await check_body(error);
+  std::string twins;
+  // A request with ranges continues one that has warned, or names single letters.
+  if (!drops && choice.ranges.empty())
+    twins = co_await kafka_client::twins_warning(*call.client, call.arguments[0], choice);
   co_await letters.open();
   const std::int64_t deadline_us = call.services.loop.now_us() + kLettersUs;
   do {
@@ -157,6 +163,7 @@ Task<Answer> finish_dead_letters(Call& call, bool drops) {
     rest.push_back(
         json::object{{"partition", range.partition}, {"first", range.first}, {"last", range.last}});
   if (!rest.empty()) answer["rest"] = std::move(rest);
+  if (!twins.empty()) answer["warning"] = twins;
   co_return Answer(std::move(answer));
 }
 

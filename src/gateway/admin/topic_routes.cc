@@ -190,8 +190,10 @@ Task<Answer> alter_settings(Call& call) {
   call.is_dry_run = fields.flag("dry_run");
   co_await check_body(error);
   call.change = text_of(changes);
-  const std::string warning =
-      co_await kafka_client::guard_key_order(*call.client, call.arguments[0], changes);
+  std::string warning = co_await kafka_client::guard_key_order(*call.client, call.arguments[0], changes);
+  const std::string of_delivery =
+      co_await kafka_client::delivery_warning(*call.client, call.arguments[0], changes);
+  warning += (warning.empty() || of_delivery.empty() ? "" : " ") + of_delivery;
   const bool affects_retention = metadata::RemovalPreview::is_needed(changes);
   metadata::Removal removal{-1, -1};
   if (affects_retention) {

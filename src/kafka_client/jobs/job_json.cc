@@ -159,6 +159,7 @@ json::object job_json(const Queue& queue, const QueueJob& job, std::int64_t now_
 
 json::object steered_json(const SteeredJobs& steered) {
   json::object shown{{"found", steered.found}, {"count", steered.changed}};
+  if (!steered.warning.empty()) shown["warning"] = steered.warning;
   if (steered.unknown.empty()) return shown;
   json::array ids, places;
   for (const JobName& name : steered.unknown) {

@@ -327,6 +327,23 @@ Task<JobPage> list_jobs(Client& client, const Queue& queue, std::string_view sta
   co_return page;
 }
 
+Task<std::string> older_result_warning(Client& client, const Queue& queue,
+                                       const std::vector<JobName>& names) {
+  constexpr std::size_t kCheckedNamesMax = 10;
+  for (std::size_t i = 0; queue.rules.results_ms > 0 && i < std::min(names.size(), kCheckedNamesMax); ++i) {
+    if (!names[i].id) continue;
+    // A user who cannot read the result is not shown it later either.
+    const auto searching = newest_result(client, queue, names[i], "look for an older result");
+    const auto found = co_await attempt(searching);
+    if (found && *found)
+      co_return fmt::format(
+          "An older job {} has a result. The id shows that result again when the cancelled job is forgotten after "
+          "--keep. Name the job by its place, or give each job its own id.",
+          job_name_text(names[i]));
+  }
+  co_return "";
+}
+
 std::string job_name_text(const JobName& name) {
   return name.id ? fmt::format("with the id '{}'", printable(*name.id))
                  : fmt::format("at offset {} of partition {}", name.place.offset, name.place.partition);

@@ -68,7 +68,10 @@ struct SteeredJobs {
   std::int64_t changed = 0;
   // An offset among known ones of its partition is here only if the user may read the queue.
   std::vector<JobName> unknown = {};
+  std::string warning = {};
 };
+// After a cancellation: one of the first ids also names an older job's result, which outlasts the cancelled job.
+Task<std::string> older_result_warning(Client& client, const Queue& queue, const std::vector<JobName>& names);
 // An id stands for all its jobs. If no job has changed, it fails: with Code::kNotFound if a name is unknown, and else with
 // Code::kConflict.
 Task<SteeredJobs> steer_jobs(Client& client, const Queue& queue, Steer how,

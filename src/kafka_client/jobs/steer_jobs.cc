@@ -177,6 +177,7 @@ Task<SteeredJobs> steer_jobs(Client& client, const Queue& queue, Steer how,
   if (all.changed == 0 && !all.unknown.empty())
     co_await refuse(Code::kNotFound, unknown_jobs_text(queue, all.unknown) + " No job has changed.");
   if (all.changed == 0) co_await refuse_unchanged(client, queue, how, names.front());
+  if (how == Steer::kCancel) all.warning = co_await older_result_warning(client, queue, names);
   co_return all;
 }
 

@@ -1,0 +1,86 @@
+#include "commands/messages/produce_keys.h"
+
+#include "base/printable.h"
+#include "base/utf8.h"
+#include "cli/notice.h"
+#include "kafka_client/reader.h"
+
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace kontiki::commands {
+namespace {
+
+constexpr std::size_t kSampledPartitionsMax = 16;
+constexpr std::size_t kSampledKeysMax = 100;
+constexpr std::size_t kQuotedKeyBytesMax = 100;
+
+struct StoredKey {
+  std::string key;
+  std::int32_t partition = 0;
+};
+
+// Returns the first keys with a value in some partitions.
+coro::Task<std::vector<StoredKey>> sample_keys(kafka_client::Client& client, const std::string& name) {
+  const kafka_client::TopicRef topic = co_await client.topic(name);
+  std::vector<kafka_client::TopicPartition> partitions = kafka_client::partitions_of(*topic);
+  if (partitions.size() > kSampledPartitionsMax) partitions.resize(kSampledPartitionsMax);
+  const kafka_client::Offsets starts =
+      co_await kafka_client::offsets_at(client, partitions, kafka_client::kBeginning);
+  std::vector<StoredKey> keys;
+  for (const kafka_client::TopicPartition& one : partitions) {
+    const records::FetchedRecords fetched =
+        co_await kafka_client::fetch_once(client, one, kafka_client::offset_in(starts, one));
+    const std::size_t before = keys.size();
+    for (const RecordView& record : fetched.records)
+      if (record.key && record.value && keys.size() - before < kSampledKeysMax)
+        keys.push_back({std::string(*record.key), one.partition});
+  }
+  co_return keys;
+}
+
+std::string quoted_key(std::string_view key) {
+  return printable(short_text(key, kQuotedKeyBytesMax));
+}
+
+}  // namespace
+
+Outcome<void> SplitKeys::check_placed(const RecordView& record) {
+  if (!has_choice_ || has_warned_of_place_ || !record.key) return {};
+  const auto by_key = router_.partition_of(*record.key);
+  if (!by_key) return unexpected(by_key.error());
+  if (*by_key < 0 || *by_key == record.partition) return {};
+  has_warned_of_place_ = true;
+  cli::print_notice(
+      io_.err,
+      "kontiki: warning: the input puts the key '{}' into partition {}, but its later messages will go to "
+      "partition {}; --repartition chooses by key\n",
+      quoted_key(*record.key), record.partition, *by_key);
+  return {};
+}
+
+Outcome<void> SplitKeys::check_deletion() {
+  if (!has_choice_ || std::exchange(has_looked_at_topic_, true)) return {};
+  const auto keys = session_.run(sample_keys(session_.client(), topic_), "read the topic");
+  if (!keys) {
+    cli::print_notice(io_.err,
+                      "kontiki: warning: deletions may miss keys that other writers have placed: {}\n",
+                      keys.error().message);
+    return {};
+  }
+  for (const auto& [key, partition] : *keys) {
+    const auto by_key = router_.partition_of(key);
+    if (!by_key) return unexpected(by_key.error());
+    if (*by_key < 0 || *by_key == partition) continue;
+    cli::print_notice(
+        io_.err,
+        "kontiki: warning: deletions may miss their keys: '{}' is in partition {}, but its deletion would go "
+        "to partition {}; name each key's \"partition\", or set key.partitioner to that of the writers\n",
+        quoted_key(key), partition, *by_key);
+    break;
+  }
+  return {};
+}
+
+}  // namespace kontiki::commands
