@@ -254,9 +254,9 @@ Task<std::int64_t> purge_queue(Client& client, const std::string& name) {
     co_await refuse(
         Code::kUnavailable,
         fmt::format(
-            "The purge of the queue '{}' is incomplete. It deletes no job from the first one on whose "
-            "dead letter or result is not stored yet. See `kontiki cluster health`, and purge again. "
-            "A queue whose dead letters and results are turned off does not wait for them.",
+            "The purge of the queue '{}' is incomplete. It waits until the dead letters and results of "
+            "ended jobs are stored, unless the queue has them turned off. See `kontiki cluster health`, "
+            "and purge again.",
             name));
   co_await std::move(deleted);
   co_return counts.ready + counts.locked + counts.waiting;
