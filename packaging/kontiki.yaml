@@ -27,4 +27,7 @@ data: /var/lib/kontiki
 #tls-key: /etc/kontiki/node.key
 #users: /etc/kontiki/users
 
+# Daily backups. The file kontiki.env in this folder takes AWS_REGION, AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, as NAME=VALUE.
+#backup-to: s3://my-bucket/kontiki
+
 #log-level: info

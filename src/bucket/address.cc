@@ -1,6 +1,7 @@
 #include "bucket/address.h"
 
 #include "base/without_password.h"
+#include "cli/text_file.h"
 #include "posix/network/web_request.h"
 
 #include <fmt/core.h>
@@ -25,7 +26,8 @@ Result<Address, std::string> Address::parse(std::string_view text) {
   const auto wrong = [text](std::string_view rule) {
     return unexpected(fmt::format("must be {}, not '{}'", rule, without_password(text)));
   };
-  if (!text.starts_with(kScheme)) return wrong("a folder or s3://NAME/PREFIX");
+  if (!text.starts_with(kScheme))
+    return wrong("a folder or s3://NAME/PREFIX, with two slashes and without quotes or blanks");
   const std::string_view rest = text.substr(kScheme.size());
   const std::size_t slash = std::min(rest.find('/'), rest.size());
   Address address{std::string(rest.substr(0, slash)),
@@ -47,8 +49,14 @@ bool is_plain_name(std::string_view name) {
 }
 
 bool is_url(std::string_view text) {
-  const std::size_t end = text.find("://");
-  return end != std::string_view::npos && end > 0 && has_only_letters_digits_and("+", text.substr(0, end));
+  // Files of variables keep quotes and blanks, and editors make curly quotes.
+  const auto begins_word = [](char c) { return has_only_letters_digits_and("./", {&c, 1}); };
+  const std::string word = cli::lower_case({std::ranges::find_if(text, begins_word), text.end()});
+  const std::size_t colon = word.find(":/");
+  if (colon != std::string::npos && colon > 0 && has_only_letters_digits_and("+", word.substr(0, colon)))
+    return true;
+  return word.starts_with("s3:") || word.starts_with("s3//") || word.starts_with("arn:") ||
+         word.substr(0, word.find('/')).ends_with(".amazonaws.com");
 }
 
 Result<void, std::string> check_endpoint(const std::string& url) {
@@ -58,16 +66,26 @@ Result<void, std::string> check_endpoint(const std::string& url) {
                                 without_password(url)));
 }
 
+Result<void, std::string> check_endpoint(const std::string& url, const Address& bucket) {
+  if (auto checked = check_endpoint(url); !checked) return checked;
+  const std::string whole = url.substr(0, url.find_last_not_of('/') + 1), name = "/" + bucket.name;
+  if (!whole.ends_with(name) || whole.ends_with("/" + name)) return {};
+  return unexpected(fmt::format(
+      "must not end in the name of the bucket; give {0}. Objects that were written through the longer "
+      "URL are at s3://{1}/{1}/{2}",
+      whole.substr(0, whole.size() - name.size()), bucket.name, bucket.prefix));
+}
+
 Result<void, std::string> check_place(const std::string& place, const Access& access) {
   if (!is_url(place)) {
     if (access == Access{}) return {};
     return unexpected<std::string>(
         "--bucket-endpoint, --bucket-keys and --bucket-instance-role need backups at s3://NAME/PREFIX, or --bucket");
   }
-  if (const auto address = Address::parse(place); !address)
-    return unexpected("the place of backups " + address.error());
+  const auto address = Address::parse(place);
+  if (!address) return unexpected("the place of backups " + address.error());
   if (!access.endpoint.empty())
-    if (const auto checked = check_endpoint(access.endpoint); !checked)
+    if (const auto checked = check_endpoint(access.endpoint, *address); !checked)
       return unexpected("--bucket-endpoint " + checked.error());
   if (!access.keys_file.empty() && access.uses_instance_role)
     return unexpected<std::string>(

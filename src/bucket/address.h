@@ -20,7 +20,8 @@ struct Address {
 
 // Whether it has only letters, digits and "/._-", and no part of its path is empty, "." or "..". It may end with a slash.
 bool is_plain_name(std::string_view name);
-// Whether the text begins as a URL does, and so names no folder.
+// Whether the text is plainly meant as an address, and so names no folder. That includes one in quotes, one with a single slash,
+// and an ARN. A path that begins with "/" or "./" is always a folder.
 bool is_url(std::string_view text);
 
 // The flags --bucket-*.
@@ -34,6 +35,8 @@ struct Access {
 };
 
 Result<void, std::string> check_endpoint(const std::string& url);
+// Requests put the bucket's name behind the endpoint, so its path must not end in that name.
+Result<void, std::string> check_endpoint(const std::string& url, const Address& bucket);
 // `place` is a folder or a bucket. The error is a whole sentence.
 Result<void, std::string> check_place(const std::string& place, const Access& access);
 

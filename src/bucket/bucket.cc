@@ -27,13 +27,17 @@ std::string region_of_variables() {
   return "us-east-1";
 }
 
-Outcome<std::string> url_of_bucket(const std::string& name, std::string endpoint, const std::string& region) {
+Outcome<std::string> url_of_bucket(const Address& address, std::string endpoint, const std::string& region) {
+  const std::string& name = address.name;
+  const char* given_by = "--bucket-endpoint";
   for (const char* source : {"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"}) {
     if (!endpoint.empty() || variable(source).empty()) continue;
     endpoint = variable(source);
-    if (const auto checked = check_endpoint(endpoint); !checked)
-      return failed(ExitCode::kUsage, fmt::format("{} {}", source, checked.error()));
+    given_by = source;
   }
+  if (!endpoint.empty())
+    if (const auto checked = check_endpoint(endpoint, address); !checked)
+      return failed(ExitCode::kUsage, fmt::format("{} {}", given_by, checked.error()));
   if (endpoint.ends_with('/')) endpoint.pop_back();
   if (!endpoint.empty()) return fmt::format("{}/{}/", endpoint, name);
   // The certificate of AWS covers no name with a dot.
@@ -49,10 +53,9 @@ bool lacks_object(const Failure& failure) {
 
 Outcome<Bucket> Bucket::open(Address address, const Access& access) {
   std::string region = region_of_variables();
-  if (region.find_first_not_of("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_") !=
-      std::string::npos)
+  if (!is_region_name(region))
     return failed(ExitCode::kUsage, "AWS_REGION must be the name of a region, such as eu-west-1");
-  auto url = url_of_bucket(address.name, access.endpoint, region);
+  auto url = url_of_bucket(address, access.endpoint, region);
   if (!url) return unexpected(url.error());
   auto source = choose_key_source(access, region);
   if (!source) return unexpected(source.error());
@@ -93,7 +96,7 @@ Outcome<std::string> Bucket::get_range(const std::string& name, std::uint64_t at
 Outcome<void> Bucket::remove(const std::string& name) {
   const auto sent =
       send("delete " + address_of(name), {.url = url_ + address_.prefix + name, .method = "DELETE"});
-  if (!sent && sent.error().code != ExitCode::kNotFound) return unexpected(sent.error());
+  if (!sent && !lacks_object(sent.error())) return unexpected(sent.error());
   return {};
 }
 
@@ -175,14 +178,24 @@ Outcome<std::string> Bucket::send_once(posix::WebRequest request, const Keys& ke
   auto answer = web_.send(request);
   if (!answer) return failed(ExitCode::kUnreachable, answer.error());
   has_answered_ = true;
-  if (answer->status / 100 == 2) return std::move(answer->body);
+  if (is_success(*answer)) return std::move(answer->body);
   Refusal refusal = Refusal::of(*answer, keys.token);
-  if (answer->status / 100 == 3 || refusal.code == "AuthorizationHeaderMalformed")
+  const bool is_refused = refusal.exit_code == ExitCode::kRefused;
+  const bool doubts_region = answer->status / 100 == 3 || refusal.code == "AuthorizationHeaderMalformed" ||
+                             refusal.code == "IllegalLocationConstraintException" ||
+                             refusal.code == "InvalidRegion" || refusal.code == "InvalidRegionName";
+  if (doubts_region && !refusal.region.empty() && refusal.region != region_)
+    refusal.text +=
+        fmt::format("; the bucket is in {0}, not in {1}: set AWS_REGION={0}", refusal.region, region_);
+  else if (doubts_region)
     refusal.text += fmt::format("; check that the bucket is in {}, or set AWS_REGION", region_);
   else if (refusal.code == "RequestTimeTooSkewed")
     refusal.text += "; set the clock of this machine";
-  else if (refusal.exit_code == ExitCode::kRefused)
-    refusal.text += fmt::format("; check the key {} of {}, and its policy", keys.id, keys_.source_name());
+  else if (is_refused && refusal.code.empty() && (answer->status == 200 || answer->status == 404))
+    refusal.text += fmt::format("; {} does not answer as S3 does; check --bucket-endpoint", url_);
+  else if (is_refused)
+    refusal.text += fmt::format("; check the key {} of {}, and its policy{}", keys.id, keys_.source_name(),
+                                note_on_profile());
   return failed(refusal.exit_code, "the bucket answers with " + refusal.text);
 }
 

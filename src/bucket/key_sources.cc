@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <pugixml.hpp>
 #include <utility>
 
@@ -26,14 +27,26 @@ bool fits_in_header(std::string_view text) {
   return std::ranges::all_of(text, [](char c) { return c >= ' ' && c <= '~'; });
 }
 
-Outcome<std::string> read_secret_file(const std::string& path, std::string_view what) {
+// Any other text may be the secret itself, so no message shows it.
+bool names_a_file(const std::string& path) {
+  std::error_code unknown;
+  return std::filesystem::exists(path, unknown);
+}
+
+// `given_by` is the flag or the variable that has the path.
+Outcome<std::string> read_secret_file(const std::string& path, std::string_view given_by,
+                                      std::string_view what) {
+  if (!names_a_file(path))
+    return failed(ExitCode::kUsage,
+                  fmt::format("{} names no file that this user may read; it takes the name of a file with {}",
+                              given_by, what));
   const auto text = cli::read_text(path, what);
   if (!text) return failed(ExitCode::kUsage, fmt::format("{}: {}", path, text.error()));
   return without_blanks(*text);
 }
 
 Outcome<Keys> keys_in_file(const std::string& path) {
-  const auto text = read_secret_file(path, "the keys of the bucket");
+  const auto text = read_secret_file(path, "--bucket-keys", "the keys of the bucket");
   if (!text) return unexpected(text.error());
   Keys keys;
   bool is_default = true;
@@ -95,7 +108,7 @@ Outcome<Keys> keys_of_agent(const posix::WebRequest& request, const std::string&
 Outcome<Keys> keys_of_web_identity(const std::string& region) {
   const std::string role = variable("AWS_ROLE_ARN"), path = variable("AWS_WEB_IDENTITY_TOKEN_FILE");
   if (role.empty() || path.empty()) return failed(ExitCode::kUsage, "set both of them");
-  const auto token = read_secret_file(path, "the token");
+  const auto token = read_secret_file(path, "AWS_WEB_IDENTITY_TOKEN_FILE", "the token");
   if (!token) return unexpected(token.error());
   std::string url = variable("AWS_ENDPOINT_URL_STS"), session = variable("AWS_ROLE_SESSION_NAME");
   if (url.empty()) url = fmt::format("https://sts.{}.{}/", region, aws_domain(region));
@@ -136,8 +149,9 @@ Outcome<Keys> keys_of_container() {
   const auto url = container_url();
   if (!url) return unexpected(url.error());
   const std::string path = variable("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE");
-  const auto token =
-      path.empty() ? variable("AWS_CONTAINER_AUTHORIZATION_TOKEN") : read_secret_file(path, "the token");
+  const auto token = path.empty()
+                         ? variable("AWS_CONTAINER_AUTHORIZATION_TOKEN")
+                         : read_secret_file(path, "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE", "the token");
   if (!token) return unexpected(token.error());
   if (!fits_in_header(*token)) return failed(ExitCode::kUsage, "its token must be one line of ASCII");
   posix::WebRequest request{.url = *url, .is_for_agent = url->starts_with("http://")};
@@ -176,7 +190,7 @@ bool is_either_set(const char* one, const char* other) {
 
 Outcome<KeySource> choose_key_source(const Access& access, const std::string& region) {
   if (!access.keys_file.empty())
-    return KeySource{"the file " + access.keys_file,
+    return KeySource{"the file " + (names_a_file(access.keys_file) ? access.keys_file : "of --bucket-keys"),
                      [path = access.keys_file] { return keys_in_file(path); }};
   if (access.uses_instance_role) return KeySource{"the instance's role", keys_of_instance};
   if (is_either_set("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"))
@@ -188,8 +202,10 @@ Outcome<KeySource> choose_key_source(const Access& access, const std::string& re
     return KeySource{"the container's role", keys_of_container};
   return failed(
       ExitCode::kUsage,
-      "the bucket needs keys; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give --bucket-keys FILE, "
-      "or --bucket-instance-role true");
+      fmt::format(
+          "the bucket needs keys; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give --bucket-keys FILE, "
+          "or --bucket-instance-role true{}",
+          note_on_profile()));
 }
 
 Outcome<Keys> KeyCache::current() {
@@ -204,8 +220,8 @@ Outcome<Keys> KeyCache::current() {
     return keys_;
   }
   if (now_ms >= keys_.expires_ms)
-    return failed(fresh.error().code,
-                  fmt::format("cannot get the keys of {}: {}", source_.name, fresh.error().message));
+    return failed(fresh.error().code, fmt::format("cannot get the keys of {}: {}{}", source_.name,
+                                                  fresh.error().message, note_on_profile()));
   // The present keys still work. The failure is reported if it lasts until they expire.
   renewal_ms_ = std::min(now_ms + kRenewAgainMs, keys_.expires_ms);
   return keys_;

@@ -32,9 +32,10 @@ void Reload::read_settings() {
   for (const KeySection& section : key_sections())
     for (const ServerKey& key : section.keys) {
       if (text_in(*fresh, key) == text_in(config_, key)) continue;
+      // The old value of bucket-keys may be the keys themselves.
       if (key.live_name.empty())
         log(LogLevel::kWarning, "The new value of {} needs a restart. Until then it stays {}.", key.name(),
-            text_in(config_, key));
+            key.name() == "bucket-keys" ? "as it is" : text_in(config_, key));
       else if (broker_.shard(0).options().stored_for.contains(key.live_name))
         log(LogLevel::kWarning, "The file's value of {} has no effect while the cluster stores {}.",
             key.name(), key.live_name);

@@ -184,6 +184,10 @@ Result<WebAnswer, std::string> WebClient::send(const WebRequest& request, std::s
   }
   if (code == CURLE_OK) code = curl_easy_perform(curl_.get());
   if (code == CURLE_OK) code = curl_easy_getinfo(curl_.get(), CURLINFO_RESPONSE_CODE, &answer.status);
+  if (curl_header* region = nullptr;
+      is_signed && code == CURLE_OK &&
+      curl_easy_header(curl_.get(), "x-amz-bucket-region", 0, CURLH_HEADER, -1, &region) == CURLHE_OK)
+    answer.bucket_region = region->value;
   // The options point to local variables.
   curl_easy_reset(curl_.get());
   if (code == CURLE_OK) return answer;

@@ -39,6 +39,8 @@ struct WebRequest {
 struct WebAnswer {
   long status = 0;
   std::string body = {};  // of 1 MiB at most, or 64 MiB from a registry or a bucket
+  // This is the header x-amz-bucket-region, or empty.
+  std::string bucket_region = {};
 };
 
 // Accepts HTTPS, and HTTP to the loopback. An error begins with "must".
