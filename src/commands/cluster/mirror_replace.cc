@@ -80,6 +80,7 @@ class SiteReplacement {
       const std::string& name = one.topic().here.name;
       for (const std::string& sentence : one.topic().differences)
         fmt::print(out, "{}: {}\n", name, printable(sentence));
+      if (one.held() > 0) cli::print_notice(io_.err, "kontiki: {}\n", one.held_warning());
       if (one.lost().count() > 0) cli::print_notice(io_.err, "kontiki: {}\n", one.lost().warning(name));
     }
     if (!found_.only_here.empty())
@@ -98,6 +99,7 @@ class SiteReplacement {
       const auto& differences = one.topic().differences;
       replaced.push_back(json::object{{"name", one.topic().here.name},
                                       {"saved_from_clients", one.of_clients()},
+                                      {"held", one.held()},
                                       {"saved_from_brokers", one.of_brokers()},
                                       {"lost_offsets", one.lost().count()},
                                       {"differences", json::array(differences.begin(), differences.end())}});

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "commands/records/range_reader.h"
 #include "commands/records/stored_headers.h"
+#include "commands/terminal/table.h"
 #include "kafka/first_place.h"
 #include "kafka_client/reader.h"
 #include "metadata/queues.h"
@@ -63,7 +64,9 @@ MissedMessages::MissedMessages(Sites sites, const ReplacedTopic& topic, const st
       is_queue_(metadata::is_queue(topic.settings)),
       obeys_delays_(is_queue_ ||
                     !metadata::topic_config_value(topic.settings, metadata::kDeliveryTopic).empty()),
+      batches_(sites, topic.here.name),
       of_clients_{path_of("clients", "jsonl")},
+      held_{path_of("held", "jsonl")},
       of_brokers_{path_of("brokers", "jsonl")} {}
 
 std::string MissedMessages::path_of(std::string_view kind, std::string_view ending) const {
@@ -134,7 +137,20 @@ Outcome<void> MissedMessages::save_for_resending(RecordView record) {
     place = kafka::first_place(name, record.partition, record.offset);
     set_first_place(record, name, place);
   }
-  return of_clients_.add(record);
+  // The source's clients go on writing, so any key may have a newer value there by the time of the sending.
+  if (topic_.is_compacted) return held_.add(record);
+  const auto is_safe = is_queue_ ? batches_.admit(record) : Outcome<bool>(true);
+  if (!is_safe) return unexpected(is_safe.error());
+  return (*is_safe ? of_clients_ : held_).add(record);
+}
+
+std::string MissedMessages::held_warning() const {
+  return fmt::format(
+      "{} has {} of '{}' that you should check before you send any: {}", held_.path,
+      count_of(static_cast<std::size_t>(held_.count), "message"), topic_.here.name,
+      topic_.is_compacted
+          ? "the topic is compacted, so each would replace a newer value, or bring back a deleted key"
+          : "their batches would lack members at the source, or have some twice");
 }
 
 Outcome<void> MissedMessages::save() {
@@ -158,6 +174,7 @@ Outcome<void> MissedMessages::save() {
     if (auto saved = save_up_to(at, end); !saved) return saved;
   }
   if (auto finished = of_clients_.finish(); !finished) return finished;
+  if (auto finished = held_.finish(); !finished) return finished;
   return of_brokers_.finish();
 }
 

@@ -2,6 +2,7 @@
 // that still write. Owned by one run of `mirror create --replace`, whose thread it blocks.
 #pragma once
 
+#include "commands/cluster/resent_batches.h"
 #include "commands/cluster/site_comparison.h"
 #include "commands/connection/offsets.h"
 #include "commands/terminal/files.h"
@@ -28,7 +29,10 @@ class MissedMessages {
   Outcome<void> save();
 
   const ReplacedTopic& topic() const { return topic_; }
-  std::int64_t of_clients() const { return of_clients_.count; }
+  std::int64_t of_clients() const { return of_clients_.count + held_.count; }
+  // So many of those are not safe to send again. The sentence says why, and names their file.
+  std::int64_t held() const { return held_.count; }
+  std::string held_warning() const;
   // These are the jobs of schedules and redrives, dead letters, results and due messages.
   std::int64_t of_brokers() const { return of_brokers_.count; }
   // Of the clients' messages; -1 without one.
@@ -67,7 +71,8 @@ class MissedMessages {
   const bool obeys_delays_;
 
   std::map<std::int32_t, Partition> partitions_;
-  Lines of_clients_, of_brokers_;
+  ResentBatches batches_;
+  Lines of_clients_, held_, of_brokers_;
   std::int64_t newest_ms_ = -1;
   kafka_client::LostOffsets lost_;
 };

@@ -26,6 +26,7 @@ struct SiteState {
   std::vector<kafka_client::Schedule> schedules;
   std::vector<kafka_client::Group> groups;
   std::map<std::string, kafka_client::SettingValues> settings;
+  std::set<std::string> compacted;
 };
 
 coro::Task<SiteState> read_site_state(kafka_client::Client& client, const std::vector<std::string>& topics) {
@@ -39,6 +40,7 @@ coro::Task<SiteState> read_site_state(kafka_client::Client& client, const std::v
   for (const std::string& name : topics) {
     const auto read = co_await kafka_client::read_settings(client, kafka_client::SettingsOf::kTopic, name);
     state.settings[name] = kafka_client::copied_settings(read);
+    if (kafka_client::values_of(read)["cleanup.policy"].contains("compact")) state.compacted.insert(name);
   }
   co_return state;
 }
@@ -224,6 +226,7 @@ Outcome<SiteComparison> compare_sites(Sites sites, const std::string& mirror,
       topic.differences.emplace_back(
           "It was promoted from a copy of the source, so THIS site may be the newer one.");
     topic.settings = here->settings[name];
+    topic.is_compacted = here->compacted.contains(name) || source->compacted.contains(name);
     compare_topic_settings(source->settings[name], topic);
     compare_schedules(*here, *source, topic);
     compare_groups(*here, *source, topic);

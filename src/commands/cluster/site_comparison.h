@@ -32,6 +32,8 @@ struct ReplacedTopic {
   json::array offsets = {};
   // Each is a sentence.
   std::vector<std::string> differences = {};
+  // It is so at either site.
+  bool is_compacted = false;
 };
 
 struct SiteComparison {
