@@ -56,11 +56,13 @@ Outcome<SavedTopic> queue_for_merge(Session& session, const SavedTopic& saved) {
   if (!queue && queue.error().code == ExitCode::kNotFound)
     return failed(ExitCode::kNotFound,
                   fmt::format("the cluster has no queue '{}'; restore it without --merge", saved.name));
-  if (queue && (!metadata::is_queue(queue->settings) || queue->value_of(metadata::kQueueRestoring) == "true"))
+  if (queue &&
+      (has_loading_settings(queue->settings) || queue->value_of(metadata::kQueueRestoring) == "true"))
+    return failed(ExitCode::kRefused, metadata::unfinished_restore_refusal(saved.name));
+  if (queue && !metadata::is_queue(queue->settings))
     return failed(
         ExitCode::kRefused,
-        fmt::format("topic '{0}' is no queue in the cluster; finish its restore if one was interrupted, "
-                    "or run `kontiki queue create {0} --adopt`",
+        fmt::format("topic '{0}' is no queue in the cluster; run `kontiki queue create {0} --adopt`",
                     saved.name));
   return queue;
 }

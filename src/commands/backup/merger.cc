@@ -3,6 +3,7 @@
 #include "cli/notice.h"
 #include "commands/backup/batch_facts.h"
 #include "commands/backup/merge_plan.h"
+#include "commands/backup/merged_records.h"
 #include "commands/backup/record_loader.h"
 #include "commands/records/stored_headers.h"
 #include "commands/terminal/progress.h"
@@ -10,6 +11,7 @@
 #include "commands/terminal/times.h"
 #include "kafka/job_headers.h"
 #include "kafka_client/jobs/letters.h"
+#include "metadata/result_topics.h"
 #include "metadata/settings/queue_restoring.h"
 #include "metadata/settings/queue_rules.h"
 
@@ -81,6 +83,10 @@ class PartMerger {
     std::size_t present = 0;
     std::size_t merged_before = 0;
     std::size_t repeats = 0;
+    // These jobs are sent too, but their ttl has run out.
+    std::size_t expired = 0;
+    // So many added letters may have been redriven since the backup.
+    std::size_t in_doubt = 0;
   };
 
   PartMerger(Io& io, Session& session, const BackupReader& reader, MergePlan& plan,
@@ -96,10 +102,12 @@ class PartMerger {
                     part.target.value_of("key.partitioner") != part.saved.value_of("key.partitioner")),
         batches_(has_jobs_ ? plan.batches.get() : nullptr),
         merged_lines_(has_jobs_ ? plan.mark.jobs : plan.mark.letters),
+        records_(part.target, wall_clock_ms()),
         loader_(session, part.target.name, batch_form_of(part.target, part.saved.codec)) {}
 
-  // Without `writes` it only counts, and so checks the file.
+  // Without `writes` it only counts, and so checks the file. Such a run comes first.
   Outcome<Counts> run(bool writes) {
+    counts_ = {};
     const std::size_t passes = writes && batches_ != nullptr ? batches_->passes() : 1;
     for (pass_ = 0; pass_ < passes; ++pass_)
       if (const auto read = run_pass(writes); !read) return unexpected(read.error());
@@ -107,7 +115,7 @@ class PartMerger {
     if (writes && line_ > merged_lines_ && (counts_.added > 0 || (has_jobs_ && plan_.has_copies)))
       if (const auto marked = flush_and_mark(); !marked) return unexpected(marked.error());
     counts_.repeats = loader_.repeats();
-    counts_.added -= counts_.repeats;
+    counts_.added -= counts_.repeats + counts_.expired;
     return counts_;
   }
 
@@ -117,11 +125,19 @@ class PartMerger {
     line_ = 0;
     return reader_.read_records(part_.saved, [&](const RecordView& record) -> Outcome<bool> {
       progress.show(static_cast<std::uint64_t>(++line_));
+      if (!writes) records_.note(line_, record);
       const auto state = part_.states.unfinished(record);
       const MergedBatches::Decision* decision = batches_ == nullptr ? nullptr : batches_->decision_for(line_);
       if (!state || (writes && pass_ != (decision == nullptr ? 0 : decision->pass))) return true;
-      if (!count_if_lacking(record, decision) || !writes) return true;
-      auto done = add(record, *state, decision);
+      if (!count_if_lacking(record, decision)) return true;
+      RecordView timed = record;
+      std::string due;
+      drop_times_of_letter(timed, part_.target);
+      if (has_jobs_) keep_due_time(timed, *state, is_ordered_, due);
+      if (records_.has_expired(timed)) ++counts_.expired;
+      if (!has_jobs_ && !would_have_result(record)) ++counts_.in_doubt;
+      if (!writes) return true;
+      auto done = add(std::move(timed), decision);
       if (done && counts_.added % kMergedBetweenMarks == 0) done = flush_and_mark();
       if (!done) return unexpected(done.error());
       return true;
@@ -139,14 +155,19 @@ class PartMerger {
     return !is_present && is_new;
   }
 
-  Outcome<void> add(RecordView record, const kafka::UnfinishedRun& state,
-                    const MergedBatches::Decision* decision) {
-    std::string place, due, token, returned;
-    drop_times_of_letter(record, part_.target);
+  // Whether the queue would still have a result under the letter's id, if a redrive had succeeded.
+  bool would_have_result(const RecordView& letter) const {
+    const std::int64_t kept_ms = std::min(metadata::results_ms_of(plan_.jobs.saved.settings),
+                                          metadata::results_ms_of(plan_.jobs.target.settings));
+    return kept_ms > 0 && letter.timestamp_ms > wall_clock_ms() - kept_ms && PresentJobs::has_id(letter);
+  }
+
+  Outcome<void> add(RecordView record, const MergedBatches::Decision* decision) {
+    std::string place, ttl, token, returned;
+    records_.fit(line_, record, ttl);
     if (has_jobs_) {
       place = plan_.present.first_place_of(record);
       set_first_place(record, part_.target.name, place);
-      keep_due_time(record, state, is_ordered_, due);
       if (decision != nullptr) mark_as_returned(record, decision->place, returned);
       // A batch of a killed run may arrive after the next run has read the queue.
       token = fmt::format("merge/{}/{}/{}", plan_.mark.round, plan_.mark.backup, line_);
@@ -175,6 +196,7 @@ class PartMerger {
   const MergedBatches* const batches_;
   // It lies in the plan's mark.
   std::int64_t& merged_lines_;
+  MergedRecords records_;
   RecordLoader loader_;
   std::size_t pass_ = 0;
   std::int64_t line_ = 0;
@@ -194,6 +216,8 @@ void print_merge(Io& io, const RestoreOptions& options, const Manifest& manifest
                                {"present", present},
                                {"merged_before", before},
                                {"repeats", options.is_dry_run ? json::value() : json::value(jobs.repeats)},
+                               {"expired", jobs.expired},
+                               {"letters_in_doubt", letters.in_doubt},
                                {"members_without_batch", strays.members},
                                {"followers_without_batch", strays.followers},
                                {"lacks", lacks_json(manifest.lacks)}});
@@ -202,6 +226,14 @@ void print_merge(Io& io, const RestoreOptions& options, const Manifest& manifest
              options.is_dry_run ? "; nothing was changed" : "");
   if (present > 0) fmt::print(io.out, "left out {} that the queue has, or has accepted\n", present);
   if (jobs.repeats > 0) fmt::print(io.out, "left out {} whose unique id is taken\n", jobs.repeats);
+  if (jobs.expired > 0)
+    fmt::print(io.out, "the ttl of {} has run out; those expire, and do not run\n",
+               count_of(jobs.expired, "further job"));
+  if (letters.in_doubt > 0)
+    fmt::print(io.out,
+               "no stored result tells whether {} succeeded in a redrive since the backup; --without-letters "
+               "leaves all letters out\n",
+               count_of(letters.in_doubt, "dead letter"));
   if (before > 0)
     fmt::print(io.out,
                "left out {} because this backup was merged before; after another purge, add --again\n",
@@ -230,14 +262,17 @@ Outcome<void> merge_queue(Io& io, Session& session, const RestoreOptions& option
         io.err,
         "kontiki: the backup has no messages of this queue; it was empty, or the backup was made without --records\n");
   PartMerger::Counts jobs, letters;
+  PartMerger job_merger(io, session, reader, *plan, plan->jobs);
+  std::optional<PartMerger> letter_merger;
+  if (of_letters) letter_merger.emplace(io, session, reader, *plan, *of_letters);
   const auto merge_parts = [&](bool writes) -> Outcome<void> {
-    auto counts = PartMerger(io, session, reader, *plan, plan->jobs).run(writes);
+    auto counts = job_merger.run(writes);
     if (!counts) return unexpected(counts.error());
     jobs = *counts;
     if (auto dropped = writes ? drop_stale_letters(session, *plan) : Outcome<void>{}; !dropped)
       return dropped;
     if (!of_letters) return {};
-    counts = PartMerger(io, session, reader, *plan, *of_letters).run(writes);
+    counts = letter_merger->run(writes);
     if (!counts) return unexpected(counts.error());
     letters = *counts;
     return {};

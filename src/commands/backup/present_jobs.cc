@@ -102,10 +102,12 @@ void PresentJobs::add_result(const RecordView& result, const kafka::ResultJob& j
   };
   add_at(kafka::first_place(queue_, job.partition, job.offset));
   if (const auto first = first_place_in(result, queue_)) add_at(std::string(*first));
+  if (result.key) result_times_.emplace_back(std::hash<std::string_view>()(*result.key), job.timestamp_ms);
 }
 
 void PresentJobs::seal() {
   std::ranges::sort(results_);
+  std::ranges::sort(result_times_);
   std::ranges::sort(open_);
   std::ranges::sort(accepted_);
   is_sealed_ = true;
@@ -115,6 +117,17 @@ void PresentJobs::seal() {
 bool PresentJobs::has_result(const RecordView& job) const {
   const std::string place = in_its_queue(kafka::first_place(queue_, job.partition, job.offset), true);
   return std::ranges::binary_search(results_, print_of_result(place, job_id_in(job), job.timestamp_ms));
+}
+
+bool PresentJobs::has_id(const RecordView& record) {
+  return !job_id_in(record).empty();
+}
+
+// A redrive gives its job the current time. The result of an older job with the same id says nothing about the letter.
+bool PresentJobs::has_later_result(const RecordView& letter) const {
+  const std::size_t id = std::hash<std::string_view>()(job_id_in(letter));
+  const auto later = std::ranges::lower_bound(result_times_, std::pair(id, letter.timestamp_ms));
+  return has_id(letter) && later != result_times_.end() && later->first == id;
 }
 
 bool PresentJobs::was_redriven(const RecordView& record) const {
@@ -137,7 +150,8 @@ std::optional<PresentJobs::DeadFollower> PresentJobs::dead_follower(const Record
 
 bool PresentJobs::has_letter(const RecordView& record, const kafka::DeadLetter& letter) const {
   CHECK(is_sealed_);
-  return std::ranges::binary_search(open_, print_of_letter(record, letter)) || was_redriven(record);
+  return std::ranges::binary_search(open_, print_of_letter(record, letter)) || was_redriven(record) ||
+         (letter.group == queue_ && has_later_result(record));
 }
 
 }  // namespace kontiki::commands

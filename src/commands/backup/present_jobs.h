@@ -1,7 +1,8 @@
 // PresentJobs: the jobs and letters of a backup that a queue in the cluster still has. A job is known by its first place and
 // its content, wherever it lies now. Pure; owned by one `kontiki restore --merge`.
 //
-// It takes 16 bytes for each record of the queue, each open letter and each result, and a map entry for each redriven job.
+// It takes 16 bytes for each record of the queue, each open letter and each result, 16 more for a result with
+// an id, and a map entry for each redriven job.
 #pragma once
 
 #include "base/uuid.h"
@@ -46,6 +47,7 @@ class PresentJobs {
   std::string first_place_of(const RecordView& job) const;
   std::optional<DeadFollower> dead_follower(const RecordView& job) const;
 
+  static bool has_id(const RecordView& record);
   bool is_made_anew() const { return earlier_id_.has_value(); }
   // The members and followers at these offsets of the queue have an open letter.
   const std::set<std::int64_t>& batch_jobs_with_letters() const { return batch_jobs_with_letters_; }
@@ -60,12 +62,15 @@ class PresentJobs {
   Print print_of_letter(const RecordView& record, const kafka::DeadLetter& letter) const;
   void add(std::vector<Print>& into, const RecordView& record, Print print);
   bool has_result(const RecordView& job) const;
+  bool has_later_result(const RecordView& letter) const;
   bool was_redriven(const RecordView& record) const;
 
   const std::string queue_;
   const std::optional<Uuid> earlier_id_;
-  // Invariant: all three are sorted once is_sealed_.
+  // Invariant: all four are sorted once is_sealed_.
   std::vector<Print> open_, accepted_, results_;
+  // This has the hash of the id and the timestamp of each job with a result.
+  std::vector<std::pair<std::size_t, std::int64_t>> result_times_;
   // A redriven job does not name its earlier place. So this has the highest count of redrives for each id and content.
   std::map<Print, std::int64_t> redrives_;
   std::map<Print, DeadFollower> dead_followers_;

@@ -176,6 +176,10 @@ void add_restore_command(Syntax kontiki) {
       .boolean("--again", options.merges_again, "merge a backup that was merged before, after another purge")
       .needs(merge);
   command
+      .boolean("--without-letters", options.is_only_named,
+               "merge only the jobs, since a purge deletes no dead letter")
+      .needs(merge);
+  command
       .name("--as NAME", options.new_name,
             "give the topic or queue this name, and restore it beside the original")
       .needs(topics)

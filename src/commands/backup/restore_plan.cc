@@ -1,6 +1,5 @@
 #include "commands/backup/restore_plan.h"
 
-#include "base/limits.h"
 #include "metadata/settings/queue_restoring.h"
 #include "metadata/settings/topic_configs.h"
 #include "metadata/tiering.h"
@@ -8,20 +7,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 
 namespace kontiki::commands {
 
-NamedValues loading_settings() {
-  return {
-      {"cleanup.policy", "delete"},   {"retention.ms", "-1"},
-      {"retention.bytes", "-1"},      {"max.message.bytes", std::to_string(limits::kRequestBytesMax)},
-      {kTimestampType, "CreateTime"}, {"message.timestamp.after.max.ms", std::to_string(Syntax::kLongMax)}};
-}
-
 NamedValues first_settings(const SavedTopic& topic, const RestorePlan& plan, bool keeps_append_times) {
   const SettingValues& defaults = plan.defaults;
-  NamedValues settings = loading_settings();
+  NamedValues settings(metadata::loading_configs().begin(), metadata::loading_configs().end());
   if (keeps_append_times) {
     std::erase_if(settings, [](const auto& one) { return one.first == kTimestampType; });
     settings.emplace_back(kTimestampType, kAppendTime);
@@ -39,28 +30,11 @@ NamedValues first_settings(const SavedTopic& topic, const RestorePlan& plan, boo
   return settings;
 }
 
-bool has_loading_settings(const SettingValues& values) {
-  const bool is_restoring = metadata::topic_config_value(values, metadata::kQueueRestoring) == "true";
-  return std::ranges::all_of(loading_settings(), [&](const auto& one) {
-    if (is_restoring && one.first == kTimestampType) return true;
-    const auto found = values.find(one.first);
-    return found != values.end() && found->second == one.second;
-  });
-}
-
 std::string restore_mark(const Manifest& manifest) {
   RecordTally all;
   for (const SavedTopic& topic : manifest.topics)
     all.add(fmt::format("{} {} ", topic.name, topic.records.crc));
   return std::to_string(Syntax::kLongMax - 1 - all.crc);
-}
-
-bool has_restore_mark(const SettingValues& values) {
-  const auto found = values.find(kRestoreMarkSetting);
-  if (found == values.end()) return false;
-  std::int64_t mark = 0;
-  std::from_chars(found->second.data(), found->second.data() + found->second.size(), mark);
-  return mark < Syntax::kLongMax && mark >= Syntax::kLongMax - 1 - UINT32_MAX;
 }
 
 Outcome<void> check_chosen_topics(const RestoreOptions& options, const Manifest& manifest) {

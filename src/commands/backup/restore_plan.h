@@ -9,6 +9,7 @@
 #include "commands/backup/restored_ranks.h"
 #include "commands/backup/saved_schemas.h"
 #include "commands/common/common_flags.h"
+#include "metadata/settings/unfinished_restore.h"
 
 #include <cstdint>
 #include <map>
@@ -43,16 +44,15 @@ struct RestoreOptions {
 inline constexpr const char* kTimestampType = "message.timestamp.type";
 inline constexpr const char* kAppendTime = "LogAppendTime";
 
-// While the records are loaded, a topic accepts every one of them unchanged and deletes none.
-NamedValues loading_settings();
-// Those, and the topic's compression.type and tiering, which apply to the records as they come.
+using metadata::has_loading_settings;
+using metadata::has_restore_mark;
+using metadata::kRestoreMarkSetting;
+
+// The loading settings, and the topic's compression.type and tiering, which apply to the records as they come.
 // With `keeps_append_times`, the brokers mark the time of each batch as LogAppendTime.
 NamedValues first_settings(const SavedTopic& topic, const RestorePlan& plan, bool keeps_append_times);
-bool has_loading_settings(const SettingValues& values);
-// The mark is a huge value of this setting, which has no effect. It differs from backup to backup.
-inline constexpr const char* kRestoreMarkSetting = "flush.ms";
+// The mark differs from backup to backup.
 std::string restore_mark(const Manifest& manifest);
-bool has_restore_mark(const SettingValues& values);
 
 struct RestorePlan {
   const BackupReader& reader;

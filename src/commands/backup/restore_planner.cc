@@ -155,6 +155,7 @@ class RestorePlanner {
     if (!keeps_times) return unexpected(keeps_times.error());
     for (SavedTopic& topic : topics_) {
       topic.settings.erase(std::string(metadata::kQueueMerged));
+      if (has_restore_mark(topic.settings)) topic.settings.erase(kRestoreMarkSetting);
       if (const auto refusal = metadata::check_replica_configs(
               topic.inherited, static_cast<std::size_t>(topic.replication_factor))) {
         cli::print_notice(io_.err, "kontiki: topic '{}' does not get a default of its old brokers: {}\n",

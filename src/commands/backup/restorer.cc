@@ -375,7 +375,7 @@ class Restore {
 
   SettingChanges final_settings(const SavedTopic& topic) {
     SettingChanges changes;
-    for (const auto& [name, value] : loading_settings()) changes[name] = std::nullopt;
+    for (const auto& [name, value] : metadata::loading_configs()) changes[name] = std::nullopt;
     if (plan_.deep_queues.contains(topic.name))
       for (const auto& [name, value] : holding_settings()) changes[name] = std::nullopt;
     if (plan_.with_append_times.contains(topic.name))

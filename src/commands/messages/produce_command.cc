@@ -18,6 +18,7 @@
 #include "commands/terminal/table.h"
 #include "kafka/job_headers.h"
 #include "kafka_client/jobs/queues.h"
+#include "kafka_client/jobs/unfinished_restore.h"
 #include "records/json_record.h"
 
 #include <fmt/format.h>
@@ -173,11 +174,13 @@ Outcome<metadata::QueueRules> rules_for_flag(Io& io, const ProduceOptions& optio
   Session& session = **connected;
   const auto queue = session.wait(kafka_client::find_queue(session.client(), options.topic));
   if (!queue && queue.error().code != coro::Code::kNoTopic) return unexpected(session.failure(queue.error()));
-  if (!queue)
-    return failed(ExitCode::kUsage,
-                  fmt::format("{1} needs a queue, and '{0}' is none; see `kontiki queue create {0} --adopt`",
-                              options.topic, flag));
-  return queue->rules;
+  if (queue) return queue->rules;
+  const auto restored = session.run(
+      kafka_client::refuse_unfinished_restore(session.client(), options.topic, coro::Code::kBadRequest));
+  if (!restored) return failed(ExitCode::kUsage, restored.error().message);
+  return failed(ExitCode::kUsage,
+                fmt::format("{1} needs a queue, and '{0}' is none; see `kontiki queue create {0} --adopt`",
+                            options.topic, flag));
 }
 
 Outcome<void> check_topic_has_priorities(Io& io, const ProduceOptions& options) {

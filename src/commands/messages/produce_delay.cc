@@ -6,6 +6,7 @@
 #include "kafka_client/jobs/queues.h"
 #include "kafka_client/settings.h"
 #include "metadata/settings/topic_configs.h"
+#include "metadata/settings/unfinished_restore.h"
 #include "model/time_headers.h"
 
 #include <fmt/format.h>
@@ -47,6 +48,8 @@ Outcome<void> check_topic_delays(Io& io, const ProduceOptions& options) {
            (setting.name == metadata::kQueueEnable && setting.value == "true");
   });
   if (delays) return {};
+  if (metadata::has_loading_settings(kafka_client::values_of(*settings)))
+    return failed(ExitCode::kUsage, metadata::unfinished_restore_refusal(options.topic));
   return failed(ExitCode::kUsage,
                 fmt::format("--delay needs a queue, or a topic with delivery.topic, and '{0}' is neither; "
                             "`kontiki queue create {0} --adopt` makes it a queue",

@@ -2,6 +2,7 @@
 
 #include "cli/units.h"
 #include "gateway/cluster/clients.h"
+#include "metadata/settings/unfinished_restore.h"
 #include "model/time_headers.h"
 
 #include <fmt/format.h>
@@ -36,6 +37,8 @@ Task<Delay> delay_of(Call& call, const std::string& topic) {
   if (!settings)
     co_await refuse(Code::kUnavailable,
                     fmt::format("This broker does not know the topic '{}' yet. Try again.", topic));
+  if (!settings->queue.rules && metadata::has_loading_settings(applied.configs))
+    co_await refuse(Code::kBadRequest, metadata::unfinished_restore_refusal(topic));
   if (!settings->queue.rules && settings->queue.delivery_topic.empty())
     co_await refuse(Code::kBadRequest,
                     fmt::format("delay needs a queue, or a topic with delivery.topic, and '{}' is neither. "

@@ -6,6 +6,7 @@
 #include "metadata/names.h"
 #include "metadata/settings/queue_configs.h"
 #include "metadata/settings/topic_configs.h"
+#include "metadata/settings/unfinished_restore.h"
 
 #include <fmt/format.h>
 
@@ -67,6 +68,8 @@ Task<Queue> queue_or_letters_named(Client& client, std::string name) {
   Queue queue{.name = name, .configs = std::move(applied.configs), .topic = described.value_or(nullptr)};
   if (!applied.is_described_by(queue.topic)) queue.topic = co_await client.current_topic(name);
   const auto& rules = applied.settings->queue.rules;
+  if (!rules && metadata::has_loading_settings(queue.configs))
+    co_await fault(Fault::kQueueDoesNotExist, metadata::unfinished_restore_refusal(name));
   if (!rules && queue.setting(metadata::kTakesDeadLetters) != "true")
     co_await fault(
         Fault::kQueueDoesNotExist,

@@ -1,6 +1,7 @@
 // Finds, creates and changes queues.
 #include "kafka_client/jobs/queues.h"
 
+#include "kafka_client/jobs/unfinished_restore.h"
 #include "kafka_client/offsets.h"
 #include "metadata/names.h"
 #include "metadata/settings/queue_configs.h"
@@ -137,6 +138,8 @@ Task<> refuse_existing(Client& client, const std::string& name, bool adopts) {
   const auto finding = find_queue(client, name);
   const auto found = co_await attempt(finding);
   if (found) co_await refuse(Code::kTopicExists, fmt::format("The queue '{}' exists already.", name));
+  // The topic does not know yet which of its jobs are finished, so an adoption would run all again.
+  co_await refuse_unfinished_restore(client, name, Code::kTopicExists);
   if (!adopts)
     co_await refuse(
         Code::kTopicExists,
@@ -209,6 +212,7 @@ Task<Queue> find_queue(Client& client, const std::string& name) {
   const TopicRef found = co_await std::move(topic);
   const std::vector<TopicRef> topics(1, found);
   RulesByTopic rules = co_await rules_at(client, client.home(), topics);
+  if (rules.empty()) co_await refuse_unfinished_restore(client, name, Code::kNoTopic);
   if (rules.empty())
     co_await refuse(
         Code::kNoTopic,

@@ -7,6 +7,7 @@
 #include "broker/cluster/health/finding_traits.h"
 #include "broker/cluster/health/joint_advice.h"
 #include "broker/cluster/health/status_board.h"
+#include "broker/cluster/health/unfinished_restores.h"
 #include "broker/cluster/health/zone_risks.h"
 #include "metadata/names.h"
 #include "metadata/recovery.h"
@@ -97,6 +98,7 @@ class HealthJudge {
       return judge_only_itself();
     } else {
       judge_brokers();
+      if (auto restore = unfinished_restores(view_.cluster)) add_finding(found_, std::move(*restore));
       judge_links();
       judge_metadata();
       for (ReportedFinding& risk : zone_risks(view_.cluster, view_.voters, heals_))
