@@ -7,6 +7,7 @@
 #include "cli/units.h"
 #include "kafka_client/dialer.h"
 #include "local_client/local_broker.h"
+#include "model/era.h"
 #include "posix/side_thread.h"
 #include "server/thread_priority.h"
 
@@ -73,6 +74,8 @@ BackupWatch::BackupWatch(const bucket::BackupSchedule& schedule, bucket::RunBack
 bucket::BackupStatus BackupWatch::exchange(const bucket::BackupRole& role) {
   const std::scoped_lock lock(mutex_);
   role_ = role;
+  role_.may_be_copy = broker_.options().accept_old_copy;
+  if (!role.cluster_id.empty()) role_.era = era_of(broker_.controller().replica().term());
   return status_;
 }
 

@@ -77,6 +77,17 @@ Outcome<std::unique_ptr<BackupWriter>> open_backup_writer(Session& session, Back
   return BackupWriter::plain(place);
 }
 
+// A broker lists only the topics that the user may describe. It refuses a name that no rule covers, even of no topic.
+void warn_of_hidden_topics(Io& io, Session& session) {
+  const std::string probe = "kontiki-backup-probe";
+  const auto described = session.wait(session.client().current_topic(probe));
+  if (described || described.error().code != coro::Code::kForbidden) return;
+  cli::print_notice(
+      io.err,
+      "kontiki: this user may not describe every topic, and the backup lacks those that it cannot "
+      "see; allow it `read,describe-configs --topic '*'`, or choose topics with --topic\n");
+}
+
 Outcome<void> run_backup(Io& io, Session& session, const BackupOptions& options) {
   const auto store = BackupStore::open(options.place, options.access);
   if (!store) return unexpected(store.error());
@@ -87,6 +98,7 @@ Outcome<void> run_backup(Io& io, Session& session, const BackupOptions& options)
   const auto schemas = save_cluster(job, options.with_records, options.is_only_named);
   if (!schemas) return unexpected(schemas.error());
   print_backup(io, options, job, *schemas);
+  if (options.topics.empty()) warn_of_hidden_topics(io, session);
   if (job.manifest.lacks.empty()) return {};
   for (const BackupLack& lack : job.manifest.lacks)
     cli::print_notice(io.err, "kontiki: {}\n", printable(lack.message));

@@ -49,6 +49,18 @@ class FolderStore final : public BackupStore {
     return names;
   }
 
+  Outcome<std::vector<std::string>> files(const std::string& folder) override {
+    std::vector<std::string> names;
+    std::error_code error;
+    const std::string path = address_of(folder);
+    for (std::filesystem::recursive_directory_iterator at(path, error), end; !error && at != end;
+         at.increment(error))
+      if (std::error_code gone; at->is_regular_file(gone))
+        names.push_back(folder + at->path().string().substr(path.size()));
+    if (error && error != std::errc::no_such_file_or_directory) return cannot("list", folder, error);
+    return names;
+  }
+
   Outcome<void> remove_folder(const std::string& name) override {
     std::error_code error;
     std::filesystem::remove(address_of(name + "/" + kManifestFile), error);
@@ -85,10 +97,13 @@ class BucketStore final : public BackupStore {
   }
   Outcome<std::string> get(const std::string& name) override { return bucket_.get(name); }
   Outcome<std::vector<std::string>> folders() override { return bucket_.folders(); }
+  Outcome<std::vector<std::string>> files(const std::string& folder) override {
+    return bucket_.objects(folder + "/");
+  }
 
   Outcome<void> remove_folder(const std::string& name) override {
     if (auto removed = bucket_.remove(name + "/" + kManifestFile); !removed) return removed;
-    const auto objects = bucket_.objects(name + "/");
+    const auto objects = files(name);
     if (!objects) return unexpected(objects.error());
     for (const std::string& object : *objects) {
       // No backup writes another name, and a URL might give it another meaning.

@@ -30,6 +30,8 @@ class BackupStore {
   virtual Outcome<std::string> get(const std::string& name) = 0;
   // The names of the folders directly below the place.
   virtual Outcome<std::vector<std::string>> folders() = 0;
+  // The files at any depth below one of those. Each name begins with the folder's.
+  virtual Outcome<std::vector<std::string>> files(const std::string& folder) = 0;
   // The manifest goes first, so a backup that is deleted in part counts as unfinished.
   virtual Outcome<void> remove_folder(const std::string& name) = 0;
 };

@@ -33,7 +33,7 @@ class BackupScheduler {
 
   void step() {
     bucket::BackupRole role = host_.role();
-    if (role.is_leader != role_.is_leader) {
+    if (role.is_leader != role_.is_leader || role.era != role_.era) {
       status_.is_of_leader = false;
       backup_failure_.clear();
       next_listing_ = {};
@@ -112,7 +112,8 @@ class BackupScheduler {
       if (!store_->key_source().empty())
         log(LogLevel::kInfo, "backups use the keys of {}", store_->key_source());
     }
-    const std::string folder = fmt::format("probe-{}-{}", role_.cluster_id, host_.broker),
+    const std::string era = role_.era == 0 ? "" : fmt::format(".{}", role_.era);
+    const std::string folder = fmt::format("probe-{}{}-{}", role_.cluster_id, era, host_.broker),
                       file = folder + "/probe";
     if (auto written = store_->put(file, folder); !written) return written;
     const auto read = store_->get(file);
@@ -140,8 +141,9 @@ class BackupScheduler {
     if (listed) {
       manifest_failure_.clear();
       for (const ListedBackup& one : *listed)
-        if (!one.refusal.empty()) manifest_failure_ = one.refusal;
-      own_ = own_backups(std::move(*listed), wall_clock_ms());
+        if (!one.trouble.empty()) manifest_failure_ = one.trouble;
+      // An earlier copy of the same folder has had the same era.
+      own_ = own_backups(std::move(*listed), role_.era, role_.may_be_copy ? started_ms_ : 0, wall_clock_ms());
       judge_newest();
     }
     report();
@@ -166,7 +168,12 @@ class BackupScheduler {
 
   Outcome<void> remove_outdated(const std::string& made) {
     if (!list()) return {};
-    for (const std::string& name : outdated_backups(own_, made, schedule_.keep, wall_clock_ms())) {
+    const auto outdated = outdated_backups(own_, made, schedule_.keep, wall_clock_ms());
+    if (role_.may_be_copy && !outdated.empty()) {
+      log(LogLevel::kWarning, "This broker deletes no old backup until it starts without --accept-old-copy.");
+      return {};
+    }
+    for (const std::string& name : outdated) {
       if (auto removed = store_->remove_folder(name); !removed) return removed;
       log(LogLevel::kInfo, "deleted the old backup {}", store_->address_of(name));
     }
@@ -174,7 +181,7 @@ class BackupScheduler {
   }
 
   void back_up() {
-    const std::string name = new_backup_name(role_.cluster_id, wall_clock_ms());
+    const std::string name = new_backup_name(role_.cluster_id, wall_clock_ms(), role_.era);
     const auto next_whole = after(std::chrono::milliseconds(schedule_.every_ms / 2));
     const auto lacks = save(name);
     const bool is_whole = lacks && lacks->empty();
@@ -194,6 +201,8 @@ class BackupScheduler {
 
   const bucket::BackupSchedule& schedule_;
   const bucket::BackupHost& host_;
+  // The name of a backup has whole seconds.
+  const std::int64_t started_ms_ = wall_clock_ms() / 1000 * 1000;
   const OpenFile null_{std::fopen("/dev/null", "we")};
   // The broker may post to its loop at any time, so it stays for the life of the process.
   const std::unique_ptr<Session> session_;
