@@ -1,5 +1,6 @@
 """The chart, the Compose file and the checklist for production turn the brokers' backups on. It needs only helm."""
 import os
+import re
 import shutil
 import unittest
 from pathlib import Path
@@ -15,13 +16,16 @@ CHART = ROOT / "packaging/chart"
 
 class Backups(DeployTest):
     def test_the_chart_gives_the_place_to_the_brokers_and_the_keys_to_the_toolbox(self):
-        values = self.write("values.yaml", printed("reference/backups.md", "yaml"))
+        keys = re.findall("```yaml\n(.*?)```", (ROOT / "docs/run/kubernetes.md").read_text(), re.S)[1]
+        values = self.write("values.yaml", keys + printed("reference/backups.md", "yaml"))
         made = {one["kind"]: one for one in yaml.safe_load_all(run(
             conda_tool("helm"), "template", "kontiki", CHART, "-f", values, "--set", "toolbox.enabled=true")) if one}
         self.assertIn("eks.amazonaws.com/role-arn", made["ServiceAccount"]["metadata"]["annotations"])
         for pod in made["StatefulSet"]["spec"]["template"]["spec"], made["Pod"]["spec"]:
             self.assertEqual(pod["serviceAccountName"], made["ServiceAccount"]["metadata"]["name"])
             self.assertIn({"name": "AWS_REGION", "value": "eu-west-1"}, pod["containers"][0]["env"])
+            secret = {"secretKeyRef": {"name": "bucket", "key": "key"}}
+            self.assertIn({"name": "AWS_SECRET_ACCESS_KEY", "valueFrom": secret}, pod["containers"][0]["env"])
         settings = yaml.safe_load(made["ConfigMap"]["data"]["kontiki.yaml"])
         self.assertEqual(settings["backup-to"], "s3://my-bucket/kontiki")
 

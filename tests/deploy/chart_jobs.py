@@ -11,7 +11,7 @@ from _deploy import ROOT, DeployTest, attempt, run
 from _kubernetes import CHART, KubernetesTest
 from _cluster import HANG_SECONDS, KONTIKI, wait_until
 
-PRODUCTION, BACKUP, KEDA = re.findall("```yaml\n(.*?)```", (ROOT / "docs/run/kubernetes.md").read_text(), re.S)
+PRODUCTION, _, BACKUP, KEDA = re.findall("```yaml\n(.*?)```", (ROOT / "docs/run/kubernetes.md").read_text(), re.S)
 EXTRAS = """
 userId: 1000650000
 extraVolumes: [{name: more, secret: {secretName: more}}]
