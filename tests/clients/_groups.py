@@ -1,6 +1,8 @@
 """Scenarios: consumer groups, in their own words: a member is an adapter that joined."""
 import time
 
+from _gaps import skip_offsets
+from _metrics import series
 from _run import PARTITIONS, equal, scenario
 
 JOIN_SECONDS = 40
@@ -258,3 +260,22 @@ def group_broker_killed(run):
             member.call("commit")  # a commit that a broker's death made fail is not repeated by every client
         member.call("leave")
     check_resumes(run, group, topic, range(number, number + 50))
+
+
+@scenario("gap_at_end", "Records", "a gap of offsets at the end, as after a restore: no message, and no busy loop", quick=True)
+def gap_at_end(run):
+    def fetches():
+        return series(run.brokers, "kontiki_requests_total")['api="Fetch"']
+    topic = run.topic(partitions=1)
+    run.produce_ids(topic, range(3))
+    member = join(run, run.name("group"), topic, session_ms=LONG_SESSION_MS, reset="earliest")
+    wait_read([member], range(3))
+    skip_offsets(run.brokers, topic)
+    before, began = fetches(), time.monotonic()
+    time.sleep(2)
+    rate = (fetches() - before) / (time.monotonic() - began)
+    assert rate < 50, f"{rate:.0f} fetches in a second"
+    run.produce_ids(topic, [3])
+    wait_read([member], range(4))
+    equal(read_ids([member]), [0, 1, 2, 3], "what is read")
+    member.call("leave")

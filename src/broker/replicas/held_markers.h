@@ -1,5 +1,5 @@
-// Kafka consumers pass what held segments lack by means of transaction markers, which every client skips. A pure
-// function of a read and the partition's state.
+// Kafka consumers pass what held segments lack by means of transaction markers. A pure function of a read and the
+// partition's state. api/records/gap_endings.h serves the clients that do not skip markers.
 #pragma once
 
 #include "broker/log/cursor.h"

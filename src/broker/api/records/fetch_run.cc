@@ -1,6 +1,7 @@
 #include "broker/api/records/fetch_run.h"
 
 #include "broker/api/records/answer_budget.h"
+#include "broker/api/records/gap_endings.h"
 #include "broker/api/records/nearest_replica.h"
 #include "broker/api/run_table.h"
 #include "broker/cluster/cluster_view.h"
@@ -189,6 +190,8 @@ void FetchRun::returned(std::unique_ptr<FetchPass> pass) {
 }
 
 void FetchRun::read_returned() {
+  if (version_ < kFetchSkipsMarkersSince)
+    for (FetchRead& read : reads_) withhold_gap_marker(read.answer);
   bytes_ = 0;
   for (const FetchRead& read : reads_) bytes_ += read.answer.bytes;
   if (bytes_ != 0 && put_first_if_passed_over(reads_)) {
@@ -296,6 +299,7 @@ void FetchRun::finish() {
     if (is_gap) read.answer = refusal(read.want.partition, kafka::ErrorCode::kNotLeaderOrFollower);
     if (read.answer.is_downloading && bytes_ == 0)
       read.answer = refusal(read.want.partition, kafka::ErrorCode::kKafkaStorageError);
+    if (version_ < kFetchSkipsMarkersSince) end_gap(read.answer, Offset(read.want.fetch_offset), version_);
     places_[read.place].answer = std::move(read.answer);
   }
   FetchSession* session = session_id_ == 0 ? nullptr : shard_.sessions().find(session_id_);
