@@ -16,6 +16,7 @@
 #include "broker/cluster/links/link_probe.h"
 #include "broker/cluster/links/link_watch.h"
 #include "broker/cluster/links/roll_call.h"
+#include "broker/cluster/log_start_call.h"
 #include "broker/cluster/orphaned_transactions.h"
 #include "broker/cluster/participants.h"
 #include "broker/cluster/placement/hand_over_call.h"
@@ -63,6 +64,7 @@ void answer_peer_call(ShardContext& at, const Slice& request, PeerReply reply) {
       &answer_if_it_is<LevelCall>,
       &answer_if_it_is<FollowerOfferCall>,
       &answer_if_it_is<SendCommitsCall>,
+      &answer_if_it_is<LogStartCall>,
       &answer_if_it_is<CompactedCall>,
       &answer_if_it_is<BacklogsCall>,
       &answer_if_it_is<ReportCall>,

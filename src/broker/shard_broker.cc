@@ -8,6 +8,7 @@
 #include "broker/cluster/controller.h"
 #include "broker/cluster/entry_copies_call.h"
 #include "broker/cluster/links/link_watch.h"
+#include "broker/cluster/log_start_call.h"
 #include "broker/cluster/orphaned_transactions.h"
 #include "broker/cluster/participants.h"
 #include "broker/cluster/placement/elections.h"
@@ -84,6 +85,11 @@ void ShardBroker::ask_participants(const ParticipantQuestion& question, const st
 void ShardBroker::ask_compacted(const multiraft::Replica& replica,
                                 std::move_only_function<void(Offset)> done) {
   ask_replicas_compacted(*this, replica, std::move(done));
+}
+
+void ShardBroker::ask_log_starts(const std::set<TopicPartition>& partitions,
+                                 std::function<void(const LogStarts&)> done) {
+  ask_leaders_for_starts(*this, partitions, std::move(done));
 }
 
 void ShardBroker::wake_fetches(std::size_t number, std::vector<std::uint64_t> fetches) {

@@ -35,6 +35,7 @@ void Coordinator::start_serving(std::int64_t now_ms) {
   // The time of the next look for expired offsets outlasts a lead.
   next_expiry_ms_ =
       std::min(std::max(next_expiry_ms_, now_ms + 1), now_ms + config_.retention_check_interval_ms);
+  if (lets_offsets_linger()) next_eviction_ms_ = now_ms + 1;
   for (const auto& [name, group] : groups_.all()) {
     if (group.state == State::kEmpty) continue;
     LiveGroup& live = live_.emplace(name, LiveGroup::of(group)).first->second;
@@ -76,6 +77,8 @@ void Coordinator::step_down() {
   newest_.clear();
   ending_.clear();
   proposals_.clear();
+  start_questions_.clear();
+  losses_.clear();
   for (auto& [name, group] : live_)
     for (auto& [id, live] : group.members) answer_waiting(name, live, kError);
   live_.clear();
@@ -199,7 +202,7 @@ void Coordinator::settle(const std::string& name) {
 
 std::int64_t Coordinator::next_deadline_ms() const {
   if (!serving_) return kNever;
-  return timers_.empty() ? next_expiry_ms_ : std::min(next_expiry_ms_, timers_.begin()->first);
+  return std::min(expiry_deadline_ms(), timers_.empty() ? kNever : timers_.begin()->first);
 }
 
 void Coordinator::tick(std::int64_t now_ms) {
@@ -212,7 +215,7 @@ void Coordinator::tick(std::int64_t now_ms) {
     group.wake_ms = kNever;
     settle(name);
   }
-  if (next_expiry_ms_ <= now_ms) expire_offsets(now_ms);
+  if (expiry_deadline_ms() <= now_ms) expire_offsets(now_ms);
 }
 
 void Coordinator::wake(const std::string& name, LiveGroup& group, std::int64_t now_ms) {
@@ -241,20 +244,6 @@ void Coordinator::wake(const std::string& name, LiveGroup& group, std::int64_t n
     join_deadline_passed(name, group, now_ms);
   else
     maybe_complete_join(name, group, now_ms);  // a promise may have been what it waited for
-}
-
-void Coordinator::expire_offsets(std::int64_t now_ms) {
-  next_expiry_ms_ = now_ms + config_.retention_check_interval_ms;
-  const std::int64_t wall_ms = now_ms + wall_ahead_.expiring_ms;
-  std::size_t left = limits::kExpiriesAtOnce;
-  for (const auto& [name, group] : groups_.all()) {
-    const auto live = live_.find(name);
-    const bool is_quiet = live == live_.end() || live->second.state == group.state;
-    if (!is_quiet || newest_.contains(name)) continue;
-    if (!groups_.has_expired(group, wall_ms, config_.offsets_retention_ms)) continue;
-    propose(name, Expire{name, wall_ms, config_.offsets_retention_ms});
-    if (--left == 0) break;
-  }
 }
 
 }  // namespace kontiki::group

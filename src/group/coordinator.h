@@ -54,6 +54,17 @@ struct Config {
   std::size_t offset_metadata_bytes_max = limits::kGroupOffsetMetadataBytesMax;  // offset.metadata.max.bytes
   std::int64_t offsets_retention_ms = 604'800'000;                               // offsets.retention.minutes
   std::int64_t retention_check_interval_ms = 600'000;  // offsets.retention.check.interval.ms
+  // If this is longer than offsets_retention_ms, an offset *lingers* up to this age. It goes earlier if its partition's start
+  // has passed it, or if the coordinator needs the room.
+  std::int64_t lingering_ms = 0;
+};
+
+// The coordinator has decided to delete offsets of a group that nobody uses.
+struct OffsetLoss {
+  enum class Reason : std::uint8_t { kUnused, kUnusedLong, kPassed, kNoRoom };
+  std::string group;
+  std::size_t offsets = 0;
+  Reason reason = Reason::kUnused;
 };
 
 class Coordinator {
@@ -109,10 +120,14 @@ class Coordinator {
   void set_wall_ahead(const WallAhead& ahead) { wall_ahead_ = ahead; }
   std::int64_t next_deadline_ms() const;  // kNever: none
   void tick(std::int64_t now_ms);
+  // Takes the earliest offsets of any of the partitions that take_start_questions() has named.
+  void learn_starts(const std::map<TopicPartition, Offset>& starts, std::int64_t now_ms);
 
   // ---- effects ----
   std::vector<Slice> take_proposals() { return std::exchange(proposals_, {}); }
   std::vector<Answer> take_answers() { return std::exchange(answers_, {}); }
+  std::set<TopicPartition> take_start_questions() { return std::exchange(start_questions_, {}); }
+  std::vector<OffsetLoss> take_losses() { return std::exchange(losses_, {}); }
 
  private:
   using Live = std::map<std::string, LiveGroup, std::less<>>;
@@ -146,10 +161,19 @@ class Coordinator {
   void propose(const std::optional<std::string>& group, const Command& command,
                std::vector<Answer> answers = {});
   void wake(const std::string& name, LiveGroup& group, std::int64_t now_ms);
-  void expire_offsets(std::int64_t now_ms);
   // After each call: timers, and groups that need no live part any more.
   void settle(const std::string& name);
   void forget(Live::iterator it);
+
+  // ---- expiry.cc: offsets that nobody uses ----
+  bool lets_offsets_linger() const { return config_.lingering_ms > config_.offsets_retention_ms; }
+  std::int64_t expiry_deadline_ms() const;
+  bool is_quiet(const std::string& name, const Group& group) const;
+  void expire_offsets(std::int64_t now_ms);
+  std::size_t expire(const std::string& name, const Group& group, std::int64_t wall_ms,
+                     OffsetLoss::Reason reason);
+  void make_room(std::vector<const Groups::Map::value_type*> lingering, std::int64_t wall_ms);
+  void ask_for_starts(const std::vector<const Groups::Map::value_type*>& lingering, std::int64_t wall_ms);
 
   // ---- rebalance.cc: the join phase, from either side ----
   void prepare_rebalance(const std::string& name, LiveGroup& group, std::int64_t now_ms);
@@ -223,6 +247,8 @@ class Coordinator {
   Term newest_term_;  // that was led
   EarlierDeadlines earlier_;
   std::int64_t next_expiry_ms_ = kNever;
+  std::int64_t next_eviction_ms_ = kNever;  // it counts only while room is short
+  std::optional<TopicPartition> asked_to_;  // the next questions for starts begin behind it
   // The rest is empty while not serving.
   std::optional<Term> leader_term_;
   bool serving_ = false;
@@ -237,6 +263,8 @@ class Coordinator {
   std::multiset<Ending> ending_;                              // of in_flight_
   std::vector<Slice> proposals_;
   std::vector<Answer> answers_;
+  std::set<TopicPartition> start_questions_;  // of one round
+  std::vector<OffsetLoss> losses_;            // one for each proposal at most
 };
 
 }  // namespace kontiki::group

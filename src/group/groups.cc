@@ -98,6 +98,15 @@ bool Groups::has_expired(const Group& group, std::int64_t now_ms, std::int64_t r
                      [&](const auto& o) { return expiry.is_due(o.first, o.second); });
 }
 
+std::vector<const Offsets::value_type*> Groups::expired(const Group& group, std::int64_t now_ms,
+                                                        std::int64_t retention_ms) const {
+  std::vector<const Offsets::value_type*> due;
+  const Expiry expiry(group, now_ms, retention_ms);
+  for (const auto& offset : group.offsets)
+    if (expiry.is_due(offset.first, offset.second)) due.push_back(&offset);
+  return due;
+}
+
 std::set<TopicPartition> Groups::staged(std::string_view group) const {
   std::set<TopicPartition> partitions;
   for (const auto& [producer, groups] : staged_)

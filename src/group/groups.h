@@ -47,6 +47,9 @@ class Groups {
   std::set<TopicPartition> staged(std::string_view group) const;
   // Whether Expire would remove anything.
   bool has_expired(const Group& group, std::int64_t now_ms, std::int64_t retention_ms) const;
+  // The offsets that it would remove.
+  std::vector<const Offsets::value_type*> expired(const Group& group, std::int64_t now_ms,
+                                                  std::int64_t retention_ms) const;
   // The topics that offsets are committed for, by name and id (zero: not known): for a new leader to find
   // those that were deleted while nobody led. Walks over all offsets.
   std::set<std::pair<std::string, TopicId>> topics() const;

@@ -57,6 +57,8 @@ std::size_t at_most_an_eighth_of_memory(std::size_t usual) {
 ConfigResult finish(ServerConfig& config) {
   if (!config.given.contains("socket.request.max.bytes"))
     config.limits.request_memory_max = at_most_an_eighth_of_memory(config.limits.request_memory_max);
+  constexpr std::int64_t kLingeringOffsetsMs = std::int64_t{365} * 86'400'000;
+  if (!config.given.contains("offsets.retention.minutes")) config.groups.lingering_ms = kLingeringOffsetsMs;
   if (config.given.contains("share-groups") && config.given.contains("feature-level") &&
       config.share_groups != (config.known_level > 0))
     return wrong(fmt::format("--share-groups {} contradicts --feature-level {}; give only --feature-level",

@@ -252,9 +252,10 @@ std::vector<ServerKey> group_keys() {
                  "The longest session timeout that a member may ask for."),
       number_key({{"group.max.size"}}, {kCount, 1, limits::kGroupMembersMax},
                  KONTIKI_FIELD(groups.group_size_max), "The most members of one consumer group."),
-      number_key({{"offsets.retention.minutes", kMinuteMs}}, {kDuration, kMinuteMs, 36'500 * kDayMs},
-                 KONTIKI_FIELD(groups.offsets_retention_ms),
-                 "Keeps the committed offsets of a group without members for this long."),
+      number_key(
+          {{"offsets.retention.minutes", kMinuteMs}}, {kDuration, kMinuteMs, 36'500 * kDayMs},
+          KONTIKI_FIELD(groups.offsets_retention_ms),
+          "Keeps the offsets of a group without members for this long. Unless it is set, they then stay until their messages are deleted, a year at most."),
       number_key({{"offsets.topic.num.partitions"}}, {kCount, 1, 1000}, KONTIKI_FIELD(coordinators),
                  "The number of group coordinators. It is fixed when the first group is created."),
       number_key({{"offsets.topic.replication.factor"}}, {kCount, 1, broker::kReplicationFactorMax},

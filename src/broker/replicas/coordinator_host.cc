@@ -1,5 +1,7 @@
 #include "broker/replicas/coordinator_host.h"
 
+#include "base/log.h"
+#include "base/printable.h"
 #include "broker/replicas/replicas.h"
 #include "broker/replicas/usable_state.h"
 #include "broker/shard/shard_context.h"
@@ -19,6 +21,20 @@ bool is_final(const decltype(group::Answer::body)& body) {
   return error == group::Error::kInvalidTxnState || error == group::Error::kInvalidProducerEpoch ||
          error == group::Error::kFencedInstanceId || error == group::Error::kUnreleasedInstanceId ||
          error == group::Error::kFencedMemberEpoch || error == group::Error::kGroupIdNotFound;
+}
+
+const char* explanation_of(group::OffsetLoss::Reason reason) {
+  switch (reason) {
+    case group::OffsetLoss::Reason::kUnused:
+      return "No member has used them for offsets.retention.minutes.";
+    case group::OffsetLoss::Reason::kUnusedLong:
+      return "No member has used them for a year, or for the time that their commit has named.";
+    case group::OffsetLoss::Reason::kPassed:
+      return "No member has used them for a week, and the messages at these offsets are deleted.";
+    case group::OffsetLoss::Reason::kNoRoom:
+      break;
+  }
+  return "No member has used them for a week, and the coordinator needs their room.";
 }
 
 }  // namespace
@@ -108,6 +124,21 @@ void CoordinatorHost::answer() {
           done(std::move(body));
         });
   }
+}
+
+void CoordinatorHost::act() {
+  for (const group::OffsetLoss& loss : coordinator_.take_losses())
+    log(loss.reason == group::OffsetLoss::Reason::kPassed ? LogLevel::kInfo : LogLevel::kWarning,
+        "The group '{}' loses its offsets of {} partition(s). {} If it returns, it begins where its auto.offset.reset says.",
+        printable(loss.group), loss.offsets, explanation_of(loss.reason));
+  const std::set<TopicPartition> asked = coordinator_.take_start_questions();
+  if (asked.empty()) return;
+  shard_.ask_log_starts(asked, [&shard = shard_, id = id_](const std::map<TopicPartition, Offset>& starts) {
+    CoordinatorHost* host = shard.is_stopped() ? nullptr : shard.replicas().coordinator(id);
+    if (host == nullptr) return;
+    host->coordinator_.learn_starts(starts, host->tell_time());
+    host->pump();
+  });
 }
 
 // ---- topics that are gone -------------------------------------------------------------------------------

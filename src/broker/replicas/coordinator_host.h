@@ -121,6 +121,7 @@ class CoordinatorHost final : public CommandHost {
   void answer() override;
   std::int64_t next_deadline_ms() const override { return coordinator_.next_deadline_ms(); }
   void tick() override { coordinator_.tick(tell_time()); }
+  void act() override;
   void set_wall_ahead(const WallAhead& ahead) override { coordinator_.set_wall_ahead(ahead); }
   void forget_deleted_topics_later();
   std::vector<std::pair<std::string, TopicId>> deleted_topics() const;

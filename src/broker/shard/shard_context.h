@@ -27,6 +27,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -183,6 +184,9 @@ class ShardContext {
   // `done` gets the offset below which all replicas of the log are compacted; 0 unless all answer. It may run at once.
   virtual void ask_compacted(const multiraft::Replica& replica,
                              std::move_only_function<void(Offset)> done) = 0;
+  // `done` gets the earliest offsets that the leaders have told, in a task of its own. It does not run if nobody can be asked.
+  virtual void ask_log_starts(const std::set<TopicPartition>& partitions,
+                              std::function<void(const std::map<TopicPartition, Offset>&)> done) = 0;
   // Proposes the topic, and does not wait for the result. An error is a sentence: the topic cannot be made now.
   virtual Result<void, std::string> create_target_topic(const std::string& name, bool is_for_results) = 0;
   // Adds one for each connection of this shard that has sent a request.

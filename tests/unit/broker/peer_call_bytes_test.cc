@@ -13,6 +13,7 @@
 #include "broker/cluster/health/status_call.h"
 #include "broker/cluster/level_keeper.h"
 #include "broker/cluster/links/roll_call.h"
+#include "broker/cluster/log_start_call.h"
 #include "broker/cluster/orphaned_transactions.h"
 #include "broker/cluster/participants.h"
 #include "broker/cluster/placement/hand_over_call.h"
@@ -193,6 +194,10 @@ TEST(PeerCallBytes, ValuesThatNoBrokerSendsAreRefused) {
   EXPECT_FALSE(is_peer_call<ReadRecordsCall>("0111070000000000000009000000000000000800000000000000"))
       << "offsets fall";
   EXPECT_FALSE(decode_answer<ReadRecordsCall>(peer_bytes("0100000003000000616263"))) << "not a batch";
+}
+
+TEST(PeerCallBytes, OfAPartitionsStart) {
+  expect_peer_bytes(LogStartCall{LogId(7)}, "015a0700000000000000", {Offset(9)}, "01000900000000000000");
 }
 
 TEST(PeerCallBytes, OfTombstonesAndTokens) {
