@@ -11,6 +11,11 @@ namespace {
 // After so many loads the system keeps nothing in memory, and the read waits for the device.
 constexpr std::uint8_t kDatingLoadsMax = 3;
 
+// Returns the age at which the records of the log go, or -1 if they have none.
+std::int64_t lifetime_ms(const Retention& retention) {
+  return retention.time_ms < 0 && retention.deleted_ms > 0 ? retention.deleted_ms : retention.time_ms;
+}
+
 }  // namespace
 
 std::int64_t StoreParts::first_timestamp(Log& log, Segment& segment) {
@@ -31,9 +36,10 @@ std::int64_t StoreParts::first_timestamp(Log& log, Segment& segment) {
 // waiting job needs a rewrite for each such wait, so that is ten times as long at least.
 std::int64_t StoreParts::overdue_after_ms(const Retention& retention) const {
   if (retention.segment_ms < 0) return -1;
-  const std::int64_t of_time =
-      std::max(options.segment_ms_min(), std::min(retention.segment_ms, retention.time_ms));
-  if (retention.finished_ms < 0) return retention.time_ms < 0 ? -1 : of_time;
+  const std::int64_t life_ms = lifetime_ms(retention);
+  const std::int64_t of_time = std::max(
+      options.segment_ms_min(), life_ms < 0 ? retention.segment_ms : std::min(retention.segment_ms, life_ms));
+  if (retention.finished_ms < 0) return retention.time_ms < 0 && retention.deleted_ms < 0 ? -1 : of_time;
   const std::int64_t of_jobs =
       std::max(10 * options.segment_ms_min(), std::min(retention.segment_ms, retention.finished_ms / 2));
   return retention.time_ms < 0 ? of_jobs : std::min(of_time, of_jobs);
@@ -43,26 +49,28 @@ bool StoreParts::is_overdue(Log& log, Segment& segment, const Retention& retenti
   const std::int64_t after_ms = overdue_after_ms(retention);
   if (after_ms < 0) return false;
   const Offset end = segment.prev.next_offset + 1;
-  return retention.has_expired(segment.max_timestamp, end, wall_ms - after_ms) ||
-         retention.has_expired(first_timestamp(log, segment), end, wall_ms - after_ms);
+  if (retention.has_expired(segment.max_timestamp, end, wall_ms - after_ms)) return true;
+  const std::int64_t first_ms = first_timestamp(log, segment);
+  return retention.has_expired(first_ms, end, wall_ms - after_ms) ||
+         retention.is_long_deleted(first_ms, segment.prev.next_offset, wall_ms - after_ms);
 }
 
 bool StoreParts::is_tail_overdue(const Log& log, const Retention& retention, std::int64_t wall_ms) const {
   const std::int64_t after_ms = overdue_after_ms(retention);
   const EntryHeader* first = after_ms < 0 ? nullptr : log.first_dated_in_tail();
   return first != nullptr &&
-         retention.has_expired(first->max_timestamp, first->next_offset(), wall_ms - after_ms);
+         (retention.has_expired(first->max_timestamp, first->next_offset(), wall_ms - after_ms) ||
+          retention.is_long_deleted(first->max_timestamp, first->base_offset, wall_ms - after_ms));
 }
 
 // While the state needs an earlier segment, a further file would free nothing.
 void StoreParts::limit_segment_span(Log& log, const Retention& retention, std::int64_t wall_ms) {
   log.segment_span = {};
-  if (retention.segment_ms < 0 || retention.time_ms < 0 || retention.keep_from < log.complete_to()) return;
-  const std::int64_t ms =
-      std::max(options.segment_ms_min(), std::min(retention.segment_ms, retention.time_ms));
-  log.segment_span = {.ms = ms,
-                      .expired_until_ms = wall_ms - retention.time_ms,
-                      .latest_ms = wall_ms + std::min(ms, wall_ms)};
+  const std::int64_t life_ms = lifetime_ms(retention);
+  if (retention.segment_ms < 0 || life_ms < 0 || retention.keep_from < log.complete_to()) return;
+  const std::int64_t ms = std::max(options.segment_ms_min(), std::min(retention.segment_ms, life_ms));
+  log.segment_span = {
+      .ms = ms, .expired_until_ms = wall_ms - life_ms, .latest_ms = wall_ms + std::min(ms, wall_ms)};
   if (log.is_open()) first_timestamp(log, log.segments.back());
 }
 
@@ -109,7 +117,10 @@ bool Store::is_tail_pinned(LogId log_id, const HoldRule& rule) {
                        .from = log.segments_end().next_offset,
                        .to = log.tail.at(last).entry.header.next_offset(),
                        .has_expired = true};
-  if (first.index > log.rested || first.next_offset() <= rule.retention.keep_from) return false;
+  // Retention takes expired entries from the tail. Those that are only deleted go with a segment.
+  const bool is_only_deleted = rule.retention.deleted_ms >= 0 && first.base_offset < rule.retention.below;
+  if (first.index > log.rested || (!is_only_deleted && first.next_offset() <= rule.retention.keep_from))
+    return false;
   return !rule.holding.filter->needed_in(span).is_whole && expired_below(log_id, rule) >= span.from;
 }
 

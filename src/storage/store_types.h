@@ -122,6 +122,8 @@ struct Retention {            // of a log; < 0 = unlimited
   Counted counted = Counted::kAll;
   // An expired record may wait this long for the others in its file. If it is negative, only whole segments go.
   std::int64_t segment_ms = -1;
+  // The records below `below` count as expired at this age, so their bytes become overdue. It deletes no other record.
+  std::int64_t deleted_ms = -1;
 
   // Tells whether records of this time have expired. They end before the offset `end`.
   bool has_expired(std::int64_t timestamp, Offset end, std::int64_t wall_ms) const {
@@ -130,7 +132,13 @@ struct Retention {            // of a log; < 0 = unlimited
     };
     return end <= keep_from && (is_older(time_ms) || (end <= finished_below && is_older(finished_ms)));
   }
-  bool wants_anything() const { return bytes >= 0 || time_ms >= 0 || finished_ms >= 0 || below > Offset(0); }
+  // The same for the record at `offset`, by deleted_ms.
+  bool is_long_deleted(std::int64_t timestamp, Offset offset, std::int64_t wall_ms) const {
+    return deleted_ms >= 0 && offset < below && timestamp >= 0 && wall_ms - timestamp > deleted_ms;
+  }
+  bool wants_anything() const {
+    return bytes >= 0 || time_ms >= 0 || finished_ms >= 0 || deleted_ms >= 0 || below > Offset(0);
+  }
 };
 
 // Of two limits of a Retention.

@@ -42,7 +42,12 @@ JobRecordFilter::Left JobRecordFilter::sift(const Entry& entry, bool has_expired
   const bool is_undecided = header.base_offset >= partition_.last_stable_offset();
   const bool may_be_aborted = batch->is_transactional() && !batch->is_control() &&
                               (is_undecided || !partition_.has_committed_records(*batch));
-  Left left = has_expired || may_be_aborted ? needed_records(entry, *batch) : left_whole(entry);
+  // By these rules every record is needed that is not deleted.
+  constexpr partition::NeededOffsets::Rules kAllUndeleted{.keeps_unfinished = true, .awaits_group = true};
+  const bool is_cut = header.base_offset < partition_.deleted_below() && batch->record_count() > 0;
+  Left left = has_expired || may_be_aborted ? needed_records(entry, *batch, rules_())
+              : is_cut                      ? needed_records(entry, *batch, kAllUndeleted)
+                                            : left_whole(entry);
   left.may_be_aborted = may_be_aborted && left.payload;
   return left;
 }
@@ -58,11 +63,11 @@ std::optional<Offset> JobRecordFilter::forgotten_in(const Slice& snapshot) const
 }
 
 // A batch that cannot be unpacked or packed again stays whole.
-JobRecordFilter::Left JobRecordFilter::needed_records(const Entry& entry,
-                                                      const RecordBatchView& batch) const {
+JobRecordFilter::Left JobRecordFilter::needed_records(const Entry& entry, const RecordBatchView& batch,
+                                                      const partition::NeededOffsets::Rules& rules) const {
   // Such a batch may stand for a billion skipped offsets.
   if (batch.record_count() == 0) return {};
-  const partition::NeededOffsets needed(partition_, rules_());
+  const partition::NeededOffsets needed(partition_, rules);
   if (needed.count(entry.header.base_offset, entry.header.next_offset()).sum == 0) return {};
   const auto records = unpacked_records(entry.payload, batch, unpacked_bytes_max_);
   if (!records) return left_whole(entry);

@@ -33,7 +33,8 @@ class JobRecordFilter final : public multiraft::ForgetfulFilter {
   std::optional<Offset> forgotten_in(const Slice& snapshot) const override;
 
  private:
-  Left needed_records(const Entry& entry, const RecordBatchView& batch) const;
+  Left needed_records(const Entry& entry, const RecordBatchView& batch,
+                      const partition::NeededOffsets::Rules& rules) const;
 
   const partition::Partition& partition_;
   const Rules rules_;

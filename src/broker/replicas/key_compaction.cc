@@ -6,9 +6,16 @@
 #include <xxhash.h>
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 namespace kontiki::broker {
+namespace {
+
+// The shard unpacks and packs a batch in one step. A larger one would keep it from answering its peers.
+constexpr std::size_t kCompactedBatchFactor = 4;
+
+}  // namespace
 
 KeyTable::Slot KeyTable::hash_of(Bytes key) const {
   const XXH128_hash_t hash = XXH3_128bits_withSeed(key.data(), key.size(), seed_);
@@ -60,10 +67,20 @@ void KeyTable::clear() {
 }
 
 // None if they cannot be read: then the batch stays as it is, and so may what it replaces, or is replaced by.
-std::optional<Slice> KeyCompaction::records_of(const Slice& payload, const RecordBatchView& batch) {
-  auto records = unpacked_records(payload, batch, options_.decompressed_bytes_max);
-  if (!records) thorough_ = false;
+// Older versions left out each batch above decompressed_bytes_max, and never compared its keys with later ones. So in a
+// file that `was_left_out` in part, such a batch must still be reported.
+std::optional<Slice> KeyCompaction::records_of(const Entry& entry, const RecordBatchView& batch,
+                                               bool was_left_out) {
+  const std::size_t bytes_max = options_.decompressed_bytes_max * (was_left_out ? 1 : kCompactedBatchFactor);
+  auto records = unpacked_records(entry.payload, batch, bytes_max);
+  if (!records) leave_out(entry);
   return records;
+}
+
+void KeyCompaction::leave_out(const Entry& entry) {
+  thorough_ = false;
+  if (options_.unreadable != nullptr && !*options_.unreadable)
+    *options_.unreadable = entry.header.next_offset() - 1;
 }
 
 bool KeyCompaction::is_aborted(const Entry& entry, const RecordBatchView& batch) const {
@@ -75,7 +92,7 @@ bool KeyCompaction::is_aborted(const Entry& entry, const RecordBatchView& batch)
 bool KeyCompaction::note(const Entry& entry) {
   const auto batch = RecordBatchView::parse(entry.payload.bytes());
   if (!batch || batch->record_count() == 0 || batch->is_control() || is_aborted(entry, *batch)) return true;
-  const auto records = records_of(entry.payload, *batch);
+  const auto records = records_of(entry, *batch, false);
   if (!records) return true;
   const bool is_first = newest_.is_empty();
   bool fits = true;
@@ -86,7 +103,7 @@ bool KeyCompaction::note(const Entry& entry) {
     return fits = !record.key || newest_.put(*record.key, offset);
   });
   // A batch with more keys than there will ever be room for is noted as far as it goes.
-  if (!readable || !is_sound || (!fits && is_first)) thorough_ = false;
+  if (!readable || !is_sound || (!fits && is_first)) leave_out(entry);
   return fits || is_first;
 }
 
@@ -94,7 +111,7 @@ std::optional<Slice> KeyCompaction::reduce(const Entry& entry, std::optional<std
   const auto batch = RecordBatchView::parse(entry.payload.bytes());
   if (!batch || batch->record_count() == 0 || batch->is_control()) return std::nullopt;
   if (is_aborted(entry, *batch)) return with_records(*batch, {}, 0, Codec::kNone);
-  const auto records = records_of(entry.payload, *batch);
+  const auto records = records_of(entry, *batch, compacted_ms == std::numeric_limits<std::int64_t>::max());
   if (!records) return std::nullopt;
   const bool deletions_go = compacted_ms && options_.now_ms - *compacted_ms > options_.delete_retention_ms;
   const std::int64_t since_ms = compacted_ms.value_or(options_.now_ms);
@@ -108,10 +125,10 @@ std::optional<Slice> KeyCompaction::reduce(const Entry& entry, std::optional<std
       deletions_since_ms_ = std::min(deletions_since_ms_.value_or(since_ms), since_ms);
     return true;
   });
-  if (!readable) thorough_ = false;
+  if (!readable) leave_out(entry);
   if (!readable || left.size() == static_cast<std::size_t>(batch->record_count())) return std::nullopt;
   auto reduced = with_only(*batch, left);
-  if (!reduced) thorough_ = false;
+  if (!reduced) leave_out(entry);
   return reduced;
 }
 

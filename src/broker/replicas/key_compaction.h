@@ -57,14 +57,16 @@ class KeyCompaction final : public storage::Compaction {
  public:
   struct Options {
     std::int64_t now_ms = 0;
-    std::int64_t delete_retention_ms = 0;  // of deletions, from the first compaction on
-    std::size_t keys_max = 0;              // to be known at once
-    std::size_t decompressed_bytes_max = 0;
+    std::int64_t delete_retention_ms = 0;    // of deletions, from the first compaction on
+    std::size_t keys_max = 0;                // to be known at once
+    std::size_t decompressed_bytes_max = 0;  // as for requests; a compaction unpacks several times as much
     std::uint64_t seed = 0;
     partition::Transactions transactions;  // none of those that wrote to what is compacted is open
     // Deletions from this offset on stay, because a replica may still need them. The compaction waits until it is known.
     // Null: only their age counts.
     std::shared_ptr<const std::optional<Offset>> needed_from = {};
+    // It gets the last offset of a batch that cannot be read, unless it has one already. It may be null.
+    std::shared_ptr<std::optional<Offset>> unreadable = {};
   };
   explicit KeyCompaction(Options options)
       : options_(std::move(options)), newest_(options_.keys_max, options_.seed) {}
@@ -83,7 +85,8 @@ class KeyCompaction final : public storage::Compaction {
     return options_.needed_from != nullptr && deletion >= options_.needed_from->value_or(Offset(0));
   }
   bool is_aborted(const Entry& entry, const RecordBatchView& batch) const;
-  std::optional<Slice> records_of(const Slice& payload, const RecordBatchView& batch);
+  std::optional<Slice> records_of(const Entry& entry, const RecordBatchView& batch, bool was_left_out);
+  void leave_out(const Entry& entry);
 
   const Options options_;
   KeyTable newest_;

@@ -3,9 +3,11 @@
 // batches waiting.
 
 #include "base/check.h"
+#include "base/log.h"
 #include "broker/replicas/early_expiry.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/replicas/queue_events.h"
+#include "broker/replicas/replicas.h"
 #include "broker/replicas/saved_times.h"
 #include "broker/shard/shard_context.h"
 
@@ -40,6 +42,14 @@ kafka::ErrorCode error_of(partition::AdmitError error) {
       return kafka::ErrorCode::kOutOfOrderSequenceNumber;
   }
   return kafka::ErrorCode::kUnknownServerError;
+}
+
+void warn_of_undated(ShardContext& shard, const std::string& topic) {
+  if (!shard.replicas().may_log_undated(topic)) return;
+  log(LogLevel::kWarning,
+      "The topic '{}' gets messages without a timestamp. retention.ms deletes them only with a later message that has one. "
+      "Set message.timestamp.type=LogAppendTime or retention.bytes, or the topic may grow for ever.",
+      topic);
 }
 
 }  // namespace
@@ -103,6 +113,8 @@ PartitionHost::Progress PartitionHost::try_produce(QueuedBatch& next) {
       if (admission.log_append_time_ms >= 0 && keeps_saved_append_times(shard_.cluster(), name_.topic))
         admission.max_timestamp = admission.log_append_time_ms =
             std::max<std::int64_t>(RecordBatchView::parse(batch.bytes())->max_timestamp(), 0);
+      if (admission.max_timestamp < 0 && replica_->retention().time_ms >= 0)
+        warn_of_undated(shard_, name_.topic);
       return take_in(batch, std::move(admission), intake::Origin::kProducer, next.deadline_us, done);
   }
   return Progress::kHandled;

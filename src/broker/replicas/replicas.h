@@ -10,6 +10,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <set>
+#include <string>
 #include <unordered_map>
 #include <utility>
 #include <vector>
@@ -62,8 +64,15 @@ class Replicas {
     refusals_quiet_until_us_ = now_us + kRefusalLoggedEveryUs;
     return true;
   }
+  // Returns true once for each topic. When too many topics are noted, all are forgotten.
+  bool may_log_undated(const std::string& topic) {
+    if (undated_topics_.contains(topic)) return false;
+    if (undated_topics_.size() >= kUndatedTopicsMax) undated_topics_.clear();
+    return undated_topics_.insert(topic).second;
+  }
 
  private:
+  static constexpr std::size_t kUndatedTopicsMax = 10'000;
   const Hosted& find(LogId log_id) const;
 
   const metadata::Cluster& cluster_;
@@ -73,6 +82,7 @@ class Replicas {
   std::size_t rack_calls_ = 0;
   intake::RecentBatches recent_batches_;
   std::int64_t refusals_quiet_until_us_ = 0;  // monotonic
+  std::set<std::string> undated_topics_;
 };
 
 }  // namespace kontiki::broker

@@ -5,6 +5,8 @@
 #include "broker/shard/shard_context.h"
 #include "kafka/dead_letter.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -41,7 +43,23 @@ void RetentionPolicy::set_settings(const metadata::TopicSettings& settings) {
   if (is_lowered) replica->give_back_soon();
 }
 
+void RetentionPolicy::report_unreadable_batch() {
+  ShardContext& shard = host_.shard();
+  std::optional<Offset>& last = *rare_->unreadable;
+  if (last && rare_->compacted && *last >= host_.log_start())
+    return shard.findings().raise(
+        {FindingKind::kNotCompacted, shard.self(), host_.id(),
+         fmt::format(
+             "broker {} cannot compact the batch that ends at offset {}: it is too large when unpacked, or malformed",
+             shard.self().value, last->value),
+         "Replaced and deleted values stay in that batch, and new deletions of keys stay too. Give its producer a smaller "
+         "batch.size. To remove the batch, write its live keys again, and trim the topic behind it."});
+  if (std::exchange(last, std::nullopt))
+    shard.findings().clear(FindingKind::kNotCompacted, shard.self(), host_.id());
+}
+
 void RetentionPolicy::upkeep() {
+  if (rare_->unreadable != nullptr) report_unreadable_batch();
   if (ends_to_note() != nullptr) return;
   if (!rare_->compacted && rare_->segment_ms == Rare().segment_ms && rare_->local == LocalLimits())
     return rare_.reset();
@@ -149,10 +167,17 @@ bool RetentionPolicy::awaits_upload(Offset end) const {
 
 void RetentionPolicy::adjust_for_jobs(storage::Retention& retention) const {
   retention.segment_ms = rare_->segment_ms;
+  const std::int64_t finished_ms = queue().retention_finished_ms;
+  const std::int64_t life_ms =
+      storage::is_lower_limit(finished_ms, retention.time_ms) ? finished_ms : retention.time_ms;
+  // Without any limit, nothing else would ever take the bytes of trimmed records.
+  if (life_ms < 0 && retention.bytes < 0 && retention.below > Offset(0)) retention.deleted_ms = 0;
   if (host_.is_copy()) {
     // Its start follows the source. Behind a job that waits, it frees the finished ones by the source's rules.
     if (!host_.takes_copied() || !(keeps_unfinished() || !queue().delivery_topic.empty())) {
-      retention = {.below = retention.below};
+      retention = {.below = retention.below,
+                   .segment_ms = retention.segment_ms,
+                   .deleted_ms = life_ms < 0 ? retention.deleted_ms : std::max<std::int64_t>(life_ms, 1)};
       return;
     }
     retention.keep_from = state().deleted_below();
@@ -199,7 +224,10 @@ std::optional<storage::Holding> RetentionPolicy::holding() const {
       .takes_more = takes_more,
       .keeps_unfinished = keeps_unfinished(),
       .wants_aborted_gone = state().transactions().fates_bytes() > limits::kFatesBytesMax / 4,
-      .erases_overdue = erases_overdue};
+      .erases_overdue = erases_overdue,
+      // Mirrors and restores store the default as a setting, so only another value is the owner's choice.
+      .erases_daily =
+          takes_more && queue().retention_finished_ms >= 0 && rare_->segment_ms == Rare().segment_ms};
 }
 
 std::optional<multiraft::CompactionRule> RetentionPolicy::compaction_rule() const {
@@ -218,6 +246,7 @@ std::unique_ptr<storage::Compaction> RetentionPolicy::compaction(std::int64_t wa
     needed_from = std::make_shared<std::optional<Offset>>();
     host_.shard().ask_compacted(*host_.replica(), [needed_from](Offset below) { *needed_from = below; });
   }
+  if (rare_->unreadable == nullptr) rare_.edit().unreadable = std::make_shared<std::optional<Offset>>();
   return std::make_unique<KeyCompaction>(KeyCompaction::Options{
       .now_ms = wall_ms,
       .delete_retention_ms = rare_->compacted->deletions_stay_ms,
@@ -225,7 +254,8 @@ std::unique_ptr<storage::Compaction> RetentionPolicy::compaction(std::int64_t wa
       .decompressed_bytes_max = limits.decompressed_bytes_max,
       .seed = host_.shard().prng().next(),
       .transactions = state().transactions(),
-      .needed_from = needed_from});
+      .needed_from = needed_from,
+      .unreadable = rare_->unreadable});
 }
 
 }  // namespace kontiki::broker

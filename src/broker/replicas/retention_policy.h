@@ -24,7 +24,7 @@ class RetentionPolicy {
   void set_settings(const metadata::TopicSettings& settings);
   // Takes only the time for which a queue keeps its finished jobs.
   void set_keep(const metadata::TopicSettings& settings);
-  // Forgets when jobs have ended, once that was longer ago than --keep.
+  // Forgets when jobs have ended, once that was longer ago than --keep. Reports a batch that compaction cannot read.
   void upkeep();
 
   // The partition notes in these which jobs an entry finishes. The result is null unless the topic is a queue.
@@ -63,6 +63,8 @@ class RetentionPolicy {
     std::optional<std::int64_t> keep_ms;
     partition::RecentEnds ends;
     LocalLimits local;
+    // A compaction notes here the last offset of the first batch that it cannot read.
+    std::shared_ptr<std::optional<Offset>> unreadable;
   };
 
   const partition::Partition& state() const { return host_.partition(); }
@@ -70,6 +72,7 @@ class RetentionPolicy {
   // A group that reads the topic has not begun here, so no record is finished.
   bool awaits_group() const;
   bool keeps_unfinished() const;
+  void report_unreadable_batch();
   void adjust_for_jobs(storage::Retention& retention) const;
 
   const PartitionContext& host_;

@@ -92,7 +92,7 @@ std::vector<std::string> idle_topic_settings(const Configs& all, const Configs& 
        "while min.compaction.lag.ms is longer"},
       {{"segment.ms"},
        !value("cleanup.policy").contains("compact") && number("retention.ms") < 0 &&
-           number("retention.finished.ms") < 0,
+           number("retention.finished.ms") < 0 && number("retention.bytes") >= 0,
        "while neither compaction nor a time removes records"},
       {{"retention.ms"}, !deletes && number("retention.ms") >= 0, kNoDeletion},
       {{"retention.bytes"}, !deletes && number("retention.bytes") >= 0, kNoDeletion},

@@ -59,6 +59,8 @@ struct Holding {
   bool wants_aborted_gone = false;  // segments are rewritten for that alone
   // A segment may be held and rewritten because it has an overdue record beside others that stay.
   bool erases_overdue = false;
+  // A file that stays only for its waiting jobs is rewritten for the finished ones about once a day.
+  bool erases_daily = false;
 };
 
 // The part of a HoldRule for a compacted log.

@@ -12,6 +12,8 @@ namespace {
 
 constexpr std::uint64_t kWorthHoldingBytesMin = 64u << 10;
 constexpr std::uint64_t kWastedSegmentsMax = 2;  // above the start, and as much again in the tail
+// The rest of the promised day is left for the rewrite itself, and for erasing the shared files.
+constexpr std::int64_t kDailyErasureMs = std::int64_t{20} * 3'600'000;
 
 // On a nearly full disk, so much waste is worth a snapshot and an emptied write-ahead log.
 std::uint64_t worth_holding_bytes(const Options& options, std::uint64_t state_bytes) {
@@ -176,7 +178,7 @@ bool Store::clean_held(LogId log_id, const HoldRule& rule, HeldDone done) {
   if (rule.compaction) outlook.deletions_stay_ms = rule.compaction->deletions_stay_ms;
   outlook.wall_ms = rule.wall_ms;
   const HeldCleaner::Expiry expiry{outlook.expired_below, without_needs(rule, is_full), rule.wall_ms};
-  parts_->find_overdue(log, expiry.retention, outlook);
+  parts_->find_overdue(log, expiry.retention, rule.holding.erases_daily, outlook);
   const auto step = plan_held_step(log, outlook);
   if (!step) return false;
   if (parts_->cleaner.active()) return true;
@@ -185,14 +187,24 @@ bool Store::clean_held(LogId log_id, const HoldRule& rule, HeldDone done) {
 }
 
 // A log expires from its front, so no record behind the first segment with a live one is overdue.
-void StoreParts::find_overdue(Log& log, const Retention& unneeded, HeldOutlook& outlook) {
+void StoreParts::find_overdue(Log& log, const Retention& unneeded, bool erases_daily, HeldOutlook& outlook) {
   outlook.overdue_after_ms = overdue_after_ms(unneeded);
   if (outlook.overdue_after_ms < 0 || cleaner.rests_from_erasing()) return;
+  // A backlog would be copied whole for a few finished jobs. So it waits longer, for its first copy and for each further one.
+  const auto is_daily_due = [&](Segment& segment) {
+    const std::int64_t longer_ms = kDailyErasureMs - outlook.overdue_after_ms;
+    if (longer_ms <= 0) return true;
+    const auto known = log.held->measures.find(segment.first());
+    const auto erased_ms = known == log.held->measures.end() ? std::nullopt : known->second.erased_ms;
+    return (!erased_ms || outlook.steady_ms - *erased_ms >= kDailyErasureMs) &&
+           is_overdue(log, segment, unneeded, outlook.wall_ms - longer_ms);
+  };
   for (std::size_t i = 0; i < outlook.needed.size(); ++i) {
     Segment& segment = log.held.edit().segments[i];
     const bool has_expired = segment.next_offset <= outlook.expired_below;
-    if (!(has_expired && outlook.needed[i].is_whole) && is_overdue(log, segment, unneeded, outlook.wall_ms))
-      outlook.overdue.push_back(i);
+    const bool stays =
+        has_expired && (outlook.needed[i].is_whole || (erases_daily && !is_daily_due(segment)));
+    if (!stays && is_overdue(log, segment, unneeded, outlook.wall_ms)) outlook.overdue.push_back(i);
     if (!has_expired) break;
   }
 }

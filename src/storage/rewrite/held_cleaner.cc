@@ -119,7 +119,8 @@ Result<void, Error> HeldCleaner::read_some(Run& run, const Log& log, const Segme
     const bool is_expired = has_expired(run, header);
     RecordFilter::Left left = run.filter->sift({header, payload}, is_expired);
     if (!left.stays(header, run.span.from, run.span.to)) left = {};
-    run.has_expired_records |= is_expired && header.kind == EntryKind::kData &&
+    const bool has_deleted = header.base_offset < run.expiry.retention.below;
+    run.has_expired_records |= (is_expired || has_deleted) && header.kind == EntryKind::kData &&
                                (!left.payload || left.payload->data() != payload.data());
     run.tally.add(left);
     run.may_have_aborts |= left.may_be_aborted;

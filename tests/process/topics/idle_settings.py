@@ -8,7 +8,7 @@ from _http import Http
 # A setting, the others beside which it has no effect, and those beside which it has one.
 OF_TOPICS = (
     ("min.compaction.lag.ms=5", "", "cleanup.policy=compact"),
-    ("segment.ms=5", "retention.ms=-1", ""),
+    ("segment.ms=5", "retention.ms=-1 retention.bytes=5000000", "retention.ms=-1"),
     ("retention.ms=5", "cleanup.policy=compact", ""),
     ("retention.bytes=5", "cleanup.policy=compact", "cleanup.policy=compact,delete"),
     ("retention.ms=5", "queue.enable=true", "queue.enable=true retention.unfinished=false"),

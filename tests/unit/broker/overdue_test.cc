@@ -85,7 +85,8 @@ TEST_F(OverdueTest, KillsEveryHalfMinuteDoNotPostponeIt) {
 
 // A rewrite would not be worth the few bytes of the finished job.
 TEST_F(OverdueTest, AFinishedJobGoesBetweenJobsThatNeverEnd) {
-  world.create_topic("t", 1, 3, {{"queue.enable", "true"}, {"retention.finished.ms", "300000"}});
+  world.create_topic(
+      "t", 1, 3, {{"queue.enable", "true"}, {"retention.finished.ms", "300000"}, {"segment.ms", "300000"}});
   for (const std::string& value :
        {std::string(5000, 'a'), std::string("her address"), std::string(5000, 'b')})
     put("k", value);
