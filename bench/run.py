@@ -25,6 +25,7 @@ import table
 from scenarios import builds, by_id, cluster, depth, failover, features, healing, in_turn, job_limits, job_rates, jobs, many_queues, mirror_checks, mirroring, nearest, over_http, peers, producing, queues, quotas, reading, schedules, schemas, scrubbing, shards, steady
 from scenarios import buckets
 from scenarios import backups, compacted, compressing, job_cores, job_libraries, job_priorities, kept_results, mirror_links, outbox
+from scenarios.erasure import erasure
 from scenarios.flows import flows
 from scenarios.library_speed import library_speed
 from scenarios.retrying import retrying
@@ -44,6 +45,7 @@ SCENARIOS = {one.__name__: one for one in (producing.latency, producing.throughp
                                             scrubbing.scrub, mirroring.mirror, mirror_checks.mirror_check, schedules.schedules, many_queues.many_queues, schemas.schemas, builds.other_build)}
 NAMED = {**SCENARIOS, **peers.ROWS}  # a run of everything has these rows in `peers`
 NAMED["library_targets"] = job_libraries.library_targets  # a part of `libraries`
+NAMED["erasure"] = erasure  # only by name: it takes half an hour
 NAMED["share_groups"] = share_groups  # only by name: even a tiny run downloads and starts Kafka
 # Only by name, since they download an S3 server.
 NAMED |= {one.__name__: one for one in (buckets.bucket, buckets.scheduled_backup, buckets.bucket_memory, tiering)}

@@ -93,5 +93,6 @@ def idle_beside(bench: Any) -> Result:
         rows = []
         for count, pair in pairs.items():
             ours, other = ((busy_seconds(servers) - at) / elapsed * 100 for servers, at in zip(pair, before[count]))
-            rows.append(Row(f"{count} x 3, CPU of all brokers", ours, "% of a core", other, other_name, at_most=1.1))
+            rows.append(Row(f"{count} x 3, CPU of all brokers", ours, "% of a core", other, other_name,
+                            at_most=1.05 if count == bench.count(1000) else 1.1))
     return Result(rows)
