@@ -158,6 +158,10 @@ class Way:
         reason = self.refusal()
         assert "created again" in reason, reason
         self.got -= Counter(self.stored())
+        self.forget_order()
+
+    def forget_order(self):
+        """Only the messages that are written from now on must keep their order."""
         self.turns.clear()
         self.allow_reordering()
 

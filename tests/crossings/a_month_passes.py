@@ -1,6 +1,6 @@
 """Work is half done on a Friday. A weekend passes, and then 40 days, with restarts. Each reader goes on where it
-stopped, a follower gets Friday's results, and only expired messages and finished jobs are gone. The tiered topic is read
-from its bucket."""
+stopped, a follower gets Friday's results, and only expired messages and finished jobs are gone. The tiered topic is
+read from its bucket."""
 import unittest
 
 from _table import Column  # first: it finds the helpers of tests/process

@@ -23,6 +23,7 @@ class AddedPartitions(Column):
         if way.guards_keys:
             way.await_notice("a warning or a finding names the risk",
                              lambda: way.group in warning or "split_keys" in self.findings())
+            way.forget_order()
         way.write(way.records("after"))
         way.verify()
         ends = [one["latest"] for one in self.admin.ask(f"topic describe {way.topic}")[0]["partitions"]]
