@@ -93,11 +93,12 @@ void PartitionHost::forget_ended_batches() {
                                   shard_.state_budget().room_of(id_).is_full()};
   if (shard_.cluster().level() >= metadata::kLevelOfOrderedResults) {
     const metadata::QueueRules rules = queue_settings().rules.value_or(metadata::QueueRules());
-    const metadata::Topic* letters = shard_.cluster().topic(rules.dead_letter_topic);
-    const std::int64_t letters_ms =
-        letters == nullptr ? 0 : topic_settings(letters->configs, shard_.options()).retention_ms;
-    forget.needs = partition::ForgetBatches::Needs{time(rules.results_ms),
-                                                   letters_ms < 0 ? share::kTimeMaxMs : time(letters_ms)};
+    forget.needs = partition::ForgetBatches::Needs{time(rules.results_ms), 0};
+    if (const metadata::Topic* topic = shard_.cluster().topic(rules.dead_letter_topic)) {
+      const metadata::TopicSettings letters = topic_settings(topic->configs, shard_.options());
+      const bool never_expire = letters.retention_ms < 0 || letters.queue.keeps_unfinished;
+      forget.needs->letters_ms = never_expire ? share::kTimeMaxMs : time(letters.retention_ms);
+    }
   }
   if (!partition_.batches().is_changed_by(forget)) return;
   const multiraft::Proposal proposal{.kind = EntryKind::kCommand, .payload = partition::encode(forget)};
