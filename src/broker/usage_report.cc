@@ -177,6 +177,7 @@ void continue_report(ShardContext& at, UsageReport report) {
   if (!at.is_stopped()) {
     add_topics(at, report.usage);
     add_queue_usage(at, report.usage, kOthersLabel);
+    add_subscription_usage(at, report.usage, kOthersLabel);
     add_coordinators(at, report);
   }
   at.post_to_shard((at.number() + 1) % at.shard_count(),

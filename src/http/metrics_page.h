@@ -81,5 +81,6 @@ class Page {
 };
 
 void show_mirrors(Page& page, const broker::MirrorsProgress& mirrors);
+void show_subscriptions(Page& page, const broker::Usage& usage);
 
 }  // namespace kontiki::http

@@ -469,6 +469,7 @@ std::string metrics_text(const broker::Metrics& metrics, const Vitals& vitals) {
   show_tier(page, metrics.tier);
   show_topics(page, metrics.usage);
   show_queues(page, metrics.usage);
+  show_subscriptions(page, metrics.usage);
   show_consumers(page, metrics.usage);
   show_mirrors(page, metrics.mirrors);
   return page.text();

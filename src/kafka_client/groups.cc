@@ -183,8 +183,13 @@ Task<> delete_group(Client& client, const std::string& name) {
     const auto& result = *co_await only_entry(response.results);
     if (result.error_code == kafka::ErrorCode::kGroupIdNotFound && is_repeat) co_return;
     may_be_done = is_repeat || result.error_code == kafka::ErrorCode::kNotCoordinator;
-    co_await client.check_needing(result.error_code, fmt::format("delete the group '{}'", name),
-                                  Need(AclOperation::kDelete, "", name));
+    const std::string action = fmt::format("delete the group '{}'", name);
+    if (result.error_code == kafka::ErrorCode::kNonEmptyGroup && name.contains('.')) {
+      const std::optional<std::string> reason =
+          "it has members, or workers that take its events or hold their locks; stop them first";
+      co_await check(result.error_code, action, reason);
+    }
+    co_await client.check_needing(result.error_code, action, Need(AclOperation::kDelete, "", name));
   };
   co_await client.insist(step);
 }

@@ -3,6 +3,7 @@
 #include "kafka/dead_letter.h"
 #include "kafka_client/jobs/letters.h"
 #include "kafka_client/jobs/schedules.h"
+#include "kafka_client/jobs/subscriptions.h"
 #include "metadata/settings/topic_configs.h"
 
 #include <fmt/format.h>
@@ -64,7 +65,8 @@ Task<std::string> group_warning(Client& client, const std::string& group, GroupC
         "the next `kontiki dlq redrive` sends them a second time",
         group, topic);
   }
-  if (change == GroupChange::kDelete) co_return "";  // the brokers refuse to delete the group of a queue
+  // The brokers refuse to delete the group of a queue.
+  if (change == GroupChange::kDelete) co_return co_await subscription_deletion_warning(client, group);
   const bool is_queue = co_await is_known_queue(client, group);
   if (!is_queue) co_return "";
   co_return fmt::format(

@@ -165,6 +165,8 @@ class Cluster {
   const GroupSubscriptions& subscriptions_of(
       const TopicId& id) const;  // the share groups that read the topic
   bool holds_any_topic(std::string_view group) const;
+  // The share group had settings at its deletion. Since then it has neither got a setting nor read a topic.
+  bool is_deleted_group(std::string_view group) const { return deleted_groups_.contains(group); }
   bool has_grown(const Topic& queue) const;  // it got more partitions at some time since kLevelOfGrownQueues
   const LinkIndex& links() const { return links_; }
   struct ReplicaCount {

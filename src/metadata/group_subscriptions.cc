@@ -3,6 +3,7 @@
 #include "metadata/cluster.h"
 #include "metadata/fields.h"
 #include "metadata/names.h"
+#include "metadata/subscriptions.h"
 
 #include <algorithm>
 #include <iterator>
@@ -13,6 +14,12 @@ namespace {
 
 bool is_name_of_a_group(std::string_view group) {
   return !group.empty() && group.size() <= limits::kMetadataTextBytesMax;
+}
+
+// Only its mirror changes the settings of a copy.
+bool keeps_unfinished_for_now(const Topic& topic) {
+  const auto stored = topic.configs.find(std::string(kKeepsUnfinishedForNow));
+  return stored != topic.configs.end() && stored->second == "true" && !topic.is_copy();
 }
 
 }  // namespace
@@ -104,11 +111,18 @@ Error Cluster::check_command(const ReleaseTopics& command) const {
                                                                            : Error::kInvalidRequest;
 }
 
-void Cluster::execute(const ReleaseTopics& command, ApplyResult&) {
+void Cluster::execute(const ReleaseTopics& command, ApplyResult& result) {
   const auto release = [&](auto at) {
     hold_count_ -= at->second.erase(command.group);
     holds_by_group_.erase({command.group, at->first});
-    if (at->second.empty()) holds_.erase(at);
+    if (!at->second.empty()) return;
+    const Topic& unread = *topic(at->first);
+    holds_.erase(at);
+    if (level_ >= kLevelOfGuardedSubscriptions && keeps_unfinished_for_now(unread))
+      execute(SetTopicConfigs{.id = unread.id,
+                              .set = {},
+                              .remove = {std::string(kKeepsUnfinished), std::string(kKeepsUnfinishedForNow)}},
+              result);
   };
   for (const TopicId& id : command.ids)
     if (const auto at = holds_.find(id); at != holds_.end()) release(at);

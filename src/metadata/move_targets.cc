@@ -9,6 +9,7 @@
 #include "metadata/settings/queue_restoring.h"
 #include "metadata/settings/sqs_rules.h"
 #include "metadata/settings/topic_configs.h"
+#include "metadata/subscriptions.h"
 
 #include <fmt/format.h>
 
@@ -73,6 +74,8 @@ std::optional<std::string> check_queue_configs(const Cluster& cluster, const std
     if (is_schema_check_config(name) && value == "true" && cluster.level() < kLevelOfSchemas)
       return level_refusal(name + " needs", kLevelOfSchemas);
     if (!is_queue_config(name) || value == find_topic_config(name)->default_value) continue;
+    if (name == kKeepsUnfinishedForNow && cluster.level() < kLevelOfGuardedSubscriptions)
+      return level_refusal(name + " needs", kLevelOfGuardedSubscriptions);
     if (name.starts_with("queue.") && cluster.level() < kLevelOfQueues)
       return level_refusal("A queue needs", kLevelOfQueues);
     if (name == kQueueTries && value == "0")

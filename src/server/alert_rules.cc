@@ -1,4 +1,4 @@
-// The alert rules. Each cluster is one job of Prometheus. tests/deploy/monitoring.py or job_alerts.py makes each rule fire.
+// The alert rules. Each cluster is one job of Prometheus. A script of tests/deploy makes each rule fire.
 #include "server/monitoring.h"
 
 #include <yaml-cpp/yaml.h>
@@ -81,6 +81,27 @@ constexpr AlertRule kAlertRules[] = {
      "{{ $labels.instance }} cannot write dead letters or delayed messages to their topic. Its log says why."},
     {"KontikiDeadLetters", "warning", "5m", "sum by (job, queue) (kontiki_queue_dead_jobs) > 0",
      "The queue {{ $labels.queue }} has {{ $value }} dead letters. `kontiki dlq` lists, redrives or drops them."},
+    // These four are the alerts of queues, for subscriptions. KontikiConsumerBehind covers their backlog.
+    {"KontikiDeadEvents", "warning", "5m",
+     "sum by (job, subscription) (kontiki_subscription_dead_events) > 0",
+     "The subscription {{ $labels.subscription }} has {{ $value }} dead letters. "
+     "`kontiki dlq list dlq.{{ $labels.subscription }}` shows the errors."},
+    {"KontikiEventsFailing", "warning", "2m",
+     "(sum by (job, subscription) (increase(kontiki_subscription_tries_total{result=\"failed\"}[5m])) >= 3)"
+     " / sum by (job, subscription) (increase(kontiki_subscription_tries_total[5m])) >= 0.25",
+     "{{ $value | humanizePercentage }} of the tries in the subscription {{ $labels.subscription }} fail. "
+     "The logs of its workers have the errors."},
+    {"KontikiEventRetriesWaiting", "warning", "15m",
+     "sum by (job, subscription) (kontiki_subscription_retrying_events)"
+     " > sum by (job, subscription) (increase(kontiki_subscription_tries_total{result=\"succeeded\"}[5m]))"
+     " and sum by (job, subscription) (increase(kontiki_subscription_tries_total{result=\"failed\"}[1d])) > 0",
+     "{{ $value }} events of the subscription {{ $labels.subscription }} wait for a retry, and few succeed. "
+     "The logs of its workers have the errors."},
+    {"KontikiSubscribersStuck", "warning", "1h",
+     "sum by (job, subscription) (kontiki_subscription_locked_events) > 0"
+     " and sum by (job, subscription) (increase(kontiki_subscription_tries_total[5m])) == 0",
+     "Workers hold events of the subscription {{ $labels.subscription }}, and have finished none for an hour. "
+     "`kontiki group describe {{ $labels.subscription }}` names the workers."},
     // A series begins with its first loss, which increase() does not see.
     {"KontikiJobsLost", "warning", "1m",
      "sum by (job, group, topic, cause) (increase(kontiki_share_lost_records_total{cause!=\"deleted\"}[15m]) > 0 or "

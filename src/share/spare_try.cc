@@ -6,32 +6,47 @@
 namespace kontiki::share {
 namespace {
 
-// A forgotten error may have been a lost try.
-bool may_be_lost_try(std::string_view last_error) {
-  return last_error.empty() || last_error.ends_with(kLostTryEnd);
-}
-
-bool has_spare_try(const Window::Range& lock, std::string_view last_error, const Settings& settings) {
+bool may_get_spare_try(const Window::Range& lock, const Settings& settings) {
   return lock.member->starts_with(kSparedTakerPrefix) && lock.deliveries > 1 &&
-         lock.deliveries == settings.delivery_count_limit && !may_be_lost_try(last_error);
+         lock.deliveries == settings.delivery_count_limit;
 }
 
 }  // namespace
 
+MayBeLost lost_by_notes(const JobNotes& notes) {
+  return [&notes](Offset job) {
+    const std::string_view last_error = notes.error_of(job);
+    return last_error.empty() || last_error.ends_with(kLostTryEnd);
+  };
+}
+
+void ReportedFailures::add(Offset first, Offset last) {
+  for (Offset event = first; event <= last; ++event) events_.insert(event);
+  while (events_.size() > JobNotes::kErrorsMax) events_.erase(events_.begin());
+}
+
+void ReportedFailures::remove(Offset first, Offset last) {
+  events_.erase(events_.lower_bound(first), events_.upper_bound(last));
+}
+
+MayBeLost ReportedFailures::may_be_lost() const {
+  return [this](Offset event) { return !events_.contains(event); };
+}
+
 std::optional<std::vector<std::int64_t>> suspects_among(const std::vector<Part>& acquired,
-                                                        const JobNotes& notes, std::int32_t tries) {
+                                                        const MayBeLost& may_be_lost, std::int32_t tries) {
   std::optional<std::vector<std::int64_t>> suspects;
   for (const Part& part : acquired) {
     if (tries <= 0 || part.deliveries <= 1 || part.deliveries < tries) continue;
     if (!suspects) suspects.emplace();
     for (Offset job = part.first; job <= part.last; ++job)
-      if (may_be_lost_try(notes.error_of(job))) suspects->push_back(job.value);
+      if (may_be_lost(job)) suspects->push_back(job.value);
   }
   return suspects;
 }
 
 std::vector<Part> with_spare_tries(const std::vector<Part>& parts, const Window& window,
-                                   const JobNotes& notes, const Settings& settings) {
+                                   const MayBeLost& may_be_lost, const Settings& settings) {
   std::vector<Part> result;
   for (const Part& part : parts) {
     if (part.cause != Cause::kDeliveryLimit) {
@@ -40,7 +55,7 @@ std::vector<Part> with_spare_tries(const std::vector<Part>& parts, const Window&
     }
     for (Offset job = part.first; job <= part.last; ++job) {
       const Window::Range& lock = window.find(job)->second;
-      append(result, has_spare_try(lock, notes.error_of(job), settings)
+      append(result, may_get_spare_try(lock, settings) && !may_be_lost(job)
                          ? released(job, job, static_cast<std::int16_t>(lock.deliveries - 1), settings)
                          : released(job, job, lock.deliveries, settings));
     }

@@ -16,6 +16,7 @@ from _deploy import DeployTest, attempt, run
 from _certificates import Certificates
 from _cluster import HANG_SECONDS, KONTIKI, Brokers, free_ports, wait_until
 from job_alerts import CASES
+from subscription_alerts import CASES as EVENT_CASES
 
 POLL_SECONDS = 0.5  # Prometheus has new values once a second
 
@@ -25,7 +26,7 @@ class Monitoring(DeployTest):
         """The rules keep their queries and thresholds. Only the time for which a case must last is shorter."""
         rules = self.kontiki("metrics", "rules")
         run("promtool", "check", "rules", self.write("rules.yaml", rules))
-        self.unfired = set(re.findall(r"alert: Kontiki(\w+)", rules)) - {alert for alert, _, _ in CASES}
+        self.unfired = set(re.findall(r"alert: Kontiki(\w+)", rules)) - {case[0] for case in CASES + EVENT_CASES}
         self.write("rules.yaml", re.sub(r"for: \w+", "for: 2s", rules))
         targets = [broker.http for broker in self.brokers]
         settings = {"global": {"scrape_interval": "1s", "evaluation_interval": "1s"}, "rule_files": ["rules.yaml"],

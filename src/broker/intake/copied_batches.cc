@@ -4,6 +4,7 @@
 #include "broker/intake/joining_jobs.h"
 #include "kafka/compression.h"
 #include "model/copied_batch.h"
+#include "model/marked_batch.h"
 #include "partition/command.h"
 #include "partition/moves.h"
 
@@ -129,6 +130,7 @@ void CopiedBatches::add(const RecordBatchView& batch) {
   // Producer ids and the numbers of logs mean something else here. Queues only need to know that a batch was moved.
   const bool is_moved = partition::move_number(batch).has_value();
   ProducerStamp producer = is_moved ? partition::copied_move_stamp() : ProducerStamp{};
+  if (has_restored_redrives(batch)) producer.epoch = kEpochOfRestoredRedrives;
   // Both need level 9.
   if (place_.notes_gaps && partition::is_scheduled_job(batch))
     producer = partition::copied_schedule_stamp(batch);

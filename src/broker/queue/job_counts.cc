@@ -7,6 +7,7 @@
 #include "broker/shard/shard_context.h"
 #include "kafka/dead_letter.h"
 #include "metadata/queues.h"
+#include "metadata/subscriptions.h"
 
 #include <algorithm>
 
@@ -38,6 +39,33 @@ template <class Visit>
 void for_each_led(ShardContext& shard, const metadata::Topic& topic, Visit visit) {
   for (const metadata::PartitionInfo& partition : topic.partitions)
     if (PartitionHost* host = shard.host(partition.log_id); host != nullptr && host->serves()) visit(*host);
+}
+
+void add_tally(const QueueTally& tally, QueueMetrics& series) {
+  series.succeeded += tally.totals.succeeded;
+  series.failed += tally.totals.failed;
+  series.run_times.add(tally.run_times);
+}
+
+JobCounts add_led_jobs(PartitionHost& host, const std::string& group, QueueMetrics& series) {
+  JobCounts counts = count_jobs(host, group, host.shard().clock().wall_ms());
+  ++series.partitions;
+  series.written += host.partition().messages_from(Offset(0));
+  series.ready += counts.ready - counts.behind_key;
+  series.locked += counts.locked;
+  series.waiting += counts.backing_off + counts.delayed + counts.behind_key;
+  series.retrying += counts.backing_off;
+  series.dead += counts.given_up;
+  return counts;
+}
+
+void add_led_letters(ShardContext& shard, std::string_view topic, QueueMetrics& series) {
+  const metadata::Topic* letters = shard.cluster().topic(topic);
+  if (letters == nullptr) return;
+  const std::string group =
+      metadata::is_queue(letters->configs) ? letters->name : kafka::redrive_group(letters->name);
+  for_each_led(shard, *letters,
+               [&](const PartitionHost& host) { series.dead += unfinished_offsets(host, group); });
 }
 
 }  // namespace
@@ -88,33 +116,37 @@ void add_queue_usage(ShardContext& shard, Usage& usage, const std::string& other
     series.is_paused = has_series && is_paused;
     if (has_series) series.id = queue.id;
     series.all_partitions = static_cast<std::int32_t>(queue.partitions.size());
-    if (const auto tally = tallies.find(queue.id); tally != tallies.end()) {
-      series.succeeded += tally->second->totals.succeeded;
-      series.failed += tally->second->totals.failed;
-      series.run_times.add(tally->second->run_times);
-    }
+    if (const auto tally = tallies.find(queue.id); tally != tallies.end()) add_tally(*tally->second, series);
     for_each_led(shard, queue, [&](PartitionHost& host) {
-      const JobCounts counts = count_jobs(host, queue.name, shard.clock().wall_ms());
-      ++series.partitions;
-      series.written += host.partition().messages_from(Offset(0));
-      series.ready += counts.ready - counts.behind_key;
-      series.locked += counts.locked;
-      series.waiting += counts.backing_off + counts.delayed + counts.behind_key;
-      series.retrying += counts.backing_off;
-      series.dead += counts.given_up;
+      const JobCounts counts = add_led_jobs(host, queue.name, series);
       series.is_limited |= has_series && counts.limited_by != BindingLimit::kNone;
       // A paused queue among the others would look as if it were behind.
       if (has_series || !is_paused)
         series.oldest_ready_ms = std::max(series.oldest_ready_ms, counts.oldest_ready_ms);
     });
-    const auto* letters =
-        cluster.topic(metadata::topic_config_value(queue.configs, metadata::kQueueDeadLetters));
-    if (letters == nullptr) continue;
-    const std::string group =
-        metadata::is_queue(letters->configs) ? letters->name : kafka::redrive_group(letters->name);
-    for_each_led(shard, *letters,
-                 [&](const PartitionHost& host) { series.dead += unfinished_offsets(host, group); });
+    add_led_letters(shard, metadata::topic_config_value(queue.configs, metadata::kQueueDeadLetters), series);
   }
+}
+
+void add_subscription_usage(ShardContext& shard, Usage& usage, const std::string& others) {
+  const metadata::Cluster& cluster = shard.cluster();
+  auto& tallies = shard.queues().subscription_tallies();
+  std::erase_if(tallies, [&](const auto& one) {
+    return !cluster.subscriptions_of(one.first.first).contains(one.first.second);
+  });
+  std::size_t count = 0;
+  for (const auto& entry : cluster.topics())
+    for (const auto& hold : cluster.subscriptions_of(entry.second.id)) {
+      const metadata::Topic& topic = entry.second;
+      const std::string& group = hold.first;
+      if (!metadata::names_subscription(topic, group)) continue;
+      QueueMetrics& series =
+          usage.subscriptions[count++ < shard.options().metrics_groups_max ? group : others];
+      if (const auto tally = tallies.find({topic.id, group}); tally != tallies.end())
+        add_tally(*tally->second, series);
+      for_each_led(shard, topic, [&](PartitionHost& host) { add_led_jobs(host, group, series); });
+      add_led_letters(shard, metadata::letter_topic_of_group(cluster, group), series);
+    }
 }
 
 }  // namespace kontiki::broker

@@ -38,5 +38,7 @@ JobCounts count_jobs(PartitionHost& host, const std::string& group, std::int64_t
 
 // Adds the partitions that the shard leads. A queue whose topic has no series in `usage` counts under `others`.
 void add_queue_usage(ShardContext& shard, Usage& usage, const std::string& others);
+// The subscriptions beyond metrics.groups.max count under `others`.
+void add_subscription_usage(ShardContext& shard, Usage& usage, const std::string& others);
 
 }  // namespace kontiki::broker

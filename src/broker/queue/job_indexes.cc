@@ -9,6 +9,8 @@
 #include "broker/shard/shard_context.h"
 #include "kafka/dead_letter.h"
 #include "kafka/job_headers.h"
+#include "metadata/subscriptions.h"
+#include "partition/redrive_marks.h"
 
 #include <algorithm>
 #include <utility>
@@ -95,7 +97,15 @@ share::JobIndex* JobIndexes::current(const std::string& group, const metadata::G
   const Place at = place_of(group);
   at.index.key_queues().set_budget(budget().jobs);
   advance(at);
+  if (rules.is_ordered && !topic.rules && metadata::is_subscription_name(group, host_.name().topic))
+    count_partitions(at);
   return &at.index;
+}
+
+void JobIndexes::count_partitions(const Place& at) {
+  const auto place = shard_.cluster().partition(host_.id());
+  if (place && at.reading.key_fit.set_partitions(place->topic->partitions.size()) && at.index.size() > 0)
+    shard_.queues().split_keys().note(host_, at.group, SplitKeys::Cause::kAddedPartitions);
 }
 
 GroupRates::Rates* JobIndexes::rates(const std::string& group, const JobLimits& limits) {
@@ -266,7 +276,10 @@ void JobIndexes::add(const Place& at, const RecordBatchView& batch, const Record
   if (is_set_aside ||
       (moves.is_cancelled_job(offset) && at.window.part_from(offset).state != share::State::kAcquired))
     return;
-  if (partition::move_number(batch) && !kafka::is_for_group(record, at.group)) return;
+  const bool may_be_redriven = partition::may_name_groups(batch);
+  if (may_be_redriven && !kafka::is_for_group(record, at.group)) return;
+  if (record.key && !may_be_redriven && !at.reading.key_fit.add(*record.key, host_.name().partition))
+    shard_.queues().split_keys().note(host_, at.group, SplitKeys::Cause::kPartitioners);
   share::Job job{.key = record.key.transform(as_text), .due_at_ms = times.due_ms};
   if (rules.of_keys.has_priorities) job.priority = kafka::priority_of(record);
   if (times.due_ms > 0) {

@@ -7,6 +7,7 @@
 #include "base/slice.h"
 #include "broker/log/cursor.h"
 #include "broker/queue/group_rates.h"
+#include "broker/queue/split_keys.h"
 #include "metadata/settings/group_configs.h"
 #include "model/record_batch.h"
 #include "partition/record_times.h"
@@ -113,6 +114,7 @@ class JobIndexes {
     Offset older_from = share::kOffsetMax;  // a job from here on may have been ready for longer
     std::string blocking_key = {};          // when it was last read
     std::optional<std::int64_t> takes_wait_since_ms = {};  // steady; see NextJobs::must_wait
+    KeyFit key_fit = {};                                   // checks only the keys of an ordered subscription
   };
   struct Place {  // of one group, for the length of a call
     const std::string& group;
@@ -132,6 +134,7 @@ class JobIndexes {
   void add_plain(const Place& at, Offset last);
   bool add_opaque(const Place& at);
   void advance(const Place& at);
+  void count_partitions(const Place& at);
   std::int64_t steady_ms() const;
   Clocks clocks() const;
   std::int64_t wait_left_ms(const partition::JobTimes& times, bool is_relative) const;

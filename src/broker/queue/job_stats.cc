@@ -45,9 +45,14 @@ JobStats::Recent JobStats::recent(std::int64_t now_ms) const {
   }
   for (const auto& [at_ms, wait_ms] : waits_)
     if (now_ms - at_ms <= kSpanMs) found.waits_ms.push_back(wait_ms);
-  for (const auto& [worker, at_ms] : workers_)
-    if (now_ms - at_ms <= kSpanMs) found.workers.push_back(worker);
   return found;
+}
+
+std::vector<std::string> JobStats::workers_since(std::int64_t since_ms) const {
+  std::vector<std::string> names;
+  for (const auto& [worker, at_ms] : workers_)
+    if (at_ms >= since_ms) names.push_back(worker);
+  return names;
 }
 
 }  // namespace kontiki::broker

@@ -1,4 +1,4 @@
-// JobStats: what the workers of a queue have done in one partition during the last minute. Only the leader knows it.
+// JobStats: what the workers of a queue or a subscription have done in one partition during the last minute. Only the leader knows it.
 // Pure; part of the JobJournal. Times are steady ms.
 #pragma once
 
@@ -37,9 +37,9 @@ class JobStats {
     std::int64_t span_ms = 0;
     JobTotals tries = {};
     std::vector<std::int64_t> waits_ms = {};
-    std::vector<std::string> workers = {};
   };
   Recent recent(std::int64_t now_ms) const;
+  std::vector<std::string> workers_since(std::int64_t since_ms) const;
   bool was_asked(std::int64_t now_ms) const { return asked_ms_ && now_ms - *asked_ms_ <= kSpanMs; }
 
  private:

@@ -146,6 +146,7 @@ void Queues::changed(PartitionHost& host) {
 void Queues::upkeep(PartitionHost& host) {
   begin_holding_groups(host);  // for which there was no room
   memory_.upkeep(host);
+  split_keys_.upkeep(host);
   scheduler_->upkeep(host);
   forget_errors_of_deleted_jobs(shard_, host);
   if (JobIds* kept = kept_ids(host)) kept->applied();
@@ -182,6 +183,7 @@ void Queues::drop_ids(LogId partition) {
 void Queues::gone(PartitionHost& host) {
   drop_ids(host.id());
   memory_.remove(host.id());
+  split_keys_.forget(host.id());
   shard_.share_index().remove(host.id());
 }
 

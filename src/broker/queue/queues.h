@@ -4,6 +4,7 @@
 #pragma once
 
 #include "broker/queue/job_memory.h"
+#include "broker/queue/split_keys.h"
 #include "broker/replicas/queue_events.h"
 #include "kafka/error.h"
 #include "model/ids.h"
@@ -17,6 +18,7 @@
 #include <memory>
 #include <string>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
 namespace kontiki::broker {
@@ -58,6 +60,9 @@ class Queues final : public QueueEvents {
   std::size_t index_bytes() const;  // an estimate for these entries, and for the indexes of ids
   // Of each queue, since the start. add_queue_usage() drops the queues that are gone.
   std::map<TopicId, std::shared_ptr<QueueTally>>& tallies() { return tallies_; }
+  using SubscriptionTallies = std::map<std::pair<TopicId, std::string>, std::shared_ptr<QueueTally>>;
+  SubscriptionTallies& subscription_tallies() { return subscription_tallies_; }
+  SplitKeys& split_keys() { return split_keys_; }
 
   // QueueEvents
   void appended(PartitionHost& host, const Slice& batch) override;
@@ -88,6 +93,8 @@ class Queues final : public QueueEvents {
   JobMemory memory_;
   std::size_t indexed_jobs_ = 0;
   std::map<TopicId, std::shared_ptr<QueueTally>> tallies_;
+  SubscriptionTallies subscription_tallies_;
+  SplitKeys split_keys_{shard_};
   std::unordered_map<LogId, Led> led_;                      // bounded by the partitions that the shard leads
   std::unordered_map<LogId, std::unique_ptr<JobIds>> ids_;  // bounded by the shard's replicas
 };

@@ -4,6 +4,7 @@
 #include "broker/queue/moves/moved_batch.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
+#include "metadata/subscriptions.h"
 #include "share/spare_try.h"
 #include "share/worker_output.h"
 
@@ -87,6 +88,7 @@ void ShareHost::rule(std::string group, share::Verdicts verdicts, RuledDone done
 
 void ShareHost::reset(const std::string& group, std::optional<Offset> start, ShareCommitted done) {
   if (start && log_.may_decide()) journal_.note_skipped(group, *start);
+  journal_.forget(group);
   log_.reset(group, start, std::move(done));
 }
 
@@ -197,6 +199,11 @@ void ShareHost::refine(Offset job, share::Standing& standing) const {
 }
 
 ShareDecision ShareHost::take(const ShareRequest& request, ShareDone done) {
+  // The take may have waited here during the deletion.
+  if (metadata::is_deleted_subscription(base_.shard().cluster(), base_.host().name().topic, request.group)) {
+    done(ErrorCode::kUnknownSubscriptionId, {});
+    return {};
+  }
   journal_.note_asked(request.group, request.member);
   // A take comes without records_max if other partitions have served it, or if the shard has no memory for its answer.
   if (request.only_looks || request.records_max <= 0) {
@@ -213,13 +220,14 @@ ShareDecision ShareHost::take(const ShareRequest& request, ShareDone done) {
   const bool had_jobs = acquirer_.has_jobs(request.group);
   // Only a queue's own group has notes. They are read after the commit, when the note of the previous try is applied.
   PartitionHost* const noted = request.group == base_.host().name().topic ? &base_.host() : nullptr;
-  return serve(request, [had_jobs, noted, done = std::move(done)](ErrorCode error,
-                                                                  ShareAnswer answer) mutable {
-    answer.has_jobs = had_jobs;
-    if (error == ErrorCode::kNone && noted != nullptr && !answer.acquired.empty())
-      answer.suspects = share::suspects_among(answer.acquired, noted->partition().job_notes(), answer.tries);
-    done(error, std::move(answer));
-  });
+  return serve(request,
+               [had_jobs, noted, done = std::move(done)](ErrorCode error, ShareAnswer answer) mutable {
+                 answer.has_jobs = had_jobs;
+                 if (error == ErrorCode::kNone && noted != nullptr && !answer.acquired.empty())
+                   answer.suspects = share::suspects_among(
+                       answer.acquired, share::lost_by_notes(noted->partition().job_notes()), answer.tries);
+                 done(error, std::move(answer));
+               });
 }
 
 }  // namespace kontiki::broker

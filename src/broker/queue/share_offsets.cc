@@ -52,6 +52,12 @@ void serve_one(ShardContext& at, const ShareOffsetsCall& call, const ShareOffset
     answer.error = ErrorCode::kNotLeaderOrFollower;
     return done(answer);
   }
+  if (call.kind == Kind::kIdle) {
+    const share::Window* window = host->share()->window(call.group);
+    if (window != nullptr && window->acquired_records() > 0) answer.error = ErrorCode::kNonEmptyGroup;
+    answer.lag = host->share()->journal().idle_ms(call.group);
+    return done(answer);
+  }
   call.kind == Kind::kDescribe ? describe(*host, call.group, answer, std::move(done))
                                : change(*host, call, answer, std::move(done));
 }

@@ -32,6 +32,8 @@ struct ShareOffsetsCall {
     kDescribe = 1,
     kBegin = 2,   // anew, at the partition's `start`
     kForget = 3,  // the group has never read there
+    // It needs level 12. `lag` has the ms since a subscription's last take, and NON_EMPTY_GROUP tells of locks.
+    kIdle = 4,
   };
   struct Partition {
     LogId partition;
@@ -43,7 +45,7 @@ struct ShareOffsetsCall {
   std::string group;
   std::vector<Partition> partitions;  // none: all in which the group has begun
   static void fields(auto& io, auto& self) { io(self.kind, self.group, self.partitions); }
-  bool is_valid() const { return kind >= Kind::kDescribe && kind <= Kind::kForget; }
+  bool is_valid() const { return kind >= Kind::kDescribe && kind <= Kind::kIdle; }
   friend bool operator==(const ShareOffsetsCall&, const ShareOffsetsCall&) = default;
 };
 

@@ -8,6 +8,7 @@
 #include "broker/replicas/queue_events.h"
 #include "broker/replicas/saved_times.h"
 #include "broker/shard/shard_context.h"
+#include "partition/redrive_marks.h"
 
 #include <algorithm>
 #include <array>
@@ -161,7 +162,7 @@ PartitionHost::Progress PartitionHost::propose(const Slice& batch, const partiti
   const auto view = RecordBatchView::parse(batch.bytes());
   CHECK(view.has_value(), "an admitted batch parses");
   if (Rare* rare = rare_.find();
-      rare != nullptr && (view->is_transactional() || partition::move_number(*view)))
+      rare != nullptr && (view->is_transactional() || partition::may_name_groups(*view)))
     rare->plain_from = share::kOffsetMax;
   partition_.appended(*view, admission.base_offset, term, jobs);
   if (joins != nullptr) partition_.appended(*joins);

@@ -169,10 +169,11 @@ struct GroupLag {
 
 // The result of report_usage().
 struct Usage {
-  std::map<std::string, TopicMetrics> topics;  // bounded by metrics.topics.max, and one for the rest
-  std::map<std::string, QueueMetrics> queues;  // likewise
-  std::vector<GroupLag> lags;                  // bounded by metrics.groups.max, likewise
-  std::uint64_t unknown_lags = 0;              // committed offsets whose lag is missing from `lags`
+  std::map<std::string, TopicMetrics> topics;         // bounded by metrics.topics.max, and one for the rest
+  std::map<std::string, QueueMetrics> queues;         // likewise
+  std::map<std::string, QueueMetrics> subscriptions;  // bounded by metrics.groups.max, likewise
+  std::vector<GroupLag> lags;                         // bounded by metrics.groups.max, likewise
+  std::uint64_t unknown_lags = 0;                     // committed offsets whose lag is missing from `lags`
   std::int64_t oldest_transaction_ms = 0;
 };
 

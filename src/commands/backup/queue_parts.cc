@@ -2,9 +2,11 @@
 
 #include "cli/notice.h"
 #include "commands/backup/restore_plan.h"
+#include "kafka_client/jobs/subscriptions.h"
 #include "metadata/queues.h"
 #include "metadata/result_topics.h"
 #include "metadata/settings/topic_configs.h"
+#include "metadata/subscriptions.h"
 
 #include <fmt/format.h>
 
@@ -30,8 +32,38 @@ Outcome<void> try_reading_part(Session& session, const std::string& part, bool w
   return {};
 }
 
-void tell_left_out_part(std::FILE* err, const std::string& part, std::string_view why) {
-  cli::print_notice(err, "kontiki: the queue's topic '{}' is left out: {}\n", part, why);
+void tell_left_out_part(std::FILE* err, const std::string& part, std::string_view why,
+                        std::string_view owner) {
+  cli::print_notice(err, "kontiki: the {}'s topic '{}' is left out: {}\n", owner, part, why);
+}
+
+// A dead-letter topic with another name may serve others, too. It is a part all the same, because the backup counts the
+// subscription's failed events as finished.
+Outcome<std::vector<std::string>> letters_of_subscriptions(Session& session, const std::string& topic) {
+  return session.run(kafka_client::letter_topics_of_subscriptions(session.client(), topic),
+                     fmt::format("find the subscriptions of topic '{}'", topic));
+}
+
+std::vector<std::string> letters_of_subscriptions(const Manifest& manifest, const std::string& topic) {
+  std::vector<std::string> parts;
+  for (const SavedGroup& group : manifest.groups) {
+    const auto letters = group.settings.find(std::string(metadata::kDeadLetterTopic));
+    const bool reads =
+        std::ranges::any_of(group.offsets, [&](const auto& one) { return one.first.topic == topic; });
+    if (reads && metadata::is_subscription_name(group.name, topic) && letters != group.settings.end() &&
+        !letters->second.empty())
+      parts.push_back(letters->second);
+  }
+  return parts;
+}
+
+void add_saved_parts(std::FILE* err, const Manifest& manifest, const std::vector<std::string>& parts,
+                     std::string_view owner, std::vector<std::string>& all) {
+  for (const std::string& part : parts)
+    if (std::ranges::count(manifest.topics, part, &SavedTopic::name) == 0)
+      tell_left_out_part(err, part, "the backup does not have it", owner);
+    else if (std::ranges::count(all, part) == 0)
+      all.push_back(part);
 }
 
 }  // namespace
@@ -54,16 +86,22 @@ Outcome<void> add_parts_to_backup(Session& session, std::FILE* err, bool with_re
   for (const std::string& name : std::set(chosen.begin(), chosen.end())) {
     const auto settings = read_topic_settings(session, name);
     if (!settings) return unexpected(settings.error());
-    for (const std::string& part : parts_of_queue(name, kafka_client::own_values_of(*settings))) {
+    const SettingValues values = kafka_client::own_values_of(*settings);
+    const bool is_queue = metadata::is_queue(values);
+    const std::string_view owner = is_queue ? "queue" : "subscription";
+    Outcome<std::vector<std::string>> parts = parts_of_queue(name, values);
+    if (!is_queue) parts = letters_of_subscriptions(session, name);
+    if (!parts) return unexpected(parts.error());
+    for (const std::string& part : *parts) {
       if (std::ranges::count(chosen, part) > 0) continue;
       if (cluster->topic(part) == nullptr) {
-        tell_left_out_part(err, part, "it does not exist, or this user may not describe it");
+        tell_left_out_part(err, part, "it does not exist, or this user may not describe it", owner);
         continue;
       }
       // Any other failure comes again when the topic is saved, unless that step can deal with it.
       const auto tried = try_reading_part(session, part, with_records);
       if (!tried && tried.error().is_denied)
-        tell_left_out_part(err, part, tried.error().message);
+        tell_left_out_part(err, part, tried.error().message, owner);
       else
         chosen.push_back(part);
     }
@@ -74,20 +112,19 @@ Outcome<void> add_parts_to_backup(Session& session, std::FILE* err, bool with_re
 std::vector<std::string> with_saved_parts(std::FILE* err, const Manifest& manifest,
                                           const std::vector<std::string>& chosen) {
   std::vector<std::string> all = chosen;
-  for (const SavedTopic& topic : manifest.topics) {
-    if (std::ranges::count(chosen, topic.name) == 0) continue;
-    for (const std::string& part : parts_of_queue(topic.name, topic.settings))
-      if (std::ranges::count(manifest.topics, part, &SavedTopic::name) == 0)
-        tell_left_out_part(err, part, "the backup does not have it");
-      else if (std::ranges::count(all, part) == 0)
-        all.push_back(part);
-  }
+  for (const SavedTopic& topic : manifest.topics)
+    if (std::ranges::count(chosen, topic.name) > 0)
+      add_saved_parts(err, manifest, parts_of_queue(topic.name, topic.settings), "queue", all);
   return all;
 }
 
 Outcome<void> add_parts_to_restore(Session& session, std::FILE* err, const Manifest& manifest,
                                    std::vector<std::string>& chosen) {
-  const std::vector<std::string> all = with_saved_parts(err, manifest, chosen);
+  std::vector<std::string> all = with_saved_parts(err, manifest, chosen);
+  const std::size_t of_queues = all.size();
+  for (const SavedTopic& topic : manifest.topics)
+    if (std::ranges::count(chosen, topic.name) > 0 && !metadata::is_queue(topic.settings))
+      add_saved_parts(err, manifest, letters_of_subscriptions(manifest, topic.name), "subscription", all);
   if (all.size() == chosen.size()) return {};
   const auto cluster = session.cluster();
   if (!cluster) return unexpected(cluster.error());
@@ -106,7 +143,8 @@ Outcome<void> add_parts_to_restore(Session& session, std::FILE* err, const Manif
   }
   for (std::size_t next = chosen.size(); next < all.size(); ++next)
     if (!is_marked && in_use.contains(all[next]))
-      tell_left_out_part(err, all[next], "the cluster has it already, and it stays as it is");
+      tell_left_out_part(err, all[next], "the cluster has it already, and it stays as it is",
+                         next < of_queues ? "queue" : "subscription");
     else
       chosen.push_back(all[next]);
   return {};

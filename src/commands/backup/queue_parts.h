@@ -1,4 +1,5 @@
 // A queue's name stands for the whole queue. Its parts are the topics dlq.NAME and results.NAME, as far as it uses them.
+// The parts of another topic are the dead-letter topics of its subscriptions.
 // The functions that take a Session block the command's thread.
 #pragma once
 
@@ -12,7 +13,7 @@
 namespace kontiki::commands {
 
 inline constexpr const char* kOnlyNamedHelp =
-    "leave out the dead letters and results of a queue that --topic names";
+    "leave out the dead letters and results that belong to what --topic names";
 
 // Empty if the topic is no queue. A dead-letter topic with another name may serve other queues, and is no part.
 std::vector<std::string> parts_of_queue(const std::string& name, const SettingValues& settings);

@@ -1,7 +1,9 @@
 #include "commands/backup/record_loader.h"
 
 #include "kafka/dead_letter.h"
+#include "kafka/job_headers.h"
 #include "metadata/settings/queue_rules.h"
+#include "metadata/subscriptions.h"
 #include "model/time_headers.h"
 
 #include <fmt/format.h>
@@ -15,6 +17,15 @@ namespace {
 constexpr std::size_t kLoaderBytesMax = 32u << 20;
 constexpr std::size_t kLoaderBytesPerRecord = 256;  // about, beside its content
 constexpr std::int64_t kLoaderPatienceUs = 5 * coro::kMinuteUs;
+
+// The result is none if the record names no group, so it fits into any batch. A redrive writes its header last. An event
+// that was published with the headers of a redriven one has its token behind them.
+std::optional<bool> is_redriven_event(const RecordView& record, std::string_view topic) {
+  const auto names_group = [](const auto& header) { return header.first == kafka::kRedriveGroupHeader; };
+  if (std::ranges::none_of(record.headers, names_group)) return std::nullopt;
+  const auto& last = record.headers.back();
+  return names_group(last) && metadata::is_subscription_name(last.second.value_or(""), topic);
+}
 
 }  // namespace
 
@@ -30,6 +41,10 @@ BatchForm batch_form_of(const SavedTopic& topic, Codec codec) {
 }
 
 Outcome<void> RecordLoader::add(const RecordView& record) {
+  if (const auto is_redriven = is_redriven_event(record, topic_); is_redriven == !restores_redrives_) {
+    if (auto flushed = flush(); !flushed) return flushed;
+    restores_redrives_ = *is_redriven;
+  }
   if (!outbox_)
     if (auto opened = open_outbox(); !opened) return opened;
   const std::int64_t timestamp_ms =
@@ -66,7 +81,8 @@ Outcome<void> RecordLoader::open_outbox() {
                         .leaves_no_gap = true,
                         .throttle_ms = &throttle_ms_,
                         .batch_bytes_max = form_.bytes_max,
-                        .splits_by_time = form_.has_one_time});
+                        .splits_by_time = form_.has_one_time,
+                        .restores_redrives = restores_redrives_});
   return {};
 }
 

@@ -9,11 +9,13 @@
 #include "commands/terminal/json.h"
 #include "commands/terminal/table.h"
 #include "commands/terminal/times.h"
+#include "kafka_client/jobs/subscriptions.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <map>
+#include <optional>
 #include <set>
 #include <utility>
 
@@ -27,12 +29,34 @@ struct GroupOptions {
   std::int32_t ranges = 20;
 };
 
+using MaybeSubscription = std::optional<kafka_client::Subscription>;
+
 struct DescribedGroup {
   kafka_client::Group info;
   std::string coordinator_address;
   std::vector<GroupPosition> positions;
   kafka_client::ShareRecords records = {};  // empty unless it is a share group, and the cluster tells them
+  MaybeSubscription subscription = {};
 };
+
+// The workers of a subscription are no members, so its coordinator calls it empty.
+std::string state_text(const kafka_client::Group& group, const MaybeSubscription& subscription) {
+  if (!subscription || !group.members.empty()) return group.state;
+  if (!subscription->counts) return "Unknown";
+  return subscription->counts->workers.empty() ? group.state : "Working";
+}
+
+std::string workers_text(const kafka_client::Group& group, const kafka_client::Subscription& subscription) {
+  if (!group.members.empty()) return count_of(group.members.size(), "member");
+  return subscription.counts ? count_of(subscription.counts->workers.size(), "worker") : "unknown workers";
+}
+
+void print_workers(Io& io, const kafka_client::JobCounts& counts) {
+  if (counts.workers.empty()) return;
+  Table table({"worker", "locked"});
+  for (const auto& [name, locked] : counts.workers) table.add({name, std::to_string(locked)});
+  table.print(io.out, "  ");
+}
 
 std::map<std::string, std::vector<std::int32_t>> by_topic(std::vector<TopicPartition> partitions) {
   std::ranges::sort(partitions);
@@ -43,11 +67,14 @@ std::map<std::string, std::vector<std::int32_t>> by_topic(std::vector<TopicParti
 
 void print_text(Io& io, const DescribedGroup& group) {
   const kafka_client::Group& info = group.info;
-  fmt::print(io.out, "{}: {}{}, {}, coordinator {} ({})\n", info.name, info.state,
-             info.is_share()         ? ", share group"
-             : info.protocol.empty() ? ""
-                                     : ", protocol " + info.protocol,
-             count_of(info.members.size(), "member"), info.coordinator, group.coordinator_address);
+  fmt::print(
+      io.out, "{}: {}{}, {}, coordinator {} ({})\n", info.name, state_text(info, group.subscription),
+      info.is_share()         ? ", share group"
+      : info.protocol.empty() ? ""
+                              : ", protocol " + info.protocol,
+      group.subscription ? workers_text(info, *group.subscription) : count_of(info.members.size(), "member"),
+      info.coordinator, group.coordinator_address);
+  if (group.subscription && group.subscription->counts) print_workers(io, *group.subscription->counts);
   if (!info.members.empty()) {
     Table members({"member", "instance", "client", "host", "partitions"});
     for (const kafka_client::Group::Member& member : info.members)
@@ -117,6 +144,7 @@ json::value to_json(const DescribedGroup& group) {
   }
   json::object all = summary_json(group.info);
   all["members"] = members_json(group.info);
+  if (group.subscription) all["subscription"] = kafka_client::subscription_json(*group.subscription);
   all["partitions"] = std::move(read);
   all["unread_partitions"] = std::move(unread);
   const auto lag = total_lag(group.positions);
@@ -148,13 +176,20 @@ Outcome<void> list_groups(Io& io, Session& session, const GroupOptions& options)
     for (const kafka_client::Group& group : *groups) fmt::print(io.out, "{}\n", printable(group.name));
     return {};
   }
+  const auto subscriptions =
+      session.run(kafka_client::find_subscriptions(session.client(), *groups), "list the groups");
+  if (!subscriptions) return unexpected(subscriptions.error());
   json::array all;
   Table table({"group", "state", "protocol type", "members", "coordinator"});
-  for (const kafka_client::Group& group : *groups) {
+  for (std::size_t i = 0; i < groups->size(); ++i) {
+    const kafka_client::Group& group = (*groups)[i];
+    const MaybeSubscription& subscription = (*subscriptions)[i];
     json::object one = summary_json(group);
     one["members"] = group.members.size();
+    if (subscription) one["subscription"] = kafka_client::subscription_json(*subscription);
     all.push_back(std::move(one));
-    table.add({group.name, group.state, or_dash(group.protocol_type), std::to_string(group.members.size()),
+    table.add({group.name, state_text(group, subscription), or_dash(group.protocol_type),
+               subscription ? workers_text(group, *subscription) : std::to_string(group.members.size()),
                std::to_string(group.coordinator)});
   }
   print_rows(io.out, options.json, all, table, "no groups");
@@ -165,6 +200,7 @@ coro::Task<> add_records(kafka_client::Client& client, DescribedGroup& group, st
   if (!group.info.is_share()) co_return;
   const bool tells_records = co_await client.has_own_apis();
   if (!tells_records) co_return;
+  group.subscription = co_await kafka_client::find_subscription(client, group.info.name);
   std::vector<TopicPartition> partitions;
   for (const GroupPosition& position : group.positions)
     partitions.push_back({position.topic, position.partition});

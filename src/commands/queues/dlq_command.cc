@@ -2,6 +2,7 @@
 #include "cli/notice.h"
 #include "commands/common/client_commands.h"
 #include "commands/common/common_flags.h"
+#include "commands/common/warn.h"
 #include "commands/connection/session.h"
 #include "commands/queues/selected_jobs.h"
 #include "commands/records/message_writer.h"
@@ -11,6 +12,7 @@
 #include "commands/terminal/times.h"
 #include "kafka_client/jobs/error_counts.h"
 #include "kafka_client/jobs/letters.h"
+#include "kafka_client/jobs/subscriptions.h"
 #include "model/error_line.h"
 
 #include <fmt/format.h>
@@ -175,6 +177,8 @@ Outcome<void> move_letters(Io& io, Session& session, const DlqOptions& options) 
   const kafka_client::LetterMove& how = options.move;
   const auto choice = letters_chosen(session, options);
   if (!choice) return unexpected(choice.error());
+  if (!how.drops && how.target.empty())
+    print_warning(io, session.wait(kafka_client::redrive_warning(session.client(), options.topic)));
   if (how.drops && !how.is_dry_run)
     if (auto confirmed = confirm(io, "drop dead letters of topic " + options.topic); !confirmed)
       return confirmed;

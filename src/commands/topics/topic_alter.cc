@@ -7,6 +7,7 @@
 #include "commands/terminal/json.h"
 #include "commands/terminal/table.h"
 #include "kafka_client/jobs/key_order.h"
+#include "kafka_client/jobs/subscriptions.h"
 #include "kafka_client/removal.h"
 #include "metadata/settings/key_partitioner.h"
 
@@ -35,6 +36,8 @@ metadata::Removal warn_of_effects(Io& io, Session& session, const AlterOptions& 
         "kontiki: with another {}, new messages of a key can go to another partition than its old ones\n",
         rule->first);
   print_warning(io, session.wait(kafka_client::fifo_warning(session.client(), options.topic, changes)));
+  if (options.partitions)
+    print_warning(io, session.wait(kafka_client::growth_warning(session.client(), options.topic)));
   if (!metadata::RemovalPreview::is_needed(changes)) return {-1, -1};
   const auto counted = session.run(kafka_client::preview_removal(session.client(), options.topic, changes),
                                    "count the messages");

@@ -7,6 +7,7 @@
 #include "gateway/admin/warned.h"
 #include "gateway/messages/span.h"
 #include "kafka_client/groups.h"
+#include "kafka_client/jobs/subscriptions.h"
 
 #include <fmt/format.h>
 
@@ -23,14 +24,17 @@ LagSum sum_of(const broker::Readings& readings) {
   return sum;
 }
 
-json::object group_json(const Group& group, const LagSum& lag, const QueueParts& parts) {
-  return {{"name", group.name},
-          {"type", group.type},
-          {"state", group.state},
-          {"queue", group.is_share() ? parts.of_share_group(group.name) : json::value()},
-          {"member_count", group.members.size()},
-          {"lag_messages", number_json(lag.messages())},
-          {"lag_ms", number_json(lag.age_ms())}};
+json::object group_json(const Group& group, const LagSum& lag, const QueueParts& parts,
+                        const std::optional<kafka_client::Subscription>& subscription) {
+  json::object shown{{"name", group.name},
+                     {"type", group.type},
+                     {"state", group.state},
+                     {"queue", group.is_share() ? parts.of_share_group(group.name) : json::value()},
+                     {"member_count", group.members.size()},
+                     {"lag_messages", number_json(lag.messages())},
+                     {"lag_ms", number_json(lag.age_ms())}};
+  if (subscription) shown["subscription"] = kafka_client::subscription_json(*subscription);
+  return shown;
 }
 
 // Leaves only that topic in the groups, and only the groups that read it.
@@ -55,6 +59,9 @@ Task<Answer> show_groups(Call& call) {
   std::vector<Group> groups = co_await list_groups(*call.client, wanted.filter);
   if (topic) keep_readers(groups, *topic);
   if (is_without_members) std::erase_if(groups, [](const Group& group) { return group.state != "Empty"; });
+  const bool wants_subscriptions = co_await call.flag("subscriptions");
+  if (wants_subscriptions) std::erase_if(groups, [](const Group& group) { return !group.is_share(); });
+  const auto subscriptions = co_await kafka_client::find_subscriptions(*call.client, groups);
   const auto found = co_await survey_lags(call, groups);
   std::vector<LagSum> lags;
   for (const broker::Readings& readings : found) lags.push_back(sum_of(readings));
@@ -68,7 +75,8 @@ Task<Answer> show_groups(Call& call) {
   Page page = sorting.needed_for(wanted);
   json::array shown;
   for (const std::size_t i : order)
-    if (page.takes_next()) shown.push_back(group_json(groups[i], lags[i], parts));
+    if ((!wants_subscriptions || subscriptions[i]) && page.takes_next())
+      shown.push_back(group_json(groups[i], lags[i], parts, subscriptions[i]));
   co_return Answer(json::object{{"total", page.total}, {"groups", sorting.cut(std::move(shown), wanted)}});
 }
 
@@ -119,7 +127,8 @@ Task<Answer> show_group(Call& call, History& history) {
   const auto asking = history.ask(group.coordinator, json::object{{"group", name}});
   auto past = co_await asking;
   const QueueParts parts = co_await survey_queue_parts(call);
-  json::object shown = group_json(group, sum_of(found[0]), parts);
+  const auto subscriptions = co_await kafka_client::find_subscriptions(*call.client, groups);
+  json::object shown = group_json(group, sum_of(found[0]), parts, subscriptions[0]);
   shown["members"] = std::move(members);
   shown["total"] = page.total;
   shown["partitions"] = sorting.cut(std::move(partitions), wanted);
@@ -179,8 +188,8 @@ Task<Answer> rewind_group(Call& call) {
 }  // namespace
 
 void add_group_routes(Routes& routes, History& history) {
-  routes.add(
-      {"GET", "/api/groups", Effect::kReads, "filter skip limit sort topic without_members", show_groups});
+  routes.add({"GET", "/api/groups", Effect::kReads,
+              "filter skip limit sort topic without_members subscriptions", show_groups});
   routes.add({"GET", "/api/group", Effect::kReads, "name skip limit sort",
               [&history](Call& call) { return show_group(call, history); }});
   routes.add({"DELETE", "/api/group", Effect::kChanges, "name", remove_group});

@@ -1,9 +1,11 @@
 // Dead letters: their counts by reason, and sending them back or dropping them.
 #include "gateway/admin/handlers.h"
 #include "gateway/admin/text_filters.h"
+#include "gateway/admin/warned.h"
 #include "gateway/messages/search.h"
 #include "kafka_client/jobs/error_counts.h"
 #include "kafka_client/jobs/letters.h"
+#include "kafka_client/jobs/subscriptions.h"
 #include "model/error_line.h"
 #include "model/topic_name.h"
 
@@ -157,7 +159,10 @@ Task<Answer> finish_dead_letters(Call& call, bool drops) {
     rest.push_back(
         json::object{{"partition", range.partition}, {"first", range.first}, {"last", range.last}});
   if (!rest.empty()) answer["rest"] = std::move(rest);
-  co_return Answer(std::move(answer));
+  std::string warning;
+  if (!drops && how.target.empty() && letters.moved() > 0)
+    warning = co_await kafka_client::redrive_warning(*call.client, call.arguments[0]);
+  co_return Answer(warned(std::move(answer), warning));
 }
 
 }  // namespace

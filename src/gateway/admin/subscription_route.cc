@@ -3,8 +3,10 @@
 #include "gateway/admin/handlers.h"
 #include "gateway/cluster/clients.h"
 #include "kafka_client/jobs/new_group.h"
+#include "metadata/levels.h"
 #include "metadata/names.h"
 #include "metadata/settings/group_configs.h"
+#include "metadata/subscriptions.h"
 
 #include <fmt/format.h>
 
@@ -76,7 +78,9 @@ Outcome<> check_subscribed_topic(const kafka_client::QueueName& name, const Appl
 
 Task<> keep_unfinished_events(Client& client, const std::string& topic, bool only_checks) {
   SettingChanges changes;
-  changes["retention.unfinished"] = "true";
+  changes[std::string(metadata::kKeepsUnfinished)] = "true";
+  const bool can_end_hold = co_await client.has_level(metadata::kLevelOfGuardedSubscriptions);
+  if (can_end_hold) changes[std::string(metadata::kKeepsUnfinishedForNow)] = "true";
   const Task<> changing =
       kafka_client::change_settings(client, kafka_client::SettingsOf::kTopic, topic, changes, only_checks);
   Outcome<> changed = co_await attempt(changing);
@@ -103,10 +107,12 @@ Task<Answer> put_subscription(Call& call) {
   const AppliedTopic namesake = co_await applied_topic(client, name.group);
   co_await check_subscribed_topic(name, topic, namesake);
   // The setting comes last, because a topic that has it and has no group deletes nothing.
-  const bool drops_unfinished = !topic.settings->queue.keeps_unfinished;
-  if (drops_unfinished) co_await keep_unfinished_events(client, name.topic, true);
+  if (!topic.settings->queue.keeps_unfinished) co_await keep_unfinished_events(client, name.topic, true);
   co_await kafka_client::declare_subscription(client, name, start, settings);
-  if (drops_unfinished) co_await keep_unfinished_events(client, name.topic, false);
+  // The deletion of another subscription may have removed the setting meanwhile.
+  const AppliedTopic held = co_await applied_topic(client, name.topic);
+  if (held.settings && !held.settings->queue.keeps_unfinished)
+    co_await keep_unfinished_events(client, name.topic, false);
   co_return Answer(json::object{{"group", name.group}});
 }
 

@@ -1,5 +1,7 @@
 // Work queues under /queues, on top of kafka_client/jobs/jobs.h. The gateway keeps nothing about a message that is taken, so any
 // broker takes its receipt.
+#include "base/log.h"
+#include "base/printable.h"
 #include "gateway/messages/handlers.h"
 #include "gateway/messages/job_json.h"
 #include "gateway/messages/verdicts.h"
@@ -56,8 +58,8 @@ Outcome<std::vector<kafka_client::Wanted::Queue>> queues_in(std::string_view tex
 }
 
 // Sends a long list of messages piece by piece.
-Task<Answer> hand_out(Call& call, kafka_client::Takers& takers, kafka_client::Taken& taken,
-                      std::string_view further_fields) {
+Task<Answer> hand_out(Call& call, kafka_client::Takers& takers, const kafka_client::QueueName& queue,
+                      kafka_client::Taken& taken, std::string_view further_fields) {
   kafka_client::UnsentJobs unsent = takers.pass_on(call.client, taken);
   const std::int64_t patience_us = std::min(taken.lock_ms(), kTakeWaitMsMax) * kMillisecondUs;
   std::string text = R"({"messages":[)";
@@ -79,6 +81,10 @@ Task<Answer> hand_out(Call& call, kafka_client::Takers& takers, kafka_client::Ta
   if (taken.has_leftovers()) co_await taken.settle_leftovers(*call.client);
   text.append(R"(],"lock_ms":)").append(std::to_string(taken.lock_ms()));
   if (taken.keeps_results()) text.append(R"(,"keeps_results":true)");
+  if (const std::string warning = takers.next_warning(*call.client, queue); !warning.empty()) {
+    log(LogLevel::kWarning, "{}", printable(warning));
+    text.append(R"(,"warning":)").append(json_text(json::value(warning)));
+  }
   text.append(further_fields.empty() ? "" : ",").append(further_fields).append("}");
   call.exchange.when_delivered([handed = std::move(unsent)]() mutable { handed.sent(); });
   if (!call.is_streaming()) co_return Answer::of_text(std::move(text));
@@ -132,7 +138,7 @@ Task<Answer> take(Call& call, kafka_client::Takers& takers, std::uint32_t& level
   const kafka_client::Wanted wanted = co_await wanted_by(call, level);
   const Task<kafka_client::Taken> taking = takers.take_packed(call.client, wanted);
   kafka_client::Taken taken = co_await taking;
-  const Task<Answer> answering = hand_out(call, takers, taken, "");
+  const Task<Answer> answering = hand_out(call, takers, wanted.queues.front().name, taken, "");
   co_return co_await answering;
 }
 
@@ -183,7 +189,8 @@ Task<Answer> settle_and_take(Call& call, kafka_client::Takers& takers, std::uint
   if (!settled.taken) co_return answer_with(report, settled.taken.error());
   if (!settled.taken->has_more() && report.worst && report.worst->passes())
     co_return answer_with(report, report.worst);
-  const Task<Answer> answering = hand_out(call, takers, *settled.taken, report.fields);
+  const Task<Answer> answering =
+      hand_out(call, takers, wanted.queues.front().name, *settled.taken, report.fields);
   co_return co_await answering;
 }
 

@@ -84,6 +84,18 @@ struct DescribeShareRecordsResponse {
     }
   };
 
+  struct Worker {
+    std::string name;
+    std::int64_t locked = 0;
+
+    friend bool operator==(const Worker&, const Worker&) = default;
+    template <class V>
+    void fields(V& v) {
+      v("name", name);
+      v("locked", locked);
+    }
+  };
+
   struct Partition {
     std::int32_t partition_index = 0;
     ErrorCode error_code = ErrorCode::kNone;
@@ -123,6 +135,10 @@ struct DescribeShareRecordsResponse {
     bool is_copy = false;             // of a mirror
     std::int64_t gap_offsets = 0;     // a recovery has left so many before `end_offset` without messages
     std::int64_t result_offset = -1;  // like moving_offset, for results
+    // The group is a subscription, from version 0.7.0 on. It then has the next two fields, `has_workers` and the tries.
+    bool is_subscription = false;
+    std::string letter_topic = {};
+    std::vector<Worker> workers = {};
 
     friend bool operator==(const Partition&, const Partition&) = default;
     template <class V>
@@ -157,6 +173,9 @@ struct DescribeShareRecordsResponse {
       v.tagged("gap_offsets", gap_offsets, 30, since(0), std::int64_t{0});
       v.tagged("result_offset", result_offset, 40, since(0), std::int64_t{-1});
       v.tagged("followers", followers, 50, since(0), std::int64_t{0});
+      v.tagged("is_subscription", is_subscription, 70, since(0));
+      v.tagged("letter_topic", letter_topic, 71, since(0));
+      v.tagged("workers", workers, 72, since(0));
     }
   };
 

@@ -59,6 +59,7 @@ struct RedriveDeadLettersResponse {
   //   UNKNOWN_TOPIC_OR_PARTITION   its target or origin does not exist
   //   TOPIC_AUTHORIZATION_FAILED   a right for its target or origin is missing
   //   RESOURCE_NOT_FOUND           it only points to its record, which is deleted
+  //   GROUP_ID_NOT_FOUND           its subscription is deleted
   //   INVALID_RECORD               it has no key, and the target is compacted
   //   MESSAGE_TOO_LARGE            it exceeds max.message.bytes of the target
   //   POLICY_VIOLATION             too many letters that are done lie between open ones

@@ -5,6 +5,7 @@
 // An answer without `results` has not carried them out: the request has an error, or the broker is older than 0.3.0.
 //
 // GROUP_ID_NOT_FOUND: the group does not hold the topic, and may_begin is false.
+// UNKNOWN_SUBSCRIPTION_ID: the group is a subscription that was deleted.
 #pragma once
 
 #include "base/uuid.h"
@@ -74,7 +75,7 @@ struct TakeJobsResponse {
     std::optional<Pieces> records = Pieces();  // batches, as in ShareFetch; never null
     std::vector<ShareFetchResponse::AcquiredRecords> acquired_records = {};
     // The offsets of the jobs in a last try whose previous try may have ended without a verdict (share/spare_try.h).
-    // Only a queue's own group tells them, from version 0.6.0 on, and only if a job is in a repeated last try.
+    // A queue's own group and a subscription tell them, but only if a job is in a repeated last try.
     bool tells_suspects = false;
     std::vector<std::int64_t> suspects = {};
 

@@ -15,6 +15,10 @@ inline constexpr std::string_view kSettleAction = "settle the job";
 // The cluster is known to be at level 4, so a broker that refuses the version has yet to apply that.
 inline Outcome<> check_jobs(const Client& client, const QueueName& queue, kafka::ErrorCode error,
                             std::string_view action) {
+  if (error == kafka::ErrorCode::kUnknownSubscriptionId)
+    return refuse(Code::kNoGroup,
+                  "The subscription '" + queue.group +
+                      "' was deleted. Only its ensure() or its PUT request creates it again.");
   return client.check_needing(
       error == kafka::ErrorCode::kUnsupportedVersion ? kafka::ErrorCode::kLeaderNotAvailable : error, action,
       Need(AclOperation::kRead, queue.topic, queue.group));

@@ -16,6 +16,7 @@
 #include "kafka_client/jobs/taken.h"
 #include "kafka_client/jobs/tether.h"
 #include "metadata/levels.h"
+#include "metadata/subscriptions.h"
 #include "metadata/types.h"
 #include "model/worker_name.h"
 
@@ -50,6 +51,10 @@ Outcome<> check_wanted(const Wanted& wanted) {
   if (wanted.lock_ms && (*wanted.lock_ms < 0 || *wanted.lock_ms > kLockMsMax))
     return refuse(Code::kBadRequest, "A lock lasts 12 hours at most.");
   return {};
+}
+
+bool is_of_subscription(const Wanted& wanted) {
+  return metadata::is_subscription_name(wanted.queues.front().name.group, wanted.queues.front().name.topic);
 }
 
 // The places of the queues. With weights, each comes next with a chance that is proportional to its weight.
@@ -179,8 +184,9 @@ class Takers::State {
     if (!protocol.can_watch()) co_return co_await take_in_turns(client, wanted, deadline_us);
 
     // A named worker also asks an idle queue, so that the leaders list it.
-    const std::optional<std::int32_t> idle_lock_ms =
-        wanted.worker.empty() ? lock_while_idle(*client, wanted) : std::nullopt;
+    const std::optional<std::int32_t> idle_lock_ms = wanted.worker.empty() && !is_of_subscription(wanted)
+                                                         ? lock_while_idle(*client, wanted)
+                                                         : std::nullopt;
     Taken taken(idle_lock_ms.value_or(0));
     if (!idle_lock_ms) {
       const JobCall call{wanted.queues.front().name, no_verdicts_, &wanted, deadline_us};
@@ -191,11 +197,15 @@ class Takers::State {
     while (!taken.has_more() && loop_.now_us() < deadline_us) {
       if (is_stopped_) co_await stopping();
       const auto watches = watches_of(*client, wanted);
-      JobWatch::Woken woken = co_await JobWatch::wait(client, watches, deadline_us);
-      if (woken.summons == nullptr) break;
-      const Task<Taken> taking = take_from(client, wanted, woken.watch, woken.summons->leader, 0);
+      // The leaders refuse to delete a subscription while its takes keep coming.
+      const std::int64_t again_us = loop_.now_us() + metadata::kSubscriberAsksMs * kMillisecondUs;
+      const std::int64_t wake_us = is_of_subscription(wanted) ? std::min(deadline_us, again_us) : deadline_us;
+      JobWatch::Woken woken = co_await JobWatch::wait(client, watches, wake_us);
+      if (woken.summons == nullptr && wake_us == deadline_us) break;
+      const std::int32_t leader = woken.summons == nullptr ? -1 : woken.summons->leader;
+      const Task<Taken> taking = take_from(client, wanted, woken.watch, leader, 0);
       Outcome<Taken> outcome = co_await attempt(taking);
-      if (outcome && outcome->has_more()) ++woken.summons->served;
+      if (outcome && outcome->has_more() && woken.summons != nullptr) ++woken.summons->served;
       woken.summons.reset();
       if (outcome || !outcome.error().passes()) taken = co_await std::move(outcome);
     }
@@ -205,6 +215,11 @@ class Takers::State {
   void stop() {
     is_stopped_ = true;
     for (const auto& [key, watch] : watches_) watch->fail_all(stopping().error());
+  }
+  std::string next_warning(const Client& client, const QueueName& queue) {
+    if (warnings_.empty()) return "";
+    auto found = warnings_.extract(WatchKey(&client, queue));
+    return found ? std::move(found.mapped()) : "";
   }
   bool has_lost_takes() const { return !lost_.is_empty(); }
   LostTakes& lost_takes() { return lost_; }
@@ -375,7 +390,9 @@ class Takers::State {
       if (open) open->answered(response);
       if (wanted.riding != nullptr) wanted.riding->alight(response);
       if (response.error_code == kafka::ErrorCode::kGroupIdNotFound && !request.may_begin) {
-        co_await prepare_group(*client, name);
+        std::string warning = co_await prepare_group(*client, name);
+        if (warnings_.size() >= kTurnsMax) warnings_.clear();
+        if (!warning.empty()) warnings_[{client.get(), name}] = std::move(warning);
         request.may_begin = true;
         continue;
       }
@@ -415,7 +432,8 @@ class Takers::State {
   std::set<std::string> with_results_;
   // A watch that runs keeps its client. Those that have ended go when a new one is made.
   std::map<WatchKey, std::shared_ptr<JobWatch>> watches_;
-  std::set<WatchKey> at_leader_;  // of the takes that wait at a leader
+  std::set<WatchKey> at_leader_;              // of the takes that wait at a leader
+  std::map<WatchKey, std::string> warnings_;  // it is emptied when it reaches kTurnsMax
   const std::vector<Verdict> no_verdicts_;
   LostTakes lost_;
   JoinedCalls joined_;
@@ -447,6 +465,10 @@ Task<Settled> Takers::settle_and_take(ClientRef client, const QueueName& queue,
 
 UnsentJobs Takers::pass_on(ClientRef client, const Taken& taken) {
   return state_->lost_takes().pass_on(std::move(client), taken);
+}
+
+std::string Takers::next_warning(const Client& client, const QueueName& queue) {
+  return state_->next_warning(client, queue);
 }
 
 void Takers::stop() {

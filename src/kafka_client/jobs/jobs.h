@@ -56,6 +56,8 @@ class Takers {
   // it holds jobs back for such a verdict for a quarter of their lock at most.
   Task<Settled> settle_and_take(ClientRef client, const QueueName& queue,
                                 const std::vector<Verdict>& verdicts, const Wanted& wanted);
+  // What a take of this client could not set up for a new group, or nothing. Each warning comes once.
+  std::string next_warning(const Client& client, const QueueName& queue);
   // For a broker that stops: waiting and further takes are refused, and verdicts go on.
   void stop();
   bool has_lost_takes() const;  // that are not given back yet

@@ -8,6 +8,7 @@
 #include "metadata/settings/topic_configs.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>
@@ -155,7 +156,7 @@ Task<NewGroup> set_up_group(Client& client, const QueueName& queue, std::optiona
   co_return made;
 }
 
-Task<> prepare_group(Client& client, const QueueName& queue) {
+Task<std::string> prepare_group(Client& client, const QueueName& queue) {
   const Task<GroupOffsets> asking = offsets_of_group(client, queue.group, true);
   const auto begun = co_await attempt(asking);
   if (!begun && begun.error().code != Code::kNoGroup) co_await unexpected(begun.error());
@@ -164,9 +165,19 @@ Task<> prepare_group(Client& client, const QueueName& queue) {
   const Task<> making = set_share_offsets(client, queue.group, none);
   const auto made = co_await attempt(making);
   if (!made && made.error().error != kafka::ErrorCode::kNonEmptyGroup) co_await unexpected(made.error());
-  if (!made || (begun && !begun->empty())) co_return;
+  if (!made || (begun && !begun->empty())) co_return "";
   const auto rules = co_await rules_of_topic(client, queue.topic);
-  if (!rules) co_await set_up_group(client, queue, std::nullopt);
+  if (rules) co_return "";
+  NewGroup group = co_await set_up_group(client, queue, std::nullopt);
+  if (group.start_refusal)
+    group.warnings.insert(
+        group.warnings.begin(),
+        fmt::format(
+            "The new share group '{0}' skips the messages that the topic '{1}' has already, and has no dead "
+            "letters, unless its settings say otherwise. {2} To read those messages: `kontiki group "
+            "reset-offsets {0} -t {1} --to-earliest`.",
+            queue.group, queue.topic, group.start_refusal->message));
+  co_return fmt::format("{}", fmt::join(group.warnings, " "));
 }
 
 Task<> declare_subscription(Client& client, const QueueName& name, const std::string& start,

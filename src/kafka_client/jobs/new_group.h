@@ -25,8 +25,8 @@ struct NewGroup {
 Task<NewGroup> set_up_group(Client& client, const QueueName& queue, std::optional<std::string> start);
 
 // The same for a worker that is no member. It also creates the group, and does nothing to one that has begun to read. A
-// group of a queue needs no settings.
-Task<> prepare_group(Client& client, const QueueName& queue);
+// group of a queue needs no settings. The result has a sentence for each setting that was refused.
+Task<std::string> prepare_group(Client& client, const QueueName& queue);
 
 // Gives a subscription the `wanted` settings, and dead letters. Unlike set_up_group(), it fails at each refusal. It changes
 // nothing that is right already, and returns once the group has its place in each partition. `start` is the

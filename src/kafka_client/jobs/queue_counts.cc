@@ -57,10 +57,10 @@ Task<std::int64_t> count_letters(Client& client, const std::string& topic) {
 }
 
 // The letters are counted first, so that a job which becomes one meanwhile is not counted twice.
-Task<JobCounts> count_once(Client& client, const Queue& queue) {
+Task<JobCounts> count_once(Client& client, const Queue& queue, const std::string& group) {
   const auto counting = count_letters(client, queue.rules.dead_letter_topic);
   const Outcome<std::int64_t> letters = co_await attempt(counting);
-  const std::vector<PartitionCounts> partitions = co_await counts_in(client, queue.name, queue.name);
+  const std::vector<PartitionCounts> partitions = co_await counts_in(client, queue.name, group);
   JobCounts counts{.succeeded = 0, .failed = 0};
   std::int64_t moving = 0;
   for (const PartitionCounts& one : partitions) {
@@ -76,6 +76,8 @@ Task<JobCounts> count_once(Client& client, const Queue& queue) {
     counts.dead += one.dead_letters_pending;
     counts.oldest_ready_ms = std::max(counts.oldest_ready_ms, one.oldest_ready_ms);
     counts.written += one.end_offset - one.gap_offsets;
+    if (one.is_subscription) counts.letter_topic = one.letter_topic;
+    for (const auto& worker : one.workers) counts.workers[worker.name] += worker.locked;
     if (one.limited_by != 0) counts.limited_by = static_cast<BindingLimit>(one.limited_by);
     if (one.has_workers >= 0) counts.has_workers = counts.has_workers.value_or(false) || one.has_workers > 0;
     if (one.moving_offset >= 0) moving += std::max<std::int64_t>(one.moving_letters, 1);
@@ -175,7 +177,7 @@ Task<> delete_unused_group(Client& client, const std::string& name, const std::s
 }  // namespace
 
 Task<JobCounts> count_jobs(Client& client, const Queue& queue) {
-  auto step = [&] { return count_once(client, queue); };
+  auto step = [&] { return count_once(client, queue, queue.name); };
   co_return co_await client.insist(step);
 }
 
@@ -195,13 +197,17 @@ Task<std::vector<JobCounts>> count_jobs(Client& client, std::span<const Queue> q
     std::vector<Task<JobCounts>> asked;
     for (const Queue& queue :
          queues.subspan(all.size(), std::min(kCountedAtOnce, queues.size() - all.size())))
-      asked.push_back(count_once(client, queue));
+      asked.push_back(count_once(client, queue, queue.name));
     for (const Task<JobCounts>& one : asked) {
       const Outcome<JobCounts> counts = co_await attempt(one);
       all.push_back(counts.value_or(unknown));
     }
   }
   co_return all;
+}
+
+Task<JobCounts> count_jobs_of_group(Client& client, const Queue& topic, const std::string& group) {
+  return count_once(client, topic, group);
 }
 
 Task<QueueReport> describe_queue(Client& client, const std::string& name) {

@@ -69,6 +69,9 @@ struct JobCounts {
   bool is_copy = false;         // of a mirror, so it hands out no job
   std::int64_t succeeded = -1;  // tries of the last minute; also -1 while an older broker leads
   std::int64_t failed = -1;
+  // Only a subscription has these two. The workers have the numbers of their locked events.
+  std::optional<std::string> letter_topic = {};
+  std::map<std::string, std::int64_t> workers = {};
 
   std::int64_t retrying() const {
     return waiting < 0 ? -1 : waiting - delayed - behind_key - followers;
@@ -78,6 +81,8 @@ struct JobCounts {
 Task<JobCounts> count_jobs(Client& client, const Queue& queue);
 // Asks once. The counts of each of `queues`.
 Task<std::vector<JobCounts>> count_jobs(Client& client, std::span<const Queue> queues);
+// Asks once, for any share group of a topic. Of the rules in `topic`, only the dead-letter topic counts.
+Task<JobCounts> count_jobs_of_group(Client& client, const Queue& topic, const std::string& group);
 
 struct QueueReport {
   Queue queue = {};

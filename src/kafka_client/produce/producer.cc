@@ -3,6 +3,7 @@
 #include "base/limits.h"
 #include "kafka/messages/init_producer_id.h"
 #include "kafka/messages/produce.h"
+#include "model/marked_batch.h"
 
 #include <fmt/format.h>
 
@@ -299,6 +300,8 @@ Task<std::vector<Outcome<Producer::Written>>> Producer::send(Client& client) {
   if (count_ == 0) co_return std::move(outcomes_);
   outcomes_.resize(count_);
   ProducerState producer = co_await take_producer(client, *topic_);
+  // A new epoch begins each sequence anew. No later send can go on with this producer.
+  if (options_.restores_redrives) producer = {producer.id, kEpochOfRestoredRedrives, {}};
   producer.topics[*topic_->name] = topic_->topic_id;
   bool is_usable = true;
   std::deque<Task<bool>> sending;
@@ -308,7 +311,7 @@ Task<std::vector<Outcome<Producer::Written>>> Producer::send(Client& client) {
     const bool is_in_step = co_await sending.front();
     is_usable = is_usable && is_in_step;
   }
-  if (is_usable && producer.sequences.size() <= kSequencesMax)
+  if (is_usable && !options_.restores_redrives && producer.sequences.size() <= kSequencesMax)
     client.idle_producers().push_back(std::move(producer));
   co_return std::move(outcomes_);
 }

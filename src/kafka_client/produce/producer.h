@@ -47,6 +47,8 @@ class Producer {
     // Each batch then has one timestamp, and a request has many batches of a partition. Only Kontiki takes such a request.
     // The outcomes have no offsets.
     bool splits_by_time = false;
+    // The header that names a record's subscription counts in these batches. See model/marked_batch.h.
+    bool restores_redrives = false;
   };
 
   // Records without a key and a partition all go to one partition; `turn` chooses it.

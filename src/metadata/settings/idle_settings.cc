@@ -4,6 +4,7 @@
 #include "metadata/queues.h"
 #include "metadata/settings/group_configs.h"
 #include "metadata/settings/key_partitioner.h"
+#include "metadata/settings/queue_partitioners.h"
 #include "metadata/settings/topic_configs.h"
 
 #include <fmt/format.h>
@@ -115,7 +116,7 @@ std::vector<std::string> idle_topic_settings(const Configs& all, const Configs& 
        number(kQueueBackoff) == 0 && number(kQueueBackoffMax) > 0,
        "while queue.backoff.ms is 0"},
       {{kQueuePartitioners},
-       !is_queue(all) || value(kQueueOrdered) != "true",
+       is_queue(all) ? value(kQueueOrdered) != "true" : value(kQueuePartitioners) != kAnyPartitioner,
        "while the topic is not an ordered queue"},
       {of_sqs, !is_queue(all), "while the topic is not a queue"},
   };

@@ -1,6 +1,7 @@
 #include "metadata/settings/queue_configs.h"
 
 #include "base/check.h"
+#include "metadata/subscriptions.h"
 
 #include <string>
 #include <vector>
@@ -55,6 +56,10 @@ std::span<const TopicConfig> settings_of_queues() {
        .documentation =
            "Whether retention keeps the records that a share group has not finished, "
            "and open dead letters. The default of a dead-letter topic is true. It takes nothing while the topic has no group."},
+      {.name = kKeepsUnfinishedForNow,
+       .type = ConfigType::kBoolean,
+       .default_value = "false",
+       .documentation = "Whether the deletion of the last share group removes retention.unfinished."},
   };
   return kSettings;
 }

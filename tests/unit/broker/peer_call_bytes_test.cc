@@ -188,7 +188,7 @@ TEST(PeerCallBytes, ValuesThatNoBrokerSendsAreRefused) {
   EXPECT_FALSE(is_peer_call<LevelCall>("0209")) << "another version";
   EXPECT_FALSE(is_peer_call<TellRoomCall>("01080100000009")) << "no such room";
   EXPECT_FALSE(is_peer_call<BacklogsCall>("0110ffffffff")) << "a count beyond the message";
-  EXPECT_FALSE(is_peer_call<ShareOffsetsCall>("010a040000000000000000")) << "no such kind";
+  EXPECT_FALSE(is_peer_call<ShareOffsetsCall>("010a050000000000000000")) << "no such kind";
   EXPECT_FALSE(is_peer_call<ReadRecordsCall>("01110700000000000000")) << "no offset";
   EXPECT_FALSE(is_peer_call<ReadRecordsCall>("0111070000000000000009000000000000000800000000000000"))
       << "offsets fall";

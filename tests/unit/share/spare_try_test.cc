@@ -38,7 +38,7 @@ Part part_after_lost_try(const LostLastTry& lost, bool has_dead_letters) {
                 world.replicated);
   const Window& window = *world.leader.live().find("g");
   const std::vector<Part> ended = expire(window, world.settings.record_lock_duration_ms, world.settings);
-  return with_spare_tries(ended, window, notes, world.settings).at(0);
+  return with_spare_tries(ended, window, lost_by_notes(notes), world.settings).at(0);
 }
 
 TEST(SpareTryTest, OnlyAnAskingTakeAfterAnOrdinaryFailureIsSpared) {

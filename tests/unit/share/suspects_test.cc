@@ -15,7 +15,8 @@ TEST(SuspectsAmong, AreRepeatedLastTriesAfterALostOrUnknownOne) {
                                     {Offset(1), Offset(1), "the lock ended without a verdict"}}},
               groups);
   const auto suspects = [&](std::int64_t last, std::int16_t deliveries, std::int32_t tries) {
-    return suspects_among({Part{Offset(0), Offset(last), State::kAcquired, deliveries}}, notes, tries);
+    return suspects_among({Part{Offset(0), Offset(last), State::kAcquired, deliveries}}, lost_by_notes(notes),
+                          tries);
   };
   using Offsets = std::vector<std::int64_t>;
   EXPECT_EQ(suspects(2, 3, 3).value(), (Offsets{1, 2}));

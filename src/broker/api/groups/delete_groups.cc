@@ -8,6 +8,7 @@
 #include "broker/queue/group_holds.h"
 #include "broker/queue/share_offsets.h"
 #include "metadata/queues.h"
+#include "metadata/subscriptions.h"
 
 #include <algorithm>
 #include <functional>
@@ -17,6 +18,8 @@
 
 namespace kontiki::broker {
 namespace {
+
+constexpr std::int64_t kRoundingOfIdleMs = 20;
 
 using Deleted = std::function<void(group::Error)>;
 
@@ -36,11 +39,37 @@ void forget_share_group(ShardContext& shard, const std::string& name, const Dele
   });
 }
 
-void delete_share_group(ShardContext& shard, const std::string& name, const Deleted& done) {
+void release_share_group(ShardContext& shard, const std::string& name, const Deleted& done) {
   release_topics(shard, name, {}, [&shard, name, done](kafka::ErrorCode error) {
     error == kafka::ErrorCode::kNone ? forget_share_group(shard, name, done)
                                      : done(group::Error::kCoordinatorNotAvailable);
   });
+}
+
+// The workers of a subscription are no members, and do not say that they stop. So the deletion waits until the last take
+// is old enough. A newer take by then shows that a worker still runs.
+void release_idle_subscription(ShardContext& shard, const std::string& name, bool has_waited,
+                               const Deleted& done) {
+  const ShareOffsetsCall call{.kind = ShareOffsetsCall::Kind::kIdle, .group = name, .partitions = {}};
+  ask_share_offsets(shard, call, [&shard, name, has_waited, done](const std::vector<ShareOffset>& found) {
+    std::int64_t left_ms = 0;
+    for (const ShareOffset& one : found) {
+      if (one.error == kafka::ErrorCode::kNonEmptyGroup) return done(group::Error::kNonEmptyGroup);
+      if (one.error != kafka::ErrorCode::kNone) return done(group::Error::kCoordinatorNotAvailable);
+      if (one.lag >= 0) left_ms = std::max(left_ms, metadata::kSubscriberGoneMs - one.lag);
+    }
+    if (left_ms == 0) return release_share_group(shard, name, done);
+    if (has_waited) return done(group::Error::kNonEmptyGroup);
+    shard.deadlines().after((left_ms + kRoundingOfIdleMs) * 1000,
+                            [&shard, name, done] { release_idle_subscription(shard, name, true, done); });
+  });
+}
+
+void delete_share_group(ShardContext& shard, const std::string& name, const Deleted& done) {
+  const metadata::Topic* topic = shard.cluster().topic(metadata::topic_of_subscription(name));
+  const bool is_guarded = topic != nullptr && metadata::names_subscription(*topic, name) &&
+                          shard.cluster().level() >= metadata::kLevelOfGuardedSubscriptions;
+  is_guarded ? release_idle_subscription(shard, name, false, done) : release_share_group(shard, name, done);
 }
 
 }  // namespace

@@ -3,6 +3,8 @@
 #include "broker/api/permits/permit_parts.h"
 #include "broker/api/queues/shown_schedule.h"
 
+#include <utility>
+
 namespace kontiki::broker {
 
 Permit<kafka::ChangeScheduleResponse> permit(const CallerRef& caller, kafka::ChangeScheduleRequest& request) {
@@ -19,6 +21,12 @@ Permit<kafka::ChangeScheduleResponse> permit(const CallerRef& caller, kafka::Cha
     return unknown;
   }
   const std::string& queue = creates ? request.schedule.queue : queue_of_schedule(cluster, *known);
+  // A worker declares its schedules at each start. The handler asks for the right to write only if one would change.
+  const std::int32_t reads = 1 << std::to_underlying(AclOperation::kRead);
+  if (request.action == kafka::ChangeScheduleRequest::kReplace &&
+      cluster.schedules().find(request.schedule.name) != nullptr &&
+      caller->allowed(reads, AclResource::kTopic, queue) != 0)
+    return {};
   if (caller->may(AclOperation::kWrite, AclResource::kTopic, queue)) return {};
   return refuse_all<Response>(ErrorCode::kTopicAuthorizationFailed);
 }

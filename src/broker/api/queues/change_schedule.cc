@@ -178,6 +178,12 @@ AdminResult<void> check_copy_of_schedule(const metadata::Cluster& cluster,
   return {};
 }
 
+// Unlike Caller::may(), it notes no missing right.
+bool may_write_jobs(const CallerRef& caller, const std::string& queue) {
+  const std::int32_t writes = 1 << std::to_underlying(metadata::AclOperation::kWrite);
+  return caller == nullptr || caller->allowed(writes, metadata::AclResource::kTopic, queue) != 0;
+}
+
 }  // namespace
 
 void handle(const RequestContext& context, kafka::ChangeScheduleRequest request,
@@ -202,6 +208,15 @@ void handle(const RequestContext& context, kafka::ChangeScheduleRequest request,
                  (command->action == ScheduleAction::kReplace &&
                   metadata::replaced_schedule(*known, command->schedule) != *known) ||
                  command->action == (known->is_paused ? ScheduleAction::kResume : ScheduleAction::kPause)};
+  if (command->action == ScheduleAction::kReplace &&
+      !may_write_jobs(context.caller, request.schedule.queue)) {
+    if (!changed.changed) return answer(changed);
+    // This call notes the missing right for the message and the audit log.
+    if (!context.caller->may(metadata::AclOperation::kWrite, metadata::AclResource::kTopic,
+                             request.schedule.queue))
+      return answer({.error_code = kafka::ErrorCode::kTopicAuthorizationFailed,
+                     .error_message = context.caller->denial()});
+  }
   auto submitted = [&shard, caller = context.caller, is_deletion, response = std::move(changed),
                     answer = std::move(answer)](const SubmitResult& result) mutable {
     if (const AdminError error = explain(result); error.code != kafka::ErrorCode::kNone)

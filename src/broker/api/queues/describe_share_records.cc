@@ -8,6 +8,7 @@
 #include "broker/queue/page_walk.h"
 #include "broker/queue/share_host.h"
 #include "broker/replicas/partition_host.h"
+#include "metadata/subscriptions.h"
 #include "share/open_offsets.h"
 
 #include <algorithm>
@@ -83,13 +84,22 @@ void describe_jobs(PartitionHost& host, const std::string& group, std::int64_t w
   shown.gap_offsets = shown.end_offset - host.partition().messages_from(Offset(0));
   shown.blocked = counts.blocked;
   shown.is_copy = host.is_copy();
-  if (host.queue_settings().rules && group == host.name().topic && !host.is_copy()) {
-    shown.has_workers = host.share()->journal().has_workers() ? 1 : 0;
-    const JobTotals tries = host.share()->journal().recent_tries();
+  if (shows_keys) shown.blocking_key = Slice::copy_of(counts.blocking_key);
+  // The count may have found damage, which ends the lead.
+  if (host.share() == nullptr) return;
+  const JobJournal& journal = host.share()->journal();
+  shown.is_subscription = journal.is_subscription(group);
+  if (shown.is_subscription) {
+    shown.letter_topic = metadata::letter_topic_of_group(host.shard().cluster(), group);
+    for (const auto& [name, locked] : journal.workers_of(group)) shown.workers.push_back({name, locked});
+  }
+  const bool is_own = host.queue_settings().rules && group == host.name().topic;
+  if ((is_own || shown.is_subscription) && !host.is_copy()) {
+    shown.has_workers = journal.has_workers(group) ? 1 : 0;
+    const JobTotals tries = journal.recent(group).tries;
     shown.succeeded = tries.succeeded;
     shown.failed = tries.failed;
   }
-  if (shows_keys) shown.blocking_key = Slice::copy_of(counts.blocking_key);
 }
 
 void describe_open(const PartitionHost& host, const std::string& group, Offset from, std::size_t runs_max,

@@ -12,18 +12,14 @@
 #include "kafka/messages/list_jobs.h"
 #include "kafka/messages/steer_jobs.h"
 #include "metadata/result_topics.h"
-#include "model/worker_name.h"
 
 #include <algorithm>
-#include <map>
 #include <utility>
 
 namespace kontiki::broker {
 namespace {
 
 using kafka::ErrorCode;
-
-constexpr std::size_t kDescribedWorkersMax = 1000;
 
 ErrorCode check_jobs_request(const ShardContext& at, const std::string& topic, bool needs_queue) {
   if (at.cluster().level() < metadata::kLevelOfJobsById) return ErrorCode::kUnsupportedVersion;
@@ -136,7 +132,7 @@ void answer_steer_jobs(ShardContext& at, LogId partition, kafka::SteerJobsReques
 kafka::DescribeJobsResponse figures_of_jobs(PartitionHost& host) {
   ShareHost& sharing = *host.share();
   const share::JobView view = sharing.view_of(host.name().topic);
-  JobStats::Recent recent = sharing.journal().stats().recent(view.now.steady_ms);
+  JobStats::Recent recent = sharing.journal().recent(host.name().topic);
   const Offset kept = std::clamp(host.replica()->log_start().next_offset, view.start, view.end);
   const std::int64_t unfinished = view.window.unfinished_in(kept, view.end) -
                                   host.partition().untouched_in_gaps(view.window, kept, view.end);
@@ -147,16 +143,8 @@ kafka::DescribeJobsResponse figures_of_jobs(PartitionHost& host) {
       .succeeded = recent.tries.succeeded,
       .failed = recent.tries.failed,
       .waits_ms = std::move(recent.waits_ms)};
-  std::map<std::string, std::int64_t> workers;
-  for (const std::string& name : recent.workers) workers[name] = 0;
-  for (const auto& [member, held] : view.window.held()) {
-    std::string name = worker_name_in(member);
-    if (name.empty()) name = member.starts_with("http-") ? "http" : share::worker_of(member);
-    workers[name] += held.records;
-  }
-  for (const auto& [worker, jobs] : workers)
-    if (response.workers.size() < kDescribedWorkersMax)
-      response.workers.push_back({Slice::copy_of(worker), jobs});
+  for (const auto& [worker, jobs] : sharing.journal().workers_of(host.name().topic))
+    response.workers.push_back({Slice::copy_of(worker), jobs});
   return response;
 }
 

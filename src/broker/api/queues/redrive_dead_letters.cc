@@ -22,6 +22,7 @@
 #include "kafka/dead_letter.h"
 #include "kafka/partitioner.h"
 #include "metadata/settings/key_partitioner.h"
+#include "metadata/subscriptions.h"
 #include "model/record_headers.h"
 
 #include <fmt/format.h>
@@ -281,6 +282,14 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
     else if (!goes_home && content.key)
       number = static_cast<std::size_t>(kafka::partition_of_key(
           partitioner.value_or(kafka::Partitioner::kCrc32), *content.key, partitions.size()));
+    if (request_.target_topic.empty() && metadata::names_subscription(**topic, letter.group) &&
+        !shard_.cluster().subscriptions_of((*topic)->id).contains(letter.group))
+      return unexpected(Refusal{
+          ErrorCode::kGroupIdNotFound,
+          fmt::format(
+              "its subscription '{}' does not exist, so nobody would get it; create that again, or send the "
+              "letter to all subscriptions with --to {}",
+              letter.group, name)});
     // If the group does not read the topic any more, the operator can name the topic to reach all groups.
     const bool is_for_its_group =
         name == letter.topic && (shard_.cluster().subscriptions_of((*topic)->id).contains(letter.group) ||

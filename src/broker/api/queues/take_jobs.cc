@@ -11,6 +11,7 @@
 #include "broker/api/run_table.h"
 #include "broker/replicas/partition_host.h"
 #include "metadata/result_topics.h"
+#include "metadata/subscriptions.h"
 
 #include <algorithm>
 #include <memory>
@@ -36,6 +37,8 @@ ErrorCode check_take(const metadata::Cluster& cluster, const TakeJobsRequest& re
       request.partitions.size() <= ShareSessions::kPartitionsMax &&
       std::set(request.partitions.begin(), request.partitions.end()).size() == request.partitions.size();
   if (!is_sound) return ErrorCode::kInvalidRequest;
+  if (metadata::is_deleted_subscription(cluster, (*topic)->name, request.group_id))
+    return ErrorCode::kUnknownSubscriptionId;
   const bool may_take =
       request.may_begin || cluster.subscriptions_of(request.topic_id).contains(request.group_id);
   return may_take ? ErrorCode::kNone : ErrorCode::kGroupIdNotFound;

@@ -9,6 +9,7 @@
 #include "broker/shard/shard_context.h"
 #include "kafka/compression.h"
 #include "kafka/job_headers.h"
+#include "partition/redrive_marks.h"
 
 #include <algorithm>
 #include <iterator>
@@ -33,7 +34,7 @@ constexpr int kStepsForKeysMax =
 // were sent back to other groups, and a held one may lack records. `bytes` counts what was unpacked.
 bool take_own(share::Acquisition& acquisition, const RecordBatchView& batch, const std::string& group,
               std::size_t& bytes) {
-  const bool is_moved = partition::move_number(batch).has_value();
+  const bool names_groups = partition::may_name_groups(batch);
   bool has_taken = false;
   Offset behind = batch.base_offset();  // the last own job
   const auto pass_below = [&](Offset offset) {
@@ -42,7 +43,7 @@ bool take_own(share::Acquisition& acquisition, const RecordBatchView& batch, con
   };
   const auto unpacked =
       kafka::unpack_each(batch, limits::kRequestBytesMax, [&](const RecordBatchView::Record& record) {
-        if (is_moved && !kafka::is_for_group(record, group)) return true;
+        if (names_groups && !kafka::is_for_group(record, group)) return true;
         const Offset offset = batch.base_offset() + record.offset_delta;
         if (offset > behind) pass_below(offset);
         behind = offset + 1;
@@ -224,7 +225,7 @@ void Acquirer::read_batches(share::Acquisition& acquisition, const ShareRequest&
         old_counted += acquisition.passed_old() - before;
         (has_taken ? decided.bytes : passed_bytes) += bytes.size();
         if (has_taken) answer.batches.push_back(std::move(bytes));
-      } else if ((!has_index && partition::move_number(batch)) || lacks_records
+      } else if ((!has_index && partition::may_name_groups(batch)) || lacks_records
                      ? take_own(acquisition, batch, request.group, passed_bytes)
                      : acquisition.take(last)) {
         decided.bytes += bytes.size();
@@ -281,7 +282,7 @@ std::optional<share::Change> Acquirer::acquire_uncommitted(const ShareRequest& r
     // An older record comes first.
     if (!next || *next < batch.base_offset()) break;
     if (batch.is_control() || (settings.reads_committed && batch.is_transactional())) break;
-    if (!has_index && partition::move_number(batch)) break;  // its jobs may be for another group
+    if (!has_index && partition::may_name_groups(batch)) break;  // its jobs may be for another group
     if (*next > last) continue;
     if (index_upkeep_.aged().is_old(batch.max_timestamp())) break;
     bytes += payload.size();

@@ -4,13 +4,16 @@
 #include "broker/queue/queues.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
+#include "metadata/subscriptions.h"
 #include "model/worker_name.h"
 #include "share/spare_try.h"
+#include "share/standing.h"
 #include "share/worker_output.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 namespace kontiki::broker {
@@ -26,7 +29,34 @@ void add_failure(share::NoteJobs& note, Offset first, Offset last, std::string t
     note.failures.push_back({first, last, std::move(text)});
 }
 
+std::string worker_behind(std::string_view member) {
+  std::string name = worker_name_in(member);
+  if (name.empty()) name = member.starts_with("http-") ? "http" : share::worker_of(member);
+  return name;
+}
+
 }  // namespace
+
+JobJournal::JobJournal(const SharePart& base, Revocations& revocations)
+    : SharePart(base), revocations_(revocations), own_(base, host_.name().topic) {}
+
+bool JobJournal::is_subscription(const std::string& group) const {
+  return !host_.queue_settings().rules && metadata::is_subscription_name(group, host_.name().topic) &&
+         host_.subscriptions().contains(group);
+}
+
+JobJournal::Activity* JobJournal::activity_of(const std::string& group) {
+  if (is_own(group)) return &own_;
+  if (!is_subscription(group)) return nullptr;
+  const SharePart& base = *this;
+  return &subscriptions_.try_emplace(group, base, group).first->second;
+}
+
+const JobJournal::Activity* JobJournal::known_activity_of(std::string_view group) const {
+  if (is_own(group)) return &own_;
+  const auto found = subscriptions_.find(group);
+  return found == subscriptions_.end() ? nullptr : &found->second;
+}
 
 bool JobJournal::is_own(std::string_view group) const {
   return host_.queue_settings().rules && group == host_.name().topic;
@@ -36,9 +66,11 @@ share::NoteJobs JobJournal::new_note() const {
   return {.group = host_.name().topic, .forget_below = host_.log_start()};
 }
 
-bool JobJournal::notes_errors_of(std::string_view group) const {
-  return is_own(group) && shard_.cluster().level() >= metadata::kLevelOfJobsById &&
-         !host_.replica()->awaits_cleaning();
+share::MayBeLost JobJournal::lost_tries_of(const std::string& group) {
+  if (is_subscription(group)) return activity_of(group)->failures.may_be_lost();
+  const bool notes_errors = is_own(group) && shard_.cluster().level() >= metadata::kLevelOfJobsById &&
+                            !host_.replica()->awaits_cleaning();
+  return notes_errors ? share::lost_by_notes(host_.partition().job_notes()) : nullptr;
 }
 
 // On a full disk the room goes to the verdicts. But a dropped job without a note would look accepted.
@@ -95,15 +127,22 @@ void JobJournal::finish_unseen(share::Change& change) {
 }
 
 void JobJournal::count_tries(const ShareRequest& request) {
-  if (is_own(request.group)) meter_.acknowledged(request.acknowledgements);
+  if (Activity* activity = activity_of(request.group)) activity->meter.acknowledged(request.acknowledgements);
 }
 
 void JobJournal::note_verdicts(const std::string& group, const share::Verdicts& verdicts,
                                share::Ruled& ruled) {
   using enum share::VerdictKind;
   const bool has_failed = verdicts.kind == kRelease || verdicts.kind == kReject;
-  if ((has_failed || verdicts.kind == kAccept) && is_own(group))
-    for (const share::Part& part : ruled.change.parts) meter_.ended(part.first, part.last, !has_failed);
+  if (Activity* activity = has_failed || verdicts.kind == kAccept ? activity_of(group) : nullptr)
+    for (const share::Part& part : ruled.change.parts) {
+      activity->meter.ended(part.first, part.last, !has_failed);
+      if (activity == &own_) continue;
+      const bool runs_again =
+          part.state == share::State::kAvailable || part.state == share::State::kBackingOff;
+      runs_again ? activity->failures.add(part.first, part.last)
+                 : activity->failures.remove(part.first, part.last);
+    }
   revocations_.finish_revoked(ruled.change);
   if (verdicts.kind == kAccept)
     for (std::size_t i = 0; i < verdicts.records.size(); ++i)
@@ -130,7 +169,8 @@ void JobJournal::note_verdicts(const std::string& group, const share::Verdicts& 
 
 void JobJournal::note_lost_locks(const std::string& group, const std::vector<share::Part>& parts,
                                  std::string_view event) {
-  if (!is_own(group)) return;
+  Activity* const activity = activity_of(group);
+  if (activity == nullptr) return;
   share::NoteJobs note = new_note();
   for (const share::Part& part : parts)
     for (Offset at = part.first; at <= part.last;) {
@@ -138,26 +178,62 @@ void JobJournal::note_lost_locks(const std::string& group, const std::vector<sha
       const Offset last = std::min(before.last, part.last);
       if (before.state == share::State::kAcquired) {
         add_failure(note, at, last, fmt::format("{} {}", event, share::kLostTryEnd));
-        meter_.ended(at, last, false);
+        activity->meter.ended(at, last, false);
+        activity->failures.remove(at, last);
       }
       at = last + 1;
     }
-  if (!note.failures.empty()) propose_note(note);
+  if (!note.failures.empty() && is_own(group)) propose_note(note);
 }
 
+// A watch has no member. It may outlast the takes that wait behind it, so it does not keep a subscription in use.
 void JobJournal::note_asked(const std::string& group, std::string_view member) {
-  if (!is_own(group)) return;
-  stats_.asked(now_ms());
-  if (std::string name = worker_name_in(member); !name.empty()) stats_.asked_by(std::move(name), now_ms());
+  Activity* const activity = activity_of(group);
+  if (activity == nullptr) return;
+  activity->stats.asked(now_ms());
+  std::string name = worker_name_in(member);
+  if (activity != &own_ && !member.empty()) {
+    activity->taken_ms = now_ms();
+    name = worker_behind(member);
+  }
+  if (!name.empty()) activity->stats.asked_by(std::move(name), now_ms());
 }
 
-bool JobJournal::has_workers() const {
-  const share::Window* known = log_.window(host_.name().topic);
-  return stats_.was_asked(now_ms()) || (known != nullptr && known->acquired_records() > 0);
+JobStats::Recent JobJournal::recent(std::string_view group) const {
+  const Activity* activity = known_activity_of(group);
+  return activity == nullptr ? JobStats::Recent() : activity->stats.recent(now_ms());
 }
 
+bool JobJournal::has_workers(std::string_view group) const {
+  const Activity* activity = known_activity_of(group);
+  const share::Window* known = log_.window(group);
+  return (activity != nullptr && activity->stats.was_asked(now_ms())) ||
+         (known != nullptr && known->acquired_records() > 0);
+}
+
+std::map<std::string, std::int64_t> JobJournal::workers_of(std::string_view group) const {
+  std::map<std::string, std::int64_t> workers;
+  const std::int64_t span_ms = is_own(group) ? JobStats::kSpanMs : metadata::kSubscriberGoneMs;
+  if (const Activity* activity = known_activity_of(group))
+    for (const std::string& name : activity->stats.workers_since(now_ms() - span_ms)) workers[name] = 0;
+  if (const share::Window* known = log_.window(group))
+    for (const auto& [member, held] : known->held()) workers[worker_behind(member)] += held.records;
+  while (workers.size() > JobStats::kWorkersMax) workers.erase(std::prev(workers.end()));
+  return workers;
+}
+
+std::int64_t JobJournal::idle_ms(std::string_view group) const {
+  const Activity* activity = known_activity_of(group);
+  return activity != nullptr && activity->taken_ms ? now_ms() - *activity->taken_ms : -1;
+}
+
+// The suspects of a queue come from its notes, after the commit.
 void JobJournal::time_tries(const std::string& group, ShareAnswer& answer) {
-  if (!answer.acquired.empty() && is_own(group)) meter_.delivered(answer);
+  Activity* const activity = answer.acquired.empty() ? nullptr : activity_of(group);
+  if (activity == nullptr) return;
+  activity->meter.delivered(answer);
+  if (activity != &own_)
+    answer.suspects = share::suspects_among(answer.acquired, activity->failures.may_be_lost(), answer.tries);
 }
 
 }  // namespace kontiki::broker

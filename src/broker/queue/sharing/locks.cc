@@ -93,8 +93,8 @@ void Locks::expire() {
     const std::int64_t locked = window.acquired_records();
     const share::Settings rules = rules_of(settings_of(group));
     std::vector<share::Part> parts = share::expire(window, now_ms(), rules);
-    if (journal_.notes_errors_of(group))
-      parts = share::with_spare_tries(parts, window, host_.partition().job_notes(), rules);
+    if (const share::MayBeLost may_be_lost = journal_.lost_tries_of(group))
+      parts = share::with_spare_tries(parts, window, may_be_lost, rules);
     journal_.note_lost_locks(group, parts, "the lock ended");
     give_back(group, std::move(parts));
     shard_.metrics().share.locks_expired += static_cast<std::uint64_t>(locked - window.acquired_records());

@@ -23,20 +23,28 @@ constexpr std::size_t kUnpackedBytesPerRead = 256;
 
 }  // namespace
 
+bool TryMeter::is_of_queue() const {
+  return group_ == host_.name().topic;
+}
+
 QueueTally& TryMeter::tally() {
   if (tally_ != nullptr) return *tally_;
   tally_ = std::make_shared<QueueTally>();
-  if (const auto place = shard_.cluster().partition(host_.id()))
-    tally_ = shard_.queues().tallies().try_emplace(place->topic->id, tally_).first->second;
+  const auto place = shard_.cluster().partition(host_.id());
+  if (!place) return *tally_;
+  Queues& queues = shard_.queues();
+  tally_ = is_of_queue()
+               ? queues.tallies().try_emplace(place->topic->id, tally_).first->second
+               : queues.subscription_tallies().try_emplace({place->topic->id, group_}, tally_).first->second;
   return *tally_;
 }
 
 void TryMeter::delivered(ShareAnswer& answer) {
   const std::int64_t at_ms = now_ms();
-  if (const share::Window* window = log_.window(host_.name().topic)) running_.sweep(*window);
+  if (const share::Window* window = log_.window(group_)) running_.sweep(*window);
   for (const share::Part& part : answer.acquired) running_.begin(part.first, {part.last, at_ms});
   if (std::exchange(second_, at_ms / 1000) != at_ms / 1000) reads_left_ = kReadsPerSecond;
-  if (reads_left_ <= 0) return;
+  if (reads_left_ <= 0 || !is_of_queue()) return;
   std::vector<share::Part> sorted;
   if (!std::ranges::is_sorted(answer.acquired, {}, &share::Part::first)) {
     sorted = answer.acquired;
@@ -95,7 +103,7 @@ void TryMeter::read_jobs(const RecordBatchView& batch, std::span<const share::Pa
 }
 
 std::int64_t TryMeter::logged_run_ms(Offset job) const {
-  const std::int64_t started_ms = host_.tries().started_ms(job);
+  const std::int64_t started_ms = is_of_queue() ? host_.tries().started_ms(job) : -1;
   return started_ms < 0 ? -1 : std::max<std::int64_t>(shard_.clock().wall_ms() - started_ms, 0);
 }
 
@@ -104,7 +112,8 @@ void TryMeter::ended(Offset first, Offset last, bool has_succeeded) {
   QueueTally& counted = tally();
   (has_succeeded ? counted.totals.succeeded : counted.totals.failed) += all;
   ShareMetrics& metrics = shard_.metrics().share;
-  (has_succeeded ? metrics.tries_succeeded : metrics.tries_failed) += static_cast<std::uint64_t>(all);
+  if (is_of_queue())
+    (has_succeeded ? metrics.tries_succeeded : metrics.tries_failed) += static_cast<std::uint64_t>(all);
   stats_.count({.succeeded = has_succeeded ? all : 0, .failed = has_succeeded ? 0 : all}, at_ms);
   while (first <= last) {
     const RunningTries::Run* run = running_.find(first);
@@ -129,7 +138,7 @@ void TryMeter::ended(Offset first, Offset last, bool has_succeeded) {
 
 void TryMeter::acknowledged(std::span<const share::Acknowledgement> valid) {
   using enum share::AcknowledgeType;
-  const Offset start = std::max(log_.window(host_.name().topic)->start(), host_.log_start());
+  const Offset start = std::max(log_.window(group_)->start(), host_.log_start());
   for (const share::Acknowledgement& one : valid)
     for (auto from = one.types.begin(); from != one.types.end();) {
       const auto to = std::find_if(from, one.types.end(), [&](std::int8_t other) { return other != *from; });

@@ -1,0 +1,203 @@
+#include "kafka_client/jobs/subscriptions.h"
+
+#include "kafka/dead_letter.h"
+#include "kafka_client/mirrors/queue_state.h"
+#include "metadata/levels.h"
+#include "metadata/settings/group_configs.h"
+#include "metadata/subscriptions.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace kontiki::kafka_client {
+namespace {
+
+constexpr std::size_t kSubscriptionsAtOnce = 8;
+constexpr std::size_t kWarnedGroupsMax = 10;
+constexpr std::string_view kLettersOfSubscription = "dlq.";
+
+// The value is none if the user may not read it.
+Task<std::optional<std::string>> setting_if_shown(Client& client, SettingsOf kind, const std::string& owner,
+                                                  std::string_view name) {
+  const auto reading = read_settings(client, kind, owner);
+  auto settings = co_await attempt(reading);
+  if (!settings && settings.error().code == Code::kForbidden) co_return std::nullopt;
+  const std::vector<Setting> all = co_await std::move(settings);
+  co_return values_of(all)[std::string(name)];
+}
+
+// This spares the requests for the groups of queues and redrives.
+bool may_be_subscription(const Group& group) {
+  const auto is_own = [&group](const auto& one) {
+    return metadata::is_subscription_name(group.name, one.first.topic);
+  };
+  return group.is_share() && !group.name.starts_with(kafka::kRedriveGroupPrefix) &&
+         (group.offsets.empty() || std::ranges::any_of(group.offsets, is_own));
+}
+
+std::string some_names(std::span<const std::string> names) {
+  const std::size_t shown = std::min(names.size(), kWarnedGroupsMax);
+  const std::string rest = shown < names.size() ? fmt::format(" and {} more", names.size() - shown) : "";
+  return fmt::format("{}{}", fmt::join(names.first(shown), ", "), rest);
+}
+
+// A subscription of version 0.6.0 has not marked its hold as temporary.
+Task<std::string> lasting_hold_warning(Client& client, const std::string& topic) {
+  const std::vector<std::string> readers = co_await share_groups_of(client, topic);
+  if (readers.size() != 1) co_return "";
+  const auto reading = read_settings(client, SettingsOf::kTopic, topic);
+  const std::vector<Setting> settings = co_await reading;
+  auto values = values_of(settings);
+  if (values[std::string(metadata::kKeepsUnfinished)] != "true" ||
+      values[std::string(metadata::kKeepsUnfinishedForNow)] == "true")
+    co_return "";
+  co_return fmt::format(
+      "Without a subscription, the topic '{0}' deletes nothing. "
+      "`kontiki topic alter {0} --set retention.unfinished=false` ends that.",
+      topic);
+}
+
+Task<std::string> find_growth_warning(Client& client, const std::string& topic) {
+  const std::vector<std::string> readers = co_await share_groups_of(client, topic);
+  std::vector<std::string> ordered;
+  for (const std::string& group : readers) {
+    if (!metadata::is_subscription_name(group, topic)) continue;
+    const auto value = co_await setting_if_shown(client, SettingsOf::kGroup, group, metadata::kShareOrdered);
+    if (value == "true") ordered.push_back(group);
+  }
+  if (ordered.empty()) co_return "";
+  co_return fmt::format(
+      "More partitions move keys, so new events can overtake the unfinished ones of these ordered subscriptions: {}. "
+      "Stop the producers until `kontiki group lag` shows 0 for them.",
+      some_names(ordered));
+}
+
+Task<std::string> find_redrive_warning(Client& client, const std::string& letter_topic) {
+  if (!letter_topic.starts_with(kLettersOfSubscription)) co_return "";
+  const std::string name = letter_topic.substr(kLettersOfSubscription.size());
+  const auto subscription = co_await find_subscription(client, name);
+  if (!subscription) co_return "";
+  const std::string any_name;
+  const std::vector<Group> groups = co_await list_groups(client, any_name);
+  const auto is_here = [&subscription](const auto& one) { return one.first.topic == subscription->topic; };
+  std::vector<std::string> consumers;
+  for (const Group& group : groups)
+    if (!group.is_share() && std::ranges::any_of(group.offsets, is_here)) consumers.push_back(group.name);
+  if (consumers.empty()) co_return "";
+  co_return fmt::format(
+      "These consumer groups also read the topic '{}', so they get each redriven event a second time: {}. "
+      "They can skip messages with the header __dlq.redrive.group.",
+      subscription->topic, some_names(consumers));
+}
+
+Task<std::string> warning_or_nothing(Task<std::string> finding) {
+  const Outcome<std::string> found = co_await attempt(finding);
+  co_return found.value_or("");
+}
+
+}  // namespace
+
+Task<std::optional<Subscription>> find_subscription(Client& client, const std::string& group) {
+  Queue topic;
+  topic.name = metadata::topic_of_subscription(group);
+  if (!metadata::is_subscription_name(group, topic.name)) co_return std::nullopt;
+  const bool is_served = co_await client.has_own_apis();
+  if (!is_served) co_return std::nullopt;
+  topic.rules.dead_letter_topic = std::string(kLettersOfSubscription) + group;
+  const Task<JobCounts> counting = count_jobs_of_group(client, topic, group);
+  Outcome<JobCounts> counts = co_await attempt(counting);
+  if (counts && counts->letter_topic && counts->letter_topic != topic.rules.dead_letter_topic) {
+    topic.rules.dead_letter_topic = *counts->letter_topic;
+    const Task<JobCounts> counting_again = count_jobs_of_group(client, topic, group);
+    counts = co_await attempt(counting_again);
+  }
+  if (counts ? !counts->letter_topic : !counts.error().passes()) co_return std::nullopt;
+  Subscription found;
+  found.topic = topic.name;
+  if (counts) found.counts = std::move(*counts);
+  co_return found;
+}
+
+Task<std::vector<std::optional<Subscription>>> find_subscriptions(Client& client,
+                                                                  std::span<const Group> groups) {
+  std::vector<std::optional<Subscription>> all(groups.size());
+  for (std::size_t next = 0; next < groups.size();) {
+    std::vector<std::pair<std::size_t, Task<std::optional<Subscription>>>> asked;
+    for (; next < groups.size() && asked.size() < kSubscriptionsAtOnce; ++next)
+      if (may_be_subscription(groups[next]))
+        asked.emplace_back(next, find_subscription(client, groups[next].name));
+    for (const auto& one : asked) all[one.first] = co_await one.second;
+  }
+  co_return all;
+}
+
+records::json::object subscription_json(const Subscription& subscription) {
+  const JobCounts counts =
+      subscription.counts.value_or(JobCounts{.ready = -1, .locked = -1, .waiting = -1, .dead = -1});
+  records::json::object shown{{"topic", subscription.topic},
+                              {"dead_letters", nullptr},
+                              {"ready", records::number_json(counts.ready)},
+                              {"locked", records::number_json(counts.locked)},
+                              {"retrying", records::number_json(counts.retrying())},
+                              {"dead", records::number_json(counts.dead)},
+                              {"succeeded", records::number_json(counts.succeeded)},
+                              {"failed", records::number_json(counts.failed)},
+                              {"has_workers", nullptr},
+                              {"workers", nullptr}};
+  if (counts.letter_topic && !counts.letter_topic->empty()) shown["dead_letters"] = *counts.letter_topic;
+  if (counts.has_workers) shown["has_workers"] = *counts.has_workers;
+  if (!subscription.counts) return shown;
+  records::json::array& workers = shown["workers"].emplace_array();
+  for (const auto& [name, locked] : counts.workers)
+    workers.push_back(records::json::object{{"id", name}, {"locked", locked}});
+  return shown;
+}
+
+Task<std::vector<std::string>> share_groups_of(Client& client, const std::string& topic) {
+  const bool is_served = co_await client.has_level(metadata::kLevelOfQueueState);
+  if (!is_served) co_return std::vector<std::string>();
+  const std::vector<std::string> names(1, topic);
+  TiesByTopic ties = co_await describe_ties(client, names);
+  co_return std::move(ties[topic].readers);
+}
+
+Task<std::vector<std::string>> letter_topics_of_subscriptions(Client& client, const std::string& topic) {
+  const std::vector<std::string> readers = co_await share_groups_of(client, topic);
+  std::vector<std::string> topics;
+  for (const std::string& group : readers) {
+    if (!metadata::is_subscription_name(group, topic)) continue;
+    const auto named =
+        co_await setting_if_shown(client, SettingsOf::kGroup, group, metadata::kDeadLetterTopic);
+    if (!named || !named->empty())
+      topics.push_back(named.value_or(std::string(kLettersOfSubscription) + group));
+  }
+  co_return topics;
+}
+
+Task<std::string> subscription_deletion_warning(Client& client, const std::string& group) {
+  const auto finding = find_subscription(client, group);
+  const auto outcome = co_await attempt(finding);
+  const std::optional<Subscription> found = outcome.value_or(std::nullopt);
+  if (!found) co_return "";
+  const Task<std::string> asking = warning_or_nothing(lasting_hold_warning(client, found->topic));
+  const std::string of_hold = co_await asking;
+  if (!found->counts || found->counts->dead <= 0) co_return of_hold;
+  co_return fmt::format(
+      "The subscription {} has dead letters ({}). They stay in {}, but no alert counts them after its deletion, "
+      "and no redrive reaches it.{}{}",
+      group, found->counts->dead, found->counts->letter_topic.value_or(""), of_hold.empty() ? "" : " ",
+      of_hold);
+}
+
+Task<std::string> growth_warning(Client& client, const std::string& topic) {
+  return warning_or_nothing(find_growth_warning(client, topic));
+}
+
+Task<std::string> redrive_warning(Client& client, const std::string& letter_topic) {
+  return warning_or_nothing(find_redrive_warning(client, letter_topic));
+}
+
+}  // namespace kontiki::kafka_client
