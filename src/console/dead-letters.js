@@ -38,12 +38,13 @@ export function handleLetters(topic, way, title, choice, done) {
           is_complete,
           rest,
           without_value = 0,
+          warning,
         } = await send("POST", topicPath(topic, `/dead-letters/${way}`), { ...choice, ranges });
         total += count;
         ranges = rest;
         left += without_value;
         const remark = left > 0 ? ` Left out ${plural(left, "letter")} without a copy of the job.` : "";
-        const sentence = `${past} ${plural(total, "dead letter")}.${remark}`;
+        const sentence = `${past} ${plural(total, "dead letter")}.${remark}${warning ? ` ${warning}` : ""}`;
         if (is_complete || !progress(`${sentence} Close this dialog to stop.`)) return sentence;
       }
     },

@@ -2,13 +2,14 @@
 import { get, send, withQuery } from "./api.js";
 import { Chart } from "./chart.js";
 import { h, replace, update } from "./dom.js";
-import { TIME_UNITS, UNKNOWN, count, duration, rounded } from "./format.js";
+import { TIME_UNITS, UNKNOWN, count, duration, plural, rounded } from "./format.js";
 import { ask, openDialog } from "./forms.js";
 import { GROUP_TYPES, REDRIVE_PREFIX, queueStatsOf, stateBadge, workerCount } from "./groups.js";
 import { pagedList } from "./list.js";
 import { routes } from "./page.js";
 import { workerSection } from "./queue-figures.js";
 import { rewind } from "./rewind.js";
+import { eventFigures, noticesOf, subscriberSection } from "./subscriptions.js";
 import {
   actions,
   badge,
@@ -154,12 +155,19 @@ function memberSection(members) {
   );
 }
 
-/** @param {string} name */
-function deleteGroup(name) {
+/** @param {Group} group */
+function deleteGroup({ name, subscription }) {
   ask({
     title: ["Delete ", named(name)],
     fields: [
       h("p", {}, "This deletes the positions of the group. The messages stay in their topics."),
+      subscription &&
+        notice(
+          "warn",
+          h("strong", {}, "This is a subscription. "),
+          "If its service starts again, it creates a new one, which by default runs all stored events again.",
+          !!subscription.dead && ` Until then, a redrive keeps its ${plural(subscription.dead, "dead letter")}.`,
+        ),
       name.startsWith(REDRIVE_PREFIX) &&
         notice(
           "warn",
@@ -175,7 +183,10 @@ function deleteGroup(name) {
     ],
     action: "Delete",
     destroys: true,
-    change: () => send("DELETE", withQuery("api/group", { name })).then(() => "The group is deleted."),
+    change: () =>
+      send("DELETE", withQuery("api/group", { name })).then(({ warning = "" }) =>
+        `The group is deleted. ${warning}`.trim(),
+      ),
     done: () => location.assign("#/consumers"),
   });
 }
@@ -194,11 +205,13 @@ export function show(page) {
     const group = await get("api/group", { name, ...slice }, signal);
     const isOfQueue = group.queue === name;
     const stats = await queueStatsOf(group, signal);
+    const { subscription } = group;
+    const workers = workerCount(stats ?? subscription);
     update(
       buttons,
       actions(
         changeButton("rewind", "Rewind", () => rewind(group, list.refresh)),
-        !isOfQueue && changeButton("delete-group", "Delete group", () => deleteGroup(name), "danger"),
+        !isOfQueue && changeButton("delete-group", "Delete group", () => deleteGroup(group), "danger"),
       ),
     );
     update(
@@ -210,17 +223,20 @@ export function show(page) {
           link(routes.queue("queues", name), name),
           ", and is deleted with it. The queue's page shows the jobs.",
         ),
+      subscription && noticesOf({ ...subscription, name, lag_ms: group.lag_ms }),
       figures([
         ["Messages behind", count(group.lag_messages)],
         ["Time behind", duration(group.lag_ms)],
-        stats ? ["Workers", count(workerCount(stats))] : ["Members", count(group.members.length)],
-        ["State", [stateBadge(group.state, workerCount(stats)), " ", badge("plain", GROUP_TYPES[group.type])]],
+        stats || subscription ? ["Workers", count(workers)] : ["Members", count(group.members.length)],
+        ["State", [stateBadge(group.state, workers), " ", badge("plain", GROUP_TYPES[group.type])]],
       ]),
+      subscription && eventFigures(subscription),
     );
     update(
       members,
       stats && workerSection(name, stats),
-      (!stats || group.members.length > 0) && memberSection(group.members),
+      subscription && subscriberSection(subscription),
+      (!(stats || subscription) || group.members.length > 0) && memberSection(group.members),
     );
     lag.add(group);
     return { total: group.total, content: positionTable(group, order) };

@@ -1,6 +1,6 @@
 // The list of consumer groups and share groups, with the worst lag first.
 import { ApiError, get, queuePath, refusable } from "./api.js";
-import { replace } from "./dom.js";
+import { h, replace } from "./dom.js";
 import { count, duration, plural } from "./format.js";
 import { pagedList } from "./list.js";
 import { routes } from "./page.js";
@@ -21,8 +21,8 @@ export async function queueStatsOf({ name, queue }, signal) {
   return queue === name ? refusable(get(queuePath(name, "/stats"), {}, signal)) : undefined;
 }
 
-/** @param {QueueStats | ApiError | undefined} stats */
-export const workerCount = (stats) => (!stats || stats instanceof ApiError ? null : stats.workers.length);
+/** @param {{workers: unknown[] | null} | ApiError | undefined} stats of a queue or a subscription */
+export const workerCount = (stats) => (stats instanceof ApiError ? null : (stats?.workers?.length ?? null));
 
 /**
  * Kafka's state of a group, such as "PreparingRebalance", in plain words.
@@ -48,13 +48,17 @@ export function groupList(page, topic) {
     return {
       total,
       content: table(
-        groups.map((one, index) => ({ ...one, workers: workerCount(stats[index]) })),
+        groups.map((one, index) => ({ ...one, workers: workerCount(stats[index] ?? one.subscription) })),
         [
           {
             title: "Group",
             sort: "name",
             kind: "grow",
-            cell: (one) => [link(routes.group(one.name), one.name), queueMark(one)],
+            cell: (one) => [
+              link(routes.group(one.name), one.name),
+              queueMark(one),
+              one.subscription && h("span", { class: "badge mark" }, "subscription"),
+            ],
           },
           { title: "Type", sort: "type", kind: "wide", cell: ({ type }) => GROUP_TYPES[type] },
           { title: "State", sort: "state", kind: "wide", cell: ({ state, workers }) => stateBadge(state, workers) },

@@ -7,6 +7,7 @@ import { REDRIVE_PREFIX } from "./groups.js";
 import { JobChart } from "./job-chart.js";
 import { routes } from "./page.js";
 import { queueProblems } from "./queue-problems.js";
+import { subscriptionProblems } from "./subscriptions.js";
 import { badge, bar, figures, heading, link, muted, named, notice, section, table } from "./widgets.js";
 
 /** @import {Broker, Cluster, Groups, History, Reassignment, Reassignments, Sample} from "#api" */
@@ -82,12 +83,13 @@ class Traffic {
 }
 
 /**
- * Warns of the groups without members that are far behind. A queue has notices of its own.
+ * Warns of the groups without members that are far behind. Queues and subscriptions have notices of their own.
  * @param {Groups["groups"]} idle the worst first
  */
 function groupProblems(idle) {
   const far = idle.filter(
-    ({ name, queue, lag_ms }) => (lag_ms ?? 0) >= FAR_BEHIND_MS && !queue && !name.startsWith(REDRIVE_PREFIX),
+    ({ name, queue, subscription, lag_ms }) =>
+      (lag_ms ?? 0) >= FAR_BEHIND_MS && !queue && !subscription && !name.startsWith(REDRIVE_PREFIX),
   );
   const first = far
     .slice(0, NAMED_GROUPS_MAX)
@@ -109,6 +111,26 @@ function groupProblems(idle) {
     ...first,
     notice("warn", link("#/consumers?sort=-lag_ms", "More groups"), " without members are far behind."),
   ];
+}
+
+/**
+ * Joins the notices of queues and subscriptions. The queues show also while the groups cannot be listed.
+ * @param {AbortSignal} signal @param {(what: string, error: ApiError) => HTMLElement[]} failureOf
+ */
+async function workProblems(signal, failureOf) {
+  const [jobs, events] = await Promise.all([
+    queueProblems(signal),
+    subscriptionProblems(signal).catch((error) => {
+      if (!(error instanceof ApiError)) throw error;
+      return { total: 0, areServed: false, notices: failureOf("subscriptions", error) };
+    }),
+  ]);
+  return {
+    total: jobs.total,
+    counted: jobs.total + events.total,
+    areServed: jobs.areServed && events.areServed,
+    notices: [...events.notices, ...jobs.notices],
+  };
 }
 
 /** @param {Cluster} cluster @param {boolean} areReadersWell */
@@ -315,10 +337,10 @@ export function show(page) {
     queuesDueMs = Infinity;
     let pauseMs = 0;
     try {
-      const { total, areServed, notices } = await queueProblems(page.signal);
+      const { total, counted, areServed, notices } = await workProblems(page.signal, failureOf);
       Object.assign(known, { queues: notices, areQueuesServed: areServed });
       traffic.jobs.element.hidden = total === 0;
-      pauseMs = total * PAUSE_MS_PER_QUEUE;
+      pauseMs = counted * PAUSE_MS_PER_QUEUE;
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       Object.assign(known, { queues: failureOf("queues", error), areQueuesServed: false });

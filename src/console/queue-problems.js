@@ -6,25 +6,26 @@ import { routes } from "./page.js";
 import { link, notice, workCommand } from "./widgets.js";
 
 /** @import {Queue, Queues} from "#api" */
+/** @typedef {Pick<Queue, "failed" | "succeeded" | "retrying">} Tries of a queue or a subscription */
 
-const OLD_MS = 15 * 60_000;
-const NAMED_MAX = 3; // of each kind
-const PAGE_MAX = 500;
+export const OLD_MS = 15 * 60_000;
+export const NAMED_MAX = 3; // of each kind
+export const PAGE_MAX = 500;
 const FAILURES_MIN = 3; // this and the next are those of the alert KontikiJobsFailing
 const FAILED_SHARE_MIN = 0.25;
 
-/** @param {Queue} queue */
+/** @param {Tries} tries */
 export function isFailing({ failed, succeeded }) {
   return !!failed && failed >= Math.max(FAILURES_MIN, FAILED_SHARE_MIN * (failed + (succeeded ?? 0)));
 }
 
-/** @param {Queue} queue */
+/** @param {Tries} tries */
 export function failureWords({ failed, succeeded }) {
   return `${count(failed)} of ${count((failed ?? 0) + (succeeded ?? 0))} tries failed in the last minute.`;
 }
 
-/** During a long back-off no try fails. @param {Queue} queue */
-const awaitsRetries = (queue) => !isFailing(queue) && (queue.retrying ?? 0) > (queue.succeeded ?? 0);
+/** During a long back-off no try fails. @param {Tries} queue */
+export const awaitsRetries = (queue) => !isFailing(queue) && (queue.retrying ?? 0) > (queue.succeeded ?? 0);
 
 /** @param {Queue} queue @param {string} state @param {string} what @param {import("./dom.js").Child[]} advice */
 function problem(queue, state, what, ...advice) {

@@ -38,8 +38,9 @@ export function badge(tone, text) {
  */
 export function queueMark({ name, queue }) {
   if (!queue) return null;
-  const words = name === queue ? ["queue"] : ["dead letters of ", named(queue)];
-  return h("a", { class: "badge mark", href: routes.jobs(queue, name === queue ? "" : "dead") }, words);
+  const areResults = name === `results.${queue}`;
+  const words = name === queue ? ["queue"] : [areResults ? "results of " : "dead letters of ", named(queue)];
+  return h("a", { class: "badge mark", href: routes.jobs(queue, name === queue || areResults ? "" : "dead") }, words);
 }
 
 /** The command that starts a worker. @param {string} queue */

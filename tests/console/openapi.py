@@ -274,6 +274,7 @@ class OpenApi(ConsoleTest):
         self.call("POST /api/topics", {"name": "news"})
         self.call("PUT /api/topics/{topic}/subscriptions/{subscription}", {"start": "latest", "tries": 3},
                   topic="news", subscription="readers")
+        self.filled("groups", "GET /api/groups", subscriptions=True)
         self.call("POST /topics/{topic}/publish", {"jobs": [{"value": "v", "token": "t"}]}, topic="news")
 
     def whole(self):
