@@ -1,4 +1,5 @@
 """Dead letters."""
+import logging
 from typing import Literal
 
 from . import _checks
@@ -28,6 +29,8 @@ def move_letters(transport: Transport, topic: str, action: Action, origin: str, 
     while True:
         handled = transport.call(request)
         count += int(handled["count"])
+        if "warning" in handled:
+            logging.getLogger("kontiki").warning("%s", handled["warning"])
         if handled["is_complete"]:
             return count
         chosen["ranges"] = handled["rest"]

@@ -1,6 +1,7 @@
 // Dead letters.
 import { checkBatchName } from "./batch-fields.js";
 import { checkOptions, checkText } from "./checks.js";
+import { STDERR } from "./logger.js";
 import type { Caller, Request } from "./transport.js";
 
 export type Action = "redrive" | "drop";
@@ -39,8 +40,11 @@ export async function moveLetters(
     const path = `/api/topics/${topic}/dead-letters/${action}`;
     for (let count = 0, body = choice; ;) {
         const request: Request = { method: "POST", path, body, isSentOnce: true };
-        const done = await caller.call<{ count: number; is_complete: boolean; rest?: unknown }>(request);
+        const done = await caller.call<{ count: number; is_complete: boolean; rest?: unknown; warning?: string }>(
+            request,
+        );
         count += done.count;
+        if (done.warning) STDERR.warn(done.warning);
         if (done.is_complete) return count;
         body = { ...choice, ranges: done.rest };
     }

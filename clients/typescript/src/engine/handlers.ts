@@ -132,7 +132,9 @@ export class Handlers {
         if (!wait) throw new UnknownName(problem);
         if (wait.isFirst) {
             const seconds = this.unknownNames.patienceMs / 1000;
-            this.log.report(new UnknownName(`${problem} Such jobs wait up to ${seconds} s for a newer worker.`), job);
+            const advice = 'If a subscription does not want such events, give it a handler "*" that does nothing.';
+            const warning = `${problem} Such jobs wait up to ${seconds} s for a newer worker. ${advice}`;
+            this.log.report(new UnknownName(warning), job);
         }
         throw new Snooze(wait.ms, problem);
     }
