@@ -4,6 +4,7 @@
 #include "base/utf8.h"
 #include "cli/units.h"
 #include "commands/common/common_flags.h"
+#include "commands/common/warn.h"
 #include "commands/queues/job_wait.h"
 #include "commands/queues/selected_jobs.h"
 #include "commands/terminal/json.h"
@@ -11,6 +12,7 @@
 #include "commands/terminal/times.h"
 #include "kafka/dead_letter.h"
 #include "kafka_client/jobs/batch_fields.h"
+#include "kafka_client/jobs/earlier_moves.h"
 #include "kafka_client/jobs/job_json.h"
 
 #include <fmt/format.h>
@@ -115,6 +117,8 @@ Outcome<void> run_job_list(Io& io, Session& session, const JobOptions& options) 
                                                              static_cast<std::int32_t>(left), cursor),
                             fmt::format("list the jobs of the queue '{}'", options.queue));
     if (!page) return unexpected(page.error());
+    if (page->has_late_letters)
+      cli::print_notice(io.err, "kontiki: the list may be incomplete: {}\n", kafka_client::kLateLetters);
     const std::int64_t now_ms = wall_clock_ms();
     for (const kafka_client::QueueJob& job : page->jobs) {
       const auto& facts = job.facts;
@@ -243,6 +247,7 @@ Outcome<void> run_job_steering(Io& io, Session& session, const JobOptions& optio
                                                : "run the job",
                                    "`kontiki queue job show` tells the state of a job");
   if (!steered) return unexpected(steered.error());
+  print_warning(io, steered->warning);
   const std::string jobs = count_of(static_cast<std::size_t>(steered->changed), "job");
   if (options.json)
     print_json(io.out, kafka_client::steered_json(*steered));

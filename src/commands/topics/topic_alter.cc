@@ -36,6 +36,7 @@ metadata::Removal warn_of_effects(Io& io, Session& session, const AlterOptions& 
         "kontiki: with another {}, new messages of a key can go to another partition than its old ones\n",
         rule->first);
   print_warning(io, session.wait(kafka_client::fifo_warning(session.client(), options.topic, changes)));
+  print_warning(io, session.wait(kafka_client::delivery_warning(session.client(), options.topic, changes)));
   if (options.partitions)
     print_warning(io, session.wait(kafka_client::growth_warning(session.client(), options.topic)));
   if (!metadata::RemovalPreview::is_needed(changes)) return {-1, -1};

@@ -79,7 +79,7 @@ struct JobCounts {
 };
 // Waits for missing leaders, and fails if `ready`, `locked` and `waiting` stay unknown.
 Task<JobCounts> count_jobs(Client& client, const Queue& queue);
-// Asks once. The counts of each of `queues`.
+// The counts of each of `queues`. It waits for missing leaders only briefly.
 Task<std::vector<JobCounts>> count_jobs(Client& client, std::span<const Queue> queues);
 // Asks once, for any share group of a topic. Of the rules in `topic`, only the dead-letter topic counts.
 Task<JobCounts> count_jobs_of_group(Client& client, const Queue& topic, const std::string& group);

@@ -4,9 +4,11 @@
 #include "broker/cluster/cluster_view.h"
 #include "broker/cluster/health/affected_partitions.h"
 #include "broker/cluster/health/disk_watch.h"
+#include "broker/cluster/health/few_replicas.h"
 #include "broker/cluster/health/finding_traits.h"
 #include "broker/cluster/health/joint_advice.h"
 #include "broker/cluster/health/status_board.h"
+#include "broker/cluster/health/unfinished_restores.h"
 #include "broker/cluster/health/zone_risks.h"
 #include "metadata/names.h"
 #include "metadata/recovery.h"
@@ -97,10 +99,12 @@ class HealthJudge {
       return judge_only_itself();
     } else {
       judge_brokers();
+      if (auto restore = unfinished_restores(view_.cluster)) add_finding(found_, std::move(*restore));
       judge_links();
       judge_metadata();
       for (ReportedFinding& risk : zone_risks(view_.cluster, view_.voters, heals_))
         add_finding(found_, std::move(risk));
+      if (auto few = few_replicas(view_.cluster)) add_finding(found_, std::move(*few));
     }
     add_reports();
     if (!reached.is_cut_off()) advise_on_lost_offsets();
