@@ -170,7 +170,8 @@ class Memory(Transport):
         """A letter has the offset of its job."""
         fields = {"topic": "topic", "reason": "last_error", "name": "name", "batch": "batch", "after": "after"}
         entries = [self.entries[one["first"]] for one in chosen["ranges"]] if "ranges" in chosen else self.entries
-        dead = [one for one in entries if one["state"] == "dead" and chosen.get("error_contains", "") in one["last_error"]
+        dead = [one for one in entries if one["state"] == "dead"
+                and chosen.get("error_contains", "") in one["last_error"]
                 and all(one[field] == chosen[name] for name, field in fields.items() if name in chosen)]
         for entry in dead:
             entry.update(state="finished", outcome="redriven-or-dropped")

@@ -90,7 +90,8 @@ class WarnedCommands(CommandTest):
             self.do("produce q --unique-id one --timeout 20s", stdin="job\n")
             self.kill_jobs("q")
         self.assertIn("2 of the letters repeat", self.warning("dlq redrive q --dry-run"))
-        self.assertIn("2 of the letters repeat", self.http.post("/api/topics/dlq.q/dead-letters/redrive", {})["warning"])
+        answer = self.http.post("/api/topics/dlq.q/dead-letters/redrive", {})
+        self.assertIn("2 of the letters repeat", answer["warning"])
 
     def test_a_queue_names_its_own_letters(self):
         self.serve()
