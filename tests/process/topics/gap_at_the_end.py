@@ -66,6 +66,16 @@ class GapAtTheEnd(CommandTest):
         self.assertEqual(batch.base_offset + batch.last_offset_delta + 1, END)
         self.assertEqual([one.offset for one in batch], [2])
 
+    def test_a_gap_does_not_hide_a_large_batch_of_another_partition(self):
+        value = "x" * 5000
+        self.do("topic create large -p 1")
+        self.do("produce large", stdin=value + "\n")
+        topics = array(*(text(topic) + array(numbers("iqi", 0, offset, 1000))
+                         for topic, offset in (("orders", 3), ("large", 0))))
+        with closing(Wire(self.broker)) as wire:
+            answer = wire.call(FETCH, 4, numbers("iiiib", -1, 100, 1, 1 << 20, 0) + topics)
+        self.assertTrue(value.encode() in answer, "the first partition with records gives a batch of any size")
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -194,7 +194,9 @@ void FetchRun::read_returned() {
     for (FetchRead& read : reads_) withhold_gap_marker(read.answer);
   bytes_ = 0;
   for (const FetchRead& read : reads_) bytes_ += read.answer.bytes;
-  if (bytes_ != 0 && put_first_if_passed_over(reads_)) {
+  // A withheld marker has also used the right to a first batch of any size.
+  const auto has_marker = [](const FetchRead& read) { return read.answer.gap_marker.size() != 0; };
+  if ((bytes_ != 0 || std::ranges::any_of(reads_, has_marker)) && put_first_if_passed_over(reads_)) {
     forget_answers();
     return read();
   }
