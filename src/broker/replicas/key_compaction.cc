@@ -79,8 +79,8 @@ std::optional<Slice> KeyCompaction::records_of(const Entry& entry, const RecordB
 
 void KeyCompaction::leave_out(const Entry& entry) {
   thorough_ = false;
-  if (options_.unreadable != nullptr && !*options_.unreadable)
-    *options_.unreadable = entry.header.next_offset() - 1;
+  if (options_.unreadable != nullptr)
+    *options_.unreadable = std::max(options_.unreadable->value_or(Offset(0)), entry.header.next_offset() - 1);
 }
 
 bool KeyCompaction::is_aborted(const Entry& entry, const RecordBatchView& batch) const {

@@ -65,7 +65,7 @@ class KeyCompaction final : public storage::Compaction {
     // Deletions from this offset on stay, because a replica may still need them. The compaction waits until it is known.
     // Null: only their age counts.
     std::shared_ptr<const std::optional<Offset>> needed_from = {};
-    // It gets the last offset of a batch that cannot be read, unless it has one already. It may be null.
+    // It gets the last offset of the newest batch that cannot be read. It may be null.
     std::shared_ptr<std::optional<Offset>> unreadable = {};
   };
   explicit KeyCompaction(Options options)

@@ -53,7 +53,8 @@ void RetentionPolicy::report_unreadable_batch() {
              "broker {} cannot compact the batch that ends at offset {}: it is too large when unpacked, or malformed",
              shard.self().value, last->value),
          "Replaced and deleted values stay in that batch, and new deletions of keys stay too. Give its producer a smaller "
-         "batch.size. To remove the batch, write its live keys again, and trim the topic behind it."});
+         "batch.size. A trim removes the batch, but also all earlier messages of the partition. So first write every key "
+         "again whose newest value is at or below that offset."});
   if (std::exchange(last, std::nullopt))
     shard.findings().clear(FindingKind::kNotCompacted, shard.self(), host_.id());
 }

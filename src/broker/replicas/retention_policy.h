@@ -63,7 +63,7 @@ class RetentionPolicy {
     std::optional<std::int64_t> keep_ms;
     partition::RecentEnds ends;
     LocalLimits local;
-    // A compaction notes here the last offset of the first batch that it cannot read.
+    // A compaction notes here the last offset of the newest batch that it cannot read.
     std::shared_ptr<std::optional<Offset>> unreadable;
   };
 

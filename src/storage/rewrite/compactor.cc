@@ -52,6 +52,7 @@ CompactionShare Compactor::share(const Log& log, const CompactionReach& reach) c
   CompactionShare share;
   const Index end = end_of(log, reach);
   Index clean_to;
+  bool has_left_out = false;
   visit_segments(log, [&](const Segment& segment) {
     if (segment.last > end) return false;
     // One without records has nothing to lose, and replaces nothing. If it were reason enough to compact the
@@ -62,6 +63,7 @@ CompactionShare Compactor::share(const Log& log, const CompactionReach& reach) c
     (segment.is_clean() ? share.clean_bytes : share.dirty_bytes) += segment.bytes;
     if (!segment.is_clean()) return true;
     clean_to = segment.last;
+    has_left_out |= segment.has_gaps() && segment.compacted_ms == Segment::kNever;
     share.deletions_since_ms =
         std::min(share.deletions_since_ms.value_or(Segment::kNever), segment.clean_since_ms());
     return true;
@@ -70,6 +72,8 @@ CompactionShare Compactor::share(const Log& log, const CompactionReach& reach) c
     share.deletions_since_ms = last->deletions_since_ms;
     share.read_ms = last->at_ms;
   }
+  // Only a compaction finds the batch that an earlier one has left out. So such a log is read once after each start.
+  if (has_left_out && !log.held->last_compaction) share.dirty_bytes += std::exchange(share.clean_bytes, 0);
   return share;
 }
 
