@@ -7,6 +7,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <array>
 #include <cctype>
 
 namespace kontiki::bucket {
@@ -27,7 +28,8 @@ Result<Address, std::string> Address::parse(std::string_view text) {
     return unexpected(fmt::format("must be {}, not '{}'", rule, without_password(text)));
   };
   if (!text.starts_with(kScheme))
-    return wrong("a folder or s3://NAME/PREFIX, with two slashes and without quotes or blanks");
+    return wrong(
+        "a folder or s3://NAME/PREFIX, with two slashes and without quotes or blanks (put ./ before such a folder)");
   const std::string_view rest = text.substr(kScheme.size());
   const std::size_t slash = std::min(rest.find('/'), rest.size());
   Address address{std::string(rest.substr(0, slash)),
@@ -55,8 +57,14 @@ bool is_url(std::string_view text) {
   const std::size_t colon = word.find(":/");
   if (colon != std::string::npos && colon > 0 && has_only_letters_digits_and("+", word.substr(0, colon)))
     return true;
-  return word.starts_with("s3:") || word.starts_with("s3//") || word.starts_with("arn:") ||
-         word.substr(0, word.find('/')).ends_with(".amazonaws.com");
+  if (word.starts_with('/') || word.starts_with('.')) return false;
+  constexpr auto kDomains = std::to_array<std::string_view>(
+      {".amazonaws.com", ".amazonaws.com.cn", ".cloudflarestorage.com", ".googleapis.com", ".backblazeb2.com",
+       ".digitaloceanspaces.com", ".wasabisys.com"});
+  const std::string host = word.substr(0, word.find_first_of(":/"));
+  return word.contains("://") || word.starts_with("s3:") || word.starts_with("s3//") ||
+         word.starts_with("arn:") ||
+         std::ranges::any_of(kDomains, [&](std::string_view domain) { return host.ends_with(domain); });
 }
 
 Result<void, std::string> check_endpoint(const std::string& url) {
@@ -64,16 +72,6 @@ Result<void, std::string> check_endpoint(const std::string& url) {
   if (is_web && !posix::host_of_url(url).empty() && url.find_first_of("@?#") == std::string::npos) return {};
   return unexpected(fmt::format("must be an https:// or http:// URL without a login and a query, not '{}'",
                                 without_password(url)));
-}
-
-Result<void, std::string> check_endpoint(const std::string& url, const Address& bucket) {
-  if (auto checked = check_endpoint(url); !checked) return checked;
-  const std::string whole = url.substr(0, url.find_last_not_of('/') + 1), name = "/" + bucket.name;
-  if (!whole.ends_with(name) || whole.ends_with("/" + name)) return {};
-  return unexpected(fmt::format(
-      "must not end in the name of the bucket; give {0}. Objects that were written through the longer "
-      "URL are at s3://{1}/{1}/{2}",
-      whole.substr(0, whole.size() - name.size()), bucket.name, bucket.prefix));
 }
 
 Result<void, std::string> check_place(const std::string& place, const Access& access) {
@@ -85,7 +83,7 @@ Result<void, std::string> check_place(const std::string& place, const Access& ac
   const auto address = Address::parse(place);
   if (!address) return unexpected("the place of backups " + address.error());
   if (!access.endpoint.empty())
-    if (const auto checked = check_endpoint(access.endpoint, *address); !checked)
+    if (const auto checked = check_endpoint(access.endpoint); !checked)
       return unexpected("--bucket-endpoint " + checked.error());
   if (!access.keys_file.empty() && access.uses_instance_role)
     return unexpected<std::string>(

@@ -35,8 +35,6 @@ struct Access {
 };
 
 Result<void, std::string> check_endpoint(const std::string& url);
-// Requests put the bucket's name behind the endpoint, so its path must not end in that name.
-Result<void, std::string> check_endpoint(const std::string& url, const Address& bucket);
 // `place` is a folder or a bucket. The error is a whole sentence.
 Result<void, std::string> check_place(const std::string& place, const Access& access);
 

@@ -27,16 +27,18 @@ std::string region_of_variables() {
   return "us-east-1";
 }
 
-Outcome<std::string> url_of_bucket(const Address& address, std::string endpoint, const std::string& region) {
-  const std::string& name = address.name;
-  const char* given_by = "--bucket-endpoint";
-  for (const char* source : {"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"}) {
-    if (!endpoint.empty() || variable(source).empty()) continue;
-    endpoint = variable(source);
-    given_by = source;
-  }
+// The first of the two is the flag or the variable. The second is its URL, or empty for AWS.
+std::pair<const char*, std::string> given_endpoint(const Access& access) {
+  if (access.endpoint.empty())
+    for (const char* source : {"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"})
+      if (std::string url = variable(source); !url.empty()) return {source, std::move(url)};
+  return {"--bucket-endpoint", access.endpoint};
+}
+
+Outcome<std::string> url_of_bucket(const std::string& name, const Access& access, const std::string& region) {
+  auto [given_by, endpoint] = given_endpoint(access);
   if (!endpoint.empty())
-    if (const auto checked = check_endpoint(endpoint, address); !checked)
+    if (const auto checked = check_endpoint(endpoint); !checked)
       return failed(ExitCode::kUsage, fmt::format("{} {}", given_by, checked.error()));
   if (endpoint.ends_with('/')) endpoint.pop_back();
   if (!endpoint.empty()) return fmt::format("{}/{}/", endpoint, name);
@@ -45,7 +47,28 @@ Outcome<std::string> url_of_bucket(const Address& address, std::string endpoint,
   return fmt::format("https://{}.s3.{}.{}/", name, region, aws_domain(region));
 }
 
+bool has_name_twice_in_path(const std::string& url, const std::string& name) {
+  return url.ends_with(fmt::format("/{0}/{0}/", name)) && !url.ends_with(fmt::format("//{0}/{0}/", name));
+}
+
+// Providers show the URL of a bucket with its name in the path or in the host, and users take that for the endpoint.
+bool has_name_twice(const std::string& url, const std::string& name) {
+  return has_name_twice_in_path(url, name) ||
+         (url.contains(fmt::format("://{}.", name)) && url.ends_with(fmt::format("/{}/", name)));
+}
+
 }  // namespace
+
+std::string endpoint_warning(const std::string& place, const Access& access) {
+  const auto address = Address::parse(place);
+  if (!address) return {};
+  const auto url = url_of_bucket(address->name, access, region_of_variables());
+  if (!url || !has_name_twice_in_path(*url, address->name)) return {};
+  return fmt::format(
+      "{0} ends in the name of the bucket, so the objects of {1} lie at s3://{2}/{2}/{3}. If you shorten the "
+      "endpoint, give that address.",
+      given_endpoint(access).first, place, address->name, address->prefix);
+}
 
 bool lacks_object(const Failure& failure) {
   return failure.code == ExitCode::kNotFound && !failure.message.contains("NoSuchBucket");
@@ -55,7 +78,7 @@ Outcome<Bucket> Bucket::open(Address address, const Access& access) {
   std::string region = region_of_variables();
   if (!is_region_name(region))
     return failed(ExitCode::kUsage, "AWS_REGION must be the name of a region, such as eu-west-1");
-  auto url = url_of_bucket(address, access.endpoint, region);
+  auto url = url_of_bucket(address.name, access, region);
   if (!url) return unexpected(url.error());
   auto source = choose_key_source(access, region);
   if (!source) return unexpected(source.error());
@@ -108,9 +131,28 @@ Outcome<std::vector<std::string>> Bucket::list(const std::string& start, bool on
   return names;
 }
 
+// If the endpoint is the bucket itself, the server takes the second name for a part of each key, and lists only at the
+// endpoint. A proxy or a host may have the bucket's name by chance, so the answers decide.
 Outcome<std::vector<SizedObject>> Bucket::list_sized(const std::string& start, bool only_folders,
                                                      const std::string& before_name, std::size_t count_max) {
-  const std::string action = "list " + address_of(start), whole_start = address_.prefix + start;
+  const bool at_endpoint = lists_at_endpoint_.value_or(has_name_twice_in_path(url_, address_.name));
+  auto listed = list_at(at_endpoint, start, only_folders, before_name, count_max);
+  if (listed) lists_at_endpoint_ = at_endpoint;
+  if (lists_at_endpoint_ || listed.error().code == ExitCode::kUnreachable ||
+      !has_name_twice(url_, address_.name))
+    return listed;
+  auto other = list_at(!at_endpoint, start, only_folders, before_name, count_max);
+  if (!other) return listed;
+  lists_at_endpoint_ = !at_endpoint;
+  return other;
+}
+
+Outcome<std::vector<SizedObject>> Bucket::list_at(bool at_endpoint, const std::string& start,
+                                                  bool only_folders, const std::string& before_name,
+                                                  std::size_t count_max) {
+  const std::string moved = at_endpoint ? address_.name + "/" : "", prefix = moved + address_.prefix;
+  const std::string url = url_.substr(0, url_.size() - moved.size());
+  const std::string action = "list " + address_of(start), whole_start = prefix + start;
   std::vector<SizedObject> names;
   std::string token;
   for (std::size_t pages = 0; pages < kListedMax && names.size() <= kListedMax; ++pages) {
@@ -119,7 +161,7 @@ Outcome<std::vector<SizedObject>> Bucket::list_sized(const std::string& start, b
         fmt::format("?{}{}list-type=2&prefix={}",
                     token.empty() ? "" : "continuation-token=" + posix::form_encoded(token) + "&",
                     only_folders ? "delimiter=%2F&" : "", posix::form_encoded(whole_start));
-    const auto body = send(action, {.url = url_ + query});
+    const auto body = send(action, {.url = url + query});
     if (!body) return unexpected(body.error());
     pugi::xml_document document;
     const bool is_xml = document.load_buffer(body->data(), body->size());
@@ -129,7 +171,7 @@ Outcome<std::vector<SizedObject>> Bucket::list_sized(const std::string& start, b
       std::string_view name = one.child_value(only_folders ? "Prefix" : "Key");
       if (only_folders && name.ends_with('/')) name.remove_suffix(1);
       if (!name.starts_with(whole_start)) continue;
-      name.remove_prefix(address_.prefix.size());
+      name.remove_prefix(prefix.size());
       if (!before_name.empty() && name >= before_name)
         is_behind = true;
       else if (names.size() < count_max)
@@ -140,7 +182,7 @@ Outcome<std::vector<SizedObject>> Bucket::list_sized(const std::string& start, b
     if (!is_xml || page.empty() || (has_more && (token.empty() || token == before)))
       return failed(
           ExitCode::kRefused,
-          fmt::format("cannot {}: {} does not answer as S3 does; check --bucket-endpoint", action, url_));
+          fmt::format("cannot {}: {} does not answer as S3 does; check --bucket-endpoint", action, url));
     if (!has_more || is_behind || names.size() >= count_max) return names;
   }
   return failed(

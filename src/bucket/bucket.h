@@ -9,6 +9,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -23,6 +24,8 @@ struct SizedObject {
 
 // The bucket exists, but lacks the object or the bytes that were asked for.
 bool lacks_object(const Failure& failure);
+// It is empty unless `place` is a bucket whose endpoint ends in its name. It has whole sentences.
+std::string endpoint_warning(const std::string& place, const Access& access);
 
 class Bucket {
  public:
@@ -59,6 +62,8 @@ class Bucket {
   Outcome<std::vector<std::string>> list(const std::string& start, bool only_folders);
   Outcome<std::vector<SizedObject>> list_sized(const std::string& start, bool only_folders,
                                                const std::string& before_name, std::size_t count_max);
+  Outcome<std::vector<SizedObject>> list_at(bool at_endpoint, const std::string& start, bool only_folders,
+                                            const std::string& before_name, std::size_t count_max);
   // `action` follows "cannot" in a failure.
   Outcome<std::string> send(const std::string& action, posix::WebRequest request);
   Outcome<std::string> send_once(posix::WebRequest request, const Keys& keys);
@@ -70,6 +75,8 @@ class Bucket {
   KeyCache keys_;
   posix::WebClient web_;
   bool has_answered_ = false;
+  // It has no value until a listing has succeeded.
+  std::optional<bool> lists_at_endpoint_;
 };
 
 }  // namespace kontiki::bucket

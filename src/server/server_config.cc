@@ -1,5 +1,6 @@
 #include "server/server_config.h"
 
+#include "bucket/bucket.h"
 #include "env/loopback.h"
 #include "posix/machine_share.h"
 #include "server/key_names.h"
@@ -154,6 +155,9 @@ std::vector<std::string> warnings_of(const ServerConfig& config) {
     warnings.emplace_back(
         "Security: clients log in without TLS. Anyone on the network can read messages and PLAIN passwords. "
         "Set --tls-certificate and --tls-key.");
+  for (const std::string& place : {config.backups.place, config.tier_bucket})
+    if (std::string warning = bucket::endpoint_warning(place, config.backups.access); !warning.empty())
+      warnings.push_back(std::move(warning));
   if (config.oauth.is_on() && !config.acls)
     warnings.emplace_back(
         "Security: everybody with a token for this audience may do everything. Set --acls true.");

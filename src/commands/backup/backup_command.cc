@@ -1,4 +1,5 @@
 // `kontiki backup`: saves a running cluster into a folder or a bucket, through Kafka's protocol.
+#include "bucket/bucket.h"
 #include "cli/notice.h"
 #include "commands/backup/backup_list.h"
 #include "commands/backup/cluster_saver.h"
@@ -91,6 +92,8 @@ void warn_of_hidden_topics(Io& io, Session& session) {
 Outcome<void> run_backup(Io& io, Session& session, const BackupOptions& options) {
   const auto store = BackupStore::open(options.place, options.access);
   if (!store) return unexpected(store.error());
+  if (const std::string warning = bucket::endpoint_warning(options.place, options.access); !warning.empty())
+    cli::print_notice(io.err, "kontiki: {}\n", warning);
   const auto writer = open_backup_writer(session, **store, options.place);
   if (!writer) return unexpected(writer.error());
   BackupJob job{session, io.err, **writer, options.topics, options.wait_ms};

@@ -1,5 +1,6 @@
 // `kontiki restore`: recreates the contents of a backup in a cluster that does not have its topics, or merges a queue.
 #include "base/limits.h"
+#include "bucket/bucket.h"
 #include "cli/notice.h"
 #include "commands/backup/backup_list.h"
 #include "commands/backup/bucket_topics.h"
@@ -123,6 +124,9 @@ int run_restore(Io& io, const RestoreOptions& given) {
   const auto store =
       BackupStore::open(options.place, is_folder_beside_bucket ? bucket::Access() : options.access);
   if (!store) return fail(io, store.error());
+  for (const std::string& place : {options.place, options.bucket})
+    if (const std::string warning = bucket::endpoint_warning(place, options.access); !warning.empty())
+      cli::print_notice(io.err, "kontiki: {}\n", warning);
   auto manifest = options.place.empty() ? Manifest() : read_manifest(io, **store, options);
   if (!manifest) return fail(io, manifest.error());
   std::unique_ptr<BucketTopics> tiered;

@@ -17,7 +17,7 @@ class FirstBucket(ScheduleTest):
         self.start()
         before = set(os.listdir(self.home))
         for place in (f'"{PLACE}"', f"'{PLACE}'", f"\u201c{PLACE}\u201d", f" {PLACE}", "s3:/safe/one", "S3:safe",
-                      "s3//safe/one", "arn:aws:s3:::safe/one"):
+                      "s3//safe/one", "arn:aws:s3:::safe/one", f"to={PLACE}", "id.r2.cloudflarestorage.com/safe"):
             for line in "backup", "restore", "server --check --backup-to":
                 with self.subTest(place=place, line=line):
                     if line.startswith("server"):
@@ -31,16 +31,6 @@ class FirstBucket(ScheduleTest):
         process = self.spawn("backup ./s3:/folder")
         process.communicate()
         self.assertTrue((self.home / "s3:/folder/cluster.json").exists())
-
-    def test_an_endpoint_with_the_name_of_the_bucket_is_refused(self):
-        self.start()
-        advice = f"must not end in the name of the bucket; give {self.bucket.url}."
-        self.fails(f"backup {PLACE} --bucket-endpoint {self.bucket.url}/safe/", USAGE, advice)
-        self.assertIn(advice, self.try_kontiki("server", "--check", "--bucket", PLACE,
-                                               "--bucket-endpoint", f"{self.bucket.url}/safe")[2])
-        os.environ["AWS_ENDPOINT_URL"] += "/safe"
-        self.fails(f"backup {PLACE}", USAGE, f"AWS_ENDPOINT_URL {advice}")
-        self.assertEqual(self.bucket.used, [])
 
     def test_the_right_region_is_named(self):
         def redirect(request, _):
