@@ -32,7 +32,7 @@ struct BackupRole {
   // It is empty while the broker is not ready.
   std::string cluster_id = {};
   bool is_leader = false;
-  // This is the era of the metadata. A copy of a data folder has the id of its original, and a later era.
+  // This is about the first term of the metadata's era, or 0 in the first era. A copy of a data folder has its original's id.
   std::uint64_t era = 0;
   // The broker runs with --accept-old-copy.
   bool may_be_copy = false;

@@ -44,6 +44,16 @@ std::string backup_age_text(std::int64_t ms) {
   return ms < kUnitMs ? "less than 1h" : cli::duration_text(ms - ms % kUnitMs);
 }
 
+// The clock has chosen that term, so two copies of one snapshot differ in it. The metadata does not store it, but has skipped
+// its producer ids by it. So the result is too high by one only after both an election and 2^20 further producer ids.
+std::uint64_t first_term_of_era(Term term, const metadata::Cluster& cluster) {
+  if (era_of(term) == 0) return 0;
+  constexpr std::uint64_t kIdsPerTerm = std::uint64_t{kSkippedProducerIds} / kSkippedTerms;
+  const std::uint64_t place =
+      static_cast<std::uint64_t>(cluster.next_producer_id().value) / kIdsPerTerm % kSkippedTerms;
+  return std::min(term.value, era_of(term) * kSkippedTerms + place);
+}
+
 }  // namespace
 
 BackupWatch::BackupWatch(const bucket::BackupSchedule& schedule, bucket::RunBackups run,
@@ -75,7 +85,8 @@ bucket::BackupStatus BackupWatch::exchange(const bucket::BackupRole& role) {
   const std::scoped_lock lock(mutex_);
   role_ = role;
   role_.may_be_copy = broker_.options().accept_old_copy;
-  if (!role.cluster_id.empty()) role_.era = era_of(broker_.controller().replica().term());
+  if (!role.cluster_id.empty())
+    role_.era = first_term_of_era(broker_.controller().replica().term(), broker_.shard(0).cluster());
   return status_;
 }
 

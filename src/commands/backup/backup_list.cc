@@ -144,8 +144,11 @@ Outcome<std::vector<ListedBackup>> list_backups(BackupStore& store, const std::s
 std::vector<ListedBackup> own_backups(std::vector<ListedBackup> listed, std::uint64_t era,
                                       std::int64_t since_ms, std::int64_t now_ms) {
   constexpr std::int64_t kClockLeadMs = 5 * 60'000;
+  // The number of an era rises by one with about a million producers.
+  constexpr std::uint64_t kEraDriftMax = 16;
   std::erase_if(listed, [&](const ListedBackup& one) {
-    return one.era != era || one.begun_ms < since_ms || one.begun_ms > now_ms + kClockLeadMs ||
+    return one.era > era || era - one.era > kEraDriftMax || one.begun_ms < since_ms ||
+           one.begun_ms > now_ms + kClockLeadMs ||
            (one.state != ListedBackup::State::kUnfinished && !one.is_scheduled);
   });
   return listed;

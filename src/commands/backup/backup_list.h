@@ -23,7 +23,7 @@ struct ListedBackup {
   std::string name = {};
   std::int64_t begun_ms = 0;
   std::string cluster_id = {};
-  // This is the era of the metadata, or 0 if the brokers have not made the backup.
+  // This is BackupRole::era, or 0 if the brokers have not made the backup.
   std::uint64_t era = 0;
   State state = State::kUnfinished;
   // Only a manifest tells these three.

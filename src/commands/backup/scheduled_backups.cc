@@ -142,7 +142,7 @@ class BackupScheduler {
       manifest_failure_.clear();
       for (const ListedBackup& one : *listed)
         if (!one.trouble.empty()) manifest_failure_ = one.trouble;
-      // An earlier copy of the same folder has had the same era.
+      // An earlier copy of the same folder may have had a number close to this era's.
       own_ = own_backups(std::move(*listed), role_.era, role_.may_be_copy ? started_ms_ : 0, wall_clock_ms());
       judge_newest();
     }

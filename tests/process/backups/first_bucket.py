@@ -110,7 +110,7 @@ class FirstBucket(ScheduleTest):
     def test_a_copy_and_its_original_keep_their_backups_apart(self):
         def made_by(is_copy):
             return {one["backup"] for one in self.backups()
-                    if one["state"] == "whole" and (".1-" in one["backup"]) == is_copy}
+                    if one["state"] == "whole" and ("." in one["backup"]) == is_copy}
         original = self.start("--backup-to", PLACE, "--backup-keep", "1")
         self.await_backup()
         self.assertEqual(original.stop(), 0)
