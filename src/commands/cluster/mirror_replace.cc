@@ -81,6 +81,7 @@ class SiteReplacement {
       for (const std::string& sentence : one.topic().differences)
         fmt::print(out, "{}: {}\n", name, printable(sentence));
       if (one.held() > 0) cli::print_notice(io_.err, "kontiki: {}\n", one.held_warning());
+      if (one.out_of_order() > 0) cli::print_notice(io_.err, "kontiki: {}\n", one.order_warning());
       if (one.lost().count() > 0) cli::print_notice(io_.err, "kontiki: {}\n", one.lost().warning(name));
     }
     if (!found_.only_here.empty())
@@ -100,6 +101,7 @@ class SiteReplacement {
       replaced.push_back(json::object{{"name", one.topic().here.name},
                                       {"saved_from_clients", one.of_clients()},
                                       {"held", one.held()},
+                                      {"out_of_order", one.out_of_order()},
                                       {"saved_from_brokers", one.of_brokers()},
                                       {"lost_offsets", one.lost().count()},
                                       {"differences", json::array(differences.begin(), differences.end())}});

@@ -7,6 +7,7 @@
 #include "kafka/first_place.h"
 #include "kafka_client/reader.h"
 #include "metadata/queues.h"
+#include "metadata/settings/queue_configs.h"
 #include "metadata/settings/topic_configs.h"
 #include "model/era.h"
 #include "model/record_batch.h"
@@ -62,6 +63,7 @@ MissedMessages::MissedMessages(Sites sites, const ReplacedTopic& topic, const st
       topic_(topic),
       folder_(folder + "/" + topic.here.name),
       is_queue_(metadata::is_queue(topic.settings)),
+      is_ordered_(metadata::queue_rules(topic.settings).value_or(metadata::QueueRules()).is_ordered),
       obeys_delays_(is_queue_ ||
                     !metadata::topic_config_value(topic.settings, metadata::kDeliveryTopic).empty()),
       batches_(sites, topic.here.name),
@@ -141,7 +143,15 @@ Outcome<void> MissedMessages::save_for_resending(RecordView record) {
   if (topic_.is_compacted) return held_.add(record);
   const auto is_safe = is_queue_ ? batches_.admit(record) : Outcome<bool>(true);
   if (!is_safe) return unexpected(is_safe.error());
-  return (*is_safe ? of_clients_ : held_).add(record);
+  if (!*is_safe) return held_.add(record);
+  if (is_ordered_ && record.key) ++out_of_order_;
+  return of_clients_.add(record);
+}
+
+std::string MissedMessages::order_warning() const {
+  return fmt::format(
+      "{} has {} with a key, and '{}' is ordered; if you send them, they run after the source's newer jobs of their keys",
+      of_clients_.path, count_of(static_cast<std::size_t>(out_of_order_), "job"), topic_.here.name);
 }
 
 std::string MissedMessages::held_warning() const {

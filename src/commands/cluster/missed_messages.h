@@ -33,6 +33,9 @@ class MissedMessages {
   // So many of those are not safe to send again. The sentence says why, and names their file.
   std::int64_t held() const { return held_.count; }
   std::string held_warning() const;
+  // So many of the others would lose their place in the order of their keys.
+  std::int64_t out_of_order() const { return out_of_order_; }
+  std::string order_warning() const;
   // These are the jobs of schedules and redrives, dead letters, results and due messages.
   std::int64_t of_brokers() const { return of_brokers_.count; }
   // Of the clients' messages; -1 without one.
@@ -68,11 +71,13 @@ class MissedMessages {
   const ReplacedTopic& topic_;
   const std::string folder_;
   const bool is_queue_;
+  const bool is_ordered_;
   const bool obeys_delays_;
 
   std::map<std::int32_t, Partition> partitions_;
   ResentBatches batches_;
   Lines of_clients_, held_, of_brokers_;
+  std::int64_t out_of_order_ = 0;
   std::int64_t newest_ms_ = -1;
   kafka_client::LostOffsets lost_;
 };

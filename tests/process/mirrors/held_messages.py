@@ -32,6 +32,16 @@ class HeldMessages(FlowTest):
                          [[], ["older"], ["older"]])
         self.assertRegex(self.told, r"saved/table/held-\S+ has 1 message of 'table' .* compacted")
 
+    def test_keyed_jobs_of_an_ordered_queue_are_named(self):
+        for site, value in (self.spare, "newer"), (self.main, "older"):
+            self.go_to(site)
+            for queue, rule in ("steps", "--ordered"), ("plain", ""):
+                self.do(f"queue create {queue} {rule}")
+                self.send(queue, {"key": "k", "value": value}, {"value": value})
+        self.assertEqual(self.replace()["steps"], (2, 0))
+        self.assertRegex(self.told, r"saved/steps/clients-\S+ has 1 job with a key, and 'steps' is ordered")
+        self.assertEqual(self.told.count("is ordered"), 1)
+
     def test_a_follower_is_sent_again_only_with_each_member_once(self):
         for site in self.spare, self.main:
             self.go_to(site)
