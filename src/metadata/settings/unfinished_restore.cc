@@ -41,7 +41,8 @@ bool has_restore_mark(const Configs& configs) {
 
 std::string unfinished_restore_refusal(std::string_view topic) {
   return fmt::format(
-      "The restore of '{}' is unfinished. Let `kontiki restore` end, or run it again if it has stopped.",
+      "The restore of '{}' is unfinished. Let `kontiki restore` end, or run it again if it has stopped. "
+      "`kontiki cluster health` says how to give it up.",
       topic);
 }
 

@@ -1,4 +1,5 @@
 """A restore that has stopped half way degrades the health, and each refusal names it."""
+import re
 import unittest
 
 from _bucket import PLACE, error
@@ -10,7 +11,7 @@ NAMED = "restore of 'jobs' is unfinished."
 
 
 class UnfinishedRestore(ScheduleTest):
-    def test_it_is_named_until_it_ends(self):
+    def stop_half_way(self):
         self.start()
         self.do("queue create jobs --keep 1d")
         self.do("produce jobs", stdin="done\n")
@@ -22,7 +23,18 @@ class UnfinishedRestore(ScheduleTest):
             error(403, "AccessDenied") if "/jobs.jsonl" in request.path and self.ask("topic list") else serve())
         self.fails(f"restore {saved}", REFUSED, "the restore is incomplete")
         self.bucket.mend()
+        return saved, http
 
+    def test_it_can_be_given_up_and_its_jobs_kept(self):
+        self.stop_half_way()
+        advised, = re.findall(r"`kontiki (topic alter [^`]+)`", self.attempt("cluster health")[1])
+        self.do(advised.replace("TOPIC", "jobs"))
+        self.do("topic delete dlq.jobs")
+        self.do("queue create jobs --adopt")
+        self.assertEqual(self.health(), (0, {}))
+
+    def test_it_is_named_until_it_ends(self):
+        saved, http = self.stop_half_way()
         code, found = self.health()
         self.assertEqual(code, DEGRADED)
         self.assertRegex(found["unfinished_restore"], "unfinished in 2 topics, such as .*jobs")

@@ -19,8 +19,9 @@ std::optional<ReportedFinding> unfinished_restores(const metadata::Cluster& clus
       FindingKind::kUnfinishedRestore, kNoNode,
       fmt::format("a restore is unfinished in {}", affected.counted("topic", "topics")),
       loading.count > 0
-          ? "Keep clients away until `kontiki restore` ends. If it has stopped, run the same command again, or delete "
-            "these topics."
+          ? "Keep clients away until `kontiki restore` ends. If it has stopped, run the same command again. "
+            "To give it up, delete these topics, or keep each as it is by `kontiki topic alter TOPIC --unset "
+            "message.timestamp.after.max.ms`. Its finished jobs may then run again."
           : "Settings, schedules, quotas or ACLs may be missing. If `kontiki restore` has stopped, run the same command "
             "again. If it has ended, run `kontiki topic alter TOPIC --unset flush.ms`.");
   finding.examples = affected.examples;
