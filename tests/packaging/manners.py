@@ -25,6 +25,16 @@ class Files(ProcessTest):
         self.assertIn(".SS kontiki topic create\n", (unpacked / "kontiki.1").read_text())
         self.assertIn("ExecStart=/opt/kontiki/kontiki server --config /etc/kontiki/kontiki.yaml\n",
                       (unpacked / "kontiki.service").read_text())
+        self.assertIn("\nEnvironmentFile=-/etc/kontiki/kontiki.env\n", (unpacked / "kontiki.service").read_text())
+
+    def test_the_service_reads_variables_from_the_file_that_the_manual_names(self):
+        root = Path(self.folder) / "root"
+        run(PACKAGING / "install.sh", KONTIKI, "/usr", root)
+        unit, = root.rglob("kontiki.service")
+        # The hyphen lets the service start without the file.
+        self.assertIn("\nEnvironmentFile=-/etc/kontiki/kontiki.env\n", unit.read_text())
+        self.assertIn("`/etc/kontiki/kontiki.env`", (PACKAGING.parent / "docs/run/backup.md").read_text())
+        self.assertEqual(list(root.rglob("kontiki.env")), [], "an upgrade must not replace the keys")
 
     def test_a_reload_needs_only_the_shell(self):
         unit = (PACKAGING / "kontiki.service").read_text()
