@@ -15,6 +15,7 @@
 #include "kafka_client/jobs/letter_twins.h"
 #include "kafka_client/jobs/letters.h"
 #include "kafka_client/jobs/queues.h"
+#include "kafka_client/jobs/subscriptions.h"
 #include "model/error_line.h"
 #include "model/job_limits.h"
 
@@ -221,6 +222,8 @@ Outcome<void> move_letters(Io& io, Session& session, const DlqOptions& options) 
   if (auto prepared = session.run(letters.prepare(how)); !prepared) return prepared;
   if (!how.drops)
     print_warning(io, session.wait(kafka_client::twins_warning(session.client(), options.topic, *choice)));
+  if (!how.drops && how.target.empty() && !letters.is_over())
+    print_warning(io, session.wait(kafka_client::redrive_warning(session.client(), options.topic)));
   catch_interrupts();
   auto moved = move_at_rate(session, options, letters);
   warn_of_lost_letters(io, letters, options.topic);

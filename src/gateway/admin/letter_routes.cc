@@ -1,11 +1,13 @@
 // Dead letters: their counts by reason, and sending them back or dropping them.
 #include "gateway/admin/handlers.h"
 #include "gateway/admin/text_filters.h"
+#include "gateway/admin/warned.h"
 #include "gateway/messages/search.h"
 #include "kafka_client/jobs/earlier_moves.h"
 #include "kafka_client/jobs/error_counts.h"
 #include "kafka_client/jobs/letter_twins.h"
 #include "kafka_client/jobs/letters.h"
+#include "kafka_client/jobs/subscriptions.h"
 #include "model/error_line.h"
 #include "model/topic_name.h"
 
@@ -147,10 +149,10 @@ Task<Answer> finish_dead_letters(Call& call, bool drops) {
   const kafka_client::LetterChoice choice = letter_choice_in(body, fields, error);
   kafka_client::Letters letters(*call.client, call.arguments[0], choice);
   co_await check_body(error);
-  std::string twins;
+  std::string warning;
   // A request with ranges continues one that has warned, or names single letters.
   if (!drops && choice.ranges.empty())
-    twins = co_await kafka_client::twins_warning(*call.client, call.arguments[0], choice);
+    warning = co_await kafka_client::twins_warning(*call.client, call.arguments[0], choice);
   co_await letters.open();
   const std::int64_t deadline_us = call.services.loop.now_us() + kLettersUs;
   do {
@@ -169,8 +171,11 @@ Task<Answer> finish_dead_letters(Call& call, bool drops) {
     rest.push_back(
         json::object{{"partition", range.partition}, {"first", range.first}, {"last", range.last}});
   if (!rest.empty()) answer["rest"] = std::move(rest);
-  if (!twins.empty()) answer["warning"] = twins;
-  co_return Answer(std::move(answer));
+  if (!drops && how.target.empty() && letters.moved() > 0) {
+    const std::string of_readers = co_await kafka_client::redrive_warning(*call.client, call.arguments[0]);
+    warning += (warning.empty() || of_readers.empty() ? "" : " ") + of_readers;
+  }
+  co_return Answer(warned(std::move(answer), warning));
 }
 
 }  // namespace

@@ -62,11 +62,12 @@ Task<std::int64_t> count_letters(Client& client, const std::string& topic) {
 }
 
 // The letters are counted first, so that a job which becomes one meanwhile is not counted twice.
-Task<JobCounts> count_once(Client& client, const Queue& queue, std::int64_t until_us) {
+Task<JobCounts> count_once(Client& client, const Queue& queue, const std::string& group,
+                           std::int64_t until_us) {
   auto step = [&] { return count_letters(client, queue.rules.dead_letter_topic); };
   const auto counting = client.insist(step, until_us - client.loop().now_us());
   const Outcome<std::int64_t> letters = co_await attempt(counting);
-  const std::vector<PartitionCounts> partitions = co_await counts_in(client, queue.name, queue.name);
+  const std::vector<PartitionCounts> partitions = co_await counts_in(client, queue.name, group);
   JobCounts counts{.succeeded = 0, .failed = 0};
   std::int64_t moving = 0;
   for (const PartitionCounts& one : partitions) {
@@ -82,6 +83,8 @@ Task<JobCounts> count_once(Client& client, const Queue& queue, std::int64_t unti
     counts.dead += one.dead_letters_pending;
     counts.oldest_ready_ms = std::max(counts.oldest_ready_ms, one.oldest_ready_ms);
     counts.written += one.end_offset - one.gap_offsets;
+    if (one.is_subscription) counts.letter_topic = one.letter_topic;
+    for (const auto& worker : one.workers) counts.workers[worker.name] += worker.locked;
     if (one.limited_by != 0) counts.limited_by = static_cast<BindingLimit>(one.limited_by);
     if (one.has_workers >= 0) counts.has_workers = counts.has_workers.value_or(false) || one.has_workers > 0;
     if (one.moving_offset >= 0) moving += std::max<std::int64_t>(one.moving_letters, 1);
@@ -96,7 +99,7 @@ Task<JobCounts> count_once(Client& client, const Queue& queue, std::int64_t unti
 }
 
 Task<JobCounts> count_until(Client& client, const Queue& queue, std::int64_t until_us) {
-  auto step = [&] { return count_once(client, queue, until_us); };
+  auto step = [&] { return count_once(client, queue, queue.name, until_us); };
   co_return co_await client.insist(step, until_us - client.loop().now_us());
 }
 
@@ -190,7 +193,7 @@ Task<JobCounts> count_jobs(Client& client, const Queue& queue) {
   if (!queue.rules.dead_letter_topic.empty())
     co_await await_moves_from(client, queue.name, queue.name, kCountedMoves);
   const std::int64_t until_us = client.loop().now_us() + kNewLeadersUs;
-  auto step = [&] { return count_once(client, queue, until_us); };
+  auto step = [&] { return count_once(client, queue, queue.name, until_us); };
   co_return co_await client.insist(step);
 }
 
@@ -218,6 +221,10 @@ Task<std::vector<JobCounts>> count_jobs(Client& client, std::span<const Queue> q
     }
   }
   co_return all;
+}
+
+Task<JobCounts> count_jobs_of_group(Client& client, const Queue& topic, const std::string& group) {
+  return count_once(client, topic, group, client.loop().now_us());
 }
 
 Task<QueueReport> describe_queue(Client& client, const std::string& name) {
