@@ -57,6 +57,17 @@ bool has_name_twice(const std::string& url, const std::string& name) {
          (url.contains(fmt::format("://{}.", name)) && url.ends_with(fmt::format("/{}/", name)));
 }
 
+// A server may allow any character in a key, so none is taken out before the server has refused it.
+std::string advice_on_keys(const Keys& keys, const std::string& source) {
+  const bool has_stray_text = std::ranges::any_of(
+      keys.id + keys.secret, [](unsigned char c) { return c <= ' ' || c > '~' || c == '"' || c == '\''; });
+  // Such an id may have the secret in it.
+  const bool shows_id = keys.id.find_first_of(" \t/+=:,") == std::string::npos;
+  return fmt::format("; check the key {}of {}, and its policy{}{}", shows_id ? keys.id + " " : "", source,
+                     has_stray_text ? "; its quotes, blanks or comments count as a part of the key" : "",
+                     note_on_profile());
+}
+
 }  // namespace
 
 std::string endpoint_warning(const std::string& place, const Access& access) {
@@ -236,8 +247,7 @@ Outcome<std::string> Bucket::send_once(posix::WebRequest request, const Keys& ke
   else if (is_refused && refusal.code.empty() && (answer->status == 200 || answer->status == 404))
     refusal.text += fmt::format("; {} does not answer as S3 does; check --bucket-endpoint", url_);
   else if (is_refused)
-    refusal.text += fmt::format("; check the key {} of {}, and its policy{}", keys.id, keys_.source_name(),
-                                note_on_profile());
+    refusal.text += advice_on_keys(keys, keys_.source_name());
   return failed(refusal.exit_code, "the bucket answers with " + refusal.text);
 }
 

@@ -64,6 +64,15 @@ class FirstBucket(ScheduleTest):
         self.assertIn("AWS_WEB_IDENTITY_TOKEN_FILE names no file", told)
         self.assertNotIn(SECRET, told)
 
+    def test_stray_text_in_a_refused_key_is_named_and_not_shown(self):
+        path = self.home / "keys"
+        for key, secret in ((f'"{KEY}"', f'"{SECRET}"'), (KEY, f"{SECRET} # live"), (f"{KEY} {SECRET}", "x"),
+                            (SECRET, KEY), (KEY, "wrong")):
+            path.write_text(f"[default]\naws_access_key_id = {key}\naws_secret_access_key = {secret}\n")
+            code, _, told = self.attempt(f"restore {PLACE} --bucket-keys {path}")
+            self.assertEqual((code, "a part of the key" in told), (REFUSED, secret not in (KEY, "wrong")), told)
+            self.assertNotIn(SECRET, told)
+
     def test_a_200_with_an_error_is_an_error(self):
         self.start()
         self.do("produce t", stdin="message\n")
