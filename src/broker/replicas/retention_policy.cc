@@ -171,8 +171,12 @@ void RetentionPolicy::adjust_for_jobs(storage::Retention& retention) const {
   const std::int64_t finished_ms = queue().retention_finished_ms;
   const std::int64_t life_ms =
       storage::is_lower_limit(finished_ms, retention.time_ms) ? finished_ms : retention.time_ms;
-  // Without any limit, nothing else would ever take the bytes of trimmed records.
-  if (life_ms < 0 && retention.bytes < 0 && retention.below > Offset(0)) retention.deleted_ms = 0;
+  // Without a time, nothing else takes the bytes of trimmed records. A log at its size loses them soon without a copy.
+  if (life_ms < 0 && retention.below > Offset(0)) {
+    const multiraft::Replica* replica = host_.replica();
+    if (retention.bytes < 0 || (replica != nullptr && std::cmp_less(replica->size_bytes(), retention.bytes)))
+      retention.deleted_ms = 0;
+  }
   if (host_.is_copy()) {
     // Its start follows the source. Behind a job that waits, it frees the finished ones by the source's rules.
     if (!host_.takes_copied() || !(keeps_unfinished() || !queue().delivery_topic.empty())) {

@@ -91,10 +91,6 @@ std::vector<std::string> idle_topic_settings(const Configs& all, const Configs& 
        value("cleanup.policy").contains("compact") &&
            number("max.compaction.lag.ms") < number("min.compaction.lag.ms"),
        "while min.compaction.lag.ms is longer"},
-      {{"segment.ms"},
-       !value("cleanup.policy").contains("compact") && number("retention.ms") < 0 &&
-           number("retention.finished.ms") < 0 && number("retention.bytes") >= 0,
-       "while neither compaction nor a time removes records"},
       {{"retention.ms"}, !deletes && number("retention.ms") >= 0, kNoDeletion},
       {{"retention.bytes"}, !deletes && number("retention.bytes") >= 0, kNoDeletion},
       {{"retention.ms"}, keeps_jobs && number("retention.ms") >= 0, kJobsStay},

@@ -8,7 +8,6 @@ from _http import Http
 # A setting, the others beside which it has no effect, and those beside which it has one.
 OF_TOPICS = (
     ("min.compaction.lag.ms=5", "", "cleanup.policy=compact"),
-    ("segment.ms=5", "retention.ms=-1 retention.bytes=5000000", "retention.ms=-1"),
     ("retention.ms=5", "cleanup.policy=compact", ""),
     ("retention.bytes=5", "cleanup.policy=compact", "cleanup.policy=compact,delete"),
     ("retention.ms=5", "queue.enable=true", "queue.enable=true retention.unfinished=false"),
@@ -48,7 +47,7 @@ class IdleSettings(CommandTest):
                 self.assertTrue(self.warns(f"topic alter idle{number}", setting))
                 if active is not None:
                     self.assertFalse(self.warns(f"topic create active{number}", setting, active))
-        self.assertTrue(self.warns("topic alter active2 --dry-run", "retention.ms=5", "cleanup.policy=compact"))
+        self.assertTrue(self.warns("topic alter active1 --dry-run", "retention.ms=5", "cleanup.policy=compact"))
         self.assertTrue(self.warns("queue create q", "flush.ms=5"))
         self.assertTrue(self.warns("queue alter q", "delete.retention.ms=5"))
         self.assertEqual(self.attempt("queue alter q --tries 3 --keep 1d")[2], "")

@@ -87,6 +87,15 @@ class SlowDeletions(CommandTest):
         self.clock.step(*SETTLED, *SETTLED, 20 * HOUR, *SETTLED, *[HOUR // 4] * 10)
         wait_until("no file has it", lambda: not self.has_bytes(broker, "her address"))
 
+    def test_trimmed_bytes_leave_a_topic_that_is_far_below_its_size(self):
+        broker = self.start()
+        self.do("topic create sized -p 1 --set retention.ms=-1 --set retention.bytes=1000000000")
+        self.do("produce sized", stdin="her address\nstays\n")
+        self.do("topic trim sized --before-offset 1 --yes")
+        self.clock.step(*SETTLED, 7 * DAY)
+        self.step_until("no file has it", lambda: not self.has_bytes(broker, "her address"), HOUR // 4)
+        self.assertEqual(self.values("sized"), ["stays"])
+
     def produce_one_batch(self, broker, topic, megabytes):
         size = (megabytes + 1) * 1_100_000
         producer = Producer({"bootstrap.servers": broker.kafka, "compression.type": "zstd", "linger.ms": 100_000,

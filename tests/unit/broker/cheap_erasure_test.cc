@@ -73,5 +73,16 @@ TEST_F(CheapErasure, ATrimTakesTheBytesAfterSegmentMs) {
   EXPECT_EQ(files_of_topic(0), files) << "nothing more is to be erased";
 }
 
+TEST_F(CheapErasure, ALimitOfSizeKeepsNoTrimmedBytes) {
+  world.create_topic("t", 1, 1,
+                     {{"retention.ms", "-1"}, {"retention.bytes", "1000000000"}, {"segment.ms", "60000"}});
+  send_aged(0, {"her address"});
+  send_aged(0, {"stays"});
+  trim(1);
+  run(60 + kCheckS);
+  EXPECT_FALSE(any_segment_has("her address"));
+  EXPECT_TRUE(any_segment_has("stays"));
+}
+
 }  // namespace
 }  // namespace kontiki::broker
