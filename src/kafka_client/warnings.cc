@@ -4,12 +4,18 @@
 #include "kafka_client/jobs/letters.h"
 #include "kafka_client/jobs/schedules.h"
 #include "kafka_client/jobs/subscriptions.h"
+#include "kafka_client/mirrors/mirrors.h"
 #include "metadata/settings/topic_configs.h"
 
 #include <fmt/format.h>
 
 namespace kontiki::kafka_client {
 namespace {
+
+void append_sentence(std::string& text, const std::string& sentence) {
+  if (!text.empty() && !sentence.empty()) text += ' ';
+  text += sentence;
+}
 
 Task<bool> is_known_queue(Client& client, const std::string& name) {
   const Task<Queue> finding = find_queue(client, name);
@@ -47,7 +53,11 @@ Task<std::string> topic_warning(Client& client, const std::string& topic, TopicC
   std::string contents = co_await warning_of_contents(client, topic, change);
   if (change != TopicChange::kDelete) co_return contents;
   const std::string schedules = co_await schedules_warning(client, topic);
-  co_return fmt::format("{}{}{}", contents, contents.empty() || schedules.empty() ? "" : " ", schedules);
+  const Task<std::string> asking = recopy_warning(client, topic);
+  const Outcome<std::string> recopy = co_await attempt(asking);
+  append_sentence(contents, schedules);
+  if (recopy) append_sentence(contents, *recopy);
+  co_return contents;
 }
 
 Task<std::string> group_warning(Client& client, const std::string& group, GroupChange change) {
@@ -106,6 +116,14 @@ Task<std::string> new_queue_warning(Client& client, const NewQueue& wanted) {
       "of an earlier topic named {2} into this queue. `kontiki dlq list {0}` shows their origins, and "
       "`kontiki dlq drop {0}` drops them.",
       topic, letters.offsets_left(), wanted.name);
+}
+
+// A broker refuses a name that no rule covers, even of no topic.
+Task<bool> may_hide_topics(Client& client) {
+  const std::string probe = "kontiki-permission-probe";
+  const Task<TopicRef> finding = client.current_topic(probe);
+  const Outcome<TopicRef> found = co_await attempt(finding);
+  co_return !found && found.error().code == Code::kForbidden;
 }
 
 }  // namespace kontiki::kafka_client

@@ -25,4 +25,7 @@ Task<std::string> delivery_warning(Client& client, const std::string& topic, con
 // Before the queue is created: its dead-letter topic has open letters already.
 Task<std::string> new_queue_warning(Client& client, const NewQueue& wanted);
 
+// It is true if lists of topics may lack some, because this user may not describe them.
+Task<bool> may_hide_topics(Client& client);
+
 }  // namespace kontiki::kafka_client

@@ -10,9 +10,18 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <set>
 
 namespace kontiki::server {
 namespace {
+
+bool has_issuers_with_shared_names(const OauthConfig& oauth) {
+  const auto providers = providers_of(oauth);
+  if (!providers) return false;
+  std::set<std::string> prefixes;
+  for (const OauthConfig& provider : *providers) prefixes.insert(provider.rules.name_prefix);
+  return prefixes.size() < providers->size();
+}
 
 // The client commands read these.
 bool is_client_variable(std::string_view name) {
@@ -161,6 +170,18 @@ std::vector<std::string> warnings_of(const ServerConfig& config) {
   if (config.oauth.is_on() && !config.acls)
     warnings.emplace_back(
         "Security: everybody with a token for this audience may do everything. Set --acls true.");
+  if (has_issuers_with_shared_names(config.oauth))
+    warnings.emplace_back(
+        "Security: equal names in the tokens of two issuers are one user or group, with the same rules. "
+        "Give each issuer its own --oauth-name-prefix.");
+  if (config.access.allows_without_rule)
+    warnings.emplace_back(
+        "Security: with --allow.everyone.if.no.acl.found, every user may change the rules unless the cluster "
+        "itself has one. `kontiki acl allow USER all --cluster` adds one.");
+  if (!config.peer_tls.authorities.empty() && config.peer_tls.authorities == config.client_tls.authorities)
+    warnings.emplace_back(
+        "Security: --peer-tls-ca and --tls-client-ca name one file, so each client's certificate can act as a "
+        "broker. Sign the brokers with a CA of their own.");
   if (config.http_open && config.users_file.empty() && !env::is_loopback(config.http.host))
     warnings.push_back(fmt::format(
         "Security: --http-open lets everybody who reaches {} read{} all data. Set --users to require a login.",

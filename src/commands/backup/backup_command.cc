@@ -9,6 +9,7 @@
 #include "commands/terminal/json.h"
 #include "commands/terminal/table.h"
 #include "commands/terminal/times.h"
+#include "kafka_client/warnings.h"
 
 #include <fmt/format.h>
 
@@ -78,11 +79,8 @@ Outcome<std::unique_ptr<BackupWriter>> open_backup_writer(Session& session, Back
   return BackupWriter::plain(place);
 }
 
-// A broker lists only the topics that the user may describe. It refuses a name that no rule covers, even of no topic.
 void warn_of_hidden_topics(Io& io, Session& session) {
-  const std::string probe = "kontiki-backup-probe";
-  const auto described = session.wait(session.client().current_topic(probe));
-  if (described || described.error().code != coro::Code::kForbidden) return;
+  if (!session.wait(kafka_client::may_hide_topics(session.client())).value_or(false)) return;
   cli::print_notice(
       io.err,
       "kontiki: this user may not describe every topic, and the backup lacks those that it cannot "

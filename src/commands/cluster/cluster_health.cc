@@ -13,6 +13,7 @@
 #include "commands/terminal/shell_command.h"
 #include "commands/terminal/table.h"
 #include "commands/terminal/times.h"
+#include "kafka_client/warnings.h"
 #include "model/finding.h"
 
 #include <fmt/format.h>
@@ -155,9 +156,11 @@ unexpected<Failure> must_not_stop(const HealthOptions& options, const Finding& f
 }
 
 Outcome<void> wait_until_spared(Io& io, const HealthOptions& options, RestartLock* lock = nullptr) {
+  bool hides_topics = false;
   const Judge judge = [&](Session& session, const Survey& survey) {
     Finding spared = judge_drain(survey, options.broker);
     if (spared.code != ExitCode::kOk) return spared;
+    hides_topics = session.wait(kafka_client::may_hide_topics(session.client())).value_or(false);
     const auto failures = ask_redial(session, survey, options.broker);
     if (!failures) return Finding{failures.error().code, {failures.error().message}};
     if (failures->empty()) return spared;
@@ -167,6 +170,12 @@ Outcome<void> wait_until_spared(Io& io, const HealthOptions& options, RestartLoc
   };
   const Finding finding = look_until_ok(io, options.timeout_ms, judge, lock);
   if (finding.code != ExitCode::kOk) return must_not_stop(options, finding);
+  if (hides_topics)
+    cli::print_notice(
+        io.err,
+        "kontiki: warning: this user may not describe every topic, and those that it cannot see "
+        "may still need broker {}. Run `kontiki acl allow USER describe --topic '*'`.\n",
+        options.broker);
   return {};
 }
 

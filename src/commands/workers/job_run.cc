@@ -31,7 +31,7 @@ constexpr int kRenewalsBeforeStartMax = 3;  // on a very slow link, each one is 
 
 std::vector<std::string> variables_of(const kafka_client::Job& job) {
   std::string_view key = job.record.key.value_or("");
-  if (key.size() > kKeyVariableBytesMax || key.contains('\0')) key = "";
+  if (!fits_key_variable(key)) key = "";
   const BatchFields fields = kafka_client::batch_fields_of_job(job.record.headers, job.record.topic);
   const auto name_in = [](std::optional<std::string_view> name) {
     return name && is_batch_name(*name) && !name->contains('\0') ? *name : std::string_view();
@@ -219,6 +219,10 @@ JobResult result_of(const kafka_client::Receipt& receipt, const JobProcess::End&
 }
 
 }  // namespace
+
+bool fits_key_variable(std::string_view key) {
+  return key.size() <= kKeyVariableBytesMax && !key.contains('\0');
+}
 
 std::int64_t LockAge::us() const {
   return std::max(clock_->monotonic_us() - steady_us_, (clock_->wall_ms() - wall_ms_) * coro::kMillisecondUs);

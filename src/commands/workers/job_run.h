@@ -67,4 +67,7 @@ struct RunControl {
 coro::Task<JobResult> run_job(const coro::Loop& loop, kafka_client::JobSource& source, RunControl& control,
                               HeldJob& held, JobCommand command);
 
+// The command's KONTIKI_KEY is empty for any other key.
+bool fits_key_variable(std::string_view key);
+
 }  // namespace kontiki::commands

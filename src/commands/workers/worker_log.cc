@@ -88,9 +88,18 @@ void WorkerLog::warn_of_own_limits(const HeldJob& held) {
           "--job-timeout count");
 }
 
+void WorkerLog::warn_of_hidden_key(const HeldJob& held) {
+  if (options_.exec.empty() || fits_key_variable(held.job.record.key.value_or(""))) return;
+  if (!std::exchange(has_warned_of_key_, true))
+    print_job(
+        "warning: KONTIKI_KEY is empty for", held,
+        "a variable cannot hold a zero byte or more than 64 KiB; --json gives the command the whole key");
+}
+
 void WorkerLog::ended(const HeldJob& held, const JobResult& result) {
   using Kind = kafka_client::Verdict::Kind;
   warn_of_own_limits(held);
+  warn_of_hidden_key(held);
   if (result.cause.empty()) return;
   if (result.is_cancelled) return print_job("ended the command of", held, result.cause);
   if (!result.verdict)

@@ -243,6 +243,20 @@ Task<MirrorStatus> describe_mirror(Client& client, const std::string& name) {
   co_return *only;
 }
 
+Task<std::string> recopy_warning(Client& client, const std::string& topic) {
+  co_await require_mirrors(client);
+  const MirrorsRequest listing{};
+  const StoredMirrors stored = co_await ask_mirrors(client, listing, "show");
+  for (const auto& mirror : stored)
+    for (const auto& copy : mirror.copies)
+      if (copy.topic == topic && copy.is_promoted && !is_promoted_mirror(mirror))
+        co_return fmt::format(
+            "The mirror '{0}' copies {1} again while the source has it, unless `kontiki mirror alter {0} "
+            "--exclude` names it.",
+            mirror.name, topic);
+  co_return "";
+}
+
 Task<> add_cuts(Client& client, MirrorStatus& status) {
   std::vector<TopicPartition> partitions;
   for (const auto& topic : status.topics)

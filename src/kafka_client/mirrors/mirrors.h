@@ -70,6 +70,9 @@ Task<> delete_mirror(Client& client, const std::string& name);
 Task<std::vector<MirrorStatus>> list_mirrors(Client& client);  // by name
 Task<MirrorStatus> describe_mirror(Client& client, const std::string& name);
 
+// A running mirror copies a promoted topic again once it is deleted. The sentence is empty for any other topic.
+Task<std::string> recopy_warning(Client& client, const std::string& topic);
+
 Task<> add_cuts(Client& client, MirrorStatus& status);
 
 struct WantedPromotion {

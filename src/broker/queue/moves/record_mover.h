@@ -94,6 +94,7 @@ class RecordMover : public std::enable_shared_from_this<RecordMover> {
   void begin_dead_letters(const std::string& group, const share::Window& window);
   // For the dead letters of a group, or without one for due records. None if there is none, or another move has it.
   std::optional<Target> free_target(const std::string& group);
+  void warn_of_other_partitions(const metadata::Topic& target);
   std::optional<Target> free_partition_of(const metadata::Topic& topic) const;
   void create_target(const std::string& topic, bool is_for_results);
   bool has_move(std::string_view group) const;  // other than of results
@@ -162,6 +163,7 @@ class RecordMover : public std::enable_shared_from_this<RecordMover> {
   WakeUp wake_up_{[this] { wake(); }};
   std::int64_t failed_us_ = 0;  // monotonic; when a failure was counted last
   std::int64_t warn_us_ = 0;    // when failures in a row are logged
+  bool has_warned_of_keys_ = false;
   Timer timer_;
 };
 

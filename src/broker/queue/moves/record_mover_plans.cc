@@ -1,5 +1,6 @@
 // RecordMover: the choice of records and targets.
 
+#include "base/log.h"
 #include "broker/queue/moves/record_mover.h"
 #include "broker/queue/share_host.h"
 #include "broker/replicas/partition_host.h"
@@ -211,7 +212,23 @@ std::optional<RecordMover::Target> RecordMover::free_target(const std::string& g
     failed(name.empty() ? fmt::format("{} is not set any more; set it again", setting) : topic.error());
     return std::nullopt;
   }
+  if (group.empty()) warn_of_other_partitions(**topic);
   return free_partition_of(**topic);
+}
+
+// The number of a key's partition here tells that in the target only if the target's count divides this topic's.
+// An ordered queue places each key itself, and other queues promise no order.
+void RecordMover::warn_of_other_partitions(const metadata::Topic& target) {
+  if (has_warned_of_keys_) return;
+  const auto own = shard_.cluster().partition(host_.id());
+  if (!own || own->topic->partitions.size() % target.partitions.size() == 0) return;
+  if (metadata::is_queue(target.configs)) return;
+  has_warned_of_keys_ = true;
+  log(LogLevel::kWarning,
+      "Partition {}-{} delivers to the topic {}, which has {} partitions and not {}. A delayed message may miss "
+      "the partition of its key. Give both topics the same number of partitions.",
+      host_.name().topic, host_.name().partition, target.name, target.partitions.size(),
+      own->topic->partitions.size());
 }
 
 std::optional<RecordMover::Target> RecordMover::free_partition_of(const metadata::Topic& topic) const {
