@@ -301,8 +301,13 @@ class Queue:
             body = {"jobs": [{"partition": found["partition"], "offset": found["offset"]}]}
         else:
             return False
-        request = Request("POST", f"{self._path}/jobs/cancel", body, since="0.3.0")
+        lost = threading.Event()
+        request = Request("POST", f"{self._path}/jobs/cancel", body, since="0.3.0", on_lost_answer=lost.set)
         answer = self._transport.call_unless(request, NOT_FOUND, CONFLICT)
+        # The repeat finds nothing to cancel if the request before it has done that.
+        if answer is None and lost.is_set():
+            found = self.get(id)
+            return found is not None and found["outcome"] == "cancelled"
         if answer and "warning" in answer:
             logging.getLogger("kontiki").warning("%s", answer["warning"])
         return answer is not None

@@ -6,6 +6,7 @@ import os
 import re
 import threading
 import time
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any, NamedTuple
 
@@ -36,6 +37,7 @@ class Request(NamedTuple):
     has_tokens: bool = False
     may_repeat: bool = True  # also after it may have taken effect
     is_poll: bool = False
+    on_lost_answer: Callable[[], object] | None = None
 
     @property
     def first_silence(self) -> float:
@@ -98,6 +100,8 @@ class Transport:
                 return fields
             if not isinstance(error, Unavailable) or (error.may_have_effect and not request.may_repeat):
                 raise error
+            if error.may_have_effect and request.on_lost_answer:
+                request.on_lost_answer()
             refusal.note(error)
             if self._may_warn and clock() >= deadline - timeout + NOTICE_SECONDS:
                 self._may_warn = False

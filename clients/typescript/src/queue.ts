@@ -234,6 +234,7 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
     async cancel(job: Place | string): Promise<boolean> {
         const chosen = isPlace(job) ? await this.get(job) : checkText("The id of a job", job);
         if (chosen === null) return false;
+        let hasLostAnswer = false;
         const request: Request = {
             method: "POST",
             path: `${this.#path}/jobs/cancel`,
@@ -242,8 +243,11 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
                     ? { ids: [chosen] }
                     : { jobs: [{ partition: chosen.partition, offset: chosen.offset }] },
             since: "0.3.0",
+            onLostAnswer: () => (hasLostAnswer = true),
         };
         const answer = await this.#callUnless<{ warning?: string }>(request, NOT_FOUND, CONFLICT);
+        // The repeat finds nothing to cancel if the request before it has done that.
+        if (answer === null && hasLostAnswer) return (await this.get(job))?.outcome === "cancelled";
         if (answer?.warning) STDERR.warn(answer.warning);
         return answer !== null;
     }

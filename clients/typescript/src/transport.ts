@@ -43,6 +43,8 @@ export interface Request {
     isPoll?: boolean;
     /** No attempt begins after its abort. */
     signal?: AbortSignal;
+    /** It is called for each failed attempt that may have taken effect. */
+    onLostAnswer?: () => void;
 }
 
 /** The part of a Transport that a Queue uses. */
@@ -111,6 +113,7 @@ export class Transport {
                     true,
                 );
             }
+            if (last.mayHaveEffect) request.onLostAnswer?.();
             mayHaveEffect ||= last.mayHaveEffect;
             refusal.note(last);
             if (this.#mayWarn && nowMs() >= deadline - timeoutMs + NOTICE_MS) {

@@ -261,6 +261,8 @@ class Dispatcher:
             handler = self._handlers.of(lease.job)
             if lease.is_last_try or handler.is_last_try(lease.job):
                 object.__setattr__(lease.job, "is_last_try", True)
+            if lease.is_last_try and handler.wants_more_tries(lease.job):
+                self._reporter.lacks_tries(lease)
             self._running += 1
             self._prefetch.on_start()
             lease.is_running = True

@@ -36,6 +36,9 @@ class Handler:
     def is_last_try(self, job: Job[Any]) -> bool:
         return self._tries is not None and job.attempt >= self._tries
 
+    def wants_more_tries(self, job: Job[Any]) -> bool:
+        return self._tries is not None and job.attempt < self._tries
+
     def failure(self, job: Job[Any], reason: str, error: BaseException | None = None) -> Verdict:
         """Without an error it calls no function of the application, so the loop may use it."""
         if isinstance(error, Reject) or self.is_last_try(job):

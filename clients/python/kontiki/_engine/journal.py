@@ -47,6 +47,10 @@ class Journal:
         logger.warning("%s has its last try after a crash. It starts once no other job runs.",
                        subject_of(lease.job))
 
+    def lacks_tries(self, lease: Lease) -> None:
+        logger.warning("%s asks for more tries, but try %d is the last that its queue or subscription allows. "
+                       "Raise those tries with ensure.", subject_of(lease.job), lease.job.attempt)
+
     def error(self, error: BaseException, lease: Lease | None = None, verdict: Verdict | None = None) -> None:
         if lease is not None and verdict is not None and verdict.kind in ("release", "reject"):
             self.tell("failed", lease.job, error, verdict.kind == "reject" or lease.is_last_try)

@@ -28,6 +28,7 @@ class Reporter:
         self._waiting: deque[Callable[[], None]] = deque(maxlen=WAITING_MAX)
         self._writing = threading.Lock()
         self._quiet_until = -math.inf
+        self._short_of_tries: set[str] = set()
 
     def write(self, entry: Callable[[], None]) -> None:
         self._waiting.append(entry)
@@ -40,6 +41,12 @@ class Reporter:
     def completed(self, lease: Lease) -> None:
         if self.journal.listeners["completed"]:
             self.write(partial(self.journal.tell, "completed", lease.job))
+
+    def lacks_tries(self, lease: Lease) -> None:
+        """It warns once for each queue."""
+        if lease.job.queue not in self._short_of_tries:
+            self._short_of_tries.add(lease.job.queue)
+            self.write(partial(self.journal.lacks_tries, lease))
 
     def report_repeated(self, error: KontikiError) -> None:
         """For a request that will be repeated. An outage gives one report in REPEAT_SECONDS."""

@@ -54,6 +54,8 @@ class Project:
         for spec in self._specs:
             if spec.cron is not None:
                 _check_takes_no_arguments(self._tasks[spec.name])
+                if self._tasks[spec.name].priority != 0 and not modules:  # a child process gets the modules
+                    logger.warning("The task %s has a priority, but the jobs of its schedule have none.", spec.name)
 
     @property
     def client(self) -> Client:

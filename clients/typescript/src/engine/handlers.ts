@@ -72,6 +72,7 @@ export class Handlers {
 
     /** Never rejects. */
     async run({ work, tries, backoffMs }: Handler, job: Job, keepsResult: boolean): Promise<Verdict> {
+        if (job.isLastTry && job.attempt < tries && tries !== Infinity) this.log.lacksTries(job);
         try {
             const result = await work(job);
             return keepsResult ? this.#accept(job, result) : ACCEPT;

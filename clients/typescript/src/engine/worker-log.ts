@@ -15,6 +15,7 @@ export interface Listeners {
 /** Tells the application what its worker does, by `onError` or else by the logger. No method throws. */
 export class WorkerLog {
     readonly listeners = { completed: [] as Listeners["completed"][], failed: [] as Listeners["failed"][] };
+    readonly #shortOfTries = new Set<string>();
 
     constructor(
         private readonly plan: Plan,
@@ -52,6 +53,14 @@ export class WorkerLog {
     isolating(job: Job): void {
         const news = "has its last try after a crash. It starts once no other job runs.";
         this.#write("warn", `${subjectOf(job)} ${news}`);
+    }
+
+    /** It warns once for each queue. */
+    lacksTries(job: Job): void {
+        if (this.#shortOfTries.has(job.queue)) return;
+        this.#shortOfTries.add(job.queue);
+        const news = `asks for more tries, but try ${job.attempt} is the last that its queue or subscription allows.`;
+        this.#write("warn", `${subjectOf(job)} ${news} Raise those tries with ensure.`);
     }
 
     completed(job: Job): void {

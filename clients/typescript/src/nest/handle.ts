@@ -22,8 +22,15 @@ interface Wrapper {
     isDependencyTreeDurable(): boolean;
 }
 
+interface Found extends Mark {
+    work: (job: Job) => unknown;
+    hasEnhancers: boolean;
+}
+
 type Decorator<Method> = (prototype: object, method: string | symbol, descriptor: { value?: Method }) => void;
 type Methods = Record<Mark["method"], (job: Job) => unknown>;
+
+const ENHANCERS = ["__guards__", "__interceptors__", "__pipes__", "__exceptionFilters__"];
 
 const marks = new Map<object, Mark[]>(); // by prototype
 
@@ -49,7 +56,7 @@ export function Handle(queue: string, name: string, options: HandleOptions = {})
 }
 
 /** @internal A class counts once, also if several modules or tokens provide it. */
-export function* findHandlers(modules: ModulesContainer): Iterable<Mark & { work: (job: Job) => unknown }> {
+export function* findHandlers(modules: ModulesContainer): Iterable<Found> {
     const seen = new Set<unknown>();
     for (const module of modules.values()) {
         for (const wrapper of [...module.providers.values(), ...module.controllers.values()]) {
@@ -65,7 +72,11 @@ export function* findHandlers(modules: ModulesContainer): Iterable<Mark & { work
                     const owner = isShared(wrapper) ? instance! : await instanceFor(job, injector, wrapper);
                     return owner[mark.method]!(job);
                 };
-                yield { ...mark, work };
+                // Those of a controller's class are meant for its routes.
+                const { constructor, [mark.method]: method } = prototype as Methods;
+                const isController = module.controllers.has(wrapper.token);
+                const hasEnhancers = isEnhanced(method!) || (!isController && isEnhanced(constructor));
+                yield { ...mark, work, hasEnhancers };
             }
         }
     }
@@ -76,6 +87,11 @@ export function findHidden(modules: ModulesContainer, found: Mark[]): Mark[] {
     if (![...modules.values()].some(({ providers }) => [...providers.values()].some(isScopedFactory))) return [];
     const known = new Set(found.map(({ queue, name }) => `${queue} ${name}`));
     return [...marks.values()].flat().filter(({ queue, name }) => !known.has(`${queue} ${name}`));
+}
+
+/** Nest's decorators for guards, interceptors, pipes and filters leave these keys. */
+function isEnhanced(target: object): boolean {
+    return ENHANCERS.some((key) => Reflect.hasMetadata(key, target));
 }
 
 function isShared(wrapper: Wrapper): boolean {

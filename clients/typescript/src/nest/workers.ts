@@ -45,7 +45,13 @@ export class KontikiWorkers {
                     "If a scoped useFactory creates its class, make that class the provider's token.",
             );
         }
-        for (const { queue, name, work, options } of handlers) {
+        for (const { queue, name, work, options, hasEnhancers } of handlers) {
+            if (hasEnhancers) {
+                this.#log.warn(
+                    `@Handle("${queue}", "${name}") has guards, interceptors, pipes or filters, ` +
+                        "which do not run for jobs. Use the option hooks of forRoot.",
+                );
+            }
             if (!this.#workers.has(queue)) this.#workers.set(queue, this.#newWorker(queue));
             this.get(queue).handle(name, work, options);
         }
