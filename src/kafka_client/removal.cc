@@ -2,9 +2,12 @@
 
 #include "kafka_client/groups.h"
 #include "kafka_client/offsets.h"
+#include "kafka_client/tier_figures.h"
+#include "metadata/tiering.h"
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -17,6 +20,25 @@ ByPartition by_number(const Offsets& offsets) {
   ByPartition numbered;
   for (const auto& [one, offset] : offsets) numbered[one.partition] = offset;
   return numbered;
+}
+
+// The size of a tiered partition once all is uploaded, or -1. The disk and the bucket have some messages twice. So this
+// takes the waiting messages to be as large as the uploaded ones, within the local size.
+std::int64_t whole_size_of(const TierFigures& figures, const metadata::RemovalFacts& facts,
+                           std::int32_t partition) {
+  if (figures.bucket_bytes < 0 || !facts.starts.contains(partition) || !facts.ends.contains(partition))
+    return -1;
+  const auto gaps = facts.gaps.find(partition);
+  const std::int64_t messages =
+      (gaps == facts.gaps.end() ? OffsetGaps() : gaps->second)
+          .messages_in(Offset(facts.starts.at(partition)), Offset(facts.ends.at(partition)));
+  const std::int64_t uploaded = messages - figures.lag_messages;
+  if (uploaded <= 0) return figures.local_bytes;
+  const double waiting_bytes = static_cast<double>(figures.bucket_bytes) *
+                               static_cast<double>(figures.lag_messages) / static_cast<double>(uploaded);
+  return std::max(figures.local_bytes,
+                  figures.bucket_bytes + static_cast<std::int64_t>(std::min(
+                                             waiting_bytes, static_cast<double>(figures.local_bytes))));
 }
 
 Task<std::vector<ByPartition>> share_starts_in(Client& client, const std::string& topic) {
@@ -43,6 +65,7 @@ Task<metadata::Removal> preview_removal(Client& client, const std::string& name,
     values[setting.name] = setting.value.value_or("");
     if (const auto usual = default_of(setting)) defaults[setting.name] = *usual;
   }
+  const bool is_tiered = metadata::is_tiered(values);
   const metadata::RemovalPreview preview(std::move(values), defaults, changes, client.loop().clock.wall_ms());
   const TopicRef topic = co_await client.topic(name);
   const auto partitions = partitions_of(*topic);
@@ -60,7 +83,11 @@ Task<metadata::Removal> preview_removal(Client& client, const std::string& name,
     for (auto& [number, offset] : facts.offsets_at[time_ms])
       if (offset < 0 && facts.ends.contains(number)) offset = facts.ends[number];
   }
-  if (preview.needs_sizes()) {
+  if (preview.needs_sizes() && is_tiered) {
+    const TiersFigures figures = co_await tier_figures(client, partitions);
+    for (const auto& [one, its] : figures)
+      facts.sizes[one.partition] = whole_size_of(its, facts, one.partition);
+  } else if (preview.needs_sizes()) {
     const auto led = co_await client.by_leader(partitions);
     for (const auto& one : led) {
       found = co_await sizes_on(client, one.first, one.second);
