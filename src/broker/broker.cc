@@ -3,6 +3,7 @@
 #include "base/log.h"
 #include "broker/cluster/clocks/known_time.h"
 #include "broker/cluster/controller.h"
+#include "broker/cluster/health/shared_settings.h"
 #include "broker/cluster/health/stranded_logs.h"
 #include "broker/cluster/identity.h"
 #include "broker/cluster/mixed_copies.h"
@@ -259,6 +260,7 @@ void Broker::begin() {
         on_all_shards([full](ShardBroker& at) { at.follow_state_shortage(full); });
     });
     status_board_.on_round([this, stranded = StrandedLogs()]() mutable { stranded.look(*shards_[0]); });
+    status_board_.on_round([this, settings = SettingsWatch()]() mutable { settings.look(*shards_[0]); });
     status_board_.begin();
   });
   shards_[0]->executor().post([this] { level_keeper_.begin(); });

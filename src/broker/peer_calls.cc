@@ -77,6 +77,7 @@ void answer_peer_call(ShardContext& at, const Slice& request, PeerReply reply) {
       &answer_if_it_is<BarTopicsCall>,
       &answer_if_it_is<ClockCall>,
       &answer_if_it_is<StatusCall>,
+      &answer_if_it_is<SettingsStatusCall>,
       &answer_if_it_is<ReplicaSizesCall>,
       &answer_if_it_is<TellStallCall>,
       &answer_if_it_is<HealthCall>,

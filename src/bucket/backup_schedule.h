@@ -32,6 +32,8 @@ struct BackupRole {
   // It is empty while the broker is not ready.
   std::string cluster_id = {};
   bool is_leader = false;
+  // The largest --backup-keep of all brokers. So one broker's flag deletes no backup that the others would keep.
+  std::int32_t keep_min = 0;
 };
 
 struct BackupStatus {

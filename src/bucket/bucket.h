@@ -30,6 +30,7 @@ class Bucket {
   static Outcome<Bucket> open(Address address, const Access& access);
 
   std::string address_of(const std::string& name) const;
+  const std::string& url() const { return url_; }
   const std::string& key_source() const { return keys_.source_name(); }
 
   Outcome<void> put(const std::string& name, std::string_view bytes);

@@ -51,7 +51,7 @@ constexpr auto kFindingRows = std::to_array<FindingRow>({
     {"missing_object", Severity::kDegraded},
     {"too_many_objects", Severity::kDegraded},
     {"not_compacted", Severity::kWarning},
-    {"different_settings", Severity::kDegraded},
+    {"different_settings", Severity::kWarning},
     {"left_out_objects", Severity::kWarning},
     {"unfinished_restore", Severity::kDegraded},
     {"split_keys", Severity::kWarning},

@@ -3,7 +3,7 @@
 #include "base/log.h"
 #include "base/printable.h"
 #include "broker/broker.h"
-#include "broker/cluster/controller.h"
+#include "broker/cluster/health/shared_settings.h"
 #include "cli/units.h"
 #include "kafka_client/dialer.h"
 #include "local_client/local_broker.h"
@@ -84,7 +84,8 @@ void BackupWatch::look() {
   const NodeId self = shard.self();
   bucket::BackupRole role;
   if (broker_.ready() && !shard.is_stopped() && !shard.cluster().cluster_id().is_zero())
-    role = {shard.cluster().cluster_id().text(), broker_.controller().leader() == self};
+    role = {shard.cluster().cluster_id().text(), broker::maker_of_backups(shard) == self};
+  role.keep_min = broker::largest_shared_number(shard, broker::kSharedBackupKeep);
   const bucket::BackupStatus status = exchange(role);
   const std::int64_t now_us = clock_.monotonic_us();
   if (!role.is_leader) last_followed_us_ = now_us;

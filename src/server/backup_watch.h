@@ -26,7 +26,7 @@ class BackupWatch {
 
   // Call it once a second.
   void look();
-  // None unless this broker leads the metadata and knows a whole backup.
+  // None unless this broker makes the backups and knows a whole backup.
   std::optional<std::int64_t> age_ms() const { return age_ms_; }
 
  private:

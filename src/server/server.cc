@@ -31,6 +31,7 @@
 #include "server/reload.h"
 #include "server/server_networks.h"
 #include "server/service_watch.h"
+#include "server/shared_flags.h"
 
 #include <fmt/format.h>
 
@@ -126,6 +127,7 @@ broker::BrokerOptions broker_options(const ServerConfig& config, std::size_t sha
   const Descriptors files = descriptors(shards);
   broker::BrokerOptions options = static_cast<const broker::BrokerOptions&>(config);
   options.set_log_level = set_log_level;
+  options.shared_flags = shared_flags_of(config);
   std::error_code no_folder;  // the log names commands with this path, which the operator runs elsewhere
   if (const auto whole = std::filesystem::canonical(config.data_dir, no_folder);
       !no_folder && !config.data_dir.starts_with('/'))

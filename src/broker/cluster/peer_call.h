@@ -60,6 +60,8 @@ enum class PeerCall : std::uint8_t {  // never renumber
   kCompacted = 70,
   kKnownTokens = 71,
   kUnknownProducers = 75,
+  // Since level 12.
+  kSettingsStatus = 83,
 };
 
 enum class CallStatus : std::uint8_t {

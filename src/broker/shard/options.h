@@ -143,6 +143,10 @@ struct BrokerOptions {
   LogLevel log_level = LogLevel::kInfo;
   void (*set_log_level)(LogLevel) = nullptr;  // called on shard 0
 
+  // The settings of the process that all brokers must share, by the names of their flags. Other brokers and the health
+  // show them, so none may have a secret.
+  std::map<std::string, std::string> shared_flags;
+
   // Live settings that a flag or the environment sets. They win over the values that the cluster stores.
   std::set<std::string, std::less<>> pinned;
   // Live settings whose value comes from the cluster, stored for this broker or for metadata::kAllBrokers.

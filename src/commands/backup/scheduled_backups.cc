@@ -166,7 +166,8 @@ class BackupScheduler {
 
   Outcome<void> remove_outdated(const std::string& made) {
     if (!list()) return {};
-    for (const std::string& name : outdated_backups(own_, made, schedule_.keep, wall_clock_ms())) {
+    for (const std::string& name :
+         outdated_backups(own_, made, std::max(schedule_.keep, role_.keep_min), wall_clock_ms())) {
       if (auto removed = store_->remove_folder(name); !removed) return removed;
       log(LogLevel::kInfo, "deleted the old backup {}", store_->address_of(name));
     }

@@ -90,6 +90,8 @@ TEST(PeerCallBytes, OfTheCluster) {
   expect_peer_bytes(StatusCall{}, "0120", {1, 2, 3, multiraft::DiskRoom::kLittle, 4, 5, {NodeId(6)}, {}, {}},
                     "0100010000000000000002000000000000000300000000000000010400000000000000"
                     "050000000000000001000000060000000000000000000000");
+  expect_peer_bytes(SettingsStatusCall{7}, "015307000000", {{}, 8, {{"a", "b"}}},
+                    "0100" + std::string(2 * 53, '0') + "080000000100000001000000610100000062");
   expect_peer_bytes(ReplicaSizesCall{{LogId(7)}}, "0121010000000700000000000000", {9},
                     "0100010000000900000000000000");
   expect_peer_bytes(TellStallCall{NodeId(1)}, "012201000000", {}, "0100");

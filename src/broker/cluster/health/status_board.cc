@@ -49,24 +49,49 @@ void StatusBoard::ask_all(std::int64_t timeout_us, env::Task done) {
     env::Task done;
   };
   const auto asking = std::make_shared<Round>(Round{asked.size(), std::move(done)});
-  const std::int64_t asked_us = broker_.clock().monotonic_us();
   for (const NodeId other : asked)
-    ask_broker(
-        shard, other, StatusCall{},
-        [this, other, asked_us, asking](CallResult<StatusCall> status) {
-          if (status) take(other, std::move(*status), asked_us);
-          if (--asking->open == 0 && !broker_.shard(0).is_stopped()) asking->done();
-        },
-        timeout_us);
+    ask(other, timeout_us, [this, asking] {
+      if (--asking->open == 0 && !broker_.shard(0).is_stopped()) asking->done();
+    });
 }
 
-void StatusBoard::take(NodeId other, BrokerStatus status, std::int64_t asked_us) {
+void StatusBoard::ask(NodeId other, std::int64_t timeout_us, env::Task done) {
+  ShardContext& shard = broker_.shard(0);
+  const std::int64_t asked_us = broker_.clock().monotonic_us();
+  if (shard.cluster().level() < metadata::kLevelOfAgreedSettings)
+    return ask_broker(
+        shard, other, StatusCall{},
+        [this, other, asked_us, done = std::move(done)](CallResult<StatusCall> status) mutable {
+          if (status) take(other, std::move(*status), asked_us);
+          done();
+        },
+        timeout_us);
+  const auto known = reports_.find(other);
+  ask_broker(
+      shard, other, SettingsStatusCall{known == reports_.end() ? 0 : known->second.settings_checksum},
+      [this, other, asked_us, done = std::move(done)](CallResult<SettingsStatusCall> answer) mutable {
+        if (!answer) return done();
+        StatusReport& report = take(other, std::move(answer->status), asked_us);
+        if (!answer->settings.empty()) {
+          report.settings = std::move(answer->settings);
+          report.settings_checksum = answer->checksum;
+        }
+        done();
+      },
+      timeout_us);
+}
+
+StatusReport& StatusBoard::take(NodeId other, BrokerStatus status, std::int64_t asked_us) {
   const std::int64_t now_us = broker_.clock().monotonic_us();
   if (status.stalled_ms > 0)
     stalls_[other] = now_us;
   else if (const auto stall = stalls_.find(other); stall != stalls_.end() && stall->second <= asked_us)
     stalls_.erase(stall);
-  reports_[other] = {std::move(status), now_us, now_us - asked_us};
+  StatusReport& report = reports_[other];
+  report.status = std::move(status);
+  report.received_us = now_us;
+  report.round_trip_us = now_us - asked_us;
+  return report;
 }
 
 void StatusBoard::told_stall(NodeId broker) {

@@ -18,6 +18,9 @@ struct StatusReport {
   BrokerStatus status = {};
   std::int64_t received_us = 0;  // on this broker's monotonic clock
   std::int64_t round_trip_us = 0;
+  // They are empty below metadata::kLevelOfAgreedSettings.
+  std::vector<SharedSetting> settings = {};
+  std::uint32_t settings_checksum = 0;
 
   std::int64_t age_us(std::int64_t now_us) const { return now_us - received_us; }
 };
@@ -60,7 +63,8 @@ class StatusBoard {
  private:
   void round();
   void ask_all(std::int64_t timeout_us, env::Task done);
-  void take(NodeId other, BrokerStatus status, std::int64_t asked_us);
+  void ask(NodeId other, std::int64_t timeout_us, env::Task done);
+  StatusReport& take(NodeId other, BrokerStatus status, std::int64_t asked_us);
   std::vector<ReportedFinding> own_findings(const DiskState& disk) const;
 
   ClusterNode& broker_;

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <string>
 #include <vector>
 
 namespace kontiki::broker {
@@ -37,6 +38,31 @@ struct StatusCall : NoFields {
   using Answer = BrokerStatus;
 };
 void serve(ShardContext& at, StatusCall call, CallDone<StatusCall> done);
+
+// A setting that all brokers must share, as one of them has it. See shared_settings.h.
+struct SharedSetting {
+  std::string name = {};
+  std::string value = {};
+  static void fields(auto& io, auto& self) { io(self.name, self.value); }
+  friend bool operator==(const SharedSetting&, const SharedSetting&) = default;
+};
+
+// It takes the place of StatusCall from metadata::kLevelOfAgreedSettings on.
+struct SettingsStatusCall {
+  static constexpr PeerCall kKind = PeerCall::kSettingsStatus;
+  struct Answer {
+    BrokerStatus status = {};
+    std::uint32_t checksum = 0;
+    // The list is empty if the caller knows its checksum.
+    std::vector<SharedSetting> settings = {};
+    static void fields(auto& io, auto& self) { io(self.status, self.checksum, self.settings); }
+    friend bool operator==(const Answer&, const Answer&) = default;
+  };
+  // It is 0 if the caller knows no settings of the broker.
+  std::uint32_t known_checksum = 0;
+  static void fields(auto& io, auto& self) { io(self.known_checksum); }
+};
+void serve(ShardContext& at, SettingsStatusCall call, CallDone<SettingsStatusCall> done);
 
 // A flush or a shard of broker `node` is stuck.
 struct TellStallCall {
