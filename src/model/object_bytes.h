@@ -21,6 +21,11 @@ inline constexpr std::size_t kObjectPieceBytes = 1u << 20;
 // So many bytes from the end of an object hold its whole footer.
 inline constexpr std::size_t kObjectFooterBytesMax = 4096;
 
+// An object that covers only a gap or aborted records has just its footer, which is smaller than any batch.
+constexpr bool may_have_batches(std::uint64_t object_bytes) {
+  return object_bytes > RecordBatchView::kHeaderBytes;
+}
+
 struct ObjectPiece {
   // It lies behind the piece's last batch.
   Offset end;

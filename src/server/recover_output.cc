@@ -149,6 +149,10 @@ std::string user_losses_as_text(const Plan& plan) {
         "  the name and the settings of a partition's topic: its messages, which end at offset {}, come back as topic {}\n",
         end_of_copy(forced).value, forced.name.topic);
   }
+  if (!plan.adopted.empty() || plan.is_metadata_lost)
+    text +=
+        "  of a tiered topic among these, the messages that are only in its bucket: `kontiki restore --bucket "
+        "s3://NAME/PREFIX` brings the uploaded ones back under the old name\n";
   if (!plan.orphans.empty())
     text += fmt::format("  {} of no known topic (empty, deleted or internal)\n",
                         counted(std::ssize(plan.orphans), "partition"));

@@ -98,8 +98,8 @@ Index StoreParts::droppable_as_counted(const Log& log, const Retention& retentio
                                  log.next_offset() == log.segments_end().next_offset;
   if (has_only_commands && retention.finished_ms >= 0 && log.next_offset() > Offset(0))
     return last <= up_to ? last : end;
-  const std::size_t surplus_min =
-      std::min(segment_bytes_of(log), hurries(log) ? kHurriedSurplusBytes : SIZE_MAX);
+  const std::size_t surplus_min = std::min(
+      segment_bytes_of(log), hurries(log) || retention.drops_small_surplus ? kHurriedSurplusBytes : SIZE_MAX);
   const Index in_tail =
       std::max(expired_in(log.tail, last, retention, wall_ms, is_tail_overdue(log, retention, wall_ms)),
                surplus_in(log, last, retention, surplus_min));

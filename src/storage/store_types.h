@@ -122,6 +122,8 @@ struct Retention {            // of a log; < 0 = unlimited
   Counted counted = Counted::kAll;
   // An expired record may wait this long for the others in its file. If it is negative, only whole segments go.
   std::int64_t segment_ms = -1;
+  // A surplus over `bytes` that is in no segment yet goes from 1 MiB on, and not only once it would fill a segment.
+  bool drops_small_surplus = false;
 
   // Tells whether records of this time have expired. They end before the offset `end`.
   bool has_expired(std::int64_t timestamp, Offset end, std::int64_t wall_ms) const {

@@ -109,9 +109,9 @@ class TierTest(BucketTest):
         self.write()
         self.offload()
 
-    def assert_restorable(self):
+    def assert_restorable(self, left_out=()):
         self.await_upload()
-        had = self.read()
+        had = sorted([*self.read(), *left_out])
         self.lose_cluster()
         self.begin(options=())
         self.do(f"restore --bucket {TIER}")

@@ -3,6 +3,7 @@
 #include "model/record_batch.h"
 
 #include <algorithm>
+#include <limits>
 #include <span>
 #include <utility>
 
@@ -101,6 +102,20 @@ void BucketReader::read_ahead(std::size_t row, Offset from) {
   }
 }
 
+Result<std::int64_t, BucketReader::Stop> BucketReader::newest_of(std::size_t row) {
+  const partition::ObjectRow& object = tier_.rows()[row];
+  if (object.name.newest_ms >= 0 || !may_have_batches(object.bytes)) return object.name.newest_ms;
+  Downloads::Dating& dating = downloads_.dating_of(log_id_, object.name);
+  while (dating.next < end_of(row)) {
+    const auto batches = read(dating.next, std::numeric_limits<std::size_t>::max());
+    if (!batches) return unexpected(batches.error());
+    for (const Entry& entry : batches->entries)
+      dating.newest_ms = std::max(dating.newest_ms, entry.header.max_timestamp);
+    dating.next = batches->end;
+  }
+  return dating.newest_ms;
+}
+
 // A range that lies wholly behind `from` and below the end has a record with its largest timestamp. So no older batch is the newest.
 Result<std::optional<Entry>, BucketReader::Stop> BucketReader::find(Offset& from, std::int64_t time_ms,
                                                                     bool wants_newest) {
@@ -111,7 +126,9 @@ Result<std::optional<Entry>, BucketReader::Stop> BucketReader::find(Offset& from
   while (from < end_) {
     const auto row = row_at(from);
     if (!row) return unexpected(row.error());
-    if (rows[*row].name.newest_ms >= time_ms) {
+    const auto newest_ms = newest_of(*row);
+    if (!newest_ms) return unexpected(newest_ms.error());
+    if (*newest_ms >= time_ms) {
       auto found = find_in(*row, from, time_ms, wants_newest);
       if (!found || *found) return found;
     }
@@ -131,7 +148,7 @@ Result<std::optional<Entry>, BucketReader::Stop> BucketReader::find_in(std::size
     time_ms = std::max(time_ms, pieces[later].newest_ms);
   for (const ObjectPiece& piece : pieces) {
     if (from >= end) break;
-    if (piece.newest_ms >= time_ms) {
+    if (piece.newest_ms >= time_ms || piece.newest_ms < 0) {
       const auto content = need(row, &piece, from);
       if (!content) return unexpected(content.error());
       downloads_.passed({log_id_, tier_.rows()[row], &piece});

@@ -1,6 +1,8 @@
 #include "broker/log/downloads.h"
 
 #include "broker/shard/shard_context.h"
+#include "kafka/compression.h"
+#include "model/copied_batch.h"
 
 #include <fmt/format.h>
 
@@ -21,6 +23,7 @@ constexpr std::int64_t kDownloadProtectedUs = 2'000'000;
 constexpr std::int64_t kDownloadIdleUs = 60'000'000;
 constexpr std::int64_t kDownloadsUpkeepMs = 1000;
 constexpr std::size_t kDownloadSlotBytes = 512;
+constexpr std::size_t kDatedPieceBytesMax = 64u << 20;
 
 std::size_t bytes_of_part(const Downloads::Part& part) {
   return part.piece != nullptr ? part.piece->bytes
@@ -38,6 +41,25 @@ Result<Downloads::Content, std::string> content_of_part(const partition::ObjectR
   auto index = ObjectIndex::read(row.name, row.bytes, bytes.bytes());
   if (!index) return unexpected(std::move(index.error()));
   return Downloads::Content{std::move(*index), {}};
+}
+
+// Version 0.6 has uploaded batches whose header lacks the largest timestamp. A batch that cannot be unpacked gets the
+// present time, so that neither retention nor a lookup passes it early.
+void date_batches(const std::vector<Slice>& batches, std::int64_t now_ms) {
+  std::size_t bytes_left = kDatedPieceBytesMax;
+  for (const Slice& bytes : batches) {
+    const RecordBatchView batch = *RecordBatchView::parse(bytes.bytes());
+    if (batch.max_timestamp() >= 0 || batch.base_timestamp() < 0) continue;
+    std::int64_t newest_ms = -1;
+    const auto unpacked = kafka::unpack_each(batch, bytes_left, [&](const RecordBatchView::Record& record) {
+      newest_ms = std::max(newest_ms, record.timestamp);
+      return true;
+    });
+    bytes_left -= std::min(unpacked.value_or(bytes_left), bytes_left);
+    const Slice dated =
+        with_max_timestamp(batch, unpacked ? newest_ms : std::max(now_ms, batch.base_timestamp()));
+    std::ranges::copy(dated.bytes(), bytes.writable().begin());
+  }
 }
 
 }  // namespace
@@ -155,6 +177,7 @@ void Downloads::arrived(const Key& key, const partition::ObjectRow& row,
                   bytes.error().message};
     if (!bytes.error().is_missing) listener_.bucket_fails(bytes.error().message);
   } else if (auto content = content_of_part(row, piece, *bytes)) {
+    date_batches(content->batches, shard_.dating_ms());
     shard_.metrics().tier.downloaded_bytes += bytes->size();
     slot.bytes += bytes->size() + content->batches.capacity() * sizeof(Slice);
     slot.found.content = std::make_shared<const Content>(std::move(*content));
@@ -214,7 +237,13 @@ void Downloads::note_missing(LogId log_id, Offset from, Offset end, const std::s
            ref->topic->name, ref->partition, end.value)});
 }
 
+Downloads::Dating& Downloads::dating_of(LogId log_id, const ObjectName& name) {
+  return datings_.try_emplace({log_id, name.end, name.id}, Dating{name.first}).first->second;
+}
+
 void Downloads::note_start(LogId log_id, Offset start) {
+  datings_.erase(datings_.lower_bound({log_id, Offset(0), kNoObject}),
+                 datings_.upper_bound({log_id, start, ObjectId(std::numeric_limits<std::uint64_t>::max())}));
   const auto known = missing_.find(log_id);
   if (known != missing_.end() && known->second.second <= start) note_read(log_id, Offset(0), start);
 }

@@ -68,6 +68,14 @@ class Downloads {
   void note_start(LogId log_id, Offset start);
   void note_read(LogId log_id, Offset from, Offset end);
 
+  // The records of an object whose name has no time were read up to `next`.
+  struct Dating {
+    Offset next;
+    std::int64_t newest_ms = -1;
+  };
+  // It lasts until note_start() passes the object.
+  Dating& dating_of(LogId log_id, const ObjectName& name);
+
   std::size_t bytes() const { return bytes_; }
   void stop() { lifetime_.end(); }
 
@@ -106,6 +114,8 @@ class Downloads {
   std::map<LogId, std::vector<env::Task>> waiters_;
   // The first unreadable offset that was met in each partition, and the end of its object.
   std::map<LogId, std::pair<Offset, Offset>> missing_;
+  // The offset is the end of the object. The rows of the partitions that the shard leads bound them.
+  std::map<std::tuple<LogId, Offset, ObjectId>, Dating> datings_;
   // A download has ended at this time, or the first of the running ones has begun.
   std::int64_t progress_us_ = 0;
   bool is_short_of_room_ = false;

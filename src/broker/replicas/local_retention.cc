@@ -8,6 +8,8 @@ void keep_until_uploaded(storage::Retention& retention, LocalLimits local, const
                          Offset held_end) {
   if (storage::is_lower_limit(local.time_ms, retention.time_ms)) retention.time_ms = local.time_ms;
   if (storage::is_lower_limit(local.bytes, retention.bytes)) retention.bytes = local.bytes;
+  // While records wait for their upload, a small surplus would ask for small objects.
+  retention.drops_small_surplus = state.tier().end() >= state.high_watermark();
   Offset needed = state.awaits_objects() ? Offset(0) : state.tier().end();
   // The pages of parked jobs are commands, which no object has. They stand behind their jobs.
   for (const auto& [group, window] : state.share_groups().windows())

@@ -109,7 +109,9 @@ void BucketWatch::list_probe(const std::string& name) {
       }));
 }
 
+// The original of a copy has a probe of the same name. The next start without the flag removes the object.
 void BucketWatch::remove_probe(const std::string& name) {
+  if (shard_.options().accept_old_copy) return probed({});
   store().remove(name, shard_.executor(),
                  lifetime_.guard([this](const Result<void, env::ObjectError>& removed) { probed(removed); }));
 }

@@ -21,6 +21,10 @@ bool may_change_bucket(const ShardContext& shard) {
   return store != nullptr && shard.cluster().tiering().bucket == store->address();
 }
 
+bool may_delete_objects(const ShardContext& shard) {
+  return may_change_bucket(shard) && !shard.options().accept_old_copy;
+}
+
 env::ObjectStore& Errand::store() const {
   return *shard_.options().tier.store;
 }
@@ -32,6 +36,19 @@ void Errand::finish(bool has_succeeded) {
 void Errand::fail(const env::ObjectError& error) {
   report_bucket_failure(shard_, error.message);
   finish(false);
+}
+
+void Errand::list_folder(const std::string& folder, std::string before,
+                         std::function<void(std::span<const env::ListedObject>)> listed) {
+  constexpr std::size_t kListedMax = 2 * partition::Tier::kRowsMax;
+  store().list({folder, std::move(before), kListedMax}, shard_.executor(),
+               lifetime_.guard([this, folder, listed = std::move(listed)](
+                                   const Result<std::vector<env::ListedObject>, env::ObjectError>& objects) {
+                 if (!objects) return fail(objects.error());
+                 if (objects->size() == kListedMax)
+                   return fail({store().address() + folder + " has more objects than a partition can have"});
+                 listed(*objects);
+               }));
 }
 
 PartitionHost* Errand::leader_in(LogId log_id, Term term) const {

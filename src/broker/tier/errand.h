@@ -8,6 +8,7 @@
 #include "partition/command.h"
 
 #include <functional>
+#include <span>
 #include <string>
 #include <utility>
 
@@ -32,6 +33,9 @@ class Errand {
   void finish(bool has_succeeded);
   // Reports the failure of the bucket, and finishes.
   void fail(const env::ObjectError& error);
+  // Lists a partition's folder, up to the name `before` unless that is empty. A failure finishes the errand.
+  void list_folder(const std::string& folder, std::string before,
+                   std::function<void(std::span<const env::ListedObject>)> listed);
   // Null unless this broker serves the partition in this term.
   PartitionHost* leader_in(LogId log_id, Term term) const;
   // Proposes the command, and finishes when its place in the log is applied, or when the lead ends.
@@ -50,5 +54,8 @@ class Errand {
 void report_bucket_failure(ShardContext& shard, const std::string& message);
 // The cluster has named this broker's bucket. Only then may the broker upload and delete.
 bool may_change_bucket(const ShardContext& shard);
+// A copy of a data folder has the topic ids of its original, which may still run. So it deletes nothing until a start without
+// --accept-old-copy confirms it.
+bool may_delete_objects(const ShardContext& shard);
 
 }  // namespace kontiki::broker

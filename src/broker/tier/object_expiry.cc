@@ -1,5 +1,6 @@
 #include "broker/tier/object_expiry.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace kontiki::broker {
@@ -10,7 +11,29 @@ void ObjectExpiry::let_rest(Offset high_watermark, std::int64_t steady_ms, std::
   resting_since_ms_ = steady_ms;
 }
 
-// An object without a timestamp expires with the next one that has one.
+void ObjectExpiry::read_oldest(const partition::Tier& tier, BucketReader reader) {
+  const auto& rows = tier.rows();
+  const auto oldest = std::ranges::find_if(rows, may_have_batches, &partition::ObjectRow::bytes);
+  if (oldest == rows.end()) return;
+  if (const auto newest_ms = reader.newest_of(static_cast<std::size_t>(oldest - rows.begin())))
+    read_ = {oldest->name, *newest_ms};
+}
+
+// None if the time is not known yet. An object whose records have no timestamps expires with the next one that has a time.
+std::optional<std::int64_t> ObjectExpiry::newest_of(const partition::Tier& tier, std::size_t number) const {
+  const auto& rows = tier.rows();
+  const partition::ObjectRow& row = rows[number];
+  const bool is_read = row.name == read_.first;
+  std::int64_t newest_ms = is_read ? read_.second : row.name.newest_ms;
+  if (!left_out_ || (newest_ms < 0 && !is_read && may_have_batches(row.bytes))) return std::nullopt;
+  for (std::size_t next = number + 1; newest_ms < 0 && next < rows.size(); ++next)
+    newest_ms = rows[next].name.newest_ms;
+  for (auto at = left_out_->upper_bound(row.name.first); at != left_out_->end() && at->first <= row.name.end;
+       ++at)
+    newest_ms = std::max(newest_ms, at->second);
+  return newest_ms;
+}
+
 Offset ObjectExpiry::expired_below(const partition::Tier& tier, const storage::Retention& retention,
                                    std::int64_t wall_ms) const {
   Offset below(0);
@@ -21,10 +44,13 @@ Offset ObjectExpiry::expired_below(const partition::Tier& tier, const storage::R
     if (end > retention.keep_from) break;
     later_bytes -= row.bytes;
     const bool is_surplus = retention.bytes >= 0 && std::cmp_greater_equal(later_bytes, retention.bytes);
-    if (is_surplus || (end <= rested_ && retention.has_expired(row.name.newest_ms, end, wall_ms)))
-      below = end;
-    else if (row.name.newest_ms >= 0 || retention.time_ms < 0)
-      break;
+    if (!is_surplus) {
+      const std::int64_t newest_ms = end <= rested_ ? newest_of(tier, number).value_or(-1) : -1;
+      // An object without records or a time holds back no later one.
+      if (newest_ms < 0 && left_out_ && !may_have_batches(row.bytes)) continue;
+      if (!retention.has_expired(newest_ms, end, wall_ms)) break;
+    }
+    below = end;
   }
   return below;
 }

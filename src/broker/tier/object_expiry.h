@@ -1,11 +1,14 @@
 // ObjectExpiry: decides which objects retention.ms and retention.bytes take from a tiered partition. A value of its leader.
 #pragma once
 
+#include "broker/log/bucket_reader.h"
 #include "multiraft/state_machine.h"
 #include "partition/tier.h"
 
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <utility>
 
 namespace kontiki::broker {
 
@@ -14,11 +17,22 @@ class ObjectExpiry {
   // Records expire by their time only after they have stood in the log for `rest_ms`. So a consumer that keeps up also gets
   // records that are old when they come.
   void let_rest(Offset high_watermark, std::int64_t steady_ms, std::int64_t rest_ms);
+  // An object whose name has no time stays until this has read its records. It reads only the oldest object.
+  void read_oldest(const partition::Tier& tier, BucketReader reader);
+  // The bucket has left-out objects that end at these offsets, and have these times. The start would pass them with the
+  // row that covers them, so that row waits for their time. Nothing expires by its time while they are not known.
+  using LeftOutTimes = std::optional<std::map<Offset, std::int64_t>>;
+  void set_left_out(LeftOutTimes times) { left_out_ = std::move(times); }
   // The end of the last object that may go, or 0. The size counts only the objects.
   Offset expired_below(const partition::Tier& tier, const storage::Retention& retention,
                        std::int64_t wall_ms) const;
 
  private:
+  std::optional<std::int64_t> newest_of(const partition::Tier& tier, std::size_t number) const;
+
+  // The name of the object that read_oldest() has read, and its largest timestamp.
+  std::pair<ObjectName, std::int64_t> read_;
+  LeftOutTimes left_out_{std::in_place};
   Offset rested_{0};
   Offset resting_{0};
   std::optional<std::int64_t> resting_since_ms_;

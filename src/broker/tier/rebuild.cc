@@ -17,24 +17,24 @@ namespace kontiki::broker {
 
 partition::ReplaceObjects rows_of_listing(std::span<const env::ListedObject> listed,
                                           const partition::Tier& old, Offset start, Offset end, Term term) {
+  partition::ReplaceObjects replace;
+  if (old.end() >= end) {
+    replace.rows.assign(old.rows().begin(), old.rows().end());
+    if (!replace.rows.empty()) replace.end = old.end();
+    return replace;
+  }
   // An earlier return to another copy may have used this era. Its objects skip records that this copy has.
   const ObjectId of_era = first_object_id_of_era(term);
   std::vector<ObjectName> names;
   std::map<std::pair<Offset, ObjectId>, std::uint64_t> sizes;
+  const auto add = [&](const ObjectName& name, std::uint64_t bytes) {
+    if (sizes.try_emplace({name.first, name.id}, bytes).second) names.push_back(name);
+  };
+  for (const partition::ObjectRow& row : old.rows()) add(row.name, row.bytes);
   for (const env::ListedObject& object : listed) {
     const auto path = ObjectPath::parse(object.name);
     if (!path || path->name.end <= start || path->name.id >= of_era) continue;
-    names.push_back(path->name);
-    sizes[{path->name.first, path->name.id}] = object.bytes;
-  }
-  partition::ReplaceObjects replace;
-  if (old.end() >= end) {
-    const auto is_listed = [&](const partition::ObjectRow& row) {
-      return sizes.contains({row.name.first, row.name.id});
-    };
-    replace.rows.assign(std::ranges::find_if(old.rows(), is_listed), old.rows().end());
-    if (!replace.rows.empty()) replace.end = old.end();
-    return replace;
+    add(path->name, object.bytes);
   }
   for (auto chain = chain_of(names, end); !chain.empty(); chain = chain_of(names, chain.front().first))
     for (auto name = chain.rbegin(); name != chain.rend(); ++name)
@@ -48,26 +48,24 @@ partition::ReplaceObjects rows_of_listing(std::span<const env::ListedObject> lis
 // era's skip. The bucket may have later objects, but their records are no part of this log any more.
 Rebuild::Rebuild(PartitionHost& host, const std::string& folder, Done done)
     : Errand(host.shard(), std::move(done)) {
-  constexpr std::size_t kListedMax = 2 * partition::Tier::kRowsMax;
   const Offset start = host.partition().deleted_below();
   const Offset end = next_upload_of(host);
-  store().list(
-      {folder, name_bound_at(folder, end), kListedMax}, shard_.executor(),
-      lifetime_.guard([this, log_id = host.id(), term = host.replica()->term(), folder, start,
-                       end](const Result<std::vector<env::ListedObject>, env::ObjectError>& listed) {
-        if (!listed) return fail(listed.error());
+  list_folder(
+      folder, name_bound_at(folder, end),
+      [this, log_id = host.id(), term = host.replica()->term(), folder, start,
+       end](std::span<const env::ListedObject> listed) {
         const PartitionHost* leader = leader_in(log_id, term);
         if (leader == nullptr) return finish(false);
         const partition::ReplaceObjects replace =
-            rows_of_listing(*listed, leader->partition().tier(), start, end, term);
-        if (listed->size() == kListedMax || replace.rows.size() > partition::Tier::kRowsMax)
+            rows_of_listing(listed, leader->partition().tier(), start, end, term);
+        if (replace.rows.size() > partition::Tier::kRowsMax)
           return fail(
               {fmt::format("{}{} has more objects than a partition can have", store().address(), folder)});
         log(LogLevel::kInfo, "{} has gone back in time. It goes on with {} objects of {}{}, and had {}.",
             leader->log_name(), replace.rows.size(), store().address(), folder,
             leader->partition().tier().rows().size());
         commit(log_id, term, replace);
-      }));
+      });
 }
 
 }  // namespace kontiki::broker

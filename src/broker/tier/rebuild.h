@@ -10,8 +10,9 @@
 
 namespace kontiki::broker {
 
-// The rows for the offsets from `start` to before `end`, for a leader in `term`. If the old rows reach so far, only the oldest
-// ones can go. Otherwise the chain of the listing counts, and also the objects before one that is missing.
+// The rows for the offsets from `start` to before `end`, for a leader in `term`. If the old rows reach so far, they stay.
+// Otherwise the chain of the listing and the old rows counts, and also the objects before one that is missing. A row never
+// goes because its object is not listed: the object may be on its way to a new site.
 partition::ReplaceObjects rows_of_listing(std::span<const env::ListedObject> listed,
                                           const partition::Tier& old, Offset start, Offset end, Term term);
 

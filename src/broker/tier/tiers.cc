@@ -1,10 +1,13 @@
 #include "broker/tier/tiers.h"
 
+#include "broker/cluster/health/shared_settings.h"
 #include "broker/log/downloads.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
 #include "broker/tier/rebuild.h"
 #include "broker/tier/sweep.h"
+#include "metadata/tiering.h"
+#include "model/era.h"
 
 #include <fmt/format.h>
 
@@ -21,8 +24,10 @@ constexpr std::size_t kListingsAtOnce = 4;
 // It follows a failure. It also lies between two uploads for local retention, and between two listings.
 constexpr std::int64_t kTierPauseUs = 5'000'000;
 constexpr std::int64_t kUploadPatienceUs = 20'000'000;
-// An upload that was given up may land after the start has passed it.
-constexpr std::int64_t kSweepAgainUs = 3'600'000'000;
+// A listing takes one request for so many objects. The pauses between two inventories are for each request.
+constexpr std::size_t kObjectsOfOneRequest = 1000;
+constexpr std::int64_t kInventoryAgainUs = 3'600'000'000;
+constexpr std::int64_t kInventoryAfterLossUs = 15'000'000;
 
 // The share of the log's size that the messages from there on would have if all were alike.
 std::uint64_t estimated_bytes_from(const PartitionHost& host, Offset from) {
@@ -38,6 +43,17 @@ Finding too_many_objects(NodeId broker, LogId log_id) {
       FindingKind::kTooManyObjects, broker, log_id,
       fmt::format("it has {} objects in the bucket, and can have no more", partition::Tier::kRowsMax),
       "New messages stay on the brokers' disks. Lower the topic's retention.ms or retention.bytes, or trim it."};
+}
+
+Finding deletions_wait(NodeId broker) {
+  return {
+      FindingKind::kLeftOutObjects,
+      broker,
+      {},
+      fmt::format("broker {} leaves deleted messages in the bucket while it runs with --accept-old-copy",
+                  broker.value),
+      "The original of its data folder may need them. If this copy has replaced the original, restart the broker "
+      "without the flag."};
 }
 
 // Visits the entries behind `last`, and then those up to it, until `visit` returns false.
@@ -95,19 +111,26 @@ void Tiers::applied(PartitionHost& host, std::span<const Entry> entries) {
 
 void Tiers::tend() {
   if (shard_.is_stopped()) return;
+  if (shard_.number() == 0) doubt_endpoint();
   std::vector<Finding> full;
+  std::vector<Finding> left_out;
   for (auto at = tiered_.begin(); at != tiered_.end();) {
     PartitionHost* host = shard_.host(at->first);
     const bool is_gone = host == nullptr || host->replica() == nullptr || !host->partition().is_tiered();
     // Only the leader reads objects, so only it can see that a missing one is back.
     shard_.downloads().note_start(at->first,
                                   is_gone || !host->leads() ? share::kOffsetMax : host->log_start());
+    if (is_gone || !host->leads()) shard_.findings().clear(FindingKind::kMissingObject, kNoNode, at->first);
     if (is_gone) {
       at = tiered_.erase(at);
       continue;
     }
     if (Lead* lead = lead_of(*host)) {
       lead->backlog.pass(next_upload_of(*host), host->partition().high_watermark());
+      const partition::Tier& tier = host->partition().tier();
+      if (host->replica()->retention().time_ms >= 0 && !host->partition().awaits_objects())
+        lead->expiry.read_oldest(tier, BucketReader(shard_.downloads(), at->first, tier, tier.end()));
+      report_objects(*host, *lead, left_out);
       expire(*host, *lead);
       if (host->partition().tier().rows().size() >= partition::Tier::kRowsMax)
         full.push_back(too_many_objects(shard_.self(), at->first));
@@ -115,6 +138,9 @@ void Tiers::tend() {
     ++at;
   }
   shard_.findings().replace(FindingKind::kTooManyObjects, std::move(full));
+  if (tombstones_ && shard_.options().accept_old_copy && !shard_.cluster().tiering().tombstones.empty())
+    left_out.push_back(deletions_wait(shard_.self()));
+  shard_.findings().replace(FindingKind::kLeftOutObjects, std::move(left_out));
   for (const auto& [log_id, upload] : uploads_)
     if (upload->unanswered_us() >= kUploadPatienceUs)
       shard_.post_to_shard(0, [](ShardContext& first) {
@@ -124,8 +150,36 @@ void Tiers::tend() {
       });
   begin_errands();
   const bool watches = watch_ && watch_->tend();
-  if (tombstones_) tombstones_->tend();
+  if (tombstones_ && !is_endpoint_doubted_) tombstones_->tend();
   if (watches || !tiered_.empty()) timer_.within(kTierRoundMs);
+}
+
+void Tiers::doubt_endpoint() {
+  const bool is_doubted = may_be_outvoted(shard_, kSharedEndpoint);
+  if (std::exchange(is_endpoint_doubted_, is_doubted) == is_doubted) return;
+  for (std::size_t number = 1; number < shard_.shard_count(); ++number)
+    shard_.post_to_shard(number,
+                         [is_doubted](ShardContext& at) { at.tiers().is_endpoint_doubted_ = is_doubted; });
+}
+
+// A reader that has met a loss has raised a finding of its own.
+void Tiers::report_objects(PartitionHost& host, Lead& lead, std::vector<Finding>& left_out) {
+  const metadata::Cluster& cluster = shard_.cluster();
+  // A recovery has lost the topic's settings, so wrong_bucket does not name a broker without a bucket.
+  if (!lead.inventory && shard_.options().tier.store == nullptr && cluster.tiering().bucket.empty() &&
+      !metadata::is_tiered(cluster.partition(host.id())->topic->configs))
+    lead.inventory = Inventory::of(host, lead.folder, {}, host.partition().tier().end());
+  Findings& findings = shard_.findings();
+  auto missing = lead.inventory ? lead.inventory->finding_of_missing(host, lead.folder) : std::nullopt;
+  if (missing && !findings.all().contains({FindingKind::kMissingObject, shard_.self(), host.id()}))
+    findings.raise(std::move(*missing));
+  else
+    findings.clear(FindingKind::kMissingObject, kNoNode, host.id());
+  if (!lead.inventory) return;
+  if (auto finding = lead.inventory->finding_of_left_out(host, lead.folder))
+    left_out.push_back(std::move(*finding));
+  if (shard_.options().accept_old_copy && host.partition().deleted_below() > lead.swept_below)
+    left_out.push_back(deletions_wait(shard_.self()));
 }
 
 // Null unless the host serves.
@@ -140,6 +194,12 @@ Tiers::Lead* Tiers::lead_of(PartitionHost& host) {
   lead = Lead{host.replica()->term(), partition_folder(ref->topic->name, ref->topic->id, ref->partition)};
   if (const Offset next = next_upload_of(host); next < host.partition().high_watermark())
     lead->backlog.add(next, estimated_bytes_from(host, next), shard_.clock().monotonic_us());
+  if (era_of(lead->term) > 0) {
+    lead->expiry.set_left_out(std::nullopt);
+  } else if (host.partition().tier().is_blank() && host.partition().deleted_below() == Offset(0)) {
+    lead->inventory.emplace();
+    lead->inventory_us = shard_.clock().monotonic_us();
+  }
   return &*lead;
 }
 
@@ -167,13 +227,13 @@ void Tiers::expire(PartitionHost& host, Lead& lead) {
 }
 
 void Tiers::begin_errands() {
-  if (!may_change_bucket(shard_)) return;
+  if (!may_read_bucket(shard_)) return;
   const auto leader = [this](LogId log_id, const std::optional<Lead>& lead) {
     PartitionHost* host = lead ? shard_.host(log_id) : nullptr;
     return host != nullptr && host->serves() && host->replica()->term() == lead->term ? host : nullptr;
   };
   visit_in_turn(tiered_, last_upload_, [&](LogId log_id, std::optional<Lead>& lead) {
-    if (uploads_.size() >= kUploadsAtOnce) return false;
+    if (uploads_.size() >= kUploadsAtOnce || !may_change_bucket(shard_)) return false;
     PartitionHost* host = leader(log_id, lead);
     if (host != nullptr && !uploads_.contains(log_id) && is_upload_due(*host, *lead))
       begin_upload(*host, *lead);
@@ -194,8 +254,12 @@ bool Tiers::is_upload_due(const PartitionHost& host, Lead& lead) {
   if (now_us < lead.upload_from_us || state.awaits_objects() ||
       state.tier().rows().size() >= partition::Tier::kRowsMax)
     return false;
+  if (!lead.inventory || !lead.inventory->allows_uploads(state.deleted_below(), is_endpoint_doubted_))
+    return false;
   if (has_expired_behind_objects(host)) return true;
   if (next_upload_of(host) >= decided) return false;
+  // A copy that is only tried out adds no object for its gap to the folder of its original.
+  if (shard_.options().accept_old_copy && state.messages_from(next_upload_of(host)) == 0) return false;
   const TierOptions& options = shard_.options().tier;
   if (lead.backlog.bytes() > options.object_bytes) return true;
   if (now_us < lead.ask_retention_from_us) return false;
@@ -226,28 +290,73 @@ void Tiers::begin_upload(PartitionHost& host, const Lead& lead) {
   uploads_[log_id] = std::make_unique<Upload>(host, lead.folder, ended);
 }
 
-void Tiers::begin_listing(PartitionHost& host, const Lead& lead) {
-  const std::int64_t now_us = shard_.clock().monotonic_us();
-  const Offset start = host.partition().deleted_below();
-  const bool rebuilds = host.partition().awaits_objects();
-  const bool sweeps = start > lead.swept_below || (start > Offset(0) && now_us >= lead.sweep_again_us);
-  if (now_us < lead.listing_from_us || (!rebuilds && !sweeps)) return;
-  const LogId log_id = last_listing_ = host.id();
-  const auto ended = [this, log_id, term = lead.term, start, rebuilds](bool has_succeeded) {
-    listings_.erase(log_id);
-    if (Lead* same = lead_in(log_id, term)) {
-      same->listing_from_us = shard_.clock().monotonic_us() + kTierPauseUs;
-      if (has_succeeded && !rebuilds) {
-        same->swept_below = start;
-        same->sweep_again_us = shard_.clock().monotonic_us() + kSweepAgainUs;
-      }
+bool Tiers::is_inventory_due(const PartitionHost& host, const Lead& lead) {
+  if (!lead.inventory) return true;
+  const bool has_loss =
+      lead.inventory->first_missing(host.partition().deleted_below()) != nullptr ||
+      (is_endpoint_doubted_ && !lead.inventory->has_newest_row && !host.partition().tier().rows().empty()) ||
+      shard_.findings().all().contains({FindingKind::kMissingObject, shard_.self(), host.id()});
+  const auto requests = static_cast<std::int64_t>(lead.inventory->listed_objects / kObjectsOfOneRequest) + 1;
+  return shard_.clock().monotonic_us() - lead.inventory_us >=
+         requests * (has_loss ? kInventoryAfterLossUs : kInventoryAgainUs);
+}
+
+// An upload that was given up may land after the start has passed it. So each inventory decides anew whether a sweep is due.
+void Tiers::take_inventory(LogId log_id, Term term, Offset start, Inventory inventory) {
+  Lead* lead = lead_in(log_id, term);
+  if (lead == nullptr) return;
+  lead->swept_below = inventory.has_deleted ? Offset(0) : start;
+  std::map<Offset, std::int64_t> times;
+  for (const Inventory::LeftOut& run : inventory.left_out) times[run.last_end] = run.newest_ms;
+  lead->expiry.set_left_out(std::move(times));
+  // A reader's finding ends when its object is back, even if no reader comes again.
+  if (lead->inventory)
+    for (const Inventory::Missing& old : lead->inventory->missing) {
+      const Inventory::Missing* still = inventory.first_missing(old.from);
+      shard_.downloads().note_read(log_id, old.from,
+                                   still == nullptr ? old.end : std::min(old.end, still->from));
     }
+  lead->inventory = std::move(inventory);
+  lead->inventory_us = shard_.clock().monotonic_us();
+}
+
+void Tiers::begin_listing(PartitionHost& host, const Lead& lead) {
+  if (shard_.clock().monotonic_us() < lead.listing_from_us) return;
+  const LogId log_id = host.id();
+  const Term term = lead.term;
+  const Offset start = host.partition().deleted_below();
+  const auto ended = [this, log_id, term](bool pauses) {
+    listings_.erase(log_id);
+    if (Lead* same = lead_in(log_id, term); same != nullptr && pauses)
+      same->listing_from_us = shard_.clock().monotonic_us() + kTierPauseUs;
     begin_errands();
   };
-  if (rebuilds)
-    listings_[log_id] = std::make_unique<Rebuild>(host, lead.folder, ended);
-  else
-    listings_[log_id] = std::make_unique<Sweep>(shard_, lead.folder, start, ended);
+  std::unique_ptr<Errand> listing;
+  if (host.partition().awaits_objects()) {
+    // Rows that are lost come from the listing, so it must be that of the right bucket.
+    if (is_endpoint_doubted_ && host.partition().tier().end() < next_upload_of(host)) return;
+    listing = std::make_unique<Rebuild>(host, lead.folder, [this, log_id, ended](bool has_succeeded) {
+      const PartitionHost* still = shard_.host(log_id);
+      ended(!has_succeeded || still == nullptr || still->partition().awaits_objects());
+    });
+  } else if (is_inventory_due(host, lead)) {
+    listing = std::make_unique<Stocktaking>(
+        host, lead.folder,
+        [this, log_id, term, start](Inventory inventory) {
+          take_inventory(log_id, term, start, std::move(inventory));
+        },
+        [ended](bool has_succeeded) { ended(!has_succeeded); });
+  } else if (start > lead.swept_below && may_delete_objects(shard_)) {
+    listing = std::make_unique<Sweep>(
+        shard_, lead.folder, start, [this, log_id, term, start, ended](bool has_succeeded) {
+          if (Lead* same = lead_in(log_id, term); same != nullptr && has_succeeded) same->swept_below = start;
+          ended(true);
+        });
+  } else {
+    return;
+  }
+  last_listing_ = log_id;
+  listings_[log_id] = std::move(listing);
 }
 
 Tiers::Figures Tiers::figures_of(const PartitionHost& host) const {

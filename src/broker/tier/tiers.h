@@ -1,5 +1,5 @@
 // Tiers: the work of one shard for the tiered partitions that it leads. It uploads their records, applies their retention,
-// deletes their objects, and rebuilds their rows. A part of the shard. See docs/design/tiering.md.
+// deletes their objects, and checks and rebuilds their rows. A part of the shard. See docs/design/tiering.md.
 //
 // It has no timer while the broker has no bucket and the cluster has no tiered topic.
 #pragma once
@@ -8,6 +8,7 @@
 #include "broker/shard/metrics.h"
 #include "broker/shard/timer.h"
 #include "broker/tier/bucket_watch.h"
+#include "broker/tier/inventory.h"
 #include "broker/tier/object_expiry.h"
 #include "broker/tier/tombstones.h"
 #include "broker/tier/upload.h"
@@ -54,16 +55,22 @@ class Tiers final : public TierEvents {
     std::int64_t ask_retention_from_us = 0;
     std::int64_t listing_from_us = 0;
     Offset swept_below{0};
-    std::int64_t sweep_again_us = 0;
+    // None until the folder has been listed. A partition that has never had an object begins with an empty one.
+    std::optional<Inventory> inventory = {};
+    std::int64_t inventory_us = 0;
   };
 
   void tend();
   Lead* lead_of(PartitionHost& host);
   void expire(PartitionHost& host, Lead& lead);
+  void doubt_endpoint();
+  void report_objects(PartitionHost& host, Lead& lead, std::vector<Finding>& left_out);
   void begin_errands();
   bool is_upload_due(const PartitionHost& host, Lead& lead);
   void begin_upload(PartitionHost& host, const Lead& lead);
   void begin_listing(PartitionHost& host, const Lead& lead);
+  bool is_inventory_due(const PartitionHost& host, const Lead& lead);
+  void take_inventory(LogId log_id, Term term, Offset start, Inventory inventory);
   Lead* lead_in(LogId log_id, Term term);
 
   ShardContext& shard_;
@@ -74,6 +81,8 @@ class Tiers final : public TierEvents {
   std::map<LogId, std::unique_ptr<Errand>> listings_;
   LogId last_upload_;
   LogId last_listing_;
+  // Most brokers may reach the bucket at another endpoint. Shard 0 tells the others.
+  bool is_endpoint_doubted_ = true;
   // These two exist on shard 0, between follow_metadata() and stop().
   std::optional<BucketWatch> watch_;
   std::optional<Tombstones> tombstones_;

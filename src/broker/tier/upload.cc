@@ -3,6 +3,7 @@
 #include "broker/log/cursor.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
+#include "model/copied_batch.h"
 #include "model/era.h"
 
 #include <algorithm>
@@ -22,6 +23,14 @@ Offset first_offset_of_upload(const PartitionHost& host) {
   for (const OffsetGap& gap : host.partition().gaps().all())
     if (gap.from <= first) first = std::max(first, gap.to);
   return first;
+}
+
+// The log dates a batch by its records. The header may be wrong if a mirror or an older version has stored the batch.
+void add_with_date(ObjectWriter& writer, const RecordBatchView& batch, std::int64_t date_ms) {
+  if (batch.is_log_append_time() || std::max<std::int64_t>(batch.max_timestamp(), -1) == date_ms)
+    return writer.add(batch);
+  const Slice dated = with_max_timestamp(batch, date_ms);
+  writer.add(*RecordBatchView::parse(dated.bytes()));
 }
 
 }  // namespace
@@ -71,7 +80,7 @@ void Upload::read() {
     if (records.has_records(batch, Isolation::kReadCommitted)) {
       is_full_ = !writer_.has_room(batch.size(), shard_.options().tier.object_bytes);
       if (is_full_) return put();
-      writer_.add(batch);
+      add_with_date(writer_, batch, entry.header.max_timestamp);
     }
     read_bytes_ += batch.size();
     name_.end = entry.header.next_offset();

@@ -1,6 +1,8 @@
 #include "commands/backup/bucket_listing.h"
 
 #include "base/limits.h"
+#include "model/era.h"
+#include "model/object_bytes.h"
 #include "model/topic_name.h"
 
 #include <algorithm>
@@ -32,6 +34,41 @@ std::vector<StoredObject> log_of_objects(const std::vector<StoredObject>& listed
   return log;
 }
 
+std::uint64_t era_of_object(const ObjectName& name) {
+  constexpr unsigned kEpochShift = 32;
+  return era_of(Term(name.id.value >> kEpochShift));
+}
+
+// An orphan has the same records as the chain's object in its place. That differs only where a way back lies between the two.
+bool is_left_out_of(const std::vector<StoredObject>& chain, const StoredObject& object) {
+  const auto at = std::ranges::lower_bound(chain, object.name.end.value, {}, &StoredObject::below);
+  const StoredObject& other = at == chain.end() ? chain.back() : *at;
+  return other.below != object.name.end.value && may_have_batches(object.bytes) &&
+         (era_of_object(other.name) != era_of_object(object.name) ||
+          other.name.end - other.name.first >= kSkippedOffsets);
+}
+
+// The chain's object that covers a gap may have records on both sides of it. It is then read before and after the others.
+std::vector<StoredObject> with_left_out(const std::vector<StoredObject>& chain,
+                                        const std::vector<StoredObject>& listed) {
+  std::vector<StoredObject> left_out;
+  for (const StoredObject& object : listed)
+    if (is_left_out_of(chain, object))
+      left_out.push_back({object.name, object.path, object.bytes, object.name.end.value, -1, true});
+  std::ranges::sort(left_out, {}, &StoredObject::below);
+  std::vector<StoredObject> log;
+  auto next = chain.begin();
+  for (StoredObject& object : left_out) {
+    for (; next != chain.end() && next->below < object.below; ++next) log.push_back(*next);
+    const std::int64_t first = object.name.first.value;
+    if (next != chain.end() && next->name.first.value < first && (log.empty() || log.back().below < first))
+      log.push_back({next->name, next->path, next->bytes, first});
+    log.push_back(std::move(object));
+  }
+  log.insert(log.end(), next, chain.end());
+  return log;
+}
+
 }  // namespace
 
 Outcome<std::vector<TopicFolder>> list_topic_folders(bucket::Bucket& bucket) {
@@ -55,7 +92,7 @@ Outcome<StoredLogs> list_stored_logs(bucket::Bucket& bucket, const TopicFolder& 
     if (const auto path = ObjectPath::parse(object.name);
         path && path->partition < limits::kPartitionsPerTopicMax)
       logs[path->partition].push_back({path->name, std::move(object.name), object.bytes});
-  for (auto& [partition, objects] : logs) objects = log_of_objects(objects);
+  for (auto& [partition, objects] : logs) objects = with_left_out(log_of_objects(objects), objects);
   return logs;
 }
 

@@ -28,8 +28,11 @@ struct StoredObject {
   std::int64_t below = 0;
   // No object has the offsets from here to its first one, although one should. It is -1 if nothing is missing.
   std::int64_t missing_from = -1;
+  // It is no part of the chain. A way back has skipped its last offsets, so its messages still have a place of their own.
+  bool is_left_out = false;
 };
-// The objects that make up each partition's log, oldest first. Invariant: no list is empty.
+// The objects that make up each partition's log, oldest first. A reader leaves out the batches that an earlier object has
+// brought. Invariant: no list is empty.
 using StoredLogs = std::map<std::int32_t, std::vector<StoredObject>>;
 Outcome<StoredLogs> list_stored_logs(bucket::Bucket& bucket, const TopicFolder& folder);
 

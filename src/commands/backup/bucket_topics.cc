@@ -54,6 +54,24 @@ void judge_retention_of_objects(Io& io, const RestoreOptions& options, const Sto
   }
 }
 
+void tell_left_out(Io& io, const StoredLogs& logs, const SavedTopic& topic) {
+  for (const auto& [partition, log] : logs) {
+    std::size_t objects = 0;
+    std::int64_t end = 0;
+    for (const StoredObject& object : log) {
+      if (!object.is_left_out) continue;
+      ++objects;
+      end = object.below;
+    }
+    if (objects > 0)
+      cli::print_notice(
+          io.err,
+          "kontiki: partition {} of topic '{}' also gets {} with messages up to offset {}, which a "
+          "recovery or a start from an old copy may have left out\n",
+          partition, topic.name, count_of(objects, "object"), end - 1);
+  }
+}
+
 }  // namespace
 
 Outcome<void> tell_missing(Io& io, const RestoreOptions& options, const Failure& missing) {
@@ -124,6 +142,7 @@ Outcome<void> BucketTopics::plan(Io& io, Session& session, const RestoreOptions&
   if (auto checked = check_whole(io, options, plan.manifest, topic); !checked) return checked;
   if (auto planned = plan_offsets(io, plan, topic); !planned) return planned;
   judge_retention_of_objects(io, options, stored.logs, topic);
+  tell_left_out(io, stored.logs, topic);
   for (const auto& [partition, log] : stored.logs) {
     objects_ += log.size();
     for (const StoredObject& object : log) bytes_ += object.bytes;

@@ -3,7 +3,7 @@ import subprocess
 import unittest
 
 from _gaps import GAP, LONG_GAP, skip_offsets
-from _tiers import TierTest
+from _tiers import TIER, TierTest
 
 
 class Copies(TierTest):
@@ -30,6 +30,7 @@ class Copies(TierTest):
         self.await_upload()
         broker.kill()
         before = self.objects()
+        left_out = list(enumerate(self.ledger))[1200:]
         del self.ledger[1200:]
         broker.data = broker.data.with_suffix(".copy")
         broker.options += ["--accept-old-copy", "true"]
@@ -39,7 +40,11 @@ class Copies(TierTest):
         self.await_upload()
         self.assert_whole()
         self.assertLessEqual(set(before), set(self.objects()))
-        self.assert_restorable()
+        self.assertIn("up to offset 1799", self.await_finding("left_out_objects"))
+        code, _, notices = self.attempt(f"restore --bucket {TIER} --topic t --as again --dry-run")
+        self.assertEqual(code, 0, notices)
+        self.assertIn("up to offset 1799", notices)
+        self.assert_restorable(left_out)
 
     def test_readers_pass_a_gap_in_the_bucket(self):
         self.begin()

@@ -1,38 +1,14 @@
 // The rules by which a tiered topic deletes local records and objects, and what they make of a way back in time.
 #include "broker/tier/rebuild.h"
 #include "model/era.h"
-#include "sim/disk_copy.h"
-#include "unit/broker/tiered_topic.h"
+#include "unit/broker/tiered_copies.h"
 
 #include <gmock/gmock.h>
 
 namespace kontiki::broker {
 namespace {
 
-class TierDeletion : public TieredTopic {
- protected:
-  void copy_disks() {
-    copies.clear();
-    for (std::size_t i = 0; i < world.size(); ++i) copies.push_back(sim::copy_of(world.node(i).disk()));
-    copied = acknowledged;
-  }
-  void go_back() {
-    world.accept_old_copies();
-    for (std::size_t i = 0; i < world.size(); ++i) {
-      world.crash(i);
-      world.node(i).disk().wipe();
-      ASSERT_TRUE(world.node(i).disk().make_dirs("/data/shard-0/groups"));
-      sim::put_back(world.node(i).disk(), copies[i]);
-    }
-    for (std::size_t i = 0; i < world.size(); ++i) world.start(i);
-    acknowledged = copied;
-    ASSERT_TRUE(world.wait_ready() && world.wait_leader("t", 0));
-  }
-  void delete_topic() { ASSERT_TRUE(world.submit(0, metadata::DeleteTopic{metadata().topic("t")->id})); }
-
-  std::vector<sim::DiskCopy> copies;
-  Values copied;
-};
+class TierDeletion : public TieredCopies {};
 
 TEST_F(TierDeletion, NoLocalRecordGoesBeforeItsObjectIsCommitted) {
   create({{"local.retention.bytes", "1"}, {"segment.ms", "1000"}});
@@ -224,7 +200,7 @@ TEST_F(TierDeletion, TheFirstObjectOfALogLeavesItsLeadingGapToOlderObjects) {
   EXPECT_TRUE(reads_all(host().log_start().value));
 }
 
-TEST_F(TierDeletion, TheStartOfAnOldCopyRisesToTheOldestObjectThatIsLeft) {
+TEST_F(TierDeletion, AnOldCopyNamesTheObjectsThatItsOriginalHasDeleted) {
   create();
   produce(200);
   ASSERT_TRUE(becomes_remote());
@@ -235,7 +211,9 @@ TEST_F(TierDeletion, TheStartOfAnOldCopyRisesToTheOldestObjectThatIsLeft) {
   run(30);
   go_back();
   ASSERT_TRUE(within(30, [&] { return !host().partition().awaits_objects(); }));
-  EXPECT_EQ(look_up(-2).offset, start.value);
+  run(2);
+  EXPECT_EQ(look_up(-2).offset, 0);
+  EXPECT_THAT(health(), testing::HasSubstr("trim t -p 0 --before-offset " + std::to_string(start.value)));
   EXPECT_TRUE(reads_all(start.value));
 }
 
