@@ -3,13 +3,10 @@
 #include "broker/intake/recoding.h"
 #include "broker/intake/rewrite.h"
 #include "kafka/compression.h"
-#include "model/copied_batch.h"
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <utility>
-#include <variant>
 
 namespace kontiki::broker::intake {
 namespace {
@@ -57,8 +54,10 @@ void pack(const OpenBatch& arrived, const std::optional<Slice>& rewritten, const
     accepted.unpacked = std::move(records);
 }
 
-Outcome check_and_pack(const Slice& batch, partition::Admission admission, CheckList checks,
-                       const Arrival& arrival, const Budget& budget) {
+}  // namespace
+
+Outcome take_in(const Slice& batch, partition::Admission admission, CheckList checks, const Arrival& arrival,
+                const Budget& budget) {
   const RecordBatchView header = *RecordBatchView::parse(batch.bytes());
   const std::uint16_t rows = checks.rows(arrival.origin, header.codec() != Codec::kNone);
   const Recoding recoding(header, checks.compression, arrival, budget);
@@ -87,24 +86,6 @@ Outcome check_and_pack(const Slice& batch, partition::Admission admission, Check
       arrival.origin == Origin::kMove ? std::nullopt : rewrite(*open, accepted.facts, accepted.admission);
   pack(*open, rewritten, recoding, accepted);
   return accepted;
-}
-
-// Some clients leave the header's largest timestamp at -1, or give the last record's. Objects and mirrors go by the header.
-void correct_largest_timestamp(Accepted& accepted) {
-  const partition::Admission& admission = accepted.admission;
-  const RecordBatchView header = *RecordBatchView::parse(accepted.batch.bytes());
-  if (admission.log_append_time_ms < 0 &&
-      std::max<std::int64_t>(header.max_timestamp(), -1) != admission.max_timestamp)
-    accepted.batch = with_max_timestamp(header, admission.max_timestamp);
-}
-
-}  // namespace
-
-Outcome take_in(const Slice& batch, partition::Admission admission, CheckList checks, const Arrival& arrival,
-                const Budget& budget) {
-  Outcome outcome = check_and_pack(batch, std::move(admission), checks, arrival, budget);
-  if (auto* accepted = std::get_if<Accepted>(&outcome)) correct_largest_timestamp(*accepted);
-  return outcome;
 }
 
 // The header of a compressed batch may be wrong although its records are right. No record is named then.

@@ -8,6 +8,7 @@
 #include "broker/replicas/queue_events.h"
 #include "broker/replicas/saved_times.h"
 #include "broker/shard/shard_context.h"
+#include "model/copied_batch.h"
 
 #include <algorithm>
 #include <array>
@@ -40,6 +41,14 @@ kafka::ErrorCode error_of(partition::AdmitError error) {
       return kafka::ErrorCode::kOutOfOrderSequenceNumber;
   }
   return kafka::ErrorCode::kUnknownServerError;
+}
+
+// Some clients leave the header's largest timestamp at -1, or give the last record's. Objects go by the header.
+void correct_largest_timestamp(const Slice& batch, std::int64_t newest_ms) {
+  const RecordBatchView header = *RecordBatchView::parse(batch.bytes());
+  if (std::max<std::int64_t>(header.max_timestamp(), -1) == newest_ms) return;
+  const Slice corrected = with_max_timestamp(header, newest_ms);
+  std::ranges::copy(corrected.bytes().first(RecordBatchView::kHeaderBytes), batch.writable().begin());
 }
 
 }  // namespace
@@ -141,6 +150,7 @@ PartitionHost::Progress PartitionHost::propose(const Slice& batch, const partiti
   CHECK(admission.base_offset == replica_->next_offset(), "the partition and its log disagree about the end");
   if (!has_room()) return Progress::kNoRoom;
   partition_.stamp(batch.writable(), admission);
+  correct_largest_timestamp(batch, admission.max_timestamp);
   // The announcements stand right before their batch, and that of the ids comes last.
   std::array<multiraft::Proposal, 3> all;
   std::size_t count = 0;

@@ -78,6 +78,7 @@ TEST_F(TierInventory, AnOldCopyKeepsItsRowsAndItsNewRecordsWhileTheBucketIsEmpty
   bucket().objects() = all;
   ASSERT_TRUE(becomes_remote());
   EXPECT_TRUE(reads_all());
+  run(2);
   EXPECT_FALSE(finds("missing_object"));
 }
 
