@@ -1,11 +1,13 @@
 #include "bucket/address.h"
 
 #include "base/without_password.h"
+#include "cli/text_file.h"
 #include "posix/network/web_request.h"
 
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <array>
 #include <cctype>
 
 namespace kontiki::bucket {
@@ -25,7 +27,9 @@ Result<Address, std::string> Address::parse(std::string_view text) {
   const auto wrong = [text](std::string_view rule) {
     return unexpected(fmt::format("must be {}, not '{}'", rule, without_password(text)));
   };
-  if (!text.starts_with(kScheme)) return wrong("a folder or s3://NAME/PREFIX");
+  if (!text.starts_with(kScheme))
+    return wrong(
+        "a folder or s3://NAME/PREFIX, with two slashes and without quotes or blanks (put ./ before such a folder)");
   const std::string_view rest = text.substr(kScheme.size());
   const std::size_t slash = std::min(rest.find('/'), rest.size());
   Address address{std::string(rest.substr(0, slash)),
@@ -47,8 +51,20 @@ bool is_plain_name(std::string_view name) {
 }
 
 bool is_url(std::string_view text) {
-  const std::size_t end = text.find("://");
-  return end != std::string_view::npos && end > 0 && has_only_letters_digits_and("+", text.substr(0, end));
+  // Files of variables keep quotes and blanks, and editors make curly quotes.
+  const auto begins_word = [](char c) { return has_only_letters_digits_and("./", {&c, 1}); };
+  const std::string word = cli::lower_case({std::ranges::find_if(text, begins_word), text.end()});
+  const std::size_t colon = word.find(":/");
+  if (colon != std::string::npos && colon > 0 && has_only_letters_digits_and("+", word.substr(0, colon)))
+    return true;
+  if (word.starts_with('/') || word.starts_with('.')) return false;
+  constexpr auto kDomains = std::to_array<std::string_view>(
+      {".amazonaws.com", ".amazonaws.com.cn", ".cloudflarestorage.com", ".googleapis.com", ".backblazeb2.com",
+       ".digitaloceanspaces.com", ".wasabisys.com"});
+  const std::string host = word.substr(0, word.find_first_of(":/"));
+  return word.contains("://") || word.starts_with("s3:") || word.starts_with("s3//") ||
+         word.starts_with("arn:") ||
+         std::ranges::any_of(kDomains, [&](std::string_view domain) { return host.ends_with(domain); });
 }
 
 Result<void, std::string> check_endpoint(const std::string& url) {
@@ -64,8 +80,8 @@ Result<void, std::string> check_place(const std::string& place, const Access& ac
     return unexpected<std::string>(
         "--bucket-endpoint, --bucket-keys and --bucket-instance-role need backups at s3://NAME/PREFIX, or --bucket");
   }
-  if (const auto address = Address::parse(place); !address)
-    return unexpected("the place of backups " + address.error());
+  const auto address = Address::parse(place);
+  if (!address) return unexpected("the place of backups " + address.error());
   if (!access.endpoint.empty())
     if (const auto checked = check_endpoint(access.endpoint); !checked)
       return unexpected("--bucket-endpoint " + checked.error());

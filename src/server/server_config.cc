@@ -1,5 +1,6 @@
 #include "server/server_config.h"
 
+#include "bucket/bucket.h"
 #include "env/loopback.h"
 #include "posix/machine_share.h"
 #include "server/key_names.h"
@@ -57,6 +58,8 @@ std::size_t at_most_an_eighth_of_memory(std::size_t usual) {
 ConfigResult finish(ServerConfig& config) {
   if (!config.given.contains("socket.request.max.bytes"))
     config.limits.request_memory_max = at_most_an_eighth_of_memory(config.limits.request_memory_max);
+  constexpr std::int64_t kLingeringOffsetsMs = std::int64_t{365} * 86'400'000;
+  if (!config.given.contains("offsets.retention.minutes")) config.groups.lingering_ms = kLingeringOffsetsMs;
   if (config.given.contains("share-groups") && config.given.contains("feature-level") &&
       config.share_groups != (config.known_level > 0))
     return wrong(fmt::format("--share-groups {} contradicts --feature-level {}; give only --feature-level",
@@ -152,6 +155,9 @@ std::vector<std::string> warnings_of(const ServerConfig& config) {
     warnings.emplace_back(
         "Security: clients log in without TLS. Anyone on the network can read messages and PLAIN passwords. "
         "Set --tls-certificate and --tls-key.");
+  for (const std::string& place : {config.backups.place, config.tier_bucket})
+    if (std::string warning = bucket::endpoint_warning(place, config.backups.access); !warning.empty())
+      warnings.push_back(std::move(warning));
   if (config.oauth.is_on() && !config.acls)
     warnings.emplace_back(
         "Security: everybody with a token for this audience may do everything. Set --acls true.");

@@ -62,6 +62,7 @@ enum class PeerCall : std::uint8_t {  // never renumber
   kUnknownProducers = 75,
   // Since level 12.
   kSettingsStatus = 83,
+  kLogStart = 90,
 };
 
 enum class CallStatus : std::uint8_t {

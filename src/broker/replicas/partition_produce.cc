@@ -3,12 +3,15 @@
 // batches waiting.
 
 #include "base/check.h"
+#include "base/log.h"
 #include "broker/replicas/early_expiry.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/replicas/queue_events.h"
+#include "broker/replicas/replicas.h"
 #include "broker/replicas/saved_times.h"
 #include "broker/shard/shard_context.h"
 #include "model/copied_batch.h"
+#include "partition/redrive_marks.h"
 
 #include <algorithm>
 #include <array>
@@ -49,6 +52,14 @@ void correct_largest_timestamp(const Slice& batch, std::int64_t newest_ms) {
   if (std::max<std::int64_t>(header.max_timestamp(), -1) == newest_ms) return;
   const Slice corrected = with_max_timestamp(header, newest_ms);
   std::ranges::copy(corrected.bytes().first(RecordBatchView::kHeaderBytes), batch.writable().begin());
+}
+
+void warn_of_undated(ShardContext& shard, const std::string& topic) {
+  if (!shard.replicas().may_log_undated(topic)) return;
+  log(LogLevel::kWarning,
+      "The topic '{}' gets messages without a timestamp. retention.ms deletes them only with a later message that has one. "
+      "Set message.timestamp.type=LogAppendTime or retention.bytes, or the topic may grow for ever.",
+      topic);
 }
 
 }  // namespace
@@ -112,6 +123,8 @@ PartitionHost::Progress PartitionHost::try_produce(QueuedBatch& next) {
       if (admission.log_append_time_ms >= 0 && keeps_saved_append_times(shard_.cluster(), name_.topic))
         admission.max_timestamp = admission.log_append_time_ms =
             std::max<std::int64_t>(RecordBatchView::parse(batch.bytes())->max_timestamp(), 0);
+      if (admission.max_timestamp < 0 && replica_->retention().time_ms >= 0)
+        warn_of_undated(shard_, name_.topic);
       return take_in(batch, std::move(admission), intake::Origin::kProducer, next.deadline_us, done);
   }
   return Progress::kHandled;
@@ -171,7 +184,7 @@ PartitionHost::Progress PartitionHost::propose(const Slice& batch, const partiti
   const auto view = RecordBatchView::parse(batch.bytes());
   CHECK(view.has_value(), "an admitted batch parses");
   if (Rare* rare = rare_.find();
-      rare != nullptr && (view->is_transactional() || partition::move_number(*view)))
+      rare != nullptr && (view->is_transactional() || partition::may_name_groups(*view)))
     rare->plain_from = share::kOffsetMax;
   partition_.appended(*view, admission.base_offset, term, jobs);
   if (joins != nullptr) partition_.appended(*joins);

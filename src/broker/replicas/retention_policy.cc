@@ -5,6 +5,8 @@
 #include "broker/shard/shard_context.h"
 #include "kafka/dead_letter.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -41,7 +43,24 @@ void RetentionPolicy::set_settings(const metadata::TopicSettings& settings) {
   if (is_lowered) replica->give_back_soon();
 }
 
+void RetentionPolicy::report_unreadable_batch() {
+  ShardContext& shard = host_.shard();
+  std::optional<Offset>& last = *rare_->unreadable;
+  if (last && rare_->compacted && *last >= host_.log_start())
+    return shard.findings().raise(
+        {FindingKind::kNotCompacted, shard.self(), host_.id(),
+         fmt::format(
+             "broker {} cannot compact the batch that ends at offset {}: it is too large when unpacked, or malformed",
+             shard.self().value, last->value),
+         "Replaced and deleted values stay in that batch, and new deletions of keys stay too. Give its producer a smaller "
+         "batch.size. A trim removes the batch, but also all earlier messages of the partition. So first write every key "
+         "again whose newest value is at or below that offset."});
+  if (std::exchange(last, std::nullopt))
+    shard.findings().clear(FindingKind::kNotCompacted, shard.self(), host_.id());
+}
+
 void RetentionPolicy::upkeep() {
+  if (rare_->unreadable != nullptr) report_unreadable_batch();
   if (ends_to_note() != nullptr) return;
   if (!rare_->compacted && rare_->segment_ms == Rare().segment_ms && rare_->local == LocalLimits())
     return rare_.reset();
@@ -149,10 +168,21 @@ bool RetentionPolicy::awaits_upload(Offset end) const {
 
 void RetentionPolicy::adjust_for_jobs(storage::Retention& retention) const {
   retention.segment_ms = rare_->segment_ms;
+  const std::int64_t finished_ms = queue().retention_finished_ms;
+  const std::int64_t life_ms =
+      storage::is_lower_limit(finished_ms, retention.time_ms) ? finished_ms : retention.time_ms;
+  // Without a time, nothing else takes the bytes of trimmed records. A log at its size loses them soon without a copy.
+  if (life_ms < 0 && retention.below > Offset(0)) {
+    const multiraft::Replica* replica = host_.replica();
+    if (retention.bytes < 0 || (replica != nullptr && std::cmp_less(replica->size_bytes(), retention.bytes)))
+      retention.deleted_ms = 0;
+  }
   if (host_.is_copy()) {
     // Its start follows the source. Behind a job that waits, it frees the finished ones by the source's rules.
     if (!host_.takes_copied() || !(keeps_unfinished() || !queue().delivery_topic.empty())) {
-      retention = {.below = retention.below};
+      retention = {.below = retention.below,
+                   .segment_ms = retention.segment_ms,
+                   .deleted_ms = life_ms < 0 ? retention.deleted_ms : std::max<std::int64_t>(life_ms, 1)};
       return;
     }
     retention.keep_from = state().deleted_below();
@@ -199,7 +229,10 @@ std::optional<storage::Holding> RetentionPolicy::holding() const {
       .takes_more = takes_more,
       .keeps_unfinished = keeps_unfinished(),
       .wants_aborted_gone = state().transactions().fates_bytes() > limits::kFatesBytesMax / 4,
-      .erases_overdue = erases_overdue};
+      .erases_overdue = erases_overdue,
+      // Mirrors and restores store the default as a setting, so only another value is the owner's choice.
+      .erases_daily =
+          takes_more && queue().retention_finished_ms >= 0 && rare_->segment_ms == Rare().segment_ms};
 }
 
 std::optional<multiraft::CompactionRule> RetentionPolicy::compaction_rule() const {
@@ -218,6 +251,7 @@ std::unique_ptr<storage::Compaction> RetentionPolicy::compaction(std::int64_t wa
     needed_from = std::make_shared<std::optional<Offset>>();
     host_.shard().ask_compacted(*host_.replica(), [needed_from](Offset below) { *needed_from = below; });
   }
+  if (rare_->unreadable == nullptr) rare_.edit().unreadable = std::make_shared<std::optional<Offset>>();
   return std::make_unique<KeyCompaction>(KeyCompaction::Options{
       .now_ms = wall_ms,
       .delete_retention_ms = rare_->compacted->deletions_stay_ms,
@@ -225,7 +259,8 @@ std::unique_ptr<storage::Compaction> RetentionPolicy::compaction(std::int64_t wa
       .decompressed_bytes_max = limits.decompressed_bytes_max,
       .seed = host_.shard().prng().next(),
       .transactions = state().transactions(),
-      .needed_from = needed_from});
+      .needed_from = needed_from,
+      .unreadable = rare_->unreadable});
 }
 
 }  // namespace kontiki::broker

@@ -1,9 +1,13 @@
 // Dead letters: their counts by reason, and sending them back or dropping them.
 #include "gateway/admin/handlers.h"
 #include "gateway/admin/text_filters.h"
+#include "gateway/admin/warned.h"
 #include "gateway/messages/search.h"
+#include "kafka_client/jobs/earlier_moves.h"
 #include "kafka_client/jobs/error_counts.h"
+#include "kafka_client/jobs/letter_twins.h"
 #include "kafka_client/jobs/letters.h"
+#include "kafka_client/jobs/subscriptions.h"
 #include "model/error_line.h"
 #include "model/topic_name.h"
 
@@ -105,7 +109,7 @@ Task<Answer> show_dead_letters(Call& call) {
   for (const kafka_client::ErrorCounts::Row& row : rows) reasons.push_back(letter_reason_json(row, examples));
   json::object shown{{"reasons", std::move(reasons)},
                      {"read", json::object{{"messages", messages}, {"bytes", bytes}}},
-                     {"is_complete", letters.is_over()}};
+                     {"is_complete", letters.is_over() && !letters.has_late_letters()}};
   if (letters.lost().count() > 0) shown["lost_offsets"] = letters.lost().count();
   if (letters.without_value() > 0) shown["without_value"] = letters.without_value();
   co_return Answer(std::move(shown));
@@ -142,22 +146,36 @@ Task<Answer> finish_dead_letters(Call& call, bool drops) {
   const kafka_client::LetterMove how{.drops = drops,
                                      .target = fields.has("to") ? std::string(fields.text("to")) : ""};
   if (fields.has("to") && !is_valid_topic_name(how.target)) fields.reject("to", "the name of a topic");
-  kafka_client::Letters letters(*call.client, call.arguments[0], letter_choice_in(body, fields, error));
+  const kafka_client::LetterChoice choice = letter_choice_in(body, fields, error);
+  kafka_client::Letters letters(*call.client, call.arguments[0], choice);
   co_await check_body(error);
+  std::string warning;
+  // A request with ranges continues one that has warned, or names single letters.
+  if (!drops && choice.ranges.empty())
+    warning = co_await kafka_client::twins_warning(*call.client, call.arguments[0], choice);
   co_await letters.open();
   const std::int64_t deadline_us = call.services.loop.now_us() + kLettersUs;
   do {
     co_await letters.move(how);
     if (letters.moved() > 0) call.change = fmt::format("{} letters", letters.moved());
   } while (!letters.is_over() && call.services.loop.now_us() <= deadline_us);
-  json::object answer{{"count", letters.moved()}, {"is_complete", letters.is_over()}};
+  // A client repeats the request with the rest, and must not do so for ever.
+  if (letters.has_late_letters() && letters.is_over() && letters.moved() == 0)
+    co_await refuse(Code::kUnavailable, fmt::format("The {} is incomplete: {}.", drops ? "drop" : "redrive",
+                                                    kafka_client::kLateLetters));
+  json::object answer{{"count", letters.moved()},
+                      {"is_complete", letters.is_over() && !letters.has_late_letters()}};
   if (letters.without_value() > 0) answer["without_value"] = letters.without_value();
   json::array rest;
   for (const kafka_client::LetterRange& range : letters.rest())
     rest.push_back(
         json::object{{"partition", range.partition}, {"first", range.first}, {"last", range.last}});
   if (!rest.empty()) answer["rest"] = std::move(rest);
-  co_return Answer(std::move(answer));
+  if (!drops && how.target.empty() && letters.moved() > 0) {
+    const std::string of_readers = co_await kafka_client::redrive_warning(*call.client, call.arguments[0]);
+    warning += (warning.empty() || of_readers.empty() ? "" : " ") + of_readers;
+  }
+  co_return Answer(warned(std::move(answer), warning));
 }
 
 }  // namespace

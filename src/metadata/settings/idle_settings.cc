@@ -4,6 +4,7 @@
 #include "metadata/queues.h"
 #include "metadata/settings/group_configs.h"
 #include "metadata/settings/key_partitioner.h"
+#include "metadata/settings/queue_partitioners.h"
 #include "metadata/settings/topic_configs.h"
 
 #include <fmt/format.h>
@@ -90,10 +91,6 @@ std::vector<std::string> idle_topic_settings(const Configs& all, const Configs& 
        value("cleanup.policy").contains("compact") &&
            number("max.compaction.lag.ms") < number("min.compaction.lag.ms"),
        "while min.compaction.lag.ms is longer"},
-      {{"segment.ms"},
-       !value("cleanup.policy").contains("compact") && number("retention.ms") < 0 &&
-           number("retention.finished.ms") < 0,
-       "while neither compaction nor a time removes records"},
       {{"retention.ms"}, !deletes && number("retention.ms") >= 0, kNoDeletion},
       {{"retention.bytes"}, !deletes && number("retention.bytes") >= 0, kNoDeletion},
       {{"retention.ms"}, keeps_jobs && number("retention.ms") >= 0, kJobsStay},
@@ -115,7 +112,7 @@ std::vector<std::string> idle_topic_settings(const Configs& all, const Configs& 
        number(kQueueBackoff) == 0 && number(kQueueBackoffMax) > 0,
        "while queue.backoff.ms is 0"},
       {{kQueuePartitioners},
-       !is_queue(all) || value(kQueueOrdered) != "true",
+       is_queue(all) ? value(kQueueOrdered) != "true" : value(kQueuePartitioners) != kAnyPartitioner,
        "while the topic is not an ordered queue"},
       {of_sqs, !is_queue(all), "while the topic is not a queue"},
   };

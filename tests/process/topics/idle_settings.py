@@ -8,7 +8,6 @@ from _http import Http
 # A setting, the others beside which it has no effect, and those beside which it has one.
 OF_TOPICS = (
     ("min.compaction.lag.ms=5", "", "cleanup.policy=compact"),
-    ("segment.ms=5", "retention.ms=-1", ""),
     ("retention.ms=5", "cleanup.policy=compact", ""),
     ("retention.bytes=5", "cleanup.policy=compact", "cleanup.policy=compact,delete"),
     ("retention.ms=5", "queue.enable=true", "queue.enable=true retention.unfinished=false"),
@@ -18,7 +17,7 @@ OF_TOPICS = (
     ("record.ttl.enable=false", "queue.enable=true", ""),
     ("queue.backoff.max.ms=5000", "queue.enable=true queue.backoff.ms=0", "queue.enable=true"),
     ("sqs.delay.seconds=5", "", "queue.enable=true"),
-    ("queue.partitioners=any", "", "queue.enable=true queue.ordered=true"),
+    ("queue.partitioners=murmur2", "", "queue.enable=true queue.ordered=true"),
     ("queue.partitioners=crc32", "queue.enable=true", None),
     ("compression.zstd.level=5", "compression.type=gzip", "compression.type=zstd"),
     ("segment.jitter.ms=5", "", None),
@@ -48,7 +47,7 @@ class IdleSettings(CommandTest):
                 self.assertTrue(self.warns(f"topic alter idle{number}", setting))
                 if active is not None:
                     self.assertFalse(self.warns(f"topic create active{number}", setting, active))
-        self.assertTrue(self.warns("topic alter active2 --dry-run", "retention.ms=5", "cleanup.policy=compact"))
+        self.assertTrue(self.warns("topic alter active1 --dry-run", "retention.ms=5", "cleanup.policy=compact"))
         self.assertTrue(self.warns("queue create q", "flush.ms=5"))
         self.assertTrue(self.warns("queue alter q", "delete.retention.ms=5"))
         self.assertEqual(self.attempt("queue alter q --tries 3 --keep 1d")[2], "")
