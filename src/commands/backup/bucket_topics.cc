@@ -54,7 +54,7 @@ void judge_retention_of_objects(Io& io, const RestoreOptions& options, const Sto
   }
 }
 
-void tell_left_out(Io& io, const StoredLogs& logs, const SavedTopic& topic) {
+void tell_of_left_out_objects(Io& io, const StoredLogs& logs, const SavedTopic& topic) {
   for (const auto& [partition, log] : logs) {
     std::size_t objects = 0;
     std::int64_t end = 0;
@@ -142,7 +142,7 @@ Outcome<void> BucketTopics::plan(Io& io, Session& session, const RestoreOptions&
   if (auto checked = check_whole(io, options, plan.manifest, topic); !checked) return checked;
   if (auto planned = plan_offsets(io, plan, topic); !planned) return planned;
   judge_retention_of_objects(io, options, stored.logs, topic);
-  tell_left_out(io, stored.logs, topic);
+  tell_of_left_out_objects(io, stored.logs, topic);
   for (const auto& [partition, log] : stored.logs) {
     objects_ += log.size();
     for (const StoredObject& object : log) bytes_ += object.bytes;
