@@ -206,7 +206,7 @@ export function show(page) {
     const isOfQueue = group.queue === name;
     const stats = await queueStatsOf(group, signal);
     const { subscription } = group;
-    const workers = workerCount(stats ?? subscription);
+    const workers = workerCount(stats ?? subscription ?? group);
     update(
       buttons,
       actions(
@@ -227,7 +227,7 @@ export function show(page) {
       figures([
         ["Messages behind", count(group.lag_messages)],
         ["Time behind", duration(group.lag_ms)],
-        stats || subscription ? ["Workers", count(workers)] : ["Members", count(group.members.length)],
+        stats || subscription || group.workers ? ["Workers", count(workers)] : ["Members", count(group.members.length)],
         ["State", [stateBadge(group.state, workers), " ", badge("plain", GROUP_TYPES[group.type])]],
       ]),
       subscription && eventFigures(subscription),
@@ -236,7 +236,8 @@ export function show(page) {
       members,
       stats && workerSection(name, stats),
       subscription && subscriberSection(subscription),
-      (!(stats || subscription) || group.members.length > 0) && memberSection(group.members),
+      group.workers && subscriberSection({ workers: group.workers }),
+      (!(stats || subscription || group.workers) || group.members.length > 0) && memberSection(group.members),
     );
     lag.add(group);
     return { total: group.total, content: positionTable(group, order) };

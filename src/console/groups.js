@@ -21,7 +21,7 @@ export async function queueStatsOf({ name, queue }, signal) {
   return queue === name ? refusable(get(queuePath(name, "/stats"), {}, signal)) : undefined;
 }
 
-/** @param {{workers: unknown[] | null} | ApiError | undefined} stats of a queue or a subscription */
+/** @param {{workers?: unknown[] | null} | ApiError | undefined} stats of a queue, a subscription or a group */
 export const workerCount = (stats) => (stats instanceof ApiError ? null : (stats?.workers?.length ?? null));
 
 /**
@@ -48,7 +48,7 @@ export function groupList(page, topic) {
     return {
       total,
       content: table(
-        groups.map((one, index) => ({ ...one, workers: workerCount(stats[index] ?? one.subscription) })),
+        groups.map((one, index) => ({ ...one, workers: workerCount(stats[index] ?? one.subscription ?? one) })),
         [
           {
             title: "Group",

@@ -93,7 +93,7 @@ export function eventFigures({ ready, locked, retrying, dead, dead_letters }) {
   ]);
 }
 
-/** @param {Subscription} subscription */
+/** @param {Pick<Subscription, "workers">} subscription or a plain share group */
 export function subscriberSection({ workers }) {
   return section(
     "Workers",
@@ -102,7 +102,7 @@ export function subscriberSection({ workers }) {
       workers ?? [],
       [
         { title: "Worker", kind: "grow", cell: ({ id }) => named(id) },
-        { title: "Locked events", kind: "number", cell: ({ locked }) => count(locked) },
+        { title: "Locked", kind: "number", cell: ({ locked }) => count(locked) },
       ],
       workers ? "No worker takes its events now." : "The workers are not known, because a partition has no leader.",
     ),

@@ -184,9 +184,9 @@ Task<> delete_group(Client& client, const std::string& name) {
     if (result.error_code == kafka::ErrorCode::kGroupIdNotFound && is_repeat) co_return;
     may_be_done = is_repeat || result.error_code == kafka::ErrorCode::kNotCoordinator;
     const std::string action = fmt::format("delete the group '{}'", name);
-    if (result.error_code == kafka::ErrorCode::kNonEmptyGroup && name.contains('.')) {
+    if (result.error_code == kafka::ErrorCode::kNonEmptyGroup) {
       const std::optional<std::string> reason =
-          "it has members, or workers that take its events or hold their locks; stop them first";
+          "it has members, or workers that take its messages or hold their locks; stop them first";
       co_await check(result.error_code, action, reason);
     }
     co_await client.check_needing(result.error_code, action, Need(AclOperation::kDelete, "", name));

@@ -1,10 +1,11 @@
 """Somebody deletes a group, a topic or a topic of dead letters while its reader runs. The command or the clients say
 so. Nothing is created again in silence, no finished message runs again, and no failed one is lost."""
 import unittest
+from concurrent.futures import ThreadPoolExecutor, wait
 
 from _table import Column  # first: it finds the helpers of tests/process
 from _cluster import HANG_SECONDS, wait_until
-from _rows import ROWS, WITHOUT_GROUP, WITHOUT_TRIES, Follower
+from _rows import ROWS, WITHOUT_GROUP, WITHOUT_TRIES, Follower, HttpQueue
 from _way import POLL_SECONDS
 
 
@@ -16,7 +17,12 @@ class Group(Column):
         way.create()
         way.pass_on("before")
         way.step()
-        if not way.refusal_of(lambda: self.admin.do(f"group delete {way.group}")):
+        # The reader runs during the deletion. One that pauses for seconds looks like one that has ended.
+        with ThreadPoolExecutor(1) as pool:
+            deleting = pool.submit(way.refusal_of, lambda: self.admin.do(f"group delete {way.group}"))
+            while isinstance(way, HttpQueue) and wait([deleting], POLL_SECONDS).not_done:
+                way.step()
+        if not deleting.result():
             way.refusal()
         way.verify()
 

@@ -54,8 +54,11 @@ void serve_one(ShardContext& at, const ShareOffsetsCall& call, const ShareOffset
   }
   if (call.kind == Kind::kIdle) {
     const share::Window* window = host->share()->window(call.group);
-    if (window != nullptr && window->acquired_records() > 0) answer.error = ErrorCode::kNonEmptyGroup;
-    answer.lag = host->share()->journal().idle_ms(call.group);
+    const JobJournal& journal = host->share()->journal();
+    // Scripts delete a plain group whose worker has left locks behind, so there the locks get only a warning.
+    if (window != nullptr && window->acquired_records() > 0 && journal.is_subscription(call.group))
+      answer.error = ErrorCode::kNonEmptyGroup;
+    answer.lag = journal.idle_ms(call.group);
     return done(answer);
   }
   call.kind == Kind::kDescribe ? describe(*host, call.group, answer, std::move(done))

@@ -9,6 +9,7 @@
 #include "commands/terminal/json.h"
 #include "commands/terminal/table.h"
 #include "commands/terminal/times.h"
+#include "kafka_client/jobs/group_workers.h"
 #include "kafka_client/jobs/subscriptions.h"
 
 #include <fmt/format.h>
@@ -39,22 +40,29 @@ struct DescribedGroup {
   MaybeSubscription subscription = {};
 };
 
-// The workers of a subscription are no members, so its coordinator calls it empty.
-std::string state_text(const kafka_client::Group& group, const MaybeSubscription& subscription) {
-  if (!subscription || !group.members.empty()) return group.state;
-  if (!subscription->counts) return "Unknown";
-  return subscription->counts->workers.empty() ? group.state : "Working";
+// Workers that take are no members, so their coordinator calls the group empty.
+std::string state_text(const kafka_client::Group& group, const MaybeSubscription& subscription,
+                       const kafka_client::Workers& workers) {
+  if (!group.members.empty()) return group.state;
+  if (subscription && !subscription->counts) return "Unknown";
+  return workers.empty() ? group.state : "Working";
 }
 
-std::string workers_text(const kafka_client::Group& group, const kafka_client::Subscription& subscription) {
-  if (!group.members.empty()) return count_of(group.members.size(), "member");
-  return subscription.counts ? count_of(subscription.counts->workers.size(), "worker") : "unknown workers";
+std::string workers_text(const kafka_client::Group& group, const MaybeSubscription& subscription,
+                         const kafka_client::Workers& workers) {
+  if (!group.members.empty() || (!subscription && workers.empty()))
+    return count_of(group.members.size(), "member");
+  return subscription && !subscription->counts ? "unknown workers" : count_of(workers.size(), "worker");
 }
 
-void print_workers(Io& io, const kafka_client::JobCounts& counts) {
-  if (counts.workers.empty()) return;
+kafka_client::Workers workers_of(const DescribedGroup& group) {
+  return group.info.members.empty() ? kafka_client::workers_in(group.records) : kafka_client::Workers();
+}
+
+void print_workers(Io& io, const kafka_client::Workers& workers) {
+  if (workers.empty()) return;
   Table table({"worker", "locked"});
-  for (const auto& [name, locked] : counts.workers) table.add({name, std::to_string(locked)});
+  for (const auto& [name, locked] : workers) table.add({name, std::to_string(locked)});
   table.print(io.out, "  ");
 }
 
@@ -67,14 +75,14 @@ std::map<std::string, std::vector<std::int32_t>> by_topic(std::vector<TopicParti
 
 void print_text(Io& io, const DescribedGroup& group) {
   const kafka_client::Group& info = group.info;
-  fmt::print(
-      io.out, "{}: {}{}, {}, coordinator {} ({})\n", info.name, state_text(info, group.subscription),
-      info.is_share()         ? ", share group"
-      : info.protocol.empty() ? ""
-                              : ", protocol " + info.protocol,
-      group.subscription ? workers_text(info, *group.subscription) : count_of(info.members.size(), "member"),
-      info.coordinator, group.coordinator_address);
-  if (group.subscription && group.subscription->counts) print_workers(io, *group.subscription->counts);
+  const kafka_client::Workers workers = workers_of(group);
+  fmt::print(io.out, "{}: {}{}, {}, coordinator {} ({})\n", info.name,
+             state_text(info, group.subscription, workers),
+             info.is_share()         ? ", share group"
+             : info.protocol.empty() ? ""
+                                     : ", protocol " + info.protocol,
+             workers_text(info, group.subscription, workers), info.coordinator, group.coordinator_address);
+  print_workers(io, workers);
   if (!info.members.empty()) {
     Table members({"member", "instance", "client", "host", "partitions"});
     for (const kafka_client::Group::Member& member : info.members)
@@ -145,6 +153,8 @@ json::value to_json(const DescribedGroup& group) {
   json::object all = summary_json(group.info);
   all["members"] = members_json(group.info);
   if (group.subscription) all["subscription"] = kafka_client::subscription_json(*group.subscription);
+  if (const kafka_client::Workers workers = workers_of(group); !group.subscription && !workers.empty())
+    all["workers"] = kafka_client::workers_json(workers);
   all["partitions"] = std::move(read);
   all["unread_partitions"] = std::move(unread);
   const auto lag = total_lag(group.positions);
@@ -169,13 +179,31 @@ json::object partitions_json(const std::map<std::string, std::vector<std::int32_
 
 namespace {
 
+// The offsets tell where a share group reads. A group stays in the list without them.
+coro::Task<> add_share_offsets(kafka_client::Client& client, std::vector<kafka_client::Group>& groups) {
+  std::map<std::int32_t, std::vector<std::string>> by_coordinator;
+  for (const kafka_client::Group& group : groups)
+    if (group.is_share() && group.members.empty()) by_coordinator[group.coordinator].push_back(group.name);
+  for (const auto& one : by_coordinator) {
+    const auto asking = kafka_client::offsets_of_groups(client, one.first, one.second, true);
+    auto found = co_await attempt(asking);
+    for (kafka_client::Group& group : groups)
+      if (found && found->contains(group.name)) group.offsets = std::move(found->at(group.name));
+  }
+}
+
 Outcome<void> list_groups(Io& io, Session& session, const GroupOptions& options) {
-  const auto groups = session.run(kafka_client::list_groups(session.client(), "", false), "list the groups");
+  auto groups = session.run(kafka_client::list_groups(session.client(), "", false), "list the groups");
   if (!groups) return unexpected(groups.error());
   if (options.names_only) {
     for (const kafka_client::Group& group : *groups) fmt::print(io.out, "{}\n", printable(group.name));
     return {};
   }
+  if (auto added = session.run(add_share_offsets(session.client(), *groups), "list the groups"); !added)
+    return added;
+  const auto all_workers =
+      session.run(kafka_client::find_workers(session.client(), *groups), "list the groups");
+  if (!all_workers) return unexpected(all_workers.error());
   const auto subscriptions =
       session.run(kafka_client::find_subscriptions(session.client(), *groups), "list the groups");
   if (!subscriptions) return unexpected(subscriptions.error());
@@ -184,12 +212,16 @@ Outcome<void> list_groups(Io& io, Session& session, const GroupOptions& options)
   for (std::size_t i = 0; i < groups->size(); ++i) {
     const kafka_client::Group& group = (*groups)[i];
     const MaybeSubscription& subscription = (*subscriptions)[i];
+    const kafka_client::Workers& workers =
+        subscription && subscription->counts ? subscription->counts->workers : (*all_workers)[i];
     json::object one = summary_json(group);
     one["members"] = group.members.size();
     if (subscription) one["subscription"] = kafka_client::subscription_json(*subscription);
+    if (!subscription && !workers.empty()) one["workers"] = kafka_client::workers_json(workers);
     all.push_back(std::move(one));
-    table.add({group.name, state_text(group, subscription), or_dash(group.protocol_type),
-               subscription ? workers_text(group, *subscription) : std::to_string(group.members.size()),
+    table.add({group.name, state_text(group, subscription, workers), or_dash(group.protocol_type),
+               subscription || !workers.empty() ? workers_text(group, subscription, workers)
+                                                : std::to_string(group.members.size()),
                std::to_string(group.coordinator)});
   }
   print_rows(io.out, options.json, all, table, "no groups");

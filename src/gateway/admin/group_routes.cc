@@ -7,6 +7,7 @@
 #include "gateway/admin/warned.h"
 #include "gateway/messages/span.h"
 #include "kafka_client/groups.h"
+#include "kafka_client/jobs/group_workers.h"
 #include "kafka_client/jobs/subscriptions.h"
 
 #include <fmt/format.h>
@@ -25,7 +26,8 @@ LagSum sum_of(const broker::Readings& readings) {
 }
 
 json::object group_json(const Group& group, const LagSum& lag, const QueueParts& parts,
-                        const std::optional<kafka_client::Subscription>& subscription) {
+                        const std::optional<kafka_client::Subscription>& subscription,
+                        const kafka_client::Workers& workers) {
   json::object shown{{"name", group.name},
                      {"type", group.type},
                      {"state", group.state},
@@ -34,6 +36,7 @@ json::object group_json(const Group& group, const LagSum& lag, const QueueParts&
                      {"lag_messages", number_json(lag.messages())},
                      {"lag_ms", number_json(lag.age_ms())}};
   if (subscription) shown["subscription"] = kafka_client::subscription_json(*subscription);
+  if (!subscription && !workers.empty()) shown["workers"] = kafka_client::workers_json(workers);
   return shown;
 }
 
@@ -62,6 +65,8 @@ Task<Answer> show_groups(Call& call) {
   const bool wants_subscriptions = co_await call.flag("subscriptions");
   if (wants_subscriptions) std::erase_if(groups, [](const Group& group) { return !group.is_share(); });
   const auto subscriptions = co_await kafka_client::find_subscriptions(*call.client, groups);
+  std::vector<kafka_client::Workers> workers(groups.size());
+  if (!wants_subscriptions) workers = co_await kafka_client::find_workers(*call.client, groups);
   const auto found = co_await survey_lags(call, groups);
   std::vector<LagSum> lags;
   for (const broker::Readings& readings : found) lags.push_back(sum_of(readings));
@@ -76,7 +81,7 @@ Task<Answer> show_groups(Call& call) {
   json::array shown;
   for (const std::size_t i : order)
     if ((!wants_subscriptions || subscriptions[i]) && page.takes_next())
-      shown.push_back(group_json(groups[i], lags[i], parts, subscriptions[i]));
+      shown.push_back(group_json(groups[i], lags[i], parts, subscriptions[i], workers[i]));
   co_return Answer(json::object{{"total", page.total}, {"groups", sorting.cut(std::move(shown), wanted)}});
 }
 
@@ -128,7 +133,8 @@ Task<Answer> show_group(Call& call, History& history) {
   auto past = co_await asking;
   const QueueParts parts = co_await survey_queue_parts(call);
   const auto subscriptions = co_await kafka_client::find_subscriptions(*call.client, groups);
-  json::object shown = group_json(group, sum_of(found[0]), parts, subscriptions[0]);
+  const auto workers = co_await kafka_client::find_workers(*call.client, groups);
+  json::object shown = group_json(group, sum_of(found[0]), parts, subscriptions[0], workers[0]);
   shown["members"] = std::move(members);
   shown["total"] = page.total;
   shown["partitions"] = sorting.cut(std::move(partitions), wanted);

@@ -1,10 +1,14 @@
 #include "kafka_client/jobs/job_watch.h"
 
 #include "kafka_client/jobs/job_errors.h"
+#include "kafka_client/jobs/new_group.h"
+#include "metadata/subscriptions.h"
+#include "model/worker_name.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 namespace kontiki::kafka_client {
@@ -22,7 +26,7 @@ constexpr std::size_t kSummonedMax = 256;
 
 Task<JobWatch::Woken> JobWatch::wait(const ClientRef& client,
                                      const std::vector<std::shared_ptr<JobWatch>>& watches,
-                                     std::int64_t deadline_us) {
+                                     const std::string& worker, std::int64_t deadline_us) {
   struct Places {
     std::vector<std::pair<JobWatch*, std::list<Place>::iterator>> all;
     ~Places() {
@@ -32,7 +36,7 @@ Task<JobWatch::Woken> JobWatch::wait(const ClientRef& client,
   const Loop& loop = client->loop();
   Future<bool> woken(loop.executor);
   woken.set_after(std::max<std::int64_t>(deadline_us - loop.now_us(), 0), false);
-  Waiter waiter{woken.setter()};
+  Waiter waiter{woken.setter(), worker};
   Places places;
   for (std::size_t i = 0; i < watches.size(); ++i) {
     JobWatch& watch = *watches[i];
@@ -104,6 +108,7 @@ Task<bool> JobWatch::follow_leaders(Client& client, Leaders& leaders) {
     at.request = std::move(request);
     at.watching = watch_at(client, one.first, at.request);
     at.watching.when_done([this] { failed_.notify(); });
+    at.showing = show_workers_at(client, one.first, at.request);
   }
   co_return is_complete;
 }
@@ -131,6 +136,31 @@ Task<> JobWatch::watch_at(Client& client, std::int32_t leader, const kafka::Take
       if (pause_us > kMillisecondUs) co_await client.loop().pause(pause_us);
     }
     co_await check_jobs(client, name_, first_error(response), action);
+  }
+}
+
+// Names the workers whose takes wait here, so that the leader lists them and refuses to delete their group.
+Task<> JobWatch::show_workers_at(Client& client, std::int32_t leader, kafka::TakeJobsRequest request) {
+  request.max_wait_ms = 0;
+  bool may_be_queue = name_.group == name_.topic;
+  while (true) {
+    co_await client.loop().pause(metadata::kSubscriberAsksMs * kMillisecondUs);
+    std::set<std::string> workers;
+    for (const Place& place : waiters_) workers.insert(place.waiter->worker);
+    if (may_be_queue && !workers.empty()) {
+      const auto finding = rules_of_topic(client, name_.topic);
+      const auto rules = co_await attempt(finding);
+      // Nobody can delete the own group of a queue.
+      if (rules && rules->has_value()) co_return;
+      may_be_queue = !rules;
+    }
+    for (const std::string& worker : workers) {
+      request.member_id = with_worker_name("http-", worker);
+      const auto asking = client.call(leader, request);
+      const auto answer = co_await attempt(asking);
+      // The watch at this leader has the same failure, and deals with it.
+      if (!answer) break;
+    }
   }
 }
 

@@ -12,6 +12,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <string>
 #include <vector>
 
 namespace kontiki::kafka_client {
@@ -39,7 +40,7 @@ class JobWatch {
   };
   // Waits at all these watches. Fails if a topic is deleted, or a right is revoked.
   static Task<Woken> wait(const ClientRef& client, const std::vector<std::shared_ptr<JobWatch>>& watches,
-                          std::int64_t deadline_us);
+                          const std::string& worker, std::int64_t deadline_us);
   void fail_all(const Problem& problem);  // the takes that wait now
   bool is_running() const { return is_running_; }
   bool has_waiters() const { return !waiters_.empty(); }
@@ -50,6 +51,7 @@ class JobWatch {
  private:
   struct Waiter {
     Setter<bool> wake = {};  // empty once it is woken
+    std::string worker = {};
     Woken woken = {};
     std::optional<Problem> problem = {};
   };
@@ -60,12 +62,14 @@ class JobWatch {
   struct AtLeader {
     kafka::TakeJobsRequest request = {};
     Task<> watching = {};
+    Task<> showing = {};
   };
   using Leaders = std::map<std::int32_t, AtLeader>;
 
   Task<> run(ClientRef client);
   Task<bool> follow_leaders(Client& client, Leaders& leaders);
   Task<> watch_at(Client& client, std::int32_t leader, const kafka::TakeJobsRequest& request);
+  Task<> show_workers_at(Client& client, std::int32_t leader, kafka::TakeJobsRequest request);
   std::size_t summon(const std::shared_ptr<Summons>& summons, std::size_t count_max);
 
   const QueueName name_;

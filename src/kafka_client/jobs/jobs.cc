@@ -16,7 +16,6 @@
 #include "kafka_client/jobs/taken.h"
 #include "kafka_client/jobs/tether.h"
 #include "metadata/levels.h"
-#include "metadata/subscriptions.h"
 #include "metadata/types.h"
 #include "model/worker_name.h"
 
@@ -53,8 +52,13 @@ Outcome<> check_wanted(const Wanted& wanted) {
   return {};
 }
 
-bool is_of_subscription(const Wanted& wanted) {
-  return metadata::is_subscription_name(wanted.queues.front().name.group, wanted.queues.front().name.topic);
+// The leader has answered with GROUP_ID_NOT_FOUND.
+std::string warning_of_deleted_group(const QueueName& name, const kafka::TakeJobsResponse& response) {
+  if (response.partitions.empty()) return "";
+  return fmt::format(
+      "The share group '{}' was deleted, and this take has created it again. So messages of the topic '{}' "
+      "may run a second time, or be skipped if the group starts at the end.",
+      name.group, name.topic);
 }
 
 // The places of the queues. With weights, each comes next with a chance that is proportional to its weight.
@@ -184,9 +188,8 @@ class Takers::State {
     if (!protocol.can_watch()) co_return co_await take_in_turns(client, wanted, deadline_us);
 
     // A named worker also asks an idle queue, so that the leaders list it.
-    const std::optional<std::int32_t> idle_lock_ms = wanted.worker.empty() && !is_of_subscription(wanted)
-                                                         ? lock_while_idle(*client, wanted)
-                                                         : std::nullopt;
+    const std::optional<std::int32_t> idle_lock_ms =
+        wanted.worker.empty() ? lock_while_idle(*client, wanted) : std::nullopt;
     Taken taken(idle_lock_ms.value_or(0));
     if (!idle_lock_ms) {
       const JobCall call{wanted.queues.front().name, no_verdicts_, &wanted, deadline_us};
@@ -197,15 +200,11 @@ class Takers::State {
     while (!taken.has_more() && loop_.now_us() < deadline_us) {
       if (is_stopped_) co_await stopping();
       const auto watches = watches_of(*client, wanted);
-      // The leaders refuse to delete a subscription while its takes keep coming.
-      const std::int64_t again_us = loop_.now_us() + metadata::kSubscriberAsksMs * kMillisecondUs;
-      const std::int64_t wake_us = is_of_subscription(wanted) ? std::min(deadline_us, again_us) : deadline_us;
-      JobWatch::Woken woken = co_await JobWatch::wait(client, watches, wake_us);
-      if (woken.summons == nullptr && wake_us == deadline_us) break;
-      const std::int32_t leader = woken.summons == nullptr ? -1 : woken.summons->leader;
-      const Task<Taken> taking = take_from(client, wanted, woken.watch, leader, 0);
+      JobWatch::Woken woken = co_await JobWatch::wait(client, watches, wanted.worker, deadline_us);
+      if (woken.summons == nullptr) break;
+      const Task<Taken> taking = take_from(client, wanted, woken.watch, woken.summons->leader, 0);
       Outcome<Taken> outcome = co_await attempt(taking);
-      if (outcome && outcome->has_more() && woken.summons != nullptr) ++woken.summons->served;
+      if (outcome && outcome->has_more()) ++woken.summons->served;
       woken.summons.reset();
       if (outcome || !outcome.error().passes()) taken = co_await std::move(outcome);
     }
@@ -391,6 +390,8 @@ class Takers::State {
       if (wanted.riding != nullptr) wanted.riding->alight(response);
       if (response.error_code == kafka::ErrorCode::kGroupIdNotFound && !request.may_begin) {
         std::string warning = co_await prepare_group(*client, name);
+        if (const std::string again = warning_of_deleted_group(name, response); !again.empty())
+          warning.insert(0, warning.empty() ? again : again + " ");
         if (warnings_.size() >= kTurnsMax) warnings_.clear();
         if (!warning.empty()) warnings_[{client.get(), name}] = std::move(warning);
         request.may_begin = true;

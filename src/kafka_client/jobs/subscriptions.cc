@@ -1,6 +1,7 @@
 #include "kafka_client/jobs/subscriptions.h"
 
 #include "kafka/dead_letter.h"
+#include "kafka_client/jobs/group_workers.h"
 #include "kafka_client/mirrors/queue_state.h"
 #include "metadata/levels.h"
 #include "metadata/settings/group_configs.h"
@@ -58,6 +59,23 @@ Task<std::string> lasting_hold_warning(Client& client, const std::string& topic)
       "Without a subscription, the topic '{0}' deletes nothing. "
       "`kontiki topic alter {0} --set retention.unfinished=false` ends that.",
       topic);
+}
+
+// The brokers cannot tell the worker of a long job from one that has left its locks behind.
+Task<std::string> locks_warning(Client& client, const std::string& group) {
+  const bool is_served = co_await client.has_own_apis();
+  if (!is_served) co_return "";
+  const GroupOffsets offsets = co_await offsets_of_group(client, group, true);
+  std::vector<TopicPartition> partitions;
+  for (const auto& one : offsets) partitions.push_back(one.first);
+  const ShareRecords records = co_await describe_share_records(client, group, partitions, 0);
+  std::int64_t locked = 0;
+  for (const auto& one : records) locked += one.second.locked;
+  if (locked == 0) co_return "";
+  co_return fmt::format(
+      "Workers of the share group {} hold messages ({}). If one of them still runs, its next take creates the "
+      "group again, and finished messages may run a second time.",
+      group, locked);
 }
 
 Task<std::string> find_growth_warning(Client& client, const std::string& topic) {
@@ -149,10 +167,7 @@ records::json::object subscription_json(const Subscription& subscription) {
                               {"workers", nullptr}};
   if (counts.letter_topic && !counts.letter_topic->empty()) shown["dead_letters"] = *counts.letter_topic;
   if (counts.has_workers) shown["has_workers"] = *counts.has_workers;
-  if (!subscription.counts) return shown;
-  records::json::array& workers = shown["workers"].emplace_array();
-  for (const auto& [name, locked] : counts.workers)
-    workers.push_back(records::json::object{{"id", name}, {"locked", locked}});
+  if (subscription.counts) shown["workers"] = workers_json(counts.workers);
   return shown;
 }
 
@@ -181,7 +196,10 @@ Task<std::string> subscription_deletion_warning(Client& client, const std::strin
   const auto finding = find_subscription(client, group);
   const auto outcome = co_await attempt(finding);
   const std::optional<Subscription> found = outcome.value_or(std::nullopt);
-  if (!found) co_return "";
+  if (!found) {
+    const Task<std::string> counting = warning_or_nothing(locks_warning(client, group));
+    co_return co_await counting;
+  }
   const Task<std::string> asking = warning_or_nothing(lasting_hold_warning(client, found->topic));
   const std::string of_hold = co_await asking;
   if (!found->counts || found->counts->dead <= 0) co_return of_hold;

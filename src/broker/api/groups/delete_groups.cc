@@ -46,10 +46,9 @@ void release_share_group(ShardContext& shard, const std::string& name, const Del
   });
 }
 
-// The workers of a subscription are no members, and do not say that they stop. So the deletion waits until the last take
-// is old enough. A newer take by then shows that a worker still runs.
-void release_idle_subscription(ShardContext& shard, const std::string& name, bool has_waited,
-                               const Deleted& done) {
+// Workers that take are no members, and do not say that they stop. So the deletion waits until the last take is old
+// enough. A newer take by then shows that a worker still runs.
+void release_idle_group(ShardContext& shard, const std::string& name, bool has_waited, const Deleted& done) {
   const ShareOffsetsCall call{.kind = ShareOffsetsCall::Kind::kIdle, .group = name, .partitions = {}};
   ask_share_offsets(shard, call, [&shard, name, has_waited, done](const std::vector<ShareOffset>& found) {
     std::int64_t left_ms = 0;
@@ -61,15 +60,14 @@ void release_idle_subscription(ShardContext& shard, const std::string& name, boo
     if (left_ms == 0) return release_share_group(shard, name, done);
     if (has_waited) return done(group::Error::kNonEmptyGroup);
     shard.deadlines().after((left_ms + kRoundingOfIdleMs) * 1000,
-                            [&shard, name, done] { release_idle_subscription(shard, name, true, done); });
+                            [&shard, name, done] { release_idle_group(shard, name, true, done); });
   });
 }
 
 void delete_share_group(ShardContext& shard, const std::string& name, const Deleted& done) {
-  const metadata::Topic* topic = shard.cluster().topic(metadata::topic_of_subscription(name));
-  const bool is_guarded = topic != nullptr && metadata::names_subscription(*topic, name) &&
+  const bool is_guarded = shard.cluster().holds_any_topic(name) &&
                           shard.cluster().level() >= metadata::kLevelOfGuardedSubscriptions;
-  is_guarded ? release_idle_subscription(shard, name, false, done) : release_share_group(shard, name, done);
+  is_guarded ? release_idle_group(shard, name, false, done) : release_share_group(shard, name, done);
 }
 
 }  // namespace

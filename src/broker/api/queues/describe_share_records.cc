@@ -91,11 +91,11 @@ void describe_jobs(PartitionHost& host, const std::string& group, std::int64_t w
   if (host.share() == nullptr) return;
   const JobJournal& journal = host.share()->journal();
   shown.is_subscription = journal.is_subscription(group);
-  if (shown.is_subscription) {
+  if (shown.is_subscription)
     shown.letter_topic = metadata::letter_topic_of_group(host.shard().cluster(), group);
-    for (const auto& [name, locked] : journal.workers_of(group)) shown.workers.push_back({name, locked});
-  }
   const bool is_own = host.queue_settings().rules && group == host.name().topic;
+  if (!is_own)
+    for (const auto& [name, locked] : journal.workers_of(group)) shown.workers.push_back({name, locked});
   if ((is_own || shown.is_subscription) && !host.is_copy()) {
     shown.has_workers = journal.has_workers(group) ? 1 : 0;
     const JobTotals tries = journal.recent(group).tries;

@@ -127,7 +127,11 @@ void handle(const RequestContext& context, TakeJobsRequest request, Respond<Take
   if (error == ErrorCode::kNone && is_tether) error = tether(context, request);
   if (error != ErrorCode::kNone || is_tether) {
     shard.count_error(error);
-    return respond({.error_code = error});
+    TakeJobsResponse refusal{.error_code = error};
+    // The entry tells the worker that it is about to create a deleted group again.
+    if (error == ErrorCode::kGroupIdNotFound && shard.cluster().is_deleted_group(request.group_id))
+      refusal.partitions.push_back({.partition_index = -1, .error_code = ErrorCode::kUnknownSubscriptionId});
+    return respond(refusal);
   }
   const BrokerLimits& limits = shard.options().limits;
   const bool is_watch = request.action == TakeJobsRequest::kWatch;

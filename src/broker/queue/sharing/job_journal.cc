@@ -186,9 +186,14 @@ void JobJournal::note_lost_locks(const std::string& group, const std::vector<sha
   if (!note.failures.empty() && is_own(group)) propose_note(note);
 }
 
-// A watch has no member. It may outlast the takes that wait behind it, so it does not keep a subscription in use.
+// A waiting watch has no member. It may outlast the takes that wait behind it, so it does not keep a group in use.
 void JobJournal::note_asked(const std::string& group, std::string_view member) {
-  Activity* const activity = activity_of(group);
+  Activity* activity = activity_of(group);
+  // Of a plain share group only the workers are kept.
+  if (activity == nullptr && !member.empty() && host_.subscriptions().contains(group)) {
+    const SharePart& base = *this;
+    activity = &subscriptions_.try_emplace(group, base, group).first->second;
+  }
   if (activity == nullptr) return;
   activity->stats.asked(now_ms());
   std::string name = worker_name_in(member);
