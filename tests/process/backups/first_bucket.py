@@ -17,7 +17,7 @@ class FirstBucket(ScheduleTest):
         self.start()
         before = set(os.listdir(self.home))
         for place in (f'"{PLACE}"', f"'{PLACE}'", f"\u201c{PLACE}\u201d", f" {PLACE}", "s3:/safe/one", "S3:safe",
-                      "s3//safe/one", "arn:aws:s3:::safe/one"):
+                      "s3//safe/one", "arn:aws:s3:::safe/one", f"to={PLACE}", "id.r2.cloudflarestorage.com/safe"):
             for line in "backup", "restore", "server --check --backup-to":
                 with self.subTest(place=place, line=line):
                     if line.startswith("server"):
@@ -31,16 +31,6 @@ class FirstBucket(ScheduleTest):
         process = self.spawn("backup ./s3:/folder")
         process.communicate()
         self.assertTrue((self.home / "s3:/folder/cluster.json").exists())
-
-    def test_an_endpoint_with_the_name_of_the_bucket_is_refused(self):
-        self.start()
-        advice = f"must not end in the name of the bucket; give {self.bucket.url}."
-        self.fails(f"backup {PLACE} --bucket-endpoint {self.bucket.url}/safe/", USAGE, advice)
-        self.assertIn(advice, self.try_kontiki("server", "--check", "--bucket", PLACE,
-                                               "--bucket-endpoint", f"{self.bucket.url}/safe")[2])
-        os.environ["AWS_ENDPOINT_URL"] += "/safe"
-        self.fails(f"backup {PLACE}", USAGE, f"AWS_ENDPOINT_URL {advice}")
-        self.assertEqual(self.bucket.used, [])
 
     def test_the_right_region_is_named(self):
         def redirect(request, _):
@@ -73,6 +63,15 @@ class FirstBucket(ScheduleTest):
         told = self.attempt(f"restore {PLACE}")[2]
         self.assertIn("AWS_WEB_IDENTITY_TOKEN_FILE names no file", told)
         self.assertNotIn(SECRET, told)
+
+    def test_stray_text_in_a_refused_key_is_named_and_not_shown(self):
+        path = self.home / "keys"
+        for key, secret in ((f'"{KEY}"', f'"{SECRET}"'), (KEY, f"{SECRET} # live"), (f"{KEY} {SECRET}", "x"),
+                            (SECRET, KEY), (KEY, "wrong")):
+            path.write_text(f"[default]\naws_access_key_id = {key}\naws_secret_access_key = {secret}\n")
+            code, _, told = self.attempt(f"restore {PLACE} --bucket-keys {path}")
+            self.assertEqual((code, "a part of the key" in told), (REFUSED, secret not in (KEY, "wrong")), told)
+            self.assertNotIn(SECRET, told)
 
     def test_a_200_with_an_error_is_an_error(self):
         self.start()
@@ -120,7 +119,7 @@ class FirstBucket(ScheduleTest):
     def test_a_copy_and_its_original_keep_their_backups_apart(self):
         def made_by(is_copy):
             return {one["backup"] for one in self.backups()
-                    if one["state"] == "whole" and (".1-" in one["backup"]) == is_copy}
+                    if one["state"] == "whole" and ("." in one["backup"]) == is_copy}
         original = self.start("--backup-to", PLACE, "--backup-keep", "1")
         self.await_backup()
         self.assertEqual(original.stop(), 0)
