@@ -61,6 +61,7 @@ enum class PeerCall : std::uint8_t {  // never renumber
   kKnownTokens = 71,
   kUnknownProducers = 75,
   // Since level 12.
+  kSettingsStatus = 83,
   kLogStart = 90,
 };
 

@@ -168,7 +168,8 @@ class BackupScheduler {
 
   Outcome<void> remove_outdated(const std::string& made) {
     if (!list()) return {};
-    const auto outdated = outdated_backups(own_, made, schedule_.keep, wall_clock_ms());
+    const auto outdated =
+        outdated_backups(own_, made, std::max(schedule_.keep, role_.keep_min), wall_clock_ms());
     if (role_.may_be_copy && !outdated.empty()) {
       log(LogLevel::kWarning, "This broker deletes no old backup until it starts without --accept-old-copy.");
       return {};
