@@ -93,7 +93,7 @@ function groupProblems(idle) {
   );
   const first = far
     .slice(0, NAMED_GROUPS_MAX)
-    .map(({ name, lag_ms, lag_messages }) =>
+    .map(({ name, workers, lag_ms, lag_messages }) =>
       notice(
         "warn",
         h(
@@ -101,9 +101,10 @@ function groupProblems(idle) {
           {},
           "The group ",
           link(routes.group(name), name),
-          ` has no members, and is ${duration(lag_ms)} behind.`,
+          ` ${workers ? "is" : "has no members, and is"} ${duration(lag_ms)} behind.`,
         ),
-        ` It has ${plural(lag_messages ?? 0, "message")} to read. Start its consumers, or delete the group.`,
+        ` It has ${plural(lag_messages ?? 0, "message")} to read. `,
+        workers ? "Start more workers, unless it is catching up." : "Start its consumers, or delete the group.",
       ),
     );
   if (far.length <= NAMED_GROUPS_MAX) return first;

@@ -41,7 +41,7 @@ BatchForm batch_form_of(const SavedTopic& topic, Codec codec) {
 }
 
 Outcome<void> RecordLoader::add(const RecordView& record) {
-  if (const auto is_redriven = is_redriven_event(record, topic_); is_redriven == !restores_redrives_) {
+  if (const auto is_redriven = is_redriven_event(record, saved_topic_); is_redriven == !restores_redrives_) {
     if (auto flushed = flush(); !flushed) return flushed;
     restores_redrives_ = *is_redriven;
   }

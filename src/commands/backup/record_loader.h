@@ -30,8 +30,12 @@ class RecordLoader {
   // As the partition of a record, it lets the key choose.
   static constexpr std::int32_t kByKey = -1;
 
-  RecordLoader(Session& session, std::string topic, BatchForm form)
-      : session_(session), topic_(std::move(topic)), form_(form) {}
+  // `saved_topic` is the topic's name in the backup, if that differs.
+  RecordLoader(Session& session, std::string topic, BatchForm form, const std::string& saved_topic = "")
+      : session_(session),
+        topic_(std::move(topic)),
+        saved_topic_(saved_topic.empty() ? topic_ : saved_topic),
+        form_(form) {}
 
   // Copies the record, and flushes when some megabytes wait. With `has_one_time`, a missing timestamp becomes the current time.
   Outcome<void> add(const RecordView& record);
@@ -46,6 +50,7 @@ class RecordLoader {
 
   Session& session_;
   const std::string topic_;
+  const std::string saved_topic_;
   const BatchForm form_;
   std::optional<kafka_client::Producer> outbox_;
   std::size_t outbox_bytes_ = 0;

@@ -153,7 +153,7 @@ class Restore {
     if (auto skipped = skip_offsets(session_, bases); !skipped) return skipped;
     BatchForm form = batch_form_of(topic, topic.codec);
     form.has_one_time = plan_.with_append_times.contains(topic.name);
-    RecordLoader loader(session_, topic.name, form);
+    RecordLoader loader(session_, topic.name, form, plan_.reader.renaming().saved_topic(topic.name));
     Progress progress(io_.err, "restored");
     // Empty records take the reserved offsets, and are deleted below.
     for (const auto& [at, start] : starts) {

@@ -34,14 +34,14 @@ class SubscriptionTest(CommandTest):
         until(f"{group} has got {count} events", has_all)
         return taken
 
-    def settle(self, verdict, events, group=BILLING):
-        self.http.post(f"/queues/orders/{group}/{verdict}", {"receipts": [one["receipt"] for one in events]})
+    def settle(self, verdict, events, group=BILLING, topic="orders"):
+        self.http.post(f"/queues/{topic}/{group}/{verdict}", {"receipts": [one["receipt"] for one in events]})
 
-    def drain(self, group):
+    def drain(self, group, topic="orders"):
         values = []
-        while events := self.http.post(f"/queues/orders/{group}/take?max=100&wait=1s")["messages"]:
+        while events := self.http.post(f"/queues/{topic}/{group}/take?max=100&wait=1s")["messages"]:
             values += [one["value"] for one in events]
-            self.settle("accept", events, group)
+            self.settle("accept", events, group, topic)
         return values
 
     def figures(self):
@@ -219,6 +219,8 @@ class Backups(SubscriptionTest):
             self.assertEqual(self.drain(f"orders.{name}"), ["a", "b", "c", "d"])
         self.do(f"restore {self.home}/saved --topic orders --as copy")
         self.assertEqual([name for name in self.do("topic list --names").split() if "copy" in name], ["copy"])
+        self.http.must("PUT", "/api/topics/copy/subscriptions/audit", {})
+        self.assertEqual(self.drain("copy.audit", "copy"), ["a", "b", "c", "d"])
 
 
 class Rights(CommandTest):
