@@ -20,6 +20,7 @@ from .results_line import answer_questions
 
 POLL_MS = 100
 EXIT_POLL_SECONDS = 0.002
+SESSION_LOOKS_MAX = 10
 NO_FORK_SERVER = 255  # the exit code that multiprocessing gives all children of a fork server that has ended
 ORPHAN_EXIT_SECONDS = 0.5  # after SIGKILL; the end of such a child cannot always be seen
 
@@ -34,6 +35,29 @@ def _close_parent_ends() -> None:
 
 if hasattr(os, "register_at_fork"):
     os.register_at_fork(after_in_child=_close_parent_ends)
+
+
+def _groups_of(session: int) -> set[int]:
+    """A program such as `timeout` makes a process group of its own. A system without /proc shows none."""
+    groups = set()
+    with suppress(OSError):
+        for process in map(int, filter(str.isdigit, os.listdir("/proc"))):
+            with suppress(ProcessLookupError, PermissionError):
+                if os.getsid(process) == session:
+                    groups.add(os.getpgid(process))
+    return groups
+
+
+def _kill_session(session: int) -> None:
+    """It looks again, because a process may make a new group just before it is killed."""
+    killed = {session}
+    for _ in range(SESSION_LOOKS_MAX):
+        if not (groups := _groups_of(session) - killed):
+            return
+        for group in groups:
+            with suppress(ProcessLookupError, PermissionError):
+                os.killpg(group, signal.SIGKILL)
+        killed |= groups
 
 
 class Child:
@@ -99,16 +123,19 @@ class Child:
             os.kill(self._process.pid, signal.SIGUSR1)
         self.receive(lambda: clock() >= deadline)
 
-    def kill(self) -> None:
+    def kill(self, *, has_job: bool) -> None:
+        """With a job it kills the whole session, so that no program of this try runs beside the next one."""
         for kill in (os.killpg, os.kill):  # a new child has no group yet
             with suppress(ProcessLookupError, PermissionError):  # macOS refuses a group of zombies
                 kill(self._process.pid, signal.SIGKILL)
+        if has_job:
+            _kill_session(self._process.pid)
 
-    def end(self, deadline: float = 0) -> str:
+    def end(self, deadline: float, *, has_job: bool) -> str:
         """Lets the child exit until the deadline, and kills its group. Returns how the child has ended."""
         while clock() < deadline and self.is_alive():
             time.sleep(EXIT_POLL_SECONDS)
-        self.kill()
+        self.kill(has_job=has_job)
         killed_at = clock()
         while self.is_alive():
             with self._lock:

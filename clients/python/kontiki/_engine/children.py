@@ -94,7 +94,7 @@ class Children:
         self._stop.begin()
         self._retire(list(iter(self._take_idle, None)))
         for child in list(self._all):
-            child.kill()
+            child.kill(has_job=True)
 
     def _run_in(self, child: Child, handler: Handler, lease: Lease) -> Outcome:
         job = lease.job
@@ -109,10 +109,11 @@ class Children:
         if job.abort_reason is not None:
             if answer is None:
                 child.abort(job.abort_reason, clock() + ABORT_SECONDS)
-            self._end(child)
+            self._end(child, has_job=True)
             return Outcome(GIVE_BACK)  # the abort has chosen the real verdict
         if answer is None:
-            crash = HandlerCrashed(f"The handler's process {self._end(child, clock() + EXIT_SECONDS)}.")
+            how = self._end(child, clock() + EXIT_SECONDS, has_job=True)
+            crash = HandlerCrashed(f"The handler's process {how}.")
             return Outcome(handler.failure(job, str(crash)), crash)
         if answer.stops_worker:
             self._stop.begin()
@@ -181,7 +182,7 @@ class Children:
         for child in children:
             self._end(child, deadline)
 
-    def _end(self, child: Child, deadline: float = 0) -> str:
-        how = child.end(deadline)
+    def _end(self, child: Child, deadline: float = 0, *, has_job: bool = False) -> str:
+        how = child.end(deadline, has_job=has_job)
         self._all.discard(child)
         return how
