@@ -133,11 +133,28 @@ class RestorePlanner {
                         topic.name, target));
     }
     if (topics_.empty()) return {};
+    warn_of_single_replicas(brokers);
     // The question takes the name of a topic that does not exist, and that the user may create.
     const auto absent = std::ranges::find_if(
         topics_, [&](const SavedTopic& topic) { return !plan_.begun.contains(topic.name); });
     if (absent != topics_.end()) return learn_defaults(absent->name);
     return {};
+  }
+
+  // The backup of a single broker brings its replication factor along, and health takes that for a choice.
+  void warn_of_single_replicas(std::int64_t brokers) {
+    constexpr std::int64_t kSafeReplicas = 3;
+    if (brokers < kSafeReplicas || options_.replication_factor > 0) return;
+    const auto single = std::ranges::count_if(topics_, [&](const SavedTopic& topic) {
+      return topic.replication_factor == 1 && !plan_.begun.contains(topic.name) &&
+             !plan_.is_from_bucket(topic);
+    });
+    if (single > 0)
+      cli::print_notice(
+          io_.err,
+          "kontiki: warning: the backup gives {} only one replica, although the cluster has {} brokers; "
+          "run `kontiki cluster spread --replicas 3` after the restore\n",
+          count_of(static_cast<std::size_t>(single), "topic"), brokers);
   }
 
   Outcome<void> learn_skipping() {
