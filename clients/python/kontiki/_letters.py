@@ -3,9 +3,17 @@ import logging
 from typing import Literal
 
 from . import _checks
+from ._errors import Unavailable
 from ._transport import Request, Transport
 
 Action = Literal["redrive", "drop"]
+LATE_LETTERS = "Some dead letters have not arrived yet. See `kontiki cluster health`, and try again."
+
+
+def late_letter(action: Action) -> Unavailable:
+    error = Unavailable(f"Cannot {action} the job. {LATE_LETTERS}")
+    error.may_have_effect = False
+    return error
 
 
 def letter_topic(prefix: str, name: str) -> str:

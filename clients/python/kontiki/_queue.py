@@ -18,7 +18,7 @@ from ._encoder import value_in
 from ._errors import CONFLICT, NO_QUEUE, NOT_FOUND, TOPIC_EXISTS, KontikiError
 from ._flow import Flow, Step, job_of_flow, plan_flow
 from ._hooks import Extensions
-from ._letters import Action, letter_topic, move_letters
+from ._letters import LATE_LETTERS, Action, late_letter, letter_topic, move_letters
 from ._new_job import Added, NewJob, PackedJob, checked_jobs, hooked, job_value, pack_jobs
 from ._rules import changed_rules
 from ._time import Duration, Wait
@@ -246,6 +246,9 @@ class Queue:
         while True:
             given = urlencode({name: value for name, value in query.items() if value is not None}, quote_via=quote)
             page = self._transport.call(Request("GET", f"{self._path}/jobs?{given}", since="0.3.0"))
+            if page.get("is_complete") is False:
+                logging.getLogger("kontiki").warning("The list of the queue %r may be incomplete. %s", self.name,
+                                                     LATE_LETTERS)
             for job in page["jobs"]:
                 read = self._find(Place(job["partition"], job["offset"])) if whole and job.get("is_cut") else None
                 yield read or self._decoded(job)
@@ -425,6 +428,8 @@ class Queue:
 
     def _move_letter(self, action: Action, job: Place | str) -> bool:
         found = self._find(job)
+        if found is not None and found.get("is_complete") is False:
+            raise late_letter(action)
         if found is None or found["state"] != "dead" or (letter := found["letter"]) is None:
             return False
         place = {"partition": letter["partition"], "first": letter["offset"], "last": letter["offset"]}

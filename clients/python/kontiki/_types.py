@@ -116,3 +116,4 @@ class JobInfo(TypedDict):
     history: list[JobTry] | None
     history_incomplete: bool | None
     letter: dict[str, Any] | None
+    is_complete: NotRequired[Literal[False]]

@@ -53,8 +53,9 @@ export type InBothCases<Rules> = Rules & { [Name in keyof Rules as CamelCase<Nam
 
 /** Gives the rules by the names of the HTTP API. */
 export function inSnakeCase<Rules extends object>(rules: InBothCases<Rules>, what = "rules"): Rules {
-    if (typeof rules !== "object")
+    if (typeof rules !== "object") {
         throw new TypeError(`Give the ${what} as an object${what === "rules" ? ", such as { tries: 7 }" : ""}.`);
+    }
     const named = new Map<string, unknown>();
     for (const [given, value] of Object.entries(rules)) {
         const name = given.replace(/(?<=[a-z])[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);

@@ -3,6 +3,7 @@ import { checkText } from "./checks.js";
 import { atDeadline, jittered, nowMs, sleep } from "./clock.js";
 import { JobFailed, KontikiError, NOT_FOUND, Unavailable, WaitTimeout } from "./errors.js";
 import { decode, parseObject } from "./json.js";
+import { LATE_LETTERS } from "./letters.js";
 import { STDERR } from "./logger.js";
 import type { Caller, Request } from "./transport.js";
 import type { JobInfo, Place } from "./types.js";
@@ -67,6 +68,16 @@ export function isAwaited(queue: string, { partition, offset }: Place): boolean 
     );
 }
 
+export function isPlace(job: Place | string): job is Place {
+    return Number.isInteger((job as Place)?.offset);
+}
+
+export function cancellationOf(topic: string, job: Place | string): Request {
+    const body =
+        typeof job === "string" ? { ids: [job] } : { jobs: [{ partition: job.partition, offset: job.offset }] };
+    return { method: "POST", path: `/api/queues/${topic}/jobs/cancel`, body, since: "0.3.0" };
+}
+
 export function lookupOf(queue: string, job: Place | string): Request {
     const query =
         typeof job === "string"
@@ -108,7 +119,10 @@ export async function* pagesOf(
     for (const name of FILTERS) if (filter[name] !== undefined) path += parameter(name, filter[name]);
     for (let cursor = ""; ;) {
         const request: Request = { method: "GET", path: path + cursor, since: "0.3.0" };
-        const page = await caller.call<{ jobs: JobInfo[]; cursor: string | null }>(request);
+        const page = await caller.call<{ jobs: JobInfo[]; cursor: string | null; is_complete?: false }>(request);
+        if (page.is_complete === false) {
+            STDERR.warn(`The list of the queue "${topic}" may be incomplete. ${LATE_LETTERS}`);
+        }
         yield page.jobs;
         if (!page.cursor) return;
         cursor = parameter("cursor", page.cursor);

@@ -1,10 +1,14 @@
 // Dead letters.
 import { checkBatchName } from "./batch-fields.js";
 import { checkOptions, checkText, inSnakeCase, type InBothCases } from "./checks.js";
+import { Unavailable } from "./errors.js";
 import { STDERR } from "./logger.js";
 import type { Caller, Request } from "./transport.js";
+import type { JobInfo } from "./types.js";
 
 export type Action = "redrive" | "drop";
+
+export const LATE_LETTERS = "Some dead letters have not arrived yet. See `kontiki cluster health`, and try again.";
 
 /** A letter must match each given field. */
 export interface LetterFilter {
@@ -59,4 +63,20 @@ export async function moveLetters(
         if (done.is_complete) return count;
         body = { ...choice, ranges: done.rest };
     }
+}
+
+/** Gives `false` unless the job is dead. */
+export async function moveLetterOf(
+    caller: Caller,
+    queue: string,
+    action: Action,
+    job: JobInfo | null,
+): Promise<boolean> {
+    if (job?.is_complete === false) {
+        throw new Unavailable(`Cannot ${action} the job. ${LATE_LETTERS}`, { mayHaveEffect: false });
+    }
+    if (job?.state !== "dead" || !job.letter) return false;
+    const { topic, partition, offset } = job.letter;
+    const ranges = [{ partition, first: offset, last: offset }];
+    return (await moveLetters(caller, topic, action, { topic: queue, ranges })) > 0;
 }

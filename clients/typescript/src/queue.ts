@@ -6,8 +6,10 @@ import { planFlow, type Flow, type FlowOptions, type FlowStep } from "./flow.js"
 import { addWithHooks, around, type Hook } from "./hooks.js";
 import {
     awaitResult,
+    cancellationOf,
     decoded,
     FILTERS,
+    isPlace,
     lookupOf,
     pagesOf,
     type JobFilter,
@@ -15,7 +17,7 @@ import {
     type WaitOptions,
 } from "./job-lookup.js";
 import type { DataOf, JobTypes, NameOf, ResultOf, Untyped } from "./job-types.js";
-import { checkLetterFilter, moveLetters, type Action, type LetterFilter } from "./letters.js";
+import { checkLetterFilter, moveLetterOf, moveLetters, type Action, type LetterFilter } from "./letters.js";
 import { STDERR } from "./logger.js";
 import { headersIn, jobValue, packJob } from "./new-job.js";
 import type { AddArguments, Added, AddOptions, Awaitable, GivenJob, NewJob, NewJobOf } from "./new-job.js";
@@ -24,10 +26,6 @@ import { deleteSchedule, putSchedule, type ScheduleOptions } from "./schedules.j
 import { callUnless, type Caller, type Request } from "./transport.js";
 import type { JobInfo, Place, QueueInfo, QueueRules } from "./types.js";
 import type { Watcher } from "./watcher.js";
-
-function isPlace(job: Place | string): job is Place {
-    return Number.isInteger((job as Place)?.offset);
-}
 
 /** A queue, from `Client.queue`. Every call can fail with a `KontikiError`, with status 404 if the queue is missing. */
 export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
@@ -205,12 +203,8 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
 
     /** Lists the jobs in one state, and reads further pages on demand. Keys and values are cut at 1 KiB. */
     async *jobs(state: JobInfo["state"] | "retrying" | "unfinished", filter: JobFilter = {}): AsyncGenerator<JobInfo> {
-        for await (const page of pagesOf(
-            this.#transport,
-            this.#topic,
-            state,
-            checkOptions(filter, [...FILTERS, "whole"]),
-        )) {
+        const checked = checkOptions(filter, [...FILTERS, "whole"]);
+        for await (const page of pagesOf(this.#transport, this.#topic, state, checked)) {
             for (const job of page) yield (filter.whole && job.is_cut && (await this.#find(job))) || decoded(job);
         }
     }
@@ -234,15 +228,7 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
     async cancel(job: Place | string): Promise<boolean> {
         const chosen = isPlace(job) ? await this.get(job) : checkText("The id of a job", job);
         if (chosen === null) return false;
-        const request: Request = {
-            method: "POST",
-            path: `${this.#path}/jobs/cancel`,
-            body:
-                typeof chosen === "string"
-                    ? { ids: [chosen] }
-                    : { jobs: [{ partition: chosen.partition, offset: chosen.offset }] },
-            since: "0.3.0",
-        };
+        const request = cancellationOf(this.#topic, chosen);
         const answer = await this.#callUnless<{ warning?: string }>(request, NOT_FOUND, CONFLICT);
         if (answer?.warning) STDERR.warn(answer.warning);
         return answer !== null;
@@ -303,10 +289,7 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
 
     async #moveLetter(action: Action, job: Place | string): Promise<boolean> {
         const found = await this.#find(isPlace(job) ? job : checkText("The id of a job", job));
-        if (found?.state !== "dead" || !found.letter) return false;
-        const { topic, partition, offset } = found.letter;
-        const ranges = [{ partition, first: offset, last: offset }];
-        return (await moveLetters(this.#transport, topic, action, { topic: this.#topic, ranges })) > 0;
+        return moveLetterOf(this.#transport, this.#topic, action, found);
     }
 
     #callUnless<Fields>(request: Request, ...codes: number[]): Promise<Fields | null> {

@@ -146,4 +146,6 @@ export interface JobInfo extends Message {
     /** The time of the acceptance, if the queue has stored a result. */
     ended_ms?: number | null;
     letter: (Place & { topic: string }) | null;
+    /** The letter of this dead job has not arrived yet. */
+    is_complete?: false;
 }

@@ -14,6 +14,7 @@
 #include "metadata/levels.h"
 #include "metadata/names.h"
 #include "metadata/settings/queue_rules.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <fmt/format.h>
 
@@ -99,8 +100,10 @@ void note_partition_ends(Session& session, Manifest& manifest, bool with_records
 Outcome<void> await_ended_jobs(BackupJob& job) {
   kafka_client::Client& client = job.session.client();
   const std::int64_t until_us = client.loop().now_us() + client.patience_us() / 2;
+  std::set<std::string> awaited_targets;
   for (const SavedTopic& topic : job.manifest.topics) {
     if (topic.value_of(metadata::kQueueEnable) != "true") continue;
+    awaited_targets.emplace(topic.value_of(metadata::kQueueDeadLetters));
     const kafka_client::MoveWait wait{.us = until_us - client.loop().now_us(), .has_results = true};
     const auto have_arrived =
         job.session.run(kafka_client::await_moves_from(client, topic.name, topic.name, wait));
@@ -110,6 +113,21 @@ Outcome<void> await_ended_jobs(BackupJob& job) {
                         "kontiki: some dead letters or results of queue '{}' are not stored yet; "
                         "the backup has their jobs as unfinished\n",
                         topic.name);
+  }
+  // Subscriptions and other share groups are found by their dead-letter topics.
+  const std::optional<std::string> any_origin;
+  for (const SavedTopic& topic : job.manifest.topics) {
+    if (topic.value_of(metadata::kTakesDeadLetters) != "true" || awaited_targets.contains(topic.name))
+      continue;
+    const auto have_arrived = job.session.run(kafka_client::await_letters_to(client, topic.name, any_origin));
+    if (!have_arrived) return unexpected(have_arrived.error());
+    if (*have_arrived) continue;
+    cli::print_notice(job.err,
+                      "kontiki: some dead letters are not stored yet, first in topic '{}'; "
+                      "the backup has their messages as unfinished\n",
+                      topic.name);
+    // Each further topic would take as long.
+    break;
   }
   return {};
 }

@@ -71,8 +71,21 @@ Outcome<void> run_on_letters(Io& io, Session& session, const DlqOptions& options
   return kRun(io, session, with_letter_topic(session, options));
 }
 
+// The brokers may create the topic for a letter that is on its way.
+Outcome<TopicInfo> topic_of_letters(Session& session, const DlqOptions& options) {
+  auto topic = session.topic(options.topic);
+  if (topic || topic.error().code != ExitCode::kNotFound) return topic;
+  const auto have_arrived =
+      session.run(kafka_client::await_letters_to(session.client(), options.topic, options.origin));
+  if (!have_arrived) return topic;
+  topic = session.topic(options.topic);
+  if (!topic && !*have_arrived)
+    topic.error().message += fmt::format(". Also, {}", kafka_client::kLateLetters);
+  return topic;
+}
+
 Outcome<kafka_client::LetterChoice> letters_chosen(Session& session, const DlqOptions& options) {
-  const auto topic = session.topic(options.topic);
+  const auto topic = topic_of_letters(session, options);
   if (!topic) return unexpected(topic.error());
   kafka_client::LetterChoice choice{
       .ranges = options.offsets, .words = options.reason, .origin = options.origin, .text = options.text};

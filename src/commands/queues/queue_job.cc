@@ -217,6 +217,8 @@ Outcome<void> run_job_show(Io& io, Session& session, const JobOptions& options) 
   const auto job =
       session.run(kafka_client::find_job(session.client(), *queue, names->front()), "find the job");
   if (!job) return unexpected(job.error());
+  if (job->has_late_letter)
+    cli::print_notice(io.err, "kontiki: the job is incomplete: {}\n", kafka_client::kLateLetters);
   if (options.json)
     print_json(io.out, kafka_client::job_json(*queue, *job, wall_clock_ms()));
   else

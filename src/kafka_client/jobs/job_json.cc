@@ -149,6 +149,7 @@ json::object job_json(const Queue& queue, const QueueJob& job, std::int64_t now_
   shown["run_ms"] = number_json(facts.run_ms);
   shown["history"] = job.history ? json::parse(history_text(*job.history)).at("history") : json::value();
   shown["history_incomplete"] = job.history ? json::value(job.history->is_incomplete) : json::value();
+  if (job.has_late_letter) shown["is_complete"] = false;
   shown["letter"] = nullptr;
   if (job.letter)
     shown["letter"] = json::object{{"topic", queue.rules.dead_letter_topic},

@@ -37,6 +37,13 @@ Task<LetterWindow> letter_window(Client& client, const TopicPartition& partition
   co_return answer;
 }
 
+// A client sends the rest of a move back, and JavaScript would change a larger number.
+constexpr std::int64_t kOpenEnd = (std::int64_t{1} << 53) - 1;
+
+bool has_open_end(const LetterRange& range) {
+  return range.last >= kOpenEnd;
+}
+
 // They rise then, and do not overlap.
 std::vector<LetterRange> within_logs(std::vector<LetterRange> ranges, const std::string& topic,
                                      Offsets& starts, Offsets& ends) {
@@ -79,8 +86,9 @@ Task<> Letters::open() {
   Offsets starts = co_await offsets_at(client_, partitions, kBeginning);
   ends_ = co_await ends_with_gaps(client_, partitions);
   for (const LetterRange& range : choice_.ranges)
-    if (has_late_letters_ && range.last == LetterRange::kLastMax)
-      late_.push_back({range.partition, std::max(range.first, ends_.offsets[{in_.topic, range.partition}])});
+    if (has_late_letters_ && has_open_end(range))
+      late_.push_back(
+          {range.partition, std::max(range.first, ends_.offsets[{in_.topic, range.partition}]), kOpenEnd});
   choice_.ranges = within_logs(std::move(choice_.ranges), in_.topic, starts, ends_.offsets);
   leaves_gaps_ = choice_.looks_at_headers();
   const bool asks_leaders = co_await client_.has_own_apis();
@@ -94,9 +102,7 @@ Task<> Letters::open() {
 }
 
 Task<> Letters::await_arrivals() {
-  if (!choice_.ranges.empty() &&
-      std::ranges::count(choice_.ranges, LetterRange::kLastMax, &LetterRange::last) == 0)
-    co_return;
+  if (!choice_.ranges.empty() && std::ranges::none_of(choice_.ranges, has_open_end)) co_return;
   const bool have_arrived = co_await await_letters_to(client_, in_.topic, choice_.origin);
   has_late_letters_ = !have_arrived;
   if (have_arrived) co_return;

@@ -402,7 +402,9 @@ Task<QueueJob> find_job(Client& client, const Queue& queue, const JobName& name)
       !queue.rules.dead_letter_topic.empty()) {
     const MoveWait usual;
     const bool have_arrived = co_await await_moves_from(client, queue.name, queue.name, usual);
-    if (have_arrived) job = co_await job_named(client, queue, name, action);
+    job = co_await job_named(client, queue, name, action);
+    if (job && job->facts.state == ListJobsRequest::kDead && !job->letter)
+      job->has_late_letter = !have_arrived;
   }
   const bool may_have_moved = !job || (job->facts.state == ListJobsRequest::kFinished &&
                                        job->facts.outcome != ListedFacts::kAccepted);

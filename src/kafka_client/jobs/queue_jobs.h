@@ -39,6 +39,8 @@ struct QueueJob {
   std::int64_t added_ms = -1;
   // Only find_job() sets it.
   std::optional<JobHistory> history = {};
+  // find_job() has waited for the letter of this dead job in vain.
+  bool has_late_letter = false;
 };
 
 // An id, or else a place.
