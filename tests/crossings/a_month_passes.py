@@ -5,6 +5,7 @@ import unittest
 
 from _table import Column  # first: it finds the helpers of tests/process
 from _stepped_clock import DAY, MINUTE
+from _way import values_of
 
 EXPIRED = 6
 
@@ -48,6 +49,8 @@ class AMonthPasses(Column):
         yield self.forty_days_pass
         self.assertTrue(has_expired(), "expired messages stay")
         self.assertTrue(is_offloaded(), "the disk keeps uploaded messages")
+        if not way.is_named_queue:
+            self.assertLessEqual(set(values_of([*first, last])), set(way.stored()), "messages are deleted early")
         way.verify()
 
     def test_days(self):

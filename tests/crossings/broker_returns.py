@@ -3,7 +3,7 @@ It returns and leads. The deleted messages stay deleted, and those of its absenc
 import unittest
 
 from _table import Column  # first: it finds the helpers of tests/process
-from _cluster import HANG_SECONDS
+from _cluster import HANG_SECONDS, wait_until
 from _way import values_of
 
 
@@ -35,7 +35,8 @@ class BrokerReturns(Column):
             self.admin.do(f"topic alter {way.topic} --set retention.ms=1000")
         self.awaited.append(lambda: self.admin.first_offsets(way.topic) == [end])
         yield self.pass_time
-        self.assertEqual(self.admin.first_offsets(way.topic), [end], "the topic is not emptied")
+        # A step of the clocks may have begun an election.
+        wait_until("the topic is emptied", lambda: self.admin.first_offsets(way.topic) == [end], HANG_SECONDS, 0.5)
         if not way.is_named_queue:
             self.admin.do(f"topic alter {way.topic} --unset retention.ms")
         way.begin(way.records("meanwhile"))

@@ -97,8 +97,9 @@ class Rehearsal(OldCopies):
         User([self.rehearsed], self.folder).do(f"topic delete {way.topic}")
         yield self.the_rehearsal_ends
         own = "backups/" if isinstance(way, Backup) else f"tier/{way.topic}."
-        deleted = {name for name in self.before if name.startswith(own)} - self.objects(own)
-        self.assertEqual(len(deleted), 0, "the copy has deleted the original's objects")
+        had = {name for name in self.before if name.startswith(own)}
+        self.assertEqual(bool(had), way.is_tiered or isinstance(way, Backup), f"the objects below {own}")
+        self.assertEqual(len(had - self.objects(own)), 0, "the copy has deleted the original's objects")
         way.verify()
 
     def test_a_rehearsal(self):
