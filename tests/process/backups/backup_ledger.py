@@ -8,7 +8,6 @@ import unittest
 from typing import Any
 
 from _bucket import PLACE, Answer, BucketTest, error
-from _cluster import wait_until
 from _gate import FETCH, GateTest
 from _http import Http
 
@@ -57,7 +56,6 @@ class Ledger(GateTest, BucketTest):
         if not jobs:
             return
         letters = self.letters.get(queue, 0)
-        wait_until("the letters are written", lambda: self.ends(self.brokers[-1:], f"dlq.{queue}") == [letters])
         self.do(f"topic trim {queue} --before-offset {jobs[-1]['offset'] + 1} --yes")
         if letters and self.random.random() < 0.4:
             self.do(f"dlq redrive dlq.{queue}")

@@ -72,7 +72,6 @@ class Whole(GateTest):
     def test_a_queue_without_its_letters_lacks_only_jobs_that_failed(self) -> None:
         def work(code: int, end: int) -> None:
             self.do("consume jobs --share jobs -n 1 --exec", f"exit {code}")
-            wait_until("the letter is written", lambda: code == 0 or self.values("dlq.jobs"))
             self.do(f"topic trim jobs --before-offset {end} --yes")
         self.do("queue create jobs")
         self.do("produce jobs", stdin="bad\ngood\n")

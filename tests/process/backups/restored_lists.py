@@ -1,7 +1,6 @@
 """The lists of a restored queue pass the gaps of its offsets at once."""
 import unittest
 
-from _cluster import wait_until
 from _commands import CommandTest
 from _http import Http
 from _unfinished import await_finished
@@ -22,7 +21,6 @@ class RestoredLists(CommandTest):
         self.do(f"restore {self.home}/backup")
         self.do("produce jobs", stdin="good-3\nbad-2\n")
         self.do("queue work jobs --exit-at-end --exec", "grep -q good")
-        wait_until("both letters are there", lambda: len(self.values("dlq.jobs")) == 2)
         for state, values in (("finished", ["good-1", "good-2", "good-3"]), ("dead", ["bad-1", "bad-2"])):
             with self.subTest(state=state):
                 page = Http(broker).get(f"/api/queues/jobs/jobs?state={state}")

@@ -24,7 +24,6 @@ class JobHeaders(LevelTest):
             self.assertTrue(before_ms <= job["timestamp_ms"] <= after_ms + 1)
             self.assertIs(job["is_last_try"], is_last)
             self.settle(verdict, [job])
-        self.eventually("the letter has arrived", lambda: self.values("dlq.jobs"))
         self.do("queue alter jobs --tries unlimited")
         self.do("dlq redrive dlq.jobs")
         self.assertIs(self.taken()["is_last_try"], False)

@@ -94,7 +94,6 @@ class LettersOnTheWay(CommandTest):
                 self.do(f"queue create {queue} {flags}")
                 self.do(f"produce {queue} -K :", stdin="".join(f"k{n}:v\n" for n in range(40)))
                 self.reject(queue, count=40)
-                self.letters(f"dlq.{queue}", 40)
                 self.do(f"dlq redrive dlq.{queue}")
                 wait_until("the jobs are back", lambda: self.ask(f"queue describe {queue}")["ready"] == 40)
                 self.assertEqual(len(self.take(queue)), count)

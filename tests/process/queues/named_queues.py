@@ -57,11 +57,9 @@ class NamedQueues(ProcessTest):
             self.fail(f"the list has {listed()} and the metrics have {measured()}, not {counts}")
 
     def counted_queues(self):
-        """The counts of a new queue are unknown until its leader serves."""
-        def counted():
-            queues = json.loads(self.do("queue list --json"))
-            return all(queue[name] is not None for queue in queues for name in COUNTS) and queues
-        return wait_until("all queues are counted", counted)
+        queues = json.loads(self.do("queue list --json"))
+        self.assertNotIn(None, [queue[name] for queue in queues for name in COUNTS])
+        return queues
 
     def topics(self):
         return sorted(name for name in self.do("topic list --names").split() if not name.startswith("__"))

@@ -54,7 +54,6 @@ class OrderedKeys(CommandTest):
         self.do(f"queue create {source} {flags}")
         (write or self.by_http)(source)
         self.reject_all(source)
-        wait_until("all have a letter", lambda: len(self.records("dlq." + source)) == len(KEYS), HANG_SECONDS)
         self.do(f"dlq redrive dlq.{source} --to {queue}")
 
     def assert_one_partition_for_each_key(self, queue, jobs_of_a_key):

@@ -76,7 +76,6 @@ class Priorities(LevelTest):
         self.do("queue alter jobs --backoff 0")
         comes_first("&lock=1s")
         self.settle("reject", comes_first())
-        self.eventually("the letter has arrived", lambda: self.values("dlq.jobs"))
         self.assertEqual(self.show("urgent")["priority"], "high")
         self.do("dlq redrive dlq.jobs")
         comes_first()

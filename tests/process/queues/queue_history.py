@@ -139,7 +139,6 @@ class QueueHistory(CommandTest):
         for verdict in ("accept", "release", "reject"):
             self.settle(verdict, self.take(2))
         query = "value_contains=M%C3%BCller&limit=2&state="
-        wait_until("the letters are there", lambda: len(self.http.values("dlq.jobs")) == 2)
         self.assertEqual(self.search(query + "finished"), ([1], 2))
         self.assertEqual(self.search(query + "retrying&sort=due"), ([3], 2))
         self.assertEqual(self.search(query + "dead"), ([5], 2))
