@@ -124,6 +124,8 @@ struct Retention {            // of a log; < 0 = unlimited
   std::int64_t segment_ms = -1;
   // The records below `below` count as expired at this age, so their bytes become overdue. It deletes no other record.
   std::int64_t deleted_ms = -1;
+  // A surplus over `bytes` that is in no segment yet goes from 1 MiB on, and not only once it would fill a segment.
+  bool drops_small_surplus = false;
 
   // Tells whether records of this time have expired. They end before the offset `end`.
   bool has_expired(std::int64_t timestamp, Offset end, std::int64_t wall_ms) const {
