@@ -230,7 +230,7 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
         if (chosen === null) return false;
         let hasLostAnswer = false;
         const request = { ...cancellationOf(this.#topic, chosen), onLostAnswer: () => (hasLostAnswer = true) };
-        const answer = await this.#callUnless<{ warning?: string }>(request, NOT_FOUND, CONFLICT);
+        const answer = await callUnless<{ warning?: string }>(this.#transport, request, NOT_FOUND, CONFLICT);
         // The repeat finds nothing to cancel if the request before it has done that.
         if (answer === null && hasLostAnswer) return (await this.get(job))?.outcome === "cancelled";
         if (answer?.warning) STDERR.warn(answer.warning);
@@ -286,16 +286,12 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
     }
 
     async #find(job: Place | string): Promise<JobInfo | null> {
-        const found = await this.#callUnless<JobInfo>(lookupOf(this.#topic, job), NOT_FOUND);
+        const found = await callUnless<JobInfo>(this.#transport, lookupOf(this.#topic, job), NOT_FOUND);
         return found && decoded(found);
     }
 
     async #moveLetter(action: Action, job: Place | string): Promise<boolean> {
         const found = await this.#find(isPlace(job) ? job : checkText("The id of a job", job));
         return moveLetterOf(this.#transport, this.#topic, action, found);
-    }
-
-    #callUnless<Fields>(request: Request, ...codes: number[]): Promise<Fields | null> {
-        return callUnless(this.#transport, request, ...codes);
     }
 }
