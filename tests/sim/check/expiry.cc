@@ -15,13 +15,4 @@ bool Expiry::covers(const PartitionKey& key, Offset from, Offset to, const Offse
   return true;
 }
 
-Offset Expiry::first_live(const PartitionKey& key, Offset from, Offset to, const FoundLog& log) const {
-  if (from >= to || !retention_ms_.contains(key.topic)) return from;
-  const auto end_of = [](const Entry& entry) { return entry.header.next_offset(); };
-  for (auto at = std::ranges::upper_bound(log.entries, from, {}, end_of);
-       at != log.entries.end() && from < to && has_expired(key.topic, at->header.max_timestamp); ++at)
-    from = end_of(*at);
-  return std::min(from, to);
-}
-
 }  // namespace kontiki::sim

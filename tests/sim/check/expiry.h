@@ -1,9 +1,8 @@
-// Expiry: which records may have expired by retention.ms. A replica rewrites a segment without these, so only they may
-// be missing behind the earliest offset. Part of Watch.
+// Expiry: which records may have expired by retention.ms. Behind the earliest offset, a record may be missing only
+// if it has expired and is a finished job. Part of Watch.
 #pragma once
 
 #include "sim/check/offset_ledger.h"
-#include "sim/check/replay.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -21,10 +20,10 @@ class Expiry {
     true_ms_ = true_ms;
   }
 
+  std::int64_t ahead_ms() const { return ahead_ms_; }
+
   // Returns true if every batch that the ledger knows in this range has expired.
   bool covers(const PartitionKey& key, Offset from, Offset to, const OffsetLedger& ledger) const;
-  // Returns the first offset from `from` on that has not expired, or else `to`.
-  Offset first_live(const PartitionKey& key, Offset from, Offset to, const FoundLog& log) const;
 
  private:
   bool has_expired(const Uuid& topic, std::int64_t timestamp_ms) const {

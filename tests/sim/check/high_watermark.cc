@@ -23,7 +23,11 @@ std::string HighWatermark::observe(const Sample& sample) {
   if (sample.term < shown.term) return {};  // deposed, and has not heard of it
   if (sample.high_watermark < shown.high_watermark)
     return text("a leader shows less than was shown before: its high watermark", shown.high_watermark);
-  shown = {sample.term, sample.high_watermark};
+  if (sample.log_start < shown.log_start)
+    return fmt::format("group {} on node {} in term {}: the log starts at {}, and a leader has started at {}",
+                       sample.log_id.value, sample.node, sample.term.value, sample.log_start.value,
+                       shown.log_start.value);
+  shown = {sample.term, sample.high_watermark, sample.log_start};
   return {};
 }
 

@@ -1,5 +1,6 @@
 // HighWatermark: it never falls while a replica lives, and a leader that serves shows at least what leaders
 // of earlier terms have shown or acknowledged: nothing committed is ever out of sight again.
+// Its log starts no earlier than theirs, so a record that a leader has stopped serving never returns.
 #pragma once
 
 #include "model/ids.h"
@@ -30,6 +31,7 @@ class HighWatermark {
   struct Shown {
     Term term;
     Offset high_watermark{0};
+    Offset log_start{0};
   };
   std::map<std::tuple<LogId, std::size_t, std::uint64_t>, Sample> last_;
   std::unordered_map<LogId, Shown> shown_;  // by the serving leader of the latest term

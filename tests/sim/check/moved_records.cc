@@ -63,7 +63,7 @@ Endings endings_of(const std::string& group, const FoundLog& log) {
   return endings;
 }
 
-// Once a replica knows that a record is a dead letter, it must keep the record.
+// Once a replica knows that a record is a dead letter, it must keep the record, also through a purge.
 bool is_gone_in_time(const Endings& endings, const Losses& losses, Offset offset) {
   const auto ending = endings.first.find(offset.value);
   if (ending == endings.first.end()) return offset < endings.begin;

@@ -7,15 +7,28 @@
 namespace kontiki::sim {
 
 void Watch::consumed(int consumer, const PartitionKey& key, const Consumed& answer) {
-  const auto has_expired = [&](Offset from, Offset to) { return expiry.covers(key, from, to, ledger); };
+  const auto has_expired = [&](Offset from, Offset to) {
+    return expiry.covers(key, from, to, ledger) && are_finished_jobs(key, from, to);
+  };
   if (!compacts(key.topic)) judge("consumer view", view.consumed(consumer, key, answer, has_expired));
   for (const BatchFacts& batch : answer.batches) {
-    // An expired batch keeps only the records that wait for a move. A marker stands for a gap at the log's end.
-    if ((batch.lacks_records || batch.is_control) && has_expired(batch.base, batch.end())) continue;
+    // An expired batch keeps only its unfinished jobs.
+    if (batch.lacks_records && whole_logs.topic(key.topic) != nullptr &&
+        expiry.covers(key, batch.base, batch.end(), ledger))
+      continue;
     if (!compacts(key.topic)) seen(key, batch, fmt::format("consumer {}", consumer));
     records_consumed_ += static_cast<std::uint64_t>(batch.count);
     if (answer.from_follower) records_from_followers_ += static_cast<std::uint64_t>(batch.count);
   }
+}
+
+bool Watch::are_finished_jobs(const PartitionKey& key, Offset from, Offset to) {
+  if (whole_logs.topic(key.topic) == nullptr) return false;
+  const auto& windows = held_jobs.state(key, whole_logs.partition(key).log).share_groups().windows();
+  for (const auto& [group, window] : windows)
+    for (Offset at = std::max(from, window.start()); at < to; ++at)
+      if (window.part_from(at).state != share::State::kFinished) return false;
+  return !windows.empty();
 }
 
 void Watch::seen(const PartitionKey& key, const BatchFacts& facts, const std::string& who) {

@@ -17,6 +17,7 @@
 #include "sim/check/moved_records.h"
 #include "sim/check/newest_by_key.h"
 #include "sim/check/offset_ledger.h"
+#include "sim/check/retained_records.h"
 #include "sim/check/share_history.h"
 #include "sim/check/transaction_history.h"
 #include "sim/check/unique_history.h"
@@ -45,6 +46,7 @@ class Watch {
   Deletions deletions;
   MetadataHistory topics;
   Expiry expiry;
+  RetainedRecords retained;
   GroupHistory groups;
   TransactionHistory transactions;
   WholeLogs whole_logs;
@@ -82,6 +84,8 @@ class Watch {
   std::uint64_t records_from_followers() const { return records_from_followers_; }
 
  private:
+  bool are_finished_jobs(const PartitionKey& key, Offset from, Offset to);
+
   std::function<void(const std::string&)> note_;
   std::set<Uuid> deleted_;
   std::set<Uuid> compacted_;

@@ -29,8 +29,8 @@ Offset Losses::gone_below(Index entry) const {
 }
 
 bool Losses::was_lost_before(Offset offset, Index entry) const {
-  return std::ranges::any_of(
-      cuts_, [&](const Cut& cut) { return offset < cut.start && (cut.is_deletion || cut.applied < entry); });
+  return std::ranges::any_of(cuts_,
+                             [&](const Cut& cut) { return offset < cut.start && cut.applied < entry; });
 }
 
 bool Losses::is_committed_after(Index entry, std::int64_t wall_ms) const {

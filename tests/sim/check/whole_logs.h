@@ -30,7 +30,7 @@ class Losses {
   // Some replica had lost the records below this offset before the entry was committed.
   Offset gone_below(Index entry) const;
   Offset gone_below() const { return gone_.empty() ? Offset(0) : gone_.back(); }
-  // Whether the record was deleted, or a replica dropped it before it knew of the entry.
+  // Whether the record was deleted before the entry, or a replica dropped it before it knew of the entry.
   bool was_lost_before(Offset offset, Index entry) const;
   // Whether the entry was committed at this time or later. True if the time is unknown.
   bool is_committed_after(Index entry, std::int64_t wall_ms) const;

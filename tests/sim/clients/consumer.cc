@@ -23,7 +23,11 @@ Consumer::Consumer(SimNode& node, std::vector<env::Address> bootstrap, std::uint
 
 Offset Consumer::position(const PartitionKey& key) const {
   const auto it = positions_.find(key);
-  return it == positions_.end() ? Offset(0) : it->second.next;
+  return it == positions_.end() || it->second.rewinds ? Offset(0) : it->second.next;
+}
+
+void Consumer::rewind() {
+  for (auto& [key, position] : positions_) position.rewinds = true;
 }
 
 void Consumer::tick() {
@@ -104,6 +108,8 @@ void Consumer::take(const std::string& name, const Request::Partition& asked, co
   const PartitionKey key{topic->id, asked.partition};
   Position& position = positions_[key];
   const bool from_follower = followed.contains(key);
+  const bool is_retained = watch_.retained.follows(key.topic);
+  if (asked.fetch_offset == 0 && std::exchange(position.rewinds, false)) position.next = Offset(0);
   if (got.error_code == ErrorCode::kOffsetOutOfRange && from_follower)
     return watch_.judge("consumer view", fmt::format("{}: a follower told {} that offset {} is out of range",
                                                      key.text(), who(), asked.fetch_offset));
@@ -111,6 +117,7 @@ void Consumer::take(const std::string& name, const Request::Partition& asked, co
     // Retention has passed the consumer; it can never be ahead of a leader of the epoch that it named.
     if (asked.fetch_offset < got.log_start_offset) {
       position.next = Offset(got.log_start_offset);
+      if (is_retained) watch_.retained.reset(key, Offset(asked.fetch_offset), position.next);
     } else {
       watch_.judge("consumer view", fmt::format("{}: {} asked for {} and was told that it is out of range, "
                                                 "with a log from {} to {}",
@@ -130,6 +137,9 @@ void Consumer::take(const std::string& name, const Request::Partition& asked, co
     position.preferred_epoch = asked.current_leader_epoch;
     return;
   }
+  if (is_retained)
+    watch_.retained.fetched(key, Offset(asked.fetch_offset),
+                            got.records.value_or(kafka::Pieces()).whole().bytes());
   watch_.consumed(options_.number, key,
                   {.asked = Offset(asked.fetch_offset),
                    .high_watermark = Offset(got.high_watermark),

@@ -31,6 +31,8 @@ class Consumer {
   void begin() { tick(); }
   // The next offset to be read.
   Offset position(const PartitionKey& key) const;
+  // The next fetch of each partition asks for offset 0.
+  void rewind();
 
  private:
   struct Position {
@@ -38,6 +40,7 @@ class Consumer {
     // As franz-go, the consumer stays with a preferred replica until the connection or the leader's epoch ends.
     std::int32_t preferred = -1;
     std::int32_t preferred_epoch = -1;
+    bool rewinds = false;
   };
   using Request = kafka::FetchRequest;
   using Response = kafka::FetchResponse;

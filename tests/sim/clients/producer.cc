@@ -80,6 +80,7 @@ void Producer::arm() {
 
 Slice Producer::build(RequestQueue& request_queue, std::int32_t count) {
   std::vector<RecordToBuild> records;
+  const bool is_backdated = options_.backdates_ms > 0 && client_.prng().chance(1, 6);
   for (std::int32_t i = 0; i < count; ++i) {
     RecordToBuild& record = records.emplace_back();
     std::string value =
@@ -104,7 +105,7 @@ Slice Producer::build(RequestQueue& request_queue, std::int32_t count) {
           fmt::format("{}{}-{}", NewestByKey::kMortalPrefix, options_.number, turn / 2 + (deletes ? 0 : 3));
       if (deletes) record.value.reset();
     }
-    record.timestamp_ms = client_.wall_ms();
+    record.timestamp_ms = client_.wall_ms() - (is_backdated ? options_.backdates_ms : 0);
   }
   const ProducerStamp stamp{id_, epoch_, id_ == kNoProducer ? -1 : request_queue.next_sequence};
   if (options_.is_queue) return batch_from(as_jobs(records), stamp);
@@ -243,7 +244,9 @@ void Producer::answered(RequestQueue& request_queue, std::uint64_t records, std:
 
 void Producer::succeeded(RequestQueue& request_queue, std::deque<Batch>::iterator batch, Offset base) {
   const auto* topic = client_.topic(options_.topic);
-  if (topic != nullptr && options_.compacted)
+  if (topic != nullptr && watch_.retained.follows(topic->id))
+    watch_.retained.acknowledged({topic->id, request_queue.partition}, base, batch->bytes.bytes());
+  else if (topic != nullptr && options_.compacted)
     watch_.newest.acknowledged({topic->id, request_queue.partition}, base, batch->bytes.bytes());
   else if (topic != nullptr)
     watch_.acknowledged({topic->id, request_queue.partition}, base, {batch->records, batch->count, who()});

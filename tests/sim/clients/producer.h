@@ -36,6 +36,8 @@ class Producer {
     bool is_queue = false;         // some jobs have a delay, and some of those are set aside
     bool has_hot_key = false;      // half of the jobs have one key, and most others one of twelve
     bool has_priorities = false;   // most jobs have a level
+    // Some batches have timestamps that are so much older.
+    std::int64_t backdates_ms = 0;
   };
   static constexpr std::size_t kQueueMax = 20;  // batches per lane; more are not made meanwhile
 

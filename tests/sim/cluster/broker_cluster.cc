@@ -47,6 +47,11 @@ std::optional<std::size_t> BrokerCluster::number_of(NodeId id) {
   return std::nullopt;
 }
 
+std::int64_t BrokerCluster::default_retention_ms(std::size_t i) const {
+  static const std::int64_t usual_ms = broker::BrokerOptions().topic_defaults.retention_ms;
+  return default_retention_ms_.at(i).value_or(usual_ms);
+}
+
 broker::BrokerOptions BrokerCluster::options_of(std::size_t i) const {
   broker::BrokerOptions options;
   options.node_id = id(i);
@@ -63,6 +68,7 @@ broker::BrokerOptions BrokerCluster::options_of(std::size_t i) const {
   if (options_.racks != 0) options.rack = rack(i % options_.racks);
   options.limits = options_.limits;
   options.tier = options_.tier;
+  options.topic_defaults.retention_ms = default_retention_ms(i);
   options.users = options_.users;
   options.acls = options_.acls;
   options.access = options_.access;

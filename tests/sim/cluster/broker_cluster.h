@@ -80,6 +80,11 @@ class BrokerCluster {
   std::uint64_t life(std::size_t i) const { return lives_.at(i); }  // counts the starts of node i
   broker::BrokerOptions options_of(std::size_t i) const;
   void accept_old_copies() { accept_old_copies_ = true; }  // from the next start on, as for the next one
+  // This is the flag --default-retention of the node's next start. Without a time, it has the usual one.
+  void set_default_retention_ms(std::size_t i, std::optional<std::int64_t> ms) {
+    default_retention_ms_.at(i) = ms;
+  }
+  std::int64_t default_retention_ms(std::size_t i) const;
   void is_founded() { is_founded_ = true; }  // seeds that have lost their data are filled by others
 
   // The node is switched on if need be. An error, a ProcessExit included, leaves it down.
@@ -121,6 +126,7 @@ class BrokerCluster {
   std::vector<std::unique_ptr<broker::Broker>> brokers_;  // null while not running
   std::vector<std::uint64_t> lives_;
   std::vector<std::int32_t> replacements_ = std::vector<std::int32_t>(options_.nodes);
+  std::vector<std::optional<std::int64_t>> default_retention_ms_{options_.nodes};
   std::uint64_t starts_ = 0;
   bool accept_old_copies_ = false;
   bool is_founded_ = false;

@@ -41,6 +41,12 @@ bool has_unreadable_file(env::Disk& disk, const std::string& folder) {
          });
 }
 
+// Only the bucket has the older records of a tiered partition.
+Offset local_start(const broker::PartitionHost& host) {
+  return host.partition().is_tiered() ? std::max(host.log_start(), host.replica()->first_offset())
+                                      : host.log_start();
+}
+
 std::string replay_coordinator(const FoundLog& log, const broker::CommandHost& host) {
   if (const auto* groups = dynamic_cast<const broker::CoordinatorHost*>(&host))
     return replay_groups(log, groups->groups());
@@ -164,10 +170,7 @@ void Observer::sample_queue(std::size_t i, const Queue& queue, bool are_clocks_r
     for (const Entry& entry : *entries)
       WholeLogs::committed(whole, entry, are_clocks_right ? std::optional(now_ms) : std::nullopt);
   }
-  // The expired records of held segments may go at any time, while the earliest offset stays.
-  const Offset kept =
-      watch_.expiry.first_live(queue.key, replica.first_offset(), start.next_offset, whole.log);
-  WholeLogs::seen(whole, i, replica.applied(), kept, start.next_offset);
+  WholeLogs::seen(whole, i, replica.applied(), replica.first_offset(), start.next_offset);
 }
 
 // A replica may have a snapshot of its state that is ahead of its log, after it lost what it had not synced:
@@ -220,7 +223,7 @@ void Observer::sample_logs() {
       broker::PartitionHost* host = may_observe(i) ? cluster_.host(i, group.id) : nullptr;
       if (host == nullptr || host->replica() == nullptr) continue;
       Offset& seen = log_seen_[{i, cluster_.life(i), group.id}];
-      seen = std::max(seen, host->log_start());
+      seen = std::max(seen, local_start(*host));
       std::string what = read(i, group, seen, host->partition().high_watermark(), nullptr);
       if (watch_.exemptions.grant(Exemption::kSampleOfDamagedLog, damage_expected_ && !what.empty()))
         continue;
@@ -232,7 +235,7 @@ std::string Observer::read_log(std::size_t i, const Partition& group, Log& log) 
   broker::PartitionHost* host = cluster_.host(i, group.id);
   if (host == nullptr || host->replica() == nullptr)
     return fmt::format("{} has no replica on n{}", group.name, i);
-  log.start = host->log_start();
+  log.start = local_start(*host);
   log.whole_from = std::max(log.start, host->replica()->log_start().next_offset);
   log.end = host->partition().high_watermark();
   Offset from = log.start;

@@ -257,6 +257,7 @@ Plan draw_plan(std::uint64_t seed) {
   draw_half_alive(plan);
   draw_healing(plan);
   draw_scrub(plan);
+  plan.changes_retention = Prng(seed ^ 0x72657461696eULL).chance(1, 3);
   plan.settle();
   return plan;
 }
@@ -310,6 +311,7 @@ std::string Plan::text() const {
       nodes, seeds, shards, topics.size(), partitions, producers + keyed_producers, consumers, admins,
       deleters, groups, members, transactors, share_groups, share_members, old_brokers);
   if (heal_after_ms != 0) out = fmt::format("healing after {} s, {}", heal_after_ms / 1000, out);
+  if (changes_retention) out = "changing retention, " + out;
   if (scatters) out = "scattered jobs, " + out;
   if (racks != 0) out = fmt::format("{} racks, {}", racks, out);
   for (std::size_t kind = 0; kind < kFaultKinds; ++kind)

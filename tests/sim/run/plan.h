@@ -112,6 +112,8 @@ struct Plan {
   std::optional<JobsPlan> jobs;
   bool has_queue = false;  // only with jobs: the share groups also read an ordered queue with delayed jobs
   bool scatters = false;   // after the faults, jobs wait all over a queue: see run_scatter.cc
+  // The run has the topics of a RetentionLoad.
+  bool changes_retention = false;
   std::size_t old_brokers = 0;     // that begin as an older release, and get the new one before the faults
   std::int64_t pause_us = 50'000;  // of producers
   std::int64_t safety_us = 60'000'000;

@@ -62,6 +62,7 @@ Run::Run(Plan plan, bool print_trace)
       sim_(plan_.seed),
       trace_(sim_.scheduler(), print_trace),
       watch_([this](const std::string& text) { trace_.note(text); }),
+      bucket_(sim_.scheduler(), plan_.seed),
       cluster_(sim_, {.nodes = plan_.nodes,
                       .seeds = plan_.seeds,
                       .shards = plan_.shards,
@@ -72,7 +73,10 @@ Run::Run(Plan plan, bool print_trace)
                       .erase_within_ms = plan_.seed % 3 == 0 ? 8'000 : 3'600'000,
                       .old_brokers = plan_.old_brokers,
                       .node = plan_.node,
-                      .replication = plan_.has(FaultKind::kDeath) ? 3 : 0}),
+                      .replication = plan_.has(FaultKind::kDeath) ? 3 : 0,
+                      .tier = {.store = plan_.changes_retention ? &bucket_ : nullptr,
+                               .cache_bytes = 1U << 20,
+                               .object_bytes = 16U << 10}}),
       observer_(sim_, cluster_, watch_),
       faults_(sim_, cluster_, plan_, watch_, client_hosts(plan_)) {
   for (const std::string& host : client_hosts(plan_)) client_nodes_.push_back(&sim_.add_node(host));
@@ -102,6 +106,7 @@ void Run::observe() {
   observer_.sample_metadata();
   observer_.sample_watermarks();
   sample_schedules();
+  sample_retention();
   if (plan_.share_groups > 0) {
     observer_.sample_applied();
     observer_.find_queues();
@@ -134,6 +139,7 @@ bool Run::execute() {
   if (plan_.has(FaultKind::kLasting) && plan_.nodes >= 3 && !serve_through_a_lasting_fault()) return false;
   if (!begin_schedules()) return false;
   begin_schemas();
+  if (!begin_retention()) return false;
   begin_clients();
   if (!set_heal_after(plan_.heal_after_ms)) return false;
   faults_.begin();
@@ -141,7 +147,8 @@ bool Run::execute() {
   faults_.heal();
   if (limited_) heal_limited_queue();
   if (plan_.has(FaultKind::kOldCopy) && !put_old_copy_back()) return false;
-  if (!settle() || !end_schedules() || !come_to_rest() || !audit()) return false;
+  if (!settle() || !end_schedules() || !end_retention() || !come_to_rest() || !audit()) return false;
+  if (!make_retention_mistakes()) return false;
   if (plan_.scatters && !scatter_waiting_jobs()) return false;
   if (plan_.has(FaultKind::kDiskStaysFull) && !fill_disks_and_work_them_off()) return false;
   return audit_health() && fall_and_rise() && audit_health_without_a_broker();
@@ -172,9 +179,10 @@ bool Run::set_up() {
 
 bool Run::submit(const metadata::CommandBody& command, const std::string& what) {
   std::optional<broker::SubmitResult> result;
-  cluster_.node(0).executor(0).post([&] {
-    cluster_.broker(0).shard(0).submit(command, 20 * kSecond,
-                                       [&](broker::SubmitResult done) { result = done; });
+  const std::size_t asked = cluster_.runs(0) ? 0 : 1;
+  cluster_.node(asked).executor(0).post([&] {
+    cluster_.broker(asked).shard(0).submit(command, 20 * kSecond,
+                                           [&](broker::SubmitResult done) { result = done; });
   });
   run_until([&] { return result.has_value(); }, kLivenessUs);
   if (result && *result && (*result)->error == metadata::Error::kNone) return true;

@@ -6,6 +6,7 @@
 //   safety      clients work, faults strike, onlookers check
 //   heal        every fault ends, clients finish what they began: within kLivenessUs everything must work
 //   audit       every replica's log is read and compared with all that was seen and acknowledged
+//   mistakes    in some runs a broker misses a deletion and leads, and then leads with a wrong clock or flag
 //   full disks  in some runs a backlog fills disks of a fixed size, and working it off must free them
 //   after that  every node loses power at once, and the audit is repeated
 #pragma once
@@ -31,6 +32,7 @@
 #include "sim/run/observer.h"
 #include "sim/run/plan.h"
 #include "sim/run/trace.h"
+#include "sim/sim_bucket.h"
 
 #include <array>
 #include <cstdint>
@@ -40,6 +42,7 @@
 
 namespace kontiki::sim {
 
+class RetentionLoad;
 class ScheduleLoad;
 class SchemaLoad;
 
@@ -122,6 +125,19 @@ class Run {
   void sample_schedules();
   bool end_schedules();
   void audit_schedules();
+  // run_retention.cc
+  bool begin_retention();
+  void begin_retained_writes();
+  void sample_retention();
+  bool write_retained(std::int64_t duration_us);
+  bool set_retention(std::optional<std::int64_t> retention_ms);
+  bool lead_and_read(std::size_t node);
+  bool delete_without(std::size_t away);
+  bool lead_with_a_mistake(std::size_t node);
+  bool end_retention();
+  bool make_retention_mistakes();
+  // The run is stuck unless the text becomes empty within twice kLivenessUs.
+  bool await(const char* checker, const std::function<std::string()>& what_is_due);
   // run_schemas.cc
   void begin_schemas();
   void audit_schemas();
@@ -187,12 +203,15 @@ class Run {
   Trace trace_;
   Watch watch_;
   std::vector<SimNode*> client_nodes_;
+  SimBucket bucket_;
   BrokerCluster cluster_;
   Observer observer_;
   Faults faults_;
   std::unique_ptr<LastingFault> lasting_;    // null in most runs
   std::shared_ptr<ScheduleLoad> schedules_;  // null in half of the runs
   std::shared_ptr<SchemaLoad> schemas_;      // only in half of the runs with schedules
+  // It is null in two thirds of the runs.
+  std::shared_ptr<RetentionLoad> retention_;
   std::vector<std::unique_ptr<Producer>> producers_;
   std::vector<std::unique_ptr<Consumer>> consumers_;
   std::vector<std::unique_ptr<Admin>> admins_;

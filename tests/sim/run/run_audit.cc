@@ -13,6 +13,12 @@ bool Run::audit(const Observer::Partition& group) {
     if (cluster_.coordinator(i, group.id) != nullptr) continue;  // holds no messages
     Observer::Log log;
     watch_.judge("log agreement", observer_.read_log(i, group, log));
+    if (watch_.retained.follows(group.key.topic)) {
+      if (const std::string what = watch_.retained.check_log(group.key, log.start, log.payloads);
+          !what.empty())
+        watch_.judge("retained records", fmt::format("on n{}: {}", i, what));
+      continue;
+    }
     if (watch_.compacts(group.key.topic)) {
       watch_.judge("newest by key", watch_.newest.check(group.key, log.payloads));
       if (log.start > Offset(0))
@@ -54,6 +60,7 @@ bool Run::audit() {
   for (const Observer::Partition& group : observer_.groups())
     if (!audit(group)) return false;
   watch_.judge("transactions", watch_.transactions.check());
+  watch_.judge("retained records", watch_.retained.check_fetched());
   audit_schedules();
   audit_schemas();
   if (plan_.moves) audit_moves();

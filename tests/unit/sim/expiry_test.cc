@@ -1,7 +1,8 @@
-// The checkers let only expired records be missing behind the earliest offset.
+// The checkers let only expired and finished jobs be missing behind the earliest offset.
 
 #include "sim/check/expiry.h"
 
+#include "partition/command.h"
 #include "sim/check/watch.h"
 
 #include <gmock/gmock.h>
@@ -18,10 +19,6 @@ class ExpiryTest : public testing::Test {
     for (std::int64_t i = 0; i < 5; ++i) {
       watch.sent(batch(i).records);
       watch.seen(key, batch(i), "n0");
-      Entry& entry = log.entries.emplace_back();
-      entry.header.base_offset = batch(i).base;
-      entry.header.offset_count = 2;
-      entry.header.max_timestamp = batch(i).max_timestamp;
     }
   }
   static BatchFacts batch(std::int64_t number) {
@@ -40,23 +37,30 @@ class ExpiryTest : public testing::Test {
                    {.asked = Offset(asked), .high_watermark = Offset(10), .batches = std::move(batches)});
     return watch.verdicts.clean();
   }
-  std::int64_t first_live(std::int64_t from, std::int64_t to) const {
-    return watch.expiry.first_live(key, Offset(from), Offset(to), log).value;
+  // A share group reads the topic, and has finished the records below this offset.
+  void finish(std::int64_t below) {
+    watch.whole_logs.follow(key.topic, {.name = "t", .groups = {"g"}});
+    const share::Change begin{"g", share::Change::Kind::kBegin, Offset(below), {}, {}};
+    Entry entry{.header = {}, .payload = partition::encode(begin)};
+    entry.header.index = Index(1);
+    entry.header.kind = EntryKind::kCommand;
+    entry.header.base_offset = Offset(10);
+    WholeLogs::committed(watch.whole_logs.partition(key), entry, std::nullopt);
   }
 
   PartitionKey key{Uuid(), 0};
   Watch watch{[](const std::string&) {}};
-  FoundLog log;
 };
 
 TEST_F(ExpiryTest, ATopicWithoutRetentionHasNoHoles) {
   watch.expiry.clock_shows(1'000'000, 1'000'000);
-  EXPECT_EQ(first_live(0, 10), 0);
+  finish(10);
   EXPECT_FALSE(accepts(0, {batch(1)}));
 }
 
 TEST_F(ExpiryTest, AConsumerPassesOnlyExpiredRecords) {
   expire(2);
+  finish(10);
   EXPECT_TRUE(accepts(1, {batch(2)}));
   EXPECT_TRUE(accepts(0, {batch(0), batch(2), batch(3)}));
   EXPECT_FALSE(accepts(5, {batch(3)}));
@@ -69,33 +73,35 @@ TEST_F(ExpiryTest, OnlyAnExpiredBatchLacksRecords) {
     return facts;
   };
   expire(2);
+  finish(10);
   EXPECT_TRUE(accepts(2, {cut(1)}));
   EXPECT_FALSE(accepts(4, {cut(2)}));
 }
 
-TEST_F(ExpiryTest, AMarkerStandsOnlyForExpiredRecords) {
-  const auto marker = [](std::int64_t offset) {
-    return BatchFacts{.base = Offset(offset), .count = 1, .is_control = true};
-  };
+TEST_F(ExpiryTest, NoMarkerStandsForExpiredRecords) {
   expire(2);
-  EXPECT_TRUE(accepts(1, {marker(3)}));
-  EXPECT_FALSE(accepts(1, {marker(4)}));
+  finish(10);
+  EXPECT_FALSE(accepts(1, {BatchFacts{.base = Offset(3), .count = 1, .is_control = true}}));
 }
 
-TEST_F(ExpiryTest, HeldSegmentsLoseRecordsUpToTheFirstLiveOne) {
+TEST_F(ExpiryTest, AnExpiredMessageLeavesNoHole) {
+  expire(2);
+  EXPECT_FALSE(accepts(0, {batch(0), batch(2)}));
+}
+
+TEST_F(ExpiryTest, AnExpiredJobLeavesAHoleOnlyIfItIsFinished) {
   expire(3);
-  EXPECT_EQ(first_live(1, 10), 6);
-  EXPECT_EQ(first_live(1, 4), 4);
-  EXPECT_EQ(first_live(7, 10), 7);
-  log.entries[1].header.max_timestamp = 900;
-  EXPECT_EQ(first_live(1, 10), 2);
+  finish(4);
+  EXPECT_TRUE(accepts(0, {batch(0), batch(2)}));
+  EXPECT_FALSE(accepts(0, {batch(0), batch(3)}));
 }
 
 TEST_F(ExpiryTest, AClockThatWasAheadStillCounts) {
   expire(1);
+  finish(10);
   watch.expiry.clock_shows(kRetentionMs + 300, kRetentionMs + 100);
   watch.expiry.clock_shows(0, kRetentionMs + 200);
-  EXPECT_EQ(first_live(0, 10), 8);
+  EXPECT_TRUE(accepts(0, {batch(4)}));
 }
 
 }  // namespace

@@ -160,6 +160,16 @@ TEST_F(QueueHistoryTest, RetentionKeepsTheRecordOfADeadLetter) {
   EXPECT_THAT(judge_letter("w"), HasSubstr("another value"));
 }
 
+TEST_F(QueueHistoryTest, AJobThatWasDeadBeforeAPurgeHasAWholeLetter) {
+  begin(false);
+  produce();
+  reject(0);
+  command(partition::DeleteRecords{Offset(1)});
+  EXPECT_THAT(judge_letter("v"), IsEmpty());
+  EXPECT_THAT(judge_letter(""), HasSubstr("another value"));
+  EXPECT_THAT(judge_letter(std::nullopt), HasSubstr("no dead letter"));
+}
+
 TEST_F(QueueHistoryTest, OnlyRetentionTakesASingleRecordFromItsMember) {
   begin(false);
   for (int i = 0; i < 3; ++i) produce();

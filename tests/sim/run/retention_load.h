@@ -1,0 +1,62 @@
+// RetentionLoad: a plain, a compacted and a tiered topic, whose retention and cleanup.policy an operator changes while the
+// faults strike. One consumer keeps up, and another reads them again and again. Owned by the Run.
+#pragma once
+
+#include "sim/check/watch.h"
+#include "sim/clients/consumer.h"
+#include "sim/cluster/broker_cluster.h"
+#include "sim/run/plan.h"
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+namespace kontiki::sim {
+
+class RetentionLoad {
+ public:
+  static constexpr const char* kPlain = "lowered";
+  static constexpr const char* kCompacted = "mixed";
+  static constexpr const char* kTiered = "tiered";
+  static constexpr std::array<const char*, 3> kTopics{kPlain, kCompacted, kTiered};
+  static constexpr std::int64_t kShortRetentionMs = 2'000;
+
+  // The topics exist.
+  RetentionLoad(Simulation& sim, BrokerCluster& cluster, const Plan& plan, Watch& watch, SimNode& host,
+                const std::vector<env::Address>& bootstrap, std::uint64_t seed);
+
+  Prng& prng() { return prng_; }
+  void operate_until(std::int64_t end_us);
+  // Tells the checker what has expired at each broker, and where the leaders' logs start.
+  void sample();
+  void read_again() { rereader_.rewind(); }
+  // Names a topic that the second consumer has not read to its end.
+  std::string what_is_unread();
+  // Returns the leader's host, or null.
+  broker::PartitionHost* leader_of(const std::string& topic);
+
+ private:
+  // The retention of each topic, as one shard has it. A restart may take the shard back, but not this view.
+  struct View {
+    Index applied;
+    std::map<std::string, std::int64_t> retention_ms;
+  };
+
+  void operate();
+  void sample(std::size_t node, std::size_t shard);
+
+  Simulation& sim_;
+  BrokerCluster& cluster_;
+  const Plan& plan_;
+  Watch& watch_;
+  Prng prng_;
+  Consumer follower_;
+  Consumer rereader_;
+  std::map<std::string, Uuid> ids_;
+  std::map<std::pair<std::size_t, std::size_t>, View> views_;
+};
+
+}  // namespace kontiki::sim
