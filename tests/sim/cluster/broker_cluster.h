@@ -126,7 +126,7 @@ class BrokerCluster {
   std::vector<std::unique_ptr<broker::Broker>> brokers_;  // null while not running
   std::vector<std::uint64_t> lives_;
   std::vector<std::int32_t> replacements_ = std::vector<std::int32_t>(options_.nodes);
-  std::vector<std::optional<std::int64_t>> default_retention_ms_{options_.nodes};
+  std::vector<std::optional<std::int64_t>> default_retention_ms_ = decltype(default_retention_ms_)(size());
   std::uint64_t starts_ = 0;
   bool accept_old_copies_ = false;
   bool is_founded_ = false;
