@@ -6,6 +6,7 @@
 #include "broker/cluster/confirmations.h"
 #include "broker/cluster/controller.h"
 #include "broker/cluster/entry_copies_call.h"
+#include "broker/cluster/expiry_calls.h"
 #include "broker/cluster/folder_age.h"
 #include "broker/cluster/follower_calls.h"
 #include "broker/cluster/health/backlog.h"
@@ -64,6 +65,8 @@ void answer_peer_call(ShardContext& at, const Slice& request, PeerReply reply) {
       &answer_if_it_is<FollowerOfferCall>,
       &answer_if_it_is<SendCommitsCall>,
       &answer_if_it_is<CompactedCall>,
+      &answer_if_it_is<ExpiryLimitsCall>,
+      &answer_if_it_is<ExpireCall>,
       &answer_if_it_is<BacklogsCall>,
       &answer_if_it_is<ReportCall>,
       &answer_if_it_is<ShareOffsetsCall>,

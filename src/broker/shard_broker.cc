@@ -7,6 +7,7 @@
 #include "broker/cluster/compacted_call.h"
 #include "broker/cluster/controller.h"
 #include "broker/cluster/entry_copies_call.h"
+#include "broker/cluster/expiry_calls.h"
 #include "broker/cluster/links/link_watch.h"
 #include "broker/cluster/orphaned_transactions.h"
 #include "broker/cluster/participants.h"
@@ -84,6 +85,12 @@ void ShardBroker::ask_participants(const ParticipantQuestion& question, const st
 void ShardBroker::ask_compacted(const multiraft::Replica& replica,
                                 std::move_only_function<void(Offset)> done) {
   ask_replicas_compacted(*this, replica, std::move(done));
+}
+
+void ShardBroker::ask_to_expire(PartitionHost& host) {
+  expire_by_majority(host, [](PartitionHost& same, const multiraft::ExpiryLimits& limits) {
+    return same.replica()->expired_within(limits);
+  });
 }
 
 void ShardBroker::wake_fetches(std::size_t number, std::vector<std::uint64_t> fetches) {

@@ -95,6 +95,7 @@ class ShardBroker final : public ShardContext {
   void notify(std::shared_ptr<ParticipantNotice> notice) override;
   void ask_participants(const ParticipantQuestion& question, const std::function<void()>& found) override;
   void ask_compacted(const multiraft::Replica& replica, std::move_only_function<void(Offset)> done) override;
+  void ask_to_expire(PartitionHost& host) override;
   Result<void, std::string> create_target_topic(const std::string& name, bool is_for_results) override;
   void list_clients(std::vector<ConnectedClient>& into) override { connections_.list(into); }
   void enqueue(env::Task task) override { connections_.request_queue().enter(std::move(task)); }

@@ -189,9 +189,31 @@ bool LogUpkeep::retain(Replica& replica, bool may_save) {
   const Index covered = replica.state.is_snapshot_found ? Index(0) : replica.state.snapshot_applied;
   const LogStart start = shard_.store->retain(replica.id(), retention, retention_now_ms_, covered);
   if (start.index > replica.core().start_index()) start_moved(replica);
+  if (retention.agreed_below) {
+    const storage::Expired expired = expired_by(replica, retention);
+    if (expired.start > retention.below || expired.held_below > *retention.agreed_below)
+      replica.state.machine.awaits_expiry();
+  }
   replica.state.has_overdue = shard_.store->has_overdue(replica.id(), retention, retention_now_ms_);
   const bool saves = !replica.state.is_snapshot_found && wants_more(covered) && save_snapshot(replica);
   return saves || syncs;
+}
+
+// A log may have been cut before the replicas shared their start. That alone moves no other replica's start.
+storage::Expired LogUpkeep::expired_by(const Replica& replica, const storage::Retention& retention) const {
+  std::optional<storage::HoldRule> rule = replica.has_held() ? hold_rule(replica) : std::nullopt;
+  if (!rule) rule = {.holding = {}, .wall_ms = retention_now_ms_};
+  rule->retention = retention;
+  storage::Expired expired = shard_.store->expired(replica.id(), *rule);
+  for (Offset* end : {&expired.start, &expired.held_below})
+    if (*end > Offset(0) && *end <= replica.first_offset()) *end = Offset(0);
+  return expired;
+}
+
+storage::Expired LogUpkeep::expired_within(const Replica& replica, const ExpiryLimits& limits) const {
+  const storage::Retention retention = retention_of(replica);
+  if (replica.state.damaged || !retention.agreed_below) return {};
+  return expired_by(replica, limits.narrow(retention, retention_now_ms_));
 }
 
 bool LogUpkeep::would_free_more(const Replica& replica, Offset keep_from, Offset finished_below) const {

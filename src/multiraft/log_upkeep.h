@@ -35,6 +35,8 @@ class LogUpkeep {
   bool save_anew(Replica& replica, const storage::Error& error);
   // See Replica::would_free_more().
   bool would_free_more(const Replica& replica, Offset keep_from, Offset finished_below) const;
+  // See Replica::expired_within().
+  storage::Expired expired_within(const Replica& replica, const ExpiryLimits& limits) const;
   // See Replica::held_only_below() and awaits_cleaning().
   Offset held_only_below(const Replica& replica) const;
   bool awaits_cleaning(const Replica& replica) const;
@@ -46,6 +48,7 @@ class LogUpkeep {
   void renew_old_snapshots();
   bool is_snapshot_due(const Replica& replica) const;
   bool retain(Replica& replica, bool may_save = true);
+  storage::Expired expired_by(const Replica& replica, const storage::Retention& retention) const;
   storage::CompactionReach reach_of(const CompactionRule& rule) const;
   bool compact(Replica& replica, bool may_complete);
   // log_upkeep_held.cc

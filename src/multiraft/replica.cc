@@ -203,6 +203,10 @@ bool Replica::is_short_of_room() const {
   return shard_.rooms.is_any_short(*this);
 }
 
+storage::Expired Replica::expired_within(const ExpiryLimits& limits) const {
+  return shard_.upkeep.expired_within(*this, limits);
+}
+
 Offset Replica::held_only_below() const {
   return shard_.upkeep.held_only_below(*this);
 }

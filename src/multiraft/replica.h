@@ -6,6 +6,7 @@
 #include "base/result.h"
 #include "model/entry.h"
 #include "multiraft/disk_room.h"
+#include "multiraft/expiry_limits.h"
 #include "multiraft/replica_state.h"
 #include "multiraft/state_machine.h"
 #include "raft/core.h"
@@ -89,6 +90,8 @@ class Replica {
   // Whether retention or compaction would take more if the state machine needed only the records from `keep_from`
   // on, and had finished those below `finished_below`.
   bool would_free_more(Offset keep_from, Offset finished_below) const;
+  // Returns what this replica's retention would take within the limits of a majority.
+  storage::Expired expired_within(const ExpiryLimits& limits) const;
   // The records below leave the disk once the machine does not need them. 0 if the log has no held segments.
   Offset held_only_below() const;
   // The disk is down to its reserve, and this log's commands are about to be freed. Commands that can wait should,

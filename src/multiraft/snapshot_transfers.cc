@@ -51,7 +51,8 @@ enum class StateFit : std::uint8_t {
 
 StateFit fit_of(const storage::Store& store, const Replica& replica, const SnapshotTransfer& offer) {
   // A fetch ends with an offer whose state is restored already.
-  if (!offer.has_held || offer.state.empty()) return StateFit::kFits;
+  if (offer.state.empty() || (!offer.has_held && offer.applied > replica.state.applied))
+    return StateFit::kFits;
   const auto holding = replica.state.machine.holding();
   const auto* filter = holding ? dynamic_cast<const ForgetfulFilter*>(holding->filter.get()) : nullptr;
   if (filter == nullptr) return StateFit::kFits;
@@ -59,12 +60,20 @@ StateFit fit_of(const storage::Store& store, const Replica& replica, const Snaps
   const std::optional<Offset> offered = filter->forgotten_in(offer.state);
   if (!offered) return StateFit::kUnreadable;
   const LogId id = replica.id();
-  const bool has_entries = store.last(id) > Index(0) || store.fetched_to(id) > Index(0);
+  // An offer without held entries replaces all of them.
+  const bool has_entries = offer.has_held && (store.last(id) > Index(0) || store.fetched_to(id) > Index(0));
   if (offer.applied > replica.state.applied)
     return has_entries && *offered > std::max(own, store.clean_below(id)) ? StateFit::kOwnEntriesGo
                                                                           : StateFit::kFits;
   if (own <= *offered) return StateFit::kFits;
   return has_entries ? StateFit::kOwnEntriesGo : StateFit::kOwnStateGoes;
+}
+
+// A deletion of a key goes when all members have compacted their logs beyond it. The files of an old copy, or of an earlier
+// membership, were not among those logs. So they may have a value whose deletion the leader cannot send any more.
+bool may_have_deleted_keys(const ShardParts& shard, const Replica& replica, const SnapshotTransfer& offer) {
+  return offer.has_held && !offer.state.empty() && (shard.accepts_old_copy || !replica.core().is_itself()) &&
+         replica.state.machine.compaction_rule() && replica.next_offset() > Offset(0);
 }
 
 }  // namespace
@@ -191,6 +200,11 @@ void SnapshotTransfers::install(Replica& replica, const SnapshotTransfer& snapsh
   const bool newer = snapshot.applied > replica.state.applied;
   // What cannot be read must not take the place of what can.
   if (newer && !replica.state.machine.can_restore(snapshot.state)) return answer(snapshot, false);
+  // If the others need this replica for a majority, it catches up with its own files first.
+  if (may_have_deleted_keys(shard_, replica, snapshot))
+    shard_.repairs.refill_soon(replica, {storage::ErrorCode::kDamaged,
+                                         "its files are too old, and may have keys that were deleted"});
+  if (replica.state.damaged) return answer(snapshot, false);
   replica.state.snapshot_under_way = true;
   const StateFit fit = fit_of(*shard_.store, replica, snapshot);
   if (fit == StateFit::kOwnEntriesGo)

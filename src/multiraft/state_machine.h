@@ -53,6 +53,12 @@ class StateMachine {
   virtual Offset deleted_below() const { return Offset(0); }
   // Sets which records that state still needs, and which it has finished.
   virtual void adjust(storage::Retention& /*retention*/) const {}
+  // The replicas share their start, and this one's retention would take more than they have agreed on. The call comes in each
+  // round of the upkeep while that is so.
+  virtual void awaits_expiry() {}
+  // The log was discarded, and comes anew from another replica. The result is true if the state could not judge that
+  // replica's entries, and is now the state before the first entry.
+  virtual bool log_discarded() { return false; }
   // None: the log's start never passes an entry that the state needs, and the log has no held segments.
   virtual std::optional<storage::Holding> holding() const { return std::nullopt; }
   // None: never. Above the log's start, payloads may only change in what the state does not depend on.

@@ -27,6 +27,7 @@ using Kinds = CommandKinds<Command,                                    //
                            KindRow<9, CancelRecords>,                  //
                            KindRow<10, KeepJobsInPlace>,               //
                            KindRow<11, CancelJobs>,                    //
+                           KindRow<12, ExpireRecords>,                 //
                            KindRow<20, UniqueJobs>,                    //
                            KindRow<kMoreUniqueJobs, UniqueJobs>,       //
                            KindRow<22, IdPage>,                        //
@@ -76,6 +77,7 @@ bool read_batch_command(ByteReader& in, Value& command) {
 
 struct CommandFields {
   void fields(auto& io, Is<DeleteRecords> auto& self) const { io(self.offset); }
+  void fields(auto& io, Is<ExpireRecords> auto& self) const { io(self.offset, self.keeps_unfinished); }
   void fields(auto& io, Is<AddObject> auto& self) const { io(self.row); }
   void fields(auto& io, Is<ReplaceObjects> auto& self) const { io(self.end, self.rows); }
   void fields(auto&, Is<ExpireProducers> auto&) const {}

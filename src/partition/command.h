@@ -27,10 +27,19 @@
 namespace kontiki::partition {
 
 // Raises the log start to `offset`, but not past the high watermark; never lowers it. For the DeleteRecords
-// API and for retention alike.
+// API, and below level 12 for the retention of a tiered topic.
 struct DeleteRecords {
   Offset offset;
   friend bool operator==(const DeleteRecords&, const DeleteRecords&) = default;
+};
+
+// Retention raises the log start to `offset`, but not past a record that has yet to be moved. The unique ids of the records
+// stay. It needs level 12.
+struct ExpireRecords {
+  Offset offset;
+  // The start also passes no record that a share group has not finished.
+  bool keeps_unfinished = false;
+  friend bool operator==(const ExpireRecords&, const ExpireRecords&) = default;
 };
 
 // One expiry round of producers; see Partition::due_command.
@@ -56,7 +65,7 @@ using Command =
     std::variant<DeleteRecords, ExpireProducers, BeginTransaction, share::Change, ScheduleRecords, MovePlan,
                  EndMove, CancelRecords, UniqueJobs, KeepJobsInPlace, CancelJobs, FollowSource, PromoteCopy,
                  ForgetSchedules, share::NoteJobs, NoteGaps, IdPage, SkipTime, share::AdoptNotes, JoinBatches,
-                 BatchPage, ForgetBatches, AddObject, ReplaceObjects>;
+                 BatchPage, ForgetBatches, AddObject, ReplaceObjects, ExpireRecords>;
 
 Slice encode(const Command& command);
 std::optional<Command> decode(Bytes bytes);

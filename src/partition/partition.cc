@@ -290,6 +290,8 @@ void Partition::apply_command(const Entry& entry, RecentEnds* ends, TryLog* trie
   if (tries != nullptr) tries->note(*command, *share_groups_, *job_notes_);
   if (const auto* remove = std::get_if<DeleteRecords>(&*command)) {
     delete_below(remove->offset);
+  } else if (const auto* expired = std::get_if<ExpireRecords>(&*command)) {
+    expire(*expired);
   } else if (const auto* object = std::get_if<AddObject>(&*command)) {
     rare_.edit().tier.apply(*object, entry.header.term, log_start_, high_watermark_);
   } else if (const auto* objects = std::get_if<ReplaceObjects>(&*command)) {
@@ -352,17 +354,6 @@ void Partition::apply_command(const Entry& entry, RecentEnds* ends, TryLog* trie
   } else if (!apply_to_batches(*command)) {
     producers_.expire();
   }
-}
-
-void Partition::delete_below(Offset offset) {
-  log_start_ = std::max(log_start_, std::min(offset, high_watermark_));
-  epochs_.cut(log_start_);
-  if (Rare* rare = rare_.find()) rare->tier.delete_below(log_start_);
-  if (Moves* moves = moves_.find()) moves->delete_below(log_start_);
-  // A copy follows the retention of its source this way, and ids outlast that.
-  if (Uniqueness* unique = uniqueness_.find(); unique != nullptr && log_start_ > copy().source_start())
-    unique->delete_below(log_start_);
-  forget_fates(log_start_, limits::kFatesBytesKept);
 }
 
 void Partition::log_start_moved(const LogStart& start) {

@@ -166,8 +166,14 @@ class Partition {
   // Of the records that can be read here: deleted ones and those that local retention removed lie below.
   // The records in the bucket count.
   Offset log_start_offset() const;
-  Offset deleted_below() const { return log_start_; }  // by DeleteRecords, on every replica
-  Offset log_end_offset() const;                       // high watermark plus what is pending
+  Offset deleted_below() const { return log_start_; }  // by DeleteRecords or ExpireRecords, on every replica
+  // The unfinished records from here to deleted_below() have expired. In a restored snapshot all count as trimmed.
+  Offset trimmed_below() const { return rare_->expired.to == log_start_ ? rare_->expired.from : log_start_; }
+  // No record below this offset waits for its delay, or for the move of its dead letter or its result.
+  Offset to_be_moved_from() const;
+  // Each share group that has begun has finished the records below this offset.
+  Offset unfinished_from() const;
+  Offset log_end_offset() const;  // high watermark plus what is pending
   // Everything below is decided: it belongs to no open transaction. Between the log's start and the high
   // watermark.
   Offset last_stable_offset() const;
@@ -234,6 +240,13 @@ class Partition {
     friend bool operator==(const Batches& a, const Batches& b) { return a.applied == b.applied; }
   };
 
+  // The newest run of expired records among which some were unfinished. It is the replica's own, so it is not compared.
+  struct ExpiredJobs {
+    Offset from{0};
+    Offset to{0};
+    friend bool operator==(const ExpiredJobs&, const ExpiredJobs&) { return true; }
+  };
+
   // Few partitions have any of these, so they share a pointer.
   struct Rare {
     CopyState copy;
@@ -241,6 +254,7 @@ class Partition {
     share::SpentKeys spent_keys;
     Lazy<Batches> batches;
     Tier tier;
+    ExpiredJobs expired;
     friend bool operator==(const Rare&, const Rare&) = default;
   };
 
@@ -267,7 +281,11 @@ class Partition {
   void follow_in_batches(const share::Change& change, bool has_ended_elsewhere = false);
   void follow_in_batches(const Entry& entry);
 
+  // partition_start.cc
+  void move_start(Offset offset);
+  void expire(const ExpireRecords& command);
   void delete_below(Offset offset);
+
   void follow_source_start();
   void apply_promotion(const PromoteCopy& command);
   void pop_pending(const EntryHeader& header);

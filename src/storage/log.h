@@ -89,6 +89,9 @@ struct HeldMeasure {
   std::int64_t aborts_stay_until_ms = std::numeric_limits<std::int64_t>::min();
   // At this time the file had no record that retention wanted gone.
   std::optional<std::int64_t> erased_ms = {};
+  // The file begins with expired records, which end at this offset. The newest of them has this time.
+  Offset expired_to{0};
+  std::int64_t expired_newest_ms = -1;
 };
 
 // What the last whole compaction has found in the held segments. The times are of the wall clock.

@@ -160,6 +160,8 @@ class Store {
   Index droppable(LogId log_id, const Retention& retention, std::int64_t wall_ms) const;
   // True if retain() with a larger `up_to` would drop more: time for a newer snapshot.
   bool retention_due(LogId log_id, const Retention& retention, std::int64_t wall_ms, Index up_to) const;
+  // Returns what the rule would take from the front of the whole log, whatever Retention::agreed_below says.
+  Expired expired(LogId log_id, const HoldRule& rule) const;
   // The first record above the log's start should be gone by now, unless the state needs it.
   bool has_overdue(LogId log_id, const Retention& retention, std::int64_t wall_ms);
   // A segment is complete when it is full, or by complete_segment(), which moves what is committed to it, and

@@ -106,6 +106,10 @@ struct StoreParts {
   Index droppable(const Log& log, const Retention& retention, std::int64_t wall_ms, Index up_to) const;
   Index droppable_as_counted(const Log& log, const Retention& retention, std::int64_t wall_ms,
                              Index up_to) const;
+  // As droppable(), but a shared start is not passed.
+  Index droppable_now(const Log& log, const Retention& retention, std::int64_t wall_ms, Index up_to) const;
+  // As expired_below(), but only for held segments. It also passes the first records of a file, if these were measured.
+  Offset expired_in_held(const Log& log, const HoldRule& rule) const;
   Offset expired_below(const Log& log, const Retention& retention, std::int64_t wall_ms) const;
   std::size_t segment_bytes_of(const Log& log) const {
     return log.segment_bytes != 0 ? log.segment_bytes : options.segment_bytes;
@@ -127,6 +131,7 @@ struct StoreParts {
   // store_hold.cc
   Index wasteful_end(Log& log, const HoldRule& rule, Index up_to);
   void find_overdue(Log& log, const Retention& unneeded, HeldOutlook& outlook);
+  void await_agreement(Log& log, const HoldRule& rule, HeldOutlook& outlook) const;
   void prepare_holding(Log& log, const HoldRule& rule);
   void hold(Log& log, Index up_to);
   std::unique_ptr<SegmentWriter> new_held_writer(LogId log_id);

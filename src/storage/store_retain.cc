@@ -2,6 +2,7 @@
 // alone has. The new start is staged like everything else, and the files are removed after the flush that
 // makes it durable: a crash in between leaves files that recovery removes.
 #include "storage/codec.h"
+#include "storage/held/held_plan.h"
 #include "storage/store_parts.h"
 
 #include <algorithm>
@@ -58,6 +59,21 @@ Index surplus_in(const Log& log, Index last, const Retention& retention, std::si
   return end;
 }
 
+// The last entry, up to `last`, that stands below the shared start. None (0) if those are less than half of the tail.
+Index deleted_in(const Log& log, Index last, const Retention& retention) {
+  if (!retention.agreed_below || retention.below <= log.segments_end().next_offset) return Index(0);
+  const Index end = log.tail.last_below(last, retention.below);
+  if (end < log.tail.first()) return Index(0);
+  const std::int64_t deleted = log.tail.at(end).entry.header.next_offset() - log.segments_end().next_offset;
+  return deleted > 0 && 2 * deleted >= log.next_offset() - log.segments_end().next_offset ? end : Index(0);
+}
+
+// Requires that the entry ends a segment, or stands in the tail.
+Offset offset_behind(const Log& log, Index entry) {
+  if (log.tail.has(entry)) return log.tail.at(entry).entry.header.next_offset();
+  return std::ranges::lower_bound(log.segments, entry, {}, &Segment::last)->next_offset;
+}
+
 }  // namespace
 
 // The last entry that may go; the one before the log if there is none.
@@ -70,6 +86,15 @@ Index StoreParts::droppable(const Log& log, const Retention& retention, std::int
   whole.counted = Counted::kAll;
   whole.keep_from = std::min(retention.keep_from, retention.finished_below);
   return std::max(end, droppable_as_counted(log, whole, wall_ms, up_to));
+}
+
+// Commands at the log's start take no offset, so they need no agreement.
+Index StoreParts::droppable_now(const Log& log, const Retention& retention, std::int64_t wall_ms,
+                                Index up_to) const {
+  if (!retention.agreed_below) return droppable(log, retention, wall_ms, up_to);
+  Retention agreed = retention;
+  agreed.keep_from = std::max(retention.below, std::min(retention.keep_from, log.start.next_offset));
+  return droppable(log, agreed, wall_ms, up_to);
 }
 
 Index StoreParts::droppable_as_counted(const Log& log, const Retention& retention, std::int64_t wall_ms,
@@ -101,8 +126,8 @@ Index StoreParts::droppable_as_counted(const Log& log, const Retention& retentio
   const std::size_t surplus_min =
       std::min(segment_bytes_of(log), hurries(log) ? kHurriedSurplusBytes : SIZE_MAX);
   const Index in_tail =
-      std::max(expired_in(log.tail, last, retention, wall_ms, is_tail_overdue(log, retention, wall_ms)),
-               surplus_in(log, last, retention, surplus_min));
+      std::max({expired_in(log.tail, last, retention, wall_ms, is_tail_overdue(log, retention, wall_ms)),
+                surplus_in(log, last, retention, surplus_min), deleted_in(log, last, retention)});
   return in_tail <= up_to ? std::max(end, in_tail) : end;
 }
 
@@ -126,6 +151,46 @@ Offset StoreParts::expired_below(const Log& log, const Retention& retention, std
   for (const Segment& segment : log.segments)
     if (!passes(segment)) break;
   return below;
+}
+
+Offset StoreParts::expired_in_held(const Log& log, const HoldRule& rule) const {
+  const Retention unneeded = without_needs(rule, is_nearly_full);
+  const Offset below = expired_below(log, unneeded, rule.wall_ms);
+  // The log's own entries stand in the gap before the fetched files.
+  if (log.is_fetching()) return below;
+  const auto live = std::ranges::upper_bound(log.held->segments, below, {}, &Segment::next_offset);
+  const bool has_live = live != log.held->segments.end();
+  const auto known = has_live ? log.held->measures.find(live->first()) : log.held->measures.end();
+  if (known != log.held->measures.end() &&
+      unneeded.has_expired(known->second.expired_newest_ms, known->second.expired_to, rule.wall_ms))
+    return known->second.expired_to;
+  // A gap between two files has expired, unless compaction has made it.
+  const Offset gap_end = has_live ? live->prev.next_offset : log.start.next_offset;
+  return std::min(rule.compaction ? below : std::max(below, gap_end), log.start.next_offset);
+}
+
+Expired Store::expired(LogId log_id, const HoldRule& rule) const {
+  const Log& log = parts_->find(log_id);
+  const Retention& retention = rule.retention;
+  Expired expired;
+  if (log.damage || log.cleaning) return expired;
+  bool has_live_held = false;
+  if (!log.held->segments.empty()) {
+    const Offset below = parts_->expired_in_held(log, rule);
+    // Only finished jobs go before an earlier record.
+    if (!rule.compaction)
+      expired.held_below = rule.holding.takes_more ? below : std::min(below, retention.finished_below);
+    if (!log.is_fetching()) expired.start = std::min(below, retention.keep_from);
+    // Records without a timestamp expire with the next one that has one.
+    has_live_held = std::ranges::any_of(log.held->segments, [&](const Segment& segment) {
+      return segment.next_offset > below && segment.max_timestamp >= 0;
+    });
+  }
+  if (has_live_held || log.is_fetching()) return expired;
+  const Index end = parts_->droppable(log, retention, rule.wall_ms, log.last());
+  if (end > log.start.index && offset_behind(log, end) > log.start.next_offset)
+    expired.start = offset_behind(log, end);
+  return expired;
 }
 
 // A consumer that keeps up must also get records that are old when they come, such as events of long ago.
@@ -160,8 +225,8 @@ Index Store::droppable(LogId log_id, const Retention& retention, std::int64_t wa
 bool Store::retention_due(LogId log_id, const Retention& retention, std::int64_t wall_ms, Index up_to) const {
   const Log& log = parts_->find(log_id);
   if (log.damage || log.is_fetching()) return false;
-  return parts_->droppable(log, retention, wall_ms, log.last()) >
-         parts_->droppable(log, retention, wall_ms, up_to);
+  return parts_->droppable_now(log, retention, wall_ms, log.last()) >
+         parts_->droppable_now(log, retention, wall_ms, up_to);
 }
 
 LogStart Store::retain(LogId log_id, const Retention& retention, std::int64_t wall_ms, Index up_to) {
@@ -170,7 +235,7 @@ LogStart Store::retain(LogId log_id, const Retention& retention, std::int64_t wa
   parts_->let_rest(log);
   parts_->limit_segment_span(log, retention, wall_ms);
   if (log.is_open() && is_expired(log.segments.back(), retention, wall_ms)) parts_->seal_durable(log);
-  const Index end = parts_->droppable(log, retention, wall_ms, up_to);
+  const Index end = parts_->droppable_now(log, retention, wall_ms, up_to);
   if (end == log.start.index) return log.start;
   LogStart start;
   std::vector<Index> firsts;

@@ -116,6 +116,9 @@ struct Retention {            // of a log; < 0 = unlimited
   Offset below{0};            // records below were deleted: their segments go whatever their age and size
   // Records from here on stay, whatever their age and size.
   Offset keep_from{std::numeric_limits<std::int64_t>::max()};
+  // It is set if the replicas share their start. The log then loses its front only up to `below`, and its held segments
+  // lose expired records only below this offset. The limits just tell what else should go: see Store::expired().
+  std::optional<Offset> agreed_below = {};
   Offset finished_below{0};       // records below also expire
   std::int64_t finished_ms = -1;  // at this age
   // Towards `bytes`. While the disk is nearly full, commands count in any case, against finished records only.
@@ -129,6 +132,9 @@ struct Retention {            // of a log; < 0 = unlimited
       return ms >= 0 && timestamp >= 0 && wall_ms - timestamp > ms;
     };
     return end <= keep_from && (is_older(time_ms) || (end <= finished_below && is_older(finished_ms)));
+  }
+  Offset agreed_or_all() const {
+    return agreed_below.value_or(Offset(std::numeric_limits<std::int64_t>::max()));
   }
   bool wants_anything() const { return bytes >= 0 || time_ms >= 0 || finished_ms >= 0 || below > Offset(0); }
 };

@@ -60,6 +60,9 @@ enum class PeerCall : std::uint8_t {  // never renumber
   kCompacted = 70,
   kKnownTokens = 71,
   kUnknownProducers = 75,
+  // Since level 12.
+  kExpiryLimits = 80,
+  kExpire = 81,
 };
 
 enum class CallStatus : std::uint8_t {

@@ -21,11 +21,12 @@ class JobRecordFilter final : public multiraft::ForgetfulFilter {
  public:
   using Rules = std::function<partition::NeededOffsets::Rules()>;
   JobRecordFilter(const partition::Partition& partition, Rules rules, std::size_t unpacked_bytes_max,
-                  bool is_compacted = false)
+                  bool is_compacted = false, bool keeps_start = false)
       : partition_(partition),
         rules_(std::move(rules)),
         unpacked_bytes_max_(unpacked_bytes_max),
-        is_compacted_(is_compacted) {}
+        is_compacted_(is_compacted),
+        keeps_start_(keeps_start) {}
 
   Needed needed_in(const storage::EntrySpan& span) const override;
   Left sift(const Entry& entry, bool has_expired) const override;
@@ -33,12 +34,15 @@ class JobRecordFilter final : public multiraft::ForgetfulFilter {
   std::optional<Offset> forgotten_in(const Slice& snapshot) const override;
 
  private:
+  Left left_of(const Entry& entry, bool has_expired) const;
   Left needed_records(const Entry& entry, const RecordBatchView& batch) const;
 
   const partition::Partition& partition_;
   const Rules rules_;
   const std::size_t unpacked_bytes_max_;
   const bool is_compacted_;
+  // The replicas share their start, so no rewrite may raise the log's first offset above it.
+  const bool keeps_start_;
 };
 
 }  // namespace kontiki::broker

@@ -22,7 +22,9 @@ void PartitionHost::delete_records(Offset offset, std::int64_t deadline_us, Dele
   if (offset == kAllRecords) offset = high_watermark;
   if (offset < Offset(0) || offset > high_watermark)
     return done(kafka::ErrorCode::kOffsetOutOfRange, kNoOffset);
-  if (offset <= partition_.deleted_below()) return done(kafka::ErrorCode::kNone, log_start());
+  // A purge also frees the ids of the jobs that have expired.
+  const bool frees_ids = offset == high_watermark && !partition_.uniqueness().is_empty();
+  if (offset <= partition_.deleted_below() && !frees_ids) return done(kafka::ErrorCode::kNone, log_start());
   propose(partition::DeleteRecords{offset}, deadline_us,
           [this, done = std::move(done)](kafka::ErrorCode error) mutable {
             done(error, error == kafka::ErrorCode::kNone ? log_start() : kNoOffset);
@@ -63,8 +65,10 @@ void PartitionHost::tell(const TransactionEvent& event, ToldDone done) {
   (void)propose(build_end_marker(event, now_ms), partition_.admit_end(now_ms), produced);  // there is room
 }
 
-bool PartitionHost::propose(const partition::Command& command, std::int64_t deadline_us, CommandDone done) {
-  const multiraft::Proposal proposal{.kind = EntryKind::kCommand, .payload = partition::encode(command)};
+bool PartitionHost::propose(const partition::Command& command, std::int64_t deadline_us, CommandDone done,
+                            multiraft::Urgency urgency) {
+  const multiraft::Proposal proposal{
+      .kind = EntryKind::kCommand, .payload = partition::encode(command), .urgency = urgency};
   const Term term = replica_->term();
   const auto index = replica_->propose({&proposal, 1});
   if (!index) {

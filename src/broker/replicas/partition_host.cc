@@ -6,6 +6,7 @@
 #include "broker/replicas/tier_events.h"
 #include "broker/replicas/usable_state.h"
 #include "broker/shard/shard_context.h"
+#include "partition/forgotten_aborts.h"
 
 #include <algorithm>
 
@@ -192,6 +193,18 @@ void PartitionHost::log_start_moved(const LogStart& start) {
   partition_.log_start_moved(start);
   shard_.queue_events().log_start_moved(*this);
   wake();
+}
+
+void PartitionHost::awaits_expiry() {
+  shard_.ask_to_expire(*this);
+}
+
+// The other replica may be less compacted, and have the aborted records that this state has forgotten.
+bool PartitionHost::log_discarded() {
+  if (partition::aborts_forgotten_below(partition_.transactions()) <= partition_.deleted_below())
+    return false;
+  partition_.log_start_moved({});
+  return restore(partition::Partition(partition_.config()).snapshot());
 }
 
 ShareHost* PartitionHost::share() {

@@ -80,6 +80,7 @@ class PartitionHost final : public PartitionContext {
   // While a batch is being proposed: its base offset, if its records are known to have no ids.
   Offset batch_without_ids() const { return rare_->batch_without_ids; }
   const RetentionPolicy& retention_policy() const { return retention_; }
+  SharedStart& shared_start() { return retention_.shared_start(); }
   const partition::TryLog& tries() const { return rare_->tries; }
   // The JobMemory makes room with these three.
   partition::TryLog& tries_to_shrink() { return rare_.edit().tries; }
@@ -104,7 +105,8 @@ class PartitionHost final : public PartitionContext {
   // `done` once, perhaps before this returns; after the deadline the command may still be carried out.
   // False if it was not proposed.
   using CommandDone = std::move_only_function<void(kafka::ErrorCode)>;
-  bool propose(const partition::Command& command, std::int64_t deadline_us, CommandDone done);
+  bool propose(const partition::Command& command, std::int64_t deadline_us, CommandDone done,
+               multiraft::Urgency urgency = multiraft::Urgency::kNormal);
 
   // Raises the log's end to `end` by a gap. Requires serves(); not while the log applies. The partition serves nobody
   // meanwhile, as during an election. `done` runs once, and later.
@@ -139,6 +141,8 @@ class PartitionHost final : public PartitionContext {
   bool can_restore(const Slice& snapshot) const override;
   Offset deleted_below() const override { return partition_.deleted_below(); }
   void adjust(storage::Retention& retention) const override { retention_.adjust(retention); }
+  void awaits_expiry() override;
+  bool log_discarded() override;
   std::optional<storage::Holding> holding() const override { return retention_.holding(); }
   std::optional<multiraft::CompactionRule> compaction_rule() const override {
     return retention_.compaction_rule();

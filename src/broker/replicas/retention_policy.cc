@@ -6,6 +6,7 @@
 #include "kafka/dead_letter.h"
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 namespace kontiki::broker {
@@ -19,6 +20,7 @@ constexpr std::size_t kBytesPerKey = 64;
 
 void RetentionPolicy::set_settings(const metadata::TopicSettings& settings) {
   set_keep(settings);
+  if (Rare* rare = rare_.find()) rare->shared_start.settings_changed();
   if (rare_->compacted) rare_.edit().compacted.reset();
   if (settings.is_compacted)
     rare_.edit().compacted = {.dirty_share_min = settings.min_cleanable_dirty_ratio,
@@ -43,7 +45,10 @@ void RetentionPolicy::set_settings(const metadata::TopicSettings& settings) {
 
 void RetentionPolicy::upkeep() {
   if (ends_to_note() != nullptr) return;
-  if (!rare_->compacted && rare_->segment_ms == Rare().segment_ms && rare_->local == LocalLimits())
+  const bool is_expiring =
+      !rare_->shared_start.is_spent(state().deleted_below(), host_.shard().clock().monotonic_us());
+  if (!is_expiring && !rare_->compacted && rare_->segment_ms == Rare().segment_ms &&
+      rare_->local == LocalLimits())
     return rare_.reset();
   rare_.edit().ends = {};
 }
@@ -87,11 +92,8 @@ partition::RecentEnds::Since RetentionPolicy::kept_ends() const {
 }
 
 Offset RetentionPolicy::to_be_moved_from() const {
-  Offset first = state().moves().needed_from();
+  Offset first = state().to_be_moved_from();
   if (!queue().delivery_topic.empty()) first = std::min(first, state().moves().scheduled_end());
-  for (const auto& [group, window] : state().share_groups().windows())
-    for (const std::set<Offset>* ranges : {&window.archiving(), &window.results()})
-      if (!ranges->empty()) first = std::min(first, *ranges->begin());
   return first;
 }
 
@@ -109,11 +111,7 @@ bool RetentionPolicy::awaits_group() const {
 }
 
 Offset RetentionPolicy::unfinished_from() const {
-  if (awaits_group()) return Offset(0);
-  Offset unfinished = share::kOffsetMax;
-  for (const auto& [group, window] : state().share_groups().windows())
-    unfinished = std::min(unfinished, window.start());
-  return unfinished;
+  return awaits_group() ? Offset(0) : state().unfinished_from();
 }
 
 bool RetentionPolicy::holds_segments() const {
@@ -132,6 +130,7 @@ bool RetentionPolicy::keeps_unfinished() const {
 
 void RetentionPolicy::adjust(storage::Retention& retention) const {
   adjust_for_jobs(retention);
+  if (shares_start()) adjust_for_shared_start(retention);
   if (!state().is_tiered()) return;
   const multiraft::Replica* replica = host_.replica();
   retention.segment_ms = rare_->segment_ms;
@@ -139,6 +138,44 @@ void RetentionPolicy::adjust(storage::Retention& retention) const {
   keep_until_uploaded(
       retention, rare_->local, state(),
       replica != nullptr && replica->has_held() ? replica->log_start().next_offset : Offset(0));
+}
+
+// A tiered partition's replicas drop only what the bucket has. A copy's start follows its source.
+bool RetentionPolicy::shares_start() const {
+  return host_.shard().cluster().level() >= metadata::kLevelOfSharedStarts && !state().is_tiered() &&
+         !host_.is_copy();
+}
+
+void RetentionPolicy::adjust_for_shared_start(storage::Retention& retention) const {
+  const storage::Expired& agreed = rare_->shared_start.agreed();
+  retention.below = std::max(retention.below, agreed.start);
+  // Held segments keep the records of open transactions.
+  if (host_.replica() != nullptr && host_.replica()->has_held())
+    retention.keep_from = std::min(retention.keep_from, state().last_stable_offset());
+  retention.keep_from = std::max(retention.keep_from, retention.below);
+  // Only finished jobs go before an earlier record. A group may have gone back since the agreement.
+  const bool is_filtered = keeps_unfinished() || !queue().delivery_topic.empty();
+  const Offset held_below =
+      is_filtered ? agreed.held_below : std::min(agreed.held_below, retention.finished_below);
+  retention.agreed_below = rare_->compacted ? retention.below : std::max(retention.below, held_below);
+}
+
+multiraft::ExpiryLimits RetentionPolicy::limits(std::uint64_t asker_bytes) const {
+  const multiraft::Replica& replica = *host_.replica();
+  storage::Retention retention = replica.retention();
+  adjust_for_jobs(retention);
+  // A less compacted replica may drop only as many bytes as this one has too many.
+  if (rare_->compacted && retention.bytes >= 0) {
+    const auto more = static_cast<std::int64_t>(asker_bytes - std::min(asker_bytes, replica.size_bytes()));
+    retention.bytes += std::min(more, std::numeric_limits<std::int64_t>::max() - retention.bytes);
+  }
+  return multiraft::ExpiryLimits::of(
+      retention, host_.shard().clock().monotonic_us() / 1000 + host_.shard().wall_ahead().expiring_ms);
+}
+
+partition::ExpireRecords RetentionPolicy::expiry_below(Offset offset) const {
+  offset = std::min(offset, to_be_moved_from());
+  return {keeps_unfinished() ? std::min(offset, unfinished_from()) : offset, keeps_unfinished()};
 }
 
 bool RetentionPolicy::awaits_upload(Offset end) const {
@@ -195,7 +232,7 @@ std::optional<storage::Holding> RetentionPolicy::holding() const {
   return storage::Holding{
       .filter = std::make_shared<JobRecordFilter>(state(), rules,
                                                   host_.shard().options().limits.decompressed_bytes_max,
-                                                  rare_->compacted.has_value()),
+                                                  rare_->compacted.has_value(), shares_start()),
       .takes_more = takes_more,
       .keeps_unfinished = keeps_unfinished(),
       .wants_aborted_gone = state().transactions().fates_bytes() > limits::kFatesBytesMax / 4,

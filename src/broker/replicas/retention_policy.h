@@ -8,6 +8,7 @@
 #include "base/lazy.h"
 #include "broker/replicas/local_retention.h"
 #include "broker/replicas/partition_context.h"
+#include "broker/replicas/shared_start.h"
 #include "partition/recent_ends.h"
 
 #include <cstdint>
@@ -48,6 +49,12 @@ class RetentionPolicy {
   // Local retention of a tiered partition would take more if the records below `end` were uploaded.
   bool awaits_upload(Offset end) const;
 
+  // These three serve the agreement on the partition's start. The replica that asks has a log of `asker_bytes`.
+  multiraft::ExpiryLimits limits(std::uint64_t asker_bytes) const;
+  // Returns the command that expires the records below `offset`, as far as the applied state can do without them.
+  partition::ExpireRecords expiry_below(Offset offset) const;
+  SharedStart& shared_start() { return rare_.edit().shared_start; }
+
   // multiraft::StateMachine explains these.
   void adjust(storage::Retention& retention) const;
   std::optional<storage::Holding> holding() const;
@@ -55,7 +62,7 @@ class RetentionPolicy {
   std::unique_ptr<storage::Compaction> compaction(std::int64_t wall_ms);
 
  private:
-  // Only queues, compacted or tiered topics, and topics with their own segment.ms have any of this.
+  // Only queues, compacted or tiered topics, and topics with their own segment.ms have any of this for long.
   struct Rare {
     std::optional<multiraft::CompactionRule> compacted;
     std::int64_t segment_ms = metadata::TopicSettings().segment_ms;
@@ -63,6 +70,7 @@ class RetentionPolicy {
     std::optional<std::int64_t> keep_ms;
     partition::RecentEnds ends;
     LocalLimits local;
+    SharedStart shared_start;
   };
 
   const partition::Partition& state() const { return host_.partition(); }
@@ -71,6 +79,9 @@ class RetentionPolicy {
   bool awaits_group() const;
   bool keeps_unfinished() const;
   void adjust_for_jobs(storage::Retention& retention) const;
+  // The replica drops no record before the log has moved the start past it.
+  bool shares_start() const;
+  void adjust_for_shared_start(storage::Retention& retention) const;
 
   const PartitionContext& host_;
   Lazy<Rare> rare_;

@@ -183,6 +183,8 @@ class ShardContext {
   // `done` gets the offset below which all replicas of the log are compacted; 0 unless all answer. It may run at once.
   virtual void ask_compacted(const multiraft::Replica& replica,
                              std::move_only_function<void(Offset)> done) = 0;
+  // Has the records deleted on all replicas that this one's retention and that of a majority would take.
+  virtual void ask_to_expire(PartitionHost& host) = 0;
   // Proposes the topic, and does not wait for the result. An error is a sentence: the topic cannot be made now.
   virtual Result<void, std::string> create_target_topic(const std::string& name, bool is_for_results) = 0;
   // Adds one for each connection of this shard that has sent a request.

@@ -1,5 +1,6 @@
 #include "broker/tier/tiers.h"
 
+#include "broker/cluster/expiry_calls.h"
 #include "broker/log/downloads.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
@@ -154,11 +155,19 @@ void Tiers::expire(PartitionHost& host, Lead& lead) {
   const std::int64_t steady_ms = shard_.clock().monotonic_us() / 1000;
   lead.expiry.let_rest(state.high_watermark(), steady_ms, shard_.options().node.storage.retention_rest_ms);
   if (host.is_copy() || state.awaits_objects() || !may_change_bucket(shard_)) return;
-  storage::Retention retention = host.replica()->retention();
-  retention.keep_from = host.retention_policy().to_be_moved_from();
-  const Offset below =
-      lead.expiry.expired_below(state.tier(), retention, steady_ms + shard_.wall_ahead().expiring_ms);
+  const auto expired_within = [expiry = lead.expiry](PartitionHost& at,
+                                                     const std::optional<multiraft::ExpiryLimits>& limits) {
+    const std::int64_t now_ms =
+        at.shard().clock().monotonic_us() / 1000 + at.shard().wall_ahead().expiring_ms;
+    storage::Retention retention = at.replica()->retention();
+    retention.keep_from = at.retention_policy().to_be_moved_from();
+    if (limits) retention = limits->narrow(retention, now_ms);
+    return storage::Expired{.start = expiry.expired_below(at.partition().tier(), retention, now_ms)};
+  };
+  const Offset below = expired_within(host, std::nullopt).start;
   if (below <= state.deleted_below()) return;
+  if (shard_.cluster().level() >= metadata::kLevelOfSharedStarts)
+    return expire_by_majority(host, expired_within);
   const multiraft::Proposal proposal{.kind = EntryKind::kCommand,
                                      .payload = partition::encode(partition::DeleteRecords{below}),
                                      .urgency = multiraft::Urgency::kUrgent};

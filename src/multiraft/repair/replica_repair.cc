@@ -135,6 +135,11 @@ bool ReplicaRepair::is_its_turn(const Replica& replica) const {
   return own == voters.end() || half_turns % (2 * std::ssize(voters)) == 2 * (own - voters.begin());
 }
 
+void ReplicaRepair::refill_soon(Replica& replica, const storage::Error& error) {
+  if (!needed_.contains(replica.id()) && can_be_missed(replica)) return set_aside(replica, error);
+  refill(replica, error);
+}
+
 void ReplicaRepair::set_aside(Replica& replica, const storage::Error& error) {
   if (replica.state.damaged) return;
   log(LogLevel::kError, "{}: {}; this replica is set aside until its peers have repaired it",
@@ -163,7 +168,7 @@ HardState ReplicaRepair::doubt(const HardState& known, std::uint64_t token) {
   return {.term = known.term, .voted_for = known.voted_for, .doubt = {.token = token, .open = true}};
 }
 
-// The state machine keeps what it has: it was applied before the damage. The log comes anew from the leader.
+// The state machine may keep what it has: it was applied before the damage. The log comes anew from the leader.
 void ReplicaRepair::begin_doubt(Replica& replica) {
   raft::Restored restored;
   restored.hard_state = doubt(replica.core().hard_state(), new_token(replica.id()));
@@ -172,6 +177,7 @@ void ReplicaRepair::begin_doubt(Replica& replica) {
   shard_.loop.cancel_after_persist(replica.id());
   shard_.store->discard(replica.id(), restored.hard_state);
   replica.restart(restored, Prng(restored.hard_state.doubt.token));
+  if (replica.state.machine.log_discarded()) replica.state.applied = Index(0);
   shard_.links.introduce_members(replica);
   shard_.ticker.set_active(replica);
   shard_.applier.notify(replica);

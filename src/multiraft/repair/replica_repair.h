@@ -28,6 +28,8 @@ class ReplicaRepair {
   void refill(const Replica& replica, const storage::Error& error) {
     needed_.try_emplace(replica.id(), Needed{error});
   }
+  // As refill(), but at once if the others can decide without it now.
+  void refill_soon(Replica& replica, const storage::Error& error);
   // The replica is in doubt from now on, and keeps its log. Not from within a step of the replica.
   void doubt_with_its_log(Replica& replica, std::uint64_t token);
   // Once in each upkeep.

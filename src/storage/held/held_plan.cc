@@ -31,7 +31,12 @@ class HeldPlanner {
   std::size_t size() const { return outlook_.needed.size(); }
   const Segment& segment(std::size_t i) const { return held_.segments[i]; }
   HeldMeasure& measure(std::size_t i) { return held_.measures[segment(i).first()]; }
-  bool is_paused(std::size_t i) { return outlook_.steady_ms < measure(i).paused_until_ms; }
+  bool is_paused(std::size_t i) {
+    const HeldMeasure& known = measure(i);
+    const bool awaits_others =
+        known.expired_to > outlook_.unagreed_from && known.expired_to <= outlook_.unagreed_to;
+    return awaits_others || outlook_.steady_ms < known.paused_until_ms;
+  }
   // An upper bound.
   std::uint64_t live_bytes(std::size_t i) { return measure(i).live_bytes.value_or(segment(i).bytes); }
 

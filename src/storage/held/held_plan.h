@@ -43,6 +43,9 @@ struct HeldOutlook {
   // It is set if the log is compacted.
   std::optional<std::int64_t> deletions_stay_ms = {};
   std::int64_t wall_ms = 0;
+  // The records from the first offset to the second have expired here, but the other replicas have yet to agree.
+  Offset unagreed_from{0};
+  Offset unagreed_to{0};
 };
 
 // Notes in the log's measures since when a segment waits.

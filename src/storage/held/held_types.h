@@ -79,6 +79,14 @@ struct HoldRule {
   std::optional<HeldCompaction> compaction = {};
 };
 
+// The records that a replica's retention would take.
+struct Expired {
+  // No record below this offset has to stay.
+  Offset start{0};
+  // The held records below this offset stay only while the state needs them. It may be far above `start`.
+  Offset held_below{0};
+};
+
 // All entries that a replica has in (after, reached], by rising index. The others are not needed.
 struct HeldPiece {
   Index after;

@@ -5,6 +5,7 @@
 #include "storage/store_parts.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 namespace kontiki::storage {
@@ -25,6 +26,16 @@ Index last_complete(const Log& log, Index up_to) {
     end = segment.last;
   }
   return end;
+}
+
+// Returns the first index of the file whose removal would make the log begin behind its shared start, or 0.
+Index file_at_start(const Log& log, const Retention& retention) {
+  if (!retention.agreed_below || log.start.next_offset <= retention.below) return Index(0);
+  const std::vector<Segment>& held = log.held->segments;
+  const Offset start = std::max(retention.below, held.front().prev.next_offset);
+  const auto behind =
+      std::ranges::find_if(held, [&](const Segment& one) { return one.prev.next_offset > start; });
+  return start < log.start.next_offset ? std::prev(behind)->first() : Index(0);
 }
 
 }  // namespace
@@ -158,18 +169,20 @@ bool Store::clean_held(LogId log_id, const HoldRule& rule, HeldDone done) {
   if (log.damage || log.cleaning || log.held->segments.empty()) return false;
   const bool is_full = parts_->is_nearly_full;
   HeldOutlook outlook{.needed = {},
-                      .expired_below = expired_below(log_id, rule),
+                      .expired_below = std::min(expired_below(log_id, rule), rule.retention.agreed_or_all()),
                       // A large copy may not fit on a nearly full disk.
                       .segment_bytes = parts_->segment_bytes_of(log) / (is_full ? 4 : 1),
                       .steady_ms = parts_->clock.monotonic_us() / 1000,
                       .patience_ms = is_full ? 0 : parts_->options.retention_rest_ms / 4,
                       .wants_aborted_gone = rule.holding.wants_aborted_gone};
+  const Index at_start = file_at_start(log, rule.retention);
   std::vector<Segment> gone = log.take_held([&](const Segment& segment) {
     if (segment.last > rule.applied) return false;
     const RecordFilter::Needed needed =
         rule.holding.filter->needed_in(span_of(segment, outlook.expired_below));
-    if (needed.count != 0) outlook.needed.push_back(needed);
-    return needed.count == 0;
+    const bool stays = needed.count != 0 || segment.first() == at_start;
+    if (stays) outlook.needed.push_back(needed);
+    return !stays;
   });
   if (!gone.empty()) parts_->held_changed(log, std::move(gone));
   if (parts_->closed || parts_->compactor.works_on(log_id)) return false;
@@ -177,6 +190,7 @@ bool Store::clean_held(LogId log_id, const HoldRule& rule, HeldDone done) {
   outlook.wall_ms = rule.wall_ms;
   const HeldCleaner::Expiry expiry{outlook.expired_below, without_needs(rule, is_full), rule.wall_ms};
   parts_->find_overdue(log, expiry.retention, outlook);
+  parts_->await_agreement(log, rule, outlook);
   const auto step = plan_held_step(log, outlook);
   if (!step) return false;
   if (parts_->cleaner.active()) return true;
@@ -195,6 +209,17 @@ void StoreParts::find_overdue(Log& log, const Retention& unneeded, HeldOutlook& 
       outlook.overdue.push_back(i);
     if (!has_expired) break;
   }
+}
+
+// A file is not read for its overdue records if it goes whole once the other replicas agree.
+void StoreParts::await_agreement(Log& log, const HoldRule& rule, HeldOutlook& outlook) const {
+  if (!rule.retention.agreed_below || log.held->segments.empty()) return;
+  outlook.unagreed_from = *rule.retention.agreed_below;
+  outlook.unagreed_to = expired_in_held(log, rule);
+  std::erase_if(outlook.overdue, [&](std::size_t i) {
+    const Offset end = log.held->segments[i].next_offset;
+    return end > outlook.unagreed_from && end <= outlook.unagreed_to;
+  });
 }
 
 Offset Store::expired_below(LogId log_id, const HoldRule& rule) const {

@@ -47,6 +47,7 @@ void HeldCleaner::start(Log& log, const HeldStep& step, const Expiry& expiry,
   run.needed = run.filter->needed_in(run.span).count;
   run.scan.begin(run.span.first);
   run.copy_bytes = step.copy_bytes;
+  run.erases = step.erases;
   if (step.copies) run.copy = hooks_.new_writer(log.id);
   rest();
 }
@@ -111,7 +112,11 @@ bool HeldCleaner::has_expired(Run& run, const EntryHeader& header) {
   run.has_seen_live =
       run.has_seen_dated &&
       !run.expiry.retention.has_expired(header.max_timestamp, header.next_offset(), run.expiry.wall_ms);
-  return !run.has_seen_live;
+  if (run.has_seen_live) return false;
+  run.expired_to = header.next_offset();
+  run.expired_newest_ms = std::max(run.expired_newest_ms, header.max_timestamp);
+  // A measure tells what the other replicas have to agree to.
+  return run.copy == nullptr || run.expired_to <= run.expiry.retention.agreed_or_all();
 }
 
 Result<void, Error> HeldCleaner::read_some(Run& run, const Log& log, const Segment& segment) {
@@ -144,6 +149,10 @@ void HeldCleaner::finish(Run& run, Log& log) {
     const std::optional<std::int64_t> erased_ms = measure.erased_ms;
     measure = measure_of(run, log.find_held(run.sources.front().file)->bytes);
     measure.erased_ms = run.has_expired_records ? erased_ms : parts_.clock.monotonic_us() / 1000;
+    if (run.has_expired_records) {
+      measure.expired_to = run.expired_to;
+      measure.expired_newest_ms = run.expired_newest_ms;
+    }
     return end({});
   }
   if (run.copy->is_empty()) return put_in_place();
@@ -170,7 +179,9 @@ void HeldCleaner::put_in_place() {
     HeldMeasure& measure = log->held.edit().measures[made.first()];
     measure = measure_of(run, made.bytes);
     measure.has_expired_records = false;
-    measure.erased_ms = parts_.clock.monotonic_us() / 1000;
+    // A copy for another purpose may have kept expired records, for want of an agreement.
+    if (run.erases || run.expired_to <= run.expiry.retention.agreed_or_all())
+      measure.erased_ms = parts_.clock.monotonic_us() / 1000;
     measure.aborts_stay_until_ms = parts_.clock.monotonic_us() / 1000 + kAbortsStayMs;
   }
   end({});

@@ -71,11 +71,15 @@ class HeldCleaner {
     std::unique_ptr<SegmentWriter> copy = nullptr;  // null: the run only measures
     std::size_t source = 0;                         // that is being read
     HeldTally tally = {};
+    bool erases = false;
     bool may_have_aborts = false;
     bool has_expired_records = false;
     // These two tell how far the source that is cut has been read.
     bool has_seen_dated = false;
     bool has_seen_live = false;
+    // Its expired records end at this offset. The newest of them has this time.
+    Offset expired_to{0};
+    std::int64_t expired_newest_ms = -1;
     // It is set if all sources are compacted.
     std::optional<std::int64_t> clean_since_ms = {};
   };

@@ -179,9 +179,18 @@ TEST_F(QueueInSegmentsTest, AReadStopsInALongRunOfCommands) {
   EXPECT_EQ(replica.read_from_offset(Offset(1), 1).value().at(0).header.base_offset, Offset(1));
 }
 
-TEST_F(QueuesTest, AnAcceptedRecordThatOnlyTheLeaderHasDeletedStaysFinished) {
+class QueueWithOwnStartsTest : public ShareGroupsTest {
+ protected:
+  QueueWithOwnStartsTest()
+      : ShareGroupsTest({.nodes = 3, .old_brokers = 3, .old_level = metadata::kLevelOfSharedStarts - 1}) {}
+  PartitionHost& host() { return *world.host(leader(), "t", 0); }
+};
+
+TEST_F(QueueWithOwnStartsTest, AnAcceptedRecordThatOnlyTheLeaderHasDeletedStaysFinished) {
   set("share.record.lock.duration.ms", "600000");
-  send({record("v")});
+  const Slice batch = batch_of({"v"}, {}, world.node(0).clock().wall_ms());
+  ASSERT_EQ(only(world.client(leader()).call(produce_of("t", 0, batch), kProduceVersion)).error_code,
+            ErrorCode::kNone);
   ShareClient a = member("a");
   EXPECT_EQ(a.get(a.fetch()), delivered(0, 0));
   PartitionHost& first = host();

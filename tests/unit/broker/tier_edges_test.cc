@@ -48,8 +48,19 @@ TEST_F(TieredTopic, AReaderStopsAtAHoleBetweenTwoRows) {
   EXPECT_EQ(reader.read(lost.end, 1000).error(), BucketReader::Stop::kPending);
 }
 
+class TieredTopicWithOwnStarts : public testing::Test, public TieredSite {
+ protected:
+  TieredTopicWithOwnStarts() : TieredSite(below_shared_starts()) {}
+  static World::Options below_shared_starts() {
+    World::Options options = tiered_world();
+    options.old_brokers = options.nodes;
+    options.old_level = metadata::kLevelOfSharedStarts - 1;
+    return options;
+  }
+};
+
 // The replica `behind` misses the retention that the others apply, so it starts at 0 and they do not.
-TEST_F(TieredTopic, ANewLeaderCoversTheExpiredRecordsThatItLacks) {
+TEST_F(TieredTopicWithOwnStarts, ANewLeaderCoversTheExpiredRecordsThatItLacks) {
   world.create_topic("t", 1, 3, {{"retention.ms", "-1"}, {"segment.bytes", "1048576"}});
   produce(1500);
   run(1);

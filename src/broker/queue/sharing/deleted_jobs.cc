@@ -46,7 +46,7 @@ void DeletedJobs::note_deleted() {
   const Offset start = host_.log_start();
   if (start <= noted_start_) return;
   const Offset from = std::exchange(noted_start_, start);
-  const Offset deleted = std::clamp(host_.partition().deleted_below(), from, start);
+  const Offset deleted = std::clamp(host_.partition().trimmed_below(), from, start);
   for (const auto& [group, window] : log_.live().windows()) {
     if (window.start() >= start) continue;
     finishing_.within(1);
