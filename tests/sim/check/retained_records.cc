@@ -82,15 +82,23 @@ std::string RetainedRecords::check_starts() {
     const auto early_ms = [&](const Record& record) {
       return record.timestamp_ms - std::max<std::int64_t>(through_ms, 0);
     };
+    // Compaction erases the time of a replaced record. So a later record that has expired may take the start past it.
+    const auto is_early = [&](Records::const_iterator record, Offset start) {
+      if (record->second.timestamp_ms <= through_ms) return false;
+      const auto has_expired = [&](const auto& later) { return later.second.timestamp_ms <= through_ms; };
+      const Records& all = partition.acknowledged;
+      return !why_it_stays(key, record->first).empty() ||
+             std::none_of(record, all.lower_bound(std::max(start, record->first)), has_expired);
+    };
     for (const auto& [asked, start] : partition.resets)
       if (const auto next = partition.acknowledged.find(asked);
-          next != partition.acknowledged.end() && next->second.timestamp_ms > through_ms)
+          next != partition.acknowledged.end() && is_early(next, start))
         return fmt::format("{}: a consumer at offset {} was sent to {}, {} ms before its next record expires",
                            key.text(), asked.value, start.value, early_ms(next->second));
     partition.resets.clear();
     for (auto at = partition.acknowledged.lower_bound(partition.judged_below);
          at != partition.acknowledged.end() && at->first < partition.start; ++at) {
-      if (at->second.timestamp_ms > through_ms)
+      if (is_early(at, partition.start))
         return fmt::format("{}: the start {} has passed offset {}, {} ms before it expires", key.text(),
                            partition.start.value, at->first.value, early_ms(at->second));
       // An earlier record may be acknowledged later.

@@ -62,6 +62,12 @@ void WholeLogs::committed(Partition& partition, const Entry& entry, std::optiona
                           .applied = entry.header.index,
                           .start = std::min(deletion->offset, entry.header.base_offset),
                           .is_deletion = true});
+  if (!command || !std::holds_alternative<partition::ExpireRecords>(*command)) return;
+  while (partition.state.applied() < entry.header.index)
+    partition.state.apply(partition.log.entries.at(partition.state.applied().value));
+  partition.losses.add({.committed = entry.header.index,
+                        .applied = entry.header.index,
+                        .start = partition.state.deleted_below()});
 }
 
 void WholeLogs::seen(Partition& partition, std::size_t node, Index applied, Offset start, Offset whole) {

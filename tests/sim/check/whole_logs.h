@@ -2,6 +2,7 @@
 // since, and the moments at which it took them. The checkers of queues judge these. Part of Watch.
 #pragma once
 
+#include "partition/partition.h"
 #include "sim/check/offset_ledger.h"
 #include "sim/check/replay.h"
 
@@ -59,6 +60,8 @@ class WholeLogs {
     std::map<std::size_t, Offset> starts;  // the highest that was seen, by node
     Offset held_below{0};                  // some replica may have gaps below
     std::vector<std::int64_t> applied_us;  // for each entry, when a replica first applied it
+    // It has applied the log up to the newest ExpireRecords, whose effect depends on the state.
+    kontiki::partition::Partition state;
 
     Index last() const { return Index(log.entries.size()); }
   };
