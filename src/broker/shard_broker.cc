@@ -9,6 +9,7 @@
 #include "broker/cluster/entry_copies_call.h"
 #include "broker/cluster/expiry_calls.h"
 #include "broker/cluster/links/link_watch.h"
+#include "broker/cluster/log_start_call.h"
 #include "broker/cluster/orphaned_transactions.h"
 #include "broker/cluster/participants.h"
 #include "broker/cluster/placement/elections.h"
@@ -91,6 +92,11 @@ void ShardBroker::ask_to_expire(PartitionHost& host) {
   expire_by_majority(host, [](PartitionHost& same, const multiraft::ExpiryLimits& limits) {
     return same.replica()->expired_within(limits);
   });
+}
+
+void ShardBroker::ask_log_starts(const std::set<TopicPartition>& partitions,
+                                 std::function<void(const LogStarts&)> done) {
+  ask_leaders_for_starts(*this, partitions, std::move(done));
 }
 
 void ShardBroker::wake_fetches(std::size_t number, std::vector<std::uint64_t> fetches) {

@@ -63,6 +63,7 @@ enum class PeerCall : std::uint8_t {  // never renumber
   // Since level 12.
   kExpiryLimits = 80,
   kExpire = 81,
+  kLogStart = 90,
 };
 
 enum class CallStatus : std::uint8_t {

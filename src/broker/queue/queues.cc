@@ -146,6 +146,7 @@ void Queues::changed(PartitionHost& host) {
 void Queues::upkeep(PartitionHost& host) {
   begin_holding_groups(host);  // for which there was no room
   memory_.upkeep(host);
+  split_keys_.upkeep(host);
   scheduler_->upkeep(host);
   forget_errors_of_deleted_jobs(shard_, host);
   if (JobIds* kept = kept_ids(host)) kept->applied();
@@ -162,6 +163,11 @@ std::size_t Queues::index_bytes() const {
 void Queues::log_start_moved(PartitionHost& host) {
   if (ShareHost* sharing = share_if_any(host)) sharing->note_deleted();
   waits_->changed(host.id());
+}
+
+void Queues::delete_below(PartitionHost& host, Offset end, std::int64_t deadline_us,
+                          std::move_only_function<void(kafka::ErrorCode)> done) {
+  share(host)->deleted().delete_below(end, deadline_us, std::move(done));
 }
 
 void Queues::lead_ended(PartitionHost& host) {
@@ -182,6 +188,7 @@ void Queues::drop_ids(LogId partition) {
 void Queues::gone(PartitionHost& host) {
   drop_ids(host.id());
   memory_.remove(host.id());
+  split_keys_.forget(host.id());
   shard_.share_index().remove(host.id());
 }
 

@@ -35,7 +35,8 @@ class JobRecordFilter final : public multiraft::ForgetfulFilter {
 
  private:
   Left left_of(const Entry& entry, bool has_expired) const;
-  Left needed_records(const Entry& entry, const RecordBatchView& batch) const;
+  Left needed_records(const Entry& entry, const RecordBatchView& batch,
+                      const partition::NeededOffsets::Rules& rules) const;
 
   const partition::Partition& partition_;
   const Rules rules_;

@@ -27,6 +27,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -185,6 +186,9 @@ class ShardContext {
                              std::move_only_function<void(Offset)> done) = 0;
   // Has the records deleted on all replicas that this one's retention and that of a majority would take.
   virtual void ask_to_expire(PartitionHost& host) = 0;
+  // `done` gets the earliest offsets that the leaders have told, in a task of its own. It does not run if nobody can be asked.
+  virtual void ask_log_starts(const std::set<TopicPartition>& partitions,
+                              std::function<void(const std::map<TopicPartition, Offset>&)> done) = 0;
   // Proposes the topic, and does not wait for the result. An error is a sentence: the topic cannot be made now.
   virtual Result<void, std::string> create_target_topic(const std::string& name, bool is_for_results) = 0;
   // Adds one for each connection of this shard that has sent a request.

@@ -1,4 +1,5 @@
 // `kontiki backup`: saves a running cluster into a folder or a bucket, through Kafka's protocol.
+#include "bucket/bucket.h"
 #include "cli/notice.h"
 #include "commands/backup/backup_list.h"
 #include "commands/backup/cluster_saver.h"
@@ -77,9 +78,22 @@ Outcome<std::unique_ptr<BackupWriter>> open_backup_writer(Session& session, Back
   return BackupWriter::plain(place);
 }
 
+// A broker lists only the topics that the user may describe. It refuses a name that no rule covers, even of no topic.
+void warn_of_hidden_topics(Io& io, Session& session) {
+  const std::string probe = "kontiki-backup-probe";
+  const auto described = session.wait(session.client().current_topic(probe));
+  if (described || described.error().code != coro::Code::kForbidden) return;
+  cli::print_notice(
+      io.err,
+      "kontiki: this user may not describe every topic, and the backup lacks those that it cannot "
+      "see; allow it `read,describe-configs --topic '*'`, or choose topics with --topic\n");
+}
+
 Outcome<void> run_backup(Io& io, Session& session, const BackupOptions& options) {
   const auto store = BackupStore::open(options.place, options.access);
   if (!store) return unexpected(store.error());
+  if (const std::string warning = bucket::endpoint_warning(options.place, options.access); !warning.empty())
+    cli::print_notice(io.err, "kontiki: {}\n", warning);
   const auto writer = open_backup_writer(session, **store, options.place);
   if (!writer) return unexpected(writer.error());
   BackupJob job{session, io.err, **writer, options.topics, options.wait_ms};
@@ -87,6 +101,7 @@ Outcome<void> run_backup(Io& io, Session& session, const BackupOptions& options)
   const auto schemas = save_cluster(job, options.with_records, options.is_only_named);
   if (!schemas) return unexpected(schemas.error());
   print_backup(io, options, job, *schemas);
+  if (options.topics.empty()) warn_of_hidden_topics(io, session);
   if (job.manifest.lacks.empty()) return {};
   for (const BackupLack& lack : job.manifest.lacks)
     cli::print_notice(io.err, "kontiki: {}\n", printable(lack.message));
