@@ -36,6 +36,8 @@ struct BackupRole {
   std::uint64_t era = 0;
   // The broker runs with --accept-old-copy.
   bool may_be_copy = false;
+  // The largest --backup-keep of all brokers. So one broker's flag deletes no backup that the others would keep.
+  std::int32_t keep_min = 0;
 };
 
 struct BackupStatus {

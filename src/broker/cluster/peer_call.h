@@ -63,6 +63,7 @@ enum class PeerCall : std::uint8_t {  // never renumber
   // Since level 12.
   kExpiryLimits = 80,
   kExpire = 81,
+  kSettingsStatus = 83,
   kLogStart = 90,
 };
 
