@@ -7,6 +7,7 @@
 #include "broker/cluster/compacted_call.h"
 #include "broker/cluster/controller.h"
 #include "broker/cluster/entry_copies_call.h"
+#include "broker/cluster/expiry_calls.h"
 #include "broker/cluster/links/link_watch.h"
 #include "broker/cluster/log_start_call.h"
 #include "broker/cluster/orphaned_transactions.h"
@@ -85,6 +86,12 @@ void ShardBroker::ask_participants(const ParticipantQuestion& question, const st
 void ShardBroker::ask_compacted(const multiraft::Replica& replica,
                                 std::move_only_function<void(Offset)> done) {
   ask_replicas_compacted(*this, replica, std::move(done));
+}
+
+void ShardBroker::ask_to_expire(PartitionHost& host) {
+  expire_by_majority(host, [](PartitionHost& same, const multiraft::ExpiryLimits& limits) {
+    return same.replica()->expired_within(limits);
+  });
 }
 
 void ShardBroker::ask_log_starts(const std::set<TopicPartition>& partitions,

@@ -184,6 +184,8 @@ class ShardContext {
   // `done` gets the offset below which all replicas of the log are compacted; 0 unless all answer. It may run at once.
   virtual void ask_compacted(const multiraft::Replica& replica,
                              std::move_only_function<void(Offset)> done) = 0;
+  // Has the records deleted on all replicas that this one's retention and that of a majority would take.
+  virtual void ask_to_expire(PartitionHost& host) = 0;
   // `done` gets the earliest offsets that the leaders have told, in a task of its own. It does not run if nobody can be asked.
   virtual void ask_log_starts(const std::set<TopicPartition>& partitions,
                               std::function<void(const std::map<TopicPartition, Offset>&)> done) = 0;

@@ -2,6 +2,7 @@
 // since, and the moments at which it took them. The checkers of queues judge these. Part of Watch.
 #pragma once
 
+#include "partition/partition.h"
 #include "sim/check/offset_ledger.h"
 #include "sim/check/replay.h"
 
@@ -30,7 +31,7 @@ class Losses {
   // Some replica had lost the records below this offset before the entry was committed.
   Offset gone_below(Index entry) const;
   Offset gone_below() const { return gone_.empty() ? Offset(0) : gone_.back(); }
-  // Whether the record was deleted, or a replica dropped it before it knew of the entry.
+  // Whether the record was deleted before the entry, or a replica dropped it before it knew of the entry.
   bool was_lost_before(Offset offset, Index entry) const;
   // Whether the entry was committed at this time or later. True if the time is unknown.
   bool is_committed_after(Index entry, std::int64_t wall_ms) const;
@@ -59,6 +60,8 @@ class WholeLogs {
     std::map<std::size_t, Offset> starts;  // the highest that was seen, by node
     Offset held_below{0};                  // some replica may have gaps below
     std::vector<std::int64_t> applied_us;  // for each entry, when a replica first applied it
+    // It has applied the log up to the newest ExpireRecords, whose effect depends on the state.
+    kontiki::partition::Partition state;
 
     Index last() const { return Index(log.entries.size()); }
   };
