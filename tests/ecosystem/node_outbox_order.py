@@ -29,8 +29,18 @@ const relaying = relay(pool, client, stop.signal);
 await leave(2);
 await pool.query("UPDATE kontiki_outbox SET due = now()");
 await leave(0);
+
+// Two relays share a backlog of one key, and claim many of its rows at once.
+let deletes = 0;
+const counting = { query: (text, values) => (deletes += text.startsWith("DELETE"), pool.query(text, values)) };
 stop.abort();
 await relaying;
+for (let number = 0; number < 600; number++) await addWithCommit(pool, queue, { name: `${number}`, key: "a" });
+const end = new AbortController(), relays = [1, 2].map(() => relay(counting, client, end.signal));
+await leave(0);
+end.abort();
+await Promise.all(relays);
+if (deletes > 60) throw new Error(`The backlog took ${deletes} rounds.`);
 """
 
 
@@ -40,7 +50,9 @@ class NodeOutboxOrder(ProjectTest):
         self.save("order.mjs", printed(PAGE, "The relay") + PROGRAM)
         Program(self, "node", "order.mjs", self.url, printed(PAGE, "The table", "sql"),
                 env={**os.environ, "PGHOST": host, "PGPORT": port, "PGUSER": "postgres"}).ends()
-        self.assertEqual([json.loads(value)["name"] for value in self.http.values("orders")], ["other", "pay", "ship"])
+        names = [json.loads(line)["name"] for line in self.kontiki("consume", "orders", "-e", "-b",
+                                                                   self.brokers[0].kafka).splitlines()]
+        self.assertEqual(names, ["other", "pay", "ship", *map(str, range(600))])
 
 
 if __name__ == "__main__":
