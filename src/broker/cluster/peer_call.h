@@ -61,6 +61,9 @@ enum class PeerCall : std::uint8_t {  // never renumber
   kKnownTokens = 71,
   kUnknownProducers = 75,
   // Since level 12.
+  kExpiryLimits = 80,
+  kExpire = 81,
+  kSettingsStatus = 83,
   kFollowedBatches = 86,
   kLogStart = 90,
 };

@@ -52,6 +52,15 @@ void serve_one(ShardContext& at, const ShareOffsetsCall& call, const ShareOffset
     answer.error = ErrorCode::kNotLeaderOrFollower;
     return done(answer);
   }
+  if (call.kind == Kind::kIdle) {
+    const share::Window* window = host->share()->window(call.group);
+    const JobJournal& journal = host->share()->journal();
+    // Scripts delete a plain group whose worker has left locks behind, so there the locks get only a warning.
+    if (window != nullptr && window->acquired_records() > 0 && journal.is_subscription(call.group))
+      answer.error = ErrorCode::kNonEmptyGroup;
+    answer.lag = journal.idle_ms(call.group);
+    return done(answer);
+  }
   call.kind == Kind::kDescribe ? describe(*host, call.group, answer, std::move(done))
                                : change(*host, call, answer, std::move(done));
 }

@@ -1,4 +1,5 @@
 // `kontiki backup`: saves a running cluster into a folder or a bucket, through Kafka's protocol.
+#include "bucket/bucket.h"
 #include "cli/notice.h"
 #include "commands/backup/backup_list.h"
 #include "commands/backup/cluster_saver.h"
@@ -8,6 +9,7 @@
 #include "commands/terminal/json.h"
 #include "commands/terminal/table.h"
 #include "commands/terminal/times.h"
+#include "kafka_client/warnings.h"
 
 #include <fmt/format.h>
 
@@ -77,11 +79,8 @@ Outcome<std::unique_ptr<BackupWriter>> open_backup_writer(Session& session, Back
   return BackupWriter::plain(place);
 }
 
-// A broker lists only the topics that the user may describe. It refuses a name that no rule covers, even of no topic.
 void warn_of_hidden_topics(Io& io, Session& session) {
-  const std::string probe = "kontiki-backup-probe";
-  const auto described = session.wait(session.client().current_topic(probe));
-  if (described || described.error().code != coro::Code::kForbidden) return;
+  if (!session.wait(kafka_client::may_hide_topics(session.client())).value_or(false)) return;
   cli::print_notice(
       io.err,
       "kontiki: this user may not describe every topic, and the backup lacks those that it cannot "
@@ -91,6 +90,8 @@ void warn_of_hidden_topics(Io& io, Session& session) {
 Outcome<void> run_backup(Io& io, Session& session, const BackupOptions& options) {
   const auto store = BackupStore::open(options.place, options.access);
   if (!store) return unexpected(store.error());
+  if (const std::string warning = bucket::endpoint_warning(options.place, options.access); !warning.empty())
+    cli::print_notice(io.err, "kontiki: {}\n", warning);
   const auto writer = open_backup_writer(session, **store, options.place);
   if (!writer) return unexpected(writer.error());
   BackupJob job{session, io.err, **writer, options.topics, options.wait_ms};

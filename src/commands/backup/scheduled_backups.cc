@@ -142,7 +142,7 @@ class BackupScheduler {
       manifest_failure_.clear();
       for (const ListedBackup& one : *listed)
         if (!one.trouble.empty()) manifest_failure_ = one.trouble;
-      // An earlier copy of the same folder has had the same era.
+      // An earlier copy of the same folder may have had a number close to this era's.
       own_ = own_backups(std::move(*listed), role_.era, role_.may_be_copy ? started_ms_ : 0, wall_clock_ms());
       judge_newest();
     }
@@ -168,7 +168,8 @@ class BackupScheduler {
 
   Outcome<void> remove_outdated(const std::string& made) {
     if (!list()) return {};
-    const auto outdated = outdated_backups(own_, made, schedule_.keep, wall_clock_ms());
+    const auto outdated =
+        outdated_backups(own_, made, std::max(schedule_.keep, role_.keep_min), wall_clock_ms());
     if (role_.may_be_copy && !outdated.empty()) {
       log(LogLevel::kWarning, "This broker deletes no old backup until it starts without --accept-old-copy.");
       return {};

@@ -9,11 +9,14 @@
 #include "commands/terminal/json.h"
 #include "commands/terminal/table.h"
 #include "commands/terminal/times.h"
+#include "kafka_client/jobs/group_workers.h"
+#include "kafka_client/jobs/subscriptions.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <map>
+#include <optional>
 #include <set>
 #include <utility>
 
@@ -27,12 +30,41 @@ struct GroupOptions {
   std::int32_t ranges = 20;
 };
 
+using MaybeSubscription = std::optional<kafka_client::Subscription>;
+
 struct DescribedGroup {
   kafka_client::Group info;
   std::string coordinator_address;
   std::vector<GroupPosition> positions;
   kafka_client::ShareRecords records = {};  // empty unless it is a share group, and the cluster tells them
+  MaybeSubscription subscription = {};
 };
+
+// Workers that take are no members, so their coordinator calls the group empty.
+std::string state_text(const kafka_client::Group& group, const MaybeSubscription& subscription,
+                       const kafka_client::Workers& workers) {
+  if (!group.members.empty()) return group.state;
+  if (subscription && !subscription->counts) return "Unknown";
+  return workers.empty() ? group.state : "Working";
+}
+
+std::string workers_text(const kafka_client::Group& group, const MaybeSubscription& subscription,
+                         const kafka_client::Workers& workers) {
+  if (!group.members.empty() || (!subscription && workers.empty()))
+    return count_of(group.members.size(), "member");
+  return subscription && !subscription->counts ? "unknown workers" : count_of(workers.size(), "worker");
+}
+
+kafka_client::Workers workers_of(const DescribedGroup& group) {
+  return group.info.members.empty() ? kafka_client::workers_in(group.records) : kafka_client::Workers();
+}
+
+void print_workers(Io& io, const kafka_client::Workers& workers) {
+  if (workers.empty()) return;
+  Table table({"worker", "locked"});
+  for (const auto& [name, locked] : workers) table.add({name, std::to_string(locked)});
+  table.print(io.out, "  ");
+}
 
 std::map<std::string, std::vector<std::int32_t>> by_topic(std::vector<TopicPartition> partitions) {
   std::ranges::sort(partitions);
@@ -43,11 +75,14 @@ std::map<std::string, std::vector<std::int32_t>> by_topic(std::vector<TopicParti
 
 void print_text(Io& io, const DescribedGroup& group) {
   const kafka_client::Group& info = group.info;
-  fmt::print(io.out, "{}: {}{}, {}, coordinator {} ({})\n", info.name, info.state,
+  const kafka_client::Workers workers = workers_of(group);
+  fmt::print(io.out, "{}: {}{}, {}, coordinator {} ({})\n", info.name,
+             state_text(info, group.subscription, workers),
              info.is_share()         ? ", share group"
              : info.protocol.empty() ? ""
                                      : ", protocol " + info.protocol,
-             count_of(info.members.size(), "member"), info.coordinator, group.coordinator_address);
+             workers_text(info, group.subscription, workers), info.coordinator, group.coordinator_address);
+  print_workers(io, workers);
   if (!info.members.empty()) {
     Table members({"member", "instance", "client", "host", "partitions"});
     for (const kafka_client::Group::Member& member : info.members)
@@ -117,6 +152,9 @@ json::value to_json(const DescribedGroup& group) {
   }
   json::object all = summary_json(group.info);
   all["members"] = members_json(group.info);
+  if (group.subscription) all["subscription"] = kafka_client::subscription_json(*group.subscription);
+  if (const kafka_client::Workers workers = workers_of(group); !group.subscription && !workers.empty())
+    all["workers"] = kafka_client::workers_json(workers);
   all["partitions"] = std::move(read);
   all["unread_partitions"] = std::move(unread);
   const auto lag = total_lag(group.positions);
@@ -141,20 +179,49 @@ json::object partitions_json(const std::map<std::string, std::vector<std::int32_
 
 namespace {
 
+// The offsets tell where a share group reads. A group stays in the list without them.
+coro::Task<> add_share_offsets(kafka_client::Client& client, std::vector<kafka_client::Group>& groups) {
+  std::map<std::int32_t, std::vector<std::string>> by_coordinator;
+  for (const kafka_client::Group& group : groups)
+    if (group.is_share() && group.members.empty()) by_coordinator[group.coordinator].push_back(group.name);
+  for (const auto& one : by_coordinator) {
+    const auto asking = kafka_client::offsets_of_groups(client, one.first, one.second, true);
+    auto found = co_await attempt(asking);
+    for (kafka_client::Group& group : groups)
+      if (found && found->contains(group.name)) group.offsets = std::move(found->at(group.name));
+  }
+}
+
 Outcome<void> list_groups(Io& io, Session& session, const GroupOptions& options) {
-  const auto groups = session.run(kafka_client::list_groups(session.client(), "", false), "list the groups");
+  auto groups = session.run(kafka_client::list_groups(session.client(), "", false), "list the groups");
   if (!groups) return unexpected(groups.error());
   if (options.names_only) {
     for (const kafka_client::Group& group : *groups) fmt::print(io.out, "{}\n", printable(group.name));
     return {};
   }
+  if (auto added = session.run(add_share_offsets(session.client(), *groups), "list the groups"); !added)
+    return added;
+  const auto all_workers =
+      session.run(kafka_client::find_workers(session.client(), *groups), "list the groups");
+  if (!all_workers) return unexpected(all_workers.error());
+  const auto subscriptions =
+      session.run(kafka_client::find_subscriptions(session.client(), *groups), "list the groups");
+  if (!subscriptions) return unexpected(subscriptions.error());
   json::array all;
   Table table({"group", "state", "protocol type", "members", "coordinator"});
-  for (const kafka_client::Group& group : *groups) {
+  for (std::size_t i = 0; i < groups->size(); ++i) {
+    const kafka_client::Group& group = (*groups)[i];
+    const MaybeSubscription& subscription = (*subscriptions)[i];
+    const kafka_client::Workers& workers =
+        subscription && subscription->counts ? subscription->counts->workers : (*all_workers)[i];
     json::object one = summary_json(group);
     one["members"] = group.members.size();
+    if (subscription) one["subscription"] = kafka_client::subscription_json(*subscription);
+    if (!subscription && !workers.empty()) one["workers"] = kafka_client::workers_json(workers);
     all.push_back(std::move(one));
-    table.add({group.name, group.state, or_dash(group.protocol_type), std::to_string(group.members.size()),
+    table.add({group.name, state_text(group, subscription, workers), or_dash(group.protocol_type),
+               subscription || !workers.empty() ? workers_text(group, subscription, workers)
+                                                : std::to_string(group.members.size()),
                std::to_string(group.coordinator)});
   }
   print_rows(io.out, options.json, all, table, "no groups");
@@ -165,6 +232,7 @@ coro::Task<> add_records(kafka_client::Client& client, DescribedGroup& group, st
   if (!group.info.is_share()) co_return;
   const bool tells_records = co_await client.has_own_apis();
   if (!tells_records) co_return;
+  group.subscription = co_await kafka_client::find_subscription(client, group.info.name);
   std::vector<TopicPartition> partitions;
   for (const GroupPosition& position : group.positions)
     partitions.push_back({position.topic, position.partition});

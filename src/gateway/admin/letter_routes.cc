@@ -1,11 +1,13 @@
 // Dead letters: their counts by reason, and sending them back or dropping them.
 #include "gateway/admin/handlers.h"
 #include "gateway/admin/text_filters.h"
+#include "gateway/admin/warned.h"
 #include "gateway/messages/search.h"
 #include "kafka_client/jobs/earlier_moves.h"
 #include "kafka_client/jobs/error_counts.h"
 #include "kafka_client/jobs/letter_twins.h"
 #include "kafka_client/jobs/letters.h"
+#include "kafka_client/jobs/subscriptions.h"
 #include "model/error_line.h"
 #include "model/topic_name.h"
 
@@ -148,10 +150,10 @@ Task<Answer> finish_dead_letters(Call& call, bool drops) {
   const kafka_client::LetterChoice choice = letter_choice_in(body, fields, error);
   kafka_client::Letters letters(*call.client, call.arguments[0], choice);
   co_await check_body(error);
-  std::string twins;
+  std::string warning;
   // A request with ranges continues one that has warned, or names single letters.
   if (!drops && choice.ranges.empty())
-    twins = co_await kafka_client::twins_warning(*call.client, call.arguments[0], choice);
+    warning = co_await kafka_client::twins_warning(*call.client, call.arguments[0], choice);
   co_await letters.open();
   const std::int64_t deadline_us = call.services.loop.now_us() + kLettersUs;
   do {
@@ -166,18 +168,21 @@ Task<Answer> finish_dead_letters(Call& call, bool drops) {
                       {"is_complete", letters.is_over() && !letters.has_late_letters()}};
   if (letters.without_value() > 0) answer["without_value"] = letters.without_value();
   if (letters.flows().kept() > 0) answer["kept"] = letters.flows().kept();
-  std::string warning = letters.flows().kept_text();
-  if (const std::string left_out = letters.flows().left_out_text(call.arguments[0]);
-      !drops && how.target.empty() && !left_out.empty())
-    warning += (warning.empty() ? "" : " ") + left_out;
-  if (!warning.empty()) answer["warning"] = warning;
+  const auto warn = [&warning](const std::string& text) {
+    warning += (warning.empty() || text.empty() ? "" : " ") + text;
+  };
+  warn(letters.flows().kept_text());
+  if (!drops && how.target.empty()) warn(letters.flows().left_out_text(call.arguments[0]));
   json::array rest;
   for (const kafka_client::LetterRange& range : letters.rest())
     rest.push_back(
         json::object{{"partition", range.partition}, {"first", range.first}, {"last", range.last}});
   if (!rest.empty()) answer["rest"] = std::move(rest);
-  if (!twins.empty()) answer["warning"] = twins;
-  co_return Answer(std::move(answer));
+  if (!drops && how.target.empty() && letters.moved() > 0) {
+    const std::string of_readers = co_await kafka_client::redrive_warning(*call.client, call.arguments[0]);
+    warn(of_readers);
+  }
+  co_return Answer(warned(std::move(answer), warning));
 }
 
 }  // namespace

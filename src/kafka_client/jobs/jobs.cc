@@ -52,6 +52,15 @@ Outcome<> check_wanted(const Wanted& wanted) {
   return {};
 }
 
+// The leader has answered with GROUP_ID_NOT_FOUND.
+std::string warning_of_deleted_group(const QueueName& name, const kafka::TakeJobsResponse& response) {
+  if (response.partitions.empty()) return "";
+  return fmt::format(
+      "The share group '{}' was deleted, and this take has created it again. So messages of the topic '{}' "
+      "may run a second time, or be skipped if the group starts at the end.",
+      name.group, name.topic);
+}
+
 // The places of the queues. With weights, each comes next with a chance that is proportional to its weight.
 std::vector<std::size_t> order_of(const std::vector<Wanted::Queue>& queues, Prng& prng) {
   std::vector<std::size_t> order(queues.size());
@@ -191,7 +200,7 @@ class Takers::State {
     while (!taken.has_more() && loop_.now_us() < deadline_us) {
       if (is_stopped_) co_await stopping();
       const auto watches = watches_of(*client, wanted);
-      JobWatch::Woken woken = co_await JobWatch::wait(client, watches, deadline_us);
+      JobWatch::Woken woken = co_await JobWatch::wait(client, watches, wanted.worker, deadline_us);
       if (woken.summons == nullptr) break;
       const Task<Taken> taking = take_from(client, wanted, woken.watch, woken.summons->leader, 0);
       Outcome<Taken> outcome = co_await attempt(taking);
@@ -205,6 +214,11 @@ class Takers::State {
   void stop() {
     is_stopped_ = true;
     for (const auto& [key, watch] : watches_) watch->fail_all(stopping().error());
+  }
+  std::string next_warning(const Client& client, const QueueName& queue) {
+    if (warnings_.empty()) return "";
+    auto found = warnings_.extract(WatchKey(&client, queue));
+    return found ? std::move(found.mapped()) : "";
   }
   bool has_lost_takes() const { return !lost_.is_empty(); }
   LostTakes& lost_takes() { return lost_; }
@@ -375,7 +389,11 @@ class Takers::State {
       if (open) open->answered(response);
       if (wanted.riding != nullptr) wanted.riding->alight(response);
       if (response.error_code == kafka::ErrorCode::kGroupIdNotFound && !request.may_begin) {
-        co_await prepare_group(*client, name);
+        std::string warning = co_await prepare_group(*client, name);
+        if (const std::string again = warning_of_deleted_group(name, response); !again.empty())
+          warning.insert(0, warning.empty() ? again : again + " ");
+        if (warnings_.size() >= kTurnsMax) warnings_.clear();
+        if (!warning.empty()) warnings_[{client.get(), name}] = std::move(warning);
         request.may_begin = true;
         continue;
       }
@@ -415,7 +433,8 @@ class Takers::State {
   std::set<std::string> with_results_;
   // A watch that runs keeps its client. Those that have ended go when a new one is made.
   std::map<WatchKey, std::shared_ptr<JobWatch>> watches_;
-  std::set<WatchKey> at_leader_;  // of the takes that wait at a leader
+  std::set<WatchKey> at_leader_;              // of the takes that wait at a leader
+  std::map<WatchKey, std::string> warnings_;  // it is emptied when it reaches kTurnsMax
   const std::vector<Verdict> no_verdicts_;
   LostTakes lost_;
   JoinedCalls joined_;
@@ -447,6 +466,10 @@ Task<Settled> Takers::settle_and_take(ClientRef client, const QueueName& queue,
 
 UnsentJobs Takers::pass_on(ClientRef client, const Taken& taken) {
   return state_->lost_takes().pass_on(std::move(client), taken);
+}
+
+std::string Takers::next_warning(const Client& client, const QueueName& queue) {
+  return state_->next_warning(client, queue);
 }
 
 void Takers::stop() {

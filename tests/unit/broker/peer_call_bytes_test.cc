@@ -92,6 +92,8 @@ TEST(PeerCallBytes, OfTheCluster) {
   expect_peer_bytes(StatusCall{}, "0120", {1, 2, 3, multiraft::DiskRoom::kLittle, 4, 5, {NodeId(6)}, {}, {}},
                     "0100010000000000000002000000000000000300000000000000010400000000000000"
                     "050000000000000001000000060000000000000000000000");
+  expect_peer_bytes(SettingsStatusCall{7}, "015307000000", {{}, 8, {{"a", "b"}}},
+                    "0100" + std::string(2 * 53, '0') + "080000000100000001000000610100000062");
   expect_peer_bytes(ReplicaSizesCall{{LogId(7)}}, "0121010000000700000000000000", {9},
                     "0100010000000900000000000000");
   expect_peer_bytes(TellStallCall{NodeId(1)}, "012201000000", {}, "0100");
@@ -190,7 +192,7 @@ TEST(PeerCallBytes, ValuesThatNoBrokerSendsAreRefused) {
   EXPECT_FALSE(is_peer_call<LevelCall>("0209")) << "another version";
   EXPECT_FALSE(is_peer_call<TellRoomCall>("01080100000009")) << "no such room";
   EXPECT_FALSE(is_peer_call<BacklogsCall>("0110ffffffff")) << "a count beyond the message";
-  EXPECT_FALSE(is_peer_call<ShareOffsetsCall>("010a040000000000000000")) << "no such kind";
+  EXPECT_FALSE(is_peer_call<ShareOffsetsCall>("010a050000000000000000")) << "no such kind";
   EXPECT_FALSE(is_peer_call<ReadRecordsCall>("01110700000000000000")) << "no offset";
   EXPECT_FALSE(is_peer_call<ReadRecordsCall>("0111070000000000000009000000000000000800000000000000"))
       << "offsets fall";

@@ -72,6 +72,7 @@ export class Handlers {
 
     /** Never rejects. */
     async run({ work, tries, backoffMs }: Handler, job: Job, keepsResult: boolean): Promise<Verdict> {
+        if (job.isLastTry && job.attempt < tries && tries !== Infinity) this.log.lacksTries(job);
         try {
             const result = await work(job);
             return keepsResult ? this.#accept(job, result) : ACCEPT;
@@ -132,7 +133,9 @@ export class Handlers {
         if (!wait) throw new UnknownName(problem);
         if (wait.isFirst) {
             const seconds = this.unknownNames.patienceMs / 1000;
-            this.log.report(new UnknownName(`${problem} Such jobs wait up to ${seconds} s for a newer worker.`), job);
+            const advice = 'If a subscription does not want such events, give it a handler "*" that does nothing.';
+            const warning = `${problem} Such jobs wait up to ${seconds} s for a newer worker. ${advice}`;
+            this.log.report(new UnknownName(warning), job);
         }
         throw new Snooze(wait.ms, problem);
     }
