@@ -4,6 +4,7 @@
 #include "broker/shard/shard_context.h"
 #include "broker/tier/upload.h"
 #include "metadata/tiering.h"
+#include "model/era.h"
 #include "model/object_bytes.h"
 
 #include <fmt/format.h>
@@ -90,8 +91,10 @@ Inventory Inventory::of(const PartitionHost& host, const std::string& folder,
     const auto ends_within = [first = run.first_end, last = run.last_end](const partition::ObjectRow& row) {
       return first <= row.name.end && row.name.end <= last;
     };
-    run.is_apart =
-        lack != share::kOffsetMax && std::ranges::none_of(host.partition().tier().rows(), ends_within);
+    // The objects of a copy end behind its gap, which this log does not reach before the next inventory.
+    run.is_apart = lack == share::kOffsetMax
+                       ? run.first_end - host.partition().high_watermark() > kSkippedOffsets / 2
+                       : std::ranges::none_of(host.partition().tier().rows(), ends_within);
     inventory.left_out.push_back(run);
   }
   return inventory;
@@ -141,6 +144,8 @@ std::optional<Finding> Inventory::finding_of_left_out(PartitionHost& host, const
   const auto ref = host.shard().cluster().partition(host.id());
   if (run == left_out.end() || !ref) return std::nullopt;
   const std::string address = bucket_address_of(host.shard());
+  // For a copy that is only tried out, these are the objects of its running original.
+  const bool may_be_deleted = run->is_apart && !host.shard().options().accept_old_copy;
   return Finding{
       FindingKind::kLeftOutObjects, kNoNode, host.id(),
       fmt::format("the bucket has {} object{} with messages up to offset {} that the partition leaves out",
@@ -149,10 +154,11 @@ std::optional<Finding> Inventory::finding_of_left_out(PartitionHost& host, const
           "It has gone back in time, or a copy of its data folder has uploaded them. `kontiki restore --bucket {} "
           "--topic {} --as NEW` brings them back. They stay until retention or a trim passes them.{}",
           address, ref->topic->name,
-          run->is_apart
-              ? fmt::format(" To be done sooner, delete the objects in {}{} whose second number is from "
-                            "{} to {}.",
-                            address, folder, run->first_end.value, run->last_end.value)
+          may_be_deleted
+              ? fmt::format(
+                    " If no cluster needs them, delete the objects in {}{} whose second number is from "
+                    "{} to {}.",
+                    address, folder, run->first_end.value, run->last_end.value)
               : "")};
 }
 

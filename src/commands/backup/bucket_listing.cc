@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <ranges>
+#include <set>
 #include <utility>
 
 namespace kontiki::commands {
@@ -48,6 +49,18 @@ bool is_left_out_of(const std::vector<StoredObject>& chain, const StoredObject& 
           other.name.end - other.name.first >= kSkippedOffsets);
 }
 
+// After the test of a copy, all later objects of its original are left out. A loss among them must not pass in silence.
+void note_holes_among(std::vector<StoredObject>& left_out, const std::vector<StoredObject>& listed) {
+  std::set<Offset> ends;
+  for (const StoredObject& object : listed) ends.insert(object.name.end);
+  for (std::size_t number = 1; number < left_out.size(); ++number) {
+    const ObjectName& before = left_out[number - 1].name;
+    const ObjectName& name = left_out[number].name;
+    if (before.end < name.first && era_of_object(before) == era_of_object(name) && !ends.contains(name.first))
+      left_out[number].missing_from = before.end.value;
+  }
+}
+
 // The chain's object that covers a gap may have records on both sides of it. It is then read before and after the others.
 std::vector<StoredObject> with_left_out(const std::vector<StoredObject>& chain,
                                         const std::vector<StoredObject>& listed) {
@@ -56,6 +69,7 @@ std::vector<StoredObject> with_left_out(const std::vector<StoredObject>& chain,
     if (is_left_out_of(chain, object))
       left_out.push_back({object.name, object.path, object.bytes, object.name.end.value, -1, true});
   std::ranges::sort(left_out, {}, &StoredObject::below);
+  note_holes_among(left_out, listed);
   std::vector<StoredObject> log;
   auto next = chain.begin();
   for (StoredObject& object : left_out) {
