@@ -1,8 +1,10 @@
 #include "broker/log/bucket_reader.h"
 
+#include "broker/log/object_dates.h"
 #include "model/record_batch.h"
 
 #include <algorithm>
+#include <iterator>
 #include <limits>
 #include <span>
 #include <utility>
@@ -31,6 +33,13 @@ std::span<const Slice> tiered_batches_in(const std::vector<Slice>& batches, Offs
   return {first, std::partition_point(first, batches.end(), [end](const Slice& one) {
             return header_of_tiered(one).base_offset < end;
           })};
+}
+
+// The batches that version 0.6 has left out of the time of an object or a piece are taken to be no newer than the next
+// one with a time. So a lookup reads about one more piece, and not the whole history.
+bool may_reach_time(auto next, auto end, std::int64_t time_ms, auto newest_ms_of) {
+  next = std::find_if(next, end, [&](const auto& one) { return newest_ms_of(one) >= 0; });
+  return next == end || newest_ms_of(*next) >= time_ms;
 }
 
 }  // namespace
@@ -104,7 +113,7 @@ void BucketReader::read_ahead(std::size_t row, Offset from) {
 
 Result<std::int64_t, BucketReader::Stop> BucketReader::newest_of(std::size_t row) {
   const partition::ObjectRow& object = tier_.rows()[row];
-  if (object.name.newest_ms >= 0 || !may_have_batches(object.bytes)) return object.name.newest_ms;
+  if (!may_hide_times(object)) return object.name.newest_ms;
   Downloads::Dating& dating = downloads_.dating_of(log_id_, object.name);
   while (dating.next < end_of(row)) {
     const auto batches = read(dating.next, std::numeric_limits<std::size_t>::max());
@@ -126,9 +135,13 @@ Result<std::optional<Entry>, BucketReader::Stop> BucketReader::find(Offset& from
   while (from < end_) {
     const auto row = row_at(from);
     if (!row) return unexpected(row.error());
-    const auto newest_ms = newest_of(*row);
+    const auto object = rows.begin() + static_cast<std::ptrdiff_t>(*row);
+    const bool is_dated = object->name.newest_ms >= 0;
+    const auto newest_ms = is_dated ? Result<std::int64_t, Stop>(object->name.newest_ms) : newest_of(*row);
     if (!newest_ms) return unexpected(newest_ms.error());
-    if (*newest_ms >= time_ms) {
+    if (*newest_ms >= time_ms || (is_dated && may_hide_times(*object) &&
+                                  may_reach_time(std::next(object), rows.end(), time_ms,
+                                                 [](const auto& one) { return one.name.newest_ms; }))) {
       auto found = find_in(*row, from, time_ms, wants_newest);
       if (!found || *found) return found;
     }
@@ -146,9 +159,12 @@ Result<std::optional<Entry>, BucketReader::Stop> BucketReader::find_in(std::size
   const auto pieces = std::span((*footer)->index.pieces).subspan((*footer)->index.piece_from(from));
   for (std::size_t later = 1; wants_newest && later < pieces.size() && pieces[later].end <= end; ++later)
     time_ms = std::max(time_ms, pieces[later].newest_ms);
-  for (const ObjectPiece& piece : pieces) {
-    if (from >= end) break;
-    if (piece.newest_ms >= time_ms || piece.newest_ms < 0) {
+  const bool hides_times = may_hide_times(tier_.rows()[row]);
+  for (auto next = pieces.begin(); next != pieces.end() && from < end;) {
+    const ObjectPiece& piece = *next++;
+    if (piece.newest_ms >= time_ms || piece.newest_ms < 0 ||
+        (hides_times &&
+         may_reach_time(next, pieces.end(), time_ms, [](const auto& one) { return one.newest_ms; }))) {
       const auto content = need(row, &piece, from);
       if (!content) return unexpected(content.error());
       downloads_.passed({log_id_, tier_.rows()[row], &piece});

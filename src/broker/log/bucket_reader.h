@@ -33,7 +33,7 @@ class BucketReader {
   // Returns the first batch from `from` on whose largest timestamp is at least `time_ms`. With `wants_newest`, it also
   // passes the batches that are surely older than a later one. It raises `from` over all that it has passed.
   Result<std::optional<Entry>, Stop> find(Offset& from, std::int64_t time_ms, bool wants_newest);
-  // The largest timestamp of the row with this number, or -1. If the object's name has none, its records are read once.
+  // The largest timestamp of the row with this number, or -1. If the object may hide times, its records are read once.
   Result<std::int64_t, Stop> newest_of(std::size_t row);
 
  private:

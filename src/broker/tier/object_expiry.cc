@@ -1,9 +1,16 @@
 #include "broker/tier/object_expiry.h"
 
+#include "broker/log/object_dates.h"
+
 #include <algorithm>
 #include <utility>
 
 namespace kontiki::broker {
+namespace {
+
+constexpr std::size_t kObjectsDatedAtOnce = 4;
+
+}  // namespace
 
 void ObjectExpiry::let_rest(Offset high_watermark, std::int64_t steady_ms, std::int64_t rest_ms) {
   if (resting_since_ms_ && steady_ms - *resting_since_ms_ < rest_ms) return;
@@ -11,21 +18,32 @@ void ObjectExpiry::let_rest(Offset high_watermark, std::int64_t steady_ms, std::
   resting_since_ms_ = steady_ms;
 }
 
-void ObjectExpiry::read_oldest(const partition::Tier& tier, BucketReader reader) {
-  const auto& rows = tier.rows();
-  const auto oldest = std::ranges::find_if(rows, may_have_batches, &partition::ObjectRow::bytes);
-  if (oldest == rows.end()) return;
-  if (const auto newest_ms = reader.newest_of(static_cast<std::size_t>(oldest - rows.begin())))
-    read_ = {oldest->name, *newest_ms};
+void ObjectExpiry::read_oldest(Downloads& downloads, LogId log_id, const partition::Tier& tier,
+                               storage::Retention retention, std::int64_t wall_ms) {
+  read_.clear();
+  if (retention.time_ms < 0 && retention.finished_ms < 0) return;
+  retention.keep_from = tier.end();
+  std::size_t left = kObjectsDatedAtOnce;
+  for (std::size_t number = 0; number < tier.rows().size() && left > 0; ++number) {
+    const partition::ObjectRow& row = tier.rows()[number];
+    if (!may_have_batches(row.bytes)) continue;
+    --left;
+    const Offset end = tier.end_of(number);
+    std::int64_t newest_ms = row.name.newest_ms;
+    if (may_hide_times(row) && (newest_ms < 0 || retention.has_expired(newest_ms, end, wall_ms)))
+      if (const auto read_ms = BucketReader(downloads, log_id, tier, end).newest_of(number))
+        read_[row.name.first] = newest_ms = std::max(newest_ms, *read_ms);
+    if (!retention.has_expired(newest_ms, end, wall_ms)) return;
+  }
 }
 
 // None if the time is not known yet. An object whose records have no timestamps expires with the next one that has a time.
 std::optional<std::int64_t> ObjectExpiry::newest_of(const partition::Tier& tier, std::size_t number) const {
   const auto& rows = tier.rows();
   const partition::ObjectRow& row = rows[number];
-  const bool is_read = row.name == read_.first;
-  std::int64_t newest_ms = is_read ? read_.second : row.name.newest_ms;
-  if (!left_out_ || (newest_ms < 0 && !is_read && may_have_batches(row.bytes))) return std::nullopt;
+  const auto read = read_.find(row.name.first);
+  if (!left_out_ || (read == read_.end() && may_hide_times(row))) return std::nullopt;
+  std::int64_t newest_ms = read == read_.end() ? row.name.newest_ms : read->second;
   for (std::size_t next = number + 1; newest_ms < 0 && next < rows.size(); ++next)
     newest_ms = rows[next].name.newest_ms;
   for (auto at = left_out_->upper_bound(row.name.first); at != left_out_->end() && at->first <= row.name.end;

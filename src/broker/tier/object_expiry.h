@@ -17,8 +17,10 @@ class ObjectExpiry {
   // Records expire by their time only after they have stood in the log for `rest_ms`. So a consumer that keeps up also gets
   // records that are old when they come.
   void let_rest(Offset high_watermark, std::int64_t steady_ms, std::int64_t rest_ms);
-  // An object whose name has no time stays until this has read its records. It reads only the oldest object.
-  void read_oldest(const partition::Tier& tier, BucketReader reader);
+  // An object that may hide times stays until this has read its records. It reads only the oldest objects, and one with a
+  // time in its name only once that has expired.
+  void read_oldest(Downloads& downloads, LogId log_id, const partition::Tier& tier,
+                   storage::Retention retention, std::int64_t wall_ms);
   // The bucket has left-out objects that end at these offsets, and have these times. The start would pass them with the
   // row that covers them, so that row waits for their time. Nothing expires by its time while they are not known.
   using LeftOutTimes = std::optional<std::map<Offset, std::int64_t>>;
@@ -30,8 +32,8 @@ class ObjectExpiry {
  private:
   std::optional<std::int64_t> newest_of(const partition::Tier& tier, std::size_t number) const;
 
-  // The name of the object that read_oldest() has read, and its largest timestamp.
-  std::pair<ObjectName, std::int64_t> read_;
+  // These are the largest timestamps of the few objects that read_oldest() has read, by their first offsets.
+  std::map<Offset, std::int64_t> read_;
   LeftOutTimes left_out_{std::in_place};
   Offset rested_{0};
   Offset resting_{0};

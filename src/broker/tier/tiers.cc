@@ -128,9 +128,10 @@ void Tiers::tend() {
     }
     if (Lead* lead = lead_of(*host)) {
       lead->backlog.pass(next_upload_of(*host), host->partition().high_watermark());
-      const partition::Tier& tier = host->partition().tier();
-      if (host->replica()->retention().time_ms >= 0 && !host->partition().awaits_objects())
-        lead->expiry.read_oldest(tier, BucketReader(shard_.downloads(), at->first, tier, tier.end()));
+      if (!host->partition().awaits_objects())
+        lead->expiry.read_oldest(shard_.downloads(), at->first, host->partition().tier(),
+                                 host->replica()->retention(),
+                                 shard_.clock().monotonic_us() / 1000 + shard_.wall_ahead().expiring_ms);
       report_objects(*host, *lead, left_out);
       expire(*host, *lead);
       if (host->partition().tier().rows().size() >= partition::Tier::kRowsMax)

@@ -1,6 +1,7 @@
 #include "broker/tier/upload.h"
 
 #include "broker/log/cursor.h"
+#include "broker/log/object_dates.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
 #include "model/copied_batch.h"
@@ -93,6 +94,7 @@ void Upload::read() {
 void Upload::put() {
   if (name_.end == name_.first || !may_change_bucket(shard_)) return finish(false);
   name_.newest_ms = writer_.newest_ms();
+  name_.id = id_with_check_digits(name_);
   std::vector<std::string> parts = std::move(writer_).finish(name_);
   partition::AddObject add{{.name = name_, .bytes = 0}};
   for (const std::string& part : parts) add.row.bytes += part.size();

@@ -41,6 +41,22 @@ class TierInventory : public TieredCopies {
     for (const std::string& part : std::move(writer).finish(name)) bytes += part;
     return {name, bytes.size()};
   }
+
+  // The same for the offsets 0 and 1. Only the header of the first batch has its time.
+  partition::ObjectRow put_mixed(std::int64_t dated_ms, std::int64_t undated_ms) {
+    const Slice dated = batch_of({"old"}, {}, dated_ms);
+    const Slice sound = batch_of({"new"}, {}, undated_ms);
+    const Slice undated = with_max_timestamp(RecordBatchView::parse(sound.bytes()).value(), -1);
+    stamp(dated.writable(), Offset(0), 0);
+    stamp(undated.writable(), Offset(1), 0);
+    ObjectWriter writer;
+    for (const Slice& batch : {dated, undated}) writer.add(RecordBatchView::parse(batch.bytes()).value());
+    const ObjectName name{Offset(0), Offset(2), writer.newest_ms(), ObjectId(2), kNoObject};
+    std::string& bytes =
+        bucket().objects()[partition_folder("t", metadata().topic("t")->id, 0) + name.text()];
+    for (const std::string& part : std::move(writer).finish(name)) bytes += part;
+    return {name, bytes.size()};
+  }
 };
 
 TEST_F(TierInventory, ALostObjectIsFoundWithoutAReaderAndByEachLeaderUntilItIsBack) {
@@ -154,6 +170,26 @@ TEST_F(TierInventory, ObjectsWithoutATimeGoByTheirRecords) {
   EXPECT_EQ(look_up(began_ms - 1000).offset, 1);
   run(300);
   EXPECT_EQ(host().log_start(), Offset(1));
+  run(1000);
+  EXPECT_EQ(host().log_start(), Offset(3));
+}
+
+TEST_F(TierInventory, AnObjectWithSomeUndatedBatchesGoesByItsRecords) {
+  create({{"retention.ms", "1000000"}});
+  const std::int64_t began_ms = now_ms();
+  bucket().set_faults({.refused = 100});
+  produce(3);
+  for (const partition::ObjectRow& row :
+       {put_mixed(began_ms - 2'000'000, began_ms), put_undated(2, began_ms, true)}) {
+    const multiraft::Proposal proposal{.kind = EntryKind::kCommand,
+                                       .payload = partition::encode(partition::AddObject{row})};
+    ASSERT_TRUE(host().replica()->propose({&proposal, 1}));
+  }
+  bucket().set_faults({});
+  ASSERT_TRUE(becomes_remote());
+  EXPECT_EQ(look_up(began_ms - 1000).offset, 1);
+  run(300);
+  EXPECT_EQ(host().log_start(), Offset(0));
   run(1000);
   EXPECT_EQ(host().log_start(), Offset(3));
 }
