@@ -174,12 +174,9 @@ export class Adder {
             since: this.route.since,
             isIdempotent: true,
         };
-        const answer = await this.transport.call<{ jobs: (Place & { is_repeat: boolean; follows_empty_batch?: true })[] }>(
-            request,
-            this.#patienceMs,
-            deadline,
-            refusal,
-        );
+        const answer = await this.transport.call<{
+            jobs: (Place & { is_repeat: boolean; follows_empty_batch?: true })[];
+        }>(request, this.#patienceMs, deadline, refusal);
         let next = 0;
         const emptyBatches = new Set<string>();
         for (const call of calls) {

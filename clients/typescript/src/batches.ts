@@ -15,7 +15,13 @@ export interface BatchInfo {
 }
 
 export interface ResultPage {
-    results: { id: string | null; offset: number; result: string | null; result_error: string | null; is_unique?: boolean }[];
+    results: {
+        id: string | null;
+        offset: number;
+        result: string | null;
+        result_error: string | null;
+        is_unique?: boolean;
+    }[];
     cursor: string | null;
 }
 
@@ -24,7 +30,11 @@ export async function describeBatch(caller: Caller, topic: string, name: string)
 }
 
 /** Gives the results and the number of the accepted members, or throws. Of those with one unique id, the first has the result. */
-export async function readResults(caller: Caller, topic: string, name: string): Promise<{ results: Map<string, unknown>; members: number }> {
+export async function readResults(
+    caller: Caller,
+    topic: string,
+    name: string,
+): Promise<{ results: Map<string, unknown>; members: number }> {
     const first = requestOf(topic, "batch/results", name);
     const results = new Map<string, unknown>();
     const uniqueIds = new Set<string>();

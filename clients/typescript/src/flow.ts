@@ -2,7 +2,13 @@
 import { randomBytes } from "node:crypto";
 import { inspect } from "node:util";
 
-import { AFTER_EMPTY_STEP, BATCH_NAME_BYTES_MAX, BEGINS_FLOW, checkBatchName, type BatchFields } from "./batch-fields.js";
+import {
+    AFTER_EMPTY_STEP,
+    BATCH_NAME_BYTES_MAX,
+    BEGINS_FLOW,
+    checkBatchName,
+    type BatchFields,
+} from "./batch-fields.js";
 import { checkOptions } from "./checks.js";
 import type { Untyped } from "./job-types.js";
 import { headersIn, naming, packJob, type Added, type GivenJob, type NewJobOf } from "./new-job.js";
@@ -55,7 +61,9 @@ export function planFlow(
         } else {
             jobs.push(placed(step, `Step ${index + 1}`, fields));
         }
-        if (first > 0 && isEmpty(steps[index - 1])) for (const job of jobs.slice(first)) mark(job, AFTER_EMPTY_STEP, "true");
+        if (first > 0 && isEmpty(steps[index - 1])) {
+            for (const job of jobs.slice(first)) mark(job, AFTER_EMPTY_STEP, "true");
+        }
         batches.push(fields.batch);
     }
     if (jobs[0] && options.name !== undefined) mark(jobs[0], BEGINS_FLOW, name);

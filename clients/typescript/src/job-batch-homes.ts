@@ -1,5 +1,5 @@
-import { BAD_REQUEST, KontikiError } from "./errors.js";
-import type { PackedJob } from "./new-job.js";
+import { BAD_REQUEST, isFinal, KontikiError } from "./errors.js";
+import type { Added, PackedJob } from "./new-job.js";
 
 /** A client knows at least so many of its newest batches, and at most twice as many. */
 const NAMES_MIN = 10_000;
@@ -36,10 +36,44 @@ export class JobBatchHomes {
     }
 }
 
-export function refusalOfStray(batch: string, queue: string, home: string): KontikiError {
-    return new KontikiError(
-        `The members of the batch '${batch}' are in the queue '${home}', so a follower in '${queue}' would run at once. ` +
-            `Add it to '${home}'. No job is stored.`,
-        { status: 400, code: BAD_REQUEST },
-    );
+type Add = (topic: string, jobs: PackedJob[]) => Promise<Added[]>;
+type Way = "add" | "addMany" | "addWhole";
+
+/** The adds to one queue. It refuses a follower whose members the client has added only to other queues. */
+export class GuardedAdder {
+    constructor(
+        private readonly adder: Record<Way, Add> & { homes: JobBatchHomes },
+        private readonly queue: string,
+        private readonly describe: (batch: string) => Promise<{ total: number } | null>,
+    ) {}
+
+    readonly add: Add = (topic, jobs) => this.#send("add", topic, jobs);
+    readonly addMany: Add = (topic, jobs) => this.#send("addMany", topic, jobs);
+    readonly addWhole: Add = (topic, jobs) => this.#send("addWhole", topic, jobs);
+
+    /** Gives no promise if there is nothing to ask, so that the jobs keep their order. */
+    check(jobs: PackedJob[]): Promise<void> | undefined {
+        const strays = this.adder.homes.note(this.queue, jobs);
+        return strays && this.#refuse(strays);
+    }
+
+    #send(way: Way, topic: string, jobs: PackedJob[]): Promise<Added[]> {
+        return this.check(jobs)?.then(() => this.adder[way](topic, jobs)) ?? this.adder[way](topic, jobs);
+    }
+
+    /** Another client may have added members to this queue. */
+    async #refuse(strays: Map<string, string>): Promise<void> {
+        for (const [batch, home] of strays) {
+            const counts = await this.describe(batch).catch((error: unknown) => {
+                if (error instanceof KontikiError && isFinal(error)) return null;
+                throw error;
+            });
+            if (counts?.total) continue;
+            throw new KontikiError(
+                `The members of the batch '${batch}' are in the queue '${home}', so a follower in '${this.queue}' ` +
+                    `would run at once. Add it to '${home}'. No job is stored.`,
+                { status: 400, code: BAD_REQUEST },
+            );
+        }
+    }
 }

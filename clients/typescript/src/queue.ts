@@ -1,10 +1,11 @@
 import type { JobAdder } from "./adder.js";
 import { describeBatch, readFollowed, readResults, type BatchInfo } from "./batches.js";
+import { cancelReady } from "./cancel-ready.js";
 import { checkMs, checkOptions, checkQueueName, checkText, inSnakeCase, type InBothCases } from "./checks.js";
-import { CONFLICT, isFinal, KontikiError, NOT_FOUND } from "./errors.js";
+import { CONFLICT, KontikiError, NOT_FOUND } from "./errors.js";
 import { planFlow, type Flow, type FlowOptions, type FlowStep } from "./flow.js";
 import { addWithHooks, around, type Hook } from "./hooks.js";
-import { refusalOfStray } from "./job-batch-homes.js";
+import { GuardedAdder } from "./job-batch-homes.js";
 import {
     awaitResult,
     cancellationOf,
@@ -21,7 +22,7 @@ import type { DataOf, JobTypes, NameOf, ResultOf, Untyped } from "./job-types.js
 import { checkLetterFilter, moveLetterOf, moveLetters, type Action, type LetterFilter } from "./letters.js";
 import { STDERR } from "./logger.js";
 import { headersIn, jobValue, packJob } from "./new-job.js";
-import type { AddArguments, Added, AddOptions, Awaitable, GivenJob, NewJob, NewJobOf, PackedJob } from "./new-job.js";
+import type { AddArguments, Added, AddOptions, Awaitable, GivenJob, NewJob, NewJobOf } from "./new-job.js";
 import { ensureQueue } from "./rules.js";
 import { deleteSchedule, putSchedule, type ScheduleOptions } from "./schedules.js";
 import { callUnless, type Caller, type Request } from "./transport.js";
@@ -32,7 +33,7 @@ import type { Watcher } from "./watcher.js";
 export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
     readonly name: string;
     readonly #transport: Caller;
-    readonly #adder: JobAdder;
+    readonly #adder: GuardedAdder;
     readonly #hooks: Hook[];
     readonly #waitLimit: WaitLimit;
     readonly #watcher?: Watcher;
@@ -51,7 +52,7 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
     ) {
         this.name = checkQueueName(name);
         this.#transport = transport;
-        this.#adder = adder;
+        this.#adder = new GuardedAdder(adder, name, (batch) => this.batch(batch));
         this.#hooks = hooks.filter((hook) => hook.aroundAdd !== undefined);
         this.#waitLimit = waitLimit;
         this.#watcher = watcher;
@@ -73,7 +74,7 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
     async add(name: string, data?: unknown, options: AddOptions = {}): Promise<Added> {
         const added = await (this.#hooks.length > 0
             ? this.#addWithHooks([{ name, data, options }])
-            : this.#store([packJob(name, data, options)], "add"));
+            : this.#adder.add(this.#topic, [packJob(name, data, options)]));
         return added[0]!;
     }
 
@@ -132,8 +133,7 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
         const shown = { name, data, headers: headersIn(options) };
         const keep = async () => {
             const staged = { ...options, headers: shown.headers };
-            const strays = this.#adder.homes.note(this.name, [packJob(name, data, staged)]);
-            if (strays) await this.#refuseStrays(strays);
+            await this.#adder.check([packJob(name, data, staged)]);
             return [
                 { id: await store({ name, data, ...staged } as never), partition: -1, offset: -1, isRepeat: false },
             ];
@@ -146,7 +146,7 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
     addStaged<Data = unknown>(jobs: Iterable<NewJobOf<Jobs, Data>>): Promise<Added[]>;
     async addStaged(jobs: Iterable<NewJob>): Promise<Added[]> {
         const packed = [...jobs].map(({ name, data, ...options }) => packJob(name, data, options));
-        return this.#store(packed, "addMany");
+        return this.#adder.addMany(this.#topic, packed);
     }
 
     /** Creates the queue, or alters only the given rules. Many processes may call it at once. */
@@ -195,17 +195,7 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
 
     /** Ends the ready jobs, and gives their number. Running and waiting jobs stay. */
     async cancelReady(): Promise<number> {
-        const path = `${this.#path}/jobs/cancel-all`;
-        let count = 0;
-        let cursor: string | null = null;
-        do {
-            const body = { where: { state: "ready" }, cursor };
-            const request: Request = { method: "POST", path, body, since: "0.6.0", isSentOnce: true };
-            const swept: { count: number; cursor: string | null } = await this.#transport.call(request);
-            count += swept.count;
-            cursor = swept.cursor;
-        } while (cursor !== null);
-        return count;
+        return cancelReady(this.#transport, this.#topic);
     }
 
     /** Lists the jobs in one state, and reads further pages on demand. Keys and values are cut at 1 KiB. */
@@ -289,24 +279,7 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
     }
 
     #addWithHooks(jobs: GivenJob[], way: "addMany" | "addWhole" = "addMany"): Promise<Added[]> {
-        return addWithHooks(this.#hooks, this.name, jobs, (packed) => this.#store(packed, way));
-    }
-
-    #store(jobs: PackedJob[], way: "add" | "addMany" | "addWhole"): Promise<Added[]> {
-        const strays = this.#adder.homes.note(this.name, jobs);
-        if (!strays) return this.#adder[way](this.#topic, jobs);
-        return this.#refuseStrays(strays).then(() => this.#adder[way](this.#topic, jobs));
-    }
-
-    /** This client has added the members of these batches to other queues. Another may have added some here. */
-    async #refuseStrays(strays: Map<string, string>): Promise<void> {
-        for (const [name, home] of strays) {
-            const counts = await this.batch(name).catch((error: unknown) => {
-                if (error instanceof KontikiError && isFinal(error)) return null;
-                throw error;
-            });
-            if (!counts?.total) throw refusalOfStray(name, this.name, home);
-        }
+        return addWithHooks(this.#hooks, this.name, jobs, (packed) => this.#adder[way](this.#topic, packed));
     }
 
     async #find(job: Place | string): Promise<JobInfo | null> {

@@ -58,7 +58,10 @@ export class Routes {
         this.#takeTimeoutMs = Math.min(Math.max(lockMs / 3, 5000), 30_000);
     }
 
-    async describe(queue: string, timeoutMs: number): Promise<Answer<Pick<QueueInfo, "tries" | "lock_ms" | "followers">>> {
+    async describe(
+        queue: string,
+        timeoutMs: number,
+    ): Promise<Answer<Pick<QueueInfo, "tries" | "lock_ms" | "followers">>> {
         if (this.group) {
             const path = `/api/group?name=${this.group}&limit=1`;
             const answer = await this.transport.attempt<object>({ method: "GET", path }, timeoutMs);

@@ -118,7 +118,9 @@ export class Store {
     moveLetters(action: Action, isChosen: (entry: Entry) => boolean): number {
         const dead = this.#all.filter((entry) => entry.info.state === "dead" && isChosen(entry));
         const chosen = dead.filter((entry) => action === "drop" || this.batches.mayReturn(entry));
-        if (chosen.length < dead.length) STDERR.warn("The letters of some followers stay, because their flow has begun anew.");
+        if (chosen.length < dead.length) {
+            STDERR.warn("The letters of some followers stay, because their flow has begun anew.");
+        }
         for (const entry of chosen) {
             Object.assign(entry.info, { state: "finished", outcome: "redriven-or-dropped", letter: null });
             if (action === "drop") continue;
