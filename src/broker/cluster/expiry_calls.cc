@@ -15,7 +15,7 @@ constexpr std::int64_t kExpiryCommitUs = 3'000'000;
 
 struct ExpiryPoll {
   LogId partition;
-  ExpiryChoice choose;
+  MajorityLimitsDone done;
   std::size_t open = 0;
   std::map<NodeId, multiraft::ExpiryLimits> answers = {};
 };
@@ -39,12 +39,16 @@ bool frees_disk_alone(ShardContext& home, LogId partition, const ExpireCall::Ans
 }
 
 void count_expiry_poll(ShardContext& home, const ExpiryPoll& poll) {
-  const LogId partition = poll.partition;
+  const PartitionHost* host = sound_host(home, poll.partition);
+  if (host == nullptr) return poll.done({});
+  poll.done(multiraft::ExpiryLimits::of_majority(host->replica()->core().configuration(), poll.answers));
+}
+
+void expire_within(ShardContext& home, LogId partition, const ExpiryChoice& choose,
+                   const multiraft::ExpiryLimits& limits) {
   PartitionHost* host = sound_host(home, partition);
   if (host == nullptr) return end_expiry_poll(home, partition, {});
-  const Configuration& members = host->replica()->core().configuration();
-  const storage::Expired chosen =
-      poll.choose(*host, multiraft::ExpiryLimits::of_majority(members, poll.answers));
+  const storage::Expired chosen = choose(*host, limits);
   if (chosen.start <= host->partition().deleted_below())
     return end_expiry_poll(home, partition, {.held_below = chosen.held_below});
   auto answered = [&home, partition, chosen](const CallResult<ExpireCall>& answer) {
@@ -84,13 +88,20 @@ void serve(ShardContext& at, const ExpireCall& call, CallDone<ExpireCall> done) 
 void expire_by_majority(PartitionHost& host, ExpiryChoice choose) {
   ShardContext& home = host.shard();
   if (!host.shared_start().begin_poll(home.clock().monotonic_us())) return;
+  ask_majority_limits(
+      host, [&home, partition = host.id(), choice = std::move(choose)](
+                const multiraft::ExpiryLimits& limits) { expire_within(home, partition, choice, limits); });
+}
+
+void ask_majority_limits(PartitionHost& host, MajorityLimitsDone done) {
+  ShardContext& home = host.shard();
   const Configuration& members = host.replica()->core().configuration();
   // A learner's own answer does not count, but it ends a poll that has no other.
   std::set<NodeId> asked{home.self()};
   for (const auto* voters : {&members.voters, &members.outgoing})
     for (const NodeId voter : *voters)
       if (std::ranges::binary_search(home.alive(), voter)) asked.insert(voter);
-  const auto poll = std::make_shared<ExpiryPoll>(ExpiryPoll{host.id(), std::move(choose), asked.size()});
+  const auto poll = std::make_shared<ExpiryPoll>(ExpiryPoll{host.id(), std::move(done), asked.size()});
   for (const NodeId voter : asked)
     ask_broker(home, voter, ExpiryLimitsCall{host.id(), host.replica()->size_bytes()},
                [&home, poll, voter](const CallResult<ExpiryLimitsCall>& answer) {

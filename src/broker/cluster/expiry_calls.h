@@ -44,6 +44,10 @@ struct ExpireCall {
 };
 void serve(ShardContext& at, const ExpireCall& call, CallDone<ExpireCall> done);
 
+// `done` runs once, in a later task. Its limits let nothing go if no majority has answered, or if the replica has gone.
+using MajorityLimitsDone = std::function<void(const multiraft::ExpiryLimits&)>;
+void ask_majority_limits(PartitionHost& host, MajorityLimitsDone done);
+
 // Returns the records that the replica would drop within a majority's limits.
 using ExpiryChoice = std::function<storage::Expired(PartitionHost&, const multiraft::ExpiryLimits&)>;
 // Does nothing while the replica's SharedStart allows no poll, so the caller repeats it while records should go.

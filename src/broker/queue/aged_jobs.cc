@@ -1,6 +1,7 @@
 #include "broker/queue/aged_jobs.h"
 
 #include "base/limits.h"
+#include "broker/cluster/expiry_calls.h"
 #include "broker/log/cursor.h"
 #include "broker/queue/moves/moved_batch.h"
 #include "broker/replicas/partition_host.h"
@@ -23,6 +24,7 @@ constexpr std::size_t kAgedStepBytes = 256u << 10;
 constexpr std::int64_t kAgedPauseMs = 500;         // between two searches
 constexpr std::int64_t kAgedLongPauseMs = 60'000;  // at most
 constexpr std::ptrdiff_t kAgedRangesSeen = 1024;   // between two searches
+constexpr std::int64_t kAgedQuestionPauseMs = 1'000;
 
 bool is_free(share::State state) {
   return state == share::State::kAvailable || state == share::State::kBackingOff;
@@ -73,6 +75,29 @@ std::optional<std::int64_t> due_of_only_delays(const PartitionHost& host, const 
 }  // namespace
 
 std::int64_t AgedJobs::left_ms(std::int64_t timestamp_ms) const {
+  const std::int64_t own_ms = own_left_ms(timestamp_ms);
+  return own_ms < 0 && awaits_majority(timestamp_ms) ? kAgedPauseMs : own_ms;
+}
+
+// The clock needs no vote, since it follows the majority already.
+bool AgedJobs::awaits_majority(std::int64_t timestamp_ms) const {
+  if (timestamp_ms < *agreed_before_ms_ || own_left_ms(timestamp_ms) >= 0 ||
+      shard_.cluster().level() < metadata::kLevelOfSharedStarts)
+    return false;
+  const metadata::Topic* topic = shard_.cluster().topic(host_.name().topic);
+  return topic == nullptr || !topic->configs.contains("retention.ms");
+}
+
+void AgedJobs::ask_majority() {
+  const std::int64_t steady_ms = shard_.clock().monotonic_us() / 1000;
+  if (steady_ms < asks_from_ms_) return;
+  asks_from_ms_ = steady_ms + kAgedQuestionPauseMs;
+  ask_majority_limits(host_, [before_ms = agreed_before_ms_](const multiraft::ExpiryLimits& limits) {
+    *before_ms = limits.expired_before_ms;
+  });
+}
+
+std::int64_t AgedJobs::own_left_ms(std::int64_t timestamp_ms) const {
   if (!host_.retention_policy().expires_jobs_itself() || timestamp_ms < 0) return share::kNoDeadline;
   const std::int64_t retention_ms = host_.replica()->retention().time_ms;
   if (retention_ms < 0) return share::kNoDeadline;
@@ -108,11 +133,12 @@ void AgedJobs::add_parts(const share::Window& window, const RecordBatchView& bat
 // only if that was the log's end.
 AgedJobs::Found AgedJobs::find(const std::string& group, const share::Window& window, WakeUp& wake_up) {
   Found found;
-  if (left_ms(0) == share::kNoDeadline) return found;
+  if (own_left_ms(0) == share::kNoDeadline) return found;
   Search& search = searches_[group];
   const std::int64_t steady_ms = shard_.clock().monotonic_us() / 1000;
   const Offset end = host_.partition().last_stable_offset();
   if (window.start() >= end) return found;
+  if (awaits_majority(search.young_ms)) ask_majority();
   if (search.again_ms > steady_ms) return {{}, search.again_ms - steady_ms};
   if (search.again_ms != 0) {
     std::int64_t wait_ms = search.young_ms < 0 ? 0 : left_ms(search.young_ms) + 1;

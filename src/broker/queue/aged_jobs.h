@@ -1,5 +1,6 @@
 // AgedJobs: finds the jobs that are older than the retention.ms of a queue that does not keep unfinished jobs, such as one of
 // SQS. The leader finishes them without a delivery. A job with a long delay ages from its due time on.
+// If the time is the brokers' default, a majority of the replicas must agree. So one broker's flag finishes no job.
 //
 // Owned by IndexUpkeep. Used only on the partition's shard.
 #pragma once
@@ -11,6 +12,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -43,13 +45,22 @@ class AgedJobs {
     bool has_passed_young = false;  // jobs in old batches
     std::int64_t again_ms = 0;      // steady
   };
-  std::int64_t left_ms(std::int64_t timestamp_ms) const;  // share::kNoDeadline: it never gets old
+  // Both return share::kNoDeadline if the job never gets old. The second goes by this broker's settings alone.
+  std::int64_t left_ms(std::int64_t timestamp_ms) const;
+  std::int64_t own_left_ms(std::int64_t timestamp_ms) const;
+  // A job with this time would be old if a majority agreed.
+  bool awaits_majority(std::int64_t timestamp_ms) const;
+  void ask_majority();
   void add_parts(const share::Window& window, const RecordBatchView& batch, Search& search,
                  Found& found) const;
 
   ShardContext& shard_;
   PartitionHost& host_;
   std::map<std::string, Search, std::less<>> searches_;  // by group
+  // By the newest answer of a majority, the jobs with earlier times are old. An open question shares the pointer.
+  std::shared_ptr<std::int64_t> agreed_before_ms_ = std::make_shared<std::int64_t>(0);
+  // No question is asked before this steady time.
+  std::int64_t asks_from_ms_ = 0;
 };
 
 }  // namespace kontiki::broker

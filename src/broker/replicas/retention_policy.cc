@@ -188,8 +188,13 @@ multiraft::ExpiryLimits RetentionPolicy::limits(std::uint64_t asker_bytes) const
     const auto more = static_cast<std::int64_t>(asker_bytes - std::min(asker_bytes, replica.size_bytes()));
     retention.bytes += std::min(more, std::numeric_limits<std::int64_t>::max() - retention.bytes);
   }
-  return multiraft::ExpiryLimits::of(
+  multiraft::ExpiryLimits own = multiraft::ExpiryLimits::of(
       retention, host_.shard().clock().monotonic_us() / 1000 + host_.shard().wall_ahead().expiring_ms);
+  // Here no replica drops a record for that time. The leader finishes the jobs by it, and by the clock of due times.
+  if (expires_jobs_itself())
+    own.expired_before_ms =
+        multiraft::ExpiryLimits::of(replica.retention(), host_.shard().clock().due_ms()).expired_before_ms;
+  return own;
 }
 
 partition::ExpireRecords RetentionPolicy::expiry_below(Offset offset) const {
