@@ -69,17 +69,11 @@ StateFit fit_of(const storage::Store& store, const Replica& replica, const Snaps
   return has_entries ? StateFit::kOwnEntriesGo : StateFit::kOwnStateGoes;
 }
 
-// A deletion of a key goes when all members have compacted their logs beyond it. The files of an old copy, or of an earlier
-// membership, were not among those logs. So they may have a value whose deletion the leader cannot send any more.
-bool may_have_deleted_keys(const ShardParts& shard, const Replica& replica, const SnapshotTransfer& offer) {
-  return offer.has_held && !offer.state.empty() && (shard.accepts_old_copy || !replica.core().is_itself()) &&
-         replica.state.machine.compaction_rule() && replica.next_offset() > Offset(0);
-}
-
 }  // namespace
 
 void SnapshotTransfers::expire(std::int64_t now_us) {
   resume_fetches();
+  std::erase_if(began_empty_, [this](const auto& entry) { return shard_.find(entry.first) == nullptr; });
   std::erase_if(received_snapshots_, [&](const auto& entry) { return entry.second.until_us <= now_us; });
   std::erase_if(sent_snapshots_, [&](const auto& entry) {
     if (entry.second.until_us > now_us) return false;
@@ -196,12 +190,23 @@ void SnapshotTransfers::receive(SnapshotTransfer piece) {
   install(*replica, whole);
 }
 
+// A deletion of a key goes when all members have compacted their logs beyond it. The files of an old copy, or of an earlier
+// membership, were not among those logs. So they may have a value whose deletion the leader cannot send any more.
+// A long fill needs a second snapshot, since the leader's start moves meanwhile. That one must not begin the fill again.
+bool SnapshotTransfers::may_have_deleted_keys(const Replica& replica, const SnapshotTransfer& offer) const {
+  const auto empty = began_empty_.find(replica.id());
+  if (empty != began_empty_.end() && empty->second == replica.core().options().member_since) return false;
+  return offer.has_held && !offer.state.empty() && (shard_.accepts_old_copy || !replica.core().is_itself()) &&
+         replica.state.machine.compaction_rule() && replica.next_offset() > Offset(0);
+}
+
 void SnapshotTransfers::install(Replica& replica, const SnapshotTransfer& snapshot) {
   const bool newer = snapshot.applied > replica.state.applied;
   // What cannot be read must not take the place of what can.
   if (newer && !replica.state.machine.can_restore(snapshot.state)) return answer(snapshot, false);
+  if (replica.next_offset() == Offset(0)) began_empty_[replica.id()] = replica.core().options().member_since;
   // If the others need this replica for a majority, it catches up with its own files first.
-  if (may_have_deleted_keys(shard_, replica, snapshot))
+  if (may_have_deleted_keys(replica, snapshot))
     shard_.repairs.refill_soon(replica, {storage::ErrorCode::kDamaged,
                                          "its files are too old, and may have keys that were deleted"});
   if (replica.state.damaged) return answer(snapshot, false);

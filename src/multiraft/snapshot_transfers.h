@@ -59,6 +59,7 @@ class SnapshotTransfers {
 
   void send_later(Replica& replica, NodeId to);
   void send_piece(const Replica& replica, const SnapshotTransfer& whole, std::uint64_t at);
+  bool may_have_deleted_keys(const Replica& replica, const SnapshotTransfer& offer) const;
   void install(Replica& replica, const SnapshotTransfer& snapshot);
   void installed(const SnapshotTransfer& snapshot);
   static bool reaches(const Replica& replica, const LogStart& start);
@@ -68,6 +69,8 @@ class SnapshotTransfers {
   std::map<std::pair<LogId, NodeId>, Sent> sent_snapshots_;  // by log and receiver
   std::unordered_map<LogId, Received> received_snapshots_;
   std::map<LogId, Fetch> fetches_;
+  // These replicas took a snapshot while they were empty, so none of their files is old. The value is their member_since.
+  std::map<LogId, std::uint64_t> began_empty_;
   std::uint64_t last_snapshot_ = 0;  // number of the last offer
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

@@ -2,6 +2,7 @@
 
 #include "broker/cluster/expiry_calls.h"
 #include "broker/cluster/health/disk_watch.h"
+#include "broker/queue/share_host.h"
 #include "multiraft/shard_parts.h"
 #include "partition/forgotten_aborts.h"
 #include "sim/disk_copy.h"
@@ -83,6 +84,28 @@ TEST_F(SharedStartTest, OneShortDefaultDeletesNothingAndTwoDo) {
   expect_everywhere(1, {});
 }
 
+TEST_F(SharedStartTest, OneShortDefaultFinishesNoJobAndTwoDo) {
+  world.create_topic("t", 1, 3, {{"queue.enable", "true"}, {"retention.unfinished", "false"}});
+  const auto take = [&] {
+    std::optional<std::int64_t> got;
+    host(leader()).share()->take(
+        {.group = "t", .member = "worker", .records_max = 10, .bytes_max = 1u << 20, .lock_ms = 1000},
+        [&](kafka::ErrorCode, const ShareAnswer& answer) { got = share::records_in(answer.acquired); });
+    EXPECT_TRUE(world.wait([&] { return got.has_value(); }));
+    return got.value_or(-1);
+  };
+  put("k", "stays");
+  lead_with_default_retention(world, 2, 1000);
+  run(20);
+  ASSERT_EQ(leader(), 2u);
+  EXPECT_EQ(take(), 1);
+  lead_with_default_retention(world, 1, 1000);
+  put("k", "expires");
+  run(20);
+  EXPECT_EQ(take(), 0);
+  EXPECT_EQ(host(leader()).partition().unfinished_from(), Offset(2));
+}
+
 TEST_F(SharedStartTest, ALeaderWithALongDefaultFollowsTheOthers) {
   world.create_topic("t", 1, 3);
   lead_with_default_retention(world, 0, 365 * kSharedDayMs);
@@ -146,6 +169,15 @@ TEST_F(SharedStartTest, AnOldCopyBringsNoDeletedKeyBack) {
   run(40);
   EXPECT_FALSE(host(2).replica()->core().in_doubt());
   EXPECT_EQ(values_on(2), left);
+
+  // Its new files stay when it needs a second snapshot, as it does after a long fill.
+  world.cut_off(2);
+  run(20);
+  compact_for_minutes(4);
+  ASSERT_GT(host(leader()).replica()->log_start().next_offset, host(2).replica()->next_offset());
+  world.sim().network().heal_all();
+  EXPECT_FALSE(world.wait([&] { return host(2).replica()->core().in_doubt(); }));
+  EXPECT_EQ(host(2).replica()->next_offset(), host(leader()).replica()->next_offset());
 }
 
 TEST_F(SharedStartTest, AReplicaThatIsMovedBackBringsNoDeletedKeyBack) {
