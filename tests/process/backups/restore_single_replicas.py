@@ -12,7 +12,7 @@ class SingleReplicas(CommandTest):
         self.do("topic create a -p 1")
         self.do("topic create b -p 1")
         self.do(f"backup {self.home}/copy --records")
-        self.use(*self.cluster(3))
+        self.use(*self.cluster(1, 2, 3))
         self.fails(f"restore {self.home}/copy --topic a", 0, "gives 1 topic only one replica")
         code, _, err = self.attempt(f"restore {self.home}/copy --topic b --replication-factor 1")
         self.assertEqual(code, 0, err)

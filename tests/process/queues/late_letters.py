@@ -58,7 +58,7 @@ class LateLetters(CommandTest):
         link_typescript(self.folder)
         self.hold_up_second_letter()
         queue = self.enterContext(kontiki.Client([self.url])).queue("q")
-        with ThreadPoolExecutor(4) as pool, self.assertLogs("kontiki", "WARNING") as logs:
+        with self.assertLogs("kontiki", "WARNING") as logs, ThreadPoolExecutor(2) as pool:
             shown = self.spawn("queue job show q --offset 1 --json")
             backup = self.spawn("backup copy --records")
             node = pool.submit(subprocess.run, ["node", "--input-type=module", "-e", NODE_CALLS, self.url], text=True,
