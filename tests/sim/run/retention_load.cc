@@ -76,7 +76,8 @@ void RetentionLoad::operate() {
 void RetentionLoad::sample(std::size_t node, std::size_t shard) {
   View& view = views_[{node, shard}];
   std::int64_t now_ms = SimClock::kWallStartMs + sim_.now_us() / 1000;
-  if (!plan_.are_clocks_right()) now_ms += watch_.expiry.ahead_ms() + sim_.now_us() / 1000 / kDriftDivisor;
+  if (!plan_.are_clocks_right())
+    now_ms += ahead_ms_.value_or(watch_.expiry.ahead_ms()) + sim_.now_us() / 1000 / kDriftDivisor;
   const auto tell = [&] {
     for (const auto& [name, retention_ms] : view.retention_ms)
       if (retention_ms != kKeptForEver) watch_.retained.expires(ids_.at(name), node, now_ms - retention_ms);

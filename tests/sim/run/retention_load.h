@@ -11,6 +11,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -32,6 +33,8 @@ class RetentionLoad {
   void operate_until(std::int64_t end_us);
   // Tells the checker what has expired at each broker, and where the leaders' logs start.
   void sample();
+  // From now on only one broker's clock jumps. That jump lets nothing expire for the other brokers.
+  void end_clock_faults() { ahead_ms_ = watch_.expiry.ahead_ms(); }
   void read_again() { rereader_.rewind(); }
   // Names a topic that the second consumer has not read to its end.
   std::string what_is_unread();
@@ -57,6 +60,8 @@ class RetentionLoad {
   Consumer rereader_;
   std::map<std::string, Uuid> ids_;
   std::map<std::pair<std::size_t, std::size_t>, View> views_;
+  // No clock was further ahead when the clock faults ended.
+  std::optional<std::int64_t> ahead_ms_;
 };
 
 }  // namespace kontiki::sim

@@ -172,6 +172,7 @@ bool Run::lead_with_a_mistake(std::size_t node) {
     faults_.restart(node);
     return settle() && lead_and_read(node);
   };
+  retention_->end_clock_faults();
   constexpr std::int64_t kStepMs = 3 * kLongRetentionMs;
   if (!has_wrong_clock && !set_retention(std::nullopt)) return false;
   return restart(kStepMs, RetentionLoad::kShortRetentionMs) && write_retained(3 * kSecond) &&
