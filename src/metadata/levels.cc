@@ -34,7 +34,8 @@ constexpr auto kFeaturesOfLevels = std::to_array<std::string_view>({
     "ends of jobs that survive a restart, results, progress, priorities",
     "tiered topics, compacted topics that keep no empty batches, compression.type, more broker defaults for topics, "
     "publishing events, cancelling all ready jobs, waits for jobs, stored tries of jobs, batches",
-    "one earliest offset for all replicas",
+    "one earliest offset for all replicas, unused offsets that go with their messages, settings that brokers compare, "
+    "results in the order of the first adds, flows that begin anew, share groups that cannot be deleted while workers take",
 });
 static_assert(kFeaturesOfLevels.size() == kLevelMax + 1, "each level says what it brings");
 
