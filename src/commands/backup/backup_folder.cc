@@ -28,7 +28,9 @@ constexpr std::int64_t kDetailedBackupVersion = 5;    // with state of level 9
 // The files of this version are in compressed parts.
 constexpr std::int64_t kCompressedBackupVersion = 6;
 // A queue has batches. The files may be plain or compressed.
-constexpr std::int64_t kBackupVersion = 7;
+constexpr std::int64_t kBatchesBackupVersion = 7;
+// A row of members has the distance from their first adds.
+constexpr std::int64_t kBackupVersion = 8;
 
 json::object settings_json(const SettingValues& settings) {
   json::object all;
@@ -240,9 +242,10 @@ std::string manifest_text(const Manifest& manifest, const PartCounts* parts) {
                                : manifest.unfinished.count > 0 ? kUnfinishedBackupVersion
                                                                : kPlainBackupVersion;
   const bool has_batches = std::ranges::any_of(manifest.topics, &SavedTopic::has_batches);
-  json::object all{{"version", has_batches        ? kBackupVersion
-                               : parts != nullptr ? kCompressedBackupVersion
-                                                  : version},
+  json::object all{{"version", manifest.has_first_adds ? kBackupVersion
+                               : has_batches           ? kBatchesBackupVersion
+                               : parts != nullptr      ? kCompressedBackupVersion
+                                                       : version},
                    {"topics", topics},
                    {"groups", groups},
                    {"rules", rules},

@@ -99,6 +99,8 @@ struct Manifest {
   bool is_scheduled = false;
   // Only the manifest of a compressed backup has them, once it is read.
   std::optional<PartCounts> parts = {};
+  // A running backup sets it when it has saved a row of facts with `moved_by`.
+  bool has_first_adds = false;
 
   std::size_t messages() const;
   // Keeps these topics, their schedules, and the groups that have offsets or their dead letters in them. Drops rules, users and quotas.

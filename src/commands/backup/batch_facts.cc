@@ -35,6 +35,10 @@ BatchFields batch_fields_in(const RecordView& job) {
   return {header_in(job, kBatchHeader), header_in(job, kAfterHeader), header_in(job, kWhenHeader)};
 }
 
+bool has_returned_members(const kafka::FactPage& page) {
+  return std::ranges::any_of(page.rows, [](const kafka::JobFact& row) { return row.moved_by != 0; });
+}
+
 void settle_replacements(kafka::FactPage& page, std::int64_t end) {
   if (!kafka_client::is_batch_kind(page.kind)) return;
   for (kafka::JobFact& row : page.rows) {

@@ -13,6 +13,9 @@ namespace kontiki::commands {
 // They are empty for the dead letter of another topic, which only keeps the headers for its redrive. They point into the record.
 BatchFields batch_fields_in(const RecordView& job);
 
+// Such a page needs format 8, and a cluster of level 12 for the order of its results.
+bool has_returned_members(const kafka::FactPage& page);
+
 // The backup has the records below `end`. A job counts as replaced only if the backup has its replacement.
 // The page then says that by 0 or 1, which holds at any restored offsets.
 void settle_replacements(kafka::FactPage& page, std::int64_t end);

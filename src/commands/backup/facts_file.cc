@@ -114,6 +114,7 @@ Outcome<void> save_facts(Session& session, BackupWriter& writer, Manifest& manif
       if (page.rows.empty() && page.kind != kafka::kOutcomeFacts) return {};
       manifest.has_job_details |= !page.rows.empty();
       topic.has_batches |= kafka_client::is_batch_kind(page.kind);
+      manifest.has_first_adds |= has_returned_members(page);
       settle_replacements(page, topic.read.at(at.partition).end);
       return writer.add_line(kFactsFile, manifest.facts, line_of_facts(at, page));
     };

@@ -47,7 +47,10 @@ Outcome<void> keep_order_of_members(std::FILE* err, RestorePlan& plan) {
 // The file has all members of a queue before its followers.
 Outcome<void> restore_batches(std::FILE* err, Session& session, const RestorePlan& plan) {
   if (std::ranges::none_of(plan.manifest.topics, &SavedTopic::has_batches)) return {};
-  std::set<std::string> unsure;
+  const auto keeps_order = session.run(session.client().has_level(metadata::kLevelOfOrderedResults),
+                                       "list the features of the cluster");
+  if (!keeps_order) return unexpected(keeps_order.error());
+  std::set<std::string> unsure, unordered;
   return read_facts(plan.reader, plan.manifest, [&](const kafka::SetFactsRequest& saved) -> Outcome<void> {
     // The saved runs would undo the work that a queue has done since an earlier run has started it.
     if (!kafka_client::is_batch_kind(saved.page.kind) || plan.in_use.contains(saved.topic)) return {};
@@ -59,6 +62,11 @@ Outcome<void> restore_batches(std::FILE* err, Session& session, const RestorePla
                           saved.topic);
       return {};
     }
+    if (!*keeps_order && has_returned_members(saved.page) && unordered.insert(saved.topic).second)
+      cli::print_notice(err,
+                        "kontiki: warning: the results of redriven members will come last in the batches of "
+                        "queue '{}'; their order needs a cluster of feature level {}\n",
+                        saved.topic, metadata::kLevelOfOrderedResults);
     for (const kafka::SetFactsRequest& request : restored_batch_pages(saved, plan.offsets))
       if (auto set = set_facts(session, request); !set) return set;
     return {};
