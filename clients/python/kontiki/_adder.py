@@ -171,6 +171,10 @@ class Lane:
             logging.getLogger("kontiki").warning(
                 "The batch %r has no members in the queue %r, so its follower does not wait. Check the name, and add "
                 "the members first.", batch, self._queue)
+        for batch in {job.batch for job, place in pairs if "joins_earlier_run" in place}:
+            logging.getLogger("kontiki").warning(
+                "The flow of the batch %r in the queue %r has joined an earlier run of its name, so its steps get the "
+                "results of both. Give each run its own name, or none.", batch, self._queue)
         for call in calls:
             call.added.set_result([next(added) for _ in call.jobs])
 

@@ -152,11 +152,16 @@ class Memory(Transport):
         return entry if entry is not None and entry["state"] in OPEN else None
 
     def _add_all(self, queue: str, jobs: list[dict[str, Any]]) -> list[dict[str, Any]]:
+        places = []
         for job in jobs:
             flow = job.get("headers", {}).get(BEGINS_FLOW)
+            joins = False
             if flow is not None and is_step_of(flow, job.get("batch", "")):
                 self.batches.begin(queue, flow)
-        places = [self._add(queue, job) for job in jobs]
+                joins = not self.batches.is_empty(queue, job["batch"])
+            places.append(self._add(queue, job))
+            if joins and not places[-1]["is_repeat"]:
+                places[-1]["joins_earlier_run"] = True
         for job, place in zip(jobs, places):
             if "after" in job and self.batches.is_empty(queue, job["after"]):
                 place["follows_empty_batch"] = True

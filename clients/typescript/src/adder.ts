@@ -1,4 +1,4 @@
-import { warnOfEmptyBatch } from "./batches.js";
+import { warnOfEmptyBatch, warnOfJoinedFlow } from "./batches.js";
 import { nowMs, setImmediate } from "./clock.js";
 import { isAboutBody, KontikiError, reworded, Unavailable, withSentence } from "./errors.js";
 import { JobBatchHomes } from "./job-batch-homes.js";
@@ -175,14 +175,16 @@ export class Adder {
             isIdempotent: true,
         };
         const answer = await this.transport.call<{
-            jobs: (Place & { is_repeat: boolean; follows_empty_batch?: true })[];
+            jobs: (Place & { is_repeat: boolean; follows_empty_batch?: true; joins_earlier_run?: true })[];
         }>(request, this.#patienceMs, deadline, refusal);
         let next = 0;
         const emptyBatches = new Set<string>();
         for (const call of calls) {
             call.resolve(
-                call.jobs.map(({ id, after }): Added => {
-                    const { partition, offset, is_repeat, follows_empty_batch } = answer.jobs[next++]!;
+                call.jobs.map(({ id, batch, after }): Added => {
+                    const { partition, offset, is_repeat, follows_empty_batch, joins_earlier_run } =
+                        answer.jobs[next++]!;
+                    if (joins_earlier_run) warnOfJoinedFlow(queue, batch!);
                     if (!follows_empty_batch) return { id, partition, offset, isRepeat: is_repeat };
                     emptyBatches.add(after!);
                     return { id, partition, offset, isRepeat: is_repeat, followsEmptyBatch: true };

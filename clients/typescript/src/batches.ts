@@ -87,6 +87,14 @@ export function warnOfEmptyBatch(queue: string, name: string): void {
     );
 }
 
+/** `batch` is the flow's first step. */
+export function warnOfJoinedFlow(queue: string, batch: string): void {
+    STDERR.warn(
+        `The flow of the batch '${batch}' in the queue '${queue}' has joined an earlier run of its name, so its ` +
+            "steps get the results of both. Give each run its own name, or none.",
+    );
+}
+
 function requestOf(topic: string, route: string, name: string): Request {
     const query = `name=${encodeURIComponent(checkBatchName("The name of a batch", name))}`;
     return { method: "GET", path: `/api/queues/${topic}/${route}?${query}`, since: "0.6.0" };

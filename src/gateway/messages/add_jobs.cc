@@ -77,6 +77,19 @@ struct LoneFollowers {
   std::map<std::size_t, std::string> batches = {};
 };
 
+// These are the first jobs of the flows with a name in one request.
+struct NamedFlows {
+  void note(const JobToAdd& job, std::size_t place) {
+    if (!job.batches.batch) return;
+    for (const RecordHeader& header : job.headers)
+      if (header.name == kBeginsFlowHeader &&
+          is_step_of(as_text(header.value.value_or(Bytes())), *job.batches.batch))
+        first_steps.emplace(place, *job.batches.batch);
+  }
+  // The key is the job's place in the request.
+  std::map<std::size_t, std::string> first_steps = {};
+};
+
 JsonFields only_fields(const json::value& value, std::span<const std::string_view> known,
                        std::string& error) {
   if (const json::object* object = value.if_object())
@@ -247,9 +260,10 @@ Outcome<> visit_jobs_to_add(std::string_view body, const QueueToWrite& queue, co
 }
 
 Outcome<> pack_jobs(std::string_view body, const QueueToWrite& queue, std::int64_t now_ms, Producer& outbox,
-                    LoneFollowers& followers) {
+                    LoneFollowers& followers, NamedFlows& flows) {
   return visit_jobs_to_add(body, queue, [&](const JobToAdd& job, std::size_t place) {
     followers.note(job.batches, place);
+    flows.note(job, place);
     return pack_job(job, place, queue, now_ms, outbox);
   });
 }
@@ -303,9 +317,25 @@ Task<> keep_those_of_empty_batches(Client& client, const std::string& queue, Lon
                 [&empty](const auto& follower) { return !empty || !empty->contains(follower.second); });
 }
 
+// Leaves the flows whose first step has an earlier member. Here too, a failure must not fail the request.
+// Requires that all jobs are stored.
+Task<> keep_those_that_joined(Client& client, const std::string& queue,
+                              const std::vector<Outcome<Producer::Written>>& outcomes, NamedFlows& flows) {
+  using FirstMembers = std::map<std::string, std::int64_t>;
+  std::set<std::string> names;
+  for (const auto& flow : flows.first_steps) names.insert(flow.second);
+  const Task<FirstMembers> asking = kafka_client::first_members(client, queue, names);
+  const Outcome<FirstMembers> firsts = co_await attempt(asking);
+  std::erase_if(flows.first_steps, [&firsts, &outcomes](const auto& flow) {
+    const Producer::Written& job = *outcomes[flow.first];
+    return job.is_repeat || !firsts || !firsts->contains(flow.second) ||
+           firsts->at(flow.second) >= job.offset;
+  });
+}
+
 // The status 400 promises that no job is stored, so a failure that may pass comes first.
 Outcome<std::string> report_of_adding(const std::vector<Outcome<Producer::Written>>& outcomes,
-                                      const LoneFollowers& of_empty_batches) {
+                                      const LoneFollowers& of_empty_batches, const NamedFlows& joined) {
   std::optional<Problem> refusal;
   if (const auto cause = kafka_client::cause_of_failure(outcomes)) {
     refusal = outcomes[*cause].error();
@@ -320,10 +350,12 @@ Outcome<std::string> report_of_adding(const std::vector<Outcome<Producer::Writte
     if (one->offset < 0)
       return refuse(Code::kUnavailable,
                     "A change of the leader has lost the answer. Send the request again.");
+    const bool has_joined = joined.first_steps.contains(stored);
     const bool is_lone = of_empty_batches.batches.contains(stored++);
-    fmt::format_to(std::back_inserter(text), R"({{"partition":{},"offset":{},"is_repeat":{}{}}},)",
+    fmt::format_to(std::back_inserter(text), R"({{"partition":{},"offset":{},"is_repeat":{}{}{}}},)",
                    one->partition, one->offset, one->is_repeat,
-                   is_lone ? R"(,"follows_empty_batch":true)" : "");
+                   is_lone ? R"(,"follows_empty_batch":true)" : "",
+                   has_joined ? R"(,"joins_earlier_run":true)" : "");
   }
   if (refusal && stored > 0)
     return refuse(
@@ -356,13 +388,16 @@ Task<Answer> add_jobs(Call& call, AddTarget target, std::size_t turn, GrownQueue
   outbox.set_options(options);
   outbox.expect(body.size() + body.size() / 4);
   LoneFollowers followers;
+  NamedFlows flows;
   const Task<> packing = call.work_on_body(
-      body.size(), [&] { return pack_jobs(body.text(), queue, now_ms, outbox, followers); });
+      body.size(), [&] { return pack_jobs(body.text(), queue, now_ms, outbox, followers, flows); });
   co_await packing;
   const auto outcomes = co_await outbox.send(*call.client);
   if (!followers.batches.empty() && !kafka_client::cause_of_failure(outcomes))
     co_await keep_those_of_empty_batches(*call.client, call.arguments[0], followers);
-  std::string report = co_await report_of_adding(outcomes, followers);
+  if (!flows.first_steps.empty() && !kafka_client::cause_of_failure(outcomes))
+    co_await keep_those_that_joined(*call.client, call.arguments[0], outcomes, flows);
+  std::string report = co_await report_of_adding(outcomes, followers, flows);
   co_return Answer::of_text(std::move(report));
 }
 

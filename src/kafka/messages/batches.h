@@ -32,8 +32,8 @@ struct DescribeBatchesRequest {
   std::int32_t timeout_ms = 4000;
   // The accepted members come in the order of their first adds, one for each. A broker before 0.7.0 ignores it.
   bool by_first_add = false;
-  // If there are any, the answer only says which of these batches have no member. That takes the right to write to the
-  // queue, and not the right to read it. A broker before 0.7.0 ignores them.
+  // If there are any, the answer has only `empty` and `first_members`. That takes the right to write to the queue, and
+  // not the right to read it. A broker before 0.7.0 ignores them.
   std::vector<std::string> maybe_empty = {};
 
   friend bool operator==(const DescribeBatchesRequest&, const DescribeBatchesRequest&) = default;
@@ -84,6 +84,8 @@ struct DescribeBatchesResponse {
   std::vector<std::string> empty = {};
   // The queue has forgotten earlier members of the named batch, for room.
   bool lacks_members = false;
+  // For each of the request's `maybe_empty`, this is the offset of its first member, or -1.
+  std::vector<std::int64_t> first_members = {};
 
   friend bool operator==(const DescribeBatchesResponse&, const DescribeBatchesResponse&) = default;
   template <class V>
@@ -95,6 +97,7 @@ struct DescribeBatchesResponse {
     v.tagged("first_adds", first_adds, 0, since(0));
     v.tagged("empty", empty, 1, since(0));
     v.tagged("lacks_members", lacks_members, 2, since(0));
+    v.tagged("first_members", first_members, 3, since(0));
   }
 };
 

@@ -86,6 +86,17 @@ Task<std::set<std::string>> empty_batches(Client& client, const std::string& que
   co_return std::set<std::string>(answer.empty.begin(), answer.empty.end());
 }
 
+Task<std::map<std::string, std::int64_t>> first_members(Client& client, const std::string& queue,
+                                                        const std::set<std::string>& names) {
+  DescribeBatchesRequest request{.topic = queue, .count_max = 1};
+  request.maybe_empty.assign(names.begin(), names.end());
+  const DescribeBatchesResponse answer = co_await describe_batches(client, request);
+  std::map<std::string, std::int64_t> firsts;
+  for (std::size_t i = 0; i < std::min(names.size(), answer.first_members.size()); ++i)
+    if (answer.first_members[i] >= 0) firsts.emplace(request.maybe_empty[i], answer.first_members[i]);
+  co_return firsts;
+}
+
 std::string empty_batch_warning(const std::string& queue, const std::string& name) {
   return fmt::format(
       "the batch '{}' has no members in the queue '{}', so its follower does not wait; check the name, and add "

@@ -7,6 +7,7 @@
 #include "records/json_fields.h"
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -24,6 +25,9 @@ Task<BatchCounts> find_batch(Client& client, const Queue& queue, const std::stri
 // empty if the queue's leader is older than 0.7.0.
 Task<std::set<std::string>> empty_batches(Client& client, const std::string& queue,
                                           const std::set<std::string>& names);
+// Returns the offset of the first member for each of these batches that has one. The rest is as above.
+Task<std::map<std::string, std::int64_t>> first_members(Client& client, const std::string& queue,
+                                                        const std::set<std::string>& names);
 std::string empty_batch_warning(const std::string& queue, const std::string& name);
 
 // The cursor is empty for the first page, and after the last one.

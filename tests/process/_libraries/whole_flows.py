@@ -1,6 +1,6 @@
 """Situations in which a follower must get exactly its members' results, or must not run. Each gets a `Flows`."""
 from .flows import CANCELLED, DEAD_FOLLOWER, WAITING, job, unique
-from .scene import has, same
+from .scene import has, same, until
 
 
 def an_empty_step_has_no_results(flows):
@@ -35,6 +35,20 @@ def a_name_that_has_ended_begins_anew(flows):
     flows.runs("bad")
     flows.shows("old", **DEAD_FOLLOWER)
     same(flows.batch_results("hourly/1"), [["count2", 10]])
+
+
+def a_flow_that_joins_an_unfinished_run_warns(flows):
+    def warnings():
+        return flows.application.output.with_suffix(".err").read_text().count("has joined an earlier run")
+
+    flows.add_flow([job("a1"), job("b1")], name="hourly")
+    flows.runs("a1", "b1")
+    for _ in range(2):
+        flows.add_flow([unique("a2"), unique("b2")], name="hourly")
+    flows.counts("hourly/1", unfinished=1)
+    same(warnings(), 0)
+    flows.add_flow([job("a3"), job("b3")], name="hourly")
+    until("the library has warned once", lambda: warnings() == 1)
 
 
 def on_failure_comes_behind_all_steps(flows):

@@ -11,6 +11,7 @@ SITUATIONS = (
     whole_flows.an_empty_step_has_no_results,
     whole_flows.a_unique_id_has_one_result,
     whole_flows.a_name_that_has_ended_begins_anew,
+    whole_flows.a_flow_that_joins_an_unfinished_run_warns,
     whole_flows.on_failure_comes_behind_all_steps,
     whole_flows.a_follower_of_a_flows_name_is_refused,
     whole_flows.a_follower_in_another_queue_is_refused,

@@ -1,5 +1,5 @@
 import { AFTER_EMPTY_STEP, BEGINS_FLOW } from "../batch-fields.js";
-import { warnOfEmptyBatch } from "../batches.js";
+import { warnOfEmptyBatch, warnOfJoinedFlow } from "../batches.js";
 import { BAD_REQUEST, KontikiError, NOT_FOUND } from "../errors.js";
 import { JobBatchHomes } from "../job-batch-homes.js";
 import type { Action } from "../letters.js";
@@ -207,7 +207,10 @@ export class Store {
         const delayMs = delay === undefined ? undefined : parseInt(delay);
         const pairs = Object.entries(headers).map(([name, value]) => ({ name, value }));
         const flow = headers[BEGINS_FLOW];
-        if (flow !== undefined && isStepOf(flow, batch ?? "")) this.batches.begin(queue, flow);
+        if (flow !== undefined && batch !== undefined && isStepOf(flow, batch)) {
+            this.batches.begin(queue, flow);
+            if (!this.batches.isEmpty(queue, batch)) warnOfJoinedFlow(queue, batch);
+        }
         for (const mark of [BEGINS_FLOW, AFTER_EMPTY_STEP]) delete headers[mark];
         const job: RecordedJob = { queue, id, name, data, key, delayMs, uniqueId: unique_id, priority, headers };
         if (ttl !== undefined) job.ttlMs = parseInt(ttl);

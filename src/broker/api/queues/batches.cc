@@ -65,9 +65,12 @@ void add_members_by_first_add(const partition::JobRuns& members, partition::Batc
 
 void add_empty_batches(const partition::JobBatches& batches, const kafka::DescribeBatchesRequest& request,
                        kafka::DescribeBatchesResponse& response) {
-  for (const std::string& name : request.maybe_empty)
-    if (const auto batch = batches.find(name); batch && batches.members().tally_of(*batch).runs == 0)
-      response.empty.push_back(name);
+  for (const std::string& name : request.maybe_empty) {
+    const auto batch = batches.find(name);
+    const auto first = batch ? batches.members().next_of(*batch, Offset(0)) : std::nullopt;
+    if (batch && !first) response.empty.push_back(name);
+    response.first_members.push_back(first ? first->first.value : -1);
+  }
 }
 
 // A member counts as accepted before its result has reached its topic.
