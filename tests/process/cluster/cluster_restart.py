@@ -73,6 +73,7 @@ class ClusterRestart(CommandTest):
         self.fails("cluster restart 1 --exec true", 0, "acl allow USER read --group kontiki-restart")
         self.log_in("admin", "secret")
         self.do("acl allow machine read --group kontiki-restart")
+        self.do("acl allow machine describe --topic *")
         self.log_in("machine", "cogwheel")
         wait_until("it takes the lock", lambda: self.attempt("cluster restart 1 --exec true")[::2] == (0, ""))
 
