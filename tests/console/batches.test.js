@@ -162,7 +162,7 @@ async function repair() {
   await tab.press("Redrive all of these");
   await tab.sees(NAME, tab.dialog);
   await tab.confirm("Redrive");
-  await tab.sees("Sent back 1 dead letter.");
+  await tab.sees(/Sent back 1 dead letter\. The later steps of a flow stay dead letters\..*dlq redrive/);
   await finish("accept");
   await tab.count("Batches", "2").click();
   await tab.polls(batches.filter({ hasText: /4 accepted.*0 failed.*0 unfinished/ }));
@@ -191,6 +191,9 @@ async function runFollowers() {
 async function turnPages() {
   await add(...Array.from({ length: 100 }, (_, number) => ({ id: `job-${number}`, batch: `import-${number}` })));
   await add({ id: "alone", after: LONGEST_NAME });
+  await openJob("alone");
+  await tab.sees("It has followers, and no members. So its followers do not wait.");
+  await tab.go("queues/docs");
   await tab.polls(tab.count("Batches", "100+"));
   await tab.count("Batches", "100+").click();
   await tab.sees("It has followers, and no members.", batches.first());
