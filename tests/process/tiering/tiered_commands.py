@@ -93,7 +93,7 @@ class TieredCommands(TierTest):
         check = ("server", "--check", "--bucket", TIER, "--bucket-keys", str(keys))
         code, _, err = Brokers.try_kontiki(*check)
         self.assertEqual(code, USAGE)
-        self.assertIn(str(keys), err)
+        self.assertIn("--bucket-keys names no file", err)
         keys.write_text(f"[default]\naws_access_key_id={KEY}\naws_secret_access_key={SECRET}\n")
         self.assertEqual(Brokers.try_kontiki(*check)[0], 0)
         self.set_variables()

@@ -4,7 +4,7 @@ import unittest
 
 from _bucket import error
 from _cluster import HANG_SECONDS
-from _commands import DAMAGED, NOT_DELIVERED, NOT_FOUND, REFUSED, USAGE, hours_ago
+from _commands import DAMAGED, DEGRADED, NOT_DELIVERED, NOT_FOUND, REFUSED, USAGE, hours_ago
 from _gaps import GAP, LONG_GAP, skip_offsets
 from _tiers import SMALL, TIER, WITH_BUCKET, TierTest, away
 
@@ -136,8 +136,9 @@ class Restores(TierTest):
         self.assertIn("run it again", self.do("mirror status restore-t"))
         # The new topic now has a folder of its own.
         self.await_upload()
-        self.do("cluster health --wait")
+        self.fails("cluster health", DEGRADED, "restore")
         self.assertIsNone(self.ask(RESTORE)["messages"])
+        self.do("cluster health --wait")
         self.assert_same(self.read(), had)
         self.assertNotIn("no-source", self.nodes[0].log_text())
 
