@@ -27,10 +27,10 @@ class FlowHistory {
         std::string(fields.after.value_or("")), std::string(fields.when.value_or("accepted"))};
     Batch& batch = batches_[job.batch];
     ++batch.open;
-    first_adds_.emplace(job.name, offset);
+    const bool is_redriven = kafka::last_header(record, kafka::kRedrivesHeader).has_value();
+    batch.has_twins |= !first_adds_.emplace(job.name, offset).second && !is_redriven;
     if (!job.after.empty()) followed_[job.name] = job.after;
-    if (const auto failure = batch.failed.find(job.name);
-        failure != batch.failed.end() && kafka::last_header(record, kafka::kRedrivesHeader))
+    if (const auto failure = batch.failed.find(job.name); failure != batch.failed.end() && is_redriven)
       batch.failed.erase(failure);
   }
 
@@ -48,9 +48,12 @@ class FlowHistory {
     // An acceptance stays, so the list has the first ones.
     std::vector<Result> right(all.begin(), all.begin() + std::min(std::ssize(all), list.accepted));
     std::ranges::sort(right);
+    std::vector<std::int64_t> jobs;
+    jobs.reserve(right.size());
+    for (const Result& one : right) jobs.push_back(one.second.value);
     const bool is_right =
         std::ssize(list.jobs) == list.accepted &&
-        std::ranges::equal(right, list.jobs, {}, [](const Result& one) { return one.second.value; });
+        (batches_[list.batch].has_twins ? std::ranges::is_permutation(jobs, list.jobs) : jobs == list.jobs);
     if (!is_right && mistake_.empty())
       mistake_ = fmt::format("the batch {:?} counts {} accepted members, and lists the results of {}",
                              list.batch, list.accepted, fmt::join(list.jobs, " "));
@@ -71,6 +74,8 @@ class FlowHistory {
     std::int64_t open = 0;
     std::multiset<std::string> failed = {};
     std::vector<Result> accepted = {};
+    // A clock that jumps ends the tokens, so a repeated add was stored again. Names then tell no first add.
+    bool has_twins = false;
   };
 
   void apply(const share::Change& change) {
