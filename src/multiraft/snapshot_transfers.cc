@@ -207,8 +207,7 @@ void SnapshotTransfers::install(Replica& replica, const SnapshotTransfer& snapsh
   if (replica.next_offset() == Offset(0)) began_empty_[replica.id()] = replica.core().options().member_since;
   // If the others need this replica for a majority, it catches up with its own files first.
   if (may_have_deleted_keys(replica, snapshot))
-    shard_.repairs.refill_soon(replica, {storage::ErrorCode::kDamaged,
-                                         "its files are too old, and may have keys that were deleted"});
+    shard_.repairs.refill_outdated(replica, "its files are too old, and may have keys that were deleted");
   if (replica.state.damaged) return answer(snapshot, false);
   replica.state.snapshot_under_way = true;
   const StateFit fit = fit_of(*shard_.store, replica, snapshot);

@@ -120,7 +120,7 @@ void ReplicaRepair::release_needed() {
       if (const auto offered = needed_.find(id); offered != needed_.end())
         offered->second.offer_us = now + kLostUs;
     } else if (is_its_turn(replica) && can_be_missed(replica)) {
-      set_aside(replica, needed.lost);
+      needed.is_damaged ? set_aside(replica, needed.lost) : replace_outdated(replica, needed.lost.message);
     }
   }
 }
@@ -135,19 +135,31 @@ bool ReplicaRepair::is_its_turn(const Replica& replica) const {
   return own == voters.end() || half_turns % (2 * std::ssize(voters)) == 2 * (own - voters.begin());
 }
 
-void ReplicaRepair::refill_soon(Replica& replica, const storage::Error& error) {
-  if (!needed_.contains(replica.id()) && can_be_missed(replica)) return set_aside(replica, error);
-  refill(replica, error);
+void ReplicaRepair::refill_outdated(Replica& replica, const std::string& why) {
+  if (!needed_.contains(replica.id()) && can_be_missed(replica)) return replace_outdated(replica, why);
+  needed_.try_emplace(replica.id(), Needed{.lost = {storage::ErrorCode::kDamaged, why}, .is_damaged = false});
+}
+
+// Its disk is well, so health names only a replica that is behind.
+void ReplicaRepair::replace_outdated(Replica& replica, const std::string& why) {
+  if (replica.state.damaged) return;
+  log(LogLevel::kInfo, "{}: {}; this replica is filled anew by its leader", replica.state.machine.log_name(),
+      why);
+  stop_and_empty(replica);
 }
 
 void ReplicaRepair::set_aside(Replica& replica, const storage::Error& error) {
   if (replica.state.damaged) return;
   log(LogLevel::kError, "{}: {}; this replica is set aside until its peers have repaired it",
       replica.state.machine.log_name(), error.message);
+  stop_and_empty(replica);
+  shard_.entry_fetcher->note_set_aside(replica.id());
+}
+
+void ReplicaRepair::stop_and_empty(Replica& replica) {
   dismiss_followers(shard_.sender, replica);
   replica.state.damaged = true;
   needed_.erase(replica.id());
-  shard_.entry_fetcher->note_set_aside(replica.id());
   replica.state.notices.clear();
   replica.state.notices.push_back(raft::RoleChange{raft::Role::kFollower, replica.term(), kNoNode});
   shard_.applier.notify(replica);

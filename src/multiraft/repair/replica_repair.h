@@ -28,8 +28,8 @@ class ReplicaRepair {
   void refill(const Replica& replica, const storage::Error& error) {
     needed_.try_emplace(replica.id(), Needed{error});
   }
-  // As refill(), but at once if the others can decide without it now.
-  void refill_soon(Replica& replica, const storage::Error& error);
+  // The replica is sound, but too old. It is refilled at once if the others can decide without it now, and else as by refill().
+  void refill_outdated(Replica& replica, const std::string& why);
   // The replica is in doubt from now on, and keeps its log. Not from within a step of the replica.
   void doubt_with_its_log(Replica& replica, std::uint64_t token);
   // Once in each upkeep.
@@ -52,7 +52,10 @@ class ReplicaRepair {
     storage::Error lost;
     std::int64_t offer_us = 0;  // when it offers its leadership again
     std::int64_t fill_us = 0;   // when it reads entries for peers again
+    bool is_damaged = true;
   };
+  void replace_outdated(Replica& replica, const std::string& why);
+  void stop_and_empty(Replica& replica);
   bool is_lost(const storage::Piece& piece);
   bool can_be_missed(const Replica& replica) const;
   bool is_its_turn(const Replica& replica) const;
