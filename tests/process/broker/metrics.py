@@ -94,7 +94,9 @@ class Metrics(ProcessTest):
                          {"kontiki_certificate_days", "kontiki_oauth_keys_failures", "kontiki_mirror_state",
                           "kontiki_mirror_lag_seconds", "kontiki_mirror_lost_offsets_total",
                           "kontiki_backup_age_seconds", "kontiki_backup_interval_seconds",
-                          "kontiki_tier_local_bytes", "kontiki_tier_bucket_bytes", "kontiki_tier_upload_lag_seconds"}
+                          "kontiki_tier_local_bytes", "kontiki_tier_bucket_bytes", "kontiki_tier_upload_lag_seconds",
+                          "kontiki_subscription_retrying_events", "kontiki_subscription_tries_total",
+                          "kontiki_subscription_locked_events", "kontiki_subscription_dead_events"}
                          | ({"kontiki_findings"} - shown))
 
         self.kontiki("queue", "delete", "jobs", "-b", broker.kafka)

@@ -135,7 +135,7 @@ class ThreeBrokers(CommandTest):
             "broker 3 does not answer" in broker.log_text() for broker in brokers[:2]))
         brokers[2].start()
         health = self.ask("cluster health --wait")
-        self.assertEqual((health["feature_level"], health["level_held_back_by"]), (11, []))
+        self.assertEqual((health["feature_level"], health["level_held_back_by"]), (12, []))
         wait_until("the log names each level", lambda: "Feature level 4 is active" in brokers[0].log_text())
 
     def test_health_tells_of_the_leaders_that_were_elected_while_it_waited(self):

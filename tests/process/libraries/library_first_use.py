@@ -17,7 +17,7 @@ with contextlib.contextmanager(client)() as real:
     queue = real.queue("mail")
     added = queue.add("welcome", {})
     raises(TypeError, "result of add", queue.wait, added.offset)
-    raises(TypeError, "id of a job", queue.cancel, added)
+    raises(TypeError, "id of a job", queue.cancel, added.offset)
     raises(TypeError, "id of a job", queue.get, None)
     raises(TypeError, "name of a queue", kontiki.Worker, real, [queue])
     raises(ValueError, "as a list", kontiki.Client, "https://a,https://b")
