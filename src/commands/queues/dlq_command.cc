@@ -144,9 +144,14 @@ Outcome<void> list_letters(Io& io, Session& session, const DlqOptions& options) 
     return Outcome<void>{};
   });
   if (!read) return read;
-  if (plain > 0)
+  // Among letters, a message without their headers is a letter too, since a redrive stops at it.
+  if (plain > 0 && others > 0) {
+    counts.add("", static_cast<std::int64_t>(plain), "", std::nullopt, error_place(""));
+    others += static_cast<std::int64_t>(plain);
+  } else if (plain > 0) {
     cli::print_notice(io.err, "kontiki: left out {} without the headers of a dead letter\n",
                       count_of(plain, "message"));
+  }
   std::vector<ErrorCounts::Row> rows = counts.most_frequent(kReasonsMax);
   for (const ErrorCounts::Row& row : rows) others -= row.count;
   if (others > 0) rows.push_back({.text = "(other reasons)", .count = others});

@@ -40,10 +40,10 @@ class PastALoss(ProcessTest):
         self.start_with_damage(".seg", self.all)
         wait_until("health names the loss", lambda: "lost_offsets" in self.command("cluster", "health", "--json")[1])
         for words, result in ((("backup", f"{self.folder}/saved", "--records", "-t", "t"), "5 messages"),
-                              (("dlq", "list", "t", "--json"), '"messages": ?5'), (("dlq", "show", "t"), "offset 5,")):
+                              (("dlq", "list", "t"), "left out 5 messages"), (("dlq", "show", "t"), "offset 5,")):
             code, out, err = self.command(*words)
             self.assertEqual(code, 6 if words[0] == "backup" else 0, err)
-            self.assertRegex(out, result)
+            self.assertRegex(out + err, result)
             self.assertIn("skipped offset 2 of partition 0 in topic 't'", err)
         self.assertEqual(json.loads(broker.get("/api/topics/t/dead-letters")[1])["lost_offsets"], 1)
 
