@@ -187,12 +187,19 @@ class OrderedQueue(NamedQueue):
     """An ordered queue, whose producer places keys as librdkafka does. Every second job has a short delay, so the
     broker rewrites the batches."""
     writer = staticmethod(by_librdkafka)
+    keeps_order = True
 
     def create_topic(self, name, settings=""):
         super().create_topic(name, settings + " queue.ordered=true")
 
+    def line_of(self, record):
+        return self.key_for(record)
+
     def key_for(self, record):
-        keys = (f"{record['key']}-{number}" for number in itertools.count())
+        """Of four successive jobs of a partition, the first and the third share a key, and so do the others."""
+        label, _, place = record["key"].rpartition("-")
+        turn = int(place) // self.partitions
+        keys = (f"{label}-{turn // 4}-{turn % 2}-{number}" for number in itertools.count())
         return next(one for one in keys if zlib.crc32(one.encode()) % self.partitions == record["partition"])
 
     def stamp(self, records):
