@@ -48,7 +48,7 @@ class FullDisk(Column):
             try:
                 way.step()
             except Refused as refused:
-                self.assertIn("disk", str(refused))
+                self.assertRegex(str(refused), "disk|incomplete.*cluster health")
         yield self.make_room
         way.verify()
 

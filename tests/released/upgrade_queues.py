@@ -81,8 +81,10 @@ class UpgradeQueues(CommandTest):
 
     def test_batches_work_after_the_last_broker(self):
         self.do("queue create jobs")
+        version = subprocess.check_output([RELEASED, "--version"], text=True).split()[1]
+        has_batches = tuple(map(int, version.split("."))) >= (0, 6, 0)
         for broker in self.all:
-            self.assertNotEqual(self.attempt("queue alter jobs --batches")[0], 0)
+            self.assertEqual(self.attempt("queue alter jobs --batches")[0] == 0, has_batches)
             broker.stop()
             broker.binary = KONTIKI
             broker.start()
@@ -92,11 +94,14 @@ class UpgradeQueues(CommandTest):
         self.do("produce jobs --batch parts", stdin="part\n")
         self.do("produce jobs --after parts", stdin="join\n")
         self.do("produce jobs", stdin="other\n")
-        # The release cannot carry batches, so its backup fails if it saves the states of jobs. Its worker obeys them.
+        # A release before 0.6.0 cannot carry batches, so its backup fails if it saves the states of jobs.
+        # Its worker obeys them.
         at = ("-b", self.addresses(self.all))
         backup = subprocess.run([RELEASED, "backup", self.home / "saved", "--records", *at], capture_output=True,
                                 timeout=HANG_SECONDS, check=False)
-        if subprocess.check_output([RELEASED, "--version"], text=True).split()[1] == "0.1.0":
+        if has_batches:
+            self.assertEqual(backup.returncode, 0, backup.stderr)
+        elif version == "0.1.0":
             self.assertEqual(backup.returncode, 0)
             self.assert_restored_follower_waits()
         else:
