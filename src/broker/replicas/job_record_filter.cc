@@ -56,6 +56,8 @@ JobRecordFilter::Left JobRecordFilter::left_of(const Entry& entry, bool has_expi
   const bool is_undecided = header.base_offset >= partition_.last_stable_offset();
   const bool may_be_aborted = batch->is_transactional() && !batch->is_control() &&
                               (is_undecided || !partition_.has_committed_records(*batch));
+  // Such a batch may stand for a billion skipped offsets.
+  if ((has_expired || may_be_aborted) && batch->record_count() == 0) return {};
   // By these rules every record is needed that is not deleted.
   constexpr partition::NeededOffsets::Rules kAllUndeleted{.keeps_unfinished = true, .awaits_group = true};
   const bool is_cut = header.base_offset < partition_.deleted_below() && batch->record_count() > 0;
@@ -79,8 +81,6 @@ std::optional<Offset> JobRecordFilter::forgotten_in(const Slice& snapshot) const
 // A batch that cannot be unpacked or packed again stays whole.
 JobRecordFilter::Left JobRecordFilter::needed_records(const Entry& entry, const RecordBatchView& batch,
                                                       const partition::NeededOffsets::Rules& rules) const {
-  // Such a batch may stand for a billion skipped offsets.
-  if (batch.record_count() == 0) return {};
   const partition::NeededOffsets needed(partition_, rules);
   if (needed.count(entry.header.base_offset, entry.header.next_offset()).sum == 0) return {};
   const auto records = unpacked_records(entry.payload, batch, unpacked_bytes_max_);
