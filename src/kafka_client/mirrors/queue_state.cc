@@ -29,12 +29,13 @@ constexpr QueueState kQueueStates[] = {
      "Schedule.name Schedule.partition Schedule.cron Schedule.zone Schedule.every_ms Schedule.value "
      "Schedule.created_ms Schedule.is_paused Schedule.skips_unfinished Moves.arrived"},
     {"the log's own numbers", Carrier::kNone,
-     "Partition.applied Partition.started_term Partition.epochs Rare.copy Rare.tier Moves.last_number "
+     "Partition.applied Partition.started_term Partition.epochs Rare.copy Rare.tier Rare.expired Moves.last_number "
      "Moves.keeps_jobs_in_place Uniqueness.announced Schedule.id Schedule.since_ms JobBatches.announced JobBatches.unseen"},
     {"requests of running clients", Carrier::kNone,
      "Partition.producers Partition.transactions Moves.cancelled JobNotes.tokens"},
     {"spent rates", Carrier::kNone, "Window.spent Rare.spent_keys"},
     {"changes of the partitioner", Carrier::kNone, "Topic.partitioner_changes"},
+    {"names of batches that room has forced out", Carrier::kNone, "JobBatches.forgotten"},
     {"hints for the next leader", Carrier::kNone, "Window.plain Window.is_plain_keyless"},
 };
 
