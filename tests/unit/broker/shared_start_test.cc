@@ -86,13 +86,14 @@ TEST_F(SharedStartTest, OneShortDefaultDeletesNothingAndTwoDo) {
 
 TEST_F(SharedStartTest, OneShortDefaultFinishesNoJobAndTwoDo) {
   world.create_topic("t", 1, 3, {{"queue.enable", "true"}, {"retention.unfinished", "false"}});
+  // A take waits for five seconds, since a new leader first has to read its jobs.
   const auto take = [&] {
-    std::optional<std::int64_t> got;
-    host(leader()).share()->take(
-        {.group = "t", .member = "worker", .records_max = 10, .bytes_max = 1u << 20, .lock_ms = 1000},
-        [&](kafka::ErrorCode, const ShareAnswer& answer) { got = share::records_in(answer.acquired); });
-    EXPECT_TRUE(world.wait([&] { return got.has_value(); }));
-    return got.value_or(-1);
+    std::int64_t got = 0;
+    for (int second = 0; second < 5 && got == 0; ++second, run(1))
+      host(leader()).share()->take(
+          {.group = "t", .member = "worker", .records_max = 10, .bytes_max = 1u << 20, .lock_ms = 1000},
+          [&](kafka::ErrorCode, const ShareAnswer& answer) { got += share::records_in(answer.acquired); });
+    return got;
   };
   put("k", "stays");
   lead_with_default_retention(world, 2, 1000);

@@ -2,6 +2,7 @@
 
 #include "sim/check/expiry.h"
 
+#include "model/record_batch.h"
 #include "partition/command.h"
 #include "sim/check/watch.h"
 
@@ -40,12 +41,17 @@ class ExpiryTest : public testing::Test {
   // A share group reads the topic, and has finished the records below this offset.
   void finish(std::int64_t below) {
     watch.whole_logs.follow(key.topic, {.name = "t", .groups = {"g"}});
-    const share::Change begin{"g", share::Change::Kind::kBegin, Offset(below), {}, {}};
-    Entry entry{.header = {}, .payload = partition::encode(begin)};
-    entry.header.index = Index(1);
-    entry.header.kind = EntryKind::kCommand;
-    entry.header.base_offset = Offset(10);
-    WholeLogs::committed(watch.whole_logs.partition(key), entry, std::nullopt);
+    const auto append = [this](const EntryHeader& header, const Slice& payload) {
+      WholeLogs::committed(watch.whole_logs.partition(key), {header, payload}, std::nullopt);
+    };
+    append({.index = Index(1),
+            .term = Term(1),
+            .base_offset = Offset(0),
+            .offset_count = 10,
+            .kind = EntryKind::kData},
+           build_batch(std::vector<RecordToBuild>(10)));
+    append({.index = Index(2), .term = Term(1), .base_offset = Offset(10), .kind = EntryKind::kCommand},
+           partition::encode(share::Change{"g", share::Change::Kind::kBegin, Offset(below), {}, {}}));
   }
 
   PartitionKey key{Uuid(), 0};
