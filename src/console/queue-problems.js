@@ -9,7 +9,8 @@ import { link, notice, workCommand } from "./widgets.js";
 /** @typedef {Pick<Queue, "failed" | "succeeded" | "retrying">} Tries of a queue or a subscription */
 
 export const OLD_MS = 15 * 60_000;
-export const NAMED_MAX = 3; // of each kind
+// So many problems of each kind are named.
+export const NAMED_MAX = 3;
 export const PAGE_MAX = 500;
 const FAILURES_MIN = 3; // this and the next are those of the alert KontikiJobsFailing
 const FAILED_SHARE_MIN = 0.25;

@@ -247,8 +247,10 @@ class Coordinator {
   Term newest_term_;  // that was led
   EarlierDeadlines earlier_;
   std::int64_t next_expiry_ms_ = kNever;
-  std::int64_t next_eviction_ms_ = kNever;  // it counts only while room is short
-  std::optional<TopicPartition> asked_to_;  // the next questions for starts begin behind it
+  // It counts only while room is short.
+  std::int64_t next_eviction_ms_ = kNever;
+  // The next questions for starts begin behind it.
+  std::optional<TopicPartition> asked_to_;
   // The rest is empty while not serving.
   std::optional<Term> leader_term_;
   bool serving_ = false;
@@ -263,8 +265,10 @@ class Coordinator {
   std::multiset<Ending> ending_;                              // of in_flight_
   std::vector<Slice> proposals_;
   std::vector<Answer> answers_;
-  std::set<TopicPartition> start_questions_;  // of one round
-  std::vector<OffsetLoss> losses_;            // one for each proposal at most
+  // These are the questions of one round.
+  std::set<TopicPartition> start_questions_;
+  // Each proposal adds at most one.
+  std::vector<OffsetLoss> losses_;
 };
 
 }  // namespace kontiki::group

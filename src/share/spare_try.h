@@ -21,7 +21,8 @@ inline constexpr std::string_view kLostTryEnd = "without a verdict";
 
 // Whether the last try of a job may have ended without a verdict. That holds for each try that is forgotten.
 using MayBeLost = std::function<bool(Offset)>;
-MayBeLost lost_by_notes(const JobNotes& notes);  // the result refers to them
+// The result refers to the notes.
+MayBeLost lost_by_notes(const JobNotes& notes);
 
 // The events of a subscription whose last try has ended with a failure that its worker reported. A subscription has no
 // JobNotes, so only the leader knows them.

@@ -114,7 +114,8 @@ class JobIndexes {
     Offset older_from = share::kOffsetMax;  // a job from here on may have been ready for longer
     std::string blocking_key = {};          // when it was last read
     std::optional<std::int64_t> takes_wait_since_ms = {};  // steady; see NextJobs::must_wait
-    KeyFit key_fit = {};                                   // checks only the keys of an ordered subscription
+    // It checks only the keys of an ordered subscription.
+    KeyFit key_fit = {};
   };
   struct Place {  // of one group, for the length of a call
     const std::string& group;

@@ -26,8 +26,10 @@ class KeyFit {
  private:
   static constexpr unsigned kAllFit = 7;
 
-  std::size_t partitions_ = 0;  // 0: keys are not checked
-  unsigned fitting_ = kAllFit;  // Invariant: not 0. It has a bit for each kafka::Partitioner.
+  // No key is checked while this is 0.
+  std::size_t partitions_ = 0;
+  // It has a bit for each kafka::Partitioner. Invariant: it is not 0.
+  unsigned fitting_ = kAllFit;
   bool has_keys_ = false;
 };
 
@@ -50,7 +52,8 @@ class SplitKeys {
   bool is_checked(const PartitionHost& host, const std::string& group) const;
 
   ShardContext& shard_;
-  std::map<LogId, Split> splits_;  // bounded by the shard's replicas
+  // The shard's replicas bound them.
+  std::map<LogId, Split> splits_;
 };
 
 }  // namespace kontiki::broker

@@ -30,7 +30,8 @@ struct RackNotes;
 struct FetchAnswer {
   kafka::FetchResponse::Partition data;  // without its records
   std::vector<Slice> batches;
-  Slice gap_marker;                      // see api/records/gap_endings.h
+  // See api/records/gap_endings.h.
+  Slice gap_marker;
   partition::Transactions::Named named;  // in data.aborted_transactions
   std::size_t bytes = 0;                 // of all batches
   Offset next = kNoOffset;               // where the next step begins

@@ -56,7 +56,8 @@ class RecordLoader {
   std::size_t outbox_bytes_ = 0;
   std::size_t repeats_ = 0;
   std::int32_t throttle_ms_ = 0;
-  bool restores_redrives_ = false;  // as in the options of the outbox
+  // It has the same value as in the options of the outbox.
+  bool restores_redrives_ = false;
 };
 
 // A broker ignores the times that a letter has from its job, but only in a letter that a broker has written.

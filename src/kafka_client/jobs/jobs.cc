@@ -433,8 +433,9 @@ class Takers::State {
   std::set<std::string> with_results_;
   // A watch that runs keeps its client. Those that have ended go when a new one is made.
   std::map<WatchKey, std::shared_ptr<JobWatch>> watches_;
-  std::set<WatchKey> at_leader_;              // of the takes that wait at a leader
-  std::map<WatchKey, std::string> warnings_;  // it is emptied when it reaches kTurnsMax
+  std::set<WatchKey> at_leader_;  // of the takes that wait at a leader
+  // It is emptied when it reaches kTurnsMax.
+  std::map<WatchKey, std::string> warnings_;
   const std::vector<Verdict> no_verdicts_;
   LostTakes lost_;
   JoinedCalls joined_;

@@ -67,7 +67,8 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
  private:
   static constexpr std::int64_t kLettersAtOnce = 1024;
   static_assert(kLettersAtOnce <= kRemoteRecordsMax);
-  static constexpr std::size_t kLetterFrameBytes = 24;  // of a record in a batch, at most
+  // A record takes at most so many bytes of framing in a batch.
+  static constexpr std::size_t kLetterFrameBytes = 24;
 
   using Letter = RedrivenLetter;
   struct Refusal {

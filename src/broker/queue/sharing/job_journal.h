@@ -72,7 +72,8 @@ class JobJournal : SharePart {
 
   Revocations& revocations_;
   Activity own_;
-  std::map<std::string, Activity, std::less<>> subscriptions_;  // bounded by the groups that hold the topic
+  // The groups that hold the topic bound them.
+  std::map<std::string, Activity, std::less<>> subscriptions_;
   bool has_begun_notes_ = false;
 };
 
