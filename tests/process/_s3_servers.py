@@ -57,10 +57,14 @@ def rclone(folder: Path, certificate: str = "", key: str = "") -> Iterator[Serve
 def minio(folder: Path) -> Iterator[Server]:
     def is_ready() -> bool:
         connection = HTTPConnection("127.0.0.1", port, timeout=HANG_SECONDS)
-        connection.request("GET", "/minio/health/cluster")
-        status = connection.getresponse().status
-        connection.close()
-        return status == 200
+        try:
+            connection.request("GET", "/minio/health/cluster")
+            return connection.getresponse().status == 200
+        except ConnectionError:
+            # While MinIO starts, it may accept a connection and then reset it.
+            return False
+        finally:
+            connection.close()
     (folder / "s3/safe").mkdir(parents=True)
     port, = free_ports(1)
     with serving(port, program("minio-server", "minio"), "server", "--quiet", "--address", f"127.0.0.1:{port}",
