@@ -232,10 +232,15 @@ TEST_F(SharedStartTest, AFullFollowerIsFreedWhileTheThirdBrokerIsDown) {
   EXPECT_GT(host(first).log_start(), Offset(0));
 }
 
-TEST_F(SharedStartTest, ARefilledReplicaShowsNoAbortedRecord) {
+// The parameter is true if the refill begins with a snapshot, and false if it begins with the first entry.
+class RefilledReplica : public SharedStartTest, public testing::WithParamInterface<bool> {};
+INSTANTIATE_TEST_SUITE_P(BySnapshot, RefilledReplica, testing::Bool());
+
+TEST_P(RefilledReplica, ShowsNoAbortedRecord) {
   using enum TransactionEvent::Kind;
   constexpr std::int64_t kProducers = 2500;
-  world.create_topic("t", 1, 3);
+  // Retention drops the commands at the front of the leader's log.
+  world.create_topic("t", 1, 3, {{"retention.ms", GetParam() ? "604800000" : "-1"}});
   PartitionHost& led = host(leader());
   for (std::int64_t producer = 1; producer <= kProducers; ++producer)
     led.tell({.kind = kBegin, .producer = ProducerId(producer), .number = 1}, [](bool) {});
@@ -253,6 +258,7 @@ TEST_F(SharedStartTest, ARefilledReplicaShowsNoAbortedRecord) {
   host(follower).log_start_moved({Index(1), Term(1), Offset(2 * kProducers)});
   host(follower).log_start_moved({});
   ASSERT_GT(partition::aborts_forgotten_below(host(follower).partition().transactions()), Offset(0));
+  ASSERT_EQ(led.replica()->core().start_index() > Index(0), GetParam());
   world.broker(follower).node().shard(0).parts().repairs.set_aside(*host(follower).replica(),
                                                                    {storage::ErrorCode::kDamaged, "a test"});
   run(20);
