@@ -4,6 +4,7 @@
 #include "kafka_client/jobs/queues.h"
 #include "kafka_client/offsets.h"
 #include "kafka_client/settings.h"
+#include "metadata/levels.h"
 #include "metadata/settings/group_configs.h"
 #include "metadata/settings/topic_configs.h"
 
@@ -93,12 +94,13 @@ Task<std::int64_t> count_begun_partitions(Client& client, const QueueName& name)
   co_return std::ranges::count_if(*offsets, has_begun);
 }
 
-// The request names no partition. So a repeat moves no offset, and each leader begins the group by its settings.
-Task<> hold_topic_for(Client& client, const QueueName& name) {
+// The request names no partition, so a repeat moves no offset. Each leader begins the group by its settings. From
+// kLevelOfGuardedSubscriptions on, a new group whose settings name no start begins at the oldest record.
+Task<> hold_topic_for(Client& client, const QueueName& name, std::string_view kind) {
   kafka::AlterShareGroupOffsetsRequest request;
   request.group_id = name.group;
   request.topics.emplace_back().topic_name = name.topic;
-  const std::string action = fmt::format("create the subscription '{}'", name.group);
+  const std::string action = fmt::format("create the {} '{}'", kind, name.group);
   const Need need(AclOperation::kRead, name.topic, name.group);
   auto step = [&]() -> Task<> {
     const std::int32_t coordinator = co_await client.coordinator_of(name.group);
@@ -169,7 +171,19 @@ Task<std::string> prepare_group(Client& client, const QueueName& queue) {
   const auto rules = co_await rules_of_topic(client, queue.topic);
   if (rules) co_return "";
   NewGroup group = co_await set_up_group(client, queue, std::nullopt);
-  if (group.start_refusal)
+  bool may_start = false;
+  if (group.start_refusal) may_start = co_await client.has_level(metadata::kLevelOfGuardedSubscriptions);
+  if (may_start) {
+    const Task<> holding = hold_topic_for(client, queue, "share group");
+    const auto held = co_await attempt(holding);
+    // A member that has joined meanwhile begins the group.
+    if (!held && held.error().error != kafka::ErrorCode::kNonEmptyGroup) co_await unexpected(held.error());
+    if (group.start.empty())
+      co_return fmt::format(
+          "The new share group '{}' has no dead letters, and also gets the messages of aborted transactions, unless "
+          "its settings say otherwise. {}",
+          queue.group, group.start_refusal->message);
+  } else if (group.start_refusal) {
     group.warnings.insert(
         group.warnings.begin(),
         fmt::format(
@@ -177,6 +191,7 @@ Task<std::string> prepare_group(Client& client, const QueueName& queue) {
             "letters, unless its settings say otherwise. {2} To read those messages: `kontiki group "
             "reset-offsets {0} -t {1} --to-earliest`.",
             queue.group, queue.topic, group.start_refusal->message));
+  }
   co_return fmt::format("{}", fmt::join(group.warnings, " "));
 }
 
@@ -196,7 +211,7 @@ Task<> declare_subscription(Client& client, const QueueName& name, const std::st
   if (is_unset(stored, metadata::kDeadLetterTopic))
     co_await give_dead_letters(client, name.group, letters, is_unset(stored, kCopiesRecords));
   if (begun >= std::ssize(topic->partitions)) co_return;
-  if (begun == 0) co_await hold_topic_for(client, name);
+  if (begun == 0) co_await hold_topic_for(client, name, "subscription");
   const std::string action = fmt::format("begin the subscription '{}' in each partition", name.group);
   auto step = [&]() -> Task<> {
     const std::int64_t count = co_await count_begun_partitions(client, name);

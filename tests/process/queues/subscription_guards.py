@@ -230,14 +230,15 @@ class Rights(CommandTest):
         self.do("user add worker", stdin="secret\n")
         self.admin, self.worker = (Http(self.brokers[0], f"{user}:secret") for user in ("admin", "worker"))
 
-    def test_a_take_says_that_its_new_group_skips_the_backlog(self):
+    def test_a_take_says_what_its_new_group_lacks(self):
         self.do("produce orders", stdin="old\n")
         self.do("acl allow worker read --topic orders --group packers")
-        self.assertIn("skips the messages", self.worker.post("/queues/orders/packers/take")["warning"])
-        self.assertIn("skips the messages", self.brokers[0].log_text())
-        self.do("group reset-offsets packers -t orders --to-earliest")
         answer = self.worker.post("/queues/orders/packers/take?wait=20s")
-        self.assertEqual(([one["value"] for one in answer["messages"]], answer.get("warning")), (["old"], None))
+        self.assertEqual([one["value"] for one in answer["messages"]], ["old"])
+        for said in answer["warning"], self.brokers[0].log_text():
+            self.assertIn("has no dead letters", said)
+            self.assertNotIn("skips the messages", said)
+        self.assertNotIn("warning", self.worker.post("/queues/orders/packers/take"))
 
     def test_a_reader_may_only_confirm_a_schedule(self):
         self.do("queue create mail")

@@ -8,6 +8,7 @@
 #include "broker/queue/group_holds.h"
 #include "broker/queue/share_offsets.h"
 #include "kafka/dead_letter.h"
+#include "metadata/levels.h"
 #include "metadata/mirrors.h"
 
 #include <map>
@@ -19,6 +20,8 @@ namespace {
 using kafka::AlterShareGroupOffsetsRequest;
 using kafka::AlterShareGroupOffsetsResponse;
 using kafka::ErrorCode;
+
+constexpr std::int64_t kHoldFromOldestUs = 5'000'000;
 
 AlterShareGroupOffsetsResponse refuse_to_alter(ErrorCode error) {
   AlterShareGroupOffsetsResponse response;
@@ -61,6 +64,29 @@ std::vector<TopicId> topics_read(const metadata::Cluster& cluster,
   return topics;
 }
 
+bool has_no_start(const metadata::Cluster& cluster, const std::string& group) {
+  return !cluster.holds_any_topic(group) &&
+         !cluster.configs_of_group(group).contains("share.auto.offset.reset");
+}
+
+// A new group that names one topic and no partition reads it from the oldest record, unless a setting names its start.
+// So begins the group of a worker that may not change settings. Unlike offsets, a repeated request moves nothing.
+void hold_from_oldest(ShardContext& shard, const std::string& group, const std::vector<TopicId>& topics,
+                      HoldsDone done) {
+  if (shard.cluster().level() < metadata::kLevelOfGuardedSubscriptions || topics.empty() ||
+      shard.cluster().topic(topics.front())->is_copy() || !has_no_start(shard.cluster(), group))
+    return done(ErrorCode::kNone);
+  // After this wait, the broker also knows a start that was just set through another one.
+  await_releases(shard,
+                 [&shard, group, topic = topics.front(), done = std::move(done)](ErrorCode error) mutable {
+                   if (error != ErrorCode::kNone || !has_no_start(shard.cluster(), group)) return done(error);
+                   shard.submit(metadata::MakeQueue{.holds = {{group, topic}}}, kHoldFromOldestUs,
+                                [done = std::move(done)](const SubmitResult& result) mutable {
+                                  done(result ? ErrorCode::kNone : ErrorCode::kCoordinatorNotAvailable);
+                                });
+                 });
+}
+
 }  // namespace
 
 void handle(const RequestContext& context, AlterShareGroupOffsetsRequest request,
@@ -87,8 +113,13 @@ void handle(const RequestContext& context, AlterShareGroupOffsetsRequest request
           for (const AlterShareGroupOffsetsRequest::Partition& one : topic.partitions)
             if (const auto* info = shard.cluster().partition(topic.topic_name, one.partition_index))
               call.partitions.push_back({info->log_id, Offset(one.start_offset)});
-        auto done = [&shard, request = std::move(request),
-                     respond = std::move(respond)](const std::vector<ShareOffset>& offsets) mutable {
+        const bool names_only_a_topic =
+            request.topics.size() == 1 && request.topics.front().partitions.empty();
+        const auto topics =
+            names_only_a_topic ? topics_read(shard.cluster(), request) : std::vector<TopicId>();
+        auto done = [&shard, request = std::move(request), respond = std::move(respond)](
+                        ErrorCode held, const std::vector<ShareOffset>& offsets) mutable {
+          if (held != ErrorCode::kNone) return respond(refuse_to_alter(held));
           hold_topics(shard, request.group_id, topics_read(shard.cluster(), request),
                       [response = answer_of(shard.cluster(), request, offsets),
                        respond = std::move(respond)](ErrorCode error) mutable {
@@ -96,7 +127,13 @@ void handle(const RequestContext& context, AlterShareGroupOffsetsRequest request
                       });
         };
         // To name no partition means all, and their offsets are not known.
-        call.partitions.empty() ? done({}) : ask_share_offsets(shard, call, std::move(done));
+        if (call.partitions.empty())
+          return hold_from_oldest(shard, call.group, topics,
+                                  [then = std::move(done)](ErrorCode held) mutable { then(held, {}); });
+        ask_share_offsets(shard, call,
+                          [then = std::move(done)](const std::vector<ShareOffset>& offsets) mutable {
+                            then(ErrorCode::kNone, offsets);
+                          });
       });
 }
 
