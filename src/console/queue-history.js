@@ -6,32 +6,19 @@ import { TIME_UNITS, count, duration, rounded } from "./format.js";
 import { filterQuery } from "./job-filter.js";
 import { routes } from "./page.js";
 import { COUNTS, noted } from "./queue-figures.js";
+import { growth } from "./rates.js";
 import { actions, button, figures, link, muted, notice, section, table } from "./widgets.js";
 
 /** @import {Queue, QueueHistory, QueueSample, QueueStats, JobFigures, TryFigures} from "#api" */
 /** @import {Point} from "./chart.js" */
 
 const POLLS_KEPT = 720; // an hour
-const RATE_MS_MIN = 2000; // a poll after a click comes too soon for a rate
 const NAMES_AT_FIRST = 10;
 const SPANS = [
   { name: "hour", label: "Hour", tries: "Jobs per second" },
   { name: "day", label: "Day", tries: "Jobs per 15 minutes" },
   { name: "week", label: "Week", tries: "Jobs per hour" },
 ];
-
-/** The growth of a counter in each `unitMs`. @param {Point[]} points @param {number} unitMs @returns {Point[]} */
-function growth(points, unitMs) {
-  let before = points[0];
-  return points.flatMap(
-    /** @returns {Point[]} */ ([time, value]) => {
-      const [since, old] = before;
-      if (time - since < RATE_MS_MIN) return [];
-      before = [time, value];
-      return [[time, value === null || old === null ? null : (unitMs * Math.max(0, value - old)) / (time - since)]];
-    },
-  );
-}
 
 /** @param {TryFigures} tries */
 const failedShare = ({ succeeded, failed }) => failed > 0 && `${rounded((100 * failed) / (succeeded + failed))}%`;

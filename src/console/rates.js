@@ -1,5 +1,27 @@
 // Derives rates from counters that two polls have seen.
 
+/** @import {Point} from "./chart.js" */
+
+// A poll after a click comes too soon for a rate.
+const RATE_MS_MIN = 2000;
+
+/**
+ * The growth of a counter in each `unitMs`. A period that is still under way shows what it has so far.
+ * @param {Point[]} points @param {number} unitMs @returns {Point[]}
+ */
+export function growth(points, unitMs) {
+  let before = points[0];
+  return points.flatMap(
+    /** @returns {Point[]} */ ([time, value]) => {
+      const [since, old] = before;
+      if (time - since < RATE_MS_MIN) return [];
+      before = [time, value];
+      const units = Math.max(1, (time - since) / unitMs);
+      return [[time, value === null || old === null ? null : Math.max(0, value - old) / units]];
+    },
+  );
+}
+
 /** Holds the counters of the last poll only. */
 export class Rates {
   /** @type {Map<string, number | null>} */

@@ -16,6 +16,9 @@ class Console(ConsoleTest):
     def test_payloads_are_named_and_laid_out(self):
         self.assertEqual(run_node(HERE / "payload.test.js", []), 0)
 
+    def test_charts_count_adds(self):
+        self.assertEqual(run_node(HERE / "growth.test.js", []), 0)
+
     def test_tasks_in_an_open_cluster(self):
         self.assertEqual(run_node(HERE / "tasks.test.js", self.open_cluster()), 0)
 
