@@ -26,7 +26,8 @@ void add_json_option(CLI::App& app, bool& json) {
 int fail(Io& io, const Failure& failure) {
   std::fflush(io.out);
   if (failure.message.empty()) return static_cast<int>(failure.code);
-  print_notice(io.err, "{} {}\n", coloured(io.err, Colour::kRed, "kontiki:"), failure.message);
+  write_notice(io.err, fmt::format("{} {}\n", coloured(io.err, Colour::kRed, "kontiki:"),
+                                   without_controls(failure.message, kLinesAndTabs)));
   return static_cast<int>(failure.code);
 }
 

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/printable.h"
 #include "base/utf8.h"
+#include "cli/controls.h"
 
 #include <boost/json/serialize.hpp>
 #include <spdlog/sinks/stdout_sinks.h>
@@ -34,7 +35,8 @@ void write_log_line(LogLevel level, std::string_view line) {
   const auto number = static_cast<std::size_t>(level);
   spdlog::logger& logger = *spdlog::default_logger_raw();
   if (!logger.should_log(kSpdlogLevels[number])) return;
-  std::string text = printable(line);  // a client's name must not begin a line of its own
+  // A client's name must not begin a line of its own, or steer a terminal.
+  std::string text = cli::without_controls(printable(line));
   if (g_log_format == LogFormat::kJson)
     text = as_utf8(boost::json::serialize(boost::json::string_view(text)));
   if (g_log_format == LogFormat::kJournal) text = fmt::format("<{}>{}", kSyslogPriorities[number], text);

@@ -1,3 +1,5 @@
+import { inspect } from "node:util";
+
 /** `console`, pino and winston have this form. */
 export interface Logger {
     info(message: string): unknown;
@@ -5,12 +7,21 @@ export interface Logger {
     error(message: string): unknown;
 }
 
+export function quoted(text: string): string {
+    return inspect(text, { breakLength: Infinity, colors: false });
+}
+
+/** Users' text must not steer a terminal. */
+export function escaped(text: string): string {
+    return text.replace(/\p{Cc}/gu, (control) => quoted(control).slice(1, -1));
+}
+
 function ignore(): void {}
 
 function write(message: string): void {
     // Without a listener, EPIPE ends the process. That happens at Ctrl-C with `node worker.js 2>&1 | tee log`.
     const { stderr } = process;
-    stderr.write(`kontiki: ${message}\n`, (error) => {
+    stderr.write(`kontiki: ${message.split("\n").map(escaped).join("\n")}\n`, (error) => {
         if (error && !stderr.listeners("error").includes(ignore)) stderr.once("error", ignore);
     });
 }

@@ -72,9 +72,10 @@ Outcome<void> confirm(Io& io, const std::string& action) {
   const ClientConfig& config = client_config();
   if (config.profile.empty()) return {};
   const bool asks = may_ask(io);
-  cli::print_notice(io.err, "kontiki: profile {} ({}): {}{}",
-                    cli::coloured(io.err, cli::Colour::kYellow, config.profile), config.brokers, action,
-                    asks ? "? [y/N] " : "\n");
+  cli::write_notice(io.err,
+                    fmt::format("kontiki: profile {} ({}): {}{}",
+                                cli::coloured(io.err, cli::Colour::kYellow, config.profile), config.brokers,
+                                cli::without_controls(action), asks ? "? [y/N] " : "\n"));
   return asks ? await_yes(io) : Outcome<void>{};
 }
 

@@ -2,6 +2,7 @@
 #include "commands/common/client_commands.h"
 #include "commands/common/common_flags.h"
 #include "commands/common/idle_warnings.h"
+#include "commands/terminal/table.h"
 #include "kafka_client/settings.h"
 
 #include <fmt/format.h>
@@ -38,7 +39,7 @@ Outcome<void> alter_group(Io& io, Session& session, const GroupAlterOptions& opt
                   fmt::format("the settings of group '{}' may or may not have changed", options.group));
   if (!changed) return changed;
   warn_of_idle_settings(io, session, kafka_client::SettingsOf::kGroup, options.group, named);
-  fmt::print(io.out, "altered group {}\n", options.group);
+  fmt::print(io.out, "altered group {}\n", printable(options.group));
   for (const auto& [name, value] : changes)
     fmt::print(io.out, "  {}{}\n", name, value ? "=" + *value : " has its default again");
   return {};

@@ -76,11 +76,11 @@ std::map<std::string, std::vector<std::int32_t>> by_topic(std::vector<TopicParti
 void print_text(Io& io, const DescribedGroup& group) {
   const kafka_client::Group& info = group.info;
   const kafka_client::Workers workers = workers_of(group);
-  fmt::print(io.out, "{}: {}{}, {}, coordinator {} ({})\n", info.name,
+  fmt::print(io.out, "{}: {}{}, {}, coordinator {} ({})\n", printable(info.name),
              state_text(info, group.subscription, workers),
              info.is_share()         ? ", share group"
              : info.protocol.empty() ? ""
-                                     : ", protocol " + info.protocol,
+                                     : ", protocol " + printable(info.protocol),
              workers_text(info, group.subscription, workers), info.coordinator, group.coordinator_address);
   print_workers(io, workers);
   if (!info.members.empty()) {
@@ -288,7 +288,7 @@ Outcome<void> delete_groups(Io& io, Session& session, const GroupOptions& option
       fail(io, removed.error());
       outcome = failed(removed.error().code, "");
     } else {
-      fmt::print(io.out, "deleted group {}\n", name);
+      fmt::print(io.out, "deleted group {}\n", printable(name));
     }
   }
   return outcome;

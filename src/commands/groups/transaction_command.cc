@@ -71,7 +71,8 @@ Outcome<void> abort_transaction(Io& io, Session& session, const TransactionOptio
                   fmt::format("cannot {}: its state is {}, not Ongoing", what, found->transaction_state));
   if (auto fenced = session.run(kafka_client::fence_producer(session.client(), *found), what); !fenced)
     return fenced;
-  fmt::print(io.out, "aborted the transaction of {}; its producer is fenced and must restart\n", options.id);
+  fmt::print(io.out, "aborted the transaction of {}; its producer is fenced and must restart\n",
+             printable(options.id));
   return {};
 }
 

@@ -174,10 +174,11 @@ Outcome<void> show_letters(Io& io, Session& session, const DlqOptions& options) 
   return visit_letters(io, session, options, [&](const RecordView& record, const DeadLetter& letter) {
     if (options.json) return writer.write(record);
     fmt::print(io.out, "partition {} offset {}, from {} [{}] offset {}: {}\n", record.partition,
-               record.offset, or_dash(letter.topic), number_text(letter.partition),
+               record.offset, printable(or_dash(letter.topic)), number_text(letter.partition),
                number_text(letter.offset), printable(or_dash(letter.reason)));
     if (letter.cause != letter.reason) fmt::print(io.out, "  cause: {}\n", printable(letter.cause));
-    if (!letter.first_topic.empty()) fmt::print(io.out, "  failed first in: {}\n", letter.first_topic);
+    if (!letter.first_topic.empty())
+      fmt::print(io.out, "  failed first in: {}\n", printable(letter.first_topic));
     if (letter.redrives > 0) fmt::print(io.out, "  redrives: {}\n", letter.redrives);
     if (record.key) fmt::print(io.out, "  key: {}\n", printable(std::string(*record.key)));
     const auto id = ids.find(letter.topic);

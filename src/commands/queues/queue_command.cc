@@ -1,6 +1,7 @@
 // `kontiki queue`: creates, lists, describes, alters, purges, pauses, resumes and deletes queues.
 #include "base/limits.h"
 #include "base/printable.h"
+#include "cli/controls.h"
 #include "cli/units.h"
 #include "commands/common/client_commands.h"
 #include "commands/common/idle_warnings.h"
@@ -178,7 +179,8 @@ Outcome<void> run_queue_describe(Io& io, Session& session, const QueueOptions& o
   if (jobs.limited_by == BindingLimit::kConcurrency)
     fmt::print(io.out, "the limit binds: the concurrency of {} holds ready jobs back\n", rules.concurrency);
   if (const auto& key = jobs.blocking_key)
-    fmt::print(io.out, "the key '{}' holds up {} in partition {}\n", kontiki::printable(key->key),
+    fmt::print(io.out, "the key '{}' holds up {} in partition {}\n",
+               cli::without_controls(kontiki::printable(key->key)),
                count_of(static_cast<std::size_t>(key->jobs), "job"), key->partition);
   return {};
 }
@@ -247,11 +249,11 @@ void add_queue_commands(Syntax kontiki) {
   list.json(listing.json);
   list.boolean("--names", listing.names_only, "write only the names");
   runs_on_queue(
-      queue.command("describe", "Show the jobs and the rules of a queue", "kontiki queue describe jobs"),
+      queue.command("describe", "Show the jobs and the settings of a queue", "kontiki queue describe jobs"),
       run_queue_describe);
 
   const Syntax alter = queue.command(
-      "alter", "Change rules of a queue",
+      "alter", "Change settings of a queue",
       "kontiki queue alter jobs --tries unlimited --backoff 10m\nkontiki queue alter jobs --keep 7d");
   add_queue_flags(alter, runs_on_queue(alter, run_queue_alter).flags);
 

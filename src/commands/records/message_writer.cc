@@ -6,6 +6,8 @@
 #include <cstdio>
 #include <stdio_ext.h>
 #include <string_view>
+#include <unistd.h>
+#include <utility>
 
 namespace kontiki::commands {
 namespace {
@@ -17,16 +19,20 @@ Failure output_failure() {
 
 }  // namespace
 
-std::string_view MessageWriter::formatted(const RecordView& record, const records::Decoded& decoded) {
+MessageWriter::MessageWriter(Io& io, std::string format, bool json)
+    : io_(io), format_(std::move(format)), json_(json), is_terminal_(::isatty(fileno(io.out)) == 1) {}
+
+std::string_view MessageWriter::formatted(const RecordView& record, const records::Decoded& decoded,
+                                          bool is_for_terminal) {
   line_.clear();
   if (json_) {
     records::json::object message = records::to_json(record);
     decoded.add_to(message);
     line_ = records::json::serialize(message) + '\n';
   } else if (!decoded.key.text.empty() || !decoded.value.text.empty()) {
-    append_formatted(line_, format_, decoded.over(record));
+    append_formatted(line_, format_, decoded.over(record), is_for_terminal);
   } else {
-    append_formatted(line_, format_, record);
+    append_formatted(line_, format_, record, is_for_terminal);
   }
   return line_;
 }
@@ -34,7 +40,7 @@ std::string_view MessageWriter::formatted(const RecordView& record, const record
 Outcome<void> MessageWriter::write(const RecordView& record, const records::Decoded& decoded) {
   ++messages_;
   written_any_ = true;
-  const std::string_view line = formatted(record, decoded);
+  const std::string_view line = formatted(record, decoded, is_terminal_);
   if (std::fwrite(line.data(), 1, line.size(), io_.out) != line.size()) return unexpected(output_failure());
   return {};
 }

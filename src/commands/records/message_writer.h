@@ -14,10 +14,11 @@ namespace kontiki::commands {
 class MessageWriter {
  public:
   // `format` has been checked.
-  MessageWriter(Io& io, std::string format, bool json) : io_(io), format_(std::move(format)), json_(json) {}
+  MessageWriter(Io& io, std::string format, bool json);
 
-  // The text that write() would write; valid until the next call.
-  std::string_view formatted(const RecordView& record, const records::Decoded& decoded = {});
+  // The text that write() would write to a pipe, or to a terminal; valid until the next call.
+  std::string_view formatted(const RecordView& record, const records::Decoded& decoded = {},
+                             bool is_for_terminal = false);
   Outcome<void> write(const RecordView& record, const records::Decoded& decoded = {});
   // What was written is seen from here on.
   Outcome<void> flush();
@@ -30,6 +31,7 @@ class MessageWriter {
   Io& io_;
   const std::string format_;
   const bool json_;
+  const bool is_terminal_;
   std::uint64_t messages_ = 0;
   bool written_any_ = false;  // since the last flush
   std::string line_;

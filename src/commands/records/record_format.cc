@@ -1,5 +1,7 @@
 #include "commands/records/record_format.h"
 
+#include "cli/controls.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -109,10 +111,15 @@ std::string unescaped(std::string_view text) {
   return plain;
 }
 
-void append_formatted(std::string& out, std::string_view format, const RecordView& record) {
+void append_formatted(std::string& out, std::string_view format, const RecordView& record,
+                      bool is_for_terminal) {
   for (std::size_t i = 0; i < format.size(); ++i) {
     if (format[i] == '%') {
+      const std::size_t from = out.size();
       append_letter(out, i + 1 < format.size() ? format[i + 1] : '\0', record);
+      if (is_for_terminal)
+        out.replace(from, std::string::npos,
+                    cli::without_controls(std::string_view(out).substr(from), cli::kLinesAndTabs));
       ++i;
     } else if (const auto [byte, length] = escape_of(format.substr(i)); length > 0) {
       out += byte;

@@ -27,7 +27,8 @@ std::string unescaped(std::string_view text);
 
 // kUsage if `format` has an unknown letter.
 Outcome<void> check_format(std::string_view format);
-// Appends the message; `format` has been checked.
-void append_formatted(std::string& out, std::string_view format, const RecordView& record);
+// Appends the message; `format` has been checked. A terminal gets only the line ends and tabs of the message's control characters.
+void append_formatted(std::string& out, std::string_view format, const RecordView& record,
+                      bool is_for_terminal = false);
 
 }  // namespace kontiki::commands

@@ -30,7 +30,7 @@ int add_rules(Io& io, const AclOptions& options, std::int8_t permission) {
   return run_in_session(io, [&](Session& session) {
     auto created = session.run(kafka_client::create_rules(session.client(), *rules), "add the rule",
                                "`kontiki acl list` shows which rules were added");
-    if (created) fmt::print(io.out, "{} for {}\n", count_of(rules->size(), "rule"), options.user);
+    if (created) fmt::print(io.out, "{} for {}\n", count_of(rules->size(), "rule"), printable(options.user));
     return created;
   });
 }
@@ -57,7 +57,7 @@ Outcome<void> remove_rules(Io& io, Session& session, const AclOptions& options) 
   if (removed->empty())
     return failed(ExitCode::kNotFound,
                   fmt::format("there is no such rule for {}; see `kontiki acl list`", options.user));
-  fmt::print(io.out, "removed {} of {}\n", count_of(removed->size(), "rule"), options.user);
+  fmt::print(io.out, "removed {} of {}\n", count_of(removed->size(), "rule"), printable(options.user));
   rule_table(*removed).print(io.out);
   return {};
 }

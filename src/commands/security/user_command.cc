@@ -78,7 +78,7 @@ int run_add(Io& io, const UserOptions& options) {
   return run_in_session(io, [&](Session& session) {
     auto added = session.run(kafka_client::store_password(session.client(), options.name, *line),
                              "change user " + options.name, kUserDoubt);
-    if (added) fmt::print(io.out, "user {} can log in\n", options.name);
+    if (added) fmt::print(io.out, "user {} can log in\n", printable(options.name));
     return added;
   });
 }
@@ -100,7 +100,7 @@ Outcome<void> remove_user(Io& io, Session& session, const UserOptions& options) 
   if (auto confirmed = confirm(io, "delete user " + user->user); !confirmed) return confirmed;
   auto deleted = session.run(kafka_client::delete_user(session.client(), *user), "change user " + user->user,
                              kUserDoubt);
-  if (deleted) fmt::print(io.out, "deleted user {}\n", user->user);
+  if (deleted) fmt::print(io.out, "deleted user {}\n", printable(user->user));
   return deleted;
 }
 

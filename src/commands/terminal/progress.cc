@@ -26,7 +26,7 @@ Progress::Progress(std::FILE* err, const char* what)
       next_(std::chrono::steady_clock::now() + kInterval) {}
 
 Progress::~Progress() {
-  if (is_shown_) cli::print_notice(err_, "\r\x1b[K");
+  if (is_shown_) cli::write_notice(err_, "\r\x1b[K");
 }
 
 void Progress::show(std::uint64_t messages) {
@@ -38,7 +38,7 @@ void Progress::say(std::string_view text) {
   const auto now = SteadyClock::now();
   if (now < next_) return;
   next_ = now + kInterval;
-  cli::print_notice(err_, "\r{} {}\x1b[K", what_, text);
+  cli::write_notice(err_, fmt::format("\r{} {}\x1b[K", what_, cli::without_controls(text)));
   std::fflush(err_);
   is_shown_ = true;
 }

@@ -1,6 +1,7 @@
 #include "commands/terminal/table.h"
 
 #include "cli/colour.h"
+#include "cli/controls.h"
 #include "cli/units.h"
 
 #include <fmt/format.h>
@@ -11,7 +12,7 @@
 namespace kontiki::commands {
 
 void Table::add(std::vector<std::string> cells) {
-  for (std::string& cell : cells) cell = printable(std::move(cell));
+  for (std::string& cell : cells) cell = printable(cell);
   rows_.push_back(std::move(cells));
 }
 
@@ -41,10 +42,8 @@ std::string number_text(std::int64_t number) {
   return number < 0 ? "-" : std::to_string(number);
 }
 
-std::string printable(std::string text) {
-  for (char& c : text)
-    if (static_cast<unsigned char>(c) < ' ' || c == '\x7f') c = '?';
-  return text;
+std::string printable(const std::string& text) {
+  return cli::without_controls(text);
 }
 
 std::string byte_rate_text(double bytes_per_second) {

@@ -31,6 +31,6 @@ std::string byte_rate_text(double bytes_per_second);  // "1.5 MiB/s"
 std::string or_dash(const std::string& text);         // "-" for the empty text
 
 // Replaces control characters with '?'. Names and headers come from other clients and must not steer the terminal.
-std::string printable(std::string text);
+std::string printable(const std::string& text);
 
 }  // namespace kontiki::commands

@@ -1,4 +1,5 @@
 // `kontiki schema`: lists, shows, registers, checks, deletes and imports schemas.
+#include "cli/controls.h"
 #include "cli/notice.h"
 #include "cli/text_file.h"
 #include "commands/common/client_commands.h"
@@ -15,6 +16,7 @@
 #include <filesystem>
 #include <map>
 #include <string>
+#include <unistd.h>
 #include <vector>
 
 namespace kontiki::commands {
@@ -106,8 +108,13 @@ Outcome<void> run_schema_show(Io& io, Session& session, const SchemaOptions& opt
   for (const SchemaReference& one : found->stored.references)
     cli::print_notice(io.err, "reference {}={}:{}\n", printable(one.name), printable(one.subject),
                       one.version);
-  std::ranges::replace_if(
-      *text, [](unsigned char c) { return c < ' ' && c != '\n' && c != '\t' && c != '\r'; }, '?');
+  if (::isatty(fileno(io.out)) == 1) {
+    std::erase(*text, '\r');
+    *text = cli::without_controls(*text, cli::kLinesAndTabs);
+  } else {
+    std::ranges::replace_if(
+        *text, [](unsigned char c) { return c < ' ' && c != '\n' && c != '\t' && c != '\r'; }, '?');
+  }
   fmt::print(io.out, "{}{}", *text, text->ends_with('\n') ? "" : "\n");
   return {};
 }

@@ -94,7 +94,7 @@ void print_text(Io& io, const DescribedTopic& topic) {
   } else if (topic.configs->empty()) {
     fmt::print(io.out, "  settings: all as by default\n");
   } else {
-    for (const auto& [name, value] : *topic.configs) fmt::print(io.out, "  {}={}\n", name, value);
+    for (const auto& [name, value] : *topic.configs) fmt::print(io.out, "  {}={}\n", name, printable(value));
   }
 }
 

@@ -6,11 +6,13 @@ from signal import SIGINT
 from typing import Any
 
 from .._job import Job, Reject, Retry
+from .._log import escape_controls
 from .lease import Lease
 from .stop import Stop
 from .verdict import Verdict
 
 logger = logging.getLogger("kontiki")
+logger.addFilter(escape_controls)
 
 
 @dataclass

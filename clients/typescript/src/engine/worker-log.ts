@@ -1,7 +1,5 @@
-import { inspect } from "node:util";
-
 import { Reject, Retry, type Job } from "../job.js";
-import { STDERR, type Logger } from "../logger.js";
+import { escaped, quoted, STDERR, type Logger } from "../logger.js";
 import type { Plan } from "./messages.js";
 import { reasonOf } from "./reason.js";
 
@@ -105,12 +103,4 @@ function guarded(subject: string, call: () => unknown, write = (line: string) =>
 
 function subjectOf({ id, name, queue }: Job): string {
     return `The job ${quoted(id)}${name === null ? "" : ` (${quoted(name)})`} of the queue ${quoted(queue)}`;
-}
-
-function quoted(text: string): string {
-    return inspect(text, { breakLength: Infinity, colors: false });
-}
-
-function escaped(text: string): string {
-    return text.replace(/\p{Cc}/gu, (control) => quoted(control).slice(1, -1));
 }
