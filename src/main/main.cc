@@ -16,6 +16,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <fcntl.h>
+#include <map>
 #include <string>
 #include <system_error>
 #include <unistd.h>
@@ -53,6 +54,17 @@ int run_client(const Command& command) {
   std::_Exit(code);
 }
 
+// Some commands stand in another place than people expect.
+std::string suggest_command(const std::string& name, const std::string& word,
+                            const std::vector<std::string>& commands) {
+  const std::map<std::string, std::string> elsewhere{{"kontiki job", "kontiki queue job"},
+                                                     {"kontiki queue add", "kontiki produce"},
+                                                     {"kontiki queue redrive", "kontiki dlq redrive"}};
+  const auto meant = elsewhere.find(name + " " + word);
+  return meant == elsewhere.end() ? cli::did_you_mean(word, commands)
+                                  : fmt::format(" (did you mean `{}`?)", meant->second);
+}
+
 // What is wrong with the words after `command`, with those that it knows.
 std::string explain(const CLI::App& command, const std::string& name, const CLI::ParseError& error) {
   const std::vector<std::string> words = command.remaining();
@@ -77,7 +89,7 @@ std::string explain(const CLI::App& command, const std::string& name, const CLI:
   if (commands.empty() || (words.empty() && !lacks_something)) return error.what();
   if (words.empty()) return fmt::format("`{}` needs a command: {}", name, fmt::join(commands, ", "));
   return fmt::format("`{}` has no command '{}'{}; it has {}", name, words.front(),
-                     cli::did_you_mean(words.front(), commands), fmt::join(commands, ", "));
+                     suggest_command(name, words.front(), commands), fmt::join(commands, ", "));
 }
 
 std::string version() {

@@ -125,7 +125,7 @@ std::optional<std::string> check_group_of_queue(const Cluster& cluster, const st
   if (rule->first.empty())
     return fmt::format("\"{}\" is the group of a queue, where {} is always {}", group, setting, rule->second);
   return fmt::format(
-      "\"{}\" is the group of a queue, whose rules come before {}: use `kontiki queue alter`, or set {} on the topic",
+      "\"{}\" is the group of a queue, whose settings come before {}: use `kontiki queue alter`, or set {} on the topic",
       group, setting, rule->first);
 }
 

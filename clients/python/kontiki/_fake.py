@@ -139,7 +139,7 @@ class Memory(Transport):
                                    "the flow's last step.", 400, BAD_REQUEST)
             joined.add(job.get("batch"))
             if ("batch" in job or "after" in job) and not self._allows_batches.get(queue, True):
-                raise KontikiError(f"Job {place} has batch or after, but the queue lacks the rule queue.batches.",
+                raise KontikiError(f"Job {place} has batch or after, but the queue lacks the setting queue.batches.",
                                    400, BAD_REQUEST)
             if "unique_id" in job:
                 first = self._twin_of(queue, job) or firsts.setdefault(job["unique_id"], job)

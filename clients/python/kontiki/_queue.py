@@ -270,7 +270,7 @@ class Queue:
         """
         topic = self.describe()["dead_letters"] if self._transport.has_rules else f"dlq.{self._topic}"
         if topic is None:
-            raise KontikiError(f"The queue '{self.name}' keeps no dead letters. Give it the rule dead_letters.")
+            raise KontikiError(f"The queue '{self.name}' keeps no dead letters. Give it the setting dead_letters.")
         return move_letters(self._transport, topic, "redrive", self._topic, reason=reason,
                             error_contains=error_contains, name=name, batch=batch, after=after)
 

@@ -130,7 +130,7 @@ class Waiting:
         if self._source.has_rules and job["ended_ms"] is None and self._queue not in _queues_without_results:
             _queues_without_results.add(self._queue)
             logging.getLogger("kontiki").warning(
-                "The queue %r keeps no results, so wait() gives None. To get them, give it the rule results_ms.",
+                "The queue %r keeps no results, so wait() gives None. To get them, give it the setting results_ms.",
                 self._queue)
 
     def _sleep(self, pause: float, aborted: threading.Event | None) -> None:

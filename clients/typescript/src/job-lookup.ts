@@ -58,7 +58,7 @@ function warnWithoutResults(queue: string, job: JobInfo): void {
     if (job.ended_ms || queuesWithoutResults.has(queue)) return;
     queuesWithoutResults.add(queue);
     STDERR.warn(
-        `The queue '${queue}' keeps no results, so wait() gives null. To get them, give it the rule resultsMs.`,
+        `The queue '${queue}' keeps no results, so wait() gives null. To get them, give it the setting resultsMs.`,
     );
 }
 

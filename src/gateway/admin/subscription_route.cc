@@ -62,7 +62,7 @@ Outcome<> check_subscribed_topic(const kafka_client::QueueName& name, const Appl
   if (topic.settings->queue.rules)
     return refuse(
         Code::kConflict,
-        fmt::format("'{}' is a queue, whose rules would replace the subscription's. Use another topic.",
+        fmt::format("'{}' is a queue, whose settings would replace the subscription's. Use another topic.",
                     name.topic));
   if (topic.settings->is_compacted)
     return refuse(

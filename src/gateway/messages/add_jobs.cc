@@ -212,7 +212,7 @@ Outcome<> pack_job(const JobToAdd& job, std::size_t place, const QueueToWrite& q
   if (!job.unique_id.empty())
     if (auto unique = check_is_unique(queue.settings); !unique) return unique;
   if (job.priority && !queue.settings->queue.rules->has_priorities)
-    return refuse(Code::kBadRequest, fmt::format("Job {} has a priority, but the queue lacks the rule {}. "
+    return refuse(Code::kBadRequest, fmt::format("Job {} has a priority, but the queue lacks the setting {}. "
                                                  "`kontiki queue alter --priorities` sets it.",
                                                  place, metadata::kQueuePriorities));
   // A stored job only fetches its first answer. Its key may belong into another partition by now.
@@ -248,7 +248,7 @@ Outcome<> visit_jobs_to_add(std::string_view body, const QueueToWrite& queue, co
   const JsonFields fields = only_fields(*parsed, kAddFields, error);
   const json::array& jobs = fields.array("jobs");
   if (jobs.empty() || jobs.size() > jobs_max)
-    fields.reject("jobs", fmt::format("an array of 1 to {} jobs, or to {} in a queue with the rule {}",
+    fields.reject("jobs", fmt::format("an array of 1 to {} jobs, or to {} in a queue with the setting {}",
                                       kAddedJobsMax, kAddedJobsOfFlowsMax, metadata::kQueueBatches));
   if (!error.empty()) return check_body(error);
   for (std::size_t place = 0; place < jobs.size(); ++place) {

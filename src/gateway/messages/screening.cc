@@ -34,7 +34,7 @@ std::optional<std::string> objection_to_batch_fields(const metadata::TopicSettin
   if (!topic.queue.rules) return "has the field batch, after or when, which need a queue with batches";
   if (topic.queue.rules->has_batches) return std::nullopt;
   return fmt::format(
-      "has the field batch, after or when, but the queue lacks the rule {}. `kontiki queue alter --batches` sets it",
+      "has the field batch, after or when, but the queue lacks the setting {}. `kontiki queue alter --batches` sets it",
       metadata::kQueueBatches);
 }
 

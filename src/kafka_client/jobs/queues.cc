@@ -32,7 +32,7 @@ Task<RulesByTopic> rules_at(Client& client, std::int32_t node, std::span<const T
     if (result.error_code == kafka::ErrorCode::kUnknownTopicOrPartition ||
         result.error_code == kafka::ErrorCode::kTopicAuthorizationFailed)
       continue;
-    co_await check(result.error_code, fmt::format("read the rules of '{}'", result.resource_name),
+    co_await check(result.error_code, fmt::format("read the settings of '{}'", result.resource_name),
                    result.error_message);
     metadata::Configs configs;
     for (const Setting& setting : result.configs) configs[setting.name] = setting.value.value_or("");

@@ -118,7 +118,7 @@ class Queues:
         try:
             self.client.queue(name).ensure(batches=self.rules.get(name, {}).get("batches", True))
         except KontikiError as error:
-            error.args = (f"No job is stored, because the queue {name!r} cannot get the rule batches. {error}",)
+            error.args = (f"No job is stored, because the queue {name!r} cannot get the setting batches. {error}",)
             if isinstance(error, Unavailable):
                 error.may_have_effect = False
             raise

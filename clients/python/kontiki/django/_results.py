@@ -90,7 +90,7 @@ def with_state(result: AnyResult, job: JobInfo) -> AnyResult:
         result.errors.append(TaskError(exception_class_path=stored["error"], traceback=stored["traceback"]))
         return update(result, status=TaskResultStatus.FAILED)
     if job["state"] == "finished" and job["outcome"] in ("accepted", None):
-        why = job["result_error"] or "Its queue needs the rule results_ms."
+        why = job["result_error"] or "Its queue needs the setting results_ms."
         raise KontikiError(f"The task {result.id} has ended, but has no result. {why}")
     if not result.errors or job["outcome"] in ("cancelled", "dropped"):
         why = f"The job is {job['outcome'] or 'dead'}."

@@ -161,7 +161,7 @@ export class Store {
         if (jobs.every(({ batch, after }) => batch === undefined && after === undefined)) return;
         const refusal = (message: string) => new KontikiError(message, { status: 400, code: BAD_REQUEST });
         if (this.withoutBatches.has(queue)) {
-            throw refusal(`A job has batch or after, but the queue '${queue}' lacks the rule batches.`);
+            throw refusal(`A job has batch or after, but the queue '${queue}' lacks the setting batches.`);
         }
         const holders = new Map<string, Pick<RecordedJob, "batch">>();
         const joined = new Set<string | undefined>();
