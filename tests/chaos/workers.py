@@ -27,7 +27,6 @@ class Workers(ChaosTest):
         self.events = {"taken": [], "confirmed": []}
         words = ["group", "alter", "workers", "-b", self.addresses(self.brokers)]
         words += [word for setting in SETTINGS for word in ("--set", setting)]
-        self.wait_for_queues(self.brokers)
         self.kontiki(*words)
         self.members = [self.start_member() for _ in range(MEMBERS)]
 

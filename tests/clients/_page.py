@@ -10,13 +10,12 @@ import sys
 from pathlib import Path
 
 import _run
-from _cluster import Brokers, wait_until
+from _cluster import Brokers
 
 ROOT = Path(__file__).resolve().parent.parent.parent
 RESULTS = Path(__file__).resolve().parent / "results.json"
 PAGE = ROOT / "docs/reference/kafka-support.md"
 API_VERSIONS = 18
-SHARE_FETCH = 78
 MARKS = {"works": "", "lacks": "", "fails": "**fails:** "}
 
 
@@ -43,7 +42,6 @@ def served_versions():
     brokers = Brokers()
     try:
         address = brokers.one_broker().kafka
-        wait_until("share groups are on", lambda: any(key == SHARE_FETCH for key, _, _ in ask_versions(address)))
         return ask_versions(address)
     finally:
         brokers.remove()

@@ -37,7 +37,7 @@ class Serializers(CommandTest):
         return json.loads(done.stdout)
 
     def test_each_client_reads_the_records_of_all(self):
-        self.wait_for_queues(self.use(self.one_broker()))
+        self.use(self.one_broker())
         records = [one for name in CLIENTS for one in self.client(name)]
         self.assertEqual({one["topic"] for one in records},
                          {f"{name}-{kind}" for name in CLIENTS for kind in ("AVRO", "PROTOBUF", "JSON")})

@@ -18,7 +18,7 @@ sys.path.insert(0, str(ROOT / "tests/process"))
 
 import _npm  # noqa: E402
 from _cluster import HANG_SECONDS, ProcessTest, die_with_parent, wait_until  # noqa: E402
-from _sqs import JsonSqs, SqsError, main_in_own_network  # noqa: E402
+from _sqs import JsonSqs, main_in_own_network  # noqa: E402
 
 BLOCKS = re.findall(r"```\w+\n(.*?)```", (ROOT / "docs/build/sqs.md").read_text(), re.S)
 
@@ -101,14 +101,7 @@ class SqsClients(ProcessTest):
         self.address = f"localhost:{balancer.server_address[1]}"
         self.sqs = JsonSqs(self.address)
         self.environment = {**os.environ, **dict(re.findall(r"(AWS_\w+)=(\S+)", self.line("export")))}
-        wait_until("queues are on", self.can_create)
-
-    def can_create(self):
-        try:
-            return self.sqs("CreateQueue", QueueName="first")
-        except SqsError as error:
-            self.assertEqual(error.status, 503, error)
-            return None
+        self.sqs("CreateQueue", QueueName="first")
 
     def line(self, word):
         block, = (one for one in BLOCKS if word in one)

@@ -24,7 +24,7 @@ class LimitedQueue(CommandTest):
     def setUp(self):
         super().setUp()
         self.use(*self.cluster(1, 2, 3))
-        wait_until("limits are offered", lambda: self.attempt("queue create mail --lock 1h --fair")[0] == 0)
+        self.do("queue create mail --lock 1h --fair")
         self.wait_in_step(self.brokers, "mail", 3)
         self.sqs = boto(self.brokers[1])
         self.url = self.sqs.get_queue_url(QueueName="mail")["QueueUrl"]

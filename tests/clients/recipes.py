@@ -40,7 +40,6 @@ class Recipes(ProcessTest):
 
     def does_each_job_once(self, *command):
         at = ("-b", self.addresses(self.brokers))
-        self.wait_for_queues(self.brokers)
         for words in re.findall(r"^    kontiki (.*)", PAGE, re.M):
             self.kontiki(*words.split(), *at)
         self.kontiki("produce", "jobs", *at, stdin="\n".join(JOBS) + "\n")

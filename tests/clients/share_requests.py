@@ -81,7 +81,7 @@ class Member:
 class ShareRequests(ProcessTest):
     def setUp(self):
         super().setUp()
-        self.wait_for_queues([self.one_broker()])
+        self.one_broker()
         self.at = ("-b", self.addresses(self.brokers))
         self.create_topic(self.brokers, "jobs")
         self.kontiki("produce", "jobs", *self.at, stdin="job\n" * 10)

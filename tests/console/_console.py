@@ -5,8 +5,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests" / "process"))
 
-from _cluster import wait_until  # noqa: E402
-from _commands import NOT_FOUND, CommandTest  # noqa: E402
+from _commands import CommandTest  # noqa: E402
 
 # A reassignment lasts until the test has seen it. Its next step of 1 MiB comes well within a test's wait.
 SLOW_MOVES = "--move-bytes-per-second", "128KiB"
@@ -15,11 +14,6 @@ SLOW_MOVES = "--move-bytes-per-second", "128KiB"
 class ConsoleTest(CommandTest):
     def open_cluster(self):
         self.use(*self.cluster(1, 2, 3, options=("--group.initial.rebalance.delay.ms", "0", *SLOW_MOVES)))
-        return self.with_share_groups()
-
-    def with_share_groups(self):
-        """The brokers, once share groups are on. That takes all three of them."""
-        wait_until("share groups are on", lambda: self.attempt("consume none --share g")[0] == NOT_FOUND)
         return self.brokers
 
     def secured_cluster(self):
@@ -33,4 +27,4 @@ class ConsoleTest(CommandTest):
         for broker in brokers:
             broker.wait_ready()
         self.log_in("admin", "secret")
-        return self.with_share_groups()
+        return self.brokers

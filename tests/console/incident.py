@@ -8,7 +8,7 @@ from _node import HERE, run_node
 class Incident(ConsoleTest):
     def test_incident(self):
         self.use(self.one_broker())
-        self.assertEqual(run_node(HERE / "incident.test.js", self.with_share_groups()), 0)
+        self.assertEqual(run_node(HERE / "incident.test.js", self.brokers), 0)
 
 
 if __name__ == "__main__":

@@ -1,16 +1,13 @@
 """One job in a real browser, through four failed tries and a killed leader. The steps are in job-story.test.js."""
 import unittest
 
-from _console import ConsoleTest, wait_until
-from _http import Http
+from _console import ConsoleTest
 from _node import HERE, run_node
 
 
 class JobStory(ConsoleTest):
     def test_a_job_tells_its_story(self):
         self.open_cluster()
-        wait_until("all features are on", lambda: all(Http(one).metric("kontiki_feature_level") >= 11
-                                                      for one in self.brokers))
         self.do("queue create billing --tries 6 --backoff 1h --lock 1h --keep 1h --results 1h")
         self.wait_in_step(self.brokers, "billing", 3)
         leader = self.leader_of(self.brokers, "billing")

@@ -8,8 +8,7 @@ from _node import HERE, run_node
 class Jobs(ConsoleTest):
     def test_tasks_with_jobs(self):
         self.use_secured_broker()
-        brokers = self.with_share_groups()
-        self.assertEqual(run_node(HERE / "jobs.test.js", brokers, KONTIKI_CLIENT_CONFIG=self.at[-1]), 0)
+        self.assertEqual(run_node(HERE / "jobs.test.js", self.brokers, KONTIKI_CLIENT_CONFIG=self.at[-1]), 0)
 
 
 if __name__ == "__main__":

@@ -16,7 +16,6 @@ class Mirrors(ConsoleTest):
         for topic in ("orders", "taken"):
             self.do(f"produce {topic}", stdin="one\n")
         self.use(target)
-        self.with_share_groups()
         self.do("topic create taken")
         self.assertEqual(run_node(HERE / "mirrors.test.js", [target, source]), 0)
         self.do("produce orders", stdin="two\n")

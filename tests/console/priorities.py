@@ -8,7 +8,7 @@ from _node import HERE, run_node
 class Priorities(ConsoleTest):
     def test_the_rule_and_the_level(self):
         self.use(self.one_broker())
-        self.assertEqual(run_node(HERE / "priorities.test.js", self.with_share_groups()), 0)
+        self.assertEqual(run_node(HERE / "priorities.test.js", self.brokers), 0)
 
 
 if __name__ == "__main__":

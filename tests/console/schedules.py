@@ -8,8 +8,7 @@ from _node import HERE, run_node
 class Schedules(ConsoleTest):
     def test_the_page_of_schedules(self):
         self.use_secured_broker()
-        brokers = self.with_share_groups()
-        self.assertEqual(run_node(HERE / "schedules.test.js", brokers, KONTIKI_CLIENT_CONFIG=self.at[-1]), 0)
+        self.assertEqual(run_node(HERE / "schedules.test.js", self.brokers, KONTIKI_CLIENT_CONFIG=self.at[-1]), 0)
 
 
 if __name__ == "__main__":

@@ -8,7 +8,7 @@ from _node import HERE, run_node
 class Schemas(ConsoleTest):
     def test_subjects_and_decoded_messages(self):
         self.use(self.one_broker())
-        self.assertEqual(run_node(HERE / "schemas.test.js", self.with_share_groups()), 0)
+        self.assertEqual(run_node(HERE / "schemas.test.js", self.brokers), 0)
 
 
 if __name__ == "__main__":

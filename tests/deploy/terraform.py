@@ -8,7 +8,6 @@ import os
 
 from _deploy import ROOT, DeployTest, attempt, run
 from _sqs import INSIDE, JsonSqs, main_in_own_network
-from _sqs_queues import wait_for_policies
 
 TOOLS = ROOT / os.environ.get("OPENTOFU", "build/opentofu")
 
@@ -22,9 +21,7 @@ class Terraform(DeployTest):
     def test_the_file_of_the_manual(self):
         assert os.environ.get(INSIDE), "the provider must have no way to Amazon"
         broker = self.one_broker("--sqs-accept-unenforced", "true")
-        wait_for_policies(broker)
         sqs = JsonSqs(broker.http)
-        sqs("DeleteQueue", QueueUrl="probe")
         provider = max(TOOLS.glob("plugins/*/hashicorp/aws/*/linux_*"))
         settings = self.write("tofurc", f'provider_installation {{\n dev_overrides {{\n  "hashicorp/aws" = "{provider}"'
                                         "\n }\n}\n")

@@ -42,7 +42,6 @@ class Rclone(TierTest):
         for broker in self.nodes:
             self.mount(broker.data, "-t", "tmpfs", "-o", f"size={DISK_MIB}m", "tmpfs")
         self.launch(*self.nodes)
-        self.wait_for_queues(self.nodes)
 
     @contextmanager
     def outage(self):

@@ -159,5 +159,4 @@ class BucketTest(CommandTest):
     def start(self, *options: str) -> Any:
         """Goes on with a new cluster of one broker."""
         brokers = self.use(*self.cluster(len(self.brokers) + 1, options=options))
-        self.wait_for_queues(brokers)
         return brokers[0]

@@ -42,9 +42,8 @@ class FlowTest(MirrorTest):
     def new_site(self, count=3, options=()):
         first = len(self.brokers) + 1
         self.go_to(self.cluster(*range(first, first + count), options=(*SMALL, *options)))
-        self.wait_for_queues(self.nodes)
-        if "--feature-level" not in options:
-            self.await_level(11)
+        if "--feature-level" in options:
+            self.wait_for_queues(self.nodes)
         return self.nodes
 
     def await_level(self, level):

@@ -43,7 +43,6 @@ class GateTest(CommandTest):
         self.gate = Gate()
         self.addCleanup(self.gate.close)
         brokers = self.use(*self.cluster(len(self.brokers) + 1, options=self.gate.broker_options()))
-        self.wait_for_queues(brokers)
         return brokers[0]
 
     def gated(self, line: str, hook: Hook) -> tuple[int, str, str]:

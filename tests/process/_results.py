@@ -13,12 +13,8 @@ class ResultTest(MirrorTest):
     def start(self, rules="--results 1h", options=()):
         """Without rules there is no queue yet."""
         self.http = Http(self.use(*self.cluster(1, 2, 3, options=("--shards", "2", *options)))[0])
-        self.await_level()
         if rules is not None:
             self.do(f"queue create q {rules}")
-
-    def await_level(self):
-        self.eventually("the level is reached", lambda: self.ask("cluster health --wait")["level_held_back_by"] == [])
 
     def add(self, *ids, **fields):
         return self.http.post("/queues/q/add", {"jobs": [{"value": one, "id": one, **fields} for one in ids]})["jobs"]

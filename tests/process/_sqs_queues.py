@@ -11,11 +11,10 @@ def redrive_to(name, count=1):
     return json.dumps({"deadLetterTargetArn": arn(name), "maxReceiveCount": count})
 
 
-def wait_for_policies(broker):
-    """Until the broker knows of the feature level that stores policies."""
-    sqs, denial = JsonSqs(broker.http), {"RedriveAllowPolicy": '{"redrivePermission":"denyAll"}'}
-    wait_until("policies are on", lambda: refusal_of(sqs, "CreateQueue", QueueName="probe", Attributes=denial) is None,
-               HANG_SECONDS)
+def create_probe(broker):
+    """Creates the queue `probe`, which has a policy."""
+    denial = {"RedriveAllowPolicy": '{"redrivePermission":"denyAll"}'}
+    JsonSqs(broker.http)("CreateQueue", QueueName="probe", Attributes=denial)
 
 
 def refusal_of(sqs, action, **arguments):
@@ -28,8 +27,7 @@ def refusal_of(sqs, action, **arguments):
 
 class QueuesTest(ProcessTest):
     def use(self, *brokers):
-        for broker in brokers:
-            wait_for_policies(broker)
+        create_probe(brokers[0])
         self.broker, self.sqs = brokers[0], JsonSqs(brokers[0].http)
 
     def do(self, line):

@@ -31,7 +31,6 @@ class TierTest(BucketTest):
         """Goes on with a new cluster."""
         first = len(self.brokers) + 1
         self.nodes = list(self.use(*self.cluster(*range(first, first + count), options=(*SMALL, *options))))
-        self.wait_for_queues(self.nodes)
         return self.nodes
 
     def create(self, flags="", topic="t"):

@@ -18,7 +18,7 @@ def is_running(pid):
 class WorkTest(CommandTest):
     def start(self, *node_ids, queue="jobs"):
         brokers = self.use(*self.cluster(*node_ids))
-        wait_until("the queue is made", lambda: self.attempt(f"queue create {queue}")[0] == 0)
+        self.do(f"queue create {queue}")
         return brokers
 
     def lines(self, name, count):

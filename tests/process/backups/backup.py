@@ -3,7 +3,6 @@ import json
 import shutil
 import unittest
 
-from _cluster import wait_until
 from _commands import DAMAGED, NOT_FOUND, REFUSED, USAGE, CommandTest, hours_ago
 
 
@@ -30,12 +29,11 @@ class Backup(CommandTest):
         self.do("group reset-offsets early -t t --to-earliest")
         self.do("topic trim t -p 0 --before-offset 1")
         self.do("group reset-offsets middle -t t --to-offset 5")
-        wait_until("share groups are on", lambda: self.attempt("consume t --share workers -e")[0] == 0)
+        self.do("consume t --share workers -e")
         records, settings = self.records("t"), self.settings("t")
         self.assertEqual(len(records), 4)
         self.back_up_and_lose_cluster()
         self.use(self.one_broker("--share-groups", "true"))
-        wait_until("share groups are on", lambda: self.attempt("consume none --share g")[0] == NOT_FOUND)
         self.do(f"restore {self.saved}")
         self.assertEqual((self.records("t"), self.settings("t")), (records, settings))
         self.assertEqual([self.offsets(one) for one in ("early", "middle")], [[3, 0], [5, 1]])

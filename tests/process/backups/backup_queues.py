@@ -27,11 +27,7 @@ class BackupTest(CommandTest):
         self.saved = self.home / "saved"
 
     def start(self, *node_ids):
-        brokers = self.cluster(*node_ids)
-        for broker in brokers:
-            self.use(broker)
-            wait_until("queues are on", lambda: self.attempt("topic delayed none")[0] == NOT_FOUND)
-        return self.use(*brokers)
+        return self.use(*self.cluster(*node_ids))
 
     def move(self):
         """Saves the cluster, and goes on with an empty one."""

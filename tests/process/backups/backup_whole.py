@@ -139,7 +139,6 @@ class Permissions(CommandTest):
 class Redrives(CommandTest):
     def test_a_letter_on_its_way_back_is_saved_or_named(self) -> None:
         brokers = self.use(*self.cluster(1, 2, 3))
-        self.wait_for_queues(brokers)
         self.do("queue create failed")
         self.do("queue create a --dead-letters failed")
         self.do("queue create b")
@@ -157,7 +156,7 @@ class Redrives(CommandTest):
         self.do(f"backup {self.home}/whole --records -t failed -t dlq.failed -t dlq.b")
         self.do("topic trim dlq.b --before-offset 1 --yes")
         self.fails(f"backup {self.home}/part --records -t dlq.b --wait 0", NOT_DELIVERED, "has not delivered yet")
-        self.wait_for_queues(self.use(*self.cluster(4)))
+        self.use(*self.cluster(4))
         self.do(f"restore {self.home}/whole -r 1")
         self.assertNotIn("kontiki-dlq.failed", self.do("group list"))
         self.assertEqual(self.values("failed --share failed"), ["job"])

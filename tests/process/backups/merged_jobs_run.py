@@ -16,7 +16,6 @@ class MergedJobs(CommandTest):
     def setUp(self):
         super().setUp()
         self.broker, = self.use(self.one_broker())
-        self.wait_for_queues([self.broker])
         self.http = Http(self.broker)
         self.line = f"restore {self.home}/saved -t jobs --merge"
 

@@ -31,7 +31,6 @@ class RestoredFirstAdds(FlowTest):
 
     def test_a_redriven_member_needs_format_8(self):
         self.start(count=1)
-        self.await_level(12)
         self.redrive_first_member()
         self.assertEqual(self.version("after"), 8)
         self.assertNotIn("will come last", self.restore_at(12))

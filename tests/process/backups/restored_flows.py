@@ -150,7 +150,6 @@ class Killed(FlowTest, GateTest):
 
     def go_to_gated(self):
         self.go_to([self.start_gated()])
-        self.await_level(11)
 
     def test_it_is_killed_before_each_page_of_facts_and_each_setting(self):
         self.start(count=1)

@@ -15,7 +15,6 @@ class RestoredOffsets(CommandTest):
 
     def test_each_row_of_the_table(self):
         old, = self.use(*self.cluster(1))
-        self.wait_for_queues([old])
         for line in "topic create trimmed", "topic create emptied", "topic create paid", "queue create jobs":
             self.do(f"{line} --partitions 1")
         for topic, start in ("trimmed", 2), ("emptied", 4):
@@ -36,7 +35,7 @@ class RestoredOffsets(CommandTest):
         emptied["ends"] = [1000 * GAP]  # as after years
         (saved / "cluster.json").write_text(json.dumps(manifest))
 
-        self.wait_for_queues(self.use(*self.cluster(2)))
+        self.use(*self.cluster(2))
         self.do(f"restore {saved}")
         self.assertEqual(self.places("trimmed"), {"c": 2, "d": 3})
         self.assertEqual(self.places("paid"), {"a": 2, "b": 3, "c": 4})
@@ -46,7 +45,7 @@ class RestoredOffsets(CommandTest):
             self.assertGreaterEqual(self.places(topic)["new"], gaps * GAP)
 
         self.do(f"backup {saved}-again --records")
-        self.wait_for_queues(self.use(*self.cluster(3)))
+        self.use(*self.cluster(3))
         self.do(f"restore {saved}-again")
         self.assertEqual(self.values("trimmed"), ["c", "d", "new"])
         self.assertEqual(self.ask("queue describe jobs")["ready"], 4)

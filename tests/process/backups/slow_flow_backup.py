@@ -22,7 +22,6 @@ class SlowBackup(FlowTest, GateTest):
     def cross(self, before, action, check):
         """Runs the action before each step of a backup. Each backup has a queue of its own."""
         source = self.go_to([self.start_gated()])
-        self.await_level(11)
         target = self.new_site()
         for step, is_step in STEPS.items():
             with self.subTest(step):

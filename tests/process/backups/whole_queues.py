@@ -11,7 +11,6 @@ from _unfinished import await_finished
 class QueueTest(CommandTest):
     def start(self):
         brokers = self.use(*self.cluster(len(self.brokers) + 1))
-        self.wait_for_queues(brokers)
         self.http = Http(brokers[0])
         self.saved = self.home / "saved"
 

@@ -18,7 +18,6 @@ class QuotaShares(CommandTest):
     def setUp(self):
         super().setUp()
         self.http = Http(*self.use(self.one_broker()))
-        wait_until("the cluster offers quotas", lambda: self.attempt("client list")[0] == 0)
         self.do("queue create jobs -p 1")
         self.cluster_id = self.http.get("/v3/clusters")["data"][0]["cluster_id"]
 

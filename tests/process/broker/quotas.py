@@ -27,7 +27,6 @@ class Quotas(CommandTest):
     """Times have lower bounds only, since a loaded machine is slower."""
 
     def limit(self, flags):
-        wait_until("the cluster offers quotas", lambda: self.attempt("client list")[0] == 0)
         self.do(f"quota set {flags}")
 
     def sqs(self, action, **arguments):

@@ -12,7 +12,6 @@ from _metrics import series
 class SameNumbers(CommandTest):
     def start(self, *options):
         self.use(self.one_broker("--shards", "2", "--group.initial.rebalance.delay.ms", "0", *options))
-        self.wait_for_queues(self.brokers)
         self.http = Http(self.brokers[0])
 
     def consumer(self, group, **settings):
@@ -61,7 +60,6 @@ class SameNumbers(CommandTest):
 
     def test_lag_of_a_share_group_is_found_at_other_brokers_and_after_a_restart(self):
         brokers = self.use(*self.cluster(1, 2, 3))
-        self.wait_for_queues(brokers)
         self.http = Http(brokers[0])
         self.do("topic create t -p 3 -r 1")
         for partition in range(3):

@@ -20,7 +20,6 @@ class NearestReplicaTest(ProcessTest):
     def setUp(self):
         super().setUp()
         self.all = self.cluster(1, 2, 3, racks=True)
-        self.wait_for_queues(self.all)  # the feature level has risen then
 
     def make_topic(self, partitions):
         self.create_topic(self.all, "t", partitions, 3)

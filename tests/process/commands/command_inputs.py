@@ -5,7 +5,7 @@ import unittest
 from pathlib import Path
 
 from _cluster import HANG_SECONDS, KONTIKI, wait_until
-from _commands import DAMAGED, NOT_DELIVERED, NOT_FOUND, USAGE, CommandTest
+from _commands import DAMAGED, NOT_DELIVERED, USAGE, CommandTest
 
 
 class Files(CommandTest):
@@ -71,7 +71,6 @@ class Commands(CommandTest):
         self.do("user add bob", stdin="word\n")
         self.do("produce t", stdin="a\n")
         self.do("acl allow bob describe --topic t")
-        wait_until("queues are on", lambda: self.attempt("topic delayed none")[0] == NOT_FOUND)
         self.log_in("bob", "word")
         for flags in "", "--no-idempotent":
             self.fails(f"produce t {flags}", NOT_DELIVERED, "lacks the permission", stdin="x\n" * 3)
@@ -92,7 +91,6 @@ class Commands(CommandTest):
 
     def test_deleting_the_position_of_a_redrive_warns(self):
         self.use(self.one_broker())
-        wait_until("queues are on", lambda: self.attempt("topic delayed none")[0] == NOT_FOUND)
         self.do("produce letters", stdin="a\n")
         self.do("dlq drop letters")
         self.fails("group delete kontiki-dlq.letters", 0, "all dead letters of topic 'letters' that were")

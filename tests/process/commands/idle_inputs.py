@@ -28,7 +28,7 @@ class IdleInputs(CommandTest):
     def setUp(self):
         super().setUp()
         self.broker, = self.use(self.one_broker())
-        wait_until("queues are on", lambda: self.attempt("queue create jobs")[0] == 0)
+        self.do("queue create jobs")
         self.do("topic create plain")
 
     def warnings(self, line, *words, stdin="x\n"):

@@ -110,7 +110,6 @@ class BinaryBodies(ProcessTest):
 
     def test_each_job_of_a_delayed_body_has_the_delay(self):
         self.start()
-        self.wait_for_queues([self.broker])
         self.kontiki("queue", "create", "jobs", "-b", self.addresses([self.broker]))
         records = some_records(1)
         self.check_stored([(records, send(self.http, "/topics/jobs?delay=1h", records))], "jobs")

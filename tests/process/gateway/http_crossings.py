@@ -110,7 +110,6 @@ class OneBroker(ProcessTest):
             self.assertEqual(answer.read().count(b'"error_code":200'), 3)
 
     def test_a_take_hands_out_all_that_it_locks_and_unpacks_it_piece_by_piece(self) -> None:
-        self.wait_for_queues([self.broker])
         producer = Producer({"bootstrap.servers": self.broker.kafka, "compression.type": "zstd"})
         count, size = 300, 500_000
         for number in range(count):
@@ -124,7 +123,6 @@ class OneBroker(ProcessTest):
                          [(number, 1) for number in range(count)])
 
     def test_workers_finish_a_compacted_topic_without_an_empty_take(self) -> None:
-        self.wait_for_queues([self.broker])
         self.create_topic([self.broker], "c", cleanup_policy="compact", segment_ms=100, min_cleanable_dirty_ratio=0.01)
         self.http.produce("c", [str(number) for number in range(20)], key="k")
 

@@ -4,7 +4,7 @@ import random
 import unittest
 from urllib.parse import quote
 
-from _cluster import ProcessTest, wait_until
+from _cluster import ProcessTest
 from _http import Http, v2_type
 
 INSTANCE = "/consumers/g/instances/c"
@@ -75,7 +75,7 @@ class Hostile(ProcessTest):
         broker = self.one_broker()
         http = Http(broker)
         http.produce("t", ["one"])
-        wait_until("share groups are on", lambda: http.ask("POST", "/queues/t/w/take")[0] == 200)
+        http.post("/queues/t/w/take")
         http.post("/consumers/g", {"name": "c", "consumer.request.timeout.ms": 1})
         cluster = http.get("/v3/clusters")["data"][0]["cluster_id"]
         chance = random.Random(1)

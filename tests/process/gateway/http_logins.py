@@ -55,7 +55,7 @@ class Logins(ProcessTest):
 
     def begin_all(self, broker):
         """A stream, a take, a poll and a v3 stream of alice, all waiting."""
-        wait_until("share groups are on", lambda: self.alice.ask("POST", "/queues/t/w/take")[0] == 200)
+        self.alice.post("/queues/t/w/take")
         self.alice.post("/consumers/g", {"name": "c", "format": "text", "consumer.request.timeout.ms": 30000})
         self.alice.post(CONSUMER + "/subscription", {"topics": ["t"]})
         self.admin.post("/api/topics", {"name": "u"})

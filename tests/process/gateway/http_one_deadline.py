@@ -16,7 +16,6 @@ SIGNED = "AWS4-HMAC-SHA256 Credential=any/20260101/us-east-1/sqs/aws4_request, S
 class OneDeadline(CommandTest):
     def test_each_route_while_a_broker_hangs(self):
         brokers = self.use(*self.cluster(1, 2, 3))
-        self.wait_for_queues(brokers)
         self.do(f"queue create jobs -p {PARTITIONS} -r 1")
         http = Http(brokers[0])
         cluster_id = http.get("/v3/clusters")["data"][0]["cluster_id"]

@@ -10,7 +10,6 @@ class Pointers(ProcessTest):
     def setUp(self):
         super().setUp()
         self.broker = self.one_broker()
-        self.wait_for_queues([self.broker])
         self.http = Http(self.broker)
         self.create_topic([self.broker], "t")
         self.http.produce("t", ["old"])

@@ -73,7 +73,6 @@ class Proxies(ProcessTest):
         broker = self.one_broker()
         http = Http(broker)
         http.produce("t", ["one"])
-        wait_until("share groups are on", lambda: http.ask("POST", "/queues/t/other/take")[0] == 200)
         for line in ("GET /topics/t/messages", "POST /queues/t/w/take"):
             self.assertRegex(exchange(broker, line + " HTTP/1.1", ends_sending=True), r'(?s)^HTTP/1.1 200 OK.*"one"')
         self.assertRegex(exchange(broker, "POST /queues/t/w/take?wait=200ms HTTP/1.1", ends_sending=True),

@@ -20,7 +20,6 @@ class Queues(ProcessTest):
     def start(self, brokers, partitions=1):
         self.create_topic(brokers, "jobs", partitions, len(brokers))
         http = Http(brokers[0])
-        wait_until("share groups are on", lambda: http.ask("POST", "/queues/jobs/probe/take")[0] == 200)
         return http
 
     def test_each_verdict_has_its_effect(self):

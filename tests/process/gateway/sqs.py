@@ -56,14 +56,7 @@ class SqsTest(ProcessTest):
         return caught.exception
 
     def create(self, name, **attributes):
-        """Waits while the brokers agree on their level."""
-        def url():
-            try:
-                return self.sqs.create_queue(QueueName=name, Attributes=attributes)["QueueUrl"]
-            except ClientError as error:
-                self.assertEqual(error.response["Error"]["Code"], "ServiceUnavailable", error)
-                return None
-        return wait_until(f"the queue {name} is made", url)
+        return self.sqs.create_queue(QueueName=name, Attributes=attributes)["QueueUrl"]
 
     def receive(self, url, wait=10, **arguments):
         return self.sqs.receive_message(**{"QueueUrl": url, "MaxNumberOfMessages": 10, "WaitTimeSeconds": wait,

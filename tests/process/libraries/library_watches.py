@@ -74,8 +74,6 @@ class LibraryWatches(NodeTest):
         brokers = self.cluster(1, 2, 3)
         self.http = Http(brokers[0])
         self.create("many", 1100)
-        until("the level is reached",
-              lambda: self.http.ask("POST", "/queues/many/wait", {"partition": 0, "offsets": []})[0] == 200)
 
         callers = self.callers("many", 1100, brokers[0])
         self.await_watches(callers, 1100)

@@ -5,7 +5,7 @@ from _cluster import ProcessTest
 from _http import Http
 from _libraries import compile_typescript, whole_flows
 from _libraries.flows import Flows
-from _libraries.scene import FLOW_PROGRAMS, play, until
+from _libraries.scene import FLOW_PROGRAMS, play
 
 SITUATIONS = (
     whole_flows.an_empty_step_has_no_results,
@@ -40,7 +40,6 @@ class LibraryWholeFlows(ProcessTest):
     def test_a_broker(self):
         broker, = self.cluster(1)
         self.http, self.urls = Http(broker), [f"http://{broker.http}"]
-        until("the broker has level 12", lambda: self.http.metric("kontiki_feature_level") >= 12)
         play(self, rows((*SITUATIONS, whole_flows.a_burst_waits_for_a_redriven_follower)), at_once=3)
 
 

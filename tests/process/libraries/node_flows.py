@@ -18,7 +18,6 @@ class NodeFlows(NodeTest):
 
     def test_three_brokers(self):
         brokers = self.cluster(1, 2, 3)
-        self.wait_for_queues(brokers)
         self.url = f"http://{brokers[0].http}"
         self.run_each("flows")
 

@@ -7,7 +7,6 @@ from _node_workers import NodeTest
 class NodeResults(NodeTest):
     def test_results(self):
         brokers = self.cluster(1, 2, 3)
-        self.wait_for_queues(brokers)
         self.url = f"http://{brokers[0].http}"
         self.run_each("results")
 

@@ -18,10 +18,10 @@ class CopyRefusals(CommandTest):
         self.addCleanup(elsewhere.remove)
         source, target = elsewhere.one_broker(), self.one_broker()
         self.use(source)
-        wait_until("the source has a queue", lambda: self.attempt("queue create jobs")[0] == 0)
+        self.do("queue create jobs")
         self.do("produce jobs", stdin="old\n")
         self.use(target)
-        wait_until("the mirror exists", lambda: self.attempt(f"mirror create old --from {source.kafka}")[0] == 0)
+        self.do(f"mirror create old --from {source.kafka}")
         wait_until("the job is copied", lambda: self.attempt("consume jobs -e")[1] == "old\n")
 
         for is_idempotent in (False, True):

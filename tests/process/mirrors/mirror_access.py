@@ -21,7 +21,6 @@ class MirrorAccess(MirrorTest):
         self.bundle = str(self.home / "bundle.pem")
         Path(self.bundle).write_text(authority)
         self.use_secured_broker()
-        self.eventually("the cluster offers mirrors", lambda: self.attempt("mirror list")[0] == 0)
         self.start_source(options=("--users", str(self.home / "users"), "--acls", "true",
                                    "--tls-certificate", made.file("broker"), "--tls-key", made.key("broker")))
         self.source_at += ("-F", self.config("admin", "secret"))

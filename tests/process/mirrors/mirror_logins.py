@@ -84,7 +84,6 @@ class MirrorLogins(MirrorTest):
     def test_the_status_names_no_hidden_topic(self):
         self.start_source()
         self.use_secured_broker()
-        self.eventually("the cluster offers mirrors", lambda: self.attempt("mirror list")[0] == 0)
         for topic in ("open", "secret"):
             self.do(f"produce {topic}", stdin="local\n")
             with self.source():

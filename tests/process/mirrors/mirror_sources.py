@@ -42,7 +42,7 @@ class MirrorSources(MirrorTest):
         self.assertEqual(self.settings("orders")["retention.ms"], "-1")
 
     def test_a_dead_letter_is_found_by_its_arrival_at_the_source(self):
-        self.wait_for_queues(self.start_source())
+        self.start_source()
         self.start_target()
         with self.source():
             self.do("queue create jobs -p 1 --tries 1")

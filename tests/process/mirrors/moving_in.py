@@ -7,7 +7,7 @@ from pathlib import Path
 from confluent_kafka import Producer
 from confluent_kafka.admin import AdminClient, NewTopic
 
-from _cluster import HANG_SECONDS, wait_until
+from _cluster import HANG_SECONDS
 from _commands import REFUSED, CommandTest
 
 PAGE = (Path(__file__).resolve().parents[3] / "docs/learn/from-kafka.md").read_text()
@@ -68,8 +68,6 @@ class MovingIn(CommandTest):
 
     def test_no_broker_replaces_a_refused_topic_by_one_with_the_default_retention(self):
         brokers = self.use(*self.cluster(1, 2, 3))
-        for broker in brokers:
-            wait_until("the level has risen", lambda: "kontiki_feature_level 0" not in broker.get("/metrics")[1])
         topics = {"tiered": {**FOR_EVER, "remote.storage.enable": "true"}, "no name": {},
                   "large": {**FOR_EVER, "max.message.bytes": INT}}
         self.assertEqual(self.create(brokers[0], topics), ["tiered", "no name"])

@@ -17,8 +17,6 @@ class AgingJobBatches(FlowTest):
         broker.start()
         broker.wait_ready()
         self.go_to([broker])
-        self.wait_for_queues(self.nodes)
-        self.await_level(12)
         self.do("queue create q --batches --results 30d --lock 1h")
 
     def finish(self, *jobs):

@@ -111,8 +111,7 @@ class Neighbours(BatchTest):
                                     options=(*ONE_SHARD, "--users", str(self.home / "users"), "--acls", "true"))
         self.use(*self.launch(*brokers))
         self.log_in("admin", "secret")
-        self.eventually("the queue is created",
-                        lambda: self.attempt("queue create jobs --batches --results 1h")[0] == 0)
+        self.do("queue create jobs --batches --results 1h")
         self.do("user add worker", stdin="password\n")
         self.do("produce jobs --batch b", stdin="member\n")
         self.http = Http(brokers[0], "admin:secret")

@@ -80,7 +80,7 @@ class Operations(FlowTest):
         self.use_secured_broker(*SMALL)
         self.nodes = self.brokers
         admin, worker = Http(self.nodes[0], "admin:secret"), Http(self.nodes[0], "worker:secret")
-        self.eventually("the queue is created", lambda: self.attempt(f"queue create q {RULES}")[0] == 0)
+        self.do(f"queue create q {RULES}")
         self.do("user add worker", stdin="secret\n")
         for rule in "read write describe --topic q --topic results.q", "read --group q":
             self.do(f"acl allow worker {rule}")

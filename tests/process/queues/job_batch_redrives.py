@@ -9,7 +9,6 @@ from _gaps import GAP, skip_offsets
 class JobBatchRedrives(FlowTest):
     def begin(self, count=1):
         self.start(count=count)
-        self.await_level(12)
 
     def fail_b(self):
         self.add(flow())
@@ -22,7 +21,6 @@ class JobBatchRedrives(FlowTest):
     def restore(self, saved):
         self.nodes[0].kill()
         self.new_site(1)
-        self.await_level(12)
         self.do(f"restore {saved} -r 1")
 
     def test_the_order_outlasts_a_merge_and_a_restore_that_moves_the_jobs(self):
@@ -58,7 +56,6 @@ class JobBatchRedrives(FlowTest):
         self.do(f"topic trim q --before-offset {self.job('last')['offset']} --yes")
         self.source_at = self.at
         self.new_site(1)
-        self.await_level(12)
         self.create_mirror()
         self.await_copy("q")
         self.await_copy("results.q")

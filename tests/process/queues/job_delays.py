@@ -12,7 +12,6 @@ class JobDelays(ProcessTest):
     def setUp(self):
         super().setUp()
         self.nodes = self.cluster(1, options=("--offsets.topic.num.partitions", "1"))
-        self.wait_for_queues(self.nodes)
         self.do("queue create jobs --ordered")
 
     def do(self, line, stdin=""):

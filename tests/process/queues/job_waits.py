@@ -93,7 +93,6 @@ class JobWaits(ResultTest):
         broker.start()
         broker.wait_ready()
         self.log_in("admin", "secret")
-        self.await_level()
         self.do("user add ada", stdin="pw")
         self.do("acl allow ada all --topic q --group q")
         self.do("queue create q --results 1h")

@@ -26,7 +26,6 @@ class LateLetters(CommandTest):
         broker.data = data or broker.data
         broker.start()
         broker.wait_ready(HANG_SECONDS)
-        self.wait_for_queues([broker])
         self.http, self.url = Http(broker), f"http://{broker.http}"
 
     def reject(self, group="q"):

@@ -14,7 +14,6 @@ LETTERS = "/api/topics/dlq.jobs/dead-letters"
 class LettersAndIds(CommandTest):
     def start(self, flags=""):
         self.broker, = self.use(self.one_broker("--offsets.topic.num.partitions", "1"))
-        self.wait_for_queues([self.broker])
         self.do(f"queue create jobs {flags}")
         self.http = Http(self.broker)
 

@@ -22,7 +22,6 @@ class LettersOnTheWay(CommandTest):
 
     def turn_to(self, broker):
         self.broker, = self.use(broker)
-        self.wait_for_queues([self.broker])
         self.http = Http(self.broker)
 
     def take(self, topic, group=None, wait="20s"):

@@ -23,7 +23,7 @@ class LimitsByProtocol(CommandTest):
         super().setUp()
         self.broker, = self.use(self.one_broker("--shards", "2"))
         self.http = Http(self.broker)
-        wait_until("periods are offered", lambda: self.attempt("queue create first --rate 5/10s")[0] == 0)
+        self.do("queue create first --rate 5/10s")
 
     def kafka_request(self, way, queue, wait_ms, size):
         topic = base64.urlsafe_b64decode(self.ask(f"topic describe {queue}")[0]["id"] + "==")

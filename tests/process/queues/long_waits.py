@@ -16,7 +16,7 @@ class LongWaits(CommandTest):
     def start(self, broker):
         broker.start()
         broker.wait_ready(HANG_SECONDS)
-        self.wait_for_queues(self.use(broker))
+        self.use(broker)
         self.http = Http(broker)
 
     def test_a_restart_neither_ends_nor_renews_a_wait(self):

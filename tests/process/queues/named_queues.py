@@ -16,7 +16,6 @@ OPTIONS = ("--offsets.topic.num.partitions", "1")
 class NamedQueues(ProcessTest):
     def start(self, *node_ids):
         self.nodes = self.cluster(*node_ids, options=OPTIONS)
-        self.wait_for_queues(self.nodes)
 
     def do(self, line, stdin=""):
         return self.kontiki(*line.split(), "-b", self.addresses(self.nodes), stdin=stdin)

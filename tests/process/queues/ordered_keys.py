@@ -17,7 +17,6 @@ class OrderedKeys(CommandTest):
     def setUp(self):
         super().setUp()
         self.broker, = self.use(self.one_broker())
-        self.wait_for_queues([self.broker])
         self.http = Http(self.broker)
 
     def by_librdkafka(self, queue, partitioner="consistent_random", partition=-1):

@@ -10,7 +10,6 @@ from _http import Http
 class PlainGroups(CommandTest):
     def start(self):
         self.http = Http(self.use(self.one_broker())[0])
-        wait_until("the cluster has its level", lambda: "feature level 12" in self.attempt("cluster health")[1])
         self.do("produce orders", stdin="a\n")
 
     def take(self, group, query=""):

@@ -7,11 +7,7 @@ from _commands import NOT_DELIVERED, NOT_FOUND, REFUSED, USAGE, CommandTest
 
 class QueueTest(CommandTest):
     def start(self, *node_ids):
-        brokers = self.cluster(*node_ids, options=("--share-groups", "true"))
-        for broker in brokers:
-            self.use(broker)
-            wait_until("queues are on", lambda: self.attempt("topic delayed none")[0] == NOT_FOUND)
-        return self.use(*brokers)
+        return self.use(*self.cluster(*node_ids, options=("--share-groups", "true")))
 
 
 class Workers(QueueTest):
@@ -146,7 +142,6 @@ class Delays(QueueTest):
 class Rights(QueueTest):
     def test_each_command_needs_its_rights(self):
         self.use_secured_broker()
-        wait_until("queues are on", lambda: self.attempt("topic delayed none")[0] == NOT_FOUND)
         self.do("user add bob", stdin="word\n")
         self.do("topic create t")
         self.send("dlq", letter("a", "__connect.errors.", topic="t"))

@@ -16,7 +16,6 @@ class QueueHistory(CommandTest):
     def start(self, flags=""):
         self.broker, = self.use(self.one_broker())
         self.http = Http(self.broker)
-        wait_until("all features are on", lambda: self.http.metric("kontiki_feature_level") >= 11)
         self.do(f"queue create jobs --backoff 1h --keep 1h {flags}")
 
     def add(self, values, flags=""):

@@ -15,7 +15,7 @@ class QueueLimits(CommandTest):
         super().setUp()
         self.broker, = self.use(self.one_broker("--shards", "1"))
         self.http = Http(self.broker)
-        wait_until("limits are offered", lambda: self.attempt("queue create jobs --lock 1h --fair")[0] == 0)
+        self.do("queue create jobs --lock 1h --fair")
         self.do("queue alter jobs --no-fair")
 
     def rules(self, queue):

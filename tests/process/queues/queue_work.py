@@ -127,8 +127,7 @@ class Groups(WorkTest):
     def test_a_user_without_the_rights_for_that_is_told(self):
         self.use_secured_broker()
         self.do("produce t", stdin="a\n")
-        wait_until("share groups are on",
-                   lambda: self.attempt("group alter g --set share.auto.offset.reset=earliest")[0] == 0)
+        self.do("group alter g --set share.auto.offset.reset=earliest")
         self.do("user add bob", stdin="builder\n")
         self.do("acl allow bob read describe-configs --topic t --group g")
         self.log_in("bob", "builder")

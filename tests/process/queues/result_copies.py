@@ -65,7 +65,6 @@ class ResultCopies(ResultTest, GateTest):
     def test_a_mirror_finishes_jobs_only_with_their_results(self):
         source = self.http = Http(self.start_source()[0])
         target = Http(self.start_target(3)[0])
-        self.await_level()
         with self.source():
             self.do("queue create q --results 1h")
         self.finish("a")

@@ -91,7 +91,6 @@ class ResultOutages(ResultTest):
         for broker in brokers:
             broker.wait_ready()
         self.log_in("admin", "secret")
-        self.await_level()
         self.do("user add ada", stdin="pw")
         self.do("acl allow ada all --topic q --topic dlq.q --group q")
         self.http = Http(brokers[0], "ada:pw")

@@ -60,7 +60,6 @@ class SubscriptionTest(CommandTest):
 class Deletion(SubscriptionTest):
     def test_workers_keep_it_and_cannot_recreate_it(self):
         self.start("-p 3", self.cluster(1, 2, 3))
-        until("the cluster has its level", lambda: "feature level 12" in self.attempt("cluster health")[1])
         self.subscribe()
         self.publish("a")
         held = self.take(1, "&worker=web-1&lock=1h")

@@ -6,7 +6,7 @@ from _commands import CommandTest
 
 class TimedOutSession(CommandTest):
     def test_a_program_with_its_own_process_group_does_not_run_beside_the_retry(self):
-        self.wait_for_queues(self.use(*self.cluster(1)))
+        self.use(*self.cluster(1))
         self.do("queue create q --tries 2 --backoff 0")
         self.do("produce q", stdin="export\n")
         script = "flock -n lock sh -c 'echo alone >>seen; sleep 40' || echo beside >>seen\n"

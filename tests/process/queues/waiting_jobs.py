@@ -13,7 +13,7 @@ class WaitingJobs(CommandTest):
     def setUp(self):
         super().setUp()
         self.broker, = self.use(self.one_broker("--shards", "1"))
-        wait_until("the queue is made", lambda: self.attempt("queue create jobs --lock 1h")[0] == 0)
+        self.do("queue create jobs --lock 1h")
 
     def counts(self, queue="jobs"):
         shown = self.ask(f"queue describe {queue}")

@@ -14,7 +14,6 @@ DEAD_JOBS = "/api/queues/q/jobs?state=dead&limit=100"
 class WholeDeadJobs(CommandTest):
     def serve(self, broker):
         self.use(broker)
-        self.wait_for_queues([broker])
         self.http = Http(broker)
 
     def settle(self, verdict, count, topic="q", group="q"):

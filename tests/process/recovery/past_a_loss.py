@@ -16,7 +16,6 @@ OPTIONS = ("--shards", "1", "--offsets.topic.num.partitions", "1", "--scrub-ever
 class PastALoss(ProcessTest):
     def fill(self, size, count=1):
         self.all = self.cluster(1, 2, 3, options=OPTIONS) if count == 3 else [self.one_broker(*OPTIONS)]
-        self.wait_for_queues(self.all)
         self.create_topic(self.all, "t", replication_factor=count)
         for number in range(6):
             self.kcat(self.all[0], "-P", "-t", "t", stdin=b"<message %d>%s\n" % (number, b"x" * size))

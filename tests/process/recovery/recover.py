@@ -92,7 +92,6 @@ class Recover(ProcessTest):
 
     def test_the_last_of_three_goes_on_and_fills_the_others(self):
         everyone = survivor, *others = self.cluster(1, 2, 3, options=OPTIONS)
-        self.wait_for_queues(everyone)
         self.create_topic(everyone, "t", replication_factor=3)
         self.do(everyone, "queue create jobs -p 1")
         self.do(everyone, "produce jobs", stdin="done\nwaits\n")

@@ -29,7 +29,6 @@ class RecoverCounts(ProcessTest):
     def test_the_last_of_three(self):
         brokers = self.cluster(1, 2, 3, options=("--shards", "2", "--offsets.topic.num.partitions", "2"))
         self.survivor = brokers[0]
-        self.wait_for_queues(brokers)
         for line in ("topic create t -p 1", "topic create empty -p 2", "queue create jobs -p 1",
                      "topic create later -p 1 -c delivery.topic=t"):
             self.do(line)
@@ -98,7 +97,6 @@ class RecoverCounts(ProcessTest):
 
     def check_mirror(self):
         spare, = self.cluster(7, options=("--shards", "1"))
-        self.wait_for_queues([spare])
         self.kontiki("mirror", "create", "main", "--from", self.addresses([self.survivor]), "--topics", "t",
                      "-b", self.addresses([spare]))
         wait_until("the copy counts like its source", lambda: self.counts_on(spare).get("t") == 3)

@@ -12,7 +12,6 @@ class RecoverGap(ProcessTest):
 
     def start_three(self):
         self.brokers_in_use = self.cluster(1, 2, 3, options=("--shards", "1", "--offsets.topic.num.partitions", "1"))
-        self.wait_for_queues(self.brokers_in_use)
 
     def go_on_with_one(self):
         self.do("cluster health --wait")

@@ -107,7 +107,6 @@ class AvroVerdicts(CommandTest):
     def setUp(self):
         super().setUp()
         self.http = Http(*self.use(self.one_broker()), headers={"Content-Type": "application/json"})
-        self.wait_for_queues(self.brokers)
         self.schemas = Schemas(SEED)
 
     def test_verdicts_are_those_of_avro(self):

@@ -69,7 +69,7 @@ class HiddenTopics(CommandTest):
                   + array(text("secret") + array(numbers("iq", 0, 0) + text(""))))
 
     def test_no_answer_names_a_hidden_topic(self):
-        wait_until("queues are on", lambda: self.attempt("queue create secret-jobs")[0] == 0)
+        self.do("queue create secret-jobs")
         for line in ("topic create open", "topic create secret -c errors.deadletterqueue.group.enable=true",
                      "topic create open-later -c delivery.topic=secret",
                      "queue create open-jobs -c queue.dead.letters=secret",
@@ -100,7 +100,7 @@ class HiddenTopics(CommandTest):
             self.assertEqual(member["partitions"], [{"topic": "open", "partition": 0}])
 
     def test_errors_and_the_settings_of_sqs_name_no_hidden_topic(self):
-        wait_until("queues are on", lambda: self.attempt("queue create open-letters")[0] == 0)
+        self.do("queue create open-letters")
         self.do("queue create secret -c queue.dead.letters=open-letters")
         policy = {"redrivePermission": "byQueue", "sourceQueueArns": ["arn:aws:sqs:us-east-1:000000000000:secret"]}
         self.admin.must("PATCH", "/api/topics/open-letters/settings",

@@ -15,7 +15,7 @@ class Delays(ProcessTest):
         addresses = self.addresses(self.brokers)
         self.create_topic(self.brokers, "orders", 2, 3, message_timestamp_type="LogAppendTime")
         create = ("topic", "create", "orders-later", "-p", "3", "-r", "3", "-c", "delivery.topic=orders")
-        wait_until("all brokers know delays", lambda: self.try_kontiki(*create, "-b", addresses)[0] == 0)
+        self.kontiki(*create, "-b", addresses)
         due = {}
         for partition, codec in enumerate(("none", "gzip", "zstd")):
             self.wait_in_step(self.brokers, "orders-later", 3)

@@ -15,7 +15,6 @@ LINES = "".join(f"{key}:v\n" for key in KEYS)
 class KeyPartitioner(CommandTest):
     def start(self):
         self.broker, = self.use(self.one_broker("--num.partitions", "7"))
-        self.wait_for_queues([self.broker])
 
     def rule(self, topic):
         return next(one for one in self.ask(f"topic settings {topic}") if one["name"] == "key.partitioner")
@@ -93,7 +92,7 @@ class KeyPartitioner(CommandTest):
     def test_the_right_to_write_is_enough(self):
         self.use_secured_broker()
         self.do("user add bob", stdin="builder\n")
-        wait_until("the setting exists", lambda: self.attempt("topic create t -p 7 -c key.partitioner=murmur2")[0] == 0)
+        self.do("topic create t -p 7 -c key.partitioner=murmur2")
         self.do("topic create crc -p 7 -c key.partitioner=crc32")
         self.do("acl allow bob write --topic *")
         self.log_in("bob", "builder")

@@ -7,7 +7,7 @@ from _edits import GROUP, SET, TOPIC, Tool, text
 from _http import Http
 from _login_wire import Wire, array, numbers
 from _sqs import JsonSqs, SqsError, arn, main_in_own_network
-from _sqs_queues import redrive_to, refusal_of, wait_for_policies
+from _sqs_queues import create_probe, redrive_to, refusal_of
 
 APPEND = 2
 REFUSAL = "cannot get a value with (hidden)"
@@ -60,7 +60,7 @@ class AllSettings(CommandTest):
 
     def test_of_each_kind_of_topic(self):
         self.start("--sqs-accept-unenforced", "true")
-        wait_for_policies(self.broker)
+        create_probe(self.broker)
         for line in ("queue create jobs", "queue create lossy --no-dead-letters -c retention.unfinished=false",
                      "queue create keyed --ordered -p 2 -c queue.partitioners=crc32 -c key.partitioner=crc32",
                      "topic create older -c key.partitioner=per-writer",
@@ -100,7 +100,7 @@ class HiddenNames(CommandTest):
         self.use_secured_broker("--sqs-accept-unenforced", "true")
         self.broker, = self.brokers
         self.admin = User(self, self.broker, "admin", "secret")
-        wait_until("policies are on", lambda: self.attempt("queue create secret -c sqs.sse=false")[0] == 0)
+        self.do("queue create secret -c sqs.sse=false")
         for line in ("queue create open-letters", "topic create open-later -c delivery.topic=secret",
                      "group alter open-group --set errors.deadletterqueue.topic.name=dlq.secret",
                      "queue create secret-source --dead-letters open-letters", "acl allow bob all --topic open*",
