@@ -1,6 +1,7 @@
 """A base for tests of a queue with priorities on three brokers. The queue is called jobs."""
 from _cluster import HANG_SECONDS, wait_until
 from _http import Http
+from _jobs import JobCalls
 from _mirrors import MirrorTest
 
 LEVELS = ("highest", "high", "normal", "low", "lowest")
@@ -12,7 +13,7 @@ def values(jobs):
     return [job["value"] for job in jobs]
 
 
-class LevelTest(MirrorTest):
+class LevelTest(JobCalls, MirrorTest):
     def start(self, flags="--priorities", brokers=None):
         self.nodes = self.use(*(brokers or self.cluster(1, 2, 3, options=ONE_SHARD)))
         self.http = Http(self.nodes[0])
@@ -45,9 +46,6 @@ class LevelTest(MirrorTest):
         jobs = wait_until("a take is answered", answer, HANG_SECONDS)["messages"]
         self.assertLessEqual(len({job.get("priority") for job in jobs}), 1, "a take has one level")
         return jobs
-
-    def settle(self, verdict, jobs):
-        self.http.post(f"/queues/jobs/jobs/{verdict}", {"receipts": [job["receipt"] for job in jobs]})
 
     def work(self, count, at_once=1000):
         done = []

@@ -4,6 +4,7 @@ import unittest
 from _cluster import HANG_SECONDS, wait_until
 from _commands import CommandTest, hours_ago
 from _http import Http
+from _jobs import JobCalls
 from _unfinished import await_finished
 
 
@@ -12,7 +13,7 @@ def job(value, age_hours=0, **headers):
             "headers": [{"name": name.replace("_", "-"), "value": str(text)} for name, text in headers.items()]}
 
 
-class MergedJobs(CommandTest):
+class MergedJobs(JobCalls, CommandTest):
     def setUp(self):
         super().setUp()
         self.broker, = self.use(self.one_broker())
@@ -22,18 +23,15 @@ class MergedJobs(CommandTest):
     def back_up(self):
         self.do(f"backup {self.home}/saved --records")
 
-    def take(self):
-        return self.http.post("/queues/jobs/jobs/take?max=1&wait=30s")["messages"][0]
-
     def settle(self, verdict):
-        taken = self.take()
+        taken = self.take_one()
         self.http.post(f"/queues/jobs/jobs/{verdict}", {"receipts": [taken["receipt"]]})
         await_finished(self.broker, "jobs", taken["offset"])
 
     def test_jobs_that_shared_a_unique_id_come_back_and_the_last_holds_it(self):
         self.do("queue create jobs --unique-until started --lock 1h")
         self.send("jobs", job("first", x_opt_unique_id="u"))
-        self.take()
+        self.take_one()
         self.send("jobs", job("second", x_opt_unique_id="u"))
         self.back_up()
         self.do("queue purge jobs")

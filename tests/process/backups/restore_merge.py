@@ -6,10 +6,11 @@ from _cluster import HANG_SECONDS, wait_until
 from _commands import DAMAGED, NOT_FOUND, REFUSED, USAGE
 from _gate import PRODUCE, GateTest
 from _http import Http
+from _jobs import JobCalls
 from _unfinished import await_finished, call
 
 
-class Merge(GateTest):
+class Merge(JobCalls, GateTest):
     def setUp(self):
         super().setUp()
         self.http = Http(self.start_gated())
@@ -19,11 +20,8 @@ class Merge(GateTest):
     def add(self, *names, **fields):
         self.http.post("/queues/jobs/add", {"jobs": [{"value": name, "id": name, **fields} for name in names]})
 
-    def take(self):
-        return self.http.post("/queues/jobs/jobs/take?max=1&wait=30s")["messages"][0]
-
     def settle(self, verdict, **fields):
-        job = self.take()
+        job = self.take_one()
         self.http.post(f"/queues/jobs/jobs/{verdict}", {"receipts": [{"receipt": job["receipt"], **fields}]})
         await_finished(self.brokers[0], "jobs", job["offset"])
 
@@ -94,7 +92,7 @@ class Merge(GateTest):
         self.do("dlq redrive dlq.jobs")
         self.settle("accept")
         self.settle("reject")
-        self.assertEqual([self.take()["value"], self.take()["value"]], ["locked", "revoked"])
+        self.assertEqual([self.take_one()["value"], self.take_one()["value"]], ["locked", "revoked"])
         self.do("queue job cancel jobs revoked")
         self.do("queue job cancel-all jobs --why delay --yes")
         self.assertEqual(self.merge(), (2, 0))

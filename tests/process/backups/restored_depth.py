@@ -5,15 +5,12 @@ import unittest
 from _cluster import wait_until
 from _commands import CommandTest
 from _http import Http
+from _jobs import JobCalls
 
 JOBS = int(os.environ.get("JOBS", 60_000))
 
 
-class RestoredDepth(CommandTest):
-    def counts(self):
-        described = self.ask("queue describe jobs")
-        return [described[state] for state in ("ready", "locked", "waiting", "dead")]
-
+class RestoredDepth(JobCalls, CommandTest):
     def let_every_second_job_back_off(self, http):
         for _ in range(JOBS):
             jobs = http.post("/queues/jobs/jobs/take?max=1000&wait=2s&lock=1h")["messages"]

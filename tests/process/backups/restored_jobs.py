@@ -2,34 +2,16 @@
 import json
 import unittest
 
-from _cluster import HANG_SECONDS, wait_until
+from _cluster import wait_until
 from _commands import DAMAGED, REFUSED, CommandTest
 from _http import Http
+from _jobs import JobCalls
 
 
-class RestoredJobs(CommandTest):
+class RestoredJobs(JobCalls, CommandTest):
     def start(self, *options):
         self.broker, = self.use(self.one_broker(*options))
         self.http = Http(self.broker)
-
-    def take(self, count, queue="jobs"):
-        jobs = []
-
-        def has_all():
-            query = f"max={min(1000, count - len(jobs))}&wait=1s&lock=1h"
-            jobs.extend(self.http.post(f"/queues/{queue}/{queue}/take?{query}")["messages"])
-            return len(jobs) == count
-        wait_until(f"{count} jobs are taken", has_all, HANG_SECONDS)
-        return jobs
-
-    def settle(self, verdict, jobs, queue="jobs"):
-        for at in range(0, len(jobs), 1000):
-            self.http.post(f"/queues/{queue}/{queue}/{verdict}",
-                           {"receipts": [job["receipt"] for job in jobs[at:at + 1000]]})
-
-    def counts(self, queue="jobs"):
-        described = self.ask(f"queue describe {queue}")
-        return [described[state] for state in ("ready", "locked", "waiting", "dead")]
 
     def back_up(self):
         self.do(f"backup {self.home}/backup --records")

@@ -7,6 +7,7 @@ from urllib.parse import quote
 from _cluster import HANG_SECONDS, KONTIKI, wait_until
 from _commands import USAGE, CommandTest
 from _http import Http
+from _jobs import JobCalls
 
 # The first four put each byte of a character at each of the limits.
 REASONS = [*("x" * shift + "🚣" * 1100 for shift in range(4)), "找不到客户" * 8000]
@@ -17,20 +18,10 @@ def without_middle(reason):
     return (reason.encode()[:115] + b" [...] " + reason.encode()[-78:]).decode(errors="ignore")
 
 
-class LongTexts(CommandTest):
+class LongTexts(JobCalls, CommandTest):
     def start(self):
         self.http = Http(*self.use(self.one_broker()))
         self.do("queue create jobs --tries 2 --backoff 0")
-
-    def take(self, count):
-        receipts = []
-
-        def has_all():
-            answer = self.http.post(f"/queues/jobs/jobs/take?max={count - len(receipts)}&wait=1s&lock=1h")
-            receipts.extend(job["receipt"] for job in answer["messages"])
-            return len(receipts) == count
-        wait_until(f"{count} jobs are taken", has_all, HANG_SECONDS)
-        return receipts
 
     def letters(self, count):
         """The reason and the output of each dead letter, in the order of the jobs."""
@@ -52,7 +43,7 @@ class LongTexts(CommandTest):
                 lambda verb, receipt, reason: (f"next?wait=0&{verb}={receipt}&reason={quote(reason[:400])}", None)]
         rows = [(way, verb, reason) for way in ways for verb in ("reject", "release") for reason in REASONS]
         self.add_jobs(len(rows))
-        for (way, verb, reason), receipt in zip(rows, self.take(len(rows))):
+        for (way, verb, reason), receipt in zip(rows, (job["receipt"] for job in self.take(len(rows)))):
             path, body = way(verb, receipt, reason)
             self.assertEqual(self.http.post(f"/queues/jobs/jobs/{path}", body)["done"], 1)
         for (way, _, reason), (short, output) in zip(rows, self.letters(len(rows))):
@@ -63,7 +54,7 @@ class LongTexts(CommandTest):
         self.start()
         reasons = ["\tat shop.Order.total(Order.java:120)\n" * 1024] * 40 + ["a\0b", "half \ud83d", "RAW"]
         self.add_jobs(len(reasons) + 1)
-        first, *others = self.take(len(reasons) + 1)
+        first, *others = (job["receipt"] for job in self.take(len(reasons) + 1))
         body = {"accept": [first], "reject": [{"receipt": one, "reason": why} for one, why in zip(others, reasons)]}
         answer = self.http.post("/queues/jobs/jobs/next?wait=0", json.dumps(body).encode().replace(b"RAW", b"caf\xe9"))
         self.assertEqual(answer["done"], len(reasons) + 1)

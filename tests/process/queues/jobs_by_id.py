@@ -3,14 +3,15 @@ import json
 import time
 import unittest
 
-from _cluster import HANG_SECONDS, wait_until
+from _cluster import wait_until
 from _commands import NOT_FOUND, REFUSED, USAGE, CommandTest
 from _http import Http
+from _jobs import JobCalls
 
 STATES = ("ready", "locked", "waiting", "dead", "finished")
 
 
-class JobsById(CommandTest):
+class JobsById(JobCalls, CommandTest):
     def start(self, *options):
         self.broker, = self.use(self.one_broker(*options))
         self.http = Http(self.broker)
@@ -18,15 +19,6 @@ class JobsById(CommandTest):
     def add(self, job_id, *flags, key=None):
         line = json.dumps({"key": key, "value": f"value of {job_id}"})
         self.do(f"produce jobs --input json -H x-opt-delivery-id={job_id}", *flags, stdin=line + "\n")
-
-    def take(self, count=1):
-        jobs = []
-
-        def has_all():
-            jobs.extend(self.http.post(f"/queues/jobs/jobs/take?max={count - len(jobs)}&wait=1s&lock=1h")["messages"])
-            return len(jobs) == count
-        wait_until(f"{count} jobs are taken", has_all, HANG_SECONDS)
-        return jobs
 
     def settle(self, verdict, job, **more):
         return self.http.ask("POST", f"/queues/jobs/jobs/{verdict}", {"receipts": [job["receipt"]], **more})[0]

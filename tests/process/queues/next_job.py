@@ -9,6 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 from _cluster import wait_until
 from _commands import CommandTest
 from _http import Http
+from _jobs import JobCalls
 
 WORKERS = 16
 
@@ -17,7 +18,7 @@ def values(answer):
     return [one["value"] for one in answer["messages"]]
 
 
-class NextJob(CommandTest):
+class NextJob(JobCalls, CommandTest):
     def start(self, brokers, flags="", jobs=0, login=None):
         self.use(*brokers)
         self.http = Http(brokers[0], login)
@@ -27,10 +28,6 @@ class NextJob(CommandTest):
 
     def next(self, query="", body=None):
         return self.http.post(f"/queues/jobs/jobs/next?{query}", body)
-
-    def counts(self):
-        queue = self.ask("queue describe jobs")
-        return [queue[name] for name in ("ready", "locked", "waiting", "dead")]
 
     def test_every_verdict_counts_and_the_take_sees_them(self):
         self.start([self.one_broker()], "--lock 1h --backoff 1h", jobs=7)

@@ -6,13 +6,14 @@ import unittest
 from _cluster import HANG_SECONDS, wait_until
 from _commands import CommandTest
 from _http import Http
+from _jobs import JobCalls
 
 
 def named(name, data=None):
     return json.dumps({"name": name, "data": data})
 
 
-class QueueHistory(CommandTest):
+class QueueHistory(JobCalls, CommandTest):
     def start(self, flags=""):
         self.broker, = self.use(self.one_broker())
         self.http = Http(self.broker)
@@ -20,18 +21,6 @@ class QueueHistory(CommandTest):
 
     def add(self, values, flags=""):
         self.do(f"produce jobs {flags}", stdin="".join(value + "\n" for value in values))
-
-    def take(self, count):
-        jobs = []
-
-        def has_all():
-            jobs.extend(self.http.post(f"/queues/jobs/jobs/take?max={count - len(jobs)}&wait=1s&lock=1h")["messages"])
-            return len(jobs) == count
-        wait_until(f"{count} jobs are taken", has_all, HANG_SECONDS)
-        return jobs
-
-    def settle(self, verdict, jobs):
-        self.http.post(f"/queues/jobs/jobs/{verdict}", {"receipts": [job["receipt"] for job in jobs]})
 
     def history(self, span="hour"):
         def complete():

@@ -4,15 +4,17 @@ import unittest
 from _cluster import wait_until
 from _commands import USAGE, CommandTest
 from _http import Http
+from _jobs import JobCalls
 from _sqs import JsonSqs, SqsError
 
 MANY = 40_000
 
 
-class WaitingJobs(CommandTest):
+class WaitingJobs(JobCalls, CommandTest):
     def setUp(self):
         super().setUp()
         self.broker, = self.use(self.one_broker("--shards", "1"))
+        self.http = Http(self.broker)
         self.do("queue create jobs --lock 1h")
 
     def counts(self, queue="jobs"):
@@ -21,9 +23,6 @@ class WaitingJobs(CommandTest):
 
     def take(self, query="max=1000&wait=20s"):
         return Http(self.broker).post(f"/queues/jobs/jobs/take?{query}")["messages"]
-
-    def settle(self, verdict, jobs):
-        Http(self.broker).post(f"/queues/jobs/jobs/{verdict}", {"receipts": [job["receipt"] for job in jobs]})
 
     def restart(self):
         self.broker.stop()

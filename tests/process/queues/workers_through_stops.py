@@ -9,20 +9,17 @@ from pathlib import Path
 from _cluster import HANG_SECONDS, die_with_parent, wait_until
 from _commands import CommandTest
 from _http import Http, b64, v2_type
+from _jobs import JobCalls
 from _libraries import WITH_PYTHON_LIBRARY, link_typescript
 
 ROOT = Path(__file__).resolve().parents[3]
 JOBS = [str(number) for number in range(600)]
 
 
-class WorkersThroughStops(CommandTest):
+class WorkersThroughStops(JobCalls, CommandTest):
     def done(self):
         file = self.home / "done"
         return file.read_text().split() if file.exists() else []
-
-    def counts(self):
-        shown = self.ask("queue describe jobs")
-        return [shown[name] for name in ("ready", "locked", "waiting", "dead")]
 
     def fill(self, flags):
         self.do(f"queue create jobs {flags}")
