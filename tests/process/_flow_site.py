@@ -158,7 +158,7 @@ class FlowTest(MirrorTest):
         self.do(f"dlq redrive dlq.{self.queue} --rate 100000")
 
     def await_finished(self, unfinished):
-        """A backup lists a job as unfinished until its letter or its result is stored."""
+        """A job counts as unfinished until its letter or its result is stored."""
         def look():
             pending = sum(Http(one).metric("kontiki_results_pending") for one in self.nodes)
             queue = self.ask(f"queue describe {self.queue}")

@@ -1,4 +1,4 @@
-"""A job counts as unfinished for a moment after its letter or its result can be read. A backup would save it so."""
+"""A job counts as unfinished for a moment after its letter or its result can be read."""
 import socket
 import struct
 from typing import Any

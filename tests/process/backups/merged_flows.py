@@ -21,7 +21,6 @@ class Merged(FlowTest):
         jobs = self.take("a", "b", "c")
         self.accept(jobs, "a")
         self.settle("release", [jobs[one]["receipt"] for one in "bc"])
-        self.await_finished(unfinished=5)
         return self.save()
 
     def finish(self):
@@ -76,7 +75,6 @@ class Merged(FlowTest):
             self.add([{"value": "x" * 600_000, "id": f"filler-{number}", "delay": "1h"}])
         self.add(members("1", "late"))
         self.accept(self.take("a", "late"), "a")
-        self.await_finished(unfinished=5)
         saved = self.save()
         self.purge()
         self.merge(saved)

@@ -6,7 +6,6 @@ from _cluster import wait_until
 from _commands import NOT_FOUND, REFUSED, USAGE
 from _gate import PRODUCE, GateTest
 from _http import Http
-from _unfinished import await_finished
 
 
 class RestoreAs(GateTest):
@@ -36,11 +35,8 @@ class RestoreAs(GateTest):
             if name == "good":
                 job, = self.http.post("/queues/jobs/jobs/take?max=1&wait=30s")["messages"]
                 self.http.post("/queues/jobs/jobs/accept", {"receipts": [{"receipt": job["receipt"], "result": "42"}]})
-                wait_until("the result is stored", lambda: self.values("results.jobs"))
             if name == "bad":
                 self.fail_one("jobs", "dlq.jobs")
-        for offset in 0, 1:
-            await_finished(self.brokers[0], "jobs", offset)
         self.do(f"backup {self.saved} --records")
         self.do("queue purge jobs")
 

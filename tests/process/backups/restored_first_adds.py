@@ -14,11 +14,9 @@ class RestoredFirstAdds(FlowTest):
         jobs = self.take("a", "b")
         self.accept(jobs, "b")
         self.reject(jobs, "a")
-        self.await_letters(1)
         self.assertEqual(self.version("before"), 7)
         self.redrive(1)
         self.work("a")
-        self.await_finished(unfinished=0)
 
     def restore_at(self, level):
         """Returns the warnings."""

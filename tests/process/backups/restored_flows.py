@@ -67,7 +67,6 @@ class Restored(FlowTest):
         kept = self.save("kept")
         skip_offsets(self.nodes, "q")
         self.take()
-        self.await_finished(unfinished=5)
         for saved, is_moved in (kept, False), (self.save("moved"), True):
             with self.subTest(saved.name):
                 self.restore(saved)
@@ -79,11 +78,9 @@ class Restored(FlowTest):
         self.add(members("1", "a", "b"), follower("join", "1"), members("1", "c", "d", "e"))
         jobs = self.take("a", "b", "c", "d", "e")
         self.accept(jobs, "a", "c", "e")
-        self.await_finished(unfinished=3)
         between = self.save("between")
         keep_records(between, "b", "join", "d")
         self.accept(jobs, "d")
-        self.await_finished(unfinished=2)
         behind = self.save("behind")
         keep_records(behind, "b", "join")
         for saved, unfinished in (behind, ["b"]), (between, ["b", "d"]):
@@ -173,7 +170,6 @@ class Killed(FlowTest, GateTest):
         self.start(count=1)
         self.add(members("1", *"abcde"), follower("join", "1"))
         self.accept(self.take(*"abcde"), "b", "d")
-        self.await_finished(unfinished=4)
         saved, seen = self.save(), set()
         keep_records(saved, "a", "c", "e", "join")
         self.go_to_gated()

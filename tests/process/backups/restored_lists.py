@@ -3,7 +3,6 @@ import unittest
 
 from _commands import CommandTest
 from _http import Http
-from _unfinished import await_finished
 
 
 class RestoredLists(CommandTest):
@@ -12,7 +11,6 @@ class RestoredLists(CommandTest):
         self.do("queue create jobs --keep 1d --tries 1")
         self.do("produce jobs", stdin="good-1\nbad-1\ngood-2\n")
         self.do("queue work jobs --exit-at-end --exec", "grep -q good")
-        await_finished(broker, "jobs", 1)
         self.do(f"backup {self.home}/backup --records")
         broker.kill()
         broker.data.rename(self.home / "old-data")

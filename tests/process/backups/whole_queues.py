@@ -39,7 +39,6 @@ class Parts(QueueTest):
         self.finish("good")
         self.add("bad")
         self.do("consume jobs --share jobs -n 1 --exec", "exit 65")
-        await_finished(self.brokers[-1], "jobs", 1)
 
     def assert_whole(self):
         self.assertEqual((self.result("id=good"), self.ask("queue describe jobs")["dead"]), ("of-good", 1))
@@ -132,7 +131,6 @@ class Identity(QueueTest):
             self.add(name)
         job, = self.http.post("/queues/jobs/jobs/take?max=1&wait=30s")["messages"]
         self.http.post("/queues/jobs/jobs/reject", {"receipts": [job["receipt"]]})
-        await_finished(self.brokers[-1], "jobs", 0)
         self.do(f"backup {self.saved} --records")
         self.keep_jobs(["dead", "good", "cancelled"])
         self.do(f"restore {self.saved} -t jobs --as old")

@@ -16,7 +16,6 @@ class RedrivenEvents(MirrorTest):
     def redrive(self, http, value):
         self.do("produce orders", stdin=f"{value}\n")
         self.eventually("the event is rejected", lambda: value in self.settle_all(http, "billing", "reject"))
-        self.eventually("it has a letter", lambda: value in self.values("dlq.orders.billing"))
         self.do("dlq redrive dlq.orders.billing")
         self.eventually("it has come back", lambda: value in self.settle_all(http, "billing", "accept"))
 

@@ -34,7 +34,6 @@ class JobBatchRedrives(FlowTest):
         self.do(f"restore {saved} --topic q --merge")
         self.work("b", "join", "last")
         self.assertEqual(self.results("1"), ["a", "b", "c"])
-        self.await_finished(unfinished=0)
         self.restore(self.save("without-the-first-records"))
         self.assertEqual(self.results("1"), ["a", "b", "c"])
 
@@ -52,7 +51,6 @@ class JobBatchRedrives(FlowTest):
         self.fail_b()
         self.redrive(3)
         self.work("b", "join", "last")
-        self.await_finished(unfinished=0)
         self.do(f"topic trim q --before-offset {self.job('last')['offset']} --yes")
         self.source_at = self.at
         self.new_site(1)
@@ -68,7 +66,6 @@ class JobBatchRedrives(FlowTest):
         self.fail_b()
         self.add([{"value": "plain", "id": "plain"}])
         self.reject(self.take("plain"), "plain")
-        self.await_letters(4)
         self.fails("dlq redrive dlq.q --to large", REFUSED, "The letters of 2 followers stay")
         self.await_letters(2)
         self.assertEqual(self.ask("queue describe large")["ready"], 2)

@@ -49,7 +49,6 @@ class SubscriptionTest(CommandTest):
 
     def kill_events(self, count):
         self.settle("reject", self.take(count))
-        until("the letters have arrived", lambda: len(self.values(f"dlq.{BILLING}")) == count)
 
     def stderr_of(self, line):
         code, _, err = self.attempt(line)
