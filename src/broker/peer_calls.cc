@@ -77,7 +77,7 @@ void answer_peer_call(ShardContext& at, const Slice& request, PeerReply reply) {
       &answer_if_it_is<MovedBatchCall>,
       &answer_if_it_is<KnownTokensCall>,
       &answer_if_it_is<ReadRecordsCall>,
-      &answer_if_it_is<FollowedBatchesCall>,
+      &answer_if_it_is<FollowedJobBatchesCall>,
       &answer_if_it_is<HasBegunCall>,
       &answer_if_it_is<UnknownProducersCall>,
       &answer_if_it_is<AppliedCall>,

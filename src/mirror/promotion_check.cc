@@ -10,7 +10,7 @@
 #include "metadata/settings/queue_rules.h"
 #include "metadata/settings/topic_configs.h"
 #include "mirror/keepers/companion.h"
-#include "mirror/keepers/copied_batches.h"
+#include "mirror/keepers/copied_job_batches.h"
 #include "mirror/keepers/group_survey.h"
 #include "mirror/lost_features.h"
 #include "mirror/source_ends.h"

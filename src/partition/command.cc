@@ -2,7 +2,7 @@
 
 #include "base/command_kinds.h"
 #include "base/fields.h"
-#include "partition/batches/batch_fields.h"
+#include "partition/job_batches/job_batch_fields.h"
 
 namespace kontiki::partition {
 namespace {
@@ -39,9 +39,9 @@ using Kinds = CommandKinds<Command,                                    //
                            KindRow<kPromoteCopyWithCut, PromoteCopy>,  //
                            KindRow<50, NoteGaps>,                      //
                            KindRow<60, share::AdoptNotes>,             //
-                           KindRow<70, JoinBatches>,                   //
-                           KindRow<71, BatchPage>,                     //
-                           KindRow<72, ForgetBatches>,                 //
+                           KindRow<70, JoinJobBatches>,                //
+                           KindRow<71, JobBatchPage>,                  //
+                           KindRow<72, ForgetJobBatches>,              //
                            KindRow<80, AddObject>,                     //
                            KindRow<81, ReplaceObjects>>;
 
@@ -67,12 +67,12 @@ bool read_unique_jobs(ByteReader& in, UniqueJobs& jobs) {
 
 template <class Value>
 void write_batch_command(ByteWriter& out, const Value& command) {
-  write_fields(out, StoredBatchFields{}, command);
+  write_fields(out, StoredJobBatchFields{}, command);
 }
 
 template <class Value>
 bool read_batch_command(ByteReader& in, Value& command) {
-  return read_fields(in, StoredBatchFields{}, command);
+  return read_fields(in, StoredJobBatchFields{}, command);
 }
 
 struct CommandFields {
@@ -109,7 +109,7 @@ struct CommandFields {
   void fields(auto& io, Is<NoteGaps> auto& self) const { io(self.gaps); }
   void fields(auto& io, Is<share::AdoptNotes> auto& self) const { io.by(self, share::write, share::read); }
   template <class Self>
-    requires Is<Self, JoinBatches> || Is<Self, BatchPage> || Is<Self, ForgetBatches>
+    requires Is<Self, JoinJobBatches> || Is<Self, JobBatchPage> || Is<Self, ForgetJobBatches>
   void fields(auto& io, Self& self) const {
     io.by(self, write_batch_command, read_batch_command);
   }

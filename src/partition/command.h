@@ -11,8 +11,8 @@
 #include "model/ids.h"
 #include "model/offset_gaps.h"
 #include "model/transaction.h"
-#include "partition/batches/batch_commands.h"
 #include "partition/copy_state.h"
+#include "partition/job_batches/job_batch_commands.h"
 #include "partition/move_commands.h"
 #include "partition/scheduled_jobs.h"
 #include "partition/tier.h"
@@ -64,8 +64,8 @@ struct NoteGaps {
 using Command =
     std::variant<DeleteRecords, ExpireProducers, BeginTransaction, share::Change, ScheduleRecords, MovePlan,
                  EndMove, CancelRecords, UniqueJobs, KeepJobsInPlace, CancelJobs, FollowSource, PromoteCopy,
-                 ForgetSchedules, share::NoteJobs, NoteGaps, IdPage, SkipTime, share::AdoptNotes, JoinBatches,
-                 BatchPage, ForgetBatches, AddObject, ReplaceObjects, ExpireRecords>;
+                 ForgetSchedules, share::NoteJobs, NoteGaps, IdPage, SkipTime, share::AdoptNotes,
+                 JoinJobBatches, JobBatchPage, ForgetJobBatches, AddObject, ReplaceObjects, ExpireRecords>;
 
 Slice encode(const Command& command);
 std::optional<Command> decode(Bytes bytes);

@@ -28,9 +28,9 @@
 #include "base/slice.h"
 #include "model/entry.h"
 #include "model/record_batch.h"
-#include "partition/batches/job_batches.h"
-#include "partition/batches/pending_joins.h"
 #include "partition/command.h"
+#include "partition/job_batches/job_batches.h"
+#include "partition/job_batches/pending_joins.h"
 #include "partition/leader_epochs.h"
 #include "partition/moves.h"
 #include "partition/producer_table.h"
@@ -128,7 +128,7 @@ class Partition {
   void appended(const RecordBatchView& batch, Offset base_offset, Term term,
                 const UniqueJobs* jobs = nullptr);
   // This command was proposed, and its records right behind it.
-  void appended(const JoinBatches& join) { rare_.edit().batches.edit().pending.add(join); }
+  void appended(const JoinJobBatches& join) { rare_.edit().batches.edit().pending.add(join); }
   // This command, which has no batch, was proposed. Requires can_produce().
   void appended(const UniqueJobs& jobs);
   // A beginning that judge() calls new was proposed. The producer's batches may follow it at once.
@@ -233,11 +233,11 @@ class Partition {
     std::optional<TransactionEvent> beginning;  // that is pending, and counts as one of them
   };
 
-  struct Batches {
+  struct JobBatchState {
     JobBatches applied;
     // These are the leader's own.
     PendingJoins pending;
-    friend bool operator==(const Batches& a, const Batches& b) { return a.applied == b.applied; }
+    friend bool operator==(const JobBatchState& a, const JobBatchState& b) { return a.applied == b.applied; }
   };
 
   // The newest run of expired records among which some were unfinished. It is the replica's own, so it is not compared.
@@ -273,7 +273,7 @@ class Partition {
   void apply_command(const Entry& entry, RecentEnds* ends, TryLog* tries);
   void apply_change(const share::Change& change);
   void apply_note(const share::NoteJobs& note);
-  // partition_batches.cc
+  // partition_job_batches.cc
   Batches* find_batches();
   bool is_unpromoted_copy() const { return !copy().is_empty() && !copy().is_promoted(); }
   // Returns false unless the command is one of batches.

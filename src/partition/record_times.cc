@@ -1,6 +1,6 @@
 #include "partition/record_times.h"
 
-#include "model/batch_headers.h"
+#include "model/job_batch_headers.h"
 #include "model/record_headers.h"
 #include "partition/moves.h"
 

@@ -19,7 +19,7 @@ struct RecordTimes {
   std::optional<std::int64_t> ttl_ms;
   bool has_headers = false;  // one of the three, readable or not
   bool has_other_headers = false;
-  // These two are about the headers of batch_headers.h, which count among the other headers.
+  // These two are about the headers of job_batch_headers.h, which count among the other headers.
   bool has_batch_headers = false;
   bool is_follower = false;
 

@@ -3,7 +3,7 @@
 #include "base/utf8.h"
 #include "cli/suggestion.h"
 #include "kafka/job_headers.h"
-#include "model/batch_headers.h"
+#include "model/job_batch_headers.h"
 #include "sasl/crypto.h"
 
 #include <boost/json/serialize.hpp>

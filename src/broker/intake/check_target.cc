@@ -28,7 +28,7 @@ std::optional<Refusal> check_target(const OpenBatch& batch, const Arrival& arriv
     auto mistake = needs_keys && !record.key ? "it is compacted, so every record needs a key"
                                              : partition::mistake_in_times(record, {.ttl = obeys_ttl});
     if (!mistake && has_priorities) mistake = kafka::mistake_in_priority(record);
-    if (!mistake && is_queue && !BatchFields::of(record).is_empty())
+    if (!mistake && is_queue && !JobBatchFields::of(record).is_empty())
       mistake = "a member or a follower of a batch has to go to its queue directly";
     if (mistake)
       bad.add(record.offset_delta, kafka::ErrorCode::kInvalidRecord,

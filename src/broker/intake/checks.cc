@@ -24,7 +24,7 @@ bool delivers_elsewhere(const Topic& topic) {
 // - schemas: a delayed record is checked at its source, and a dead letter has the schema of its job.
 // - ids: a job that comes back is no repeat.
 // check_partitions() refuses no moved batch. The source has chosen the partitions by the keys.
-// check_batches() refuses none either, and announces the jobs that a redrive brings back.
+// check_job_batches() refuses none either, and announces the jobs that a redrive brings back.
 constexpr auto kChecks = std::to_array<Check>({
     {check_structure, [](const Topic&) { return true; }, kCompressed, kSkip},
     {check_timestamps, [](const Topic&) { return true; }, kCompressed, kSkip},
@@ -41,7 +41,7 @@ constexpr auto kChecks = std::to_array<Check>({
      kAll, kWait},
     {check_ids, [](const Topic& topic) { return topic.queue.rules.has_value(); }, kProduced, kWait},
     // This one needs the offsets that the repeats leave to the other jobs.
-    {check_batches, [](const Topic& topic) { return topic.queue.rules.has_value(); }, kAll, kWait},
+    {check_job_batches, [](const Topic& topic) { return topic.queue.rules.has_value(); }, kAll, kWait},
 });
 static_assert(kChecks.size() <= std::numeric_limits<decltype(CheckList::of_moved)>::digits);
 

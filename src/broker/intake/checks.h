@@ -42,7 +42,7 @@ struct Facts {
   std::optional<UniqueBatch> unique = {};  // none: no ids, tokens or repeats
   bool has_batch_headers = false;
   // It announces the members and followers among the stored jobs.
-  std::optional<partition::JoinBatches> joins = {};
+  std::optional<partition::JoinJobBatches> joins = {};
   // The batch may be stored only after this change of the topic. It is checked anew then.
   std::optional<metadata::SetTopicConfigs> settings_first = {};
   std::optional<std::uint64_t> missed_schemas = {};  // a digest of the ids that the subject lacks
@@ -58,7 +58,7 @@ CheckFunction check_target;
 CheckFunction check_schemas;
 CheckFunction check_partitions;
 CheckFunction check_ids;
-CheckFunction check_batches;
+CheckFunction check_job_batches;
 
 struct Check {
   enum class Batches : std::uint8_t {

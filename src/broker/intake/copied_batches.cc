@@ -166,7 +166,7 @@ void CopiedBatches::announce_jobs(const RecordBatchView& stored, bool is_moved) 
         return true;
       });
   if (stored.codec() != Codec::kNone) unpacked_bytes_ += unpacked.value_or(kCopyStepBytes);
-  partition::JoinBatches join = std::move(joining).take();
+  partition::JoinJobBatches join = std::move(joining).take();
   if (!unpacked) join.jobs.clear();
   place_.has_batches |= !join.jobs.empty();
   join.lacks_records =

@@ -15,7 +15,7 @@ struct Accepted {
   Facts facts = {};
   Slice unpacked = {};  // the records of `batch`, if it is compressed and was unpacked
 
-  const partition::JoinBatches* joins() const { return facts.joins ? &*facts.joins : nullptr; }
+  const partition::JoinJobBatches* joins() const { return facts.joins ? &*facts.joins : nullptr; }
 };
 // The batch has to be taken in again later.
 struct Postponed {

@@ -16,14 +16,14 @@ JoiningJobs::JoiningJobs(std::string queue, Offset base, std::int64_t now_ms, bo
                .has_level12_rules = has_level12_rules},
       is_moved_(is_moved) {}
 
-BatchFields JoiningJobs::fields_of(const RecordBatchView::Record& record) const {
-  const BatchFields fields = BatchFields::of(record);
+JobBatchFields JoiningJobs::fields_of(const RecordBatchView::Record& record) const {
+  const JobBatchFields fields = JobBatchFields::of(record);
   const bool is_own = fields.is_empty() || (!kafka::is_letter_of_other_topic(record, command_.group) &&
                                             (!is_moved_ || kafka::is_for_group(record, command_.group)));
-  return is_own ? fields : BatchFields();
+  return is_own ? fields : JobBatchFields();
 }
 
-void JoiningJobs::add(Offset job, const BatchFields& fields, const RecordBatchView::Record& record) {
+void JoiningJobs::add(Offset job, const JobBatchFields& fields, const RecordBatchView::Record& record) {
   if (fields.is_empty() || fields.mistake(false)) return;
   const auto mark = kafka::last_header(record, kReturnedHeader);
   const auto marked = mark ? fields.offset_in_mark(as_text(mark->value.value_or(Bytes()))) : std::nullopt;
@@ -36,7 +36,7 @@ void JoiningJobs::add(Offset job, const BatchFields& fields, const RecordBatchVi
       !flow.empty() && is_step_of(flow, batch))
     command_.begun_flows.emplace_back(flow);
   if (!command_.jobs.empty()) {
-    partition::JoinBatches::Jobs& row = command_.jobs.back();
+    partition::JoinJobBatches::Jobs& row = command_.jobs.back();
     const Offset next_earlier = row.earlier == kNoOffset ? kNoOffset : row.earlier + (job - row.first);
     if (row.last + 1 == job && row.batch == batch && row.after == after && row.when == when &&
         earlier == next_earlier) {
@@ -47,7 +47,7 @@ void JoiningJobs::add(Offset job, const BatchFields& fields, const RecordBatchVi
   command_.jobs.push_back({job, job, std::string(batch), std::string(after), when, earlier});
 }
 
-partition::JoinBatches JoiningJobs::take() && {
+partition::JoinJobBatches JoiningJobs::take() && {
   std::erase_if(command_.begun_flows, [this](const std::string& flow) {
     const auto batch = with_repeats_.lower_bound(flow + "/0");
     return batch != with_repeats_.end() && is_step_of(flow, *batch);

@@ -1,8 +1,8 @@
 // JoiningJobs: makes the announcement of the members and followers in one record batch of a queue. Pure.
 #pragma once
 
-#include "model/batch_headers.h"
-#include "partition/batches/batch_commands.h"
+#include "model/job_batch_headers.h"
+#include "partition/job_batches/job_batch_commands.h"
 
 #include <cstdint>
 #include <set>
@@ -17,17 +17,17 @@ class JoiningJobs {
   JoiningJobs(std::string queue, Offset base, std::int64_t now_ms, bool is_moved, bool has_level12_rules);
 
   // They are empty for a record that only has the headers of another job.
-  BatchFields fields_of(const RecordBatchView::Record& record) const;
+  JobBatchFields fields_of(const RecordBatchView::Record& record) const;
   // The offsets rise. It passes over a job with wrong fields, so that such a follower waits for an operator.
-  void add(Offset job, const BatchFields& fields, const RecordBatchView::Record& record);
+  void add(Offset job, const JobBatchFields& fields, const RecordBatchView::Record& record);
   // A member of this batch is dropped as the repeat of an earlier job. So its flow goes on, and does not begin anew.
   void note_repeat_in(std::string_view batch) { with_repeats_.emplace(batch); }
 
-  const partition::JoinBatches& command() const { return command_; }
-  partition::JoinBatches take() &&;
+  const partition::JoinJobBatches& command() const { return command_; }
+  partition::JoinJobBatches take() &&;
 
  private:
-  partition::JoinBatches command_;
+  partition::JoinJobBatches command_;
   const bool is_moved_;
   std::set<std::string> with_repeats_;
 };

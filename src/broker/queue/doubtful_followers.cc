@@ -23,7 +23,7 @@ DoubtfulFollowers::DoubtfulFollowers(const partition::Partition& state, const st
 
 // Only this page, and the time before the listing, can vouch for the end of a member.
 bool DoubtfulFollowers::is_doubtful(const partition::JobRun& followers) const {
-  const partition::BatchNumber batch = followers.state.batch;
+  const partition::JobBatchNumber batch = followers.state.batch;
   const partition::JobRuns& members = batches_->members();
   const auto listed_earlier = members.next_of(batch, first_);
   return members.tally_of(batch).open > 0 || moving_.contains(batch) ||

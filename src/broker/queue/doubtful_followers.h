@@ -26,7 +26,7 @@ class DoubtfulFollowers {
   const Offset first_;
   const Offset from_;
   // These have a member whose result or dead letter is on its way, which a page shows as unfinished.
-  std::set<partition::BatchNumber> moving_;
+  std::set<partition::JobBatchNumber> moving_;
 };
 
 }  // namespace kontiki::broker

@@ -1,6 +1,6 @@
 #include "broker/queue/job_facts.h"
 
-#include "broker/queue/batch_facts.h"
+#include "broker/queue/job_batch_facts.h"
 #include "broker/queue/queues.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/gathered_list.h"

@@ -1,6 +1,6 @@
 #include "broker/queue/share_offsets.h"
 
-#include "broker/queue/group_holds.h"
+#include "broker/queue/group_subscriptions.h"
 #include "broker/queue/share_host.h"
 #include "broker/queue/share_index.h"
 #include "broker/replicas/partition_host.h"

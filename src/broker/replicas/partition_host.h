@@ -196,7 +196,7 @@ class PartitionHost final : public PartitionContext {
   void refuse(const partition::Admission& admission, const BatchSequence& sequence, ProduceDone done);
   Progress propose(const Slice& batch, const partition::Admission& admission, ProduceDone& done,
                    const partition::UniqueJobs* jobs = nullptr,
-                   const partition::JoinBatches* joins = nullptr);
+                   const partition::JoinJobBatches* joins = nullptr);
   // partition_intake.cc
   intake::Arrival arrival(intake::Origin origin) const;
   intake::Budget unpacking_budget() const;

@@ -159,7 +159,7 @@ void PartitionHost::refuse(const partition::Admission& admission, const BatchSeq
 
 PartitionHost::Progress PartitionHost::propose(const Slice& batch, const partition::Admission& admission,
                                                ProduceDone& done, const partition::UniqueJobs* jobs,
-                                               const partition::JoinBatches* joins) {
+                                               const partition::JoinJobBatches* joins) {
   CHECK(admission.base_offset == replica_->next_offset(), "the partition and its log disagree about the end");
   if (!has_room()) return Progress::kNoRoom;
   partition_.stamp(batch.writable(), admission);

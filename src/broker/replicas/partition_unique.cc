@@ -89,11 +89,11 @@ void PartitionHost::forget_expired_ids() {
 void PartitionHost::forget_ended_batches() {
   if (partition_.batches().is_empty() || !serves() || !has_room() || is_copy()) return;
   const auto time = [](std::int64_t ms) { return std::clamp<std::int64_t>(ms, 0, share::kTimeMaxMs); };
-  partition::ForgetBatches forget{time(shard_.dating_ms()), time(shard_.clock().due_ms()),
-                                  shard_.state_budget().room_of(id_).is_full()};
+  partition::ForgetJobBatches forget{time(shard_.dating_ms()), time(shard_.clock().due_ms()),
+                                     shard_.state_budget().room_of(id_).is_full()};
   if (shard_.cluster().level() >= metadata::kLevelOfOrderedResults) {
     const metadata::QueueRules rules = queue_settings().rules.value_or(metadata::QueueRules());
-    forget.needs = partition::ForgetBatches::Needs{time(rules.results_ms), 0};
+    forget.needs = partition::ForgetJobBatches::Needs{time(rules.results_ms), 0};
     if (const metadata::Topic* topic = shard_.cluster().topic(rules.dead_letter_topic)) {
       const metadata::TopicSettings letters = topic_settings(topic->configs, shard_.options());
       const bool never_expire = letters.retention_ms < 0 || letters.queue.keeps_unfinished;

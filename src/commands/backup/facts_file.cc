@@ -1,6 +1,6 @@
 #include "commands/backup/facts_file.h"
 
-#include "commands/backup/batch_facts.h"
+#include "commands/backup/job_batch_facts.h"
 #include "commands/terminal/json.h"
 #include "kafka_client/mirrors/queue_state.h"
 #include "metadata/levels.h"

@@ -2,7 +2,7 @@
 // `kontiki restore --merge`, whose thread its making blocks. It takes 48 bytes for each run of jobs in the same state.
 #pragma once
 
-#include "commands/backup/batch_runs.h"
+#include "commands/backup/job_batch_runs.h"
 #include "commands/backup/unfinished_file.h"
 #include "kafka/messages/job_facts.h"
 
@@ -31,7 +31,7 @@ class JobStates {
   // False also if the queue has forgotten the outcome. Requires a finished job of a queue.
   bool is_accepted(const RecordView& job) const;
   // Only a queue of one partition gets batches, so these are those of partition 0.
-  const BatchRuns& batches() const { return batches_; }
+  const JobBatchRuns& batches() const { return batches_; }
 
   void add_page(const UnfinishedPage& page) { partitions_[page.partition].pages[page.end_offset] = page; }
   void add_facts(std::int32_t partition, const kafka::FactPage& page);
@@ -48,7 +48,7 @@ class JobStates {
   };
 
   std::map<std::int32_t, Partition> partitions_;
-  BatchRuns batches_;
+  JobBatchRuns batches_;
 };
 
 }  // namespace kontiki::commands

@@ -2,7 +2,7 @@
 
 #include "base/crc32c.h"
 #include "cli/notice.h"
-#include "commands/backup/batch_facts.h"
+#include "commands/backup/job_batch_facts.h"
 #include "commands/records/stored_headers.h"
 #include "commands/terminal/progress.h"
 #include "kafka_client/mirrors/copied_state.h"
@@ -157,7 +157,7 @@ Outcome<std::optional<SavedTopic>> find_present_jobs(Io& io, Session& session, M
 
 Outcome<void> plan_batches(const BackupReader& reader, const JobStates& present, MergePlan& plan) {
   if (!plan.jobs.saved.has_batches) return {};
-  plan.batches = std::make_unique<MergedBatches>(
+  plan.batches = std::make_unique<MergedJobBatches>(
       plan.jobs.states, present, plan.present.batch_jobs_with_letters(), plan.present.is_made_anew());
   const SavedTopic& queue = plan.jobs.target;
   const bool has_rule = queue.value_of(metadata::kQueueBatches) == "true";

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "commands/backup/job_states.h"
-#include "commands/backup/merged_batches.h"
+#include "commands/backup/merged_job_batches.h"
 #include "commands/backup/present_jobs.h"
 #include "commands/backup/restore_plan.h"
 
@@ -43,7 +43,7 @@ struct MergePlan {
   // A job in the queue has come from a backup.
   bool has_copies = false;
   // It is null if the saved queue has no batches.
-  std::unique_ptr<MergedBatches> batches = {};
+  std::unique_ptr<MergedJobBatches> batches = {};
 };
 
 // Requires that `options` chooses one topic of the manifest. It names a part that it leaves out on `io.err`.

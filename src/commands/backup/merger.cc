@@ -1,7 +1,7 @@
 #include "commands/backup/merger.h"
 
 #include "cli/notice.h"
-#include "commands/backup/batch_facts.h"
+#include "commands/backup/job_batch_facts.h"
 #include "commands/backup/merge_plan.h"
 #include "commands/backup/merged_records.h"
 #include "commands/backup/record_loader.h"
@@ -46,7 +46,7 @@ void keep_due_time(RecordView& job, const kafka::UnfinishedRun& state, bool is_o
 
 // The job then points into `text`.
 void mark_as_returned(RecordView& job, std::int64_t place, std::string& text) {
-  const BatchFields fields = batch_fields_in(job);
+  const JobBatchFields fields = batch_fields_in(job);
   text = fields.returned_mark(Offset(place));
   std::erase_if(job.headers, [](const auto& header) { return header.first == kReturnedHeader; });
   job.headers.emplace_back(kReturnedHeader, text);
@@ -127,7 +127,8 @@ class PartMerger {
       progress.show(static_cast<std::uint64_t>(++line_));
       if (!writes) records_.note(line_, record);
       const auto state = part_.states.unfinished(record);
-      const MergedBatches::Decision* decision = batches_ == nullptr ? nullptr : batches_->decision_for(line_);
+      const MergedJobBatches::Decision* decision =
+          batches_ == nullptr ? nullptr : batches_->decision_for(line_);
       if (!state || (writes && pass_ != (decision == nullptr ? 0 : decision->pass))) return true;
       if (!count_if_lacking(record, decision)) return true;
       RecordView timed = record;
@@ -144,7 +145,7 @@ class PartMerger {
     });
   }
 
-  bool count_if_lacking(const RecordView& record, const MergedBatches::Decision* decision) {
+  bool count_if_lacking(const RecordView& record, const MergedJobBatches::Decision* decision) {
     const auto letter = has_jobs_ ? std::nullopt : share_letter_in(record);
     if (!has_jobs_ && (!letter || letter->topic != plan_.jobs.saved.name)) return false;
     const bool is_present = decision != nullptr ? !decision->is_added
@@ -162,7 +163,7 @@ class PartMerger {
     return kept_ms > 0 && letter.timestamp_ms > wall_clock_ms() - kept_ms && PresentJobs::has_id(letter);
   }
 
-  Outcome<void> add(RecordView record, const MergedBatches::Decision* decision) {
+  Outcome<void> add(RecordView record, const MergedJobBatches::Decision* decision) {
     std::string place, ttl, token, returned;
     records_.fit(line_, record, ttl);
     if (has_jobs_) {
@@ -193,7 +194,7 @@ class PartMerger {
   const bool has_jobs_;
   const bool is_ordered_;
   const bool moves_keys_;
-  const MergedBatches* const batches_;
+  const MergedJobBatches* const batches_;
   // It lies in the plan's mark.
   std::int64_t& merged_lines_;
   MergedRecords records_;
@@ -205,7 +206,7 @@ class PartMerger {
 
 void print_merge(Io& io, const RestoreOptions& options, const Manifest& manifest,
                  const PartMerger::Counts& jobs, const PartMerger::Counts& letters,
-                 const MergedBatches::Strays& strays) {
+                 const MergedJobBatches::Strays& strays) {
   const std::size_t present = jobs.present + letters.present,
                     before = jobs.merged_before + letters.merged_before;
   if (options.json)
@@ -285,7 +286,7 @@ Outcome<void> merge_queue(Io& io, Session& session, const RestoreOptions& option
         merged.error().code,
         merged.error().message + "; the merge is incomplete: run the same command again to continue it");
   print_merge(io, options, manifest, jobs, letters,
-              plan->batches ? plan->batches->strays() : MergedBatches::Strays{});
+              plan->batches ? plan->batches->strays() : MergedJobBatches::Strays{});
   return {};
 }
 

@@ -5,7 +5,7 @@
 #include "commands/records/stored_headers.h"
 #include "kafka/first_place.h"
 #include "kafka/job_headers.h"
-#include "model/batch_headers.h"
+#include "model/job_batch_headers.h"
 #include "model/time_headers.h"
 
 #include <algorithm>

@@ -45,24 +45,24 @@ Outcome<void> RecordLoader::add(const RecordView& record) {
     if (auto flushed = flush(); !flushed) return flushed;
     restores_redrives_ = *is_redriven;
   }
-  if (!outbox_)
-    if (auto opened = open_outbox(); !opened) return opened;
+  if (!producer_)
+    if (auto opened = open_producer(); !opened) return opened;
   const std::int64_t timestamp_ms =
       record.timestamp_ms >= 0 || !form_.has_one_time ? record.timestamp_ms : session_.loop().clock.wall_ms();
   const auto partition =
       record.partition == kByKey ? std::nullopt : std::optional<std::int64_t>(record.partition);
-  const auto added = outbox_->add(partition, timestamp_ms, record.key, record.value);
+  const auto added = producer_->add(partition, timestamp_ms, record.key, record.value);
   if (!added) return not_loaded(added.error());
   for (const auto& [name, value] : record.headers) (*added)->add({name, value.transform(as_bytes)});
-  outbox_bytes_ += (*added)->size() + kLoaderBytesPerRecord;
-  return outbox_bytes_ < kLoaderBytesMax ? Outcome<void>() : flush();
+  producer_bytes_ += (*added)->size() + kLoaderBytesPerRecord;
+  return producer_bytes_ < kLoaderBytesMax ? Outcome<void>() : flush();
 }
 
 Outcome<void> RecordLoader::flush() {
-  if (!outbox_) return {};
-  const auto outcomes = session_.wait(outbox_->send(session_.client()), "write the messages");
-  outbox_.reset();
-  outbox_bytes_ = 0;
+  if (!producer_) return {};
+  const auto outcomes = session_.wait(producer_->send(session_.client()), "write the messages");
+  producer_.reset();
+  producer_bytes_ = 0;
   if (!outcomes) return not_loaded(outcomes.error());
   for (const auto& outcome : *outcomes) {
     if (!outcome) return not_loaded(outcome.error());
@@ -71,18 +71,18 @@ Outcome<void> RecordLoader::flush() {
   return {};
 }
 
-Outcome<void> RecordLoader::open_outbox() {
+Outcome<void> RecordLoader::open_producer() {
   auto find = [&] { return session_.client().topic(topic_); };
   const auto topic = session_.wait(session_.client().insist(find, kLoaderPatienceUs), "find the topic");
   if (!topic) return not_loaded(topic.error());
-  outbox_.emplace(session_.client(), *topic, 0);
-  outbox_->set_options({.codec = form_.codec,
-                        .patience_us = kLoaderPatienceUs,
-                        .leaves_no_gap = true,
-                        .throttle_ms = &throttle_ms_,
-                        .batch_bytes_max = form_.bytes_max,
-                        .splits_by_time = form_.has_one_time,
-                        .restores_redrives = restores_redrives_});
+  producer_.emplace(session_.client(), *topic, 0);
+  producer_->set_options({.codec = form_.codec,
+                          .patience_us = kLoaderPatienceUs,
+                          .leaves_no_gap = true,
+                          .throttle_ms = &throttle_ms_,
+                          .batch_bytes_max = form_.bytes_max,
+                          .splits_by_time = form_.has_one_time,
+                          .restores_redrives = restores_redrives_});
   return {};
 }
 

@@ -45,18 +45,18 @@ class RecordLoader {
   std::size_t repeats() const { return repeats_; }
 
  private:
-  Outcome<void> open_outbox();
+  Outcome<void> open_producer();
   unexpected<Failure> not_loaded(const coro::Problem& problem);
 
   Session& session_;
   const std::string topic_;
   const std::string saved_topic_;
   const BatchForm form_;
-  std::optional<kafka_client::Producer> outbox_;
-  std::size_t outbox_bytes_ = 0;
+  std::optional<kafka_client::Producer> producer_;
+  std::size_t producer_bytes_ = 0;
   std::size_t repeats_ = 0;
   std::int32_t throttle_ms_ = 0;
-  // It has the same value as in the options of the outbox.
+  // It has the same value as in the options of the producer.
   bool restores_redrives_ = false;
 };
 

@@ -5,7 +5,7 @@
 #include "cli/units.h"
 #include "commands/backup/bucket_topics.h"
 #include "commands/backup/facts_file.h"
-#include "commands/backup/restored_batches.h"
+#include "commands/backup/restored_job_batches.h"
 #include "commands/backup/tiered_topics.h"
 #include "commands/backup/unfinished_file.h"
 #include "commands/terminal/progress.h"

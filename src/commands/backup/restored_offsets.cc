@@ -1,7 +1,7 @@
 #include "commands/backup/restored_offsets.h"
 
-#include "model/batch_headers.h"
 #include "model/era.h"
+#include "model/job_batch_headers.h"
 #include "model/offset_gaps.h"
 
 #include <algorithm>

@@ -7,7 +7,7 @@
 #include "commands/backup/record_loader.h"
 #include "commands/backup/restore_report.h"
 #include "commands/backup/restore_skips.h"
-#include "commands/backup/restored_batches.h"
+#include "commands/backup/restored_job_batches.h"
 #include "commands/backup/restored_results.h"
 #include "commands/backup/saved_schemas.h"
 #include "commands/backup/unfinished_file.h"

@@ -1,7 +1,7 @@
 #include "commands/backup/topic_saver.h"
 
 #include "commands/backup/batch_census.h"
-#include "commands/backup/batch_facts.h"
+#include "commands/backup/job_batch_facts.h"
 #include "commands/terminal/progress.h"
 #include "commands/terminal/table.h"
 #include "metadata/queues.h"

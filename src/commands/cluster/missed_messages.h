@@ -2,7 +2,7 @@
 // that still write. Owned by one run of `mirror create --replace`, whose thread it blocks.
 #pragma once
 
-#include "commands/cluster/resent_batches.h"
+#include "commands/cluster/resent_job_batches.h"
 #include "commands/cluster/site_comparison.h"
 #include "commands/connection/offsets.h"
 #include "commands/terminal/files.h"
@@ -75,7 +75,7 @@ class MissedMessages {
   const bool obeys_delays_;
 
   std::map<std::int32_t, Partition> partitions_;
-  ResentBatches batches_;
+  ResentJobBatches batches_;
   Lines of_clients_, held_, of_brokers_;
   std::int64_t out_of_order_ = 0;
   std::int64_t newest_ms_ = -1;

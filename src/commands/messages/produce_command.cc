@@ -6,9 +6,9 @@
 #include "commands/common/common_flags.h"
 #include "commands/connection/client.h"
 #include "commands/connection/session.h"
-#include "commands/messages/produce_batches.h"
 #include "commands/messages/produce_delay.h"
 #include "commands/messages/produce_effects.h"
+#include "commands/messages/produce_job_batches.h"
 #include "commands/messages/produce_keys.h"
 #include "commands/records/record_format.h"
 #include "commands/sending/gapless_sender.h"
@@ -75,7 +75,7 @@ class LineParser {
   // The same input comes again. Its warnings do not.
   void rewind() { lines_ = 0; }
   bool has_batches() const { return has_batches_; }
-  const FollowedBatches& followed() const { return followed_; }
+  const FollowedJobBatches& followed() const { return followed_; }
 
   void print_warnings(bool drops_repeats) const {
     if (lines_ > 0 && !has_key_ && !options_.key_delimiter.empty())
@@ -127,7 +127,7 @@ class LineParser {
   bool is_json_;
   bool detects_;  // until the format is chosen or the warning is printed
   IdleInputs idle_;
-  FollowedBatches followed_;
+  FollowedJobBatches followed_;
   records::JsonRecord json_;
   std::uint64_t lines_ = 0;
   bool has_key_ = false;

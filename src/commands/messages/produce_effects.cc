@@ -9,7 +9,7 @@
 #include "kafka/job_headers.h"
 #include "kafka_client/jobs/queues.h"
 #include "kafka_client/settings.h"
-#include "model/batch_headers.h"
+#include "model/job_batch_headers.h"
 #include "model/time_headers.h"
 
 #include <fmt/format.h>

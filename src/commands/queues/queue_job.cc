@@ -11,8 +11,8 @@
 #include "commands/terminal/table.h"
 #include "commands/terminal/times.h"
 #include "kafka/dead_letter.h"
-#include "kafka_client/jobs/batch_fields.h"
 #include "kafka_client/jobs/earlier_moves.h"
+#include "kafka_client/jobs/job_batch_fields.h"
 #include "kafka_client/jobs/job_json.h"
 
 #include <fmt/format.h>
@@ -175,7 +175,7 @@ void print_job(Io& io, const kafka_client::Queue& queue, const kafka_client::Que
                             detail.empty() ? "" : " (" + detail + ")"));
   if (facts.due_ms >= 0) line("due", time_text(facts.due_ms));
   line("priority", std::string(kafka_client::priority_text(queue, job)));
-  const BatchFields fields = kafka_client::batch_fields_of(queue, job);
+  const JobBatchFields fields = kafka_client::batch_fields_of(queue, job);
   line("batch", std::string(fields.batch.value_or("")));
   line("after", std::string(fields.after.value_or("")));
   line("when", std::string(fields.when.value_or("")));

@@ -40,14 +40,14 @@ class GaplessSender final : public Sender {
     for (std::size_t i = 0; i < records.size(); ++i) count_queued(0);
     if (records.empty()) return;
     if (is_broken()) return count_outcome({.messages = records.size()}, failure_, "");
-    Producer outbox(session_->client(), to_, 0);
-    outbox.set_options(options_);
+    Producer producer(session_->client(), to_, 0);
+    producer.set_options(options_);
     for (NewRecord& record : records) {
-      const auto added = outbox.add(0, 0, std::nullopt, std::nullopt);
+      const auto added = producer.add(0, 0, std::nullopt, std::nullopt);
       if (!added) return fail(records.size(), added.error());
       **added = std::move(record);
     }
-    const auto outcomes = session_->wait(outbox.send(session_->client()));
+    const auto outcomes = session_->wait(producer.send(session_->client()));
     if (!outcomes) return fail(records.size(), outcomes.error());
     const auto stored = static_cast<std::size_t>(
         std::ranges::count_if(*outcomes, [](const auto& one) { return one.has_value(); }));

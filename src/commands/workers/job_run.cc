@@ -2,7 +2,7 @@
 
 #include "base/utf8.h"
 #include "commands/terminal/job_process.h"
-#include "kafka_client/jobs/batch_fields.h"
+#include "kafka_client/jobs/job_batch_fields.h"
 #include "kafka_client/jobs/traces.h"
 
 #include <fmt/format.h>
@@ -32,7 +32,7 @@ constexpr int kRenewalsBeforeStartMax = 3;  // on a very slow link, each one is 
 std::vector<std::string> variables_of(const kafka_client::Job& job) {
   std::string_view key = job.record.key.value_or("");
   if (!fits_key_variable(key)) key = "";
-  const BatchFields fields = kafka_client::batch_fields_of_job(job.record.headers, job.record.topic);
+  const JobBatchFields fields = kafka_client::batch_fields_of_job(job.record.headers, job.record.topic);
   const auto name_in = [](std::optional<std::string_view> name) {
     return name && is_batch_name(*name) && !name->contains('\0') ? *name : std::string_view();
   };

@@ -9,8 +9,8 @@
 #include "gateway/messages/v2_records.h"
 #include "kafka/job_headers.h"
 #include "kafka/partitioner.h"
-#include "kafka_client/jobs/batch_fields.h"
-#include "kafka_client/jobs/batches.h"
+#include "kafka_client/jobs/job_batch_fields.h"
+#include "kafka_client/jobs/job_batches.h"
 #include "kafka_client/jobs/queues.h"
 #include "metadata/levels.h"
 #include "metadata/settings/key_partitioner.h"
@@ -56,7 +56,7 @@ struct JobToAdd {
   std::string ttl_ms = {};
   std::optional<Priority> priority = {};
   std::vector<RecordHeader> headers = {};
-  BatchFields batches = {};
+  JobBatchFields batches = {};
 };
 
 struct QueueToWrite : TopicToWrite {
@@ -68,7 +68,7 @@ struct QueueToWrite : TopicToWrite {
 
 // These are the followers of one request whose batches have no member in it.
 struct LoneFollowers {
-  void note(const BatchFields& job, std::size_t place) {
+  void note(const JobBatchFields& job, std::size_t place) {
     if (job.batch && !joined.contains(*job.batch)) joined.emplace(*job.batch);
     if (job.after && !joined.contains(*job.after)) batches.emplace(place, *job.after);
   }
@@ -202,7 +202,7 @@ void add_token(std::string_view token, const QueueToWrite& queue, NewRecord& rec
 }
 
 Outcome<> pack_job(const JobToAdd& job, std::size_t place, const QueueToWrite& queue, std::int64_t now_ms,
-                   Producer& outbox) {
+                   Producer& producer) {
   if (!queue.settings->queue.rules)
     if (const auto objection = objection_to_event(job, *queue.settings, now_ms))
       return refuse(Code::kBadRequest, fmt::format("Event {} {}.", place, *objection));
@@ -219,8 +219,8 @@ Outcome<> pack_job(const JobToAdd& job, std::size_t place, const QueueToWrite& q
   const auto stored = queue.stored.find(job.token);
   const auto added =
       stored != queue.stored.end()
-          ? outbox.add(stored->second, now_ms, std::nullopt, job.value)
-          : outbox.add(partition_of_token(job, queue.topic->partitions.size()), now_ms, job.key, job.value);
+          ? producer.add(stored->second, now_ms, std::nullopt, job.value)
+          : producer.add(partition_of_token(job, queue.topic->partitions.size()), now_ms, job.key, job.value);
   if (!added) return unexpected(added.error());
   NewRecord& record = **added;
   for (const RecordHeader& header : job.headers) record.add(header);
@@ -259,12 +259,12 @@ Outcome<> visit_jobs_to_add(std::string_view body, const QueueToWrite& queue, co
   return {};
 }
 
-Outcome<> pack_jobs(std::string_view body, const QueueToWrite& queue, std::int64_t now_ms, Producer& outbox,
+Outcome<> pack_jobs(std::string_view body, const QueueToWrite& queue, std::int64_t now_ms, Producer& producer,
                     LoneFollowers& followers, NamedFlows& flows) {
   return visit_jobs_to_add(body, queue, [&](const JobToAdd& job, std::size_t place) {
     followers.note(job.batches, place);
     flows.note(job, place);
-    return pack_job(job, place, queue, now_ms, outbox);
+    return pack_job(job, place, queue, now_ms, producer);
   });
 }
 
@@ -381,18 +381,18 @@ Task<Answer> add_jobs(Call& call, AddTarget target, std::size_t turn, GrownQueue
     queue.stored = co_await grown.find(*call.client, queue.topic, queue.partitioner_changes, tokens);
   }
   const std::int64_t now_ms = call.services.loop.clock.wall_ms();
-  Producer outbox(*call.client, queue.topic, turn);
+  Producer producer(*call.client, queue.topic, turn);
   Producer::Options options;
   // A follower must not be stored without the members before it.
   options.leaves_no_gap = true;
-  outbox.set_options(options);
-  outbox.expect(body.size() + body.size() / 4);
+  producer.set_options(options);
+  producer.expect(body.size() + body.size() / 4);
   LoneFollowers followers;
   NamedFlows flows;
   const Task<> packing = call.work_on_body(
-      body.size(), [&] { return pack_jobs(body.text(), queue, now_ms, outbox, followers, flows); });
+      body.size(), [&] { return pack_jobs(body.text(), queue, now_ms, producer, followers, flows); });
   co_await packing;
-  const auto outcomes = co_await outbox.send(*call.client);
+  const auto outcomes = co_await producer.send(*call.client);
   if (!followers.batches.empty() && !kafka_client::cause_of_failure(outcomes))
     co_await keep_those_of_empty_batches(*call.client, call.arguments[0], followers);
   if (!flows.first_steps.empty() && !kafka_client::cause_of_failure(outcomes))

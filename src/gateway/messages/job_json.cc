@@ -1,7 +1,7 @@
 #include "gateway/messages/job_json.h"
 
 #include "base/utf8.h"
-#include "kafka_client/jobs/batch_fields.h"
+#include "kafka_client/jobs/job_batch_fields.h"
 #include "sasl/crypto.h"
 
 #include <boost/json/serialize.hpp>
@@ -77,7 +77,7 @@ void append_job_json(std::string& text, const kafka_client::Job& job) {
   if (job.is_last_try) text.append(*job.is_last_try ? R"(,"is_last_try":true)" : R"(,"is_last_try":false)");
   if (job.is_suspect) text.append(*job.is_suspect ? R"(,"is_suspect":true)" : R"(,"is_suspect":false)");
   if (job.priority) append_bytes_field(text.append(1, ','), "priority", priority_name(*job.priority));
-  const BatchFields fields = kafka_client::batch_fields_of_job(record.headers, record.topic);
+  const JobBatchFields fields = kafka_client::batch_fields_of_job(record.headers, record.topic);
   if (fields.batch) append_bytes_field(text.append(1, ','), "batch", fields.batch);
   if (fields.after) append_bytes_field(text.append(1, ','), "after", fields.after);
   if (fields.when) append_bytes_field(text.append(1, ','), "when", fields.when);

@@ -89,7 +89,7 @@ Task<Answer> produce_v2(Call& call, std::size_t turn) {
   const Embedded format = co_await format_of(call);
   V2Records records = co_await read_v2_records(call, format, turn);
   auto outcomes = std::move(records.refusals);
-  if (outcomes.empty()) outcomes = co_await records.outbox.send(*call.client);
+  if (outcomes.empty()) outcomes = co_await records.producer.send(*call.client);
   co_return v2_report(outcomes);
 }
 
@@ -110,15 +110,15 @@ Task<Answer> produce_one(Call& call, std::size_t turn) {
     if (const auto objection = objection_to_batch_fields(*applied.settings))
       co_await refuse(Code::kBadRequest, fmt::format("The message {}.", *objection));
   }
-  Producer outbox(*call.client, topic, turn);
+  Producer producer(*call.client, topic, turn);
   std::optional<std::int64_t> partition;
   if (message->partition >= 0) partition = message->partition;
   const std::int64_t time_ms =
       message->timestamp_ms < 0 ? call.services.loop.clock.wall_ms() : message->timestamp_ms;
-  NewRecord* record = co_await outbox.add(partition, time_ms, message->key, message->value);
+  NewRecord* record = co_await producer.add(partition, time_ms, message->key, message->value);
   for (const auto& [name, value] : message->headers) record->add({name, value.transform(as_bytes)});
   delay.add_to(*record);
-  auto outcomes = co_await outbox.send(*call.client);
+  auto outcomes = co_await producer.send(*call.client);
   const Producer::Written written = co_await std::move(outcomes.front());
   call.change = fmt::format("partition {}, offset {}", written.partition, written.offset);
   json::object place{{"partition", written.partition}, {"offset", written.offset}};

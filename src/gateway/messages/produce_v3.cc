@@ -43,7 +43,7 @@ V3Data data_of(Call& call, const JsonFields& record, std::string_view text, std:
 
 // Returns the part of the report that is known before the record is written.
 Outcome<json::object> add_v3_record(Call& call, const std::optional<metadata::TopicSettings>& settings,
-                                    const Delay& delay, Producer& outbox, std::string_view text) {
+                                    const Delay& delay, Producer& producer, std::string_view text) {
   const auto parsed = records::parse_json(text);
   std::string error = parsed ? "" : parsed.error();
   if (!parsed) return unexpected(check_body(error).error());
@@ -60,7 +60,7 @@ Outcome<json::object> add_v3_record(Call& call, const std::optional<metadata::To
     if (const auto objection = objection_to_fields(*settings, key.bytes.has_value(), time_ms, now_ms))
       return refuse(Code::kBadRequest, fmt::format("The record {}.", *objection));
 
-  const auto record = outbox.add(partition, time_ms, key.bytes, value.bytes);
+  const auto record = producer.add(partition, time_ms, key.bytes, value.bytes);
   if (!record) return unexpected(record.error());
   add_headers(**record, headers);
   delay.add_to(**record);
@@ -81,16 +81,16 @@ Task<std::string> write_v3_records(Call& call, const std::vector<std::string>& t
   std::vector<Outcome<json::object>> added;
   std::size_t bytes = 0;
   for (const std::string& text : texts) bytes += text.size();
-  Producer outbox(*call.client, target.topic, turn);
-  outbox.set_options(options);
-  outbox.expect(bytes);
+  Producer producer(*call.client, target.topic, turn);
+  producer.set_options(options);
+  producer.expect(bytes);
   const Task<> filling = call.work_on_body(bytes, [&] {
     for (const std::string& text : texts)
-      added.push_back(add_v3_record(call, target.settings, delay, outbox, text));
+      added.push_back(add_v3_record(call, target.settings, delay, producer, text));
     return Outcome<>();
   });
   co_await filling;
-  const auto outcomes = co_await outbox.send(*call.client);
+  const auto outcomes = co_await producer.send(*call.client);
   if (const Problem* denial = kafka_client::quota_refusal_in(outcomes)) co_await unexpected(*denial);
   std::string lines;
   auto next = outcomes.begin();

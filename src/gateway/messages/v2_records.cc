@@ -97,14 +97,14 @@ class UsualRecords {
 
   // Adds the next items, and returns their number. It stops before one that is no usual record, has any fault, or exceeds
   // `values_max`.
-  std::size_t add(ArrayItems& items, std::size_t values_max, Producer& outbox, Screening& screening) {
+  std::size_t add(ArrayItems& items, std::size_t values_max, Producer& producer, Screening& screening) {
     for (std::size_t count = 0, values = 0;; ++count) {
       const std::size_t item_bytes = items.peek_key_and_value(texts_);
       values += texts_.key ? 2 : 1;
       if (item_bytes == 0 || values > values_max || !decode_key()) return count;
       record_.assign(texts_.key ? std::optional<Bytes>(key_) : std::nullopt,
                      sasl::decoded_size(texts_.value));
-      if (!screening.passes(record_) || !outbox.add(partition_, record_)) return count;
+      if (!screening.passes(record_) || !producer.add(partition_, record_)) return count;
       screening.count_passed();
       items.skip(item_bytes);
     }
@@ -154,7 +154,8 @@ Outcome<V2Record> read_v2_record(Call& call, const V2Request& request, std::size
   return unexpected(check_body(fmt::format("in record {}, {}", place, error), Code::kBadRecords).error());
 }
 
-Outcome<> add_v2_record(const V2Record& record, const Delay& delay, Producer& outbox, Screening& screening) {
+Outcome<> add_v2_record(const V2Record& record, const Delay& delay, Producer& producer,
+                        Screening& screening) {
   if (!record.unique_id.empty())
     if (auto unique = check_is_unique(screening.settings()); !unique) return unique;
   if (const auto& topic = screening.settings();
@@ -163,7 +164,7 @@ Outcome<> add_v2_record(const V2Record& record, const Delay& delay, Producer& ou
         Code::kBadRequest,
         "This route has no fields batch, after and when. Use POST /queues/{queue}/add, or the headers "
         "x-opt-batch, x-opt-after and x-opt-when.");
-  const auto added = outbox.add(record.partition, record.time_ms, record.key, record.value);
+  const auto added = producer.add(record.partition, record.time_ms, record.key, record.value);
   if (!added) return unexpected(added.error());
   add_headers(**added, record.headers);
   delay.add_to(**added);
@@ -185,7 +186,7 @@ Outcome<> check_v2_body(Call& call, std::string_view body) {
 
 // Each record is parsed by itself, so its forms stay in the processor's cache. Only a body with other fields or with
 // an error is also parsed as a whole.
-Outcome<> add_v2_records(Call& call, const V2Request& request, std::string_view body, Producer& outbox,
+Outcome<> add_v2_records(Call& call, const V2Request& request, std::string_view body, Producer& producer,
                          Screening& screening) {
   auto items = ArrayItems::of_first_member(body, "records");
   const bool is_checked = !items;
@@ -197,11 +198,11 @@ Outcome<> add_v2_records(Call& call, const V2Request& request, std::string_view 
   std::size_t count = 0;
   UsualRecords usual(request);
   for (; added; ++count) {
-    if (request.format == Embedded::kBinary) count += usual.add(*items, SIZE_MAX, outbox, screening);
+    if (request.format == Embedded::kBinary) count += usual.add(*items, SIZE_MAX, producer, screening);
     const auto text = items->next();
     if (!text) break;
     const auto record = read_v2_record(call, request, count, *text);
-    added = record ? add_v2_record(*record, request.delay, outbox, screening) : unexpected(record.error());
+    added = record ? add_v2_record(*record, request.delay, producer, screening) : unexpected(record.error());
   }
   if (is_checked || (added && count > 0 && items->ends_object())) return added;
   const Outcome<> whole = check_v2_body(call, body);
@@ -216,22 +217,22 @@ std::optional<KeyAndValue> first_usual_record(std::string_view body) {
 }
 
 // Returns false if the body has anything but usual binary records that the topic takes, or more than `values_max` JSON values.
-// `outbox` and `screening` are then of no more use.
+// `producer` and `screening` are then of no more use.
 bool add_only_usual_records(const V2Request& request, std::string_view body, std::size_t values_max,
-                            Producer& outbox, Screening& screening) {
+                            Producer& producer, Screening& screening) {
   constexpr std::size_t kOuterValues = 2;  // the body and its array
   auto items = ArrayItems::of_first_member(body, "records");
   return items && values_max > kOuterValues &&
-         UsualRecords(request).add(*items, values_max - kOuterValues, outbox, screening) > 0 &&
+         UsualRecords(request).add(*items, values_max - kOuterValues, producer, screening) > 0 &&
          items->ends_object();
 }
 
-Producer outbox_for(const Client& client, TopicRef topic, std::size_t turn, Embedded format,
-                    std::size_t body_bytes) {
-  Producer outbox(client, std::move(topic), turn);
+Producer producer_for(const Client& client, TopicRef topic, std::size_t turn, Embedded format,
+                      std::size_t body_bytes) {
+  Producer producer(client, std::move(topic), turn);
   // Four digits of base64 are three bytes, and a record's framing may be longer than its JSON.
-  outbox.expect(format == Embedded::kBinary ? body_bytes / 5 * 4 : body_bytes);
-  return outbox;
+  producer.expect(format == Embedded::kBinary ? body_bytes / 5 * 4 : body_bytes);
+  return producer;
 }
 
 }  // namespace
@@ -263,11 +264,11 @@ Task<V2Records> read_v2_records(Call& call, Embedded format, std::size_t turn) {
   request.now_ms = call.services.loop.clock.wall_ms();
 
   if (values_max > 0) {
-    V2Records records{outbox_for(*call.client, target.topic, turn, format, body.size()), {}};
+    V2Records records{producer_for(*call.client, target.topic, turn, format, body.size()), {}};
     bool is_whole = false;
     const Task<> adding = call.work_on_body(body.size(), [&] {
       Screening screening(target.settings, request.now_ms);
-      is_whole = add_only_usual_records(request, body.text(), values_max, records.outbox, screening);
+      is_whole = add_only_usual_records(request, body.text(), values_max, records.producer, screening);
       return Outcome<>();
     });
     co_await adding;
@@ -275,12 +276,12 @@ Task<V2Records> read_v2_records(Call& call, Embedded format, std::size_t turn) {
   }
   // The memory of a failed attempt is free again before this waits for more.
   if (values_max > 0) co_await call.hold_for_all_values(body);
-  Producer outbox = outbox_for(*call.client, target.topic, turn, format, body.size());
+  Producer producer = producer_for(*call.client, target.topic, turn, format, body.size());
   Screening screening(target.settings, request.now_ms);
   const Task<> adding = call.work_on_body(
-      body.size(), [&] { return add_v2_records(call, request, body.text(), outbox, screening); });
+      body.size(), [&] { return add_v2_records(call, request, body.text(), producer, screening); });
   co_await adding;
-  V2Records records{std::move(outbox), screening.refusals()};
+  V2Records records{std::move(producer), screening.refusals()};
   co_return records;
 }
 

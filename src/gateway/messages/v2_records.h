@@ -16,8 +16,8 @@ namespace kontiki::gateway {
 Outcome<> check_is_unique(const std::optional<metadata::TopicSettings>& settings);
 
 struct V2Records {
-  Producer outbox;
-  std::vector<Outcome<Producer::Written>> refusals;  // one for each record; none if `outbox` may be sent
+  Producer producer;
+  std::vector<Outcome<Producer::Written>> refusals;  // one for each record; none if `producer` may be sent
 };
 // Reads the body. The call's arguments are the topic, and perhaps a partition. `turn` is that of the Producer.
 Task<V2Records> read_v2_records(Call& call, Embedded format, std::size_t turn);

@@ -4,7 +4,7 @@
 #include "kafka/dead_letter.h"
 #include "kafka/job_headers.h"
 #include "metadata/settings/sqs_configs.h"
-#include "model/batch_headers.h"
+#include "model/job_batch_headers.h"
 #include "sasl/crypto.h"
 
 #include <fmt/format.h>

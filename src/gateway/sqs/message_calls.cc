@@ -70,9 +70,9 @@ Outcome<json::object> batch_answer(const Entries& entries, Results& results) {
 
 // ---- sending --------------------------------------------------------------------------------------------
 
-// The results of the messages that are in the outbox lack their SequenceNumber.
-Outcome<Results> fill_outbox(Producer& outbox, const Entries& entries, const Queue& queue,
-                             const Request& request) {
+// The results of the messages that are in the producer lack their SequenceNumber.
+Outcome<Results> fill_producer(Producer& producer, const Entries& entries, const Queue& queue,
+                               const Request& request) {
   const std::int64_t now_ms = request.now_ms();
   const std::string_view trace = request.call.request.field("x-amzn-trace-id").value_or("");
   Results results;
@@ -86,7 +86,7 @@ Outcome<Results> fill_outbox(Producer& outbox, const Entries& entries, const Que
       results.emplace_back(unexpected(message.error()));
       continue;
     }
-    const Outcome<NewRecord*> record = outbox.add(std::nullopt, now_ms, message->group, message->body);
+    const Outcome<NewRecord*> record = producer.add(std::nullopt, now_ms, message->group, message->body);
     if (!record) return unexpected(record.error());
     for (const auto& [name, value] : message->headers) (*record)->add({name, as_bytes(value)});
     bytes += message->bytes;
@@ -100,10 +100,10 @@ Outcome<Results> fill_outbox(Producer& outbox, const Entries& entries, const Que
 
 Task<Results> send_entries(Request& request, const Entries& entries) {
   const Queue queue = co_await queue_of(request);
-  Producer outbox(request.client(), queue.topic,
-                  static_cast<std::size_t>(request.call.services.loop.now_us()));
-  Results results = co_await fill_outbox(outbox, entries, queue, request);
-  const auto all_written = co_await outbox.send(request.client());
+  Producer producer(request.client(), queue.topic,
+                    static_cast<std::size_t>(request.call.services.loop.now_us()));
+  Results results = co_await fill_producer(producer, entries, queue, request);
+  const auto all_written = co_await producer.send(request.client());
   // Amazon's clients repeat a refused call, but no failed entry of a batch.
   if (const Problem* denial = kafka_client::quota_refusal_in(all_written)) co_await unexpected(*denial);
   auto next = all_written.begin();

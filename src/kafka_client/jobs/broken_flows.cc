@@ -1,6 +1,6 @@
 #include "kafka_client/jobs/broken_flows.h"
 
-#include "kafka_client/jobs/batch_fields.h"
+#include "kafka_client/jobs/job_batch_fields.h"
 
 #include <fmt/format.h>
 
@@ -10,7 +10,7 @@ namespace kontiki::kafka_client {
 
 void BrokenFlows::note(const kafka::DeadLetter& letter, const kafka::HeaderTexts& headers, bool is_chosen) {
   if (!is_chosen && letter.reason != kReasonOfDeadFollower) return;
-  const BatchFields fields = batch_fields_in(headers);
+  const JobBatchFields fields = batch_fields_in(headers);
   const auto name = is_chosen ? fields.batch : fields.after;
   auto& names = is_chosen ? with_chosen_members_ : with_left_followers_;
   if (name && names.size() < kNamesMax) names.insert(fmt::format("{} {}", letter.topic, *name));

@@ -1,7 +1,7 @@
 #include "kafka_client/jobs/job_json.h"
 
 #include "base/utf8.h"
-#include "kafka_client/jobs/batch_fields.h"
+#include "kafka_client/jobs/job_batch_fields.h"
 #include "model/priority.h"
 #include "records/json_record.h"
 #include "sasl/crypto.h"
@@ -73,7 +73,7 @@ std::string_view outcome_text(const QueueJob& job) {
       job.facts.outcome);
 }
 
-BatchFields batch_fields_of(const Queue& queue, const QueueJob& job) {
+JobBatchFields batch_fields_of(const Queue& queue, const QueueJob& job) {
   return batch_fields_of_job(header_texts_of(job.facts), queue.name);
 }
 
@@ -127,7 +127,7 @@ json::object job_json(const Queue& queue, const QueueJob& job, std::int64_t now_
   shown["id"] = facts.id ? json::value(text_or_hex(facts.id->text())) : json::value();
   shown["state"] = word_at(kJobStates, facts.state);
   shown["priority"] = text_or_null(priority_text(queue, job));
-  const BatchFields fields = batch_fields_of(queue, job);
+  const JobBatchFields fields = batch_fields_of(queue, job);
   shown["batch"] = text_or_null(fields.batch.value_or(""));
   shown["after"] = text_or_null(fields.after.value_or(""));
   shown["when"] = text_or_null(fields.when.value_or(""));

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "kafka_client/jobs/job_selection.h"
-#include "model/batch_headers.h"
+#include "model/job_batch_headers.h"
 #include "records/json_fields.h"
 
 #include <cstddef>
@@ -19,7 +19,7 @@ std::string_view why_text(const QueueJob& job);
 // Such as "high"; empty unless the queue has priorities.
 std::string_view priority_text(const Queue& queue, const QueueJob& job);
 // The result points into the job.
-BatchFields batch_fields_of(const Queue& queue, const QueueJob& job);
+JobBatchFields batch_fields_of(const Queue& queue, const QueueJob& job);
 // "accepted", "cancelled", "dropped", "redriven-or-dropped" (of a dead letter), or empty.
 std::string_view outcome_text(const QueueJob& job);
 

@@ -2,9 +2,9 @@
 
 #include "base/printable.h"
 #include "base/utf8.h"
-#include "kafka_client/jobs/batch_fields.h"
 #include "kafka_client/jobs/error_folding.h"
 #include "kafka_client/jobs/error_pattern.h"
+#include "kafka_client/jobs/job_batch_fields.h"
 #include "kafka_client/partition_requests.h"
 #include "model/error_line.h"
 #include "model/job_name.h"
@@ -83,7 +83,7 @@ bool TextFilter::takes_value(std::string_view value) const {
 }
 
 bool TextFilter::takes_batch(const kafka::HeaderTexts& headers) const {
-  const BatchFields fields = batch_fields_in(headers);
+  const JobBatchFields fields = batch_fields_in(headers);
   return (!batch || fields.batch == batch) && (!after || fields.after == after);
 }
 

@@ -12,7 +12,7 @@
 #include "metadata/settings/group_configs.h"
 #include "metadata/settings/queue_rules.h"
 #include "metadata/settings/topic_configs.h"
-#include "mirror/keepers/copied_batches.h"
+#include "mirror/keepers/copied_job_batches.h"
 #include "mirror/keepers/job_pages.h"
 #include "mirror/source_ends.h"
 

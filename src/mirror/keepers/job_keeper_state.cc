@@ -3,7 +3,7 @@
 #include "metadata/levels.h"
 #include "metadata/queues.h"
 #include "metadata/settings/queue_rules.h"
-#include "mirror/keepers/copied_batches.h"
+#include "mirror/keepers/copied_job_batches.h"
 #include "mirror/keepers/job_keeper.h"
 #include "mirror/source_ends.h"
 

@@ -7,7 +7,7 @@
 #include "metadata/settings/key_partitioner.h"
 #include "metadata/settings/queue_rules.h"
 #include "metadata/settings/topic_configs.h"
-#include "mirror/keepers/copied_batches.h"
+#include "mirror/keepers/copied_job_batches.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -1,7 +1,7 @@
 #include "sim/check/job_flows.h"
 
 #include "kafka/job_headers.h"
-#include "model/batch_headers.h"
+#include "model/job_batch_headers.h"
 #include "partition/command.h"
 
 #include <fmt/format.h>
@@ -21,7 +21,7 @@ class FlowHistory {
   const std::string& mistake() const { return mistake_; }
 
   void add(Offset offset, const RecordBatchView::Record& record) {
-    const BatchFields fields = BatchFields::of(record);
+    const JobBatchFields fields = JobBatchFields::of(record);
     const Job& job = open_[offset] = {
         std::string(as_text(record.value.value_or(Bytes()))), std::string(fields.batch.value_or("")),
         std::string(fields.after.value_or("")), std::string(fields.when.value_or("accepted"))};

@@ -1,12 +1,12 @@
 #include "sim/clients/flow_runner.h"
 
 #include "kafka/job_headers.h"
-#include "kafka/messages/batches.h"
+#include "kafka/messages/job_batches.h"
 #include "kafka/messages/produce.h"
 #include "kafka/messages/redrive_dead_letters.h"
 #include "kafka/messages/steer_jobs.h"
 #include "kafka/messages/take_jobs.h"
-#include "model/batch_headers.h"
+#include "model/job_batch_headers.h"
 #include "share/verdict.h"
 
 #include <fmt/format.h>

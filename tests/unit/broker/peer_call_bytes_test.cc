@@ -212,7 +212,7 @@ TEST(PeerCallBytes, OfTombstonesAndTokens) {
 }
 
 TEST(PeerCallBytes, OfFollowedBatches) {
-  expect_peer_bytes(FollowedBatchesCall{LogId(7), {Offset(4)}},
+  expect_peer_bytes(FollowedJobBatchesCall{LogId(7), {Offset(4)}},
                     "01560700000000000000010000000400000000000000", {{"a"}}, "0100010000000100000061");
 }
 

@@ -56,7 +56,7 @@ TEST(QueueState, EachStoredMemberHasOneRow) {
   add_stored_members("partition/partition.h", "Rare", stored);
   add_stored_members("partition/moves.h", "Moves", stored);
   add_stored_members("partition/uniqueness.h", "Uniqueness", stored);
-  add_stored_members("partition/batches/job_batches.h", "JobBatches", stored);
+  add_stored_members("partition/job_batches/job_batches.h", "JobBatches", stored);
   add_stored_members("share/groups.h", "Groups", stored);
   add_stored_members("share/window.h", "Window", stored);
   add_stored_members("share/job_notes.h", "JobNotes", stored);

@@ -1,6 +1,6 @@
 // The rules of level 12 for batches: the order of results, names that begin anew, and how long a batch stays.
 
-#include "partition/batches/job_batch_queries.h"
+#include "partition/job_batches/job_batch_queries.h"
 #include "replica.h"
 #include "support/pinned_bytes.h"
 
@@ -35,11 +35,11 @@ class JobBatchRulesTest : public testing::Test {
     replica_.propose(command);
     commit();
   }
-  void add(std::int32_t count, JoinBatches::Jobs jobs, const std::vector<std::string>& flows = {},
+  void add(std::int32_t count, JoinJobBatches::Jobs jobs, const std::vector<std::string>& flows = {},
            bool has_level12_rules = true) {
     jobs.first = replica_.partition.log_end_offset();
     jobs.last = jobs.first + std::int64_t{count - 1};
-    replica_.propose(JoinBatches{"q", now_ms_, jobs.first, {jobs}, false, has_level12_rules, flows});
+    replica_.propose(JoinJobBatches{"q", now_ms_, jobs.first, {jobs}, false, has_level12_rules, flows});
     replica_.produce(Batch{.count = count});
     commit();
   }
@@ -51,9 +51,9 @@ class JobBatchRulesTest : public testing::Test {
                           {},
                           {{Offset(job), Offset(job), kFinished, 0, {}, 0, {}, is_accepted}}});
   }
-  void forget_at(std::int64_t ms, ForgetBatches::Needs needs, bool lacks_memory = false) {
+  void forget_at(std::int64_t ms, ForgetJobBatches::Needs needs, bool lacks_memory = false) {
     now_ms_ = ms;
-    apply(ForgetBatches{ms, ms, lacks_memory, needs});
+    apply(ForgetJobBatches{ms, ms, lacks_memory, needs});
   }
   Jobs results(std::string_view name, std::int64_t from = 0, std::size_t count_max = 100) const {
     Jobs jobs;
@@ -93,7 +93,8 @@ TEST_F(JobBatchRulesTest, AJobThatReturnsSeveralTimesHasOneResult) {
   add(2, {.batch = "a", .earlier = Offset(0)});
   end({3, 4, 5, 6}, true);
   EXPECT_EQ(results("a"), Jobs({5, 6, 2}));
-  EXPECT_EQ(batches().members().tally().succeeded - accepted_repeats(batches().members(), BatchNumber(1)), 3);
+  EXPECT_EQ(batches().members().tally().succeeded - accepted_repeats(batches().members(), JobBatchNumber(1)),
+            3);
 }
 
 TEST_F(JobBatchRulesTest, BelowLevel12TheStateStaysThatOfTheRelease) {
@@ -128,7 +129,7 @@ TEST_F(JobBatchRulesTest, AFlowThatWasTheOnlyOneBeginsAnew) {
 }
 
 TEST_F(JobBatchRulesTest, ABatchStaysForItsResultsAndItsLetters) {
-  const ForgetBatches::Needs needs{.results_ms = 5 * kDay, .letters_ms = 90 * kDay};
+  const ForgetJobBatches::Needs needs{.results_ms = 5 * kDay, .letters_ms = 90 * kDay};
   for (const char* name : {"good", "bad"}) add(1, {.batch = name});
   end({0}, true);
   end({1}, false);
@@ -143,7 +144,7 @@ TEST_F(JobBatchRulesTest, ABatchStaysForItsResultsAndItsLetters) {
 }
 
 TEST_F(JobBatchRulesTest, AfterADayAMemberBeginsAFollowedBatchAnewAndJoinsAnyOther) {
-  const ForgetBatches::Needs needs{.results_ms = 30 * kDay};
+  const ForgetJobBatches::Needs needs{.results_ms = 30 * kDay};
   add(1, {.batch = "weekly"});
   add(1, {.after = "weekly"});
   add(1, {.batch = "invoice"});
@@ -157,7 +158,7 @@ TEST_F(JobBatchRulesTest, AfterADayAMemberBeginsAFollowedBatchAnewAndJoinsAnyOth
 }
 
 TEST_F(JobBatchRulesTest, ABatchThatGoesForRoomLeavesItsNameAsLongAsItsResults) {
-  const ForgetBatches::Needs needs{.results_ms = 5 * kDay};
+  const ForgetJobBatches::Needs needs{.results_ms = 5 * kDay};
   for (const char* name : {"old", "new"}) add(1, {.batch = name});
   end({0}, true);
   forget_at(5000, needs);
@@ -187,12 +188,12 @@ TEST_F(JobBatchRulesTest, ACancelledLaterStepWaitsForAllEarlierOnes) {
 }
 
 TEST_F(JobBatchRulesTest, TheStoredBytesStay) {
-  const JoinBatches join{"q", 2, Offset(3), {{Offset(4), Offset(5), "f/1"}}, false, true, {"f"}};
-  const JobRun run{Offset(4), Offset(5), {.batch = BatchNumber(6), .moved_by = 3}};
+  const JoinJobBatches join{"q", 2, Offset(3), {{Offset(4), Offset(5), "f/1"}}, false, true, {"f"}};
+  const JobRun run{Offset(4), Offset(5), {.batch = JobBatchNumber(6), .moved_by = 3}};
   support::PinnedBytes pins;
   for (const Command& command :
-       std::vector<Command>{join, BatchPage{"q", false, Offset(3), Offset(9), {{run, "a"}}},
-                            ForgetBatches{2, 3, true, ForgetBatches::Needs{4, 5}}})
+       std::vector<Command>{join, JobBatchPage{"q", false, Offset(3), Offset(9), {{run, "a"}}},
+                            ForgetJobBatches{2, 3, true, ForgetJobBatches::Needs{4, 5}}})
     pins.add_command(command, decode);
   for (const char* name : {"gone", "a"}) add(1, {.batch = name});
   end({0, 1}, false);

@@ -35,12 +35,12 @@ class JobBatchesTest : public testing::Test {
   void begin_at(std::int64_t start, const char* group = "q") {
     apply(share::Change{group, share::Change::Kind::kBegin, Offset(start), {}, {}});
   }
-  JoinBatches announcement(std::int32_t count, JoinBatches::Jobs jobs) const {
+  JoinJobBatches announcement(std::int32_t count, JoinJobBatches::Jobs jobs) const {
     jobs.first = replica.partition.log_end_offset();
     jobs.last = jobs.first + std::int64_t{count - 1};
     return {"q", now_ms, jobs.first, {jobs}};
   }
-  void add(std::int32_t count, const JoinBatches::Jobs& jobs) {
+  void add(std::int32_t count, const JoinJobBatches::Jobs& jobs) {
     replica.propose(announcement(count, jobs));
     replica.produce(Batch{.count = count});
     commit();
@@ -61,7 +61,7 @@ class JobBatchesTest : public testing::Test {
     return fmt::format("{} {} {}{}", all.open, all.succeeded, all.failed,
                        batches().due().contains(*batch) ? " due" : "");
   }
-  static BatchPage::Row row(std::int64_t first, std::int64_t last, bool has_failed) {
+  static JobBatchPage::Row row(std::int64_t first, std::int64_t last, bool has_failed) {
     return {{Offset(first), Offset(last), {.has_failed = has_failed}}, "a"};
   }
 
@@ -134,7 +134,7 @@ TEST_F(JobBatchesTest, ABatchStaysForADayAndWithAFailureForThirty) {
   for (const char* name : {"good", "bad", "open"}) add(1, {.batch = name});
   accept(0);
   reject(1);
-  const auto forget_at = [this](std::int64_t ms) { apply(ForgetBatches{ms, ms}); };
+  const auto forget_at = [this](std::int64_t ms) { apply(ForgetJobBatches{ms, ms}); };
   forget_at(5000);
   forget_at(4999 + JobBatches::kKeptMs);
   EXPECT_EQ(counts("good"), "0 1 0");
@@ -147,13 +147,13 @@ TEST_F(JobBatchesTest, ABatchStaysForADayAndWithAFailureForThirty) {
 }
 
 TEST_F(JobBatchesTest, AFullQueueForgetsNoBatchWithinTwoMinutes) {
-  JoinBatches join{"q", now_ms, Offset(0)};
+  JoinJobBatches join{"q", now_ms, Offset(0)};
   for (Offset job(0); job.value < JobBatches::kBatchesMax; ++job)
     join.jobs.push_back({job, job, std::to_string(job.value)});
   replica.propose(join);
   replica.produce(Batch{.count = JobBatches::kBatchesMax});
   replica.propose(change_of(7, {{}, {}, kFinished}));
-  replica.propose(ForgetBatches{now_ms, now_ms});
+  replica.propose(ForgetJobBatches{now_ms, now_ms});
   replica.commit();
   now_ms += JobBatches::kLeastKeptMs;
   EXPECT_TRUE(batches().has_room(0, 1, now_ms - 1));
@@ -170,25 +170,25 @@ TEST_F(JobBatchesTest, AFullQueueForgetsNoBatchWithinTwoMinutes) {
 TEST_F(JobBatchesTest, TheUnfinishedJobsWinOverAPage) {
   replica.produce(Batch{.count = 4});
   apply(share::AdoptNotes{"q", {change_of(0, {{}, {}, kFinished})}});
-  apply(BatchPage{"q", false, Offset(0), Offset(4), {row(0, 2, false), row(3, 3, true)}});
+  apply(JobBatchPage{"q", false, Offset(0), Offset(4), {row(0, 2, false), row(3, 3, true)}});
   EXPECT_EQ(counts("a"), "3 1 0");
   apply(share::AdoptNotes{"q", {change_of(1, {{}, {}, kFinished}), change_of(3, {{}, {}, kFinished})}});
   apply(change_of(2, {{}, {}, kFinished}));
   EXPECT_EQ(counts("a"), "0 2 2");
-  apply(BatchPage{"q", false, Offset(0), Offset(4)});
+  apply(JobBatchPage{"q", false, Offset(0), Offset(4)});
   EXPECT_TRUE(batches().is_empty());
 }
 
 TEST_F(JobBatchesTest, APromotionDecidesNoFollowerWhileMembersMayBeUnseen) {
   apply(FollowSource{Offset(0), 1});
-  replica.propose(JoinBatches{.group = "q", .lacks_records = true});
+  replica.propose(JoinJobBatches{.group = "q", .lacks_records = true});
   replica.produce(Batch{});
   add(1, {.after = "a"});
   const Replica before = replica;
   apply(PromoteCopy{});
   EXPECT_EQ(counts("a"), "unknown");
   replica = before;
-  apply(BatchPage{"q", false, Offset(0), Offset(2)});
+  apply(JobBatchPage{"q", false, Offset(0), Offset(2)});
   apply(PromoteCopy{});
   EXPECT_EQ(counts("a"), "0 0 0 due");
 }
@@ -200,7 +200,7 @@ TEST(JobRuns, AreTheStatesOfSingleJobs) {
   for (int step = 0; step < 3000; ++step) {
     const Offset first(static_cast<std::int64_t>(prng.below(40)));
     const Offset last = first + static_cast<std::int64_t>(prng.below(6));
-    const RunState state{.batch = BatchNumber(static_cast<std::int64_t>(prng.below(2))),
+    const RunState state{.batch = JobBatchNumber(static_cast<std::int64_t>(prng.below(2))),
                          .waits = prng.chance(1, 2)};
     const auto end = [](RunState& one) { one.is_open = one.waits = false; };
     const std::uint64_t choice = prng.below(3);
@@ -219,13 +219,13 @@ TEST(JobRuns, AreTheStatesOfSingleJobs) {
 }
 
 TEST_F(JobBatchesTest, TheStoredBytesStay) {
-  const JoinBatches join{
+  const JoinJobBatches join{
       "q", 2, Offset(3), {{Offset(4), Offset(5), "a", "b", When::kEnded, Offset(1)}}, true};
-  const JobRun run{Offset(4), Offset(5), {BatchNumber(6), Offset(7), When::kFailed, true, false, true}};
+  const JobRun run{Offset(4), Offset(5), {JobBatchNumber(6), Offset(7), When::kFailed, true, false, true}};
   support::PinnedBytes pins;
-  for (const Command& command :
-       std::vector<Command>{join, BatchPage{"q", true, Offset(3), Offset(9), {{run, "a"}}},
-                            ForgetBatches{2, 3, true}, change_of(2, {{}, {}, kFinished, 0, {}, 0, {}, true})})
+  for (const Command& command : std::vector<Command>{
+           join, JobBatchPage{"q", true, Offset(3), Offset(9), {{run, "a"}}}, ForgetJobBatches{2, 3, true},
+           change_of(2, {{}, {}, kFinished, 0, {}, 0, {}, true})})
     pins.add_command(command, decode);
   add(2, {.batch = "a", .after = "b"});
   reject(0);

@@ -301,7 +301,7 @@ TEST(WatchTest, TheFirstComplaintCountsAndWhatNobodySentIsOne) {
   EXPECT_EQ(watch.verdicts.first()->kind, Damage::kSafety);
 }
 
-TEST(BatchFactsTest, AnyFlippedByteOfABatchShows) {
+TEST(JobBatchFactsTest, AnyFlippedByteOfABatchShows) {
   const RecordToBuild record{.key = "k", .value = "value", .timestamp_ms = 5};
   const Slice good = build_batch(std::span(&record, 1));
   const auto facts = facts_of(good.bytes());

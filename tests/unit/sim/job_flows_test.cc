@@ -2,7 +2,7 @@
 
 #include "sim/check/job_flows.h"
 
-#include "model/batch_headers.h"
+#include "model/job_batch_headers.h"
 #include "partition/command.h"
 
 #include <gmock/gmock.h>

@@ -5,7 +5,7 @@
 
 #include "broker/api/coordinators.h"
 #include "broker/api/handlers.h"
-#include "broker/queue/group_holds.h"
+#include "broker/queue/group_subscriptions.h"
 #include "broker/queue/share_offsets.h"
 #include "kafka/dead_letter.h"
 #include "metadata/levels.h"

@@ -6,7 +6,7 @@
 #include "broker/replicas/partition_host.h"
 #include "kafka/job_headers.h"
 #include "metadata/levels.h"
-#include "model/batch_headers.h"
+#include "model/job_batch_headers.h"
 
 #include <fmt/format.h>
 
@@ -21,7 +21,7 @@ std::optional<std::string_view> batch_followed_by(const kafka::DeadLetter& lette
                                                   const RecordBatchView::Record& content) {
   const bool is_own = (letter.group.empty() || letter.group == letter.topic) && letter.first_topic.empty() &&
                       !(letter.is_pointer && kafka::is_letter_of_other_topic(content, letter.topic));
-  return is_own ? BatchFields::of(content).after : std::nullopt;
+  return is_own ? JobBatchFields::of(content).after : std::nullopt;
 }
 
 bool returns_to_its_queue(const kafka::DeadLetter& letter, const metadata::Topic& target) {
@@ -30,11 +30,11 @@ bool returns_to_its_queue(const kafka::DeadLetter& letter, const metadata::Topic
 
 }  // namespace
 
-void serve(ShardContext& at, const FollowedBatchesCall& call, CallDone<FollowedBatchesCall> done) {
+void serve(ShardContext& at, const FollowedJobBatchesCall& call, CallDone<FollowedJobBatchesCall> done) {
   auto look = [jobs = call.jobs, answer = std::move(done)](PartitionHost* host) mutable {
     if (host == nullptr) return answer(unexpected(CallStatus::kNotLeader));
     const partition::JobBatches& batches = host->partition().batches();
-    FollowedBatchesCall::Answer found;
+    FollowedJobBatchesCall::Answer found;
     for (const Offset job : jobs) {
       const auto follower = batches.followers().state_of(job);
       found.names.push_back(follower ? batches.all().at(follower->batch).name : std::string());
@@ -55,10 +55,10 @@ bool RedrivenFollowers::needs_answer(const ShardContext& shard, const kafka::Dea
 void RedrivenFollowers::ask(ShardContext& shard, const metadata::Topic& queue, std::vector<Offset> jobs,
                             std::move_only_function<void(Uuid, std::map<Offset, std::string>)> done) {
   // A queue with batches has one partition.
-  FollowedBatchesCall call{queue.partitions.front().log_id, jobs};
+  FollowedJobBatchesCall call{queue.partitions.front().log_id, jobs};
   ask_leader(shard, std::move(call),
              [id = queue.id, asked = std::move(jobs),
-              then = std::move(done)](CallResult<FollowedBatchesCall> answer) mutable {
+              then = std::move(done)](CallResult<FollowedJobBatchesCall> answer) mutable {
                std::map<Offset, std::string> followed;
                if (answer && answer->names.size() == asked.size())
                  for (std::size_t i = 0; i < asked.size(); ++i)

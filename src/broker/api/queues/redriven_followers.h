@@ -19,7 +19,7 @@
 namespace kontiki::broker {
 
 // It asks a queue's leader which batches its jobs follow. It needs metadata::kLevelOfOrderedResults.
-struct FollowedBatchesCall {
+struct FollowedJobBatchesCall {
   static constexpr PeerCall kKind = PeerCall::kFollowedBatches;
   struct Answer {
     // There is one for each job. It is empty if the queue knows no such follower.
@@ -30,7 +30,7 @@ struct FollowedBatchesCall {
   std::vector<Offset> jobs = {};
   static void fields(auto& io, auto& self) { io(self.partition, self.jobs); }
 };
-void serve(ShardContext& at, const FollowedBatchesCall& call, CallDone<FollowedBatchesCall> done);
+void serve(ShardContext& at, const FollowedJobBatchesCall& call, CallDone<FollowedJobBatchesCall> done);
 
 class RedrivenFollowers {
  public:

@@ -3,7 +3,7 @@
 #include "kafka/compression.h"
 #include "kafka/dead_letter.h"
 #include "kafka/job_headers.h"
-#include "model/batch_headers.h"
+#include "model/job_batch_headers.h"
 #include "model/time_headers.h"
 #include "share/extremes.h"
 
@@ -62,7 +62,7 @@ Offset earlier_offset(const kafka::DeadLetter& letter, const metadata::Topic& qu
 }
 
 void mark_as_returned(NewRecord& job, const RecordBatchView::Record& content, Offset earlier) {
-  const BatchFields fields = BatchFields::of(content);
+  const JobBatchFields fields = JobBatchFields::of(content);
   if (!fields.is_empty()) job.add({kReturnedHeader, as_bytes(fields.returned_mark(earlier))});
 }
 

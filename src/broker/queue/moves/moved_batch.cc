@@ -7,8 +7,8 @@
 #include "kafka/first_place.h"
 #include "kafka/job_headers.h"
 #include "kafka/job_result.h"
-#include "model/batch_headers.h"
 #include "model/chosen_records.h"
+#include "model/job_batch_headers.h"
 #include "partition/moves.h"
 #include "partition/record_times.h"
 #include "share/worker_output.h"
@@ -157,7 +157,7 @@ NewRecord MovedBatch::result_record(const Item& item, const RecordBatchView::Rec
   if (const auto first = job == nullptr ? std::nullopt : kafka::last_header(*job, kafka::kFirstPlaceHeader))
     record.add(*first);
   const auto unique = id ? kafka::last_header(*job, kafka::kUniqueIdHeader) : std::nullopt;
-  if (unique && as_text(unique->value.value_or(Bytes())) == *id && BatchFields::of(*job).batch)
+  if (unique && as_text(unique->value.value_or(Bytes())) == *id && JobBatchFields::of(*job).batch)
     record.add({kafka::kResultUniqueHeader, std::nullopt});
   if (!result.error().empty()) record.add({kafka::kResultErrorHeader, as_bytes(result.error())});
   return record;

@@ -2,7 +2,7 @@
 
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
-#include "partition/batches/job_batch_queries.h"
+#include "partition/job_batches/job_batch_queries.h"
 
 #include <algorithm>
 #include <limits>
@@ -77,13 +77,13 @@ void Followers::decide() {
             .left = 2 * kFollowersAtOnce,
             .room = (log_.live().room_of(group) + kFollowerRangesMax) / 2};
   const share::Settings rules = rules_of(settings);
-  const std::set<partition::BatchNumber>& due = host_.partition().batches().due();
+  const std::set<partition::JobBatchNumber>& due = host_.partition().batches().due();
   for (auto batch = due.begin(); batch != due.end() && step.left > 0; ++batch) add_batch(*batch, rules, step);
   pause_ms_ = step.searched / kSearchedRunsPerMs;
   propose(std::move(step));
 }
 
-void Followers::add_batch(partition::BatchNumber batch, const share::Settings& rules, Step& step) const {
+void Followers::add_batch(partition::JobBatchNumber batch, const share::Settings& rules, Step& step) const {
   const partition::JobBatches& batches = host_.partition().batches();
   // A further member is on its way, and changed() comes again when it is applied.
   if (host_.partition().pending_joins().has_members_of(batches.all().at(batch).name)) return;

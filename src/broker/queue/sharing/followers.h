@@ -40,7 +40,7 @@ class Followers : SharePart {
 
   bool has_work() const;
   void decide();
-  void add_batch(partition::BatchNumber batch, const share::Settings& rules, Step& step) const;
+  void add_batch(partition::JobBatchNumber batch, const share::Settings& rules, Step& step) const;
   void add_job(Offset job, partition::Fate fate, const share::Settings& rules, Step& step) const;
   void propose(Step step);
   ShareCommitted until_committed(const share::Change& change);

@@ -1,0 +1,96 @@
+#include "commands/messages/produce_job_batches.h"
+
+#include "cli/notice.h"
+#include "kafka_client/jobs/job_batch_fields.h"
+#include "kafka_client/jobs/job_batches.h"
+#include "kafka_client/jobs/queues.h"
+#include "model/time_headers.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace kontiki::commands {
+namespace {
+
+bool has_delay_header(const kafka::HeaderTexts& headers) {
+  return std::ranges::any_of(headers, [](const auto& header) {
+    return header.first == kDeliveryDelayHeader || header.first == kDeliveryTimeHeader;
+  });
+}
+
+}  // namespace
+
+void add_batch_flags(const cli::Syntax& command, ProduceOptions& options) {
+  const auto take = [&options](std::string_view header) {
+    return [&options, header](const std::string& text) -> cli::Syntax::Taken {
+      options.headers.emplace_back(header, text);
+      options.has_batch_flag = true;
+      return {};
+    };
+  };
+  command.on_value("--batch NAME", take(kBatchHeader),
+                   "make each job a member of this batch, in a queue with --batches");
+  command.on_value("--after NAME", take(kAfterHeader), "let each job wait until this batch has ended");
+  command
+      .on_value("--when OUTCOME", take(kWhenHeader),
+                "run it if all members were accepted (default), if one has failed, or however they ended")
+      .one_of({"accepted", "failed", "ended"});
+}
+
+Outcome<bool> goes_to_batches(Io& io, const ProduceOptions& options) {
+  const kafka::HeaderTexts headers(options.headers.begin(), options.headers.end());
+  JobBatchFields fields = kafka_client::batch_fields_in(headers);
+  const bool may_be_json = options.json || options.input == "json";
+  if (fields.is_empty() && !may_be_json) return false;
+  // Each line may name the batch that it follows.
+  if (options.input == "json" && !fields.after) fields.when.reset();
+  if (const auto mistake = fields.mistake(has_delay_header(headers), "--"); mistake && options.has_batch_flag)
+    return failed(ExitCode::kUsage, *mistake);
+  const auto connected = Session::connect(options.brokers, io.err);
+  if (!connected) return unexpected(connected.error());
+  Session& session = **connected;
+  const auto queue = session.wait(kafka_client::find_queue(session.client(), options.topic));
+  if (queue && queue->rules.has_batches) return true;
+  // Without an answer the topic may still have batches. The sender reports the other failures in its own words.
+  if (!queue && queue.error().code != coro::Code::kNoTopic &&
+      (options.has_batch_flag || queue.error().passes()))
+    return unexpected(session.failure(queue.error()));
+  if (!options.has_batch_flag) return false;
+  return failed(ExitCode::kUsage, "--batch, --after and --when " + lacks_batches_text(options.topic));
+}
+
+std::optional<std::string> conflict_with_batch_flags(const RecordView& line, const ProduceOptions& options) {
+  for (const auto& [name, value] : line.headers)
+    for (const auto& [given_name, given] : options.headers)
+      if (name == given_name && is_batch_header(name) && value != given)
+        return fmt::format("its {0} differs from --{0}", name.substr(name.rfind('-') + 1));
+  return std::nullopt;
+}
+
+std::optional<std::string> mistake_in_batch_fields(const RecordView& record) {
+  return kafka_client::batch_fields_in(record.headers).mistake(has_delay_header(record.headers));
+}
+
+std::string lacks_batches_text(const std::string& topic) {
+  return fmt::format("need a queue with batches, and '{0}' is none; see `kontiki queue alter {0} --batches`",
+                     topic);
+}
+
+void FollowedJobBatches::note(const RecordView& record) {
+  const auto after = kafka_client::batch_fields_in(record.headers).after;
+  if (after && names_.size() < kNamesMax) names_.emplace(*after);
+}
+
+void FollowedJobBatches::warn_of_empty_ones(Io& io, Session& session, const std::string& queue) const {
+  if (names_.empty()) return;
+  const auto empty = session.wait(kafka_client::empty_batches(session.client(), queue, names_));
+  if (!empty)
+    return cli::print_notice(io.err,
+                             "kontiki: warning: cannot check that the followed batches have members: {}\n",
+                             session.failure(empty.error()).message);
+  for (const std::string& name : *empty)
+    cli::print_notice(io.err, "kontiki: warning: {}\n", kafka_client::empty_batch_warning(queue, name));
+}
+
+}  // namespace kontiki::commands
