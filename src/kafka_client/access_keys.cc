@@ -1,6 +1,6 @@
 #include "kafka_client/access_keys.h"
 
-#include "kafka_client/jobs/jobs.h"
+#include "kafka_client/taking/jobs.h"
 #include "metadata/levels.h"
 #include "sasl/crypto.h"
 

@@ -1,7 +1,7 @@
 // The verifier as a member of a share group. It accepts every record, and logs what it took and what was confirmed.
 #include "cli/command.h"
 #include "commands/connection/session.h"
-#include "kafka_client/jobs/job_source.h"
+#include "kafka_client/taking/job_source.h"
 #include "verifier.h"
 
 #include <fmt/format.h>

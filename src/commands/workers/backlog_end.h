@@ -2,7 +2,7 @@
 // those stay unfinished and the worker gets none, it says why. On the loop of the command's Session.
 #pragma once
 
-#include "kafka_client/jobs/jobs.h"
+#include "kafka_client/taking/jobs.h"
 
 #include <cstdint>
 #include <cstdio>

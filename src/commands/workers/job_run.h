@@ -2,7 +2,7 @@
 #pragma once
 
 #include "commands/terminal/shared.h"
-#include "kafka_client/jobs/job_source.h"
+#include "kafka_client/taking/job_source.h"
 
 #include <cstddef>
 #include <cstdint>

@@ -9,8 +9,8 @@
 #include "commands/workers/job_run.h"
 #include "commands/workers/missing_commands.h"
 #include "commands/workers/worker_log.h"
-#include "kafka_client/jobs/job_source.h"
 #include "kafka_client/jobs/new_group.h"
+#include "kafka_client/taking/job_source.h"
 
 #include <fmt/format.h>
 

@@ -5,7 +5,7 @@
 #include "commands/connection/session.h"
 #include "commands/terminal/shared.h"
 #include "commands/workers/work_options.h"
-#include "kafka_client/jobs/jobs.h"
+#include "kafka_client/taking/jobs.h"
 
 #include <vector>
 

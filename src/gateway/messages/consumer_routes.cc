@@ -5,7 +5,7 @@
 #include "gateway/messages/consumer_settings.h"
 #include "gateway/messages/handlers.h"
 #include "gateway/messages/proxy_routes.h"
-#include "kafka_client/jobs/jobs.h"
+#include "kafka_client/taking/jobs.h"
 
 #include <fmt/format.h>
 

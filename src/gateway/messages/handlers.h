@@ -3,7 +3,7 @@
 #pragma once
 
 #include "gateway/calls/routes.h"
-#include "kafka_client/jobs/jobs.h"
+#include "kafka_client/taking/jobs.h"
 
 namespace kontiki::gateway {
 

@@ -1,7 +1,7 @@
 // A job as a take shows it: the fields of records::to_json(), its try, its level and its receipt. Pure.
 #pragma once
 
-#include "kafka_client/jobs/job.h"
+#include "kafka_client/taking/job.h"
 
 #include <string>
 

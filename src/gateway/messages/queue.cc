@@ -1,12 +1,12 @@
-// Work queues under /queues, on top of kafka_client/jobs/jobs.h. The gateway keeps nothing about a message that is taken, so any
+// Work queues under /queues, on top of kafka_client/taking/jobs.h. The gateway keeps nothing about a message that is taken, so any
 // broker takes its receipt.
 #include "base/log.h"
 #include "base/printable.h"
 #include "gateway/messages/handlers.h"
 #include "gateway/messages/job_json.h"
 #include "gateway/messages/verdicts.h"
-#include "kafka_client/jobs/jobs.h"
-#include "kafka_client/jobs/taken.h"
+#include "kafka_client/taking/jobs.h"
+#include "kafka_client/taking/taken.h"
 #include "metadata/levels.h"
 #include "model/worker_name.h"
 

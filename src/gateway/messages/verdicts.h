@@ -2,7 +2,7 @@
 #pragma once
 
 #include "gateway/calls/call.h"
-#include "kafka_client/jobs/settle.h"
+#include "kafka_client/taking/settle.h"
 
 #include <cstddef>
 #include <cstdint>

@@ -2,7 +2,7 @@
 #include "gateway/sqs/actions.h"
 #include "gateway/sqs/message.h"
 #include "kafka_client/jobs/job_tries.h"
-#include "kafka_client/jobs/jobs.h"
+#include "kafka_client/taking/jobs.h"
 #include "metadata/settings/sqs_configs.h"
 
 #include <fmt/format.h>

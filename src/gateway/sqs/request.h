@@ -3,8 +3,8 @@
 
 #include "gateway/calls/call.h"
 #include "gateway/sqs/queue.h"
-#include "kafka_client/jobs/jobs.h"
 #include "kafka_client/jobs/queues.h"
+#include "kafka_client/taking/jobs.h"
 
 #include <functional>
 #include <string>

@@ -3,8 +3,8 @@
 #pragma once
 
 #include "kafka_client/client.h"
-#include "kafka_client/jobs/receipt.h"
 #include "kafka_client/settings.h"
+#include "kafka_client/taking/receipt.h"
 #include "metadata/settings/queue_rules.h"
 
 #include <optional>

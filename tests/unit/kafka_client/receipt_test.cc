@@ -1,5 +1,5 @@
 // A receipt comes back from its text, and no other text is a receipt.
-#include "kafka_client/jobs/receipt.h"
+#include "kafka_client/taking/receipt.h"
 
 #include <gtest/gtest.h>
 

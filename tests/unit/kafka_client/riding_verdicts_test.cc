@@ -1,4 +1,4 @@
-#include "kafka_client/jobs/riding_verdicts.h"
+#include "kafka_client/taking/riding_verdicts.h"
 
 #include "model/worker_name.h"
 #include "sim/simulation.h"

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "kafka_client/client.h"
-#include "kafka_client/jobs/job.h"
+#include "kafka_client/taking/job.h"
 
 #include <cstdint>
 #include <optional>

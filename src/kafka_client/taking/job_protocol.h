@@ -7,7 +7,7 @@
 #pragma once
 
 #include "kafka/messages/take_jobs.h"
-#include "kafka_client/jobs/job.h"
+#include "kafka_client/taking/job.h"
 
 #include <cstdint>
 #include <vector>

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "kafka/messages/take_jobs.h"
-#include "kafka_client/jobs/settle.h"
+#include "kafka_client/taking/settle.h"
 
 #include <cstdint>
 #include <optional>

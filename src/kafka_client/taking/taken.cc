@@ -1,10 +1,10 @@
-#include "kafka_client/jobs/taken.h"
+#include "kafka_client/taking/taken.h"
 
 #include "base/log.h"
 #include "base/printable.h"
 #include "kafka/compression.h"
-#include "kafka_client/jobs/settle.h"
 #include "kafka_client/reader.h"
+#include "kafka_client/taking/settle.h"
 #include "model/record_batch.h"
 
 #include <algorithm>

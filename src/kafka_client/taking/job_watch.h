@@ -4,7 +4,7 @@
 #pragma once
 
 #include "kafka/messages/take_jobs.h"
-#include "kafka_client/jobs/receipt.h"
+#include "kafka_client/taking/receipt.h"
 
 #include <cstddef>
 #include <cstdint>

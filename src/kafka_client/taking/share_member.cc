@@ -1,4 +1,4 @@
-#include "kafka_client/jobs/share_member.h"
+#include "kafka_client/taking/share_member.h"
 
 #include "kafka/messages/share_group_heartbeat.h"
 

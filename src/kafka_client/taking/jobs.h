@@ -7,12 +7,12 @@
 #pragma once
 
 #include "kafka_client/client.h"
-#include "kafka_client/jobs/job.h"
-#include "kafka_client/jobs/settle.h"
-#include "kafka_client/jobs/taken.h"
-#include "kafka_client/jobs/tether.h"
-#include "kafka_client/jobs/unsent_jobs.h"
-#include "kafka_client/jobs/wanted.h"
+#include "kafka_client/taking/job.h"
+#include "kafka_client/taking/settle.h"
+#include "kafka_client/taking/taken.h"
+#include "kafka_client/taking/tether.h"
+#include "kafka_client/taking/unsent_jobs.h"
+#include "kafka_client/taking/wanted.h"
 
 #include <cstddef>
 #include <cstdint>

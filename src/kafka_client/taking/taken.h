@@ -2,7 +2,7 @@
 // all that it has locked, however large that is unpacked. Owned by the caller of the take.
 #pragma once
 
-#include "kafka_client/jobs/job_protocol.h"
+#include "kafka_client/taking/job_protocol.h"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,6 +1,6 @@
-#include "kafka_client/jobs/tether.h"
+#include "kafka_client/taking/tether.h"
 
-#include "kafka_client/jobs/job_errors.h"
+#include "kafka_client/taking/job_errors.h"
 
 #include <fmt/format.h>
 

@@ -1,8 +1,8 @@
-#include "kafka_client/jobs/job_source.h"
+#include "kafka_client/taking/job_source.h"
 
 #include "base/log.h"
 #include "base/printable.h"
-#include "kafka_client/jobs/share_sessions.h"
+#include "kafka_client/taking/share_sessions.h"
 
 #include <algorithm>
 #include <optional>

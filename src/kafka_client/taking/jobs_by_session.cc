@@ -2,9 +2,9 @@
 // ends it without releasing anything.
 #include "kafka/messages/share_acknowledge.h"
 #include "kafka/messages/share_fetch.h"
-#include "kafka_client/jobs/job_protocol.h"
-#include "kafka_client/jobs/jobs.h"
 #include "kafka_client/jobs/new_group.h"
+#include "kafka_client/taking/job_protocol.h"
+#include "kafka_client/taking/jobs.h"
 #include "metadata/levels.h"
 
 #include <algorithm>

@@ -4,8 +4,8 @@
 #pragma once
 
 #include "kafka/messages/share_fetch.h"
-#include "kafka_client/jobs/job_protocol.h"
-#include "kafka_client/jobs/share_member.h"
+#include "kafka_client/taking/job_protocol.h"
+#include "kafka_client/taking/share_member.h"
 
 #include <cstdint>
 #include <list>

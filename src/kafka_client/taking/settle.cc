@@ -1,7 +1,7 @@
-#include "kafka_client/jobs/settle.h"
+#include "kafka_client/taking/settle.h"
 
-#include "kafka_client/jobs/job_errors.h"
-#include "kafka_client/jobs/job_protocol.h"
+#include "kafka_client/taking/job_errors.h"
+#include "kafka_client/taking/job_protocol.h"
 
 #include <fmt/format.h>
 

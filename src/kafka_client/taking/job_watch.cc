@@ -1,7 +1,7 @@
-#include "kafka_client/jobs/job_watch.h"
+#include "kafka_client/taking/job_watch.h"
 
-#include "kafka_client/jobs/job_errors.h"
 #include "kafka_client/jobs/new_group.h"
+#include "kafka_client/taking/job_errors.h"
 #include "metadata/subscriptions.h"
 #include "model/worker_name.h"
 

@@ -2,9 +2,9 @@
 // with its process. It takes by our own requests, or by ShareSessions where the cluster lacks those.
 #pragma once
 
-#include "kafka_client/jobs/job_protocol.h"
-#include "kafka_client/jobs/jobs.h"
-#include "kafka_client/jobs/share_member.h"
+#include "kafka_client/taking/job_protocol.h"
+#include "kafka_client/taking/jobs.h"
+#include "kafka_client/taking/share_member.h"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,7 +1,7 @@
-#include "kafka_client/jobs/riding_verdicts.h"
+#include "kafka_client/taking/riding_verdicts.h"
 
-#include "kafka_client/jobs/job_errors.h"
-#include "kafka_client/jobs/job_protocol.h"
+#include "kafka_client/taking/job_errors.h"
+#include "kafka_client/taking/job_protocol.h"
 #include "model/worker_name.h"
 
 #include <algorithm>

@@ -4,7 +4,7 @@
 #include "kafka/messages/take_jobs.h"
 #include "kafka_client/client.h"
 #include "kafka_client/imports.h"
-#include "kafka_client/jobs/receipt.h"
+#include "kafka_client/taking/receipt.h"
 
 #include <string_view>
 

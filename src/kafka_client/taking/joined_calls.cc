@@ -1,4 +1,4 @@
-#include "kafka_client/jobs/joined_calls.h"
+#include "kafka_client/taking/joined_calls.h"
 
 #include <algorithm>
 #include <iterator>

@@ -8,7 +8,7 @@
 // Bounded by the calls under way.
 #pragma once
 
-#include "kafka_client/jobs/wanted.h"
+#include "kafka_client/taking/wanted.h"
 
 #include <cstddef>
 #include <cstdint>

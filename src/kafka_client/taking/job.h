@@ -2,7 +2,7 @@
 #pragma once
 
 #include "kafka/messages/take_jobs.h"
-#include "kafka_client/jobs/receipt.h"
+#include "kafka_client/taking/receipt.h"
 #include "model/priority.h"
 #include "records/record_view.h"
 

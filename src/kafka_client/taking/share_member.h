@@ -3,7 +3,7 @@
 
 #include "base/uuid.h"
 #include "kafka_client/client.h"
-#include "kafka_client/jobs/receipt.h"
+#include "kafka_client/taking/receipt.h"
 
 #include <cstdint>
 #include <string>

@@ -1,9 +1,9 @@
 // The choices of a take, and the result of one that comes with verdicts. Values.
 #pragma once
 
-#include "kafka_client/jobs/settle.h"
-#include "kafka_client/jobs/taken.h"
-#include "kafka_client/jobs/tether.h"
+#include "kafka_client/taking/settle.h"
+#include "kafka_client/taking/taken.h"
+#include "kafka_client/taking/tether.h"
 
 #include <cstddef>
 #include <cstdint>

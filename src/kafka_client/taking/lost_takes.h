@@ -5,9 +5,9 @@
 
 #include "kafka/messages/take_jobs.h"
 #include "kafka_client/client.h"
-#include "kafka_client/jobs/job.h"
-#include "kafka_client/jobs/taken.h"
-#include "kafka_client/jobs/unsent_jobs.h"
+#include "kafka_client/taking/job.h"
+#include "kafka_client/taking/taken.h"
+#include "kafka_client/taking/unsent_jobs.h"
 
 #include <cstddef>
 #include <cstdint>

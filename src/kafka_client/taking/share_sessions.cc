@@ -1,4 +1,4 @@
-#include "kafka_client/jobs/share_sessions.h"
+#include "kafka_client/taking/share_sessions.h"
 
 #include "kafka/messages/share_acknowledge.h"
 

@@ -6,7 +6,7 @@
 #pragma once
 
 #include "kafka/messages/take_jobs.h"
-#include "kafka_client/jobs/receipt.h"
+#include "kafka_client/taking/receipt.h"
 
 #include <cstdint>
 #include <map>

@@ -2,19 +2,19 @@
 // job, it waits at the queues' watches, and asks only the leader to which one of them sends it. A take that has only one
 // leader to ask first waits there for a moment, where it gets a job in the job's own commit.
 
-#include "kafka_client/jobs/jobs.h"
+#include "kafka_client/taking/jobs.h"
 
 #include "base/prng.h"
 #include "kafka/messages/api_versions.h"
-#include "kafka_client/jobs/job_errors.h"
-#include "kafka_client/jobs/job_protocol.h"
-#include "kafka_client/jobs/job_watch.h"
-#include "kafka_client/jobs/joined_calls.h"
-#include "kafka_client/jobs/lost_takes.h"
 #include "kafka_client/jobs/new_group.h"
-#include "kafka_client/jobs/riding_verdicts.h"
-#include "kafka_client/jobs/taken.h"
-#include "kafka_client/jobs/tether.h"
+#include "kafka_client/taking/job_errors.h"
+#include "kafka_client/taking/job_protocol.h"
+#include "kafka_client/taking/job_watch.h"
+#include "kafka_client/taking/joined_calls.h"
+#include "kafka_client/taking/lost_takes.h"
+#include "kafka_client/taking/riding_verdicts.h"
+#include "kafka_client/taking/taken.h"
+#include "kafka_client/taking/tether.h"
 #include "metadata/levels.h"
 #include "metadata/types.h"
 #include "model/worker_name.h"

@@ -1,10 +1,10 @@
 // own_requests() of job_protocol.h: TakeJobs and SettleJobs.
 #include "base/utf8.h"
 #include "kafka/messages/settle_jobs.h"
-#include "kafka_client/jobs/job_errors.h"
-#include "kafka_client/jobs/job_protocol.h"
-#include "kafka_client/jobs/jobs.h"
 #include "kafka_client/jobs/traces.h"
+#include "kafka_client/taking/job_errors.h"
+#include "kafka_client/taking/job_protocol.h"
+#include "kafka_client/taking/jobs.h"
 
 #include <optional>
 #include <string>

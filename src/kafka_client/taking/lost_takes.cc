@@ -1,8 +1,8 @@
-#include "kafka_client/jobs/lost_takes.h"
+#include "kafka_client/taking/lost_takes.h"
 
 #include "base/log.h"
 #include "base/printable.h"
-#include "kafka_client/jobs/settle.h"
+#include "kafka_client/taking/settle.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "kafka_client/jobs/receipt.h"
+#include "kafka_client/taking/receipt.h"
 
 #include "base/fnv.h"
 #include "kafka/messages/take_jobs.h"
