@@ -59,10 +59,12 @@ kontiki_module(gateway LIBS json zlib pugixml COLD *.cc
     messages/job_json.cc messages/produce.cc messages/queue.cc messages/screening.cc messages/v2_records.cc messages/verdicts.cc
     sqs/actions.cc sqs/form.cc sqs/front.cc sqs/message.cc sqs/message_calls.cc sqs/queue.cc sqs/request.cc
     sqs/shapes.cc sqs/signature.cc sqs/xml.cc)
-kontiki_module(commands LIBS cli11 rdkafka json zstd re2
-  COLD *.cc HOT records/message_writer.cc records/record_format.cc
+kontiki_module(toolkit LIBS rdkafka json COLD *.cc HOT line_reader.cc record_format.cc)
+kontiki_module(backup LIBS json zstd COLD *.cc)
+kontiki_module(commands LIBS cli11 rdkafka json re2
+  COLD *.cc HOT records/message_writer.cc
     messages/produce_command.cc sending/batch_buffer.cc sending/key_router.cc sending/library_sender.cc sending/own_sender.cc
-    sending/sender.cc terminal/line_reader.cc)
+    sending/sender.cc)
 kontiki_module(server LIBS spdlog cli11 yaml json COLD *.cc)
 kontiki_module(main LIBS cli11 EXECUTABLE kontiki)
 kontiki_commit(kontiki)

@@ -24,7 +24,8 @@ TEXT_NAMES = ("Makefile", "run", ".clang-format", ".clang-tidy", ".editorconfig"
 SKIPPED_FOLDERS = {".git", ".cache", "build", "kontiki-data", "__pycache__", "node_modules", "dist"}
 
 # Where our code meets the machine: threads, clocks and exceptions of libraries.
-MACHINE = ("src/posix/", "src/cli/", "src/bucket/", "src/commands/", "src/server/", "src/main/")
+MACHINE = ("src/posix/", "src/cli/", "src/bucket/", "src/toolkit/", "src/backup/", "src/commands/", "src/server/",
+           "src/main/")
 
 
 @dataclass

@@ -2,14 +2,14 @@
 // headers, to see what a broker can hand out where librdkafka, which makes an object of each message, would
 // be the limit. A "message" of theirs is what one answer has of one partition. Everything else is the driver
 // "kafka".
-#include "commands/connection/client.h"
-#include "commands/connection/offsets.h"
 #include "driver.h"
 #include "kafka/codec.h"
 #include "kafka/frame.h"
 #include "kafka/messages/fetch.h"
 #include "model/record_batch.h"
 #include "tcp.h"
+#include "toolkit/client.h"
+#include "toolkit/offsets.h"
 
 #include <fmt/format.h>
 
@@ -82,14 +82,14 @@ class FetchConsumer : public Consumer {
   FetchConsumer(const DriverOptions& options, std::string topic, const std::vector<std::int32_t>& partitions,
                 bool from_beginning, OnMessage on_message)
       : topic_(std::move(topic)), on_message_(std::move(on_message)) {
-    auto client = commands::Client::connect(RD_KAFKA_CONSUMER, options.servers);
+    auto client = toolkit::Client::connect(RD_KAFKA_CONSUMER, options.servers);
     if (!client) fail(client.error().message);
     const auto info = (*client)->topic(topic_);
     const auto brokers = (*client)->known_brokers();
     if (!info) fail(fmt::format("cannot look up topic {}", topic_));
-    const auto offsets = commands::query_offsets(
+    const auto offsets = toolkit::query_offsets(
         **client, topic_, partitions,
-        from_beginning ? commands::OffsetKind::kEarliest : commands::OffsetKind::kLatest);
+        from_beginning ? toolkit::OffsetKind::kEarliest : toolkit::OffsetKind::kLatest);
     const auto asked = options.settings.find("max.partition.fetch.bytes");
     const std::int32_t partition_bytes =
         asked == options.settings.end() ? kPartitionBytesDefault : std::atoi(asked->second.c_str());
@@ -114,10 +114,10 @@ class FetchConsumer : public Consumer {
   }
 
  private:
-  RequestQueue& lane_of(std::int32_t leader, const std::vector<commands::BrokerInfo>& brokers) {
+  RequestQueue& lane_of(std::int32_t leader, const std::vector<toolkit::BrokerInfo>& brokers) {
     auto& request_queue = lanes_[leader];
     if (request_queue) return *request_queue;
-    for (const commands::BrokerInfo& broker : brokers) {
+    for (const toolkit::BrokerInfo& broker : brokers) {
       if (broker.id == leader) request_queue = std::make_unique<RequestQueue>(broker.address);
     }
     if (!request_queue) fail(fmt::format("broker {}, a leader, is not known", leader));

@@ -1,11 +1,11 @@
 // The driver for everything that speaks the Kafka protocol, through librdkafka, the client that users have.
 #include "base/prng.h"
-#include "commands/connection/client.h"
-#include "commands/connection/offsets.h"
 #include "driver.h"
 #include "kafka_client/settings.h"
 #include "readable.h"
 #include "share_member.h"
+#include "toolkit/client.h"
+#include "toolkit/offsets.h"
 
 #include <fmt/format.h>
 
@@ -18,7 +18,7 @@
 namespace kontiki::bench {
 namespace {
 
-using commands::Client;
+using toolkit::Client;
 
 constexpr std::chrono::minutes kCreateTimeout{5};
 // Between looks at a new topic, which cost the brokers something for each partition.
@@ -175,8 +175,8 @@ class KafkaProducer : public Producer {
   std::uint64_t in_transaction_ = 0;  // messages that were sent in the open one
   Readable readable_;
   std::unique_ptr<Client> client_;
-  commands::Queue events_;
-  commands::TopicHandle topic_;
+  toolkit::Queue events_;
+  toolkit::TopicHandle topic_;
 };
 
 class KafkaConsumer : public Consumer {
@@ -193,7 +193,7 @@ class KafkaConsumer : public Consumer {
     // From the beginning: not before the first poll(), since librdkafka would read ahead before the clock
     // runs. Else the present end is asked for now, so that whatever is sent after this is received.
     if (!from_beginning)
-      start(commands::query_offsets(*client_, topic, partitions_, commands::OffsetKind::kLatest));
+      start(toolkit::query_offsets(*client_, topic, partitions_, toolkit::OffsetKind::kLatest));
   }
 
   ~KafkaConsumer() override {
@@ -235,8 +235,8 @@ class KafkaConsumer : public Consumer {
   OnMessage on_message_;
   Readable readable_;
   std::unique_ptr<Client> client_;
-  commands::Queue queue_;
-  commands::TopicHandle topic_;
+  toolkit::Queue queue_;
+  toolkit::TopicHandle topic_;
   std::vector<std::int32_t> partitions_;
   bool is_started_ = false;
   std::array<rd_kafka_message_t*, kMessagesAtOnce> taken_{};
@@ -250,7 +250,7 @@ class KafkaDriver : public Driver {
     auto client = Client::connect(RD_KAFKA_CONSUMER, options_.servers);
     if (!client) fail(client.error().message);
     if (!(*client)->topic(topic)) {
-      commands::Session& session = (*client)->session();
+      toolkit::Session& session = (*client)->session();
       const auto created = session.run(kafka_client::create_topic(
           session.client(), {topic, partitions, static_cast<std::int16_t>(replicas)}));
       // It may exist by now, and be on its way only: the look at its partitions decides.
@@ -288,7 +288,7 @@ class KafkaDriver : public Driver {
                           std::int32_t replicas) {
     const auto topic = client.topic(name);
     if (!topic || std::cmp_less(topic->partitions.size(), partitions)) return false;
-    return std::ranges::all_of(topic->partitions, [&](const commands::PartitionInfo& one) {
+    return std::ranges::all_of(topic->partitions, [&](const toolkit::PartitionInfo& one) {
       return one.leader >= 0 && std::cmp_greater_equal(one.in_sync.size(), replicas);
     });
   }

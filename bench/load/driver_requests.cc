@@ -2,7 +2,6 @@
 // its answer. A transaction has the two requests of Kafka's transaction version 2: Produce and EndTxn.
 // Any error ends the program, a change of leaders included.
 #include "clock.h"
-#include "commands/connection/session.h"
 #include "driver.h"
 #include "kafka/messages/end_txn.h"
 #include "kafka/messages/init_producer_id.h"
@@ -10,6 +9,7 @@
 #include "kafka_frames.h"
 #include "model/record_batch.h"
 #include "posix/descriptor.h"
+#include "toolkit/session.h"
 
 #include <fmt/format.h>
 
@@ -19,7 +19,7 @@ namespace kontiki::bench {
 namespace {
 
 template <class T>
-T or_fail(commands::Outcome<T> outcome) {
+T or_fail(toolkit::Outcome<T> outcome) {
   if (!outcome) fail(outcome.error().message);
   return std::move(*outcome);
 }
@@ -32,7 +32,7 @@ class RequestProducer : public Producer {
  public:
   RequestProducer(const DriverOptions& options, std::string topic, OnAcked on_acked)
       : topic_(std::move(topic)), on_acked_(std::move(on_acked)) {
-    const auto session = or_fail(commands::Session::connect(options.servers));
+    const auto session = or_fail(toolkit::Session::connect(options.servers));
     const auto cluster = or_fail(session->cluster());
     const auto info = or_fail(session->topic(topic_));
     for (const auto& broker : cluster.brokers) brokers_.try_emplace(broker.id, connect_tcp(broker.address));
@@ -72,7 +72,7 @@ class RequestProducer : public Producer {
     return found->second.number();
   }
 
-  void init_transactions(commands::Session& session) {
+  void init_transactions(toolkit::Session& session) {
     const std::string id = fmt::format("kontiki-bench-{}", now_ns());
     const kafka::InitProducerIdRequest request{id, kTimeoutMs};
     const auto kind = kafka_client::CoordinatorOf::kTransaction;

@@ -1,8 +1,8 @@
 #include "kafka_tls.h"
 
-#include "commands/connection/client_config.h"
 #include "kafka/messages/sasl_authenticate.h"
 #include "kafka/messages/sasl_handshake.h"
+#include "toolkit/client_config.h"
 
 #include <openssl/err.h>
 #include <openssl/ssl.h>
@@ -27,7 +27,7 @@ void feed(SSL& ssl, std::string_view received) {
 }  // namespace
 
 std::unique_ptr<KafkaTls> KafkaTls::begin(int fd, const std::string& address) {
-  const commands::ClientConfig& config = commands::client_config();
+  const toolkit::ClientConfig& config = toolkit::client_config();
   if (config.logs_in && (!config.is_encrypted || config.login.mechanism != sasl::Mechanism::kPlain))
     fail("KONTIKI_CLIENT_CONFIG: the light client logs in only with SASL_SSL and sasl.mechanism=PLAIN");
   if (!config.is_encrypted) return nullptr;
@@ -66,7 +66,7 @@ void KafkaTls::shake_hands() {
 }
 
 void KafkaTls::log_in() {
-  const kafka_client::Credentials& login = commands::client_config().login;
+  const kafka_client::Credentials& login = toolkit::client_config().login;
   const Slice secret = Slice::copy_of('\0' + login.user + '\0' + login.password);
   auto error = ask<kafka::SaslHandshakeResponse>(kafka::SaslHandshakeRequest{"PLAIN"}, 1).error_code;
   if (error == kafka::ErrorCode::kNone)

@@ -1,6 +1,5 @@
 // The light client's Kafka protocol: Produce with acks=all and without idempotence, and Fetch without sessions.
 #include "clock.h"
-#include "commands/connection/client_config.h"
 #include "kafka/messages/fetch.h"
 #include "kafka/messages/list_offsets.h"
 #include "kafka/messages/metadata.h"
@@ -12,6 +11,7 @@
 #include "model/record_batch.h"
 #include "servers.h"
 #include "tcp.h"
+#include "toolkit/client_config.h"
 
 #include <fmt/format.h>
 
@@ -226,7 +226,7 @@ class LightFetch : public Conversation {
 }  // namespace
 
 std::vector<LightConnection> connect_light_kafka(const LoadOptions& options) {
-  if (commands::client_config().is_encrypted && (options.consumers > 0 || options.queue.window > 1))
+  if (toolkit::client_config().is_encrypted && (options.consumers > 0 || options.queue.window > 1))
     fail("with TLS the light client takes no --consumers, and only --window 1");
   if (options.creates)
     make_driver("kafka", options.queue)->create_topic(options.topic, options.partitions, options.replicas);

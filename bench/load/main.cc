@@ -2,12 +2,12 @@
 // bench/run.py calls it, and a person can.
 #include "cli/command.h"
 #include "clock.h"
-#include "commands/connection/client_config.h"
 #include "driver.h"
 #include "light.h"
 #include "limits.h"
 #include "load.h"
 #include "planning.h"
+#include "toolkit/client_config.h"
 
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
@@ -182,9 +182,9 @@ int main(int argc, char** argv) {
   CLI11_PARSE(app, argc, argv);
   // As the client commands do, for brokers that want TLS or a login.
   if (const char* path = std::getenv("KONTIKI_CLIENT_CONFIG")) {
-    auto config = kontiki::commands::read_client_config(path);
+    auto config = kontiki::toolkit::read_client_config(path);
     if (!config) kontiki::bench::fail(config.error());
-    kontiki::commands::set_client_config(std::move(*config));
+    kontiki::toolkit::set_client_config(std::move(*config));
   }
   if (loading->parsed()) return load.run(kontiki::bench::run_load);
   if (light->parsed()) return load.run(kontiki::bench::run_light);

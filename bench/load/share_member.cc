@@ -3,10 +3,10 @@
 #include "base/prng.h"
 #include "base/uuid.h"
 #include "clock.h"
-#include "commands/connection/session.h"
 #include "kafka/messages/share_fetch.h"
 #include "kafka/messages/share_group_heartbeat.h"
 #include "records/fetched_records.h"
+#include "toolkit/session.h"
 
 #include <fmt/format.h>
 
@@ -24,7 +24,7 @@ class ShareMember : public Consumer {
     Prng random(static_cast<std::uint64_t>(now_ns()));
     // The group of a queue has the name of its topic.
     heartbeat_ = {topic, Uuid::random(random).text(), 0, {}, std::vector{topic}};
-    auto session = commands::Session::connect(servers);
+    auto session = toolkit::Session::connect(servers);
     if (!session) fail(session.error().message);
     session_ = std::move(*session);
     const auto info = session_->topic(topic);
@@ -108,8 +108,8 @@ class ShareMember : public Consumer {
     fetch_.topics.push_back({topic_id_, {std::move(accepted)}});
   }
 
-  std::unique_ptr<commands::Session> session_;
-  const commands::TopicPartition from_;
+  std::unique_ptr<toolkit::Session> session_;
+  const toolkit::TopicPartition from_;
   const bool releases_odd_;
   const OnMessage on_message_;
 

@@ -1,7 +1,6 @@
 // The `kontiki` binary: parses the command line and runs the one command that it names.
 #include "cli/suggestion.h"
 #include "cli/version.h"
-#include "commands/backup/scheduled_backups.h"
 #include "commands/common/client_commands.h"
 #include "main/commit.h"
 #include "posix/crash_report.h"
@@ -116,7 +115,7 @@ int main(int argc, char** argv) {
   app.require_subcommand(1);
   app.set_version_flag("--version", "kontiki " + version());
   Command selected;
-  server::add_server_command(app, selected, commands::run_scheduled_backups);
+  server::add_server_command(app, selected);
   commands::add_client_commands({app, selected});
   server::add_log_commands(app, selected);
   server::add_recover_command(app, selected);

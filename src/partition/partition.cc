@@ -47,7 +47,7 @@ void Partition::step_down() {
   pending_.clear();
   ahead_.clear();
   if (Uniqueness* unique = uniqueness_.find()) unique->forget_pending_below(share::kOffsetMax);
-  if (Batches* known = find_batches()) known->pending = {};
+  if (JobBatchState* known = find_batches()) known->pending = {};
 }
 
 void Partition::stamp(std::span<std::byte> batch, const Admission& admission) const {
@@ -301,7 +301,7 @@ void Partition::apply_command(const Entry& entry, RecentEnds* ends, TryLog* trie
     follow_source_start();
   } else if (const auto* promotion = std::get_if<PromoteCopy>(&*command)) {
     apply_promotion(*promotion);
-    if (Batches* known = find_batches()) known->applied.promote();
+    if (JobBatchState* known = find_batches()) known->applied.promote();
   } else if (const auto* opened = std::get_if<BeginTransaction>(&*command)) {
     apply_beginning(opened->event, entry.header);
   } else if (auto* change = std::get_if<share::Change>(&*command)) {
@@ -349,7 +349,7 @@ void Partition::apply_command(const Entry& entry, RecentEnds* ends, TryLog* trie
     for (const OffsetGap& gap : noted->gaps.all()) rare_.edit().gaps.add(gap);
     if (Uniqueness* ids = uniqueness_.find())
       for (const OffsetGap& gap : noted->gaps.all()) ids->lose(gap.from, gap.to);
-    if (Batches* known = find_batches())
+    if (JobBatchState* known = find_batches())
       for (const OffsetGap& gap : noted->gaps.all()) known->applied.lose(gap, is_unpromoted_copy());
   } else if (!apply_to_batches(*command)) {
     producers_.expire();

@@ -252,7 +252,7 @@ class Partition {
     CopyState copy;
     OffsetGaps gaps;  // also those below the start of the log
     share::SpentKeys spent_keys;
-    Lazy<Batches> batches;
+    Lazy<JobBatchState> batches;
     Tier tier;
     ExpiredJobs expired;
     friend bool operator==(const Rare&, const Rare&) = default;
@@ -274,7 +274,7 @@ class Partition {
   void apply_change(const share::Change& change);
   void apply_note(const share::NoteJobs& note);
   // partition_job_batches.cc
-  Batches* find_batches();
+  JobBatchState* find_batches();
   bool is_unpromoted_copy() const { return !copy().is_empty() && !copy().is_promoted(); }
   // Returns false unless the command is one of batches.
   bool apply_to_batches(Command& command);

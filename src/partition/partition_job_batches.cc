@@ -6,7 +6,7 @@
 
 namespace kontiki::partition {
 
-Partition::Batches* Partition::find_batches() {
+Partition::JobBatchState* Partition::find_batches() {
   Rare* rare = rare_.find();
   return rare == nullptr ? nullptr : rare->batches.find();
 }
@@ -17,7 +17,7 @@ bool Partition::apply_to_batches(Command& command) {
   } else if (const auto* page = std::get_if<JobBatchPage>(&command)) {
     rare_.edit().batches.edit().applied.apply(*page, {share_groups_->find(page->group), gaps(), log_start_});
   } else if (const auto* forget = std::get_if<ForgetJobBatches>(&command)) {
-    if (Batches* known = find_batches()) known->applied.apply(*forget);
+    if (JobBatchState* known = find_batches()) known->applied.apply(*forget);
   } else {
     return false;
   }
@@ -25,7 +25,7 @@ bool Partition::apply_to_batches(Command& command) {
 }
 
 void Partition::follow_in_batches(const share::Change& change, bool has_ended_elsewhere) {
-  Batches* known = find_batches();
+  JobBatchState* known = find_batches();
   if (known == nullptr) return;
   const bool is_ignored =
       change.kind == share::Change::Kind::kParts && share_groups_->find(change.group) == nullptr;
@@ -34,7 +34,7 @@ void Partition::follow_in_batches(const share::Change& change, bool has_ended_el
 
 // A new leader may have replaced the announced records by others.
 void Partition::follow_in_batches(const Entry& entry) {
-  Batches* known = find_batches();
+  JobBatchState* known = find_batches();
   if (known == nullptr) return;
   if (entry.header.kind == EntryKind::kTermStart) known->applied.drop_announcement();
   if (entry.header.kind == EntryKind::kData) {

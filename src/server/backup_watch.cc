@@ -1,5 +1,6 @@
 #include "server/backup_watch.h"
 
+#include "backup/scheduling/scheduled_backups.h"
 #include "base/log.h"
 #include "base/printable.h"
 #include "broker/broker.h"
@@ -57,14 +58,14 @@ std::uint64_t first_term_of_era(Term term, const metadata::Cluster& cluster) {
 
 }  // namespace
 
-BackupWatch::BackupWatch(const bucket::BackupSchedule& schedule, bucket::RunBackups run,
-                         broker::Broker& broker, env::Network& peers, const env::Clock& clock)
+BackupWatch::BackupWatch(const backup::BackupSchedule& schedule, broker::Broker& broker, env::Network& peers,
+                         const env::Clock& clock)
     : schedule_(schedule),
       broker_(broker),
       clock_(clock),
       started_us_(clock.monotonic_us()),
       last_followed_us_(started_us_) {
-  const bucket::BackupHost host{broker.options().node_id.value,
+  const backup::BackupHost host{broker.options().node_id.value,
                                 [&broker, &peers](const coro::Loop& loop) {
                                   return std::make_unique<BackupDialer>(loop, peers, broker);
                                 },
@@ -72,17 +73,17 @@ BackupWatch::BackupWatch(const bucket::BackupSchedule& schedule, bucket::RunBack
                                   const std::scoped_lock lock(mutex_);
                                   return role_;
                                 },
-                                [this](const bucket::BackupStatus& status) {
+                                [this](const backup::BackupStatus& status) {
                                   const std::scoped_lock lock(mutex_);
                                   status_ = status;
                                 }};
-  posix::start_side_thread("backup", [run, &schedule, host](const std::stop_token&) {
+  posix::start_side_thread("backup", [&schedule, host](const std::stop_token&) {
     yield_to_shards("backups");
-    run(schedule, host);
+    backup::run_scheduled_backups(schedule, host);
   }).detach();
 }
 
-bucket::BackupStatus BackupWatch::exchange(const bucket::BackupRole& role) {
+backup::BackupStatus BackupWatch::exchange(const backup::BackupRole& role) {
   const std::scoped_lock lock(mutex_);
   role_ = role;
   role_.may_be_copy = broker_.options().accept_old_copy;
@@ -97,11 +98,11 @@ void BackupWatch::look() {
   constexpr std::size_t kFailureBytesMax = 1000;
   broker::ShardContext& shard = broker_.shard(0);
   const NodeId self = shard.self();
-  bucket::BackupRole role;
+  backup::BackupRole role;
   if (broker_.ready() && !shard.is_stopped() && !shard.cluster().cluster_id().is_zero())
     role = {shard.cluster().cluster_id().text(), broker::maker_of_backups(shard) == self};
   role.keep_min = broker::largest_shared_number(shard, broker::kSharedBackupKeep);
-  const bucket::BackupStatus status = exchange(role);
+  const backup::BackupStatus status = exchange(role);
   const std::int64_t now_us = clock_.monotonic_us();
   if (!role.is_leader) last_followed_us_ = now_us;
   const bool judges = role.is_leader && (status.is_of_leader || now_us - last_followed_us_ > kListingUs);

@@ -4,7 +4,7 @@
 // The thread cannot be stopped. This object, the broker and the network must therefore stay until the process ends.
 #pragma once
 
-#include "bucket/backup_schedule.h"
+#include "backup/scheduling/backup_schedule.h"
 #include "env/clock.h"
 #include "env/network.h"
 
@@ -21,8 +21,8 @@ namespace kontiki::server {
 class BackupWatch {
  public:
   // `peers` is the network of the brokers.
-  BackupWatch(const bucket::BackupSchedule& schedule, bucket::RunBackups run, broker::Broker& broker,
-              env::Network& peers, const env::Clock& clock);
+  BackupWatch(const backup::BackupSchedule& schedule, broker::Broker& broker, env::Network& peers,
+              const env::Clock& clock);
 
   // Call it once a second.
   void look();
@@ -30,9 +30,9 @@ class BackupWatch {
   std::optional<std::int64_t> age_ms() const { return age_ms_; }
 
  private:
-  bucket::BackupStatus exchange(const bucket::BackupRole& role);
+  backup::BackupStatus exchange(const backup::BackupRole& role);
 
-  const bucket::BackupSchedule& schedule_;
+  const backup::BackupSchedule& schedule_;
   broker::Broker& broker_;
   const env::Clock& clock_;
   const std::int64_t started_us_;
@@ -42,8 +42,8 @@ class BackupWatch {
 
   // It guards the two values that the thread shares.
   std::mutex mutex_;
-  bucket::BackupRole role_;
-  bucket::BackupStatus status_;
+  backup::BackupRole role_;
+  backup::BackupStatus status_;
 };
 
 }  // namespace kontiki::server

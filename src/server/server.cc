@@ -219,7 +219,7 @@ class Server {
     for (std::size_t i = 0; i < shards; ++i) executors_.push_back(std::make_unique<posix::AsioExecutor>());
   }
 
-  [[noreturn]] void run(bucket::RunBackups run_backups) {
+  [[noreturn]] void run() {
     started_us_ = clock_.monotonic_us();
     open_bucket();
     open_access();
@@ -242,7 +242,7 @@ class Server {
                     mirror_options(config_, http_workers_));
     mirror_executor_.start("mirror");
     if (!config_.backups.place.empty()) {
-      backups_.emplace(config_.backups, run_backups, *broker_, networks_.peers(), clock_);
+      backups_.emplace(config_.backups, *broker_, networks_.peers(), clock_);
       executors_[0]->post([this] { look_after_backups(); });
     }
     reload_.emplace(config_, networks_, *broker_);
@@ -454,7 +454,7 @@ class Server {
 
 }  // namespace
 
-void run_server(const ServerConfig& config, bucket::RunBackups run_backups) {
+void run_server(const ServerConfig& config) {
   set_up_log(config.log_format, config.log_level);
   posix::try_optional_calls();
   raise_descriptor_limit();
@@ -462,7 +462,7 @@ void run_server(const ServerConfig& config, bucket::RunBackups run_backups) {
   ignore_signals();
   ::umask(S_IRWXG | S_IRWXO);  // messages, and what users log in with, are nobody else's on this machine
   end_at_signals();
-  Server(config).run(run_backups);
+  Server(config).run();
 }
 
 }  // namespace kontiki::server

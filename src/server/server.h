@@ -8,6 +8,6 @@ namespace kontiki::server {
 
 // Runs a broker until it is told to stop, and ends the process with 0. A broken environment ends it with its
 // own code (base/check.h).
-[[noreturn]] void run_server(const ServerConfig& config, bucket::RunBackups run_backups);
+[[noreturn]] void run_server(const ServerConfig& config);
 
 }  // namespace kontiki::server

@@ -84,7 +84,7 @@ int check_settings(cli::Io& io, const ServerConfig& config) {
   return 0;
 }
 
-int serve(cli::Io& io, ServerFlags flags, bucket::RunBackups run_backups) {
+int serve(cli::Io& io, ServerFlags flags) {
   if (!flags.unknown.empty()) {
     const std::string& word = flags.unknown.front();
     if (!word.starts_with("--"))
@@ -95,7 +95,7 @@ int serve(cli::Io& io, ServerFlags flags, bucket::RunBackups run_backups) {
   const auto config = make_server_config(flags.file, flags.values, kontiki_variables());
   if (!config) return cli::fail(io, {cli::ExitCode::kUsage, config.error()});
   if (flags.check) return check_settings(io, *config);
-  run_server(*config, run_backups);
+  run_server(*config);
 }
 
 void add_key_flags(CLI::App& server, const ServerKey& key, std::string_view section, NamedValues& values) {
@@ -113,7 +113,7 @@ void add_key_flags(CLI::App& server, const ServerKey& key, std::string_view sect
 
 }  // namespace
 
-void add_server_command(CLI::App& app, cli::Command& selected, bucket::RunBackups run_backups) {
+void add_server_command(CLI::App& app, cli::Command& selected) {
   CLI::App* server = app.add_subcommand("server", "Run a broker");
   auto flags = std::make_shared<ServerFlags>();
   server
@@ -128,11 +128,9 @@ void add_server_command(CLI::App& app, cli::Command& selected, bucket::RunBackup
     for (const ServerKey& key : section.keys) add_key_flags(*server, key, section.title, flags->values);
   server->allow_extras();
   server->footer(cli::server_exit_codes_help());
-  server->callback([flags, server, run_backups, &selected] {
+  server->callback([flags, server, &selected] {
     flags->unknown = server->remaining();
-    selected = [flags, run_backups](cli::Io& io) {
-      return flags->list ? list_settings(io) : serve(io, *flags, run_backups);
-    };
+    selected = [flags](cli::Io& io) { return flags->list ? list_settings(io) : serve(io, *flags); };
   });
 }
 

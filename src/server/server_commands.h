@@ -2,13 +2,12 @@
 // One thread.
 #pragma once
 
-#include "bucket/backup_schedule.h"
 #include "cli/command.h"
 
 namespace kontiki::server {
 
 // Each adds its subcommands to `app`; parsing one of them sets `selected`.
-void add_server_command(CLI::App& app, cli::Command& selected, bucket::RunBackups run_backups);
+void add_server_command(CLI::App& app, cli::Command& selected);
 void add_log_commands(CLI::App& app, cli::Command& selected);
 void add_recover_command(CLI::App& app, cli::Command& selected);
 void add_metrics_commands(CLI::App& app, cli::Command& selected);

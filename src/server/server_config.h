@@ -2,9 +2,9 @@
 // needs. server_keys.h lists them. Plain values, built at the start and again at each SIGHUP.
 #pragma once
 
+#include "backup/scheduling/backup_schedule.h"
 #include "base/result.h"
 #include "broker/shard/options.h"
-#include "bucket/backup_schedule.h"
 #include "env/network.h"
 #include "posix/tls/tls_context.h"
 #include "server/log_output.h"
@@ -46,7 +46,7 @@ struct ServerConfig : broker::BrokerOptions {
   std::string users_file;          // empty: clients need not log in
   OauthConfig oauth;
   std::string audit_file;  // empty: there is no audit log
-  bucket::BackupSchedule backups;
+  backup::BackupSchedule backups;
   // It is empty without --bucket. The bucket is reached as that of the backups.
   std::string tier_bucket;
   std::size_t mirror_memory_bytes = 32U << 20;

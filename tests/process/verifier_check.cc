@@ -1,4 +1,4 @@
-#include "commands/connection/client.h"
+#include "toolkit/client.h"
 #include "verifier.h"
 
 #include <fmt/format.h>
@@ -109,9 +109,9 @@ class Log {
 };
 
 // Reads every partition to its end; false if that does not come.
-bool read_all(commands::Client& client, const std::string& topic, std::size_t partitions, Log& log) {
-  const commands::TopicHandle handle(rd_kafka_topic_new(client.handle(), topic.c_str(), nullptr));
-  const commands::Queue queue(rd_kafka_queue_new(client.handle()));
+bool read_all(toolkit::Client& client, const std::string& topic, std::size_t partitions, Log& log) {
+  const toolkit::TopicHandle handle(rd_kafka_topic_new(client.handle(), topic.c_str(), nullptr));
+  const toolkit::Queue queue(rd_kafka_queue_new(client.handle()));
   for (std::size_t i = 0; i < partitions; ++i) {
     rd_kafka_consume_start_queue(handle.get(), static_cast<std::int32_t>(i), RD_KAFKA_OFFSET_BEGINNING,
                                  queue.get());
@@ -119,7 +119,7 @@ bool read_all(commands::Client& client, const std::string& topic, std::size_t pa
   std::unordered_set<std::int32_t> ended;
   auto last_news = Clock::now();
   while (ended.size() < partitions && Clock::now() - last_news < kSilenceMax) {
-    const commands::Message message(rd_kafka_consume_queue(queue.get(), kPollMs));
+    const toolkit::Message message(rd_kafka_consume_queue(queue.get(), kPollMs));
     if (!message) continue;
     if (message->err == RD_KAFKA_RESP_ERR_NO_ERROR) log.take(*message);
     if (message->err == RD_KAFKA_RESP_ERR__PARTITION_EOF) ended.insert(message->partition);
@@ -133,8 +133,8 @@ bool read_all(commands::Client& client, const std::string& topic, std::size_t pa
 }  // namespace
 
 int check(const CheckOptions& options) {
-  auto client = commands::Client::connect(RD_KAFKA_CONSUMER, options.brokers,
-                                          {{"enable.partition.eof", "true"}, {"check.crcs", "true"}});
+  auto client = toolkit::Client::connect(RD_KAFKA_CONSUMER, options.brokers,
+                                         {{"enable.partition.eof", "true"}, {"check.crcs", "true"}});
   if (!client) {
     fmt::print(stderr, "verifier: {}\n", client.error().message);
     return static_cast<int>(client.error().code);

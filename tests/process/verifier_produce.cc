@@ -1,5 +1,5 @@
 #include "cli/command.h"
-#include "commands/connection/client.h"
+#include "toolkit/client.h"
 #include "verifier.h"
 
 #include <fmt/format.h>
@@ -46,7 +46,7 @@ void Reports::on_report(rd_kafka_t*, const rd_kafka_message_t* message, void*) {
              reinterpret_cast<std::uintptr_t>(message->_private));
 }
 
-rd_kafka_resp_err_t hand_over(commands::Client& client, const ProduceOptions& options, std::uint64_t id,
+rd_kafka_resp_err_t hand_over(toolkit::Client& client, const ProduceOptions& options, std::uint64_t id,
                               std::int32_t partition) {
   std::string key = key_of(id);
   std::string value = value_of(id, options.bytes_max);
@@ -64,7 +64,7 @@ bool is_early(const ProduceOptions& options, Clock::time_point begin, std::uint6
   return Clock::now() - begin < due;
 }
 
-std::uint64_t send_all(commands::Client& client, const ProduceOptions& options, std::int32_t partitions,
+std::uint64_t send_all(toolkit::Client& client, const ProduceOptions& options, std::int32_t partitions,
                        std::FILE* log) {
   const auto begin = Clock::now();
   std::uint64_t id = 0;
@@ -99,19 +99,19 @@ int produce(const ProduceOptions& options) {
     return static_cast<int>(cli::ExitCode::kInputOutput);
   }
   auto client =
-      commands::Client::connect(RD_KAFKA_PRODUCER, options.brokers,
-                                {{"enable.idempotence", options.idempotent ? "true" : "false"},
-                                 {"acks", options.acks},
-                                 {"compression.type", options.compression},
-                                 {"linger.ms", "2"},
-                                 {"request.timeout.ms", std::to_string(options.request_timeout_ms)},
-                                 {"socket.timeout.ms", std::to_string(2 * options.request_timeout_ms)},
-                                 {"retries", "1000000"},
-                                 {"retry.backoff.ms", "20"},
-                                 {"reconnect.backoff.ms", "20"},
-                                 {"topic.metadata.refresh.fast.interval.ms", "20"},
-                                 {"message.timeout.ms", "120000"}},
-                                &Reports::on_report);
+      toolkit::Client::connect(RD_KAFKA_PRODUCER, options.brokers,
+                               {{"enable.idempotence", options.idempotent ? "true" : "false"},
+                                {"acks", options.acks},
+                                {"compression.type", options.compression},
+                                {"linger.ms", "2"},
+                                {"request.timeout.ms", std::to_string(options.request_timeout_ms)},
+                                {"socket.timeout.ms", std::to_string(2 * options.request_timeout_ms)},
+                                {"retries", "1000000"},
+                                {"retry.backoff.ms", "20"},
+                                {"reconnect.backoff.ms", "20"},
+                                {"topic.metadata.refresh.fast.interval.ms", "20"},
+                                {"message.timeout.ms", "120000"}},
+                               &Reports::on_report);
   if (!client) {
     fmt::print(stderr, "verifier: {}\n", client.error().message);
     return static_cast<int>(client.error().code);

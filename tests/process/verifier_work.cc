@@ -1,7 +1,7 @@
 // The verifier as a member of a share group. It accepts every record, and logs what it took and what was confirmed.
 #include "cli/command.h"
-#include "commands/connection/session.h"
 #include "kafka_client/taking/job_source.h"
+#include "toolkit/session.h"
 #include "verifier.h"
 
 #include <fmt/format.h>
@@ -59,8 +59,8 @@ coro::Task<> work_in_sessions(kafka_client::ClientRef client, kafka_client::Queu
   }
 }
 
-commands::Outcome<void> work_until_interrupted(const WorkOptions& options) {
-  const auto session = commands::Session::connect(options.brokers);
+toolkit::Outcome<void> work_until_interrupted(const WorkOptions& options) {
+  const auto session = toolkit::Session::connect(options.brokers);
   if (!session) return unexpected(session.error());
   return (*session)->run(work_in_sessions((*session)->shared_client(), {options.topic, options.group}));
 }

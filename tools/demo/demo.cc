@@ -7,12 +7,12 @@
 #include "brokers.h"
 #include "cli/command.h"
 #include "commands/cluster/cluster_command.h"
-#include "commands/connection/session.h"
 #include "healing.h"
 #include "kafka_client/settings.h"
 #include "packages.h"
 #include "receiving.h"
 #include "sending.h"
+#include "toolkit/session.h"
 
 #include <fmt/format.h>
 
@@ -92,13 +92,13 @@ class Demo {
       if (!broker->start()) return failure("cannot start a process");
     }
     if (auto up =
-            wait_for([](const commands::ClusterInfo& cluster) { return cluster.brokers.size() == kBrokers; },
+            wait_for([](const toolkit::ClusterInfo& cluster) { return cluster.brokers.size() == kBrokers; },
                      "three brokers form a cluster");
         !up) {
       return up;
     }
     fmt::print("Three brokers are a cluster after {:.0f} ms: {}\n", to_ms(Clock::now() - begin), addresses_);
-    auto client = commands::Session::connect(addresses_);
+    auto client = toolkit::Session::connect(addresses_);
     if (!client) return unexpected(client.error());
     client_ = std::move(*client);
     if (auto created =
@@ -107,17 +107,17 @@ class Demo {
       return unexpected(created.error());
     fmt::print("Topic {}: {} partitions, {} replicas each\n", kTopic, kPartitions, kBrokers);
     return wait_for(
-        [](const commands::ClusterInfo& cluster) {
+        [](const toolkit::ClusterInfo& cluster) {
           const auto summary = commands::summarize(cluster);
           return summary.partitions == kPartitions && summary.leaderless == 0 && summary.behind == 0;
         },
         "every partition has a leader and all its replicas");
   }
 
-  cli::Outcome<void> wait_for(const std::function<bool(const commands::ClusterInfo&)>& holds,
+  cli::Outcome<void> wait_for(const std::function<bool(const toolkit::ClusterInfo&)>& holds,
                               const std::string& what) {
     const auto deadline = Clock::now() + kPatience;
-    std::unique_ptr<commands::Session> client;
+    std::unique_ptr<toolkit::Session> client;
     while (!cli::interrupted()) {
       for (auto& broker : brokers_) {
         if (!broker->is_running())
@@ -127,7 +127,7 @@ class Demo {
       const bool is_ready = client || std::all_of(brokers_.begin(), brokers_.end(),
                                                   [](const auto& broker) { return broker->is_ready(); });
       if (is_ready && !client) {
-        if (auto made = commands::Session::connect(addresses_)) client = std::move(*made);
+        if (auto made = toolkit::Session::connect(addresses_)) client = std::move(*made);
       }
       if (client) {
         if (const auto cluster = client->cluster(); cluster && holds(*cluster)) return {};
@@ -161,7 +161,7 @@ class Demo {
     const auto begin = Clock::now();
     if (!victim_->start()) return failure("cannot start a process");
     auto back = wait_for(
-        [](const commands::ClusterInfo& cluster) {
+        [](const toolkit::ClusterInfo& cluster) {
           return cluster.brokers.size() == kBrokers && commands::summarize(cluster).behind == 0;
         },
         "the restarted broker has caught up");
@@ -193,7 +193,7 @@ class Demo {
 
   std::string addresses_;  // of all brokers, for clients
   std::vector<std::unique_ptr<BrokerProcess>> brokers_;
-  std::unique_ptr<commands::Session>
+  std::unique_ptr<toolkit::Session>
       client_;  // connected before the kill, so that finding the victim takes no time
   BrokerProcess* victim_ = nullptr;
 };

@@ -2,10 +2,10 @@
 
 #include "brokers.h"
 #include "commands/cluster/cluster_command.h"
-#include "commands/connection/session.h"
 #include "kafka_client/settings.h"
 #include "receiving.h"
 #include "sending.h"
+#include "toolkit/session.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -90,7 +90,7 @@ class Healing {
       return std::ranges::all_of(brokers_, [](const auto& broker) { return broker->is_ready(); });
     };
     if (auto ready = wait_for(are_ready, "five brokers form a cluster"); !ready) return ready;
-    auto session = commands::Session::connect(addresses());
+    auto session = toolkit::Session::connect(addresses());
     if (!session) return unexpected(session.error());
     const auto created = (*session)->run(
         kafka_client::create_topic((*session)->client(), {kOrdersTopic, kOrdersPartitions, kOrdersReplicas}));
@@ -146,7 +146,7 @@ class Healing {
 
   // No partition names this broker or an older one.
   bool is_without(int dead) const {
-    auto session = commands::Session::connect(addresses());
+    auto session = toolkit::Session::connect(addresses());
     if (!session) return false;
     const auto cluster = (*session)->cluster();
     return cluster && std::ranges::none_of(commands::summarize(*cluster).brokers,

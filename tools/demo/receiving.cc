@@ -79,10 +79,10 @@ void print_counts(const ReceiveResult& received) {
 cli::Outcome<ReceiveResult> receive(const std::string& brokers, const std::string& topic,
                                     std::size_t partitions, const std::vector<Package>& packages,
                                     const std::function<bool()>& stop) {
-  auto client = commands::Client::connect(RD_KAFKA_CONSUMER, brokers, {{"enable.partition.eof", "true"}});
+  auto client = toolkit::Client::connect(RD_KAFKA_CONSUMER, brokers, {{"enable.partition.eof", "true"}});
   if (!client) return unexpected(client.error());
-  const commands::TopicHandle handle(rd_kafka_topic_new((*client)->handle(), topic.c_str(), nullptr));
-  const commands::Queue queue(rd_kafka_queue_new((*client)->handle()));
+  const toolkit::TopicHandle handle(rd_kafka_topic_new((*client)->handle(), topic.c_str(), nullptr));
+  const toolkit::Queue queue(rd_kafka_queue_new((*client)->handle()));
   for (std::size_t i = 0; i < partitions; ++i) {
     rd_kafka_consume_start_queue(handle.get(), static_cast<std::int32_t>(i), RD_KAFKA_OFFSET_BEGINNING,
                                  queue.get());
@@ -91,7 +91,7 @@ cli::Outcome<ReceiveResult> receive(const std::string& brokers, const std::strin
   std::size_t ended = 0;
   auto last_news = Clock::now();
   while (ended < partitions && !stop() && Clock::now() - last_news < kSilenceMax) {
-    const commands::Message message(rd_kafka_consume_queue(queue.get(), kPollMs));
+    const toolkit::Message message(rd_kafka_consume_queue(queue.get(), kPollMs));
     if (!message) continue;
     if (message->err == RD_KAFKA_RESP_ERR_NO_ERROR) comparison.take(*message);
     if (message->err == RD_KAFKA_RESP_ERR__PARTITION_EOF) ++ended;

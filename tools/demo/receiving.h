@@ -2,8 +2,8 @@
 // thread.
 #pragma once
 
-#include "commands/connection/client.h"
 #include "packages.h"
+#include "toolkit/client.h"
 
 #include <cstddef>
 #include <functional>

@@ -23,7 +23,7 @@ struct Reports {
   }
 };
 
-rd_kafka_resp_err_t hand_over(commands::Client& client, const std::string& topic, const Package& package,
+rd_kafka_resp_err_t hand_over(toolkit::Client& client, const std::string& topic, const Package& package,
                               std::size_t number, Reports& reports) {
   const std::string text = std::to_string(number);
   return rd_kafka_producev(client.handle(), RD_KAFKA_V_TOPIC(topic.c_str()),
@@ -41,15 +41,15 @@ cli::Outcome<SendResult> send(const std::string& brokers, const std::string& top
                               const std::function<void()>& in_the_middle, const std::function<bool()>& stop,
                               const Pace& pace) {
   Reports reports{Pauses(partitions), {}};
-  auto client = commands::Client::connect(RD_KAFKA_PRODUCER, brokers,
-                                          {{"enable.idempotence", "true"},
-                                           {"acks", "all"},
-                                           {"linger.ms", "2"},
-                                           {"retry.backoff.ms", "20"},
-                                           {"reconnect.backoff.ms", "20"},
-                                           {"topic.metadata.refresh.fast.interval.ms", "20"},
-                                           {"message.timeout.ms", "60000"}},
-                                          &Reports::on_report);
+  auto client = toolkit::Client::connect(RD_KAFKA_PRODUCER, brokers,
+                                         {{"enable.idempotence", "true"},
+                                          {"acks", "all"},
+                                          {"linger.ms", "2"},
+                                          {"retry.backoff.ms", "20"},
+                                          {"reconnect.backoff.ms", "20"},
+                                          {"topic.metadata.refresh.fast.interval.ms", "20"},
+                                          {"message.timeout.ms", "60000"}},
+                                         &Reports::on_report);
   if (!client) return unexpected(client.error());
   const auto begin = Clock::now();
   bool is_past_middle = false;

@@ -3,9 +3,9 @@
 // poll().
 #pragma once
 
-#include "commands/connection/client.h"
 #include "packages.h"
 #include "pauses.h"
+#include "toolkit/client.h"
 
 #include <cstddef>
 #include <functional>

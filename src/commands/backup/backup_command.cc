@@ -1,14 +1,13 @@
 // `kontiki backup`: saves a running cluster into a folder or a bucket, through Kafka's protocol.
+#include "backup/contents/queue_parts.h"
+#include "backup/files/backup_list.h"
+#include "backup/saving/cluster_saver.h"
 #include "bucket/bucket.h"
 #include "cli/notice.h"
-#include "commands/backup/backup_list.h"
-#include "commands/backup/cluster_saver.h"
-#include "commands/backup/queue_parts.h"
+#include "commands/backup/backup_flags.h"
 #include "commands/common/client_commands.h"
 #include "commands/common/common_flags.h"
-#include "commands/terminal/json.h"
-#include "commands/terminal/table.h"
-#include "commands/terminal/times.h"
+#include "commands/terminal/shared.h"
 #include "kafka_client/warnings.h"
 
 #include <fmt/format.h>
@@ -28,12 +27,12 @@ struct BackupOptions {
   bool saves_tiered = true;
   std::vector<std::string> topics;  // empty: all
   bool is_only_named = false;
-  std::int64_t wait_ms = kBackupWaitMs;
+  std::int64_t wait_ms = backup::kBackupWaitMs;
   bool json = false;
 };
 
-void print_backup(Io& io, const BackupOptions& options, const BackupJob& job, std::size_t schemas) {
-  const Manifest& manifest = job.manifest;
+void print_backup(Io& io, const BackupOptions& options, const backup::BackupJob& job, std::size_t schemas) {
+  const backup::Manifest& manifest = job.manifest;
   if (options.json) {
     json::object fields{{"topics", manifest.topics.size()},
                         {"messages", manifest.messages()},
@@ -44,7 +43,7 @@ void print_backup(Io& io, const BackupOptions& options, const BackupJob& job, st
                         {"schemas", schemas},
                         {"schedules", manifest.schedules.size()},
                         {"expired", job.expired},
-                        {"lacks", lacks_json(manifest.lacks)}};
+                        {"lacks", backup::lacks_json(manifest.lacks)}};
     if (bucket::is_url(options.place)) fields["backup"] = job.writer.address();
     return print_json(io.out, fields);
   }
@@ -66,17 +65,19 @@ void print_backup(Io& io, const BackupOptions& options, const BackupJob& job, st
 }
 
 // In a bucket, each backup gets a new folder below the prefix.
-Outcome<std::unique_ptr<BackupWriter>> open_backup_writer(Session& session, BackupStore& store,
-                                                          const std::string& place) {
+Outcome<std::unique_ptr<backup::BackupWriter>> open_backup_writer(Session& session,
+                                                                  backup::BackupStore& store,
+                                                                  const std::string& place) {
   if (bucket::is_url(place)) {
     const auto cluster = session.cluster();
     if (!cluster) return unexpected(cluster.error());
-    return BackupWriter::compressed(store, new_backup_name(cluster->cluster_id, wall_clock_ms()));
+    return backup::BackupWriter::compressed(store,
+                                            backup::new_backup_name(cluster->cluster_id, wall_clock_ms()));
   }
   std::error_code unreadable;
   if (std::filesystem::exists(place, unreadable) && !std::filesystem::is_empty(place, unreadable))
     return failed(ExitCode::kUsage, fmt::format("{} is not an empty folder; name a new one", place));
-  return BackupWriter::plain(place);
+  return backup::BackupWriter::plain(place);
 }
 
 void warn_of_hidden_topics(Io& io, Session& session) {
@@ -88,20 +89,20 @@ void warn_of_hidden_topics(Io& io, Session& session) {
 }
 
 Outcome<void> run_backup(Io& io, Session& session, const BackupOptions& options) {
-  const auto store = BackupStore::open(options.place, options.access);
+  const auto store = backup::BackupStore::open(options.place, options.access);
   if (!store) return unexpected(store.error());
   if (const std::string warning = bucket::endpoint_warning(options.place, options.access); !warning.empty())
     cli::print_notice(io.err, "kontiki: {}\n", warning);
   const auto writer = open_backup_writer(session, **store, options.place);
   if (!writer) return unexpected(writer.error());
-  BackupJob job{session, io.err, **writer, options.topics, options.wait_ms};
+  backup::BackupJob job{session, io.err, **writer, options.topics, options.wait_ms};
   job.saves_tiered = options.saves_tiered;
-  const auto schemas = save_cluster(job, options.with_records, options.is_only_named);
+  const auto schemas = backup::save_cluster(job, options.with_records, options.is_only_named);
   if (!schemas) return unexpected(schemas.error());
   print_backup(io, options, job, *schemas);
   if (options.topics.empty()) warn_of_hidden_topics(io, session);
   if (job.manifest.lacks.empty()) return {};
-  for (const BackupLack& lack : job.manifest.lacks)
+  for (const backup::BackupLack& lack : job.manifest.lacks)
     cli::print_notice(io.err, "kontiki: {}\n", printable(lack.message));
   return failed(
       ExitCode::kNotDelivered,

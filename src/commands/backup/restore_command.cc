@@ -1,14 +1,16 @@
 // `kontiki restore`: recreates the contents of a backup in a cluster that does not have its topics, or merges a queue.
+#include "backup/contents/queue_parts.h"
+#include "backup/files/backup_list.h"
+#include "backup/merging/merger.h"
+#include "backup/restoring/bucket_topics.h"
+#include "backup/restoring/restore_planner.h"
+#include "backup/restoring/restorer.h"
 #include "base/limits.h"
 #include "bucket/bucket.h"
 #include "cli/notice.h"
-#include "commands/backup/backup_list.h"
-#include "commands/backup/bucket_topics.h"
-#include "commands/backup/merger.h"
-#include "commands/backup/queue_parts.h"
-#include "commands/backup/restore_planner.h"
-#include "commands/backup/restorer.h"
+#include "commands/backup/backup_flags.h"
 #include "commands/common/client_commands.h"
+#include "commands/common/common_flags.h"
 
 #include <fmt/format.h>
 
@@ -17,17 +19,18 @@
 namespace kontiki::commands {
 namespace {
 
-void print_backups(Io& io, const BackupStore& store, const std::vector<ListedBackup>& backups, bool as_json) {
+void print_backups(Io& io, const backup::BackupStore& store, const std::vector<backup::ListedBackup>& backups,
+                   bool as_json) {
   Table table({"BACKUP", "STATE", "TOPICS", "MESSAGES"});
   json::array rows;
-  for (const ListedBackup& one : backups) {
+  for (const backup::ListedBackup& one : backups) {
     const auto known = [&](std::size_t count) {
-      return one.state >= ListedBackup::State::kIncomplete ? static_cast<std::int64_t>(count) : -1;
+      return one.state >= backup::ListedBackup::State::kIncomplete ? static_cast<std::int64_t>(count) : -1;
     };
-    table.add({store.address_of(one.name), std::string(name_of(one.state)), number_text(known(one.topics)),
-               number_text(known(one.messages))});
+    table.add({store.address_of(one.name), std::string(backup::name_of(one.state)),
+               number_text(known(one.topics)), number_text(known(one.messages))});
     rows.push_back({{"backup", store.address_of(one.name)},
-                    {"state", name_of(one.state)},
+                    {"state", backup::name_of(one.state)},
                     {"begun_ms", one.begun_ms},
                     {"cluster_id", one.cluster_id},
                     {"topics", number_json(known(one.topics))},
@@ -37,12 +40,13 @@ void print_backups(Io& io, const BackupStore& store, const std::vector<ListedBac
 }
 
 // The newest backup may be that of a new and empty cluster. So the user has to choose one.
-Outcome<Manifest> read_manifest(Io& io, BackupStore& store, const RestoreOptions& options) {
-  const auto text = store.get(kManifestFile);
-  if (text) return parse_manifest(*text, store.address_of(kManifestFile));
+Outcome<backup::Manifest> read_manifest(Io& io, backup::BackupStore& store,
+                                        const backup::RestoreOptions& options) {
+  const auto text = store.get(backup::kManifestFile);
+  if (text) return backup::parse_manifest(*text, store.address_of(backup::kManifestFile));
   if (bucket::is_url(options.place) && text.error().code != ExitCode::kNotFound)
     return unexpected(text.error());
-  const auto backups = list_backups(store, "");
+  const auto backups = backup::list_backups(store, "");
   if (!backups && bucket::is_url(options.place)) return unexpected(backups.error());
   if (!backups || backups->empty())
     return failed(ExitCode::kNotFound,
@@ -53,10 +57,10 @@ Outcome<Manifest> read_manifest(Io& io, BackupStore& store, const RestoreOptions
 }
 
 // It puts the new names into the manifest and the options.
-Outcome<Renaming> rename_chosen(Io& io, RestoreOptions& options, Manifest& manifest) {
-  if (options.new_name.empty()) return Renaming();
-  if (!options.is_only_named) options.topics = with_saved_parts(io.err, manifest, options.topics);
-  auto renaming = Renaming::of(manifest, options.topics, options.new_name);
+Outcome<backup::Renaming> rename_chosen(Io& io, backup::RestoreOptions& options, backup::Manifest& manifest) {
+  if (options.new_name.empty()) return backup::Renaming();
+  if (!options.is_only_named) options.topics = backup::with_saved_parts(io.err, manifest, options.topics);
+  auto renaming = backup::Renaming::of(manifest, options.topics, options.new_name);
   if (!renaming) return renaming;
   for (const kafka::Schedule& schedule : manifest.schedules)
     if (!renaming->topic(schedule.queue).empty())
@@ -70,16 +74,17 @@ Outcome<Renaming> rename_chosen(Io& io, RestoreOptions& options, Manifest& manif
   return renaming;
 }
 
-Outcome<void> show_restore_plan(Io& io, Session& session, const RestoreOptions& options,
-                                const RestorePlan& plan) {
-  const Manifest& manifest = plan.manifest;
-  const auto schemas = options.omits_schemas ? Outcome<std::size_t>(0)
-                                             : restore_schemas(session, plan.reader, options.topics,
-                                                               plan.schema_marks, manifest.schemas, true);
+Outcome<void> show_restore_plan(Io& io, Session& session, const backup::RestoreOptions& options,
+                                const backup::RestorePlan& plan) {
+  const backup::Manifest& manifest = plan.manifest;
+  const auto schemas = options.omits_schemas
+                           ? Outcome<std::size_t>(0)
+                           : backup::restore_schemas(session, plan.reader, options.topics, plan.schema_marks,
+                                                     manifest.schemas, true);
   if (!schemas) return unexpected(schemas.error());
   Table table({"TOPIC", "PARTITIONS", "MESSAGES"});
   json::array names;
-  for (const SavedTopic& topic : manifest.topics) {
+  for (const backup::SavedTopic& topic : manifest.topics) {
     table.add({topic.name, number_text(topic.partitions),
                number_text(plan.is_from_bucket(topic) ? -1 : topic.records.count)});
     names.emplace_back(topic.name);
@@ -95,12 +100,12 @@ Outcome<void> show_restore_plan(Io& io, Session& session, const RestoreOptions& 
         {"quotas", manifest.quotas.size()},
         {"schemas", *schemas},
         {"schedules", manifest.schedules.size()},
-        {"lacks", lacks_json(manifest.lacks)}};
+        {"lacks", backup::lacks_json(manifest.lacks)}};
     if (plan.bucket != nullptr) plan.bucket->add_objects_json(fields);
     print_json(io.out, fields);
     return {};
   }
-  tell_lacks(io.err, manifest);
+  backup::tell_lacks(io.err, manifest);
   table.print(io.out);
   if (plan.bucket != nullptr) fmt::print(io.out, "would read {}\n", plan.bucket->objects_text());
   fmt::print(io.out, "would restore these topics, {}, {}, {}, {} and {}; nothing was changed\n",
@@ -110,8 +115,8 @@ Outcome<void> show_restore_plan(Io& io, Session& session, const RestoreOptions& 
   return {};
 }
 
-int run_restore(Io& io, const RestoreOptions& given) {
-  RestoreOptions options = given;
+int run_restore(Io& io, const backup::RestoreOptions& given) {
+  backup::RestoreOptions options = given;
   if ((options.merges || !options.new_name.empty()) && options.topics.size() != 1)
     return fail(io,
                 {ExitCode::kUsage, fmt::format("{} takes exactly one --topic; run the command once for each",
@@ -122,35 +127,36 @@ int run_restore(Io& io, const RestoreOptions& given) {
   // The flags of buckets may be meant only for --bucket.
   const bool is_folder_beside_bucket = !options.bucket.empty() && !bucket::is_url(options.place);
   const auto store =
-      BackupStore::open(options.place, is_folder_beside_bucket ? bucket::Access() : options.access);
+      backup::BackupStore::open(options.place, is_folder_beside_bucket ? bucket::Access() : options.access);
   if (!store) return fail(io, store.error());
   for (const std::string& place : {options.place, options.bucket})
     if (const std::string warning = bucket::endpoint_warning(place, options.access); !warning.empty())
       cli::print_notice(io.err, "kontiki: {}\n", warning);
-  auto manifest = options.place.empty() ? Manifest() : read_manifest(io, **store, options);
+  auto manifest = options.place.empty() ? backup::Manifest() : read_manifest(io, **store, options);
   if (!manifest) return fail(io, manifest.error());
-  std::unique_ptr<BucketTopics> tiered;
+  std::unique_ptr<backup::BucketTopics> tiered;
   const auto find_tiered = [&](Session& session) -> Outcome<void> {
-    auto found = BucketTopics::find(io, session, options, *manifest);
+    auto found = backup::BucketTopics::find(io, session, options, *manifest);
     if (!found) return unexpected(found.error());
     tiered = std::move(*found);
     return {};
   };
   if (const int code = options.bucket.empty() ? 0 : run_in_session(io, find_tiered); code != 0) return code;
-  if (const auto checked = check_chosen_topics(options, *manifest); !checked)
+  if (const auto checked = backup::check_chosen_topics(options, *manifest); !checked)
     return fail(io, checked.error());
   auto renaming = rename_chosen(io, options, *manifest);
   if (!renaming) return fail(io, renaming.error());
-  const BackupReader reader(**store, manifest->parts, std::move(*renaming));
+  const backup::BackupReader reader(**store, manifest->parts, std::move(*renaming));
   return run_in_session(io, [&](Session& session) -> Outcome<void> {
-    if (options.merges) return merge_queue(io, session, options, reader, std::move(*manifest));
+    if (options.merges) return backup::merge_queue(io, session, options, reader, std::move(*manifest));
     if (!options.is_only_named && options.new_name.empty())
-      if (auto added = add_parts_to_restore(session, io.err, *manifest, options.topics); !added) return added;
-    auto plan = plan_restore(io, session, options, reader, std::move(*manifest), tiered.get());
+      if (auto added = backup::add_parts_to_restore(session, io.err, *manifest, options.topics); !added)
+        return added;
+    auto plan = backup::plan_restore(io, session, options, reader, std::move(*manifest), tiered.get());
     if (!plan) return unexpected(plan.error());
     if (options.is_dry_run) return show_restore_plan(io, session, options, *plan);
     catch_interrupts();
-    return carry_out_restore(io, session, options, *plan);
+    return backup::carry_out_restore(io, session, options, *plan);
   });
 }
 

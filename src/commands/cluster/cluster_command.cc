@@ -6,8 +6,6 @@
 #include "commands/common/client_commands.h"
 #include "commands/common/common_flags.h"
 #include "commands/common/reassignments.h"
-#include "commands/terminal/json.h"
-#include "commands/terminal/table.h"
 #include "kafka/messages/describe_cluster.h"
 
 #include <fmt/format.h>

@@ -1,7 +1,6 @@
 // `kontiki cluster`: brokers, controller, leaders, and partitions that miss a replica.
 #pragma once
 
-#include "commands/connection/session.h"
 #include "commands/terminal/shared.h"
 
 #include <string>

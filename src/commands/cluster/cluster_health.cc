@@ -8,11 +8,8 @@
 #include "commands/cluster/restart_lock.h"
 #include "commands/common/client_commands.h"
 #include "commands/common/common_flags.h"
-#include "commands/terminal/json.h"
-#include "commands/terminal/progress.h"
+#include "commands/terminal/shared.h"
 #include "commands/terminal/shell_command.h"
-#include "commands/terminal/table.h"
-#include "commands/terminal/times.h"
 #include "kafka_client/warnings.h"
 #include "model/finding.h"
 

@@ -3,8 +3,6 @@
 #include "base/limits.h"
 #include "commands/common/common_flags.h"
 #include "commands/common/reassignments.h"
-#include "commands/terminal/json.h"
-#include "commands/terminal/table.h"
 #include "kafka/messages/alter_partition_reassignments.h"
 #include "kafka/messages/describe_log_dirs.h"
 #include "kafka/messages/metadata.h"

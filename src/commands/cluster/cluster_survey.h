@@ -2,7 +2,6 @@
 // most others, so a broker that is cut off changes nothing in it.
 #pragma once
 
-#include "commands/connection/session.h"
 #include "commands/terminal/shared.h"
 #include "kafka/messages/describe_cluster.h"
 #include "metadata/levels.h"

@@ -3,9 +3,6 @@
 #include "cli/notice.h"
 #include "commands/cluster/missed_messages.h"
 #include "commands/common/common_flags.h"
-#include "commands/connection/client_config.h"
-#include "commands/terminal/progress.h"
-#include "commands/terminal/times.h"
 #include "metadata/names.h"
 
 #include <fmt/format.h>

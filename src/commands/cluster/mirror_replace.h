@@ -1,8 +1,7 @@
 // The steps of `kontiki mirror create --replace` (docs/design/mirroring.md). They block the command's thread.
 #pragma once
 
-#include "commands/connection/session.h"
-#include "commands/terminal/json.h"
+#include "commands/terminal/shared.h"
 #include "kafka_client/mirrors/mirrors.h"
 
 #include <string>

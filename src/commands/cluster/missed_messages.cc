@@ -1,9 +1,6 @@
 #include "commands/cluster/missed_messages.h"
 
 #include "base/check.h"
-#include "commands/records/range_reader.h"
-#include "commands/records/stored_headers.h"
-#include "commands/terminal/table.h"
 #include "kafka/first_place.h"
 #include "kafka_client/reader.h"
 #include "metadata/queues.h"

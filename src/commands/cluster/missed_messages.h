@@ -4,8 +4,7 @@
 
 #include "commands/cluster/resent_job_batches.h"
 #include "commands/cluster/site_comparison.h"
-#include "commands/connection/offsets.h"
-#include "commands/terminal/files.h"
+#include "commands/terminal/shared.h"
 #include "kafka_client/lost_offsets.h"
 #include "records/record_view.h"
 

@@ -1,10 +1,8 @@
 // `kontiki profile`: names for clusters.
 #include "commands/common/client_commands.h"
 #include "commands/common/common_flags.h"
-#include "commands/connection/client_config.h"
 #include "commands/connection/profiles.h"
-#include "commands/terminal/json.h"
-#include "commands/terminal/table.h"
+#include "commands/terminal/shared.h"
 
 #include <fmt/format.h>
 

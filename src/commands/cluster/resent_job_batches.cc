@@ -1,6 +1,6 @@
 #include "commands/cluster/resent_job_batches.h"
 
-#include "commands/records/stored_headers.h"
+#include "commands/terminal/shared.h"
 #include "kafka_client/jobs/job_batches.h"
 #include "model/job_batch_headers.h"
 

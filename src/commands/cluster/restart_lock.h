@@ -6,9 +6,7 @@
 // The membership outlives a change of the coordinator, and ends by its session timeout if the holder dies.
 #pragma once
 
-#include "commands/connection/session.h"
 #include "commands/terminal/shared.h"
-#include "commands/terminal/times.h"
 
 #include <cstdint>
 #include <string>

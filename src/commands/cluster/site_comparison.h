@@ -2,8 +2,7 @@
 // blocks the command's thread.
 #pragma once
 
-#include "commands/connection/session.h"
-#include "commands/terminal/json.h"
+#include "commands/terminal/shared.h"
 #include "kafka_client/mirrors/mirrors.h"
 #include "kafka_client/settings.h"
 

@@ -3,11 +3,8 @@
 #include "cli/colour.h"
 #include "cli/notice.h"
 #include "cli/suggestion.h"
-#include "commands/connection/client_config.h"
 #include "commands/connection/profiles.h"
-#include "commands/terminal/line_reader.h"
 #include "commands/terminal/setting_units.h"
-#include "metadata/levels.h"
 #include "metadata/security/acl_words.h"
 #include "metadata/settings/topic_configs.h"
 
@@ -47,25 +44,6 @@ int exit_with(Io& io, const Outcome<void>& outcome) {
 int run_in_session(Io& io, const std::function<Outcome<void>(Session&)>& run, const std::string& brokers) {
   const auto session = Session::connect(brokers, io.err);
   return session ? exit_with(io, run(**session)) : fail(io, session.error());
-}
-
-Outcome<void> require_queue_requests(Session& session) {
-  const auto is_offered = session.run(session.client().has_own_apis(), "list the features of the cluster");
-  if (!is_offered) return unexpected(is_offered.error());
-  if (*is_offered) return {};
-  return failed(ExitCode::kRefused,
-                metadata::level_refusal("this cluster does not offer this command yet, which needs",
-                                        metadata::kLevelOfRedrive));
-}
-
-Outcome<void> require_share_groups(Session& session) {
-  const auto is_offered =
-      session.run(session.client().serves(kafka::ApiKey::kShareFetch), "list the features of the cluster");
-  if (!is_offered) return unexpected(is_offered.error());
-  if (*is_offered) return {};
-  return failed(ExitCode::kRefused,
-                metadata::level_refusal("this cluster does not offer share groups, which need",
-                                        metadata::kLevelOfShareGroups));
 }
 
 Outcome<void> confirm(Io& io, const std::string& action) {

@@ -1,7 +1,6 @@
 // The flags that several commands share, and the steps before a command runs. One thread.
 #pragma once
 
-#include "commands/connection/session.h"
 #include "commands/terminal/shared.h"
 
 #include <functional>
@@ -40,11 +39,6 @@ Options& runs_connected(Syntax command, Outcome<void> (*run)(Io&, Session&, cons
   return *options;
 }
 
-// kRefused, with the remedy, unless the cluster serves Kontiki's own requests about delays and dead letters.
-Outcome<void> require_queue_requests(Session& session);
-// The same for share groups.
-Outcome<void> require_share_groups(Session& session);
-
 // If a profile chose the cluster, this names the profile and its brokers on standard error. On a terminal it also asks,
 // unless the flag of add_yes_flag() was given. `action`: "delete topic orders".
 Outcome<void> confirm(Io& io, const std::string& action);
@@ -58,7 +52,6 @@ Outcome<void> await_yes(Io& io);
 // The name of a user, required. "User:bob", as Kafka's tools write it, is bob.
 void add_user_argument(Syntax command, std::string& user, std::string_view help);
 
-using NamedValues = std::vector<std::pair<std::string, std::string>>;
 // Appends each NAME=VALUE of a flag.
 Syntax::Take take_pair(NamedValues& into);
 // --set NAME=VALUE for settings, with units. --config is the same.

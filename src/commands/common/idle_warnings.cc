@@ -1,7 +1,6 @@
 #include "commands/common/idle_warnings.h"
 
 #include "cli/notice.h"
-#include "commands/terminal/table.h"
 #include "kafka_client/groups.h"
 #include "metadata/queues.h"
 #include "metadata/settings/group_configs.h"

@@ -1,7 +1,6 @@
 // The warning of all commands that take settings: a setting will have no effect. One thread.
 #pragma once
 
-#include "commands/connection/session.h"
 #include "commands/terminal/shared.h"
 #include "kafka_client/settings.h"
 

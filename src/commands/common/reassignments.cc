@@ -1,8 +1,6 @@
 #include "commands/common/reassignments.h"
 
 #include "commands/common/common_flags.h"
-#include "commands/terminal/json.h"
-#include "commands/terminal/table.h"
 #include "kafka/messages/alter_partition_reassignments.h"
 #include "kafka/messages/list_partition_reassignments.h"
 

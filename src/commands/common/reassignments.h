@@ -1,7 +1,6 @@
 // Reassignments as the client commands ask for them and about them. On the command's thread.
 #pragma once
 
-#include "commands/connection/session.h"
 #include "commands/terminal/shared.h"
 
 #include <cstdint>

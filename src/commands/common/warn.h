@@ -3,7 +3,7 @@
 
 #include "base/printable.h"
 #include "cli/notice.h"
-#include "commands/connection/session.h"
+#include "commands/terminal/shared.h"
 #include "kafka_client/warnings.h"
 
 #include <fmt/format.h>

@@ -2,7 +2,6 @@
 
 #include "base/utf8.h"
 #include "cli/notice.h"
-#include "commands/terminal/json.h"
 #include "kafka_client/schemas/schema_json.h"
 #include "metadata/schemas/registry.h"
 

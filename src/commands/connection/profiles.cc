@@ -2,7 +2,6 @@
 
 #include "cli/suggestion.h"
 #include "cli/text_file.h"
-#include "commands/terminal/files.h"
 #include "metadata/names.h"
 
 #include <fmt/format.h>

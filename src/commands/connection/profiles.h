@@ -1,7 +1,6 @@
 // Profiles are client files with names, in ~/.config/kontiki/profiles. They choose the cluster that a command talks to.
 #pragma once
 
-#include "commands/connection/client_config.h"
 #include "commands/terminal/shared.h"
 
 #include <string>

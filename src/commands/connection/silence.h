@@ -2,7 +2,7 @@
 // command, whose thread it blocks for a moment when it looks.
 #pragma once
 
-#include "commands/connection/client.h"
+#include "commands/terminal/shared.h"
 
 #include <chrono>
 #include <cstdio>

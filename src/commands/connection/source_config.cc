@@ -1,7 +1,6 @@
 #include "commands/connection/source_config.h"
 
 #include "cli/text_file.h"
-#include "commands/connection/client_config.h"
 
 #include <fmt/format.h>
 

@@ -6,9 +6,6 @@
 #include "commands/common/warn.h"
 #include "commands/groups/group_records.h"
 #include "commands/groups/reset_offsets.h"
-#include "commands/terminal/json.h"
-#include "commands/terminal/table.h"
-#include "commands/terminal/times.h"
 #include "kafka_client/jobs/group_workers.h"
 #include "kafka_client/jobs/subscriptions.h"
 

@@ -1,7 +1,5 @@
 #include "commands/groups/group_records.h"
 
-#include "commands/terminal/table.h"
-
 #include <fmt/format.h>
 
 #include <string>

@@ -1,7 +1,7 @@
 // The part of `kontiki group describe` that shows the unfinished messages of a share group.
 #pragma once
 
-#include "commands/terminal/json.h"
+#include "commands/terminal/shared.h"
 #include "kafka_client/jobs/share_records.h"
 
 #include <cstdio>

@@ -2,10 +2,6 @@
 
 #include "commands/common/common_flags.h"
 #include "commands/common/warn.h"
-#include "commands/connection/offsets.h"
-#include "commands/terminal/json.h"
-#include "commands/terminal/table.h"
-#include "commands/terminal/times.h"
 #include "kafka_client/groups.h"
 #include "kafka_client/jobs/queues.h"
 

@@ -3,9 +3,7 @@
 #include "commands/common/client_commands.h"
 #include "commands/common/common_flags.h"
 #include "commands/groups/group_command.h"
-#include "commands/terminal/json.h"
-#include "commands/terminal/table.h"
-#include "commands/terminal/times.h"
+#include "commands/terminal/shared.h"
 #include "kafka_client/transactions.h"
 
 #include <fmt/format.h>

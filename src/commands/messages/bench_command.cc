@@ -3,12 +3,8 @@
 #include "cli/units.h"
 #include "commands/common/client_commands.h"
 #include "commands/common/common_flags.h"
-#include "commands/connection/offsets.h"
-#include "commands/records/record_format.h"
 #include "commands/sending/sender_choice.h"
-#include "commands/terminal/json.h"
-#include "commands/terminal/table.h"
-#include "commands/terminal/times.h"
+#include "commands/terminal/shared.h"
 #include "commands/topics/topic_command.h"
 #include "kafka_client/settings.h"
 

@@ -2,9 +2,6 @@
 
 #include "commands/common/client_commands.h"
 #include "commands/common/common_flags.h"
-#include "commands/connection/client.h"
-#include "commands/connection/offsets.h"
-#include "commands/connection/rdkafka.h"
 #include "commands/connection/silence.h"
 #include "commands/messages/consume_group.h"
 #include "commands/messages/consume_share.h"
@@ -12,11 +9,7 @@
 #include "commands/records/loss_watch.h"
 #include "commands/records/message_decoder.h"
 #include "commands/records/message_writer.h"
-#include "commands/records/range_reader.h"
-#include "commands/records/record_format.h"
 #include "commands/records/topic_watch.h"
-#include "commands/terminal/progress.h"
-#include "commands/terminal/times.h"
 #include "commands/workers/job_worker.h"
 
 #include <fmt/format.h>

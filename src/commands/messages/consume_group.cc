@@ -1,17 +1,12 @@
 #include "commands/messages/consume_group.h"
 
 #include "cli/notice.h"
-#include "commands/connection/client.h"
-#include "commands/connection/rdkafka.h"
 #include "commands/connection/silence.h"
 #include "commands/records/ends.h"
 #include "commands/records/loss_watch.h"
 #include "commands/records/message_decoder.h"
 #include "commands/records/message_writer.h"
-#include "commands/records/range_reader.h"
 #include "commands/records/topic_watch.h"
-#include "commands/terminal/progress.h"
-#include "commands/terminal/table.h"
 
 #include <fmt/format.h>
 

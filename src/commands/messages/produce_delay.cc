@@ -2,7 +2,6 @@
 
 #include "cli/notice.h"
 #include "cli/units.h"
-#include "commands/connection/session.h"
 #include "kafka_client/jobs/queues.h"
 #include "kafka_client/settings.h"
 #include "metadata/settings/topic_configs.h"

@@ -3,7 +3,6 @@
 #pragma once
 
 #include "commands/messages/produce_options.h"
-#include "commands/records/record_format.h"
 #include "commands/sending/sender.h"
 #include "commands/terminal/shared.h"
 #include "metadata/settings/topic_configs.h"

@@ -1,9 +1,7 @@
 // The flags --batch, --after and --when of `kontiki produce`, and its checks of members and followers.
 #pragma once
 
-#include "commands/connection/session.h"
 #include "commands/messages/produce_options.h"
-#include "commands/records/record_format.h"
 #include "commands/terminal/shared.h"
 
 #include <optional>

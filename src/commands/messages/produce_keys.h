@@ -2,8 +2,6 @@
 // Each warning comes once. Owned by the command. The Session and the KeyRouter outlive it.
 #pragma once
 
-#include "commands/connection/session.h"
-#include "commands/records/record_format.h"
 #include "commands/sending/key_router.h"
 #include "commands/terminal/shared.h"
 

@@ -2,8 +2,6 @@
 
 #include "base/printable.h"
 #include "cli/units.h"
-#include "commands/terminal/json.h"
-#include "commands/terminal/times.h"
 #include "kafka_client/jobs/job_ends.h"
 #include "kafka_client/jobs/job_json.h"
 #include "metadata/levels.h"

@@ -1,7 +1,6 @@
 // `kontiki queue job wait`: waits for the end of a job, and prints its result.
 #pragma once
 
-#include "commands/connection/session.h"
 #include "commands/terminal/shared.h"
 #include "kafka_client/jobs/queue_jobs.h"
 

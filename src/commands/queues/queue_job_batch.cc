@@ -1,8 +1,6 @@
 #include "commands/queues/queue_job_batch.h"
 
 #include "commands/common/common_flags.h"
-#include "commands/terminal/json.h"
-#include "commands/terminal/table.h"
 #include "kafka_client/jobs/job_batches.h"
 #include "kafka_client/jobs/job_json.h"
 

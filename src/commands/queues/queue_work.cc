@@ -2,7 +2,6 @@
 
 #include "cli/notice.h"
 #include "commands/common/common_flags.h"
-#include "commands/records/record_format.h"
 #include "commands/workers/job_worker.h"
 #include "kafka_client/jobs/queues.h"
 

@@ -5,9 +5,7 @@
 #include "cli/units.h"
 #include "commands/common/client_commands.h"
 #include "commands/common/common_flags.h"
-#include "commands/terminal/json.h"
-#include "commands/terminal/table.h"
-#include "commands/terminal/times.h"
+#include "commands/terminal/shared.h"
 #include "kafka_client/jobs/schedules.h"
 
 #include <fmt/format.h>

@@ -3,9 +3,6 @@
 #include "base/printable.h"
 #include "cli/notice.h"
 #include "commands/common/common_flags.h"
-#include "commands/connection/client_config.h"
-#include "commands/terminal/json.h"
-#include "commands/terminal/table.h"
 #include "kafka_client/jobs/job_json.h"
 
 #include <fmt/format.h>

@@ -1,7 +1,6 @@
 // The commands and flags of `kontiki queue job` that choose jobs by a filter.
 #pragma once
 
-#include "commands/connection/session.h"
 #include "commands/terminal/shared.h"
 #include "kafka_client/jobs/job_selection.h"
 

@@ -2,8 +2,7 @@
 // command that waits for a moment without new messages could wait for ever. Owned by one `kontiki consume`.
 #pragma once
 
-#include "commands/connection/client.h"
-#include "commands/connection/offsets.h"
+#include "commands/terminal/shared.h"
 
 #include <cstddef>
 #include <cstdint>

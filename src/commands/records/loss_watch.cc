@@ -1,7 +1,6 @@
 #include "commands/records/loss_watch.h"
 
 #include "cli/notice.h"
-#include "commands/terminal/table.h"
 #include "kafka/messages/describe_cluster.h"
 #include "kafka_client/reader.h"
 #include "model/finding.h"

@@ -2,8 +2,7 @@
 // waits for a bucket. Owned by one reading command, whose thread it blocks for a moment when it asks the cluster.
 #pragma once
 
-#include "commands/connection/rdkafka.h"
-#include "commands/connection/session.h"
+#include "commands/terminal/shared.h"
 
 #include <chrono>
 #include <cstdint>

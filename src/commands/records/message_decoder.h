@@ -1,7 +1,7 @@
 // MessageDecoder: `--decode` of a command. It tells on standard error why a message stays bytes. Owned by one command.
 #pragma once
 
-#include "commands/connection/session.h"
+#include "commands/terminal/shared.h"
 #include "kafka_client/schemas/record_decoder.h"
 
 #include <cstdio>

@@ -1,7 +1,6 @@
 // MessageWriter: writes consumed messages to standard output as the user wants them. Owned by one command.
 #pragma once
 
-#include "commands/records/record_format.h"
 #include "commands/terminal/shared.h"
 #include "records/decoded.h"
 

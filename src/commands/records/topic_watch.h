@@ -2,7 +2,6 @@
 // new topic from its position in the old one. Owned by one command; it asks through the command's Session.
 #pragma once
 
-#include "commands/connection/session.h"
 #include "commands/terminal/shared.h"
 
 #include <chrono>

@@ -3,8 +3,7 @@
 #include "commands/common/client_commands.h"
 #include "commands/common/common_flags.h"
 #include "commands/security/acl_rules.h"
-#include "commands/terminal/json.h"
-#include "commands/terminal/table.h"
+#include "commands/terminal/shared.h"
 #include "kafka_client/access.h"
 
 #include <fmt/format.h>

@@ -3,7 +3,7 @@
 #include "cli/units.h"
 #include "commands/common/client_commands.h"
 #include "commands/common/common_flags.h"
-#include "commands/terminal/json.h"
+#include "commands/terminal/shared.h"
 #include "kafka_client/quotas.h"
 #include "metadata/command.h"
 #include "metadata/security/acl_words.h"

@@ -2,9 +2,7 @@
 #include "cli/notice.h"
 #include "commands/common/client_commands.h"
 #include "commands/common/common_flags.h"
-#include "commands/terminal/json.h"
-#include "commands/terminal/line_reader.h"
-#include "commands/terminal/table.h"
+#include "commands/terminal/shared.h"
 #include "kafka_client/access.h"
 #include "metadata/security/acl_words.h"
 

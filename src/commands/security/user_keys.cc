@@ -2,10 +2,7 @@
 #include "cli/notice.h"
 #include "commands/common/client_commands.h"
 #include "commands/common/common_flags.h"
-#include "commands/connection/session.h"
-#include "commands/terminal/json.h"
-#include "commands/terminal/table.h"
-#include "commands/terminal/times.h"
+#include "commands/terminal/shared.h"
 #include "kafka_client/access_keys.h"
 
 #include <fmt/format.h>

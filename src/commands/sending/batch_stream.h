@@ -2,11 +2,11 @@
 // is over. Owned by our own Sender. It runs on a thread of its own, which alone uses the Session meanwhile.
 #pragma once
 
-#include "commands/connection/session.h"
 #include "commands/sending/batch_buffer.h"
 #include "commands/sending/batch_window.h"
 #include "commands/sending/produce_pipe.h"
 #include "commands/sending/sender.h"
+#include "commands/terminal/shared.h"
 
 #include <cstdint>
 #include <map>

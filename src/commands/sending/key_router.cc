@@ -1,6 +1,5 @@
 #include "commands/sending/key_router.h"
 
-#include "commands/connection/client_config.h"
 #include "commands/sending/sender_choice.h"
 #include "metadata/settings/key_partitioner.h"
 

@@ -2,8 +2,7 @@
 // blocks. The Session must outlive it.
 #pragma once
 
-#include "commands/connection/session.h"
-#include "commands/terminal/times.h"
+#include "commands/terminal/shared.h"
 #include "kafka/partitioner.h"
 
 #include <cstdint>

@@ -1,9 +1,7 @@
 #include "commands/sending/library_sender.h"
 
-#include "commands/connection/rdkafka.h"
 #include "commands/sending/stall_brake.h"
-#include "commands/terminal/line_reader.h"
-#include "commands/terminal/times.h"
+#include "commands/terminal/shared.h"
 
 #include <fmt/format.h>
 

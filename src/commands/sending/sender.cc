@@ -2,7 +2,6 @@
 
 #include "base/check.h"
 #include "commands/connection/silence.h"
-#include "commands/terminal/table.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

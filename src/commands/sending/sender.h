@@ -2,10 +2,7 @@
 // subclasses carry the messages to one topic. Owned by one command, whose thread it blocks.
 #pragma once
 
-#include "commands/connection/client.h"
-#include "commands/records/record_format.h"
 #include "commands/sending/send_window.h"
-#include "commands/terminal/progress.h"
 #include "commands/terminal/shared.h"
 #include "model/record_batch.h"
 

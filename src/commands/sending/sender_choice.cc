@@ -1,6 +1,5 @@
 #include "commands/sending/sender_choice.h"
 
-#include "commands/connection/client_config.h"
 #include "commands/sending/library_sender.h"
 #include "commands/sending/own_sender.h"
 

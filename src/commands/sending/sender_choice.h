@@ -1,8 +1,8 @@
 // Chooses the Sender that obeys the client file: our own client, or librdkafka for a setting that only librdkafka has.
 #pragma once
 
-#include "commands/connection/java_properties.h"
 #include "commands/sending/sender.h"
+#include "commands/terminal/shared.h"
 #include "kafka/partitioner.h"
 
 #include <memory>

@@ -4,7 +4,7 @@
 // Owned by the Client, because librdkafka's threads call it until they end.
 #pragma once
 
-#include "commands/connection/rdkafka.h"
+#include "commands/terminal/shared.h"
 
 #include <condition_variable>
 #include <cstddef>

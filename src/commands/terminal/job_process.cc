@@ -1,7 +1,6 @@
 #include "commands/terminal/job_process.h"
 
 #include "base/utf8.h"
-#include "commands/terminal/files.h"
 #include "commands/terminal/shell_command.h"
 
 #include <fmt/format.h>

@@ -1,7 +1,5 @@
 #include "commands/terminal/shell_command.h"
 
-#include "commands/terminal/files.h"
-
 #include <fmt/format.h>
 
 #include <algorithm>

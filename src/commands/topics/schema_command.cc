@@ -5,7 +5,7 @@
 #include "commands/common/client_commands.h"
 #include "commands/common/common_flags.h"
 #include "commands/connection/foreign_registry.h"
-#include "commands/terminal/json.h"
+#include "commands/terminal/shared.h"
 #include "kafka_client/schemas/schema_json.h"
 
 #include <boost/json/parse.hpp>

@@ -4,8 +4,6 @@
 #include "commands/common/common_flags.h"
 #include "commands/common/idle_warnings.h"
 #include "commands/common/warn.h"
-#include "commands/terminal/json.h"
-#include "commands/terminal/table.h"
 #include "kafka_client/jobs/key_order.h"
 #include "kafka_client/jobs/subscriptions.h"
 #include "kafka_client/removal.h"

@@ -7,8 +7,6 @@
 #include "commands/common/idle_warnings.h"
 #include "commands/common/reassignments.h"
 #include "commands/common/warn.h"
-#include "commands/terminal/json.h"
-#include "commands/terminal/table.h"
 #include "commands/topics/topic_alter.h"
 #include "kafka_client/offsets.h"
 #include "kafka_client/settings.h"
@@ -212,24 +210,6 @@ Outcome<void> run_topic_delete(Io& io, Session& session, const TopicOptions& opt
 }
 
 }  // namespace
-
-Outcome<void> create_topic(Session& session, const TopicToCreate& topic) {
-  constexpr std::int32_t kPartitionsMax = 100'000, kReplicasMax = 10'000;
-  const std::string what = fmt::format("create topic '{}'", topic.name);
-  if (topic.partitions > kPartitionsMax || topic.replication_factor > kReplicasMax)
-    return failed(ExitCode::kUsage,
-                  fmt::format("cannot {}: no topic has more than {} partitions or {} replicas", what,
-                              kPartitionsMax, kReplicasMax));
-  kafka_client::NewTopic wanted{topic.name, topic.partitions,
-                                static_cast<std::int16_t>(topic.replication_factor)};
-  for (const auto& [name, value] : topic.configs)
-    if (!wanted.settings.emplace(name, value).second)
-      return unexpected(refused(what, kafka::ErrorCode::kInvalidRequest, name + " is given more than once"));
-  const auto made = session.run(kafka_client::create_topic(session.client(), wanted), what,
-                                "`kontiki topic list` shows whether the topic was created");
-  if (!made) return unexpected(made.error());
-  return {};
-}
 
 Outcome<void> delete_topic(Session& session, const std::string& name) {
   return session.run(kafka_client::delete_topic(session.client(), name),

@@ -9,13 +9,6 @@
 
 namespace kontiki::commands {
 
-struct TopicToCreate {
-  std::string name;
-  std::int32_t partitions = -1;          // -1: as many as the brokers' default says
-  std::int32_t replication_factor = -1;  // same
-  NamedValues configs;
-};
-Outcome<void> create_topic(Session& session, const TopicToCreate& topic);
 Outcome<void> delete_topic(Session& session, const std::string& name);
 
 struct TopicOptions {

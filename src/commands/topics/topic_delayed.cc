@@ -3,11 +3,7 @@
 #include "cli/notice.h"
 #include "commands/common/client_commands.h"
 #include "commands/common/common_flags.h"
-#include "commands/connection/offsets.h"
-#include "commands/records/waiting_messages.h"
-#include "commands/terminal/json.h"
-#include "commands/terminal/table.h"
-#include "commands/terminal/times.h"
+#include "commands/terminal/shared.h"
 #include "kafka/messages/cancel_delayed.h"
 #include "kafka/messages/list_delayed.h"
 

@@ -1,7 +1,6 @@
 // `kontiki topic list`: all topics with their sizes.
 #include "cli/units.h"
-#include "commands/terminal/json.h"
-#include "commands/terminal/table.h"
+#include "commands/terminal/shared.h"
 #include "commands/topics/topic_command.h"
 #include "kafka_client/offsets.h"
 #include "metadata/names.h"

@@ -2,10 +2,7 @@
 #include "commands/common/client_commands.h"
 #include "commands/common/common_flags.h"
 #include "commands/common/warn.h"
-#include "commands/connection/offsets.h"
-#include "commands/terminal/json.h"
-#include "commands/terminal/table.h"
-#include "commands/terminal/times.h"
+#include "commands/terminal/shared.h"
 #include "kafka/messages/list_delayed.h"
 
 #include <fmt/format.h>

@@ -2,7 +2,6 @@
 // standard output. It blocks the command's thread.
 #pragma once
 
-#include "commands/connection/session.h"
 #include "commands/terminal/shared.h"
 #include "commands/workers/work_options.h"
 #include "kafka_client/taking/jobs.h"

@@ -1,13 +1,13 @@
 // Administration, with librdkafka's C interface.
 #include "adapter.h"
-#include "commands/connection/rdkafka.h"
+#include "toolkit/rdkafka.h"
 
 #include <array>
 
 namespace kontiki::adapter {
 namespace {
 
-using commands::Owned;
+using toolkit::Owned;
 using NewTopic = Owned<rd_kafka_NewTopic_t, rd_kafka_NewTopic_destroy>;
 using DeleteTopic = Owned<rd_kafka_DeleteTopic_t, rd_kafka_DeleteTopic_destroy>;
 using ConfigResource = Owned<rd_kafka_ConfigResource_t, rd_kafka_ConfigResource_destroy>;
@@ -30,7 +30,7 @@ void check_code(rd_kafka_resp_err_t code, const char* text) {
 class Admin {
  public:
   explicit Admin(const std::string& brokers) {
-    commands::Conf conf(rd_kafka_conf_new());
+    toolkit::Conf conf(rd_kafka_conf_new());
     rd_kafka_conf_set(conf.get(), "bootstrap.servers", brokers.c_str(), g_error.data(), g_error.size());
     handle_.reset(rd_kafka_new(RD_KAFKA_PRODUCER, conf.release(), g_error.data(), g_error.size()));
     if (!handle_) throw ClientError(g_error.data());
@@ -41,22 +41,22 @@ class Admin {
   rd_kafka_queue_t* queue() { return queue_.get(); }
 
   // The result of the call under way.
-  commands::Event result() {
-    commands::Event event(rd_kafka_queue_poll(queue_.get(), kTimeoutMs));
+  toolkit::Event result() {
+    toolkit::Event event(rd_kafka_queue_poll(queue_.get(), kTimeoutMs));
     if (!event) throw ClientError("no answer in time");
     check_code(rd_kafka_event_error(event.get()), rd_kafka_event_error_string(event.get()));
     return event;
   }
 
-  commands::MetadataHandle metadata() {
+  toolkit::MetadataHandle metadata() {
     const rd_kafka_metadata_t* found = nullptr;
     check_code(rd_kafka_metadata(handle_.get(), 1, nullptr, &found, kTimeoutMs), nullptr);
-    return commands::MetadataHandle(found);
+    return toolkit::MetadataHandle(found);
   }
 
  private:
-  commands::Handle handle_;
-  commands::Queue queue_;
+  toolkit::Handle handle_;
+  toolkit::Queue queue_;
 };
 
 void check_topics(const rd_kafka_topic_result_t** topics, std::size_t count) {
@@ -208,7 +208,7 @@ json::object delete_group(Admin& admin, const json::object& given) {
 
 json::object alter_group_offsets(Admin& admin, const json::object& given) {
   const json::array& offsets = given.at("offsets").as_array();
-  commands::PartitionList list(rd_kafka_topic_partition_list_new(static_cast<int>(offsets.size())));
+  toolkit::PartitionList list(rd_kafka_topic_partition_list_new(static_cast<int>(offsets.size())));
   for (std::size_t i = 0; i < offsets.size(); ++i) {
     rd_kafka_topic_partition_list_add(list.get(), text_of(given, "topic").c_str(),
                                       static_cast<std::int32_t>(i))
@@ -228,7 +228,7 @@ json::object alter_group_offsets(Admin& admin, const json::object& given) {
 }
 
 json::object delete_records(Admin& admin, const json::object& given) {
-  commands::PartitionList list(rd_kafka_topic_partition_list_new(1));
+  toolkit::PartitionList list(rd_kafka_topic_partition_list_new(1));
   rd_kafka_topic_partition_list_add(list.get(), text_of(given, "topic").c_str(),
                                     static_cast<std::int32_t>(number_of(given, "partition")))
       ->offset = number_of(given, "before");

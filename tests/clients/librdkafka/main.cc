@@ -1,6 +1,6 @@
 // Usage: kontiki_client_librdkafka <brokers>
 #include "adapter.h"
-#include "commands/connection/client_config.h"
+#include "toolkit/client_config.h"
 
 #include <cstdlib>
 #include <iostream>
@@ -20,7 +20,7 @@ std::unique_ptr<RdKafka::Conf> make_conf(const std::string& brokers, const Setti
   auto all = settings;
   // For clusters that want TLS or a login.
   if (const char* path = std::getenv("KCAT_CONFIG")) {
-    const auto config = commands::read_client_config(path);
+    const auto config = toolkit::read_client_config(path);
     if (!config) throw ClientError(config.error());
     for (const auto& [name, value] : config->settings) all[name] = value;
   }

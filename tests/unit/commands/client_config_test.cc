@@ -1,7 +1,6 @@
 // Which cluster a command reaches, and what its file of settings says.
-#include "commands/connection/client_config.h"
-
 #include "commands/common/common_flags.h"
+#include "commands/terminal/shared.h"
 #include "commands/topics/topic_command.h"
 #include "unit/commands/mock_cluster.h"
 

@@ -1,6 +1,6 @@
 // A failure says by the broker's code, and not by its words, whether a permission is missing.
 
-#include "commands/connection/refusal.h"
+#include "commands/terminal/shared.h"
 
 #include <gtest/gtest.h>
 

@@ -3,7 +3,7 @@
 
 #include "commands/groups/reset_offsets.h"
 #include "commands/messages/consume_group.h"
-#include "commands/terminal/times.h"
+#include "commands/terminal/shared.h"
 #include "unit/commands/mock_cluster.h"
 
 #include <gmock/gmock.h>

@@ -1,7 +1,7 @@
 // A job's command tells its exit code and its last words, and ends with all its children.
 #include "commands/terminal/job_process.h"
 
-#include "commands/terminal/files.h"
+#include "commands/terminal/shared.h"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,5 @@
 // Lines are the same text from every system, unless all bytes are wanted.
-#include "commands/terminal/line_reader.h"
-
+#include "commands/terminal/shared.h"
 #include "unit/commands/mock_cluster.h"
 
 #include <gmock/gmock.h>

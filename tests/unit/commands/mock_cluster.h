@@ -3,7 +3,6 @@
 #pragma once
 
 #include "commands/common/common_flags.h"
-#include "commands/connection/rdkafka.h"
 #include "commands/terminal/shared.h"
 
 #include <gtest/gtest.h>

@@ -1,7 +1,5 @@
 // How consumed messages are written.
-#include "commands/records/record_format.h"
-
-#include "commands/terminal/line_reader.h"
+#include "commands/terminal/shared.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

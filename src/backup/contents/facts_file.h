@@ -1,0 +1,43 @@
+// The file of a backup with the facts about single jobs (docs/format/backup.md). Each line is one page.
+#pragma once
+
+#include "backup/contents/restored_offsets.h"
+#include "backup/files/backup_reader.h"
+#include "backup/files/backup_writer.h"
+#include "backup/files/shared.h"
+#include "kafka/messages/job_facts.h"
+
+#include <functional>
+#include <string>
+#include <vector>
+
+namespace kontiki::backup {
+
+// Visits the cluster's pages of these kinds, for the offsets below `end`.
+Outcome<void> for_each_fact_page(
+    Session& session, const TopicPartition& at, std::int64_t end, const std::vector<std::string>& kinds,
+    const std::function<Outcome<void>(const TopicPartition&, const kafka::FactPage&)>& visit);
+
+// Gives the page to the cluster, unless its range is empty.
+Outcome<void> set_facts(Session& session, const kafka::SetFactsRequest& request);
+
+// Saves the pages of the manifest's queues, and enters their tally. A cluster below level 9 has none.
+// It marks the queues that know a batch.
+Outcome<void> save_facts(Session& session, BackupWriter& writer, Manifest& manifest);
+
+// Visits the pages of the manifest's topics. kDamaged if the file is not what the manifest describes.
+Outcome<void> read_facts(const BackupReader& reader, const Manifest& manifest,
+                         const std::function<Outcome<void>(const kafka::SetFactsRequest&)>& visit);
+
+// An id may outlast its job's record. Such ids keep their offsets, as the results of their jobs do. These are the pages for the
+// gap before the restored records, and for the gap behind them. Requires RestoredOffsets::avoid_old_offsets().
+std::vector<kafka::SetFactsRequest> ids_in_gaps(const kafka::SetFactsRequest& saved,
+                                                const RestoredOffsets& offsets);
+// For a cluster without gaps. This gives such ids of a page the reserved offsets from `next` on, and moves `next`.
+kafka::SetFactsRequest ids_without_jobs(kafka::SetFactsRequest saved, const RestoredOffsets& offsets,
+                                        std::int64_t& next);
+
+// The page with the offsets of the restored partition, and without the jobs that it lacks.
+kafka::SetFactsRequest translated(kafka::SetFactsRequest saved, const RestoredOffsets& offsets);
+
+}  // namespace kontiki::backup
