@@ -1,16 +1,23 @@
 #!/usr/bin/env python3
-"""Checks every #include under src/ against tools/layers.txt, and that few files include each other.
+"""Checks every #include under src/ against tools/layers.txt.
+
+It also checks that few files include each other, and that no folder has too many files.
 
 Usage: check_layers.py [root]      exit code 0 when the tree keeps to the graph, 1 when it does not.
 """
 import re
 import sys
+from collections import Counter
+from collections.abc import Iterator
 from pathlib import Path
 
 from include_pairs import include_pairs
 
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^">]+)[">]')
 PAIRS_MAX = 20  # of files that include each other
+FOLDER_FILES_MAX = 70
+# Kafka's protocol has one file for each request.
+LARGE_FOLDERS = ("src/kafka/messages",)
 
 
 class Layers:
@@ -91,6 +98,14 @@ def judge_rooms(layers, path, included):
             " or let the room above pass in what is needed")
 
 
+def crowded_folders(root: Path) -> Iterator[str]:
+    """A line for each folder of src/ with too many files. The files of the folders in it do not count."""
+    counts = Counter(path.parent.relative_to(root).as_posix() for path in (root / "src").rglob("*") if path.is_file())
+    for folder, count in sorted(counts.items()):
+        if count > FOLDER_FILES_MAX and folder not in LARGE_FOLDERS:
+            yield f"{folder}: has {count} files, at most {FOLDER_FILES_MAX} may; move one subject into its own folder"
+
+
 def check(root):
     """All violations in the tree, as lines for a person."""
     src = root / "src"
@@ -121,6 +136,7 @@ def check(root):
     if (pairs := len(include_pairs(src))) > PAIRS_MAX:
         problems.append(f"src: {pairs} pairs of files include each other, at most {PAIRS_MAX} may;"
                         " tools/include_pairs.py lists them. Move what both need into a third file")
+    problems.extend(crowded_folders(root))
     return problems
 
 
