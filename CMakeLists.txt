@@ -29,7 +29,8 @@ kontiki_module(group)
 kontiki_module(transaction)
 kontiki_module(metadata COLD *.cc
   HOT security/acls.cc security/address_range.cc cluster.cc settings/group_configs.cc names.cc partition_index.cc
-    settings/queue_configs.cc settings/queue_rule_table.cc security/quotas.cc settings/topic_configs.cc)
+    settings/queue_configs.cc settings/queue_rule_table.cc security/quotas.cc settings/topic_configs.cc
+    settings/group_config_table.cc)
 kontiki_module(multiraft)
 kontiki_module(broker LIBS spdlog xxhash re2 json
   COLD api/mirrors/mirrors.cc api/mirrors/copy_topics.cc api/mirrors/copy_jobs.cc admin/*.cc api/brokers/*.cc api/groups/*.cc

@@ -15,14 +15,10 @@ namespace {
 
 constexpr std::int32_t kProducerIdsMax = 1'000'000;  // in one block
 
-bool is_short(std::string_view text) {
-  return text.size() <= limits::kMetadataTextBytesMax;
-}
-
 bool are_within_limits(const Configs& configs) {
   return configs.size() <= limits::kTopicConfigsMax &&
          std::all_of(configs.begin(), configs.end(), [](const auto& c) {
-           return !c.first.empty() && is_short(c.first) && is_short(c.second);
+           return !c.first.empty() && is_short_text(c.first) && is_short_text(c.second);
          });
 }
 
@@ -65,21 +61,10 @@ const PartitionInfo* Cluster::partition(std::string_view name, std::int32_t part
   return number < found->partitions.size() ? &found->partitions[number] : nullptr;
 }
 
-const Configs& Cluster::configs_of_group(std::string_view group) const {
-  static const Configs kNone;
-  const auto it = group_configs_.find(group);
-  return it == group_configs_.end() ? kNone : it->second;
-}
-
 const Configs& Cluster::configs_of_broker(NodeId node) const {
   static const Configs kNone;
   const auto it = broker_configs_.find(node);
   return it == broker_configs_.end() ? kNone : it->second;
-}
-
-std::optional<Outcome> Cluster::outcome(const Uuid& token) const {
-  const auto it = outcomes_.find(token);
-  return it == outcomes_.end() ? std::nullopt : std::optional(it->second);
 }
 
 // ---- the log --------------------------------------------------------------------------------------------
@@ -100,27 +85,30 @@ ApplyResult Cluster::apply(const PreparedEntry& entry) {
   const auto carry_out = [&](const auto& body) {
     if constexpr (requires { execute(body, entry, result); })
       execute(body, entry, result);
+    else if constexpr (requires { users_.execute(body, result); })
+      users_.execute(body, result);
+    else if constexpr (requires { quotas_.execute(body, result); })
+      quotas_.execute(body, result);
     else
       execute(body, result);
   };
   result.outcome.error = entry.error;
   if (result.outcome.error == Error::kNone) std::visit(carry_out, command->body);
   follow_era(entry.term);  // the command may have raised the level
-  remember(command->token, result.outcome);
+  outcomes_.remember(command->token, result.outcome);
   return result;
 }
 
 Error Cluster::check(const CommandBody& command) const {
-  return std::visit([&](const auto& body) { return check_command(body); }, command);
-}
-
-void Cluster::remember(const Uuid& token, const Outcome& outcome) {
-  if (token.is_zero()) return;
-  tokens_.push_back(token);
-  outcomes_.emplace(token, outcome);
-  if (tokens_.size() <= limits::kMetadataTokensRemembered) return;
-  outcomes_.erase(tokens_.front());
-  tokens_.pop_front();
+  const auto check_body = [&](const auto& body) {
+    if constexpr (requires { users_.check(body, level_); })
+      return users_.check(body, level_);
+    else if constexpr (requires { quotas_.check(body, level_); })
+      return quotas_.check(body, level_);
+    else
+      return check_command(body);
+  };
+  return std::visit(check_body, command);
 }
 
 // ---- cluster and nodes ----------------------------------------------------------------------------------
@@ -141,12 +129,12 @@ Error Cluster::check_command(const RegisterNode& command) const {
   if (node.id < NodeId(0) || node.incarnation.is_zero() || node.seed_slot < kNoSlot)
     return Error::kInvalidNode;
   if (node.host.empty() || node.port == 0 || node.peer_address.empty()) return Error::kInvalidNode;
-  if (!is_short(node.host) || !is_short(node.peer_address) || !is_short(node.rack))
+  if (!is_short_text(node.host) || !is_short_text(node.peer_address) || !is_short_text(node.rack))
     return Error::kInvalidNode;
   if (node.external &&
-      (node.external->host.empty() || node.external->port == 0 || !is_short(node.external->host)))
+      (node.external->host.empty() || node.external->port == 0 || !is_short_text(node.external->host)))
     return Error::kInvalidNode;
-  if (!seeds_.empty()) return check_among_kept_seeds(node);
+  if (!seeds_.all().empty()) return seeds_.check_registration(node, nodes_);
   const std::vector<std::string>& seeds = command.seeds;
   if (!seeds.empty() && (node.seed_slot == kNoSlot || slot_among(seeds, node.peer_address) != node.seed_slot))
     return Error::kInvalidNode;
@@ -175,9 +163,9 @@ void Cluster::execute(const RegisterNode& command, ApplyResult& result) {
   Node node = command.node;
   const bool same_folder = !is_new && it->second.incarnation == node.incarnation;
   node.first_log_id = same_folder ? it->second.first_log_id : next_log_id_;
-  if (!seeds_.empty())
-    node.seed_slot = is_new ? take_vacant_slot(node.id, node.peer_address) : it->second.seed_slot;
-  if (!is_new && !same_folder) retire(it->second.incarnation, false);
+  if (!seeds_.all().empty())
+    node.seed_slot = is_new ? seeds_.take_vacant_slot(node.id, node.peer_address) : it->second.seed_slot;
+  if (!is_new && !same_folder) seeds_.retire(it->second.incarnation, false);
   if (it->second == node) return;
   it->second = node;
   result.changes.push_back(NodeChanged{command.node.id});
@@ -189,7 +177,7 @@ Error Cluster::check_command(const RemoveNode& command) const {
 }
 
 void Cluster::execute(const RemoveNode& command, ApplyResult& result) {
-  retire(nodes_.at(command.node).incarnation, true);
+  seeds_.retire(nodes_.at(command.node).incarnation, true);
   nodes_.erase(command.node);
   broker_configs_.erase(command.node);
   drained_.erase(command.node);
@@ -209,36 +197,12 @@ void Cluster::execute(const AllocateProducerIds& command, ApplyResult& result) {
   next_producer_id_ = next_producer_id_ + std::int64_t{command.count};
 }
 
-// ---- users ----------------------------------------------------------------------------------------------
-
-Error Cluster::check_command(const SetUserCredentials& command) const {
-  if (command.user.empty() || !is_short(command.user)) return Error::kInvalidCredential;
-  for (const auto& [mechanism, credential] : command.set)
-    if (!is_short(credential.salt) || !is_short(credential.stored_key) || !is_short(credential.server_key))
-      return Error::kInvalidCredential;
-  const auto known = users_.find(command.user);
-  for (const ScramMechanism mechanism : command.remove)
-    if (known == users_.end() || !known->second.contains(mechanism)) return Error::kUnknownUser;
-  return known != users_.end() || users_.size() < limits::kUsersMax ? Error::kNone : Error::kLimit;
-}
-
-void Cluster::execute(const SetUserCredentials& command, ApplyResult& result) {
-  const bool is_new = !users_.contains(command.user);
-  ScramCredentials& credentials = users_[command.user];
-  for (const ScramMechanism mechanism : command.remove) credentials.erase(mechanism);
-  for (const auto& [mechanism, credential] : command.set) credentials[mechanism] = credential;
-  // A new user gets no keys of an earlier user of that name, such as one of a --users file.
-  if (is_new || credentials.empty())
-    std::erase_if(access_keys_, [&](const auto& key) { return key.second.user == command.user; });
-  if (!credentials.empty()) return;
-  users_.erase(command.user);
-  result.changes.emplace_back(AccessChanged{});
-}
+// ---- access rules ---------------------------------------------------------------------------------------
 
 Error Cluster::check_command(const ChangeAcls& command) const {
   for (const Acl& acl : command.add)
     for (const std::string& text : {acl.principal, acl.name, acl.host})
-      if (text.empty() || !is_short(text)) return Error::kInvalidAcl;
+      if (text.empty() || !is_short_text(text)) return Error::kInvalidAcl;
   // Some may be there already: who is so close to the limit takes away some first.
   return acls_.size() + command.add.size() <= limits::kAclsMax ? Error::kNone : Error::kLimit;
 }
@@ -267,12 +231,10 @@ void Cluster::execute(const RaiseLevel& command, ApplyResult& result) {
 }
 
 Error Cluster::check_command(const SetGroupConfigs& command) const {
-  if (level_ < kLevelOfShareGroups || command.group.empty() || !is_short(command.group))
+  if (level_ < kLevelOfShareGroups || command.group.empty() || !is_short_text(command.group))
     return Error::kInvalidRequest;
   if (!are_within_limits(changed(configs_of_group(command.group), command))) return Error::kInvalidConfig;
-  const bool has_room = group_configs_.contains(command.group) || !deleted_groups_.empty() ||
-                        group_configs_.size() < limits::kGroupsWithConfigsMax;
-  return command.set.empty() || has_room ? Error::kNone : Error::kLimit;
+  return command.set.empty() || group_configs_.has_room_for(command.group) ? Error::kNone : Error::kLimit;
 }
 
 Error Cluster::check_command(const SetBrokerConfigs& command) const {
@@ -346,9 +308,7 @@ void Cluster::execute(const DeleteTopic& command, ApplyResult& result) {
   }
   collisions_.erase(collision_key(it->first));
   names_.erase(command.id);
-  hold_count_ -= subscriptions_of(command.id).size();
-  for (const auto& [group, hold] : subscriptions_of(command.id)) holds_by_group_.erase({group, command.id});
-  holds_.erase(command.id);
+  subscriptions_.remove_topic(command.id);
   links_.change_topic(it->first, it->second.configs, {});
   result.changes.push_back(TopicDeleted{std::move(it->second)});
   topics_.erase(it);
@@ -405,7 +365,7 @@ Topic& Cluster::topic_for_change(const TopicId& id) {
 
 void Cluster::add_partitions(Topic& topic, const PreparedEntry& entry) {
   const std::size_t before = topic.partitions.size();
-  if (before > 0) note_growth(topic);
+  if (before > 0 && level_ >= kLevelOfGrownQueues) subscriptions_.note_growth(topic);
   topic.partitions = entry.partitions.at(topic.id);
   for (std::size_t from = before, to = before + 1; from < topic.partitions.size(); from = to++) {
     const LogId first = topic.partitions[from].log_id;

@@ -10,10 +10,17 @@
 #include "base/result.h"
 #include "base/saved_state.h"
 #include "base/slice.h"
+#include "metadata/changes.h"
 #include "metadata/command.h"
+#include "metadata/kept_seeds.h"
 #include "metadata/link_index.h"
+#include "metadata/outcomes.h"
 #include "metadata/partition_index.h"
 #include "metadata/prepared_entry.h"
+#include "metadata/security/quota_table.h"
+#include "metadata/security/users.h"
+#include "metadata/settings/group_config_table.h"
+#include "metadata/subscription_table.h"
 #include "metadata/types.h"
 #include "model/entry.h"
 
@@ -25,77 +32,9 @@
 #include <string>
 #include <string_view>
 #include <unordered_map>
-#include <variant>
 #include <vector>
 
 namespace kontiki::metadata {
-
-// ---- what an applied entry changed, for the broker to follow (create, remove and configure groups) ----
-
-struct ClusterIdChanged {
-  Uuid id;
-  friend bool operator==(const ClusterIdChanged&, const ClusterIdChanged&) = default;
-};
-struct NodeChanged {  // new, with another address, or gone
-  NodeId node;
-  friend bool operator==(const NodeChanged&, const NodeChanged&) = default;
-};
-struct TopicCreated {
-  TopicId id;
-  friend bool operator==(const TopicCreated&, const TopicCreated&) = default;
-};
-struct TopicDeleted {
-  Topic topic;  // as it was
-  friend bool operator==(const TopicDeleted&, const TopicDeleted&) = default;
-};
-struct PartitionsAdded {
-  TopicId id;
-  std::int32_t first = 0;  // the new ones are [first, size of the topic)
-  friend bool operator==(const PartitionsAdded&, const PartitionsAdded&) = default;
-};
-struct ConfigChanged {
-  TopicId id;
-  friend bool operator==(const ConfigChanged&, const ConfigChanged&) = default;
-};
-struct ReplicasChanged {  // of one partition, or their reassignment
-  TopicId id;
-  std::int32_t partition = 0;
-  friend bool operator==(const ReplicasChanged&, const ReplicasChanged&) = default;
-};
-struct BrokerConfigChanged {
-  friend bool operator==(const BrokerConfigChanged&, const BrokerConfigChanged&) = default;
-};
-struct TopicHeld {
-  TopicId id;
-  std::string group;
-  friend bool operator==(const TopicHeld&, const TopicHeld&) = default;
-};
-struct ScheduleChanged {  // created, deleted, paused or resumed
-  LogId partition;
-  Index id;
-  friend bool operator==(const ScheduleChanged&, const ScheduleChanged&) = default;
-};
-struct AccessChanged {  // the access rules, or a user was deleted
-  friend bool operator==(const AccessChanged&, const AccessChanged&) = default;
-};
-using Change =
-    std::variant<ClusterIdChanged, NodeChanged, TopicCreated, TopicDeleted, PartitionsAdded, ConfigChanged,
-                 ReplicasChanged, BrokerConfigChanged, TopicHeld, AccessChanged, ScheduleChanged>;
-
-// The answer to a command; remembered for its token.
-struct Outcome {
-  Error error = Error::kNone;
-  TopicId topic_id;              // CreateTopic, when it succeeded
-  ProducerIdBlock producer_ids;  // AllocateProducerIds
-  friend bool operator==(const Outcome&, const Outcome&) = default;
-};
-
-struct ApplyResult {
-  Uuid token;  // zero for entries that are no command
-  Outcome outcome;
-  bool repeated = false;        // the token was seen before: the old outcome, nothing changed
-  std::vector<Change> changes;  // empty when refused or repeated
-};
 
 struct Recovery;
 
@@ -126,11 +65,12 @@ class Cluster {
   const Node* node(NodeId id) const;
   const Node* node_at_slot(std::int32_t seed_slot) const;
   // The list that founded the cluster, by slot. Empty before KeepSeeds.
-  const std::vector<KeptSeed>& seeds() const { return seeds_; }
-  bool is_vacant(std::int32_t seed_slot) const;  // no broker has ever registered for this one of seeds()
+  const std::vector<KeptSeed>& seeds() const { return seeds_.all(); }
+  // No broker has ever registered for this one of seeds().
+  bool is_vacant(std::int32_t seed_slot) const { return seeds_.is_vacant(seed_slot); }
   // The number of seeds(), or that of the brokers once they are fewer.
-  std::size_t founders() const;
-  const std::deque<RetiredFolder>& retired_folders() const { return retired_; }
+  std::size_t founders() const { return seeds_.founders(nodes_); }
+  const std::deque<RetiredFolder>& retired_folders() const { return seeds_.retired(); }
   const std::map<std::string, Topic, std::less<>>& topics() const { return topics_; }  // by name
   const Topic* topic(std::string_view name) const;
   const Topic* topic(const TopicId& id) const;
@@ -146,12 +86,12 @@ class Cluster {
   // The cluster was founded at kLevelOfHealing or later, so it knows all partitions that were placed by hand.
   bool knows_all_pins() const { return knows_all_pins_; }
   // Who clients may log in as, beside those that each broker is told of at its start.
-  const std::map<std::string, ScramCredentials, std::less<>>& users() const { return users_; }
-  const AccessKeys& access_keys() const { return access_keys_; }
+  const std::map<std::string, ScramCredentials, std::less<>>& users() const { return users_.all(); }
+  const AccessKeys& access_keys() const { return users_.access_keys(); }
   const Mirrors& mirrors() const { return mirrors_; }
   const Mirror* mirror(const Uuid& id) const;
   const Acls& acls() const { return acls_; }
-  const Quotas& quotas() const { return quotas_; }
+  const Quotas& quotas() const { return quotas_.all(); }
   const Registry& registry() const { return registry_.get(); }
   const Schedules& schedules() const { return schedules_; }
   const Tiering& tiering() const { return tiering_; }
@@ -160,13 +100,13 @@ class Cluster {
   // What all registered brokers know; see kLevelOfShareGroups.
   std::uint32_t level() const { return level_; }
   // Settings of share groups, by group; without those that have none of their own.
-  const std::map<std::string, Configs, std::less<>>& group_configs() const { return group_configs_; }
-  const Configs& configs_of_group(std::string_view group) const;
-  const GroupSubscriptions& subscriptions_of(
-      const TopicId& id) const;  // the share groups that read the topic
-  bool holds_any_topic(std::string_view group) const;
+  const std::map<std::string, Configs, std::less<>>& group_configs() const { return group_configs_.all(); }
+  const Configs& configs_of_group(std::string_view group) const { return group_configs_.of(group); }
+  // These share groups read the topic.
+  const GroupSubscriptions& subscriptions_of(const TopicId& id) const { return subscriptions_.of(id); }
+  bool holds_any_topic(std::string_view group) const { return subscriptions_.has_group(group); }
   // The share group had settings at its deletion. Since then it has neither got a setting nor read a topic.
-  bool is_deleted_group(std::string_view group) const { return deleted_groups_.contains(group); }
+  bool is_deleted_group(std::string_view group) const { return group_configs_.deleted().contains(group); }
   bool has_grown(const Topic& queue) const;  // it got more partitions at some time since kLevelOfGrownQueues
   const LinkIndex& links() const { return links_; }
   struct ReplicaCount {
@@ -180,7 +120,7 @@ class Cluster {
   LogId next_log_id() const { return next_log_id_; }
   ProducerId next_producer_id() const { return next_producer_id_; }
   // The outcome of a command that was applied with this token, while it is remembered.
-  std::optional<Outcome> outcome(const Uuid& token) const;
+  std::optional<Outcome> outcome(const Uuid& token) const { return outcomes_.find(token); }
 
   // For stopped brokers, and for a new era: see recovery.h.
   void recover(const Recovery& recovery);
@@ -208,14 +148,10 @@ class Cluster {
   Error check_command(const MoveReplicas& command) const;
   Error check_command(const MarkBroker& command) const;
   Error check_command(const FinishReassignment& command) const;
-  Error check_command(const SetUserCredentials& command) const;
-  Error check_command(const SetAccessKey& command) const;
-  Error check_command(const SetQuotas& command) const;
   Error check_command(const ChangeSchedule& command) const;
   Error check_command(const RemoveNode& command) const;
   Error check_command(const ChangeSchemas& command) const;
-  Error check_command(const KeepSeeds& command) const;
-  Error check_among_kept_seeds(const Node& node) const;
+  Error check_command(const KeepSeeds& command) const { return seeds_.check(command, level_); }
   Error check_command(const ChangeAcls& command) const;
   Error check_command(const RaiseLevel& command) const;
   Error check_command(const SetGroupConfigs& command) const;
@@ -247,28 +183,21 @@ class Cluster {
   void execute(const MoveReplicas& command, ApplyResult& result);
   void execute(const MarkBroker& command, ApplyResult& result);
   void execute(const FinishReassignment& command, ApplyResult& result);
-  void execute(const SetUserCredentials& command, ApplyResult& result);
-  void execute(const SetAccessKey& command, ApplyResult& result);
-  void execute(const SetQuotas& command, ApplyResult& result);
   void execute(const ChangeSchedule& command, ApplyResult& result);
   void execute(const RemoveNode& command, ApplyResult& result);
   void execute(const ChangeSchemas& command, ApplyResult& result);
-  void execute(const KeepSeeds& command, ApplyResult& result);
+  void execute(const KeepSeeds& command, ApplyResult& result) { seeds_.keep(command, nodes_, result); }
   void execute(const ChangeAcls& command, ApplyResult& result);
   void execute(const RaiseLevel& command, ApplyResult& result);
-  void execute(const SetGroupConfigs& command, ApplyResult& result);
+  void execute(const SetGroupConfigs& command, ApplyResult&) { group_configs_.set(command, links_); }
   void execute(const SetBrokerConfigs& command, ApplyResult& result);
   void execute(const HoldTopic& command, ApplyResult& result);
   void execute(const ReleaseTopics& command, ApplyResult& result);
   void execute(const MakeQueue& command, const PreparedEntry& entry, ApplyResult& result);
-  void note_growth(const Topic& topic);
   void add_hold(const std::string& group, const TopicId& id, const GroupSubscription& hold,
                 ApplyResult& result);
-  void forget_oldest_deleted_group();
-  void follow_era(Term term);                                                   // recovery.cc
-  void tell_registry(const ChangeMirror& command);                              // before the mirror changes
-  std::int32_t take_vacant_slot(NodeId broker, std::string_view peer_address);  // or kNoSlot
-  void retire(const Uuid& folder, bool is_removed);
+  void follow_era(Term term);                       // recovery.cc
+  void tell_registry(const ChangeMirror& command);  // before the mirror changes
   PartitionInfo& reassign(const TopicId& id, std::int32_t partition, const Replicas& target,
                           ApplyResult& result);
   std::size_t racks_of(const Replicas& replicas) const;
@@ -277,7 +206,6 @@ class Cluster {
   PartitionInfo& partition_for_change(const TopicId& id, std::int32_t partition);
   Topic& topic_for_change(const TopicId& id);
   void add_partitions(Topic& topic, const PreparedEntry& entry);
-  void remember(const Uuid& token, const Outcome& outcome);
   void index_names(const Topic& topic);
   void count_replicas(const PartitionInfo& info, int step);
   void set_replicas(PartitionInfo& info, Replicas replicas);
@@ -294,7 +222,6 @@ class Cluster {
   bool read_state(ByteReader& in, std::uint16_t version);
   bool read_nodes(ByteReader& in);
   bool read_topics(ByteReader& in);
-  bool read_tokens(ByteReader& in);
   bool read_users_and_endpoints(ByteReader& in);
   bool has_mirror_state() const;
   void write_mirrors(ByteWriter& out) const;
@@ -302,14 +229,11 @@ class Cluster {
   bool has_mirror_selections() const;
   void write_mirror_selections(ByteWriter& out) const;
   bool read_mirror_selections(ByteReader& in);
-  bool read_stored_quotas(ByteReader& in);
   bool read_schedules(ByteReader& in);
   bool read_rules(ByteReader& in);
   bool read_level_and_group_configs(ByteReader& in);
   bool read_broker_configs(ByteReader& in);
-  void write_holds(ByteWriter& out) const;
   bool read_holds(ByteReader& in);
-  bool read_seeds(ByteReader& in);
   bool has_healing_state() const;
   void write_healing(ByteWriter& out) const;
   bool read_healing(ByteReader& in);
@@ -318,28 +242,21 @@ class Cluster {
   Index applied_;
   Uuid cluster_id_;
   std::map<NodeId, Node> nodes_;
-  std::vector<KeptSeed> seeds_;        // Invariant: unless it is empty, a node's seed slot names that node.
-  std::deque<RetiredFolder> retired_;  // oldest first; bounded by kRetiredFoldersMax
+  KeptSeeds seeds_;
   std::map<std::string, Topic, std::less<>> topics_;
   LogId next_log_id_{1};  // Invariant: above every group ever given.
   ProducerId next_producer_id_{0};
-  std::deque<Uuid> tokens_;  // oldest first; bounded by limits::kMetadataTokensRemembered
-  std::map<std::string, ScramCredentials, std::less<>>
-      users_;               // each with at least one; bounded by kUsersMax
-  AccessKeys access_keys_;  // bounded by kAccessKeysMax
+  Outcomes outcomes_;
+  Users users_;
   Mirrors mirrors_;  // Invariant: each copy that is not promoted has its mirror; bounded by kMirrorsMax.
   Acls acls_;
-  Quotas quotas_;        // Invariant: each has a value; bounded by kQuotasMax.
+  QuotaTable quotas_;
   Schedules schedules_;  // Invariant: the partition of each exists.
   std::uint32_t level_ = 0;
-  // Invariant: none is without any; bounded by kGroupsWithConfigsMax.
-  std::map<std::string, Configs, std::less<>> group_configs_;
+  GroupConfigTable group_configs_;
+  SubscriptionTable subscriptions_;
   // Invariant: none is empty; each is of kAllBrokers or of a registered broker.
   std::map<NodeId, Configs> broker_configs_;
-  std::map<TopicId, GroupSubscriptions> holds_;  // Invariant: none is empty; each is of a topic that exists.
-  // Deleted groups that have settings, with the index of their deletion. Their settings make room for those
-  // of other groups.
-  std::map<std::string, Index, std::less<>> deleted_groups_;
   std::set<NodeId> drained_;  // Invariant: each is registered.
   std::set<NodeId> gone_;     // Invariant: each is registered, and has no replica.
   bool knows_all_pins_ = false;
@@ -347,15 +264,12 @@ class Cluster {
   Tiering tiering_;
 
   // Derived from the above.
-  std::unordered_map<Uuid, Outcome> outcomes_;               // of tokens_
   std::unordered_map<TopicId, std::string> names_;           // topic id -> name
   std::unordered_map<std::string, std::string> collisions_;  // name with '.' as '_' -> name
   PartitionIndex places_;
   LinkIndex links_;
   std::map<NodeId, ReplicaCount> replica_counts_;
-  std::set<std::pair<std::string, TopicId>> holds_by_group_;
   std::set<LogId> reassigning_;
-  std::size_t hold_count_ = 0;  // bounded by kGroupSubscriptionsMax
 };
 
 }  // namespace kontiki::metadata

@@ -5,6 +5,7 @@
 // after them. Counts and lengths are checked against what is left before anything is allocated.
 #pragma once
 
+#include "base/limits.h"
 #include "base/result.h"
 #include "base/slice.h"
 #include "metadata/mirrors.h"
@@ -18,6 +19,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -211,6 +213,11 @@ Configs changed(Configs configs, const SetConfigs& command) {
   for (const auto& [name, value] : command.set) configs[name] = value;
   for (const std::string& name : command.remove) configs.erase(name);
   return configs;
+}
+
+// Whether a text is short enough for a command.
+inline bool is_short_text(std::string_view text) {
+  return text.size() <= limits::kMetadataTextBytesMax;
 }
 
 // Sets and removes values of quotas. The other values of an entity stay.

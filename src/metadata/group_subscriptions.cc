@@ -1,13 +1,10 @@
-// Cluster: the topics that share groups read, the making of queues, and the settings that deleted groups leave behind.
+// Cluster: the commands that change which topics share groups read, and the making of queues.
 #include "base/limits.h"
 #include "metadata/cluster.h"
-#include "metadata/fields.h"
 #include "metadata/names.h"
 #include "metadata/subscriptions.h"
 
-#include <algorithm>
 #include <iterator>
-#include <utility>
 
 namespace kontiki::metadata {
 namespace {
@@ -24,24 +21,6 @@ bool keeps_unfinished_for_now(const Topic& topic) {
 
 }  // namespace
 
-const GroupSubscriptions& Cluster::subscriptions_of(const TopicId& id) const {
-  static const GroupSubscriptions kNoHolds;
-  const auto at = holds_.find(id);
-  return at == holds_.end() ? kNoHolds : at->second;
-}
-
-bool Cluster::holds_any_topic(std::string_view group) const {
-  const auto at = holds_by_group_.lower_bound({std::string(group), TopicId()});
-  return at != holds_by_group_.end() && at->first == group;
-}
-
-// An adopted topic may have an ordinary hold, which shows the growth by its partitions.
-void Cluster::note_growth(const Topic& topic) {
-  if (level_ < kLevelOfGrownQueues || !subscriptions_of(topic.id).contains(topic.name)) return;
-  GroupSubscription& own = holds_.at(topic.id).at(topic.name);
-  if (own == kHoldOfNewQueue) own = kHoldOfGrownQueue;
-}
-
 bool Cluster::has_grown(const Topic& queue) const {
   const GroupSubscriptions& holds = subscriptions_of(queue.id);
   const auto own = holds.find(queue.name);
@@ -52,8 +31,8 @@ bool Cluster::has_grown(const Topic& queue) const {
 Error Cluster::check_command(const HoldTopic& command) const {
   if (level_ < kLevelOfHeldTopics || !is_name_of_a_group(command.group)) return Error::kInvalidRequest;
   if (!names_.contains(command.id)) return Error::kUnknownTopic;
-  const bool has_room =
-      hold_count_ < limits::kGroupSubscriptionsMax || subscriptions_of(command.id).contains(command.group);
+  const bool has_room = subscriptions_.size() < limits::kGroupSubscriptionsMax ||
+                        subscriptions_of(command.id).contains(command.group);
   return has_room ? Error::kNone : Error::kLimit;
 }
 
@@ -65,10 +44,8 @@ void Cluster::execute(const HoldTopic& command, ApplyResult& result) {
 
 void Cluster::add_hold(const std::string& group, const TopicId& id, const GroupSubscription& hold,
                        ApplyResult& result) {
-  if (!holds_[id].emplace(group, hold).second) return;
-  ++hold_count_;
-  holds_by_group_.emplace(group, id);
-  deleted_groups_.erase(group);
+  if (!subscriptions_.add(group, id, hold)) return;
+  group_configs_.note_use(group);
   result.changes.emplace_back(TopicHeld{id, group});
 }
 
@@ -87,7 +64,7 @@ Error Cluster::check_command(const MakeQueue& command) const {
     if (const Error error = check_command(change); error != Error::kNone) return error;
     if (!ids.insert(change.id).second) return Error::kInvalidRequest;
   }
-  std::size_t holds = hold_count_;
+  std::size_t holds = subscriptions_.size();
   for (const MakeQueue::Hold& hold : command.holds) {
     if (!is_name_of_a_group(hold.group)) return Error::kInvalidRequest;
     if (!ids.contains(hold.id) && !names_.contains(hold.id)) return Error::kUnknownTopic;
@@ -112,65 +89,16 @@ Error Cluster::check_command(const ReleaseTopics& command) const {
 }
 
 void Cluster::execute(const ReleaseTopics& command, ApplyResult& result) {
-  const auto release = [&](auto at) {
-    hold_count_ -= at->second.erase(command.group);
-    holds_by_group_.erase({command.group, at->first});
-    if (!at->second.empty()) return;
-    const Topic& unread = *topic(at->first);
-    holds_.erase(at);
-    if (level_ >= kLevelOfGuardedSubscriptions && keeps_unfinished_for_now(unread))
-      execute(SetTopicConfigs{.id = unread.id,
+  const bool is_deletion = command.ids.empty();
+  for (const TopicId& id : is_deletion ? subscriptions_.topics_of(command.group) : command.ids) {
+    if (!subscriptions_.remove(command.group, id) || !subscriptions_of(id).empty()) continue;
+    if (level_ >= kLevelOfGuardedSubscriptions && keeps_unfinished_for_now(*topic(id)))
+      execute(SetTopicConfigs{.id = id,
                               .set = {},
                               .remove = {std::string(kKeepsUnfinished), std::string(kKeepsUnfinishedForNow)}},
               result);
-  };
-  for (const TopicId& id : command.ids)
-    if (const auto at = holds_.find(id); at != holds_.end()) release(at);
-  if (!command.ids.empty()) return;
-  while (holds_any_topic(command.group))
-    release(holds_.find(holds_by_group_.lower_bound({command.group, TopicId()})->second));
-  if (group_configs_.contains(command.group)) deleted_groups_[command.group] = applied_;
-}
-
-void Cluster::execute(const SetGroupConfigs& command, ApplyResult&) {
-  Configs configs = changed(configs_of_group(command.group), command);
-  links_.change_group(command.group, configs_of_group(command.group), configs);
-  if (configs.empty() || !command.set.empty()) deleted_groups_.erase(command.group);
-  if (configs.empty())
-    group_configs_.erase(command.group);
-  else
-    group_configs_[command.group] = std::move(configs);
-  if (group_configs_.size() > limits::kGroupsWithConfigsMax && !deleted_groups_.empty())
-    forget_oldest_deleted_group();
-}
-
-void Cluster::forget_oldest_deleted_group() {
-  const auto oldest =
-      std::ranges::min_element(deleted_groups_, {}, [](const auto& group) { return group.second; });
-  links_.change_group(oldest->first, configs_of_group(oldest->first), {});
-  group_configs_.erase(oldest->first);
-  deleted_groups_.erase(oldest);
-}
-
-void Cluster::write_holds(ByteWriter& out) const {
-  FieldWriter writer(out, MetadataFields{});
-  writer(static_cast<std::uint32_t>(hold_count_));
-  for (const auto& [id, holds] : holds_)
-    for (const auto& hold : holds) writer(id, hold);
-  writer(deleted_groups_);
-}
-
-bool Cluster::read_holds(ByteReader& in) {
-  FieldReader reader(in, MetadataFields{});
-  reader.each<std::pair<TopicId, std::pair<std::string, GroupSubscription>>>([this](const auto& entry) {
-    const auto& [id, hold] = entry;
-    ++hold_count_;
-    holds_by_group_.emplace(hold.first, id);
-    return names_.contains(id) && holds_[id].insert(hold).second;
-  });
-  reader(deleted_groups_);
-  const auto has_configs = [this](const auto& group) { return group_configs_.contains(group.first); };
-  return in.ok() && std::ranges::all_of(deleted_groups_, has_configs);
+  }
+  if (is_deletion) group_configs_.note_deletion(command.group, applied_);
 }
 
 }  // namespace kontiki::metadata

@@ -160,7 +160,7 @@ Error Cluster::check_command(const ChangeCopy& command) const {
   if (command.stop_partition >= 0 &&
       (level_ < kLevelOfTeamMoves || command.creates() || command.stop.value_or("").empty()))
     return Error::kInvalidRequest;
-  if (is_queue(command.set) && hold_count_ >= limits::kGroupSubscriptionsMax) return Error::kLimit;
+  if (is_queue(command.set) && subscriptions_.size() >= limits::kGroupSubscriptionsMax) return Error::kLimit;
   if (command.creates())
     return is_internal_topic(command.name) ? Error::kInvalidName : check_command(creation_of(command));
   const Topic* found = topic(command.id);

@@ -65,7 +65,7 @@ void Cluster::recover(const Recovery& recovery) {
   // An abandoned broker stays registered with a retired folder, until an empty one takes its place.
   for (const auto& [id, one] : nodes_)
     if (!recovery.survivors.empty() && !has(recovery.survivors, id) && !is_abandoned(*this, id))
-      retire(one.incarnation, false);
+      seeds_.retire(one.incarnation, false);
   for (const Topic& adopted : recovery.adopted) {
     const LogId log_id = adopted.partitions.front().log_id;
     next_log_id_ = std::max(next_log_id_, log_id + 1);

@@ -50,16 +50,16 @@ std::uint16_t Cluster::needed_version() const {
   if (has_mirror_selections()) return kVersionOfLevel9;
   if (!lineages().empty()) return kVersionOfLevel9;
   if (has_mirror_state() || !schedules_.all().empty()) return kVersionOfMirrors;
-  if (!seeds_.empty() || has_healing_state()) return kVersionOfHealing;
-  if (!quotas_.empty()) return kVersionOfQuotas;
-  if (!access_keys_.empty()) return kVersionOfAccessKeys;
-  if (!holds_.empty() || !deleted_groups_.empty()) return kVersionOfHolds;
+  if (!seeds().empty() || has_healing_state()) return kVersionOfHealing;
+  if (!quotas().empty()) return kVersionOfQuotas;
+  if (!access_keys().empty()) return kVersionOfAccessKeys;
+  if (subscriptions_.size() > 0 || !group_configs_.deleted().empty()) return kVersionOfHolds;
   if (!broker_configs_.empty()) return kVersionOfBrokerConfigs;
   if (level_ > 0) return kVersionOfLevels;
   if (acls_.size() > 0) return kVersionOfAcls;
   const bool has_external =
       std::ranges::any_of(nodes_, [](const auto& one) { return one.second.external.has_value(); });
-  return has_external || !users_.empty() ? kVersionOfUsers : kVersionMin;
+  return has_external || !users().empty() ? kVersionOfUsers : kVersionMin;
 }
 
 Slice Cluster::snapshot() const {
@@ -74,22 +74,22 @@ void Cluster::write_state(ByteWriter& out) const {
   writer(applied_, cluster_id_, next_log_id_, next_producer_id_);
   writer.keyed(nodes_, &Node::id);
   writer.keyed(topics_, &Topic::name);
-  writer(static_cast<std::uint32_t>(tokens_.size()));
-  for (const Uuid& token : tokens_) writer(token, outcomes_.at(token));
+  outcomes_.write(out);
   if (version < kVersionOfUsers) return;
-  writer(users_);
+  writer(users());
   for (const auto& [id, node] : nodes_) writer(node.external);
   if (version < kVersionOfAcls) return;
   std::vector<Acl> acls;
   acls_.for_each([&](const Acl& acl) { acls.push_back(acl); });
   writer(acls);
-  if (version >= kVersionOfLevels) writer(level_, group_configs_);
+  if (version >= kVersionOfLevels) writer(level_, group_configs());
   if (version >= kVersionOfBrokerConfigs) writer(broker_configs_);
-  if (version >= kVersionOfHolds) write_holds(out);
-  if (version >= kVersionOfAccessKeys) writer(access_keys_);
-  if (version >= kVersionOfQuotas) writer(quotas_);
+  if (version >= kVersionOfHolds) subscriptions_.write(out);
+  if (version >= kVersionOfHolds) writer(group_configs_.deleted());
+  if (version >= kVersionOfAccessKeys) writer(access_keys());
+  if (version >= kVersionOfQuotas) writer(quotas());
   if (version >= kVersionOfHealing) write_healing(out);
-  if (version >= kVersionOfHealing) writer(seeds_, retired_);
+  if (version >= kVersionOfHealing) writer(seeds(), retired_folders());
   if (version >= kVersionOfMirrors) write_mirrors(out);
   if (version >= kVersionOfMirrors) schedules_.write(out);
   if (version >= kVersionOfLevel9) schedules_.write_skipping(out);
@@ -113,15 +113,15 @@ Result<void, RestoreError> Cluster::restore(Bytes snapshot) {
 
 bool Cluster::read_state(ByteReader& in, std::uint16_t version) {
   return read_fields(in, MetadataFields{}, applied_, cluster_id_, next_log_id_, next_producer_id_) &&
-         read_nodes(in) && read_topics(in) && read_tokens(in) &&
+         read_nodes(in) && read_topics(in) && outcomes_.read(in) &&
          (version < kVersionOfUsers || read_users_and_endpoints(in)) &&
          (version < kVersionOfAcls || read_rules(in)) &&
          (version < kVersionOfLevels || read_level_and_group_configs(in)) &&
          (version < kVersionOfBrokerConfigs || read_broker_configs(in)) &&
          (version < kVersionOfHolds || read_holds(in)) &&
-         (version < kVersionOfAccessKeys || read_fields(in, MetadataFields{}, access_keys_)) &&
-         (version < kVersionOfQuotas || read_stored_quotas(in)) &&
-         (version < kVersionOfHealing || (read_healing(in) && read_seeds(in))) &&
+         (version < kVersionOfAccessKeys || users_.read_access_keys(in)) &&
+         (version < kVersionOfQuotas || quotas_.read(in)) &&
+         (version < kVersionOfHealing || (read_healing(in) && seeds_.read(in, nodes_))) &&
          (version < kVersionOfMirrors || read_mirrors(in)) &&
          (version < kVersionOfMirrors || read_schedules(in)) &&
          (version < kVersionOfLevel9 || schedules_.read_skipping(in)) &&
@@ -158,16 +158,9 @@ bool Cluster::read_topics(ByteReader& in) {
   return in.ok();
 }
 
-bool Cluster::read_tokens(ByteReader& in) {
-  return FieldReader(in, MetadataFields{}).each<std::pair<Uuid, Outcome>>([this](const auto& entry) {
-    tokens_.push_back(entry.first);
-    return outcomes_.insert(entry).second && tokens_.size() <= limits::kMetadataTokensRemembered;
-  });
-}
-
 bool Cluster::read_users_and_endpoints(ByteReader& in) {
+  if (!users_.read(in)) return false;
   FieldReader reader(in, MetadataFields{});
-  reader(users_);
   for (auto& [id, node] : nodes_) reader(node.external);
   return in.ok();
 }
@@ -177,10 +170,12 @@ bool Cluster::read_rules(ByteReader& in) {
 }
 
 bool Cluster::read_level_and_group_configs(ByteReader& in) {
-  if (!read_fields(in, MetadataFields{}, level_, group_configs_)) return false;
-  for (const auto& [name, configs] : group_configs_) links_.change_group(name, {}, configs);
-  return level_ > 0 &&
-         std::ranges::none_of(group_configs_, [](const auto& group) { return group.second.empty(); });
+  return read_fields(in, MetadataFields{}, level_) && level_ > 0 && group_configs_.read(in, links_);
+}
+
+bool Cluster::read_holds(ByteReader& in) {
+  const auto is_topic = [this](const TopicId& id) { return names_.contains(id); };
+  return subscriptions_.read(in, is_topic) && group_configs_.read_deleted(in);
 }
 
 bool Cluster::read_broker_configs(ByteReader& in) {

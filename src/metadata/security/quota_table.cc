@@ -1,5 +1,5 @@
-// Cluster: the quotas of users and client ids.
-#include "metadata/cluster.h"
+#include "metadata/security/quota_table.h"
+
 #include "metadata/fields.h"
 
 #include <algorithm>
@@ -24,8 +24,8 @@ bool is_sound_quota(const QuotaEntity& entity, const QuotaValues& values) {
 
 }  // namespace
 
-Error Cluster::check_command(const SetQuotas& command) const {
-  if (level_ < kLevelOfQuotas) return Error::kInvalidRequest;
+Error QuotaTable::check(const SetQuotas& command, std::uint32_t level) const {
+  if (level < kLevelOfQuotas) return Error::kInvalidRequest;
   std::size_t count = quotas_.size();
   for (const auto& [entity, change] : command.changes) {
     const QuotaValues values = values_after(quotas_, entity, change);
@@ -36,7 +36,7 @@ Error Cluster::check_command(const SetQuotas& command) const {
   return count <= kQuotasMax ? Error::kNone : Error::kLimit;
 }
 
-void Cluster::execute(const SetQuotas& command, ApplyResult&) {
+void QuotaTable::execute(const SetQuotas& command, ApplyResult&) {
   for (const auto& [entity, change] : command.changes) {
     const QuotaValues values = values_after(quotas_, entity, change);
     if (values == QuotaValues())
@@ -46,7 +46,7 @@ void Cluster::execute(const SetQuotas& command, ApplyResult&) {
   }
 }
 
-bool Cluster::read_stored_quotas(ByteReader& in) {
+bool QuotaTable::read(ByteReader& in) {
   if (!read_fields(in, MetadataFields{}, quotas_)) return false;
   return std::ranges::all_of(quotas_, [](const auto& one) {
     return one.second != QuotaValues() && is_sound_quota(one.first, one.second);
