@@ -1,5 +1,6 @@
 #include "toolkit/stored_headers.h"
 
+#include "kafka/dead_letter.h"
 #include "kafka/first_place.h"
 #include "model/time_headers.h"
 
