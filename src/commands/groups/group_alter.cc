@@ -2,7 +2,7 @@
 #include "commands/common/client_commands.h"
 #include "commands/common/common_flags.h"
 #include "commands/common/idle_warnings.h"
-#include "commands/terminal/table.h"
+#include "commands/terminal/shared.h"
 #include "kafka_client/settings.h"
 
 #include <fmt/format.h>
