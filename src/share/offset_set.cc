@@ -28,8 +28,10 @@ void OffsetSet::erase(Offset first, Offset last) {
   while (at != runs_.end() && at->first <= last) {
     const Run run{at->first, at->second};
     count_ -= std::min(run.last, last) - std::max(run.first, first) + 1;
-    at = runs_.erase(at);
-    if (run.first < first) runs_.emplace_hint(at, run.first, first - 1);
+    if (run.first < first)
+      (at++)->second = first - 1;
+    else
+      at = runs_.erase(at);
     if (run.last > last) runs_.emplace_hint(at, last + 1, run.last);
   }
 }

@@ -16,10 +16,9 @@ std::shared_ptr<const std::string> shared_reason(const std::string& reason) {
   return reason.empty() ? nullptr : std::make_shared<const std::string>(reason);
 }
 
-std::size_t bytes_of_results(const Window::Range& range, std::int64_t records) {
+std::size_t bytes_of_a_result(const Window::Range& range) {
   constexpr std::size_t kBesideTextBytes = 128;  // the id and the header
-  return range.has_result() ? static_cast<std::size_t>(records) * (range.reason().size() + kBesideTextBytes)
-                            : 0;
+  return range.has_result() ? range.reason().size() + kBesideTextBytes : 0;
 }
 
 }  // namespace
@@ -178,15 +177,22 @@ void Window::note_plain(const PlainRun& run) {
 void Window::place(Offset first, Range range) {
   if (const Offset next = end(); next < first)
     merge_around(insert(ranges_.end(), next, {.last = first - 1, .member = {}}));
-  // One search serves all steps, because mixed priorities give each job a range of its own.
-  auto at = split(first);
-  while (at != ranges_.end() && at->first <= range.last) {
-    if (at->second.last > range.last) split(at, range.last + 1);
-    at = erase(at);
-  }
-  if (range.state == State::kFinished)
+  if (range.state == State::kFinished && !ranks_.empty())
     ranks_.erase(ranks_.lower_bound(first), ranks_.upper_bound(range.last));
-  merge_around(insert(at, first, std::move(range)));
+  // One search serves all steps, because mixed priorities give each job a range of its own.
+  const auto at = split(first);
+  if (at == ranges_.end()) return void(merge_around(insert(at, first, std::move(range))));
+  if (at->second.last > range.last) split(at, range.last + 1);
+  for (Offset covered = at->second.last; covered < range.last && std::next(at) != ranges_.end();) {
+    const auto next = std::next(at);
+    if (next->second.last > range.last) split(next, range.last + 1);
+    covered = next->second.last;
+    erase(next);
+  }
+  unnote(at);
+  at->second = std::move(range);
+  note(at);
+  merge_around(at);
 }
 
 void Window::lock_until(Offset first, Offset last, std::string_view member, std::int64_t until_ms) {
@@ -241,10 +247,15 @@ bool Window::is_alike(const Range& a, const Range& b) {
 }
 
 Window::At Window::set_until(At at, std::int64_t until_ms) {
-  unnote(at);
-  at->second.until_ms = until_ms;
-  note(at);
+  const std::int64_t before_ms = std::exchange(at->second.until_ms, until_ms);
+  if (before_ms != kNoDeadline) deadlines_.erase({before_ms, at->first});
+  if (until_ms != kNoDeadline) deadlines_.emplace_hint(deadlines_.end(), until_ms, at->first);
   return merge_around(at);
+}
+
+void Window::set_last(At at, Offset last) {
+  count(at->second, last - at->second.last);
+  at->second.last = last;
 }
 
 // The range that holds `at` ends before it, and another begins there. Returns the first range from `at` on.
@@ -255,9 +266,7 @@ Window::At Window::split(Offset at) {
 
 Window::At Window::split(At left, Offset at) {
   Range right = left->second;
-  unnote(left);
-  left->second.last = at - 1;
-  note(left);
+  set_last(left, at - 1);
   return insert(std::next(left), at, std::move(right));
 }
 
@@ -277,9 +286,7 @@ Window::At Window::merge_around(At at) {
     if (!is_alike(left->second, right->second)) return right;
     const Offset last = right->second.last;
     erase(right);
-    unnote(left);
-    left->second.last = last;
-    note(left);
+    set_last(left, last);
     return left;
   };
   if (at != ranges_.begin()) at = join(std::prev(at), at);
@@ -299,37 +306,44 @@ void Window::drop_finished() {
   start_ = start;
 }
 
-void Window::note(At at) {
-  const auto& [first, range] = *at;
-  const std::int64_t records = range.last - first + 1;
+void Window::count(const Range& range, std::int64_t records) {
   switch (range.state) {
-    case State::kAvailable:
-      available_.insert(first);
-      break;
     case State::kFinished:
       finished_ += records;
       break;
-    case State::kAcquired: {
-      Held& held = held_[*range.member];
-      held.member = range.member;
-      held.ranges.insert(first);
-      held.records += records;
+    case State::kAcquired:
+      held_.find(*range.member)->second.records += records;
       acquired_ += records;
       break;
-    }
     case State::kArchiving:
-      (range.has_result() ? results_ : archiving_).insert(first);
       (range.has_result() ? result_records_ : archiving_records_) += records;
-      result_bytes_ += bytes_of_results(range, records);
-      reason_bytes_ += range.reason().size();
-      if (!range.has_result()) letter_bytes_ += range.reason().size();
+      // A negative number wraps around, and so subtracts.
+      result_bytes_ += static_cast<std::size_t>(records) * bytes_of_a_result(range);
       break;
     case State::kBackingOff:
       backing_off_ += records;
       break;
+    case State::kAvailable:
     case State::kParked:
       break;
   }
+}
+
+void Window::note(At at) {
+  const auto& [first, range] = *at;
+  if (range.state == State::kAvailable) available_.emplace_hint(available_.end(), first);
+  if (range.state == State::kAcquired) {
+    Held& held = held_[*range.member];
+    held.member = range.member;
+    held.ranges.emplace_hint(held.ranges.end(), first);
+  }
+  if (range.state == State::kArchiving) {
+    std::set<Offset>& waiting = range.has_result() ? results_ : archiving_;
+    waiting.emplace_hint(waiting.end(), first);
+    reason_bytes_ += range.reason().size();
+    if (!range.has_result()) letter_bytes_ += range.reason().size();
+  }
+  count(range, range.last - first + 1);
   ++ranges_in_.at(static_cast<std::size_t>(range.state));
   if (range.ends_ms != 0) ++known_ends_;
   if (range.until_ms != kNoDeadline) deadlines_.emplace(range.until_ms, first);
@@ -337,34 +351,17 @@ void Window::note(At at) {
 
 void Window::unnote(At at) {
   const auto& [first, range] = *at;
-  const std::int64_t records = range.last - first + 1;
-  switch (range.state) {
-    case State::kAvailable:
-      available_.erase(first);
-      break;
-    case State::kFinished:
-      finished_ -= records;
-      break;
-    case State::kAcquired: {
-      const auto held = held_.find(*range.member);
-      held->second.ranges.erase(first);
-      held->second.records -= records;
-      if (held->second.ranges.empty()) held_.erase(held);
-      acquired_ -= records;
-      break;
-    }
-    case State::kArchiving:
-      (range.has_result() ? results_ : archiving_).erase(first);
-      (range.has_result() ? result_records_ : archiving_records_) -= records;
-      result_bytes_ -= bytes_of_results(range, records);
-      reason_bytes_ -= range.reason().size();
-      if (!range.has_result()) letter_bytes_ -= range.reason().size();
-      break;
-    case State::kBackingOff:
-      backing_off_ -= records;
-      break;
-    case State::kParked:
-      break;
+  count(range, -(range.last - first + 1));
+  if (range.state == State::kAvailable) available_.erase(first);
+  if (range.state == State::kAcquired) {
+    const auto held = held_.find(*range.member);
+    held->second.ranges.erase(first);
+    if (held->second.ranges.empty()) held_.erase(held);
+  }
+  if (range.state == State::kArchiving) {
+    (range.has_result() ? results_ : archiving_).erase(first);
+    reason_bytes_ -= range.reason().size();
+    if (!range.has_result()) letter_bytes_ -= range.reason().size();
   }
   --ranges_in_.at(static_cast<std::size_t>(range.state));
   if (range.ends_ms != 0) --known_ends_;

@@ -200,7 +200,10 @@ class Window {
   At erase(At at);
   At merge_around(At at);  // what it is part of then
   At set_until(At at, std::int64_t until_ms);
+  void set_last(At at, Offset last);
   void drop_finished();
+  // A range has so many records more, or fewer.
+  void count(const Range& range, std::int64_t records);
   void note(At at);    // into what is derived
   void unnote(At at);  // out of it
 

@@ -42,7 +42,7 @@ void JobIndex::add(const Window& window, Offset offset, const Job& job) {
                        .id = job.id,
                        .priority = order_.obeyed(job.priority),
                        .has_long_delay = waits && job.has_long_delay});
-  sort_in(window, node);
+  sort_in(window, node, part);
   KeyQueue* key = node.second.chain;
   if (key != nullptr && job.key && key->text.empty() && (key->jobs > 1 || key->parked_from))
     key->text = job.key->substr(0, kKeyTextBytesMax);
@@ -199,20 +199,23 @@ void JobIndex::refresh(const Window& window, Offset first, Offset last) {
     for (auto entry = entries_.lower_bound(at); entry != entries_.end() && entry->first <= to;) {
       Node& node = *entry++;
       is_out_of_memory(part.state) ? remove(window, node, part.state == State::kFinished)
-                                   : sort_in(window, node);
+                                   : sort_in(window, node, part);
     }
     at = to + 1;
   }
 }
 
 void JobIndex::sort_in(const Window& window, Node& node) {
-  if (order_.has_key_queues()) follow_state(window, node, window.part_from(node.first).state);
-  mark(window, node);
+  sort_in(window, node, window.part_from(node.first));
 }
 
-void JobIndex::mark(const Window& window, Node& node) {
+void JobIndex::sort_in(const Window& window, Node& node, const Part& part) {
+  if (order_.has_key_queues()) follow_state(window, node, part.state);
+  mark(node, part);
+}
+
+void JobIndex::mark(Node& node, const Part& part) {
   auto& [offset, entry] = node;
-  const Part part = window.part_from(offset);
   // A job that a member holds may still be accepted.
   const bool is_free = part.state == State::kAvailable || part.state == State::kBackingOff;
   if (is_free && entry.has_expired) expired_.insert(offset, offset);

@@ -181,7 +181,9 @@ class JobIndex {
   // Sorts these offsets into the sets anew.
   void refresh(const Window& window, Offset first, Offset last);
   void sort_in(const Window& window, Node& node);
-  void mark(const Window& window, Node& node);  // sets its wait, and whether it is ready
+  void sort_in(const Window& window, Node& node, const Part& part);
+  void mark(const Window& window, Node& node) { mark(node, window.part_from(node.first)); }
+  void mark(Node& node, const Part& part);  // sets its wait, and whether it is ready
   void set_wait(Entry& entry, std::optional<Wait> wait);
   bool is_in_turn(const Entry& entry) const { return KeyQueues::is_in_turn(entry, end_); }
   Node& insert(const Window& window, Offset offset, const Entry& entry);
