@@ -215,7 +215,7 @@ void Session::answer(const Response& response) {
   const Slice head = head_of(response, Framing::kLength);
   const Bytes body = is_head_ ? Bytes() : as_bytes(response.body);
   Buffer whole(head.size() + body.size());
-  std::ranges::copy(body, std::ranges::copy(head.bytes(), whole.data()).out);
+  std::copy(body.begin(), body.end(), std::copy_n(head.bytes().begin(), head.size(), whole.data()));
   connection_->send({Slice(whole)});
   finish();
 }
