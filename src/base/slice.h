@@ -25,6 +25,12 @@ inline std::string_view as_text(Bytes bytes) {
   return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
 }
 
+// Returns the end of the copy. GCC 12's ranges::copy would move single bytes.
+inline std::byte* copy_bytes(Bytes from, std::byte* to) {
+  if (!from.empty()) std::memmove(to, from.data(), from.size());
+  return to + from.size();
+}
+
 // Writable bytes of a fixed size; becomes Slices without a copy.
 class Buffer {
  public:
@@ -55,7 +61,7 @@ class Slice {
   // Copies the bytes into a buffer of its own.
   static Slice copy_of(Bytes bytes) {
     Buffer buffer(bytes.size());
-    if (!bytes.empty()) std::memcpy(buffer.data(), bytes.data(), bytes.size());
+    copy_bytes(bytes, buffer.data());
     return Slice(buffer);
   }
   static Slice copy_of(std::string_view text) { return copy_of(as_bytes(text)); }

@@ -21,7 +21,7 @@ void Connection::read_rest(Buffer into, std::size_t have, ReadDone done) {
   read_exactly(lacking, [all = std::move(into), have,
                          done = std::move(done)](Result<Slice, NetworkError> rest) mutable {
     if (!rest) return done(std::move(rest));
-    std::ranges::copy(rest->bytes(), all.data() + have);
+    copy_bytes(rest->bytes(), all.data() + have);
     done(Slice(all));
   });
 }

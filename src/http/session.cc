@@ -147,7 +147,7 @@ void Session::read_rest_of_body() {
   const bool is_taken = parser_.take_body(start).has_value();
   CHECK(is_taken, "any bytes fit into a body with a length");
   Buffer body(start.size() + parser_.body_bytes_left());
-  std::ranges::copy(as_bytes(start), body.data());
+  copy_bytes(as_bytes(start), body.data());
   connection_->read_rest(
       std::move(body), start.size(),
       [weak = weak_from_this(), taken = start.size()](Result<Slice, env::NetworkError> all) {
@@ -215,7 +215,7 @@ void Session::answer(const Response& response) {
   const Slice head = head_of(response, Framing::kLength);
   const Bytes body = is_head_ ? Bytes() : as_bytes(response.body);
   Buffer whole(head.size() + body.size());
-  std::copy(body.begin(), body.end(), std::copy_n(head.bytes().begin(), head.size(), whole.data()));
+  copy_bytes(body, copy_bytes(head.bytes(), whole.data()));
   connection_->send({Slice(whole)});
   finish();
 }

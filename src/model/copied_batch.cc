@@ -39,8 +39,8 @@ std::optional<Slice> batch_from_offset(const RecordBatchView& batch, Bytes recor
     in.varint32();
     const std::int64_t delta = record.offset_delta - shift;
     const std::size_t bytes = before.size() + batch_format::varint_bytes(delta) + in.rest().size();
-    end = std::ranges::copy(before, batch_format::put_varint(end, static_cast<std::int64_t>(bytes))).out;
-    end = std::ranges::copy(in.rest(), batch_format::put_varint(end, delta)).out;
+    end = copy_bytes(before, batch_format::put_varint(end, static_cast<std::int64_t>(bytes)));
+    end = copy_bytes(in.rest(), batch_format::put_varint(end, delta));
     ++count;
     return true;
   });

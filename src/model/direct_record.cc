@@ -32,7 +32,7 @@ std::byte* DirectRecord::write(std::byte* out) const {
   out = batch_format::put_varint(batch_format::put_nullable(out, key_),
                                  static_cast<std::int64_t>(value_bytes_));
   if (!write_value_({out, value_bytes_})) return nullptr;
-  return std::ranges::copy(headers_, out + value_bytes_).out;
+  return copy_bytes(headers_, out + value_bytes_);
 }
 
 }  // namespace kontiki

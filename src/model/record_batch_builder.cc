@@ -50,7 +50,7 @@ std::byte* RecordBatchBuilder::begin_record(std::int64_t timestamp_ms, std::size
   begun_end_ = bytes_ + framing.record_bytes();
   if (const Bytes old = between_margins(); begun_end_ > old.size()) {
     Buffer larger(std::max(begun_end_, 2 * old.size()) + 2 * margin_bytes_);
-    std::ranges::copy(old.first(bytes_), larger.data() + margin_bytes_);
+    copy_bytes(old.first(bytes_), larger.data() + margin_bytes_);
     buffer_ = std::move(larger);
   }
   std::byte* at = put_varint(between_margins().data() + bytes_, framing.length);
@@ -101,7 +101,7 @@ std::vector<RecordBatchBuilder> RecordBatchBuilder::split(std::size_t count_max)
     record.varint32();  // the offset delta
     CHECK(record.ok());
     std::byte* content = parts.back().begin_record(timestamp_ms, record.rest().size());
-    parts.back().end_record(timestamp_ms, std::ranges::copy(record.rest(), content).out);
+    parts.back().end_record(timestamp_ms, copy_bytes(record.rest(), content));
   }
   return parts;
 }

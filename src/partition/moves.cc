@@ -48,7 +48,7 @@ std::optional<std::uint64_t> move_number(const RecordBatchView& batch) {
 
 Slice marked_as_freeing_room(const Slice& batch) {
   Buffer copy(batch.size());
-  std::ranges::copy(batch.bytes(), copy.data());
+  copy_bytes(batch.bytes(), copy.data());
   stamp(copy.span(), Offset(0), kFreesRoomEpoch);
   return copy;
 }

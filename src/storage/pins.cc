@@ -36,7 +36,7 @@ std::optional<env::DiskResult<std::size_t>> PinTable::read(const std::string& pa
       if (loaded) {
         const Bytes rest = loaded->bytes().subspan(std::min<std::size_t>(at - pin->range.at, loaded->size()));
         const std::size_t count = std::min(rest.size(), into.size());
-        std::ranges::copy(rest.first(count), into.begin());
+        copy_bytes(rest.first(count), into.data());
         return env::DiskResult<std::size_t>(count);
       }
       if (pin->range.at != at) continue;  // the device may give these bytes alone

@@ -58,7 +58,7 @@ void date_batches(const std::vector<Slice>& batches, std::int64_t now_ms) {
     bytes_left -= std::min(unpacked.value_or(bytes_left), bytes_left);
     const Slice dated =
         with_max_timestamp(batch, unpacked ? newest_ms : std::max(now_ms, batch.base_timestamp()));
-    std::ranges::copy(dated.bytes(), bytes.writable().begin());
+    copy_bytes(dated.bytes(), bytes.writable().data());
   }
 }
 

@@ -12,7 +12,7 @@ Slice marker_at(Offset offset, const TransactionEvent& event, std::int64_t times
                 const partition::Partition& partition) {
   const Slice built = build_end_marker(event, timestamp_ms);
   Buffer marker(built.size());
-  std::ranges::copy(built.bytes(), marker.data());
+  copy_bytes(built.bytes(), marker.data());
   stamp(marker.span(), offset, partition.leader_epoch_of_offset(offset));
   return marker;
 }

@@ -51,7 +51,7 @@ void correct_largest_timestamp(const Slice& batch, std::int64_t newest_ms) {
   const RecordBatchView header = *RecordBatchView::parse(batch.bytes());
   if (std::max<std::int64_t>(header.max_timestamp(), -1) == newest_ms) return;
   const Slice corrected = with_max_timestamp(header, newest_ms);
-  std::ranges::copy(corrected.bytes().first(RecordBatchView::kHeaderBytes), batch.writable().begin());
+  copy_bytes(corrected.bytes().first(RecordBatchView::kHeaderBytes), batch.writable().data());
 }
 
 void warn_of_undated(ShardContext& shard, const std::string& topic) {

@@ -121,7 +121,7 @@ Task<Slice> Body::join_pieces(std::size_t bytes_max) {
       std::copy_n(all.data(), have, larger.data());
       all = std::move(larger);
     }
-    std::ranges::copy(read.bytes.bytes(), all.data() + std::exchange(have, bytes));
+    copy_bytes(read.bytes.bytes(), all.data() + std::exchange(have, bytes));
     is_last = read.is_last;
   }
   co_return Slice(all, 0, have);

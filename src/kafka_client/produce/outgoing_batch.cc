@@ -57,7 +57,7 @@ std::vector<Slice> joined_in(const Slice& memory, std::vector<Slice> frame) {
   const Slice whole = memory.sub(at - before, all);
   std::byte* out = whole.writable().data();
   for (auto piece = frame.begin(); piece != frame.end(); out += piece->size(), ++piece)
-    if (piece != inside) std::ranges::copy(piece->bytes(), out);
+    if (piece != inside) copy_bytes(piece->bytes(), out);
   return {whole};
 }
 

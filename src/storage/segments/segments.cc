@@ -275,7 +275,7 @@ bool Segments::write_entries(const Log& log, std::uint64_t at, const Places& pla
     }
     encode_segment_entry(log.id, item.entry, own.data() + filled);
     const Bytes gathered = gathered_of(i);
-    std::ranges::copy(gathered, own.data() + filled + kSegmentEntryBytes);
+    copy_bytes(gathered, own.data() + filled + kSegmentEntryBytes);
     filled += kSegmentEntryBytes + gathered.size();
     if (gathered.size() == payload.size()) continue;
     end_piece();
