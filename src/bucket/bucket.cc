@@ -1,5 +1,6 @@
 #include "bucket/bucket.h"
 
+#include "base/slice.h"
 #include "cli/command.h"
 #include "sasl/crypto.h"
 
@@ -115,16 +116,23 @@ Outcome<std::string> Bucket::get(const std::string& name) {
   return send("read " + address_of(name), {.url = url_ + address_.prefix + name});
 }
 
-Outcome<std::string> Bucket::get_range(const std::string& name, std::uint64_t at, std::size_t bytes) {
-  if (bytes == 0) return std::string();
-  auto body =
+Outcome<void> Bucket::get_range(const std::string& name, std::uint64_t at, std::span<std::byte> into) {
+  if (into.empty()) return {};
+  const std::uint64_t end = at + into.size();
+  posix::RangeRoom room{into};
+  const auto body =
       send("read " + address_of(name), {.url = url_ + address_.prefix + name,
-                                        .headers = {fmt::format("Range: bytes={}-{}", at, at + bytes - 1)}});
-  if (!body || body->size() == bytes) return body;
-  // A server may ignore the range, and send the whole object.
-  if (body->size() >= at + bytes) return body->substr(at, bytes);
-  return failed(ExitCode::kNotFound,
-                fmt::format("cannot read {}: it has fewer than {} bytes", address_of(name), at + bytes));
+                                        .headers = {fmt::format("Range: bytes={}-{}", at, end - 1)},
+                                        .room = &room});
+  if (!body) return unexpected(body.error());
+  if (room.filled == into.size()) return {};
+  // A server may announce no length. It may also ignore the range, and send the whole object.
+  const bool is_range = body->size() == into.size();
+  if (!is_range && body->size() < end)
+    return failed(ExitCode::kNotFound,
+                  fmt::format("cannot read {}: it has fewer than {} bytes", address_of(name), end));
+  copy_bytes(as_bytes(*body).subspan(is_range ? 0 : at, into.size()), into.data());
+  return {};
 }
 
 Outcome<void> Bucket::remove(const std::string& name) {

@@ -10,6 +10,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -39,8 +40,8 @@ class Bucket {
   Outcome<void> put(const std::string& name, std::string_view bytes);
   // kNotFound if the object or the bucket does not exist.
   Outcome<std::string> get(const std::string& name);
-  // Exactly these bytes of the object. kNotFound also if the object is shorter.
-  Outcome<std::string> get_range(const std::string& name, std::uint64_t at, std::size_t bytes);
+  // Fills `into` with the bytes from `at` on. kNotFound also if the object is shorter.
+  Outcome<void> get_range(const std::string& name, std::uint64_t at, std::span<std::byte> into);
   // It is no failure if the object does not exist.
   Outcome<void> remove(const std::string& name);
   // All objects whose names begin with `start`.

@@ -4,7 +4,6 @@
 #include "server/thread_priority.h"
 
 #include <algorithm>
-#include <cstring>
 #include <utility>
 
 namespace kontiki::server {
@@ -19,9 +18,9 @@ bucket::Outcome<Slice> read_range(bucket::Bucket& client, const std::string& nam
                                   Buffer& whole) {
   const std::size_t bytes = whole.size();
   for (std::size_t done = 0; done < bytes; done += kBucketRangeBytesMax) {
-    const auto part = client.get_range(name, at + done, std::min(bytes - done, kBucketRangeBytesMax));
+    const auto part = client.get_range(
+        name, at + done, whole.span().subspan(done, std::min(bytes - done, kBucketRangeBytesMax)));
     if (!part) return unexpected(part.error());
-    std::memcpy(whole.data() + done, part->data(), part->size());
   }
   return Slice(whole);
 }

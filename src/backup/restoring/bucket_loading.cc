@@ -69,7 +69,7 @@ class CopyFiller {
 
 Outcome<void> load_object(Io& io, const RestoreOptions& options, bucket::Bucket& bucket,
                           const StoredObject& object, CopyFiller& filler) {
-  const auto bytes = bucket.get_range(object.path, 0, object.bytes);
+  const auto bytes = bucket.get(object.path);
   if (!bytes && bucket::lacks_object(bytes.error())) return tell_missing(io, options, bytes.error());
   if (!bytes) return unexpected(bytes.error());
   const auto batches = batches_of_object(object.name, Slice::copy_of(*bytes));

@@ -1,6 +1,7 @@
 #include "posix/network/web_request.h"
 
 #include "base/check.h"
+#include "base/slice.h"
 #include "base/without_password.h"
 #include "env/loopback.h"
 
@@ -11,6 +12,7 @@
 #include <curl/curl.h>
 #include <memory>
 #include <unistd.h>
+#include <utility>
 
 namespace kontiki::posix {
 namespace {
@@ -21,6 +23,7 @@ constexpr long kWebTimeoutMs = 10'000;
 constexpr long kStallBytesPerSecond = 1024;
 constexpr long kStallSeconds = 30;
 constexpr long kStoreReadBytes = 256L << 10;
+constexpr long kPartialContent = 206;
 
 // Empty if the URL has no such part, or does not parse.
 std::string url_part(const std::string& url, CURLUPart which) {
@@ -50,17 +53,26 @@ std::string system_authorities() {
 struct ArrivingBody {
   CURL* curl;
   std::string& text;
+  RangeRoom* room;
 };
 
 template <std::size_t kBytesMax>
 std::size_t keep_body(const char* bytes, std::size_t, std::size_t count, void* into) {
-  auto& [curl, body] = *static_cast<ArrivingBody*>(into);
+  auto& [curl, body, room] = *static_cast<ArrivingBody*>(into);
+  curl_off_t announced = 0;
+  long status = 0;
+  if (curl_easy_getinfo(curl, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &announced) != CURLE_OK ||
+      curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &status) != CURLE_OK)
+    return 0;
+  if (room != nullptr && status == kPartialContent && std::cmp_equal(announced, room->bytes.size())) {
+    if (count > room->bytes.size() - room->filled) return 0;
+    copy_bytes(as_bytes({bytes, count}), room->bytes.data() + room->filled);
+    room->filled += count;
+    return count;
+  }
   if (body.size() + count > kBytesMax) return 0;
   // A text that grows is copied again and again.
-  if (curl_off_t announced = 0;
-      body.empty() && curl_easy_getinfo(curl, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &announced) == CURLE_OK &&
-      announced > 0)
-    body.reserve(std::min(static_cast<std::size_t>(announced), kBytesMax));
+  if (body.empty() && announced > 0) body.reserve(std::min(static_cast<std::size_t>(announced), kBytesMax));
   body.append(bytes, count);
   return count;
 }
@@ -156,7 +168,8 @@ Result<WebAnswer, std::string> WebClient::send(const WebRequest& request, std::s
   set(CURLOPT_ERRORBUFFER, error.data());
   set(CURLOPT_WRITEFUNCTION,
       is_for_store ? &keep_body<kLargeAnswerBytesMax> : &keep_body<kWebAnswerBytesMax>);
-  ArrivingBody arriving{curl_.get(), answer.body};
+  if (request.room != nullptr) request.room->filled = 0;
+  ArrivingBody arriving{curl_.get(), answer.body, request.room};
   set(CURLOPT_WRITEDATA, &arriving);
   set(CURLOPT_NOPROGRESS, 0L);
   set(CURLOPT_XFERINFOFUNCTION, &is_stop_requested);

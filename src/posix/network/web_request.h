@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <memory>
+#include <span>
 #include <stop_token>
 #include <string>
 #include <string_view>
@@ -15,6 +16,12 @@
 namespace kontiki::posix {
 
 inline constexpr std::size_t kLargeAnswerBytesMax = 64u << 20;
+
+// The caller's memory for a range. An answer with status 206 and just so many bytes goes there, and has no `body`.
+struct RangeRoom {
+  std::span<std::byte> bytes;
+  std::size_t filled = 0;
+};
 
 struct WebRequest {
   std::string url = {};
@@ -34,6 +41,7 @@ struct WebRequest {
   std::vector<std::string> headers = {};
   // Only the method PUT sends it.
   std::string_view body = {};
+  RangeRoom* room = nullptr;
 };
 
 struct WebAnswer {
