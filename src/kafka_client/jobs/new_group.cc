@@ -95,7 +95,7 @@ Task<std::int64_t> count_begun_partitions(Client& client, const QueueName& name)
 }
 
 // The request names no partition, so a repeat moves no offset. Each leader begins the group by its settings. From
-// kLevelOfGuardedSubscriptions on, a new group whose settings name no start begins at the oldest record.
+// kLevelOfGuardedSubscriptions on, a group without a start begins at the oldest record.
 Task<> hold_topic_for(Client& client, const QueueName& name, std::string_view kind) {
   kafka::AlterShareGroupOffsetsRequest request;
   request.group_id = name.group;
@@ -112,6 +112,17 @@ Task<> hold_topic_for(Client& client, const QueueName& name, std::string_view ki
         co_await client.check_needing(kafka::ErrorCode::kTopicAuthorizationFailed, action, need);
   };
   co_await client.insist(step);
+}
+
+// The result is false if the cluster's feature level is too low.
+Task<bool> hold_from_oldest(Client& client, const QueueName& name) {
+  const bool may_start = co_await client.has_level(metadata::kLevelOfGuardedSubscriptions);
+  if (!may_start) co_return false;
+  const Task<> holding = hold_topic_for(client, name, "share group");
+  const auto held = co_await attempt(holding);
+  // A member that has joined meanwhile begins the group.
+  if (!held && held.error().error != kafka::ErrorCode::kNonEmptyGroup) co_await unexpected(held.error());
+  co_return true;
 }
 
 }  // namespace
@@ -167,17 +178,19 @@ Task<std::string> prepare_group(Client& client, const QueueName& queue) {
   const Task<> making = set_share_offsets(client, queue.group, none);
   const auto made = co_await attempt(making);
   if (!made && made.error().error != kafka::ErrorCode::kNonEmptyGroup) co_await unexpected(made.error());
-  if (!made || (begun && !begun->empty())) co_return "";
+  const auto is_of_topic = [&queue](const auto& one) { return one.first.topic == queue.topic; };
+  if (!made || (begun && std::ranges::any_of(*begun, is_of_topic))) co_return "";
   const auto rules = co_await rules_of_topic(client, queue.topic);
   if (rules) co_return "";
+  // A group that has begun its other topics at the oldest record does so here too.
+  if (begun && !begun->empty()) {
+    co_await hold_from_oldest(client, queue);
+    co_return "";
+  }
   NewGroup group = co_await set_up_group(client, queue, std::nullopt);
   bool may_start = false;
-  if (group.start_refusal) may_start = co_await client.has_level(metadata::kLevelOfGuardedSubscriptions);
+  if (group.start_refusal) may_start = co_await hold_from_oldest(client, queue);
   if (may_start) {
-    const Task<> holding = hold_topic_for(client, queue, "share group");
-    const auto held = co_await attempt(holding);
-    // A member that has joined meanwhile begins the group.
-    if (!held && held.error().error != kafka::ErrorCode::kNonEmptyGroup) co_await unexpected(held.error());
     if (group.start.empty())
       co_return fmt::format(
           "The new share group '{}' has no dead letters, and also gets the messages of aborted transactions, unless "

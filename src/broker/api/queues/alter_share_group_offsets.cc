@@ -10,7 +10,9 @@
 #include "kafka/dead_letter.h"
 #include "metadata/levels.h"
 #include "metadata/mirrors.h"
+#include "metadata/queues.h"
 
+#include <algorithm>
 #include <map>
 #include <utility>
 
@@ -64,12 +66,19 @@ std::vector<TopicId> topics_read(const metadata::Cluster& cluster,
   return topics;
 }
 
+// No setting names the group's start, and only hold_from_oldest() has given it topics.
 bool has_no_start(const metadata::Cluster& cluster, const std::string& group) {
-  return !cluster.holds_any_topic(group) &&
-         !cluster.configs_of_group(group).contains("share.auto.offset.reset");
+  if (cluster.configs_of_group(group).contains("share.auto.offset.reset")) return false;
+  return std::ranges::all_of(cluster.topics(), [&](const auto& one) {
+    const metadata::GroupSubscriptions& holds = cluster.subscriptions_of(one.second.id);
+    const auto hold = holds.find(group);
+    if (hold == holds.end()) return true;
+    const bool is_own_queue = one.first == group && metadata::is_queue(one.second.configs);
+    return hold->second.partitions == 0 && !is_own_queue;
+  });
 }
 
-// A new group that names one topic and no partition reads it from the oldest record, unless a setting names its start.
+// A request that names one topic and no partition lets a group without a start read it from the oldest record.
 // So begins the group of a worker that may not change settings. Unlike offsets, a repeated request moves nothing.
 void hold_from_oldest(ShardContext& shard, const std::string& group, const std::vector<TopicId>& topics,
                       HoldsDone done) {
