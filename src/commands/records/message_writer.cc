@@ -1,5 +1,7 @@
 #include "commands/records/message_writer.h"
 
+#include "toolkit/terminal_json.h"
+
 #include <boost/json/serialize.hpp>
 
 #include <cerrno>
@@ -29,6 +31,7 @@ std::string_view MessageWriter::formatted(const RecordView& record, const record
     records::json::object message = records::to_json(record);
     decoded.add_to(message);
     line_ = records::json::serialize(message) + '\n';
+    if (is_for_terminal) line_ = toolkit::json_for_terminal(line_);
   } else if (!decoded.key.text.empty() || !decoded.value.text.empty()) {
     append_formatted(line_, format_, decoded.over(record), is_for_terminal);
   } else {
