@@ -41,7 +41,7 @@ export async function onlyManyVerdictsOfAnIdleWorkerAreHalved() {
         const settler = new Settler({ queues: ["jobs"], settleAndTake });
         let receipt = 0;
         for (const count of counts) {
-            for (const _ of numbers(count)) settler.add({ receipt: receipt++ }, { kind: "accept" });
+            for (let left = count; left > 0; left--) settler.add({ receipt: receipt++ }, { kind: "accept" });
             settler.flush(true);
         }
         assert.deepEqual(requests.flat(), numbers(requests.flat().length));

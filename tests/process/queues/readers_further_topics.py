@@ -1,4 +1,4 @@
-"""The group of an HTTP worker that may only read is a plain share group, and starts each topic at the oldest message."""
+"""The group of an HTTP worker that may only read starts each of its topics at the oldest message."""
 import unittest
 
 from _commands import CommandTest

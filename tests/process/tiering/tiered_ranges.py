@@ -60,7 +60,8 @@ class Ranges(TierTest):
             key = request.path, request.headers["Range"]
             asked[key] = asked.get(key, -1) + 1
             turn = turns[asked[key] % len(turns)]
-            return turn(request, answer[1], self.bucket.objects[request.path.removeprefix("/safe/")]) if turn else answer
+            whole = self.bucket.objects[request.path.removeprefix("/safe/")]
+            return turn(request, answer[1], whole) if turn else answer
         self.lose_cluster()
         self.bucket.trouble = trouble
         self.launch(*self.nodes)
