@@ -73,13 +73,14 @@ bench_packages=(
     python3-matplotlib
     redis-server libhiredis-dev rabbitmq-server librabbitmq-dev  # the peers
     postgresql python3-celery python3-redis python3-gevent
+    nginx libnginx-mod-http-echo  # They serve the objects of tiered topics.
 )
 java_packages=()  # for Kafka and its clients, which tools/kafka.py fetches
 command -v javac >/dev/null || java_packages+=(default-jdk-headless)
 command -v mvn >/dev/null || java_packages+=(maven)
 bench_packages+=("${java_packages[@]}")
 # What some of them start by themselves; the benchmarks start their own.
-unwanted_services=(postgresql prometheus redis-server rabbitmq-server)
+unwanted_services=(nginx postgresql prometheus redis-server rabbitmq-server)
 client_packages=(
     golang-go golang-github-shopify-sarama-dev golang-github-xdg-go-scram-dev
     awscli python3-celery python3-pycurl  # clients of SQS

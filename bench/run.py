@@ -30,7 +30,7 @@ from scenarios.flows import flows
 from scenarios.library_speed import library_speed
 from scenarios.retrying import retrying
 from scenarios.share_groups import share_groups
-from scenarios.tiering import tiering
+from scenarios.tiering import replay, tiering
 
 SCENARIOS = {one.__name__: one for one in (producing.latency, producing.throughput, producing.small, producing.partitions,
                                             features.transactions, features.tls, reading.catch_up, reading.cold,
@@ -48,7 +48,7 @@ NAMED["library_targets"] = job_libraries.library_targets  # a part of `libraries
 NAMED["erasure"] = erasure  # only by name: it takes half an hour
 NAMED["share_groups"] = share_groups  # only by name: even a tiny run downloads and starts Kafka
 # Only by name, since they download an S3 server.
-NAMED |= {one.__name__: one for one in (buckets.bucket, buckets.scheduled_backup, buckets.bucket_memory, tiering)}
+NAMED |= {one.__name__: one for one in (buckets.bucket, buckets.scheduled_backup, buckets.bucket_memory, tiering, replay)}
 TINY_SHARE = 500  # what --tiny divides counts by
 TINY_COUNT_MIN = 12
 TINY_TRIES = 3  # each twice as long as the last, since a busy machine may answer later than such a run ends

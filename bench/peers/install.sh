@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Puts a peer that Debian 12 lacks into build/peers/bin. Needs no root, and changes nothing else.
+# Puts a peer that Debian 12 lacks into ~/.cache/kontiki/peers/bin. Needs no root, and changes nothing else.
 #   bench/peers/install.sh nats-server      from Debian 14's package
 #   bench/peers/install.sh valkey-server    from conda-forge, by micromamba
 set -euo pipefail
-folder=$(realpath -m "$(dirname "$0")/../../build/peers")
+folder=${XDG_CACHE_HOME:-$HOME/.cache}/kontiki/peers
 mkdir -p "$folder/bin"
 
 fail() {

@@ -1,11 +1,12 @@
-"""Finds the programs of the peers, and installs those that Debian 12 lacks into build/peers."""
+"""Finds the programs of the peers, and installs those that Debian 12 lacks into ~/.cache/kontiki/peers."""
 import os
 import re
 import shutil
 import subprocess
 from pathlib import Path
 
-FOLDER = Path(__file__).resolve().parents[2] / "build" / "peers"
+# All checkouts share it.
+FOLDER = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "kontiki" / "peers"
 INSTALL = Path(__file__).with_name("install.sh")
 INSTALL_SECONDS = 600
 # The first versions that flush in groups, and that have WAITAOF.
@@ -22,7 +23,7 @@ def version(program: str) -> str:
 
 
 def path(name: str) -> str:
-    """Empty if the program is missing or too old. The folders of PATH come before build/peers."""
+    """Empty if the program is missing or too old. The folders of PATH come before FOLDER."""
     for folders in (os.environ["PATH"], str(FOLDER / "bin")):
         found = shutil.which(name, path=folders)
         if found and (name not in VERSION_MIN or tuple(map(int, version(found).split("."))) >= VERSION_MIN[name]):

@@ -1,81 +1,37 @@
-"""Tiered topics on rclone's S3 server, which shares the machine with the brokers and the clients."""
+"""Tiered topics on an S3 server that shares the machine with the brokers and the clients."""
 import math
 import os
+import re
 import shutil
-import socket
 import statistics
 import subprocess
-import threading
 import time
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing, suppress
+from contextlib import contextmanager, nullcontext, suppress
 from functools import partial
 from pathlib import Path
 from typing import Any
 
+from peers.s3 import S3, s3_server
 from rig import Kontiki, kontiki, series, wait_until
 from scenarios import Result, Row, Run, checked
-from scenarios.buckets import MIB, local_bucket
 from scenarios.builds import rows_of
-from scenarios.compacted import received_bytes
 from turns import order_in_round, take_turns
 
-# rig has made this importable.
-from _bucket import KEY, SECRET
-
 KIB = 1024
+MIB = 1 << 20
 HISTORY = 10_000_000
+# That is five times the caches of the three brokers.
+SHORT_HISTORY = 4_000_000
 LOCAL_BYTES = 200_000_000
 # Each replaying consumer has a partition of its own.
 CONSUMERS = 20
 CACHE_MIB = 256
 OBJECT_MESSAGES = 32 * KIB
-DELAY_SECONDS = 0.03
 # A shorter replay would leave much of its reading ahead unused.
 REPLAY_SECONDS = 15
 TIERED = {"remote_storage_enable": "true", "segment_bytes": MIB}
-
-
-class DelayingRelay:
-    """It holds each GET back for `delay` seconds. Plain downloads pass it too, so that they share its cost."""
-
-    def __init__(self, port: int) -> None:
-        self.port, self.delay = port, 0.0
-        self.listener = socket.create_server(("127.0.0.1", 0))
-        self.url = f"http://127.0.0.1:{self.listener.getsockname()[1]}"
-        threading.Thread(target=self.accept, daemon=True).start()
-
-    def close(self) -> None:
-        self.listener.shutdown(socket.SHUT_RDWR)
-        self.listener.close()
-
-    def accept(self) -> None:
-        with suppress(OSError):
-            while True:
-                threading.Thread(target=self.serve, args=(self.listener.accept()[0],), daemon=True).start()
-
-    def serve(self, near: socket.socket) -> None:
-        with suppress(OSError), near, socket.create_connection(("127.0.0.1", self.port)) as far:
-            for one in near, far:
-                one.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-            answers = threading.Thread(target=self.pass_answers, args=(far, near), daemon=True)
-            answers.start()
-            with suppress(OSError):
-                while piece := near.recv(MIB):
-                    if piece.startswith(b"GET "):
-                        time.sleep(self.delay)
-                    far.sendall(piece)
-            with suppress(OSError):
-                far.shutdown(socket.SHUT_RDWR)
-            answers.join()
-
-    @staticmethod
-    def pass_answers(far: socket.socket, near: socket.socket) -> None:
-        room = memoryview(bytearray(MIB))
-        with suppress(OSError):
-            while size := far.recv_into(room):
-                near.sendall(room[:size])
-            near.shutdown(socket.SHUT_RDWR)
 
 
 def p99_ms(run: Run, flow: str) -> float:
@@ -106,16 +62,12 @@ def produce_at_half(bench: Any, servers: Kontiki, result: Result) -> None:
     servers.host.kontiki("topic", "delete", "local", "tiered", "-y", "-b", servers.addresses)
 
 
-def history_count(bench: Any) -> int:
-    """Even a tiny partition needs several segments, since local retention takes whole ones."""
-    return max(int(bench.count(HISTORY)), CONSUMERS * 4 * KIB)
-
-
-def fill_history(bench: Any, servers: Kontiki) -> None:
-    """Returns when all is uploaded, and local retention has taken its part."""
+def fill_history(bench: Any, servers: Kontiki, messages: int) -> int:
+    """Returns the history's bytes when all is uploaded, and local retention has taken its part."""
     kept = bench.count(LOCAL_BYTES)
     servers.create_topic("old", CONSUMERS, local_retention_bytes=kept // CONSUMERS, **TIERED)
-    count = history_count(bench)
+    # Even a tiny partition needs several segments, since local retention takes whole ones.
+    count = max(int(bench.count(messages)), CONSUMERS * 4 * KIB)
     checked(servers.load(topic="old", no_create=True, partitions=CONSUMERS, size=KIB, window=20_000, linger_ms=5,
                          messages=count, warmup=0, seconds=3600))
 
@@ -125,49 +77,60 @@ def fill_history(bench: Any, servers: Kontiki) -> None:
             return False
         return bool(sum(one["local_bytes"] for one in partitions) <= kept + CONSUMERS * 2 * MIB)
     wait_until("only the bucket has the history", is_offloaded, 900, 1)
+    return count * KIB
 
 
-def replay(bench: Any, servers: Kontiki, **options: Any) -> Run:
+def read_history(bench: Any, servers: Kontiki, history: int, **options: Any) -> Run:
     run: Run = servers.load(topic="old", no_create=True, partitions=CONSUMERS, producers=0,
-                            from_beginning=True, read_bytes=history_count(bench) * KIB * 9 // 10, warmup=0,
+                            from_beginning=True, read_bytes=history * 9 // 10, warmup=0,
                             **{"consumers": 2, "seconds": 5 if bench.tiny else REPLAY_SECONDS, **options})
     return run
 
 
-def download_rate(folder: Path, url: str, wanted_bytes: float) -> float:
+def download_rate(s3: S3, wanted_bytes: float) -> float:
     """Bytes a second, with four downloads at a time."""
     urls, size = [], 0
-    for path in sorted((folder / "s3").glob("safe/tier/old.*/*/*"), key=lambda one: one.name):
+    for path in sorted((s3.folder / "s3").glob("safe/tier/old.*/*/*"), key=lambda one: one.name):
         if size < wanted_bytes:
-            urls.append(f"{url}/{path.relative_to(folder / 's3')}")
+            urls.append(f"{s3.url}/{path.relative_to(s3.folder / 's3')}")
             size += path.stat().st_size
     began = time.monotonic()
     subprocess.run(["curl", "--fail", "--fail-early", "--no-progress-meter", "--parallel", "--parallel-max", "4",
-                    "--noproxy", "*", "--aws-sigv4", "aws:amz:us-east-1:s3", "--user", f"{KEY}:{SECRET}",
-                    "--header", "x-amz-content-sha256: UNSIGNED-PAYLOAD", *urls], stdout=subprocess.DEVNULL, check=True)
+                    "--noproxy", "*", *urls], stdout=subprocess.DEVNULL, check=True)
     return size / (time.monotonic() - began)
 
 
-def replay_rates(bench: Any, servers: Kontiki, folder: Path, relay: DelayingRelay, result: Result) -> None:
-    rates: dict[str, list[float]] = {"replay": [], "delayed": [], "download": []}
+def replay_rates(bench: Any, servers: Kontiki, s3: S3, history: int, result: Result) -> None:
+    """The driver `fetch` looks only at the headers of batches, as a download looks at nothing."""
+    rates: dict[str, list[float]] = {"replay": [], "librdkafka": [], "delayed": [], "download": []}
     read_bytes = 0.0
     for number in range(bench.repeats(3)):
         for side in order_in_round(number, list(rates)):
-            relay.delay = DELAY_SECONDS if side == "delayed" else 0
+            print(f"  round {number + 1}: {side}", flush=True)
             if side == "download":
-                rates[side].append(download_rate(folder, relay.url, read_bytes) / 1e6)
+                rates[side].append(download_rate(s3, read_bytes) / 1e6)
                 continue
-            run = result.runs[f"{side} {number + 1}"] = replay(bench, servers)
+            with s3.delayed() if side == "delayed" else nullcontext():
+                run = read_history(bench, servers, history, driver="kafka" if side == "librdkafka" else "fetch",
+                                   watch=[*servers.pids, *s3.pids])
+            result.runs[f"{side} {number + 1}"] = run
             rates[side].append(run["consumed"]["bytes_per_second"] / 1e6)
-            read_bytes = max(read_bytes, run["consumed"]["messages"] * KIB)
-    relay.delay = 0
-    result.rows += rows_of("a replay from the bucket", "MB/s", rates["replay"], rates["download"], "plain downloads",
-                           at_least=0.7)
-    result.rows += rows_of("the same with 30 ms of delay on each request", "MB/s", rates["delayed"], rates["replay"],
-                           "without it", at_least=0.5)
+            read_bytes = max(read_bytes, run["consumed"]["bytes_per_second"] * run["seconds"])
+    result.rows += [
+        *rows_of("a replay from the bucket", "MB/s", rates["replay"], rates["download"], "plain downloads",
+                 at_least=0.7),
+        *rows_of("the same by librdkafka", "MB/s", rates["librdkafka"], rates["download"], "plain downloads"),
+        *rows_of("a replay with 30 ms of delay on each request", "MB/s", rates["delayed"], rates["replay"],
+                 "without it", at_least=0.5)]
+    runs = [run for name, run in result.runs.items() if name.startswith("replay ")]
+    for name, processes in ("the client", slice(1)), ("the brokers", slice(1, 4)), ("the S3 server", slice(4, None)):
+        cores = (sum(one["cpu_seconds"] for one in run["processes"][processes]) / run["seconds"] for run in runs)
+        result.rows.append(Row(f"CPU of {name} in a replay", statistics.median(cores), "cores"))
 
 
-def replay_beside_live(bench: Any, servers: Kontiki, result: Result) -> None:
+def replay_beside_live(bench: Any, servers: Kontiki, s3: S3, history: int, result: Result) -> None:
+    if bench.clients_yield:
+        let_yield(s3.pids)
     # A broker keeps the memory that the earlier loads have needed.
     for broker in servers.brokers:
         broker.stop()
@@ -184,15 +147,20 @@ def replay_beside_live(bench: Any, servers: Kontiki, result: Result) -> None:
     before = servers.resident_bytes()
 
     def beside() -> Run:
+        def replay_meanwhile() -> None:
+            end = time.monotonic() + bench.seconds + 2
+            while (left := end - time.monotonic()) > 1:
+                run = read_history(bench, servers, history, consumers=CONSUMERS, seconds=left,
+                                   yields=bench.clients_yield)
+                rates.append(run["consumed"]["bytes_per_second"] / 1e6)
+        print(f"  {CONSUMERS} replays beside a live consumer", flush=True)
         with ThreadPoolExecutor(2) as pool:
-            replaying = pool.submit(replay, bench, servers, consumers=CONSUMERS, seconds=bench.seconds + 2,
-                                    yields=bench.clients_yield)
-            measuring = pool.submit(live)
+            replaying, measuring = pool.submit(replay_meanwhile), pool.submit(live)
             while not measuring.done():
                 caches.extend(series([one], "kontiki_tier_cache_bytes")[""] for one in servers.brokers)
                 growths.extend(now - then for now, then in zip(servers.resident_bytes(), before))
                 time.sleep(0.25)
-            rates.append(replaying.result()["consumed"]["bytes_per_second"] / 1e6)
+            replaying.result()
         run: Run = measuring.result()
         return run
     turns = take_turns(bench, 3, {"beside a replay": beside, "alone": live})
@@ -203,17 +171,22 @@ def replay_beside_live(bench: Any, servers: Kontiki, result: Result) -> None:
             "--bucket-cache", at_most=1.05),
         Row("their rate", statistics.median(rates), "MB/s"),
         Row("the largest growth of a broker's memory meanwhile", max(growths) / MIB, "MiB", CACHE_MIB,
-            "--bucket-cache", at_most=2),
+            "--bucket-cache", at_most=1.5),
         *rows_of("live consumers' p99 meanwhile", "ms", ours, others, "without a replay", at_most=2)]
     turns.add_to(result)
 
 
-def let_yield(*pids: int) -> None:
-    """The S3 server and the relay stand for another machine. Their later threads inherit the policy."""
+def let_yield(pids: list[int]) -> None:
+    """The S3 server stands for another machine. Its later threads inherit the policy."""
     for thread in (int(task.name) for pid in pids for task in Path(f"/proc/{pid}/task").iterdir()):
         with suppress(ProcessLookupError):
-            if thread != os.getpid():
-                os.sched_setscheduler(thread, os.SCHED_IDLE, os.sched_param(0))
+            os.sched_setscheduler(thread, os.SCHED_IDLE, os.sched_param(0))
+
+
+def received_bytes(pid: int) -> int:
+    """What Linux has counted for the open TCP connections of a process."""
+    sockets = subprocess.run(["ss", "-HOtinp"], capture_output=True, text=True, check=True).stdout
+    return sum(map(int, re.findall(rf"pid={pid},.* bytes_received:(\d+)", sockets)))
 
 
 def replace_broker(servers: Kontiki, result: Result) -> None:
@@ -233,19 +206,32 @@ def replace_broker(servers: Kontiki, result: Result) -> None:
                            at_most=2 if local else None))
 
 
+@contextmanager
+def tiered_brokers(bench: Any, upload_every: str) -> Iterator[tuple[Kontiki, S3]]:
+    # The tiny history would fit into the usual cache.
+    cache = "4MiB" if bench.tiny else f"{CACHE_MIB}MiB"
+    with s3_server() as s3, kontiki(3, "--bucket", "s3://safe/tier", *s3.flags(), "--bucket-cache", cache,
+                                    "--bucket-upload-every", "1s" if bench.tiny else upload_every) as servers:
+        yield servers, s3
+
+
+def replay(bench: Any) -> Result:
+    """A part of `tiering`, with a history of 4 GB: the rate of a replay, and the memory of 20 replays."""
+    result = Result()
+    with tiered_brokers(bench, "20s") as (servers, s3):
+        history = fill_history(bench, servers, SHORT_HISTORY)
+        replay_rates(bench, servers, s3, history, result)
+        replay_beside_live(bench, servers, s3, history, result)
+    return result
+
+
 def tiering(bench: Any) -> Result:
     """Producers, replays and a new broker, with topics whose history is in a bucket."""
     result = Result()
-    with local_bucket() as (folder, s3_pid, flags), closing(DelayingRelay(int(flags[1].rpartition(":")[2]))) as relay:
-        # The tiny history would fit into the usual cache.
-        cache = "4MiB" if bench.tiny else f"{CACHE_MIB}MiB"
-        with kontiki(3, "--bucket", "s3://safe/tier", "--bucket-endpoint", relay.url, *flags[2:],
-                     "--bucket-cache", cache, "--bucket-upload-every", "1s" if bench.tiny else "1m") as servers:
-            produce_at_half(bench, servers, result)
-            fill_history(bench, servers)
-            replay_rates(bench, servers, folder, relay, result)
-            if bench.clients_yield:
-                let_yield(s3_pid, os.getpid())
-            replay_beside_live(bench, servers, result)
-            replace_broker(servers, result)
+    with tiered_brokers(bench, "1m") as (servers, s3):
+        produce_at_half(bench, servers, result)
+        history = fill_history(bench, servers, HISTORY)
+        replay_rates(bench, servers, s3, history, result)
+        replay_beside_live(bench, servers, s3, history, result)
+        replace_broker(servers, result)
     return result
