@@ -142,6 +142,8 @@ class FetchConsumer : public Consumer {
   }
 
   void take(RequestQueue& request_queue, const kafka::FetchResponse::Partition& partition) {
+    // A download from the bucket has taken long. Kafka's clients ask again.
+    if (partition.error_code == kafka::ErrorCode::kKafkaStorageError) return;
     if (partition.error_code != kafka::ErrorCode::kNone) {
       fail(fmt::format("fetch of partition {}: error {}", partition.partition_index,
                        static_cast<int>(partition.error_code)));

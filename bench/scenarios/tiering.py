@@ -31,6 +31,8 @@ CACHE_MIB = 256
 OBJECT_MESSAGES = 32 * KIB
 # A shorter replay would leave much of its reading ahead unused.
 REPLAY_SECONDS = 15
+# So many plain downloads run at a time, and so many consumers beside them.
+DOWNLOADS = 4
 TIERED = {"remote_storage_enable": "true", "segment_bytes": MIB}
 
 
@@ -88,15 +90,15 @@ def read_history(bench: Any, servers: Kontiki, history: int, **options: Any) -> 
 
 
 def download_rate(s3: S3, wanted_bytes: float) -> float:
-    """Bytes a second, with four downloads at a time."""
+    """Bytes a second."""
     urls, size = [], 0
     for path in sorted((s3.folder / "s3").glob("safe/tier/old.*/*/*"), key=lambda one: one.name):
         if size < wanted_bytes:
             urls.append(f"{s3.url}/{path.relative_to(s3.folder / 's3')}")
             size += path.stat().st_size
     began = time.monotonic()
-    subprocess.run(["curl", "--fail", "--fail-early", "--no-progress-meter", "--parallel", "--parallel-max", "4",
-                    "--noproxy", "*", *urls], stdout=subprocess.DEVNULL, check=True)
+    subprocess.run(["curl", "--fail", "--fail-early", "--no-progress-meter", "--parallel", "--parallel-max",
+                    str(DOWNLOADS), "--noproxy", "*", *urls], stdout=subprocess.DEVNULL, check=True)
     return size / (time.monotonic() - began)
 
 
@@ -111,8 +113,8 @@ def replay_rates(bench: Any, servers: Kontiki, s3: S3, history: int, result: Res
                 rates[side].append(download_rate(s3, read_bytes) / 1e6)
                 continue
             with s3.delayed() if side == "delayed" else nullcontext():
-                run = read_history(bench, servers, history, driver="kafka" if side == "librdkafka" else "fetch",
-                                   watch=[*servers.pids, *s3.pids])
+                run = read_history(bench, servers, history, watch=[*servers.pids, *s3.pids],
+                                   **({} if side == "librdkafka" else {"driver": "fetch", "consumers": DOWNLOADS}))
             result.runs[f"{side} {number + 1}"] = run
             rates[side].append(run["consumed"]["bytes_per_second"] / 1e6)
             read_bytes = max(read_bytes, run["consumed"]["bytes_per_second"] * run["seconds"])
