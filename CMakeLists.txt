@@ -82,8 +82,7 @@ endif()
 kontiki_program(kontiki_demo tools/demo)
 kontiki_program(kontiki_verifier tests/process)
 kontiki_program(kontiki_client_librdkafka tests/clients/librdkafka LIBS rdkafka++)
-kontiki_load_generator(kontiki_bench bench/load LIBS cli11 json openssl
-  DRIVERS kafka=rdkafka redis=hiredis amqp=librabbitmq)
+kontiki_load_generator(kontiki_bench bench/load LIBS cli11 json openssl)
 kontiki_micro_benchmarks(kontiki_micro bench/micro)
 
 # The programs that tests with real processes may run beside the broker.

@@ -66,13 +66,12 @@ test_packages=(
     "${package_packages[@]}" "systemd-standalone-sysusers|systemd"  # tests install what they make
     python3-gevent python3-freezegun  # the Python library works under them
     postgresql  # of the tests with Django
-    valgrind  # of the benchmark that counts instructions
     chromium python3-jsonschema  # of tests/console
 )
 bench_packages=(
     python3-matplotlib
-    redis-server libhiredis-dev rabbitmq-server librabbitmq-dev  # the peers
-    postgresql python3-celery python3-redis python3-gevent
+    redis-server
+    postgresql python3-celery python3-redis
     nginx libnginx-mod-http-echo  # They serve the objects of tiered topics.
 )
 java_packages=()  # for Kafka and its clients, which tools/kafka.py fetches
@@ -80,7 +79,7 @@ command -v javac >/dev/null || java_packages+=(default-jdk-headless)
 command -v mvn >/dev/null || java_packages+=(maven)
 bench_packages+=("${java_packages[@]}")
 # What some of them start by themselves; the benchmarks start their own.
-unwanted_services=(nginx postgresql prometheus redis-server rabbitmq-server)
+unwanted_services=(nginx postgresql prometheus redis-server)
 client_packages=(
     golang-go golang-github-shopify-sarama-dev golang-github-xdg-go-scram-dev
     awscli python3-celery python3-pycurl  # clients of SQS

@@ -1,8 +1,9 @@
-// Kafka's Java share consumers, for the scenario `share_groups`. One process serves all turns of both sides, so it stays warm.
+// Kafka's Java share consumers, for the scenarios `share_groups` and `costs`. One process serves all turns of both sides, so it stays warm.
 // Each line of standard input is a step, and gets one line of JSON. A queue's first step creates its clients.
 //
 //     SERVERS QUEUE CONSUMERS RECORDS_PER_POLL fill JOBS           adds jobs until so many are ready
 //     SERVERS QUEUE CONSUMERS RECORDS_PER_POLL drain SECONDS       ends early when half of the jobs are done
+//     SERVERS QUEUE CONSUMERS RECORDS_PER_POLL finish 0            ends when all jobs are done
 //     SERVERS QUEUE CONSUMERS RECORDS_PER_POLL pace SECONDS RATE   times each job from its send to its poll
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -95,6 +96,11 @@ public final class ShareLoad {
     return "{\"messages\":" + count + ",\"messages_per_second\":" + count * 1e9 / (System.nanoTime() - beginNs) + "}";
   }
 
+  private String finish(long before) {
+    waitForJobs(sent);
+    return "{\"messages\":" + (done.get() - before) + "}";
+  }
+
   private String pace(double seconds, double rate) {
     for (int i = 0; i < partitions; ++i) send(0);
     waitForJobs(sent);
@@ -116,10 +122,15 @@ public final class ShareLoad {
       producer.flush();
       return "{}";
     }
+    final long before = done.get();
     isWorking = true;
     final List<Thread> threads = consumers.stream().map(one -> new Thread(() -> work(one))).toList();
     threads.forEach(Thread::start);
-    final String figures = words[4].equals("drain") ? drain(amount) : pace(amount, Double.parseDouble(words[6]));
+    final String figures = switch (words[4]) {
+      case "drain" -> drain(amount);
+      case "finish" -> finish(before);
+      default -> pace(amount, Double.parseDouble(words[6]));
+    };
     isWorking = false;
     for (Thread thread : threads) thread.join();
     return figures;

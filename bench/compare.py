@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Compares two commits on this machine, as ratios: their scenarios run alternately (A B B A ...), so that whatever else the
 machine does meets both. The load generator is that of this tree for both; only the broker differs.
-build/compare/results.json has the ratios as a report, for figures.py.
+build/compare/results.json has the ratios.
 
 Without --scenario, both run at the same time and take six loads in turns of a second, which shows smaller differences.
 

@@ -1,6 +1,5 @@
 """Contenders that are all up and take turns with the light client: the loads, the warm-up, and one turn."""
 import itertools
-import json
 import os
 import statistics
 import tempfile
@@ -16,12 +15,15 @@ from peers.contenders import Contender
 from scenarios import Run, checked
 from turns import TRIES, quietest
 
-TURN_SECONDS = 3
+TURN_SECONDS = 2
 LEAD_SECONDS = 0.5  # of load before the time of a turn counts
 LEVEL_SECONDS = 30
 LEVEL_GAIN = 1.05  # a rate that rose by less is level
 JAVA_WARM_SECONDS_MIN = 150  # a Java machine's rate rises in steps, with long pauses between them
+# Programs in other languages only need to touch their memory and create their files.
+OTHERS_WARM_MIXES = 2
 DISK_BYTES_MAX = 25e9
+REST_BEFORE_READING_SECONDS = 2
 REST_SECONDS_MAX = 3
 REST_LOOK_SECONDS = 0.2
 REST_CORES = 0.25  # all servers together are at rest below this
@@ -43,7 +45,6 @@ class Load:
     to_redis: float | None = None
     has_p99_target: bool = False
     fills_the_disk: bool = False  # the disk's bandwidth has a turn, too
-    codec: str = ""  # the topic's compression.type; messages are JSON then, and a run tells the bytes that it stored
 
     def applies_to(self, contender: Contender) -> bool:
         """Batches and consumers are Kafka's; the other protocols have none that compare."""
@@ -59,7 +60,11 @@ class Load:
     def servers_us(self, run: Run) -> float:
         """CPU time for a message. The client is the first of the processes, and the servers that rest are the last."""
         seconds = sum(one["cpu_seconds"] for one in run["processes"][1:1 + NODES])
-        return float(1e6 * seconds / self.flow(run)["messages"])
+        messages = self.flow(run)["messages"]
+        return float(1e6 * seconds / messages) if messages else 0
+
+    def p99_ms(self, run: Run) -> float:
+        return float(self.flow(run)["latency_us"]["p99"] / 1000)
 
 
 def is_level(rates: list[tuple[float, float]]) -> bool:
@@ -96,7 +101,8 @@ class Field:
                 mix = [max(1, load.flow(run)["messages_per_second"]) for load, run in runs.items()]
                 rates[one].append((now, statistics.geometric_mean(mix)))
                 print(f"  warm-up, {now - begin:3.0f} s: {one.name} {rates[one][-1][1]:,.0f}/s", flush=True)
-                level = is_level(rates[one]) and (not one.is_java or java_seconds >= JAVA_WARM_SECONDS_MIN)
+                level = (is_level(rates[one]) and java_seconds >= JAVA_WARM_SECONDS_MIN if one.is_java
+                         else len(rates[one]) >= OTHERS_WARM_MIXES)
                 if level or now - begin > seconds_max:
                     del rates[one]
                     yield one, now - begin, level
@@ -128,22 +134,25 @@ class Field:
         common = {"topic": self.topic(servers, contender, load), "no_create": True, "set": contender.set,
                   "partitions": load.partitions, "size": load.size,
                   "watch": list(dict.fromkeys([*servers.pids, *self.pids]))}  # idle contenders are no noise
-        producing = {"producers": min(load.producers, self.bench.count(load.producers)), "batch": load.batch,
-                     "json": bool(load.codec)}
+        producing = {"producers": min(load.producers, self.bench.count(load.producers)), "batch": load.batch}
         if not is_warm_up:
             self.rest()
         if load.written_before:
             count = self.bench.count(load.written_before) // (10 if is_warm_up else 1)
             checked(servers.light(**common, **producing, messages=count, warmup=0, seconds=60))
-            run = servers.light(**common, producers=0, consumers=load.consumers, behind=count, once=True, warmup=0,
-                                seconds=60)
+            if not is_warm_up:
+                # Kafka has answered, but has left its writes to the kernel. They must not meet the reading.
+                self.rest()
+                self.bench.settle(REST_BEFORE_READING_SECONDS)
+            # With a thread for each core, the client is not the limit.
+            # A warm-up reads again and again, so that Java compiles this path.
+            run = servers.light(**common, producers=0, consumers=load.consumers, threads=self.bench.cores, behind=count,
+                                once=not is_warm_up, warmup=0, seconds=seconds if is_warm_up else 60)
         else:
             run = servers.light(**common, **producing, consumers=load.consumers, seconds=seconds,
                                 warmup=0 if is_warm_up else self.bench.warmup(LEAD_SECONDS))
         if (used := machine.disk_bytes(tempfile.gettempdir())) > DISK_BYTES_MAX:
             raise OSError(f"the servers' data has grown to {used / 1e9:.0f} GB; use fewer --seconds")
-        if load.codec:
-            run["stored_bytes"] = self.stored_bytes(servers, self.topics[contender, load])
         if contender.is_kafka and load.batch * load.size > 10_000:  # such a load writes gigabytes
             self.command(servers, "delete", "--yes", self.topics.pop((contender, load)))
         return dict(run if is_warm_up else checked(run))
@@ -153,9 +162,8 @@ class Field:
         if (contender, load) not in self.topics:
             name = f"{load.name}{next(self.numbers)}"
             if contender.is_kafka:
-                settings = [*contender.topic_settings, *([f"compression.type={load.codec}"] if load.codec else [])]
                 self.command(servers, "create", name, "-p", str(load.partitions), "-r", str(servers.replicas),
-                             *rig.flags({"config": settings}))
+                             *rig.flags({"config": contender.topic_settings}))
             checked(servers.light(topic=name, no_create=True, set=contender.set, partitions=load.partitions,
                                   producers=load.partitions, messages=1, warmup=0))
             self.topics[contender, load] = name
@@ -167,11 +175,6 @@ class Field:
         if code != 0:
             raise RuntimeError(f"kontiki topic {' '.join(words)}: exit code {code}: {error}")
         return str(out)
-
-    def stored_bytes(self, servers: rig.Servers, topic: str) -> int:
-        """Of one replica of each partition, as the brokers tell it."""
-        listed = json.loads(self.command(servers, "list", "--json", "--sizes"))
-        return int(next(one["bytes"] for one in listed if one["topic"] == topic))
 
     def rest(self) -> None:
         """Waits until the work that the turn before left behind is done: removals, compilation, writing back."""

@@ -1,86 +1,251 @@
 #!/usr/bin/env python3
-"""Writes results of `make bench` into figures.md and queue-figures.md. The sections of other scenarios stay.
+"""Writes figures.md and queue-figures.md from the results of one build on one machine.
 
-Usage: bench/figures.py build/bench/results.json [build/compare/results.json...]
+If several runs have a scenario, the last one that did not fail counts.
 """
+import argparse
 import json
-import re
+import math
 import sys
+from collections.abc import Iterator
+from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any, Iterator
+from typing import Any
 
-import comparison
-import side_tables
-from table import noise, number
+import cells
+import plots
+import table
+from scenarios import Line, lines_of
 
-PAGE = Path(__file__).with_name("figures.md")
-QUEUE_PAGE = PAGE.with_name("queue-figures.md")
-OF_QUEUES = {"kept_results",
-             "workers", "rounds", "waiting", "due", "ordered", "backlog", "http_rounds", "idle_worker", "sqs", "jobs",
-             "depth", "jobs_by_id", "limits", "job_cores", "libraries", "outbox", "schedules", "many_queues",
-             "share_groups", "priorities", "library_speed", "retrying", "flows"}
-
-
-def rows(result: dict[str, Any]) -> Iterator[str]:
-    yield from side_tables.markdown([row for row in result["rows"] if row.get("cell")])
-    others = [row for row in result["rows"] if not row.get("cell")]
-    if others:
-        yield from side_tables.head(["what", "result", "share of the limit", "target"])
-    for row in others:
-        share = "" if row["share"] is None else f"{row['share']:.2f} of {number(row['limit'])}"
-        share += f" ({row['limit_is']})" if share and row["limit_is"] else ""
-        yield f"| {row['what'].strip()} | {number(row['value'])} {row['unit']} | {share} | {side_tables.verdict(row)} |"
+Report = dict[str, Any]
+MARK = "†"
+NO_FIGURE = "no figure"
+PLOT = "peers.svg"
+BUILDS = {"tuned": "the packages' [tuned build](../docs/develop/hacking.md#the-tuned-build)",
+          "release": "the build of `make run`"}
+HOW_TO_READ = (
+    "A figure is the median of several turns, and brackets have the lowest and the highest one. "
+    "The bold number is Kontiki's figure divided by the peer's, as the median of the rounds in which both ran. "
+    "So it can differ from the ratio of the two medians.")
 
 
-def section(report: dict[str, Any], name: str, has_plot: bool) -> Iterator[str]:
-    machine, result = report["machine"], report["scenarios"][name]
-    yield f"## {name}\n"
-    build = " The brokers are the tuned build." if report.get("build") == "tuned" else ""
-    yield f"Version {report['version']} ({report['commit'][:7] or 'no commit'}). " \
-        f"Brokers and client share one machine: {machine['cores']} cores of {machine['processor']}, " \
-        f"{machine['memory_bytes'] / 2**30:.0f} GiB.{build}\n"
-    yield f"    {report['command']}\n"
-    if has_plot:
-        yield f"![Messages per second of each contender]({name}.svg)\n"
-    yield from comparison.markdown(result) if result.get("comparison") else rows(result)
+@dataclass
+class Section:
+    title: str
+    scenarios: tuple[str, ...]
+    text: str
+    is_optional: bool = True
 
 
-def update(page: Path, report: dict[str, Any], folder: Path) -> None:
-    """Replaces the sections of the report's quiet scenarios. Plots are in `folder`. A new comparison comes first."""
-    failed = [name for name, result in report["scenarios"].items() if "error" in result]
-    if failed or report["tiny"]:
-        why = f"these scenarios failed: {', '.join(failed)}" if failed else "the run had --tiny"
-        sys.exit(f"{page} stays as it is, because {why}.")
-    head, *old = re.split(r"^(?=## )", page.read_text(), flags=re.MULTILINE)
-    sections = {text.split("\n", 1)[0].removeprefix("## "): text for text in old}
-    for name, result in report["scenarios"].items():
-        if why := next(noise(result, report["machine"]["cores"]), "" if result["rows"] else "it was left out"):
-            print(f"{page.name} does not get this run of {name}: {why}.", file=sys.stderr)
+@dataclass
+class Page:
+    name: str
+    title: str
+    other_page: str
+    sections: list[Section]
+
+
+PAGES = [
+    Page("figures.md", "Figures of the log", "[Queues](queue-figures.md) have their own page.", [
+        Section("Beside Kafka, Redis, Valkey and NATS", ("peers",),
+                "Each product has three servers. Kontiki flushes each write, and Kafka's default does not, so a slower "
+                "disk favours Kafka. [The peers](peers/README.md) has the loads, and what each setting promises.",
+                is_optional=False),
+        Section("Tiered topics", ("tiering", "replay"), "The S3 server runs on the same machine."),
+        Section("Failover", ("failover",), "One of three brokers is killed under load."),
+        Section("Many partitions", ("idle",), "No client uses these partitions."),
+        Section("TLS", ("tls",), "Clients and brokers use TLS, and clients log in."),
+        Section("Transactions", ("transactions",), "Messages have 1 KiB, and go to three brokers."),
+        Section("Compaction", ("compaction",), "Producers send 1,000 messages a second to another topic."),
+        Section("Backups", ("bucket", "bucket_memory"), "The S3 server runs on the same machine.")]),
+    Page("queue-figures.md", "Figures of queues", "[The log](figures.md) has its own page.", [
+        Section("Libraries", ("libraries", "library_speed", "flows"),
+                "Each side has one server, one client process, and jobs of 100 bytes with a handler that does nothing. "
+                "Kontiki flushes each add, lock and verdict. BullMQ runs on Redis unless its column says otherwise.",
+                is_optional=False),
+        Section("HTTP and SQS", ("jobs",),
+                "Workers without a library empty a backlog of jobs of 100 bytes at one server. `next` accepts a job "
+                "and takes the next one in one request. BullMQ keeps no finished job here, and checks no locks.",
+                is_optional=False),
+        Section("What a server costs", ("costs",),
+                "Each product has one server. The disk's bytes are those that reach the device while jobs of 100 bytes "
+                "are added and finished, with the file system's journal. Later rewrites do not count. Kontiki moves "
+                "each job into a segment, which adds 100 to 200 bytes, and Redis rewrites its file. "
+                "Kafka has a share group, and does not flush.",
+                is_optional=False),
+        Section("Beside Kafka's share groups", ("share_groups",),
+                "Kafka's Java client works on three brokers of each side. Kafka does not flush."),
+        Section("Large queues", ("depth", "priorities", "retrying", "kept_results", "batch_limits", "many_queues"),
+                "These loads come near [the limits](../docs/reference/limits.md)."),
+        Section("Erasure", ("erasure",), "A broker rewrites files, so that finished jobs leave its disk."),
+        Section("Django's outbox", ("outbox",), "One relay empties a table of PostgreSQL.")])]
+
+
+def rounded(value: float) -> str:
+    """Turns differ too much for more than three digits."""
+    if value == 0:
+        return "0"
+    value = float(f"{value:.3g}")
+    return f"{value:,.{max(0, 2 - math.floor(math.log10(abs(value))))}f}"
+
+
+def row(texts: list[str]) -> str:
+    return "| " + " | ".join(texts) + " |"
+
+
+def head(names: list[str]) -> Iterator[str]:
+    yield row(names)
+    yield "|---" * len(names) + "|"
+
+
+@dataclass
+class Marks:
+    """Collects the reasons for the marks of one section."""
+
+    reasons: dict[str, None] = field(default_factory=dict)
+
+    def of(self, reasons: list[str]) -> str:
+        self.reasons |= dict.fromkeys(reasons)
+        return f" {MARK}" if reasons else ""
+
+    def note(self) -> str:
+        return f"{MARK} Do not rely on this figure: {'; or '.join(self.reasons)}.\n" if self.reasons else ""
+
+
+def spread_text(spread: cells.Spread | None, stress: str = "") -> str:
+    if not spread:
+        return NO_FIGURE
+    span = "one turn" if spread.rounds == 1 else f"{rounded(spread.low)} to {rounded(spread.high)}"
+    return f"{stress}{rounded(spread.median)}{stress} ({span})"
+
+
+def cell(line: Line, name: str, noise: list[str], marks: Marks) -> str:
+    """`noise` is that of the line's whole scenario."""
+    if name not in line.sides:
+        return ""
+    ours, its = next(iter(line.sides.values())), line.sides[name]
+    figure = cells.figure(its)
+    if its is ours or not figure:
+        return spread_text(figure) + marks.of(noise + cells.noise(its))
+    return (f"{rounded(figure.median)}<br>{spread_text(cells.ratio(ours, its), '**')}"
+            + marks.of(noise + cells.ratio_noise(ours, its)))
+
+
+def tables(lines: list[tuple[Line, list[str]]], marks: Marks) -> Iterator[str]:
+    for title in dict.fromkeys(line.table for line, _ in lines):
+        its = [(line, noise) for line, noise in lines if line.table == title]
+        names = list(dict.fromkeys(name for line, _ in its for name in line.sides))
+        yield from head([title, *names])
+        for line, noise in its:
+            yield row([line.load, *(cell(line, name, noise, marks) for name in names)])
+        yield ""
+
+
+def listed(report: Report, name: str, marks: Marks) -> Iterator[str]:
+    """The rows of a scenario without peers. A comparison with another build is left to the terminal."""
+    result = report["scenarios"][name]
+    noise = list(table.noise(result, report["machine"]["cores"]))
+    for one in result["rows"]:
+        if one["limit_is"] == report["other_build"]:
             continue
-        plot = folder / f"{name}.svg"
-        if plot.exists():
-            # Matplotlib ends lines with spaces, which the house rules refuse.
-            page.with_name(plot.name).write_text(re.sub(r" +\n", "\n", plot.read_text()))
-        if result.get("comparison") and name not in sections:
-            sections = {name: "", **sections}
-        sections[name] = "\n".join(section(report, name, plot.exists()))
-    page.write_text("\n\n".join(text.strip() for text in (head, *sections.values())) + "\n")
+        if not all(math.isfinite(one[key] or 0) for key in ("value", "limit", "share")):
+            yield row([one["what"].strip(), NO_FIGURE + marks.of([cells.INCOMPLETE]), ""])
+            continue
+        beside = "" if one["share"] is None else (
+            f"**{rounded(one['share'])}** times {rounded(one['limit'])} ({one['limit_is']})")
+        value = f"{rounded(one['value'])} {one['unit']}{marks.of(noise)}"
+        yield row([one["what"].strip(), value, beside])
 
 
-def update_pages(report: dict[str, Any], folder: Path) -> None:
-    for page in PAGE, QUEUE_PAGE:
-        its = {name: one for name, one in report["scenarios"].items() if (name in OF_QUEUES) == (page == QUEUE_PAGE)}
-        if its:
-            update(page, {**report, "scenarios": its}, folder)
-            print(page)
+def section(part: Section, sources: dict[str, Report], plot: str) -> Iterator[str]:
+    # The scenario `replay` is a part of `tiering`.
+    names = [name for name in part.scenarios if name in sources and (name != "replay" or "tiering" not in sources)]
+    if part.is_optional and not names:
+        return
+    yield f"## {part.title}\n\n{part.text}\n"
+    yield from (f"    {command}" for command in dict.fromkeys(sources[name]["command"] for name in names))
+    yield "" if names else "This run has not measured it.\n"
+    if plot and "peers" in names:
+        yield f"![Messages a second of each product]({plot})\n"
+    marks, lines, notes = Marks(), [], {}
+    rows: list[str] = []
+    for name in names:
+        report = sources[name]
+        result = report["scenarios"][name]
+        if "error" in result:
+            notes[f"`{name}`"] = "it has failed in this run"
+        elif result["lines"]:
+            noise = list(table.crowding(result, report["machine"]["cores"]))
+            lines += [(line, noise) for line in lines_of(result)]
+        else:
+            rows += listed(report, name, marks)
+        notes |= result["peers"]
+    yield from tables(lines, marks)
+    if rows:
+        yield from [*head(["load", "Kontiki", "beside"]), *rows, ""]
+    if note := marks.note():
+        yield note
+    if notes:
+        yield from [*(f"- {name}: {note}" for name, note in notes.items()), ""]
+
+
+def machine_section(report: Report) -> Iterator[str]:
+    limits = report["limits"]
+    flush = next(one for one in limits["flush"] if (one["placement"], one["bytes"]) == ("overwrite", 1024))
+    appends = max(one["bytes_per_second"] for one in limits["bandwidth"] if one["placement"] == "append")
+    yield "## The machine's limits\n\nBare programs have measured them at the start of the run.\n"
+    yield from head(["limit", "figure"])
+    for name, value, unit in (
+            ("writing and flushing 1 KiB", flush["latency_us"]["p50"], "us"),
+            ("the same in three logs, with a leader and two followers",
+             limits["replicated"]["one_at_a_time_us"]["p50"], "us"),
+            ("appending and flushing large pieces", appends / 1e6, "MB/s"),
+            ("a round trip over the loopback", limits["loopback"]["round_trip_us"]["p50"], "us"),
+            ("one stream over the loopback", limits["loopback"]["bytes_per_second"] / 1e6, "MB/s")):
+        yield row([name, f"{rounded(value)} {unit}"])
+
+
+def page_text(page: Page, reports: list[Report], sources: dict[str, Report], plot: str) -> str:
+    first = reports[0]
+    machine = first["machine"]
+    lines = [f"# {page.title}\n",
+             f"These are the figures of Kontiki {first['version']}, in {BUILDS.get(first['build'], 'a custom build')}. "
+             f"Servers and clients share one machine: {machine['cores']} cores of {machine['processor']}, and "
+             f"{machine['memory_bytes'] / 2**30:.0f} GiB of memory. [Measure your own](README.md). {page.other_page}\n",
+             *(["**This run had tiny counts, so its figures mean nothing.**\n"] if first["tiny"] else []),
+             f"{HOW_TO_READ}\n",
+             *(line for part in page.sections for line in section(part, sources, plot)), *machine_section(first)]
+    return "\n".join(lines) + "\n"
+
+
+def subject_of(report: Report) -> tuple[Any, ...]:
+    return (report["binary"], report["tiny"], *(report["machine"][key] for key in ("processor", "cores", "kernel")))
+
+
+def write_pages(reports: list[Report], folder: Path, with_plot: bool = True) -> None:
+    if len(set(map(subject_of, reports))) > 1:
+        sys.exit("The pages stay as they are, because the runs differ in their broker, their machine or --tiny.")
+    sources: dict[str, Report] = {}
+    for report in reports:
+        sources |= {name: report for name, result in report["scenarios"].items()
+                    if name not in sources or "error" not in result}
+    (folder / PLOT).unlink(missing_ok=True)
+    peers = lines_of(sources["peers"]["scenarios"]["peers"]) if "peers" in sources else []
+    has_plot = with_plot and peers and plots.draw([one for one in peers if one.table == peers[0].table], folder / PLOT)
+    for page in PAGES:
+        (folder / page.name).write_text(page_text(page, reports, sources, PLOT if has_plot else ""))
+        print(folder / page.name)
 
 
 def main() -> None:
-    paths = [Path(word) for word in sys.argv[1:]]
-    if not paths or not all(path.is_file() for path in paths):
-        sys.exit(__doc__)
-    for path in paths:
-        update_pages(json.loads(path.read_text()), path.parent)
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("results", nargs="+", type=argparse.FileType(), help="the results.json of each run")
+    parser.add_argument("--into", type=Path, help="the folder for the pages (default: bench)")
+    options = parser.parse_args()
+    reports = [json.load(file) for file in options.results]
+    if not options.into and any(report["tiny"] for report in reports):
+        parser.error("a run with --tiny needs --into, since its figures mean nothing")
+    write_pages(reports, options.into or Path(__file__).parent)
 
 
 if __name__ == "__main__":

@@ -12,7 +12,6 @@ import { setTimeout as sleep } from "node:timers/promises";
  * @property {number} [members] the jobs come in batches of this size, each with a follower
  * @property {number} [prefetch] of Kontiki's worker
  * @property {[number, number]} [jobMs] the shortest and the longest time of a job that a caller waits for
- * @property {number} [queues] the workers spread over QUEUE0, QUEUE1, ...
  * @property {string} server HOST:PORT
  * @property {string} queue
  * @property {number} workers

@@ -59,8 +59,6 @@ class Connection {
   }
 }
 
-/** @param {number} number */
-const queueOf = (number) => options.queue + (options.queues ? number % options.queues : "");
 /** @param {{messages: {receipt: string}[]}} answer */
 const receiptsOf = (answer) => answer.messages.map((message) => message.receipt);
 
@@ -108,14 +106,11 @@ async function workOnSocket(queue) {
 
 async function fill() {
   const connection = new Connection();
-  const records = Array(Math.ceil(Math.min(options.backlog, FILLED_AT_ONCE) / (options.queues ?? 1))).fill({
-    value: btoa("x".repeat(options.size)),
-  });
+  const records = Array(Math.min(options.backlog, FILLED_AT_ONCE)).fill({ value: btoa("x".repeat(options.size)) });
   const body = JSON.stringify({ records });
   let added = 0;
   for (; added < options.backlog; added += records.length) {
-    const queue = queueOf(added / records.length);
-    await connection.post(`/topics/${queue}`, body, "Content-Type: application/vnd.kafka.binary.v2+json\r\n");
+    await connection.post(`/topics/${options.queue}`, body, "Content-Type: application/vnd.kafka.binary.v2+json\r\n");
   }
   connection.socket.destroy();
   return added;
@@ -155,5 +150,5 @@ if (options.kind.startsWith("fill")) {
 } else if (options.kind === "bullmq") {
   await printRun((over) => [workWithBullmq(over)]);
 } else {
-  await printRun(() => Array.from({ length: options.workers }, (_, number) => workOnSocket(queueOf(number))));
+  await printRun(() => Array.from({ length: options.workers }, () => workOnSocket(options.queue)));
 }

@@ -26,7 +26,6 @@ def work_with_kontiki(processes: int | None, server: str, queue: str, jobs: int,
 def work_with_celery(pool: str, concurrency: int, server: str, queue: str, jobs: int, tally: int) -> None:
     import celery
     words = ["worker", f"--pool={pool}", f"--concurrency={concurrency}", "--without-mingle", "--without-gossip"]
-    celery.maybe_patch_concurrency(words)
     app = celery.Celery(broker=f"redis://{server}", task_acks_late=True, task_default_queue=queue)
 
     @app.task(name="job")

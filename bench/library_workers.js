@@ -1,4 +1,4 @@
-// The loads of the scenarios `libraries`, `library_speed` and `flows`, through Kontiki's library or BullMQ.
+// The loads of the scenarios `libraries`, `library_speed`, `flows` and `costs`, through Kontiki's library or BullMQ.
 import { EventEmitter, once } from "node:events";
 import { createRequire } from "node:module";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -215,17 +215,14 @@ const KINDS = {
   flows: () => printRun(() => [runFlows()]),
   start: () => printRun(() => [timeStarts(false)]),
   "follower's start": () => printRun(() => [timeStarts(true)]),
-  async memory() {
-    const samples = /** @type {number[]} */ ([]);
-    const sampledAt = [options.backlog / 10, options.backlog];
+  async drain() {
     const events = new EventEmitter();
     const handle = async () => {
       meter.done += 1;
-      if (sampledAt.includes(meter.done)) samples.push(process.memoryUsage.rss());
       if (meter.done === options.backlog) events.emit("over");
     };
     await library.work(handle, once(events, "over"));
-    console.log(JSON.stringify({ resident_bytes: samples }));
+    console.log(JSON.stringify({ done: meter.done }));
   },
 };
 await KINDS[options.kind]();

@@ -1,5 +1,6 @@
 """On what the numbers were measured."""
 import contextlib
+import ctypes
 import os
 import platform
 import subprocess
@@ -35,6 +36,38 @@ def cpu_seconds(pids):
     """What these processes have used since they started."""
     stats = [Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split() for pid in pids]
     return sum(int(fields[11]) + int(fields[12]) for fields in stats) / os.sysconf("SC_CLK_TCK")
+
+
+def exact_cpu_seconds(pid: int) -> float:
+    """The same of one process, in nanoseconds where cpu_seconds() counts ticks."""
+    clock = ctypes.c_int()
+    if error := ctypes.CDLL(None).clock_getcpuclockid(pid, ctypes.byref(clock)):
+        raise OSError(error, os.strerror(error))
+    return time.clock_gettime(clock.value)
+
+
+def own_memory_bytes(pid: int) -> int:
+    """The resident memory without mapped files, of which the page cache decides."""
+    return int(Path(f"/proc/{pid}/status").read_text().split("RssAnon:")[1].split()[0]) * 1024
+
+
+def device_written_bytes(folder: str) -> int:
+    """What all processes and the file system have written to the device of a folder."""
+    device = os.stat(folder).st_dev
+    counters = Path(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat")
+    if not counters.exists():
+        raise RuntimeError(f"{folder} has no block device of its own; give --folder one on ext4 or XFS")
+    return int(counters.read_text().split()[6]) * 512
+
+
+def written_by_process() -> dict[int, int]:
+    """The bytes that each process has written to devices. The kernel's threads are left out."""
+    written = {}
+    for process in Path("/proc").glob("[0-9]*"):
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError, PermissionError):  # it has ended, or is another user's
+            if (process / "cmdline").read_bytes():
+                written[int(process.name)] = int((process / "io").read_text().split("write_bytes:")[1].split()[0])
+    return written
 
 
 @contextlib.contextmanager

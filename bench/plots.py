@@ -1,74 +1,41 @@
-"""Plots of a report: latency by percentile, and what happened over time. Needs matplotlib (python3-matplotlib); without
-it nothing is drawn, and a line says so."""
-import math
+"""The plot of the comparison with the peers. It needs matplotlib (python3-matplotlib)."""
+import re
 import sys
+from pathlib import Path
 
-import comparison
+import cells
+from scenarios import Line
 
-NINES = (0, 0.9, 0.99, 0.999, 0.9999, 0.99999)
 
-
-def draw(report, out):
-    """The paths of what was drawn."""
+def draw(lines: list[Line], path: Path) -> bool:
+    """Draws a chart of bars for each load. A line on a bar spans the slowest and the fastest turn."""
     try:
         import matplotlib
     except ImportError:
-        print("no plots: matplotlib is not installed for this Python (Debian: python3-matplotlib)", file=sys.stderr)
-        return []
+        print("no plot: matplotlib is not installed for this Python (Debian: python3-matplotlib)", file=sys.stderr)
+        return False
     matplotlib.use("svg")
     from matplotlib import pyplot
-    drawn = []
-    for name, result in report["scenarios"].items():
-        if result.get("comparison"):
-            figure = comparison.plot(pyplot, result["comparison"])
-            drawn.append(out / f"{name}.svg")
-            with pyplot.rc_context({"svg.fonttype": "none"}):  # text stays text, and the file small
-                figure.savefig(drawn[-1], metadata={"Date": None, "Creator": None})
-            pyplot.close(figure)
-        flows = {(run, kind): load[kind] for run, load in result["runs"].items() for kind in ("produced", "consumed")
-                 if kind in load}
-        for what, plot in (("latency", latency_by_percentile), ("time", over_time)):
-            figure, axes = pyplot.subplots(figsize=(9, 5))
-            names = result.get("plotted", {}).get(what, result["runs"])
-            if plot(axes, {key: flow for key, flow in flows.items() if key[0] in names}):
-                axes.set_title(f"{name} ({report['commit']}, {report['date'][:10]})")
-                axes.grid(True, alpha=0.3)
-                axes.legend(fontsize="small")
-                path = out / f"{name}-{what}.svg"
-                figure.savefig(path, bbox_inches="tight")
-                drawn.append(path)
-            pyplot.close(figure)
-    return drawn
-
-
-def nines(share):
-    """0.9 is 1, 0.99 is 2, and so on: the axis on which the tail has room."""
-    return -math.log10(max(1 - share, 1e-9))
-
-
-def latency_by_percentile(axes, flows):
-    any_drawn = False
-    for (run, kind), flow in flows.items():
-        points = [(share, us) for share, us in flow["latency_curve"] if share < 1]
-        if points:
-            axes.plot([nines(share) for share, _ in points], [us / 1000 for _, us in points],
-                      label=run if kind == "produced" else f"{run}, end to end")
-            any_drawn = True
-    axes.set_yscale("log")
-    axes.set_xticks([nines(share) for share in NINES], [f"{share * 100:g} %" for share in NINES])
-    axes.set_xlabel("share of the messages")
-    axes.set_ylabel("latency, ms")
-    return any_drawn
-
-
-def over_time(axes, flows):
-    any_drawn = False
-    for (run, kind), flow in flows.items():
-        rates = [second["messages"] for second in flow["per_second"]]
-        if len(rates) > 1:
-            axes.plot(range(1, len(rates) + 1), rates, label=run if kind == "produced" else f"{run}, received")
-            any_drawn = True
-    axes.set_ylim(bottom=0)
-    axes.set_xlabel("second")
-    axes.set_ylabel("messages per second")
-    return any_drawn
+    figure, charts = pyplot.subplots(len(lines), 1, squeeze=False, layout="constrained",
+                                     height_ratios=[len(line.sides) for line in lines],
+                                     figsize=(8, sum(0.5 + 0.25 * len(line.sides) for line in lines)))
+    for (axes,), line in zip(charts, lines):
+        spreads = {name: spread for name, side in line.sides.items() if (spread := cells.figure(side))}
+        every = spreads.values()
+        bars = axes.barh(list(spreads), [one.median for one in every],
+                         xerr=[[one.median - one.low for one in every], [one.high - one.median for one in every]],
+                         color=["#1f6feb" if name == next(iter(line.sides)) else "#afb8c1" for name in spreads])
+        axes.bar_label(bars, [f"{float(f'{one.median:.3g}'):,.0f}/s{' †' if cells.noise(line.sides[name]) else ''}"
+                              for name, one in spreads.items()], padding=4)
+        axes.set_title(line.load, loc="left", fontsize="medium", fontweight="bold")
+        axes.set_xlim(0, 1.2 * max((one.high for one in every), default=1))
+        axes.set_xticks([])
+        axes.invert_yaxis()
+        axes.spines[["top", "right", "bottom"]].set_visible(False)
+    # Text stays text, which keeps the file small.
+    with pyplot.rc_context({"svg.fonttype": "none"}):
+        figure.savefig(path, metadata={"Date": None, "Creator": None})
+    pyplot.close(figure)
+    # Matplotlib ends lines with spaces, which the house rules refuse.
+    path.write_text(re.sub(r" +\n", "\n", path.read_text()))
+    return True

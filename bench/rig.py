@@ -10,7 +10,6 @@ import tempfile
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Iterator
 
 ROOT = Path(__file__).resolve().parent.parent
 os.environ.setdefault("KONTIKI", str(ROOT / "build/release/kontiki"))
@@ -22,8 +21,6 @@ from _metrics import series  # noqa: E402
 
 LOAD_GRACE_SECONDS = 400  # creating topics, warming up and draining, before a load counts as stuck
 CLIENT_CONFIG = "KONTIKI_CLIENT_CONFIG"
-COUNTERS = ("kontiki_wal_flushes_total", "kontiki_wal_flushed_bytes_total", "kontiki_produced_batches_total",
-            "kontiki_produced_bytes_total")
 
 
 def program():
@@ -76,12 +73,8 @@ class Servers:
         """One run of the load generator against it; options as in `kontiki_bench load --help`."""
         options = {"driver": self.driver, "servers": self.addresses, "replicas": self.replicas, "watch": self.pids,
                    "set": self.settings, **options}
-        before = self.counters()
-        result = call("load", *flags(options), seconds=options.get("seconds", 10) + LOAD_GRACE_SECONDS, yields=yields,
-                      client_config=self.client_config)
-        after = self.counters()
-        result["counters"] = {name: after[name] - before.get(name, 0) for name in after}
-        return result
+        return call("load", *flags(options), seconds=options.get("seconds", 10) + LOAD_GRACE_SECONDS, yields=yields,
+                    client_config=self.client_config)
 
     def light(self, **options):
         """One run of the light client against it; options as in `kontiki_bench light --help`."""
@@ -89,9 +82,6 @@ class Servers:
                    "set": self.settings, **options}
         return call("light", *flags(options), seconds=options.get("seconds", 10) + LOAD_GRACE_SECONDS,
                     client_config=self.client_config)
-
-    def counters(self):
-        return {}
 
 
 class Kontiki(Servers):
@@ -101,16 +91,6 @@ class Kontiki(Servers):
         super().__init__(host.addresses(brokers), [one.process.pid for one in brokers], replicas=len(brokers))
         self.host = host
         self.brokers = brokers
-
-    def counters(self):
-        """The sum over all brokers that answer."""
-        sums = dict.fromkeys(COUNTERS, 0.0)
-        for broker in self.brokers:
-            for line in broker.get("/metrics")[1].splitlines():
-                words = line.split()
-                if words and words[0] in sums:
-                    sums[words[0]] += float(words[1])
-        return sums
 
     def create_topic(self, name, partitions=1, **configs):
         """Returns when all its replicas are in step."""
@@ -141,12 +121,12 @@ class Kontiki(Servers):
 
 
 @contextmanager
-def kontiki(count, *options, binary=None, racks=False):
-    """So many brokers in temporary folders under tempfile's folder. `racks`: as in Brokers.cluster()."""
+def kontiki(count, *options, binary=None):
+    """So many brokers in temporary folders under tempfile's folder."""
     host = Brokers(binary)
     done = False
     try:
-        brokers = host.cluster(*range(1, count + 1), options=options, racks=racks) if count > 1 else [host.one_broker(*options)]
+        brokers = host.cluster(*range(1, count + 1), options=options) if count > 1 else [host.one_broker(*options)]
         yield Kontiki(host, brokers)
         done = True
     finally:
@@ -168,21 +148,6 @@ def locked_kontiki(count):
         try:
             with kontiki(count, "--users", str(users), "--tls-certificate", pair[0], "--tls-key", pair[1],
                          "--peer-tls-certificate", pair[0], "--peer-tls-key", pair[1], "--peer-tls-ca", made.file("ca")) as servers:
-                yield servers
-        finally:
-            del os.environ[CLIENT_CONFIG]
-
-
-@contextmanager
-def kontiki_with_login(count: int, user: str, password: str) -> Iterator[Kontiki]:
-    """The same with a login and without TLS."""
-    with tempfile.TemporaryDirectory() as folder:
-        users = Path(folder) / "users"
-        users.write_text(f"{user}:{password}\n")
-        settings = {"security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": "PLAIN", "sasl.username": user, "sasl.password": password}
-        os.environ[CLIENT_CONFIG] = write_settings(Path(folder) / "client.conf", settings)
-        try:
-            with kontiki(count, "--users", str(users)) as servers:
                 yield servers
         finally:
             del os.environ[CLIENT_CONFIG]

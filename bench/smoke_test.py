@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Every scenario runs at tiny counts, and the report is complete. No number is judged: machines that test are busy."""
+"""Every scenario without downloads runs at tiny counts, and the report is complete. No number is judged: machines that test are busy."""
 import json
 import math
 import subprocess
@@ -8,28 +8,42 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from run import SCENARIOS
+from run import FOR_PAGES, WITHOUT_DOWNLOADS
 
+BUILD = Path(__file__).resolve().parent.parent / "build"  # /tmp may be in memory, where no disk counts writes
 PERCENTILES = ("min", "mean", "p50", "p90", "p95", "p99", "p99.9", "p99.99", "max")
 
 
 class Smoke(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.folder = tempfile.TemporaryDirectory(prefix="kontiki-bench-")
+        cls.folder = tempfile.TemporaryDirectory(prefix="kontiki-bench-", dir=BUILD)
         cls.addClassCleanup(cls.folder.cleanup)
-        cls.done = subprocess.run(
-            [sys.executable, "-B", Path(__file__).parent / "run.py", "--tiny", "--seconds", "0.5", "--limit-seconds", "0.02",
-             "--folder", f"{cls.folder.name}/data", "--out", f"{cls.folder.name}/out"],
-            capture_output=True, text=True, check=False)
-        report = Path(cls.folder.name, "out/results.json")
-        cls.report = json.loads(report.read_text()) if report.exists() else {}
+        cls.out = Path(cls.folder.name, "pages")
+        others = [f"--scenario={name}" for name in WITHOUT_DOWNLOADS if name not in FOR_PAGES]
+        cls.done, cls.report = [], {"scenarios": {}}
+        for out, words in (cls.out, []), (Path(cls.folder.name, "named"), others):
+            cls.done.append(subprocess.run(
+                [sys.executable, "-B", Path(__file__).parent / "run.py", "--tiny", "--seconds", "0.5", "--limit-seconds", "0.02",
+                 "--folder", f"{cls.folder.name}/data", "--out", out, *words], capture_output=True, text=True, check=False))
+            if (out / "results.json").exists():
+                report = json.loads((out / "results.json").read_text())
+                cls.report = {**report, "scenarios": cls.report["scenarios"] | report["scenarios"]}
 
     def test_everything_ran(self):
         errors = [f"{name}: {result['error']}" for name, result in self.report.get("scenarios", {}).items() if "error" in result]
         self.assertFalse(errors, "\n".join(errors))
-        self.assertEqual(self.done.returncode, 0, self.done.stdout + self.done.stderr)
-        self.assertEqual(set(self.report["scenarios"]), set(SCENARIOS))
+        for done in self.done:
+            self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.assertEqual(set(self.report["scenarios"]), set(WITHOUT_DOWNLOADS))
+
+    def test_the_pages_have_each_load_and_no_target(self):
+        pages = "".join((self.out / name).read_text() for name in ("figures.md", "queue-figures.md"))
+        for name in FOR_PAGES:
+            self.assertTrue(self.report["scenarios"][name]["lines"], name)
+            for line in self.report["scenarios"][name]["lines"]:
+                self.assertIn(f"| {line['load']} |", pages)
+        self.assertNotRegex(pages, "target|not met|not measured")
 
     def test_nothing_is_left_behind(self):
         self.assertEqual(list(Path(self.folder.name, "data").iterdir()), [])
@@ -67,7 +81,7 @@ class Smoke(unittest.TestCase):
             for run_name, run in result["runs"].items():
                 with self.subTest(f"{name}, {run_name}"):
                     flows = [run[kind] for kind in ("produced", "consumed") if kind in run]
-                    self.assertTrue(flows)
+                    self.assertTrue(flows or name == "costs")  # its servers are idle
                     for flow in flows:
                         self.check_positive(flow["messages"])
                         self.check_positive(flow["bytes_per_second"])

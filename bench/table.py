@@ -1,6 +1,8 @@
 """The results as a table for a terminal."""
 import statistics
 
+import cells
+from scenarios import lines_of
 from turns import disturbed_sides
 
 OTHERS_SHARE_MAX = 0.1  # more is told; half of it are the kernel's own threads, which flush for the brokers
@@ -23,7 +25,7 @@ def target(row):
 
 def others_share(run, cores):
     """Of the CPU time there was, what processes used that are no part of the run; None if that is not known."""
-    processes = run["processes"] + run.get("reader", run.get("greedy", {})).get("processes", [])[:1]
+    processes = run["processes"]
     if any("is_gone" in one for one in processes):
         return None
     ours = sum(one["cpu_seconds"] for one in processes)
@@ -33,14 +35,14 @@ def others_share(run, cores):
 def lines(name, result, cores):
     """The table of one scenario."""
     rows = result["rows"]
-    cells = [("", "", "", "share of limit", "target", "")]
+    texts = [("", "", "", "share of limit", "target", "")]
     for row in rows:
         share = f"{row['share']:.2f} of {number(row['limit'])}" if row["share"] is not None else ""
         met = {None: "", True: "met", False: "not met"}[row["is_met"]]
-        cells.append((row["what"], number(row["value"]), row["unit"], share, target(row), met))
-    widths = [max(len(line[i]) for line in cells) for i in range(len(cells[0]))]
+        texts.append((row["what"], number(row["value"]), row["unit"], share, target(row), met))
+    widths = [max(len(line[i]) for line in texts) for i in range(len(texts[0]))]
     yield name
-    for line in cells:
+    for line in texts:
         text = [line[0].ljust(widths[0]), line[1].rjust(widths[1])]
         text += [cell.ljust(width) for cell, width in zip(line[2:], widths[2:])]
         yield ("  " + "  ".join(text)).rstrip()
@@ -49,20 +51,26 @@ def lines(name, result, cores):
     yield from (f"  noise: {why}" for why in noise(result, cores))
 
 
-def noise(result, cores):
-    """The reasons for which the figures of a scenario are worth nothing."""
-    yield from result.get("noise", [])
+def crowding(result, cores):
+    """The reason, if other processes have made the figures of a scenario worthless."""
     shares = [share for run in result["runs"].values() if (share := others_share(run, cores)) is not None]
-    if result.get("comparison") or result.get("has_turns"):  # its figures are medians
+    if shares and result["has_turns"]:  # its figures are medians
         shares = [statistics.median(shares)]
     if max(shares, default=0) > OTHERS_SHARE_MAX:
-        yield f"other processes took up to {max(shares) * 100:.0f} % of the CPU; repeat this on a quiet machine"
-    if result.get("comparison"):  # it judges the hypervisor's share for each cell
+        yield f"other processes took up to {max(shares) * 100:.0f} % of the CPU"
+
+
+def noise(result, cores):
+    """The reasons for which figures of a scenario are worth nothing."""
+    yield from crowding(result, cores)
+    if result["lines"]:  # the hypervisor's share is judged for each cell
+        yield from dict.fromkeys(f"{line.load}, {name}: {why}" for line in lines_of(result)
+                                 for name, side in line.sides.items() for why in cells.noise(side))
         return
     stolen_shares = [run["machine"]["stolen_seconds"] / (cores * run["seconds"]) for run in result["runs"].values()]
-    stolen = statistics.median(stolen_shares) if result.get("has_turns") else max(stolen_shares, default=0)
+    stolen = statistics.median(stolen_shares) if stolen_shares and result["has_turns"] else max(stolen_shares, default=0)
     if stolen > STOLEN_SHARE_MAX:
-        yield f"the hypervisor gave up to {stolen * 100:.0f} % of the CPU to others; repeat this at a quiet time"
+        yield f"the hypervisor gave up to {stolen * 100:.0f} % of the CPU to others"
     yield from (f"the hypervisor disturbed most turns of the side '{side}'" for side in disturbed_sides(result["runs"]))
 
 

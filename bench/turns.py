@@ -4,13 +4,13 @@ import statistics
 from dataclasses import dataclass, field
 from typing import Any, Callable, TypeVar
 
-from scenarios import Result, Run, checked
+from scenarios import Result, Run, Side, checked
 
 STOLEN_SHARE_MAX = 0.08
 TRIES = 3  # of one turn
 BEFORE_NUMBER = ", turn "  # in the name of a run
 
-Side = TypeVar("Side")
+One = TypeVar("One")
 Turn = Callable[[], Run]
 
 
@@ -34,6 +34,14 @@ def stolen_share(run: Run) -> float:
     return float(run["machine"]["stolen_seconds"] / (os.sysconf("SC_NPROCESSORS_ONLN") * run["seconds"]))
 
 
+def is_quiet(run: Run) -> bool:
+    return stolen_share(run) <= STOLEN_SHARE_MAX
+
+
+def side_of(runs: list[Run], figure: Callable[[Run], float], noise: str = "") -> Side:
+    return Side(list(map(figure, runs)), list(map(is_quiet, runs)), noise)
+
+
 def disturbed_sides(runs: dict[str, Run]) -> list[str]:
     """The median turn of all sides can be quiet while that of one side is not."""
     shares: dict[str, list[float]] = {}
@@ -46,12 +54,12 @@ def disturbed_sides(runs: dict[str, Run]) -> list[str]:
 def quietest(turn: Turn, tries: int) -> Run:
     """Repeats a turn that the hypervisor disturbed."""
     runs = [checked(turn())]
-    while stolen_share(runs[-1]) > STOLEN_SHARE_MAX and len(runs) < tries:
+    while not is_quiet(runs[-1]) and len(runs) < tries:
         runs.append(checked(turn()))
     return min(runs, key=stolen_share)
 
 
-def order_in_round(number: int, sides: list[Side]) -> list[Side]:
+def order_in_round(number: int, sides: list[One]) -> list[One]:
     """Every second round is reversed, since a turn may leave work behind for the next one."""
     return sides[::-1] if number % 2 else sides
 

@@ -1,25 +1,15 @@
 # The programs of bench/: what they are made of depends on which libraries are installed.
 
-# kontiki_load_generator(<target> <folder> DRIVERS <name>=<pkg-config module>... LIBS <external libs...>)
-# An executable of folder/*.cc. driver_<name>.cc is left out if its library is not installed (setup.sh bench).
+# kontiki_load_generator(<target> <folder> LIBS <external libs...>)
+# An executable of folder/*.cc.
 function(kontiki_load_generator target folder)
-  cmake_parse_arguments(PARSE_ARGV 2 arg "" "" "DRIVERS;LIBS")
+  cmake_parse_arguments(PARSE_ARGV 2 arg "" "" "LIBS")
   list(TRANSFORM arg_LIBS PREPEND kontiki_lib_)
   file(GLOB sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/${folder}/*.cc)
   if(NOT sources OR NOT TARGET kontiki_commands)
     return()
   endif()
-  foreach(driver IN LISTS arg_DRIVERS)
-    string(REGEX MATCH "^([^=]+)=(.+)$" matched "${driver}")
-    set(name ${CMAKE_MATCH_1})
-    pkg_check_modules(DRIVER_${name} QUIET IMPORTED_TARGET ${CMAKE_MATCH_2})
-    if(DRIVER_${name}_FOUND)
-      list(APPEND arg_LIBS PkgConfig::DRIVER_${name})
-    else()
-      list(FILTER sources EXCLUDE REGEX "/driver_${name}\\.cc$")
-    endif()
-  endforeach()
-  # Drivers and limits have helpers of the same names, and drivers the headers of their libraries.
+  # Drivers and limits have helpers of the same names.
   set(alone ${sources})
   list(FILTER alone INCLUDE REGEX "/(driver|limits)_[^/]*$")
   list(REMOVE_ITEM sources ${alone})
@@ -53,10 +43,8 @@ function(kontiki_bench_tests)
   if(NOT TARGET kontiki_bench OR KONTIKI_SANITIZE)
     return()
   endif()
-  add_test(NAME bench_noise COMMAND python3 -B ${PROJECT_SOURCE_DIR}/bench/noise_test.py)
-  add_test(NAME bench_ranges COMMAND python3 -B ${PROJECT_SOURCE_DIR}/bench/ranges_test.py)
-  add_test(NAME bench_side_tables COMMAND python3 -B ${PROJECT_SOURCE_DIR}/bench/side_tables_test.py)
-  set_tests_properties(bench_noise bench_ranges bench_side_tables PROPERTIES LABELS bench TIMEOUT 60)
+  add_test(NAME bench_pages COMMAND python3 -B ${PROJECT_SOURCE_DIR}/bench/pages_test.py)
+  set_tests_properties(bench_pages PROPERTIES LABELS bench TIMEOUT 60)
   add_test(NAME bench_smoke COMMAND python3 -B ${PROJECT_SOURCE_DIR}/bench/smoke_test.py)
   set_tests_properties(bench_smoke PROPERTIES LABELS bench TIMEOUT 1800 COST 100
     ENVIRONMENT "KONTIKI=$<TARGET_FILE:kontiki>;KONTIKI_BENCH=$<TARGET_FILE:kontiki_bench>")

@@ -3,7 +3,6 @@
 #include "clock.h"
 #include "message.h"
 
-#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -22,7 +21,6 @@ Consuming::Consuming(const LoadOptions& options, const Schedule& schedule, Readi
 void Consuming::run(Consumer& consumer) {
   sleep_until_ns(schedule_.start_ns);
   while (!reading_.is_over.load(std::memory_order_relaxed)) {
-    keep_to_rate();
     consumer.poll(kWait);
     reading_.received += tally_->total - std::exchange(messages_told_, tally_->total);
     reading_.bytes += bytes_ - std::exchange(bytes_told_, bytes_);
@@ -30,7 +28,6 @@ void Consuming::run(Consumer& consumer) {
 }
 
 void Consuming::received(std::string_view payload) {
-  if (options_.work_ms > 0) sleep_until_ns(now_ns() + to_ns(options_.work_ms / 1000));
   const std::int64_t now = now_ns();
   const Stamp stamp = stamp_of(payload);
   ++tally_->total;
@@ -43,12 +40,6 @@ void Consuming::received(std::string_view payload) {
   Second& second = tally_->seconds[schedule_.second_of(now)];
   ++second.messages;
   if (schedule_.counts(stamp.due_ns)) second.latency.record(now - stamp.due_ns);
-}
-
-void Consuming::keep_to_rate() {
-  if (options_.read_rate <= 0) return;
-  const auto due = schedule_.start_ns + to_ns(static_cast<double>(tally_->total) / options_.read_rate);
-  sleep_until_ns(std::min(due, now_ns() + 10 * std::chrono::nanoseconds(kWait).count()));
 }
 
 }  // namespace kontiki::bench

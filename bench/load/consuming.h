@@ -30,8 +30,6 @@ class Consuming {
   std::unique_ptr<Tally> take_tally() { return std::move(tally_); }
 
  private:
-  void keep_to_rate();
-
   const LoadOptions& options_;
   const Schedule& schedule_;
   Reading& reading_;

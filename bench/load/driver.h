@@ -1,6 +1,6 @@
 // The interface by which one load generator drives any message queue, so that all are measured by the same
 // loop, the same clock and the same histogram. A driver is one file, driver_<name>.cc, that registers itself
-// under its name; if its library is not installed, the file is not compiled and the name is not known.
+// under its name.
 //
 // Threads: the load generator makes Driver, producers and consumers on its main thread, and then uses each
 // producer and each consumer from one thread, which is its own. Callbacks are called within poll() (or
@@ -36,7 +36,6 @@ struct DriverOptions {
   std::size_t batch_bytes = 1'000'000;
   double linger_ms = 0;
   std::uint64_t keys = 0;          // that messages have in turn; 0: none. Only of Kafka
-  bool has_schema_keys = false;    // each key begins with the schema id 1
   bool releases_odd = false;       // workers release the messages with odd offsets
   std::uint64_t transaction = 0;   // messages of each transaction; 0: there are none. Likewise
   std::int64_t due_at_ms = 0;      // since 1970: the header x-opt-delivery-time; 0: none. Only of Kafka
@@ -44,8 +43,7 @@ struct DriverOptions {
   bool has_ids = false;            // a producer's messages have the ids job-0, job-1 and so on. Only of Kafka
   std::vector<std::string> priorities = {};  // a producer's messages have these levels in turn. Only of Kafka
   std::size_t window = 1;  // messages outstanding at most, of one producer; the load generator keeps to it
-  // --set key=value of the command line: settings of this driver's own (librdkafka's, "fsync" of a peer,
-  // ...).
+  // --set key=value of the command line: settings of this driver's own, such as librdkafka's.
   std::map<std::string, std::string> settings;
 };
 
@@ -99,7 +97,7 @@ class Driver {
 using MakeDriver = std::unique_ptr<Driver> (*)(const DriverOptions& options);
 
 // A driver's file has one of these, as a constant of its own:
-//   const DriverRegistration kRegistered("nats", [](const DriverOptions& o) -> std::unique_ptr<Driver> { ...
+//   const DriverRegistration kRegistered("sqs", [](const DriverOptions& o) -> std::unique_ptr<Driver> { ...
 //   });
 struct DriverRegistration {
   DriverRegistration(const char* name, MakeDriver make);

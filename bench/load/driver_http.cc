@@ -1,19 +1,13 @@
 // Driver "http": Kontiki's HTTP API. The servers are the brokers' HTTP addresses, and the topic must exist (--no-create).
 // A producer posts binary records as the REST Proxy's v2 takes them, to the servers in turn. The brokers choose the
-// partitions. A consumer follows the whole topic by server-sent events. A worker takes jobs of a queue, and accepts them.
+// partitions. A worker takes jobs of a queue, and accepts them.
 //
 // --set login=NAME:PASSWORD: of producers and workers.
-// --set listeners=n: connections of each consumer, each of which gets every message; the default is 1.
 #include "http_producer.h"
-#include "message.h"
 #include "sasl/crypto.h"
 
 #include <fmt/format.h>
 
-#include <array>
-#include <deque>
-#include <sys/epoll.h>
-#include <sys/resource.h>
 #include <utility>
 
 namespace kontiki::bench {
@@ -79,55 +73,6 @@ class HttpWorker : public Consumer {
   HttpConnection connection_;
 };
 
-// Of a message it hands over only the stamp.
-class HttpListeners : public Consumer {
- public:
-  HttpListeners(const DriverOptions& options, const std::string& topic, OnMessage on_message)
-      : on_message_(std::move(on_message)), epoll_(::epoll_create1(EPOLL_CLOEXEC)) {
-    rlimit files{};
-    ::getrlimit(RLIMIT_NOFILE, &files);
-    files.rlim_cur = files.rlim_max;
-    if (::setrlimit(RLIMIT_NOFILE, &files) != 0) fail("cannot raise the limit of open files");
-    const std::vector<Server> servers = parse_servers(options.servers);
-    while (std::ssize(connections_) < int_setting(options, "listeners", 1)) {
-      HttpConnection& one = connections_.emplace_back(servers[connections_.size() % servers.size()]);
-      one.request(fmt::format("GET /topics/{}/messages?follow=true", topic), "Accept: text/event-stream", {});
-      one.receive_head();
-      epoll_event event{.events = EPOLLIN, .data = {.ptr = &one}};
-      if (::epoll_ctl(epoll_, EPOLL_CTL_ADD, one.fd(), &event) != 0) fail_socket("watch a listener");
-    }
-  }
-  ~HttpListeners() override { ::close(epoll_); }
-  HttpListeners(const HttpListeners&) = delete;
-  HttpListeners& operator=(const HttpListeners&) = delete;
-
-  void poll(std::chrono::microseconds timeout) override {
-    std::array<epoll_event, 256> events;
-    const int count =
-        ::epoll_wait(epoll_, events.data(), events.size(), static_cast<int>(timeout.count() / 1000));
-    for (int i = 0; i < count; ++i)
-      static_cast<HttpConnection*>(events[static_cast<std::size_t>(i)].data.ptr)
-          ->receive_lines([this](std::string_view line) { take(line); });
-  }
-
- private:
-  // The broker ends its chunks with lines, so the sizes of chunks are lines of their own.
-  void take(std::string_view line) {
-    if (!line.starts_with("data: ")) return;
-    constexpr std::string_view kValue = R"("value_base64":")";
-    constexpr std::size_t kStampLetters = (sizeof(Stamp) + 2) / 3 * 4;
-    const std::size_t at = line.find(kValue);
-    const auto stamp =
-        at == line.npos ? std::nullopt : sasl::from_base64(line.substr(at + kValue.size(), kStampLetters));
-    if (!stamp) fail(fmt::format("an event has no binary value: {}", line.substr(0, 200)));
-    on_message_(*stamp, 0);
-  }
-
-  const OnMessage on_message_;
-  const int epoll_;
-  std::deque<HttpConnection> connections_;
-};
-
 class HttpDriver : public Driver {
  public:
   explicit HttpDriver(const DriverOptions& options) : options_(options) {}
@@ -139,10 +84,9 @@ class HttpDriver : public Driver {
     return std::make_unique<HttpProducer>(options_, std::make_unique<ProxyFormat>(options_, topic),
                                           std::move(on_acked));
   }
-  std::unique_ptr<Consumer> make_consumer(const std::string& topic, const std::vector<std::int32_t>&,
-                                          bool from_beginning, OnMessage on_message) override {
-    if (from_beginning) fail("the driver 'http' reads only new messages");
-    return std::make_unique<HttpListeners>(options_, topic, std::move(on_message));
+  std::unique_ptr<Consumer> make_consumer(const std::string&, const std::vector<std::int32_t>&, bool,
+                                          OnMessage) override {
+    fail("the driver 'http' has only workers: --take");
   }
   std::unique_ptr<Consumer> make_worker(const std::string& topic, std::int32_t messages_max,
                                         OnMessage on_message) override {

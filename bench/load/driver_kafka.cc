@@ -65,7 +65,6 @@ class KafkaProducer : public Producer {
   KafkaProducer(const DriverOptions& options, const std::string& topic, OnAcked on_acked)
       : on_acked_(std::move(on_acked)),
         keys_(options.keys),
-        has_schema_keys_(options.has_schema_keys),
         transaction_(options.transaction),
         due_at_ms_(options.due_at_ms),
         due_within_ms_(options.due_within_ms),
@@ -111,8 +110,7 @@ class KafkaProducer : public Producer {
 
  private:
   rd_kafka_resp_err_t produce(std::int32_t partition, std::string_view payload, std::uint64_t number) {
-    std::uint64_t key_value = keys_ == 0 ? 0 : number % keys_;
-    if (has_schema_keys_) key_value = (key_value << 8 | 1) << 32;  // little-endian: four zeros, then a one
+    const std::uint64_t key_value = keys_ == 0 ? 0 : number % keys_;
     const void* key = keys_ == 0 ? nullptr : &key_value;
     const std::size_t key_bytes = keys_ == 0 ? 0 : sizeof key_value;
     void* value = const_cast<char*>(payload.data());
@@ -164,7 +162,6 @@ class KafkaProducer : public Producer {
 
   OnAcked on_acked_;
   const std::uint64_t keys_;
-  const bool has_schema_keys_;
   const std::uint64_t transaction_;
   const std::int64_t due_at_ms_;
   const std::int64_t due_within_ms_;

@@ -51,16 +51,6 @@ class HttpConnection {
     return std::exchange(input_, {});
   }
 
-  // Waits for bytes, and visits the lines that are complete then.
-  template <class Visit>
-  void receive_lines(const Visit& visit) {
-    receive();
-    std::size_t begin = 0;
-    for (std::size_t end = 0; (end = input_.find('\n', begin)) != input_.npos; begin = end + 1)
-      visit(std::string_view(input_).substr(begin, end - begin));
-    input_.erase(0, begin);
-  }
-
  private:
   // A large answer comes in chunks.
   std::string receive_chunks() {

@@ -11,6 +11,7 @@
 #include <cerrno>
 #include <cstring>
 #include <deque>
+#include <future>
 #include <sys/epoll.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
@@ -212,12 +213,31 @@ std::vector<LightConnection> connect_light(const LoadOptions& options) {
 
 LoadResult run_light(const LoadOptions& options) {
   check_load(options);
+  if (options.threads > 1 && options.producers > 0 && options.consumers > 0)
+    fail("--threads takes either producers or consumers");
   rlimit files{};
   if (::getrlimit(RLIMIT_NOFILE, &files) == 0) {
     files.rlim_cur = files.rlim_max;
     ::setrlimit(RLIMIT_NOFILE, &files);
   }
-  return LightRun(options, connect_light(options)).run();
+  std::vector<LightConnection> connections = connect_light(options);
+  std::vector<std::vector<LightConnection>> shares(std::min(options.threads, connections.size()));
+  for (std::size_t i = 0; i < connections.size(); ++i)
+    shares[i % shares.size()].push_back(std::move(connections[i]));
+  std::vector<std::future<LoadResult>> threads;
+  for (auto& share : shares) {
+    threads.push_back(
+        std::async(std::launch::async, [&] { return LightRun(options, std::move(share)).run(); }));
+  }
+  // The thread that runs longest gives the time, and the use of the processes and the machine.
+  LoadResult all;
+  for (auto& thread : threads) {
+    LoadResult one = thread.get();
+    if (one.seconds > all.seconds) std::swap(all, one);
+    for (auto& tally : one.producers) all.producers.push_back(std::move(tally));
+    for (auto& tally : one.consumers) all.consumers.push_back(std::move(tally));
+  }
+  return all;
 }
 
 }  // namespace kontiki::bench

@@ -1,4 +1,4 @@
-// The light client: closed loops on plain sockets, all in one thread with one epoll. A producer sends the same
+// The light client: closed loops on plain sockets, with one epoll for each thread. A producer sends the same
 // ready-made request again and again, so the client leaves nearly all of the CPU to the servers. It follows no change
 // of leaders: an error in an answer ends the program.
 //

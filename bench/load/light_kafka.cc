@@ -16,7 +16,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 namespace kontiki::bench {
@@ -91,31 +90,12 @@ std::vector<Led> wait_for_leaders(const LoadOptions& options) {
   fail(fmt::format("topic {} does not have {} partitions with a leader", options.topic, options.partitions));
 }
 
-// A click in a shop, with random ids and few different texts. Its last field fills it up to `bytes`.
-std::string json_event(Prng& random, std::size_t bytes) {
-  constexpr std::array<std::string_view, 4> kKinds = {"view", "search", "add_to_cart", "purchase"};
-  constexpr std::string_view kAgent =
-      "Mozilla/5.0 (X11; Linux x86_64) AppleWebKit/537.36 Chrome/131.0 Safari/537.36 ";
-  const std::string_view kind = kKinds.at(random.below(kKinds.size()));
-  const std::uint64_t user = random.below(1'000'000), session = random.next(), product = random.below(5000);
-  std::string event =
-      fmt::format(R"({{"kind":"{}","user":{},"session":"{:016x}","page":"/products/{}","agent":")", kind,
-                  user, session, product);
-  if (event.size() + 2 > bytes) fail("a message with --json needs a --size of 120 bytes or more");
-  while (event.size() + 2 < bytes) event += kAgent.substr(0, bytes - 2 - event.size());
-  return event + "\"}";
-}
-
-std::string produce_frame(const LoadOptions& options, std::int32_t partition,
-                          const std::optional<std::string>& key) {
+std::string produce_frame(const LoadOptions& options, std::int32_t partition) {
   Payloads payloads(options.message_bytes, static_cast<std::uint64_t>(partition));
-  Prng random(static_cast<std::uint64_t>(partition));
   const auto now = std::chrono::system_clock::now().time_since_epoch();
   std::vector<RecordToBuild> records(options.batch_messages);
   for (RecordToBuild& record : records) {
-    record.key = key;
-    record.value =
-        options.has_json ? json_event(random, options.message_bytes) : std::string(payloads.make({}));
+    record.value = std::string(payloads.make({}));
     record.timestamp_ms = std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
   }
   kafka::ProduceRequest request;
@@ -235,11 +215,8 @@ std::vector<LightConnection> connect_light_kafka(const LoadOptions& options) {
   std::vector<LightConnection> connections;
   for (int i = 0; i < options.producers; ++i) {
     const auto place = static_cast<std::size_t>(i % options.partitions);
-    std::optional<std::string> key;
-    if (options.queue.keys > 0)
-      key = fmt::format("{:08}", static_cast<std::uint64_t>(i) % options.queue.keys);
-    if (!frames[place] || key)
-      frames[place] = std::make_shared<std::string>(produce_frame(options, i % options.partitions, key));
+    if (!frames[place])
+      frames[place] = std::make_shared<std::string>(produce_frame(options, i % options.partitions));
     connections.push_back(connect_producer(
         partitions[place].leader, std::make_unique<LightProduce>(frames[place], options.batch_messages)));
   }

@@ -124,10 +124,6 @@ std::string report(const Limits& limits) {
   return json::serialize(out);
 }
 
-std::string report(const ReplicatedLimit& limit) {
-  return json::serialize(replicated_json(limit));
-}
-
 std::string report(const StreamCost& cost) {
   return json::serialize(json::object{{"send_cpu_ns_per_byte", cost.send_cpu_ns_per_byte},
                                       {"receive_cpu_ns_per_byte", cost.receive_cpu_ns_per_byte}});

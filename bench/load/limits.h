@@ -72,7 +72,6 @@ struct Limits {
 std::vector<FlushLimit> measure_flushes(const LimitOptions& options);
 std::vector<BandwidthLimit> measure_bandwidths(const LimitOptions& options);
 NetworkLimit measure_network(const LimitOptions& options);
-ReplicatedLimit measure_replicated_latency(const LimitOptions& options);  // no bandwidths
 ReplicatedLimit measure_replicated(const LimitOptions& options);
 StreamCost measure_tls_overhead(const LimitOptions& options);  // beside the same stream without TLS
 Limits measure_limits(const LimitOptions& options);
@@ -81,7 +80,6 @@ double thread_cpu_seconds();  // of the calling thread
 double process_cpu_seconds();
 
 std::string report(const Limits& limits);
-std::string report(const ReplicatedLimit& limit);
 std::string report(const StreamCost& cost);
 
 }  // namespace kontiki::bench

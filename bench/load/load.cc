@@ -99,8 +99,7 @@ class Run {
     if (options_.kill != 0) {
       sleep_until_ns(schedule_.begin_ns + to_ns(options_.kill_seconds));
       schedule_.killed_ns = now_ns();
-      if (::kill(options_.kill, options_.kill_gently ? SIGTERM : SIGKILL) != 0)
-        fail(fmt::format("cannot kill process {}", options_.kill));
+      if (::kill(options_.kill, SIGKILL) != 0) fail(fmt::format("cannot kill process {}", options_.kill));
     }
     if (options_.read_bytes == 0 && options_.messages == 0) {
       sleep_until_ns(schedule_.end_ns);
@@ -161,7 +160,7 @@ void check_load(const LoadOptions& options) {
     fail("there must be at least one partition, and no negative number of clients");
   }
   if (options.producers + options.consumers == 0) fail("neither producers nor consumers: nothing to do");
-  if (options.queue.window < 1 || options.stick < 1) fail("--window and --stick must be at least 1");
+  if (options.queue.window < 1) fail("--window must be at least 1");
   for (const std::int32_t partition : options.volley) {
     if (partition < 0 || partition >= options.partitions)
       fail(fmt::format("--volley: there is no partition {}", partition));

@@ -26,26 +26,22 @@ struct LoadOptions {
   int consumers = 0;
   std::size_t message_bytes = 1024;
   std::int32_t take =
-      0;               // consumers are workers that hold so many messages at most (driver.h); 0: they are not
-  double work_ms = 0;  // a consumer sleeps so long for each message
+      0;  // consumers are workers that hold so many messages at most (driver.h); 0: they are not
   bool rounds = false;           // see rounds.h
   std::uint64_t messages = 0;    // each producer ends after so many, and the run with the last; 0: no limit
-  std::uint64_t stick = 1;       // so many messages in a row to one partition, then the next
   double rate = 0;               // messages per second of all producers together; 0: closed loop
   double warmup_seconds = 1;     // before the time that counts
   double seconds = 10;           // the time that counts
   double drain_seconds = 30;     // for the answers that are missing at the end
   bool from_beginning = false;   // consumers read what is there already
-  double read_rate = 0;          // messages per second of each consumer; 0: as they come
   std::uint64_t read_bytes = 0;  // all consumers together end after so much; 0: with the producers
   std::vector<pid_t> watched;    // processes whose use of CPU, memory and disk is measured beside
   pid_t kill = 0;                // kill -9 this process ...
-  bool kill_gently = false;      // by SIGTERM, which it may take its time for
   std::vector<std::int32_t> volley;  // partitions that a message is due for at the moment of the kill
   double kill_seconds = 0;           // ... after so much of the time that counts
   // Only the light client (light.h) has these.
   std::uint64_t batch_messages = 1;  // of each request
-  bool has_json = false;
+  std::size_t threads = 1;
   std::int64_t behind = 0;  // consumers read the last so many messages of their partition, again and again
   bool reads_once = false;  // the run ends when they have read these messages once
 };

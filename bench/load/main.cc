@@ -6,7 +6,6 @@
 #include "light.h"
 #include "limits.h"
 #include "load.h"
-#include "planning.h"
 #include "toolkit/client_config.h"
 
 #include <CLI/CLI.hpp>
@@ -38,15 +37,13 @@ struct LoadCommand {
     define_run(app);
     app.add_option("--set", settings, "of redis: wait=REPLICAS or waitaof=REPLICAS");
     app.add_option("--batch", options.batch_messages, "messages of a request");
-    app.add_option("--keys", options.queue.keys,
-                   "each producer has one of so many keys (kafka only); 0: none");
-    app.add_flag("--json", options.has_json, "messages are events in JSON, which compress (kafka only)");
     app.add_option("--window", options.queue.window, "requests under way, of each producer");
     app.add_option("--consumers", options.consumers, "each reads one partition, from its end");
     app.add_option("--behind", options.behind,
                    "a consumer reads the last so many messages of its partition instead, again and again");
     app.add_flag("--once", options.reads_once, "or once, and the run ends with the last consumer")
         ->needs("--behind");
+    app.add_option("--threads", options.threads, "they share the connections")->check(CLI::PositiveNumber);
   }
 
   void define_topic(CLI::App& app) {
@@ -88,7 +85,6 @@ struct LoadCommand {
                  "workers release the messages with odd offsets (kafka only)");
     app.add_flag("--ids", options.queue.has_ids, "messages have the ids job-0, job-1 and so on (kafka only)");
     app.add_option("--keys", options.queue.keys, "so many keys in turn (kafka only); 0: none");
-    app.add_flag("--schema-keys", options.queue.has_schema_keys, "those keys begin with the schema id 1");
     app.add_option("--transaction", options.queue.transaction,
                    "messages of each transaction (kafka only), one after the other; 0: none");
     app.add_option("--priority", options.queue.priorities, "messages have these levels in turn (kafka only)");
@@ -99,9 +95,7 @@ struct LoadCommand {
     app.add_option(
         "--rate", options.rate,
         "messages per second of all producers (open loop); 0: as many as the window lets through (closed)");
-    app.add_option("--stick", options.stick, "so many messages in a row go to one partition");
     app.add_option("--kill", options.kill, "kill -9 this process in between");
-    app.add_flag("--kill-gently", options.kill_gently, "by SIGTERM instead");
     app.add_option("--volley", options.volley,
                    "partitions that get a message at that moment, beside the load: when it is acknowledged, "
                    "the partition takes messages again")
@@ -115,11 +109,9 @@ struct LoadCommand {
         "--take", options.take,
         "consumers are workers: they compete for the messages of one partition, hold so many at most, "
         "and acknowledge them");
-    app.add_option("--work-ms", options.work_ms, "a consumer sleeps so long for each message");
     app.add_flag("--rounds", options.rounds,
                  "a message counts as acknowledged only when a consumer has it, too");
     app.add_flag("--from-beginning", options.from_beginning, "read what is there already");
-    app.add_option("--read-rate", options.read_rate, "messages per second of each consumer at most");
     app.add_option("--read-bytes", options.read_bytes,
                    "end when all consumers together have so much payload");
   }
@@ -161,24 +153,14 @@ int main(int argc, char** argv) {
   CLI::App* loading = app.add_subcommand("load", "produce, consume, and tell how fast");
   load.define(*loading);
   CLI::App* light = app.add_subcommand(
-      "light",
-      "the same with ready-made requests from one thread; each producer and consumer is a connection");
+      "light", "the same with ready-made requests; each producer and consumer is a connection");
   load.define_light(*light);
   kontiki::bench::LimitOptions limits;
   CLI::App* measuring = app.add_subcommand("limits", "measure what disk, memory and loopback can do");
-  CLI::App* replicating =
-      app.add_subcommand("replicated", "of these limits the latency of a bare replicated write");
-  for (CLI::App* one : {measuring, replicating}) {
-    one->add_option("--folder", limits.folder, "on the file system to measure");
-    one->add_option("--seconds", limits.seconds, "of each measurement");
-  }
+  measuring->add_option("--folder", limits.folder, "on the file system to measure");
+  measuring->add_option("--seconds", limits.seconds, "of each measurement");
   CLI::App* tls = app.add_subcommand("tls", "measure the CPU time that OpenSSL adds to a bare stream");
   tls->add_option("--seconds", limits.seconds, "with TLS, and as many without");
-  kontiki::bench::PlanningOptions plan;
-  CLI::App* planning = app.add_subcommand("planning", "measure one round of the planning of healing");
-  planning->add_option("--partitions", plan.partitions);
-  planning->add_flag("--balance", plan.balances, "for a new broker instead of a lost one");
-  CLI::App* listing = app.add_subcommand("drivers", "list the queues that it can drive");
   CLI11_PARSE(app, argc, argv);
   // As the client commands do, for brokers that want TLS or a login.
   if (const char* path = std::getenv("KONTIKI_CLIENT_CONFIG")) {
@@ -193,15 +175,6 @@ int main(int argc, char** argv) {
     fmt::print("{}\n", report(measure_tls_overhead(limits)));
     return 0;
   }
-  if (planning->parsed()) {
-    fmt::print("{}\n", measure_planning(plan));
-    return 0;
-  }
-  if (listing->parsed()) {
-    fmt::print("[\"{}\"]\n", fmt::join(kontiki::bench::driver_names(), "\", \""));
-    return 0;
-  }
-  fmt::print("{}\n", replicating->parsed() ? report(measure_replicated_latency(limits))
-                                           : report(measure_limits(limits)));
+  fmt::print("{}\n", report(measure_limits(limits)));
   return 0;
 }

@@ -27,7 +27,6 @@ Producing::Producing(const LoadOptions& options, const Schedule& schedule, int i
   if (options.kill != 0) tally_->recovered_ns.resize(static_cast<std::size_t>(options.partitions));
   partition_ =
       static_cast<std::int32_t>(static_cast<std::int64_t>(options.partitions) * index / options.producers);
-  left_of_stick_ = options.stick;
 }
 
 void Producing::run(Producer& producer) {
@@ -78,10 +77,7 @@ void Producing::fill_window(Producer& producer, std::int64_t now) {
 bool Producing::send_next(Producer& producer, std::int64_t due, std::int64_t now) {
   if (has_sent_all() || !send(producer, partition_, due, now)) return false;
   ++next_number_;
-  if (--left_of_stick_ == 0) {
-    left_of_stick_ = options_.stick;
-    if (++partition_ == options_.partitions) partition_ = 0;
-  }
+  if (++partition_ == options_.partitions) partition_ = 0;
   return true;
 }
 

@@ -56,7 +56,6 @@ class Producing {
   std::vector<std::uint32_t> free_;
   std::uint64_t next_number_ = 0;
   std::int32_t partition_ = 0;
-  std::uint64_t left_of_stick_ = 0;
   std::size_t volley_sent_ = 0;
   const std::size_t volley_size_;  // the first producer's task
 };

@@ -94,13 +94,10 @@ json::value options_json(const LoadOptions& options) {
           {"producers", options.producers},
           {"consumers", options.consumers},
           {"take", options.take},
-          {"work_ms", options.work_ms},
           {"rounds", options.rounds},
           {"message_bytes", options.message_bytes},
           {"batch_messages", options.batch_messages},
-          {"stick", options.stick},
           {"rate", options.rate},
-          {"read_rate", options.read_rate},
           {"warmup_seconds", options.warmup_seconds},
           {"seconds", options.seconds}};
 }

@@ -1,4 +1,5 @@
 """BullMQ's server, which is one Redis, and its package from npm."""
+import json
 import shutil
 import socket
 import subprocess
@@ -25,17 +26,25 @@ def why_missing(may_install: bool) -> str:
     return "" if done.returncode == 0 else f"npm could not install BullMQ: {done.stderr.strip()[-500:]}"
 
 
-class SingleRedis(Peer):
-    """It takes no snapshots. With `flushes` it has an append-only file, which it flushes before each answer."""
+def versions() -> dict[str, str]:
+    package = json.loads((MODULES / "node_modules/bullmq/package.json").read_text())
+    return {"BullMQ": f"version {package['version']}, on Redis {programs.version(programs.path('redis-server'))}"}
 
-    def __init__(self, folder: Path, flushes: bool) -> None:
+
+class SingleRedis(Peer):
+    """It takes no snapshots. With `flushes` it has an append-only file, which it flushes before each answer.
+
+    With `each_second` it flushes that file only once a second."""
+
+    def __init__(self, folder: Path, flushes: bool, each_second: bool = False) -> None:
         super().__init__(folder)
         self.flushes = flushes
+        self.when = "everysec" if each_second else "always"
         self.port, = free_ports(1)
 
     def start(self) -> None:
         self.servers = f"127.0.0.1:{self.port}"
-        log = ["--appendonly", "yes", "--appendfsync", "always", "--auto-aof-rewrite-percentage", "0"]
+        log = ["--appendonly", "yes", "--appendfsync", self.when, "--auto-aof-rewrite-percentage", "0"]
         self.run("redis", [programs.path("redis-server"), "--bind", "127.0.0.1", "--port", self.port,
                            "--dir", self.folder, "--save", "", *(log if self.flushes else [])])
 

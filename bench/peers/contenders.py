@@ -9,7 +9,6 @@ import rig
 from . import NODES, programs
 from .kafka import Kafka, why_no_kafka
 from .nats import Nats
-from .rabbitmq import RabbitMq
 from .redis import Redis
 
 Start = Callable[[], ContextManager[Any]]  # gives rig.Servers
@@ -45,7 +44,7 @@ class Contender:
 
     def why_missing(self, is_tiny: bool) -> str:
         """Empty if it can be measured here. A tiny run installs nothing, and starts nothing that takes 20 s."""
-        if is_tiny and (self.is_java or self.driver == "amqp"):
+        if is_tiny and self.is_java:
             return "it takes too long to start for a tiny run"
         return why_no_kafka() if self.is_java else programs.why_missing(self.program, may_install=not is_tiny)
 
@@ -61,4 +60,3 @@ REDIS = Contender("Redis that flushes", "redis", peer_servers(Redis), "redis-ser
 VALKEY = Contender("Valkey with WAITAOF", "redis", peer_servers(lambda folder: Redis(folder, "valkey-server")),
                    "valkey-server", ["waitaof=1"])
 NATS = Contender("NATS that flushes", "nats", peer_servers(Nats), "nats-server")
-RABBITMQ = Contender("RabbitMQ's quorum queue", "amqp", peer_servers(RabbitMq), "rabbitmq-server")

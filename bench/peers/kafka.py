@@ -26,21 +26,22 @@ class Kafka(Peer):
 
     driver = "kafka"
 
-    def __init__(self, folder, **settings):
+    def __init__(self, folder, nodes=NODES, **settings):
         super().__init__(folder)
+        self.nodes = nodes
         self.settings = settings
 
     def start(self):
-        ports = free_ports(2 * NODES)
-        self.clients = ports[:NODES]
-        addresses, controllers = ([f"127.0.0.1:{port}" for port in some] for some in (self.clients, ports[NODES:]))
+        ports = free_ports(2 * self.nodes)
+        self.clients = ports[:self.nodes]
+        addresses, controllers = ([f"127.0.0.1:{port}" for port in some] for some in (self.clients, ports[self.nodes:]))
         self.servers = ",".join(addresses)
         for i, command in enumerate(prepare_servers(self.folder, addresses, controllers, jvm=JVM, **self.settings)):
             self.run(f"kafka-{i}", command)
 
     def wait_ready(self):
         for port in self.clients:
-            self.wait_until("Kafka's brokers know each other", lambda port=port: brokers_known(port) == NODES)
+            self.wait_until("Kafka's brokers know each other", lambda port=port: brokers_known(port) == self.nodes)
 
 
 def brokers_known(port):

@@ -1,6 +1,6 @@
 """The scenarios: each is a function run(bench) that gives rows for the table and the runs behind them.
 
-A scenario is known by the name of its file's function in SCENARIOS below; `make bench ARGS="--scenario name"`.
+A scenario is known by the name of its function in run.py; `make bench ARGS="--scenario name"`.
 """
 import statistics
 import sys
@@ -8,18 +8,37 @@ from dataclasses import asdict, dataclass, field
 from typing import Any
 
 Run = dict[str, Any]  # what the load generator printed
+KIB = 1024
+MIB = 1024 * KIB
+OURS = "Kontiki"
 
 
 @dataclass
-class Cell:
-    """The place of a row in a table of loads and sides (side_tables.py), and the range of its rounds."""
+class Side:
+    """One product under one load: its value in each round, and whether the hypervisor left that turn alone."""
 
+    values: list[float] = field(default_factory=list)
+    quiet: list[bool] = field(default_factory=list)
+    noise: str = ""  # a further reason to doubt the values
+
+    def add(self, value: float, is_quiet: bool = True) -> None:
+        self.values.append(value)
+        self.quiet.append(is_quiet)
+
+
+@dataclass
+class Line:
+    """One load in a table of a page. The first side is Kontiki, and the others are peers or limits."""
+
+    table: str  # the figure and its unit
     load: str
-    side: str
-    figure: str
-    low: float | None = None
-    high: float | None = None
-    other: str = ""  # If it names a side, the row is the ratio to that one.
+    sides: dict[str, Side]
+
+
+def lines_of(result: dict[str, Any]) -> list[Line]:
+    """Reads them from a scenario's JSON."""
+    return [Line(line["table"], line["load"], {name: Side(**side) for name, side in line["sides"].items()})
+            for line in result["lines"]]
 
 
 @dataclass
@@ -34,7 +53,6 @@ class Row:
     share: float = None  # value / limit
     at_least: float = None  # target for share if there is a limit, else for the value
     at_most: float = None
-    cell: Cell | None = None
 
     def __post_init__(self):
         if self.limit and self.share is None:
@@ -58,17 +76,21 @@ class Result:
     rows: list = field(default_factory=list)
     runs: dict = field(default_factory=dict)  # name -> what the load generator printed
     notes: dict = field(default_factory=dict)
-    plotted: dict = field(default_factory=dict)  # plot ("latency", "time") -> names of the runs in it; not there: all
-    comparison: dict = field(default_factory=dict)  # load -> contender -> its figures; see comparison.py
-    noise: list = field(default_factory=list)  # the scenario's own reasons against publishing its figures
+    lines: list = field(default_factory=list)  # if there are any, the page has them in place of the rows
+    peers: dict = field(default_factory=dict)  # name -> what the page says about it, such as its version
     has_turns: bool = False  # the figures are medians of turns or of seconds, so the median one decides about noise
 
     def leave_out(self, name, why):
         print(f"without {name}: {why}", file=sys.stderr)
-        self.notes[name] = f"left out: {why}"
+        self.peers[name] = f"left out: {why}"
+
+    def add_line(self, line, unit):
+        """The terminal gets a row for each side."""
+        self.lines.append(line)
+        self.rows += [Row(f"{line.load}: {name}", statistics.median(side.values), unit) for name, side in line.sides.items()]
 
     def as_json(self):
-        return {**vars(self), "rows": [row.as_json() for row in self.rows]}
+        return {**vars(self), "rows": [row.as_json() for row in self.rows], "lines": list(map(asdict, self.lines))}
 
 
 def available(bench, result, peers):
@@ -95,11 +117,6 @@ def cpu_us_per_message(run, processes):
     """Microseconds of CPU per message that was acknowledged, of those processes (0: the client; 1...: the servers)."""
     used = sum(run["processes"][i]["cpu_seconds"] for i in processes)
     return used * 1e6 / run["produced"]["messages"]
-
-
-def median_p99_us(runs):
-    """Of the producers."""
-    return statistics.median(run["produced"]["latency_us"]["p99"] for run in runs)
 
 
 def brokers_of(run):

@@ -12,7 +12,6 @@ from peers.contenders import KONTIKI, Contender
 from rig import kontiki
 from scenarios import Result, Row
 from scenarios.peers import LOADS
-from scenarios.sides import without_plots
 from turns import Turns, take_turns
 
 TURNS = 9
@@ -47,4 +46,4 @@ def other_build(bench: Any) -> Result:
             rows += rows_of(f"{load.name}, messages", "1/s", ours, others, other.name, at_least=0.97)
             ours, others = ([load.servers_us(run) for run in turns.runs[side]] for side in sides)
             rows += rows_of(f"{load.name}, CPU of brokers", "us/message", ours, others, other.name, at_most=1.05)
-    return without_plots(turns, rows)
+    return turns.add_to(Result(rows))

@@ -11,16 +11,14 @@ from threading import Event
 from typing import Any, Callable, Iterator
 
 from rig import Kontiki, kontiki, wait_until
-from scenarios import Result, Row, Run
-from scenarios.jobs import FILL_SECONDS_MAX, SMALL_BYTES, done_per_second, fill, short
-from scenarios.queues import BATCH
+from scenarios import MIB, Result, Row, Run
+from scenarios.backlogs import BATCH, FILL_SECONDS_MAX, SMALL_BYTES, done_per_second, fill, short
 from turns import take_turns
 
 from _http import Http  # after rig, which finds it
 
 DEPTH = 10_000_000
 TURNS = 3
-MIB = 1 << 20
 API_VERSIONS = struct.pack(">ihhih", 10, 18, 0, 1, -1)
 PING_SECONDS = 0.005
 

@@ -17,7 +17,7 @@ from peers import kafka
 from rig import LOAD_GRACE_SECONDS, ROOT, Kontiki, die_with_parent, kontiki
 from scenarios import Result, Row, Run, checked
 from scenarios.cluster import REPLICAS, create
-from scenarios.jobs import SMALL_BYTES, fill
+from scenarios.backlogs import SMALL_BYTES, fill
 from turns import BEFORE_NUMBER, order_in_round
 
 TOPIC = "many"
@@ -64,11 +64,11 @@ def seconds_of(bench: Any) -> float:
     return SECONDS + float(bench.seconds) if bench.tiny else SECONDS
 
 
-def librdkafka(settings: list[str], bench: Any, servers: Kontiki, victim: Victim, gently: bool = False) -> Run:
+def librdkafka(settings: list[str], bench: Any, servers: Kontiki, victim: Victim) -> Run:
     run: Run = servers.load(topic=TOPIC, no_create=True, partitions=victim.of_all, size=SMALL_BYTES, set=settings,
                             rate=bench.count(RATE), window=100_000, warmup=bench.warmup(1.2), seconds=seconds_of(bench),
                             watch=[one.process.pid for one in victim.others], kill=victim.broker.process.pid,
-                            kill_gently=gently, kill_after=0, volley=",".join(map(str, victim.led)))
+                            kill_after=0, volley=",".join(map(str, victim.led)))
     return run
 
 
@@ -200,7 +200,6 @@ def compare(bench: Any, result: Result, cases: dict[str, Case]) -> Result:
                 result.rows.append(Row(f"{name}, {what} ({span(ours)})", statistics.median(ours), "ms",
                                        at_most=case.at_most if what == "p99" else None))
     result.has_turns = True
-    result.plotted = {"latency": [], "time": []}
     return result
 
 
@@ -219,9 +218,3 @@ def failover(bench: Any) -> Result:
             cases |= {"Java, 3,000 partitions": Case(producer, 3_000, 3, at_most=500),
                       "Java, 10,000 partitions": Case(producer, 10_000, 2)}
         return compare(bench, result, cases)
-
-
-def clean_stop(bench: Any) -> Result:
-    """The same for a broker that is told to end (SIGTERM), as when brokers get a new version one after the other."""
-    case = Case(partial(librdkafka, PLAIN, gently=True), 3_000, 3)
-    return compare(bench, Result(), {"librdkafka, 3,000 partitions": case})

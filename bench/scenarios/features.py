@@ -2,10 +2,10 @@
 from typing import Any, Callable
 
 from rig import call, kontiki, locked_kontiki
-from scenarios import Result, Row, Run
-from scenarios.producing import KIB, PARTITIONS
-from scenarios.sides import KEPT, brokers_us, rate, warm_turns, without_plots
+from scenarios import KIB, Result, Row, Run
+from scenarios.sides import KEPT, brokers_us, rate, warm_turns
 
+PARTITIONS = 12
 TURNS = 7
 BARE_SECONDS = 3
 
@@ -32,11 +32,11 @@ def transactions(bench: Any) -> Result:
     def beside_alone(name: str, side: str, plain: str, at_most: float | None = None) -> Row:
         return Row(name, 1e6 / rates[side], "us", 1e6 / rates[plain], "the message alone", at_most=at_most)
 
-    return without_plots(turns, [
+    return turns.add_to(Result([
         beside_alone("of 1 message, without a library", "light, transaction", "light", at_most=4),
         beside_alone("of 1 message, with librdkafka", "transaction", "alone", at_most=4),
         Row("of 1,000 messages, messages", rates["many, transaction"], "1/s", rates["many"],
-            "as many under way, without transactions")])
+            "as many under way, without transactions")]))
 
 
 def tls(bench: Any) -> Result:
@@ -66,8 +66,8 @@ def tls(bench: Any) -> Result:
     added = call("tls", "--seconds", min(BARE_SECONDS, bench.seconds))
     added_us = (2 * added["send_cpu_ns_per_byte"] + 3 * added["receive_cpu_ns_per_byte"]) * KIB / 1000
     plain_us = without("large", brokers_us)
-    return without_plots(turns, [
+    return turns.add_to(Result([
         Row("one at a time, median", turns.median("TLS, alone", median_us), "us", *without("alone", median_us)),
         *rows_of("batches of 250 KiB without a library", "large"),
         Row("  if TLS cost only as much as in a bare stream", plain_us[0] + added_us, "us/message", *plain_us),
-        *rows_of("with librdkafka", "many")])
+        *rows_of("with librdkafka", "many")]))

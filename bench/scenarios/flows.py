@@ -8,11 +8,11 @@ from typing import Any, Iterator
 
 from peers import bullmq
 from rig import ROOT, Kontiki, kontiki, series, wait_until
-from scenarios import Result, Row, Run
+from scenarios import MIB, OURS, Result, Row, Run
 from scenarios.depth import seconds_of, take
-from scenarios.job_libraries import FLAGS, MIB, OURS
+from scenarios.job_libraries import FLAGS
 from scenarios.job_rates import DEFAULT, JOB_BYTES, ROUNDS, Load, Workers, machine_us, p50_ms, p99_ms, rate, run_node
-from scenarios.jobs import FILL_SECONDS_MAX
+from scenarios.backlogs import FILL_SECONDS_MAX
 from turns import Turn, take_turns
 
 from _http import Http  # after rig, which finds it
@@ -30,16 +30,20 @@ BUDGET_MIB = 128
 
 
 def flows(bench: Any) -> Result:
-    """Batches with a follower beside BullMQ's flows, the time until a follower starts, and the largest batches."""
-    result = Result(plotted={"latency": [], "time": []})
+    """Batches with a follower beside BullMQ's flows, and the time until a follower starts."""
+    result = Result()
     subprocess.run([str(ROOT / "tools/libraries.sh"), "compile"], check=True)
     with kontiki(1) as ours:
         rates(bench, result, ours)
         starts(bench, result, ours)
-    members, batches = bench.count(LARGEST_BATCH), bench.count(OPEN_BATCHES)
-    result.rows += costs(f"one batch of {members:,} members", 1, members)
-    result.rows += costs(f"{batches:,} open batches", batches, 1)
     return result
+
+
+def batch_limits(bench: Any) -> Result:
+    """One batch of a million members, and 100,000 open batches: the memory, and the time until a new leader serves."""
+    members, batches = bench.count(LARGEST_BATCH), bench.count(OPEN_BATCHES)
+    return Result([*costs(f"one batch of {members:,} members", 1, members),
+                   *costs(f"{batches:,} open batches", batches, 1)])
 
 
 def measure(bench: Any, result: Result, name: str, sides: dict[str, Turn]) -> Load:
@@ -60,6 +64,7 @@ def rates(bench: Any, result: Result, ours: Kontiki) -> None:
         if why := bullmq.why_missing(not bench.tiny):
             result.leave_out("BullMQ", why)
         else:
+            result.peers |= bullmq.versions()
             folder = Path(running.enter_context(tempfile.TemporaryDirectory()))
             redis = running.enter_context(bullmq.SingleRedis(folder / "redis", False))
             places[DEFAULT] = ("redis", redis.servers, redis.pids)
@@ -76,6 +81,7 @@ def rates(bench: Any, result: Result, ours: Kontiki) -> None:
         for name, sides in ((f"a backlog of batches of {MEMBERS}", backlog), ("the same with their adds", live)):
             load = measure(bench, result, name, sides)
             result.rows += load.ratio(OURS, DEFAULT, at_least=2)
+            result.lines.append(load.line(OURS, (DEFAULT,)))
             for side in sides:
                 result.rows += load.rows_of(side, (rate, machine_us))
 
@@ -89,6 +95,8 @@ def starts(bench: Any, result: Result, ours: Kontiki) -> None:
                           watch=ours.pids, queue=queue, results=bool(flags))
             for side, kind in ((FOLLOWER, "follower's start"), (ADD, "start"))})
         result.rows += load.ratio(FOLLOWER, ADD, p50_ms, at_most=2)
+        result.lines.append(load.line(FOLLOWER, (), p50_ms, "from a batch's last member to its follower's start"
+                                      + (", with results" if flags else "")))
         for side in (FOLLOWER, ADD):
             result.rows += load.rows_of(side, (p50_ms, p99_ms))
 

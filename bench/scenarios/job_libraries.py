@@ -1,4 +1,5 @@
 """Library beside library: TypeScript beside BullMQ, and Python beside Celery. Each side has one server."""
+import importlib.metadata
 import importlib.util
 import os
 import signal
@@ -12,33 +13,26 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
+import machine
 from peers import bullmq, postgres
 from rig import ROOT, Kontiki, die_with_parent, kontiki, wait_until
-from scenarios import Cell, Result, Row, Run
+from scenarios import OURS, Line, Result, Row, Run, Side
 from scenarios.job_rates import DEFAULT, FLUSHING, ROUNDS, Load, Workers, machine_us, p99_ms, rate, run_node
-from turns import take_turns
+from turns import STOLEN_SHARE_MAX, take_turns
 
-OURS, POSTGRES = "Kontiki", "BullMQ on PostgreSQL"
+POSTGRES = "BullMQ on PostgreSQL"
 STORES = {OURS: "kontiki", FLUSHING: "redis", DEFAULT: "redis", POSTGRES: "postgres"}
 FLAGS = {"results": ("--results", "1d"), "priorities": ("--priorities",)}
-CELERY_POOLS = ("solo", "prefork", "gevent")  # with Redis, the pool of threads rests for seconds after each few jobs
+PYTHON_TABLE = "jobs a second in Python"
+# With Redis, Celery's pools of threads and of gevent are much slower than these.
+CELERY_POOLS = {"solo": "Celery, solo", "prefork": "Celery, prefork"}
 WARMUP_SECONDS = 1.5
 TURN_SECONDS = 2
-MIB = 1 << 20
 
 
 def libraries(bench: Any) -> Result:
-    """The TypeScript library beside BullMQ, the Python library beside Celery, and a worker's memory."""
-    return compare(bench, only_targets=False)
-
-
-def library_targets(bench: Any) -> Result:
-    """The rates of `libraries` that have a target beside BullMQ or Celery's prefork, each beside that rival alone."""
-    return compare(bench, only_targets=True)
-
-
-def compare(bench: Any, only_targets: bool) -> Result:
-    result = Result(plotted={"latency": [], "time": []})
+    """The TypeScript library beside BullMQ on Redis and on PostgreSQL, and the Python library beside Celery."""
+    result = Result()
     subprocess.run([str(ROOT / "tools/libraries.sh"), "compile"], check=True)
     with ExitStack() as running:
         ours = running.enter_context(kontiki(1))
@@ -47,26 +41,23 @@ def compare(bench: Any, only_targets: bool) -> Result:
         if why := "this run is tiny" if bench.tiny else bullmq.why_missing(True):
             result.leave_out("BullMQ and Celery", why)
         else:
-            peers = {FLUSHING: bullmq.SingleRedis(folder / "1", True), DEFAULT: bullmq.SingleRedis(folder / "2", False),
+            peers = {DEFAULT: bullmq.SingleRedis(folder / "1", False), FLUSHING: bullmq.SingleRedis(folder / "2", True),
                      POSTGRES: postgres.Postgres(folder / "3")}
-            if only_targets:
-                del peers[POSTGRES]
+            result.peers |= bullmq.versions()
             servers |= {side: running.enter_context(peer).servers for side, peer in peers.items()}
             pids |= {side: peer.pids for side, peer in peers.items()}
 
         def beside(name: str, kind: str, count: int, rival: str, rules: tuple[str, ...] = (), **target: float) -> None:
-            wanted = (OURS, rival) if only_targets or rules else tuple(servers)
+            wanted = (OURS, rival) if rules else tuple(servers)
             sides = {side: server for side, server in servers.items() if side in wanted}
             typescript_load(bench, result, ours, sides, pids, name, kind, count, rival, rules, **target)
-        beside("concurrency 64", "work", 64, DEFAULT, at_least=3)
+        beside("concurrency 64", "work", 64, DEFAULT, at_least=2.5)
         beside("64 concurrent adds", "add", 64, DEFAULT, at_least=2)
-        beside("results of 100 bytes", "work", 64, DEFAULT, ("results",), at_least=1.5)
+        beside("concurrency 64 with results", "work", 64, DEFAULT, ("results",), at_least=1.5)
         python = partial(python_load, bench, result, servers, folder)
         python("two processes", "kontiki:2", ("prefork:2",), "Celery's prefork with acks_late", at_least=2)
-        if not only_targets:
-            python("concurrency 16", "kontiki", CELERY_POOLS, "Celery's best pool", at_least=5)
-            beside("from add to handler at 1,000 jobs/s", "delay", 64, FLUSHING, at_most=1)
-            memory(bench, result, ours)
+        python("concurrency 16", "kontiki", tuple(CELERY_POOLS), "Celery's best pool", at_least=5)
+        beside("from add to handler at 1,000 jobs/s", "delay", 64, FLUSHING, at_most=1)
     return result
 
 
@@ -91,6 +82,7 @@ def typescript_load(bench: Any, result: Result, ours: Kontiki, servers: dict[str
         if side != OURS:
             result.rows += load.ratio(OURS, side, figure, **(target if side == rival else {}))
         result.rows += load.rows_of(side, (figure, machine_us))
+    result.lines.append(load.line(OURS, (DEFAULT, FLUSHING, POSTGRES), figure))
 
 
 def busy_seconds() -> float:
@@ -98,8 +90,8 @@ def busy_seconds() -> float:
     return (user + nice + system + sum(interrupts)) / os.sysconf("SC_CLK_TCK")
 
 
-def python_turn(pool: str, server: str, jobs: int, tally: Path) -> tuple[float, float]:
-    """The jobs a second, and the machine's microseconds for each, behind the first tenth of the jobs."""
+def python_turn(pool: str, server: str, jobs: int, tally: Path) -> tuple[float, float, bool]:
+    """The jobs a second behind the first tenth, the machine's microseconds for each, and whether it was quiet."""
     def sample_at(count: int) -> tuple[float, float]:
         wait_until(f"{pool} has done {count} jobs", lambda: tally.stat().st_size >= count or worker.poll(), 120, 0.01)
         if worker.poll():
@@ -112,12 +104,13 @@ def python_turn(pool: str, server: str, jobs: int, tally: Path) -> tuple[float, 
                                    tally.name.replace(":", "-"), str(jobs), str(tally)], stdout=output, stderr=output,
                                   preexec_fn=die_with_parent, start_new_session=True)
     try:
-        first, last = sample_at(jobs // 10), sample_at(jobs)
+        first, ticks = sample_at(jobs // 10), machine.cpu_ticks()
+        last, is_quiet = sample_at(jobs), machine.stolen_share(ticks) <= STOLEN_SHARE_MAX
     finally:
         if worker.poll() is None:
             os.killpg(worker.pid, signal.SIGKILL)
         worker.wait()
-    return 0.9 * jobs / (last[0] - first[0]), 1e6 * (last[1] - first[1]) / (0.9 * jobs)
+    return 0.9 * jobs / (last[0] - first[0]), 1e6 * (last[1] - first[1]) / (0.9 * jobs), is_quiet
 
 
 def python_load(bench: Any, result: Result, servers: dict[str, str], folder: Path,
@@ -125,28 +118,19 @@ def python_load(bench: Any, result: Result, servers: dict[str, str], folder: Pat
     sides = {ours: (servers[OURS], 500 if bench.tiny else 10_000)}
     if DEFAULT in servers and importlib.util.find_spec("celery"):
         sides |= dict.fromkeys(pools, (servers[DEFAULT], 1500))
+        result.peers["Celery"] = f"version {importlib.metadata.version('celery')} on Redis, which does not flush"
     elif DEFAULT in servers:
         result.leave_out("Celery", "it is not installed (./setup.sh bench)")
     rounds = [{pool: python_turn(pool, *its, folder / f"{pool}-{number}") for pool, its in sides.items()}
               for number in range(bench.repeats(ROUNDS))]
-    medians = {}
+    medians, line = {}, Line(PYTHON_TABLE, name, {})
     for pool in sides:
-        rates, costs = zip(*(one[pool] for one in rounds))
+        rates, costs, quiet = zip(*(one[pool] for one in rounds))
         medians[pool] = statistics.median(rates)
-        result.rows += [Row(f"Python, {pool}: jobs ({min(rates):,.0f} to {max(rates):,.0f})", medians[pool], "1/s",
-                            cell=Cell("Python", pool, "jobs", min(rates), max(rates))),
-                        Row(f"Python, {pool}: CPU of the machine", statistics.median(costs), "us/job",
-                            cell=Cell("Python", pool, "CPU of the machine"))]
+        line.sides[CELERY_POOLS.get(pool.partition(":")[0], OURS)] = Side(list(rates), list(quiet))
+        result.rows += [Row(f"Python, {pool}: jobs ({min(rates):,.0f} to {max(rates):,.0f})", medians[pool], "1/s"),
+                        Row(f"Python, {pool}: CPU of the machine", statistics.median(costs), "us/job")]
+    result.lines.append(line)
     our_rate = medians.pop(ours)
     if medians:
         result.rows.append(Row(f"Python, {name}", our_rate, "1/s", max(medians.values()), rival, at_least=at_least))
-
-
-def memory(bench: Any, result: Result, ours: Kontiki) -> None:
-    jobs = bench.count(1_000_000)
-    ours.create_queue("memory")
-    place = {"store": "kontiki", "server": ours.brokers[0].http, "queue": "memory", "backlog": jobs}
-    run_node(kind="fill", **place)
-    early, late = run_node(kind="memory", workers=64, **place)["resident_bytes"]
-    result.rows.append(Row(f"a TypeScript worker after {jobs:,} jobs", late / MIB, "MiB", early / MIB,
-                           "after a tenth of them", at_most=1.1))

@@ -3,9 +3,9 @@ import time
 from typing import Any
 
 from rig import Kontiki, kontiki, wait_until
-from scenarios import Result, Row
-from scenarios.depth import DEPTH, MIB, counts, take
-from scenarios.jobs import FILL_SECONDS_MAX, SMALL_BYTES, fill
+from scenarios import MIB, Result, Row
+from scenarios.depth import DEPTH, counts, take
+from scenarios.backlogs import FILL_SECONDS_MAX, SMALL_BYTES, fill
 
 from _http import Http  # after rig, which finds it
 

@@ -12,8 +12,8 @@ from typing import Any, Callable
 
 from peers import bullmq
 from rig import ROOT, Kontiki, die_with_parent, kontiki
-from scenarios import Cell, Result, Row, Run
-from turns import Turns, take_turns
+from scenarios import OURS, Line, Result, Row, Run
+from turns import Turns, side_of, take_turns
 
 JOB_BYTES = 100
 ROUNDS = 3
@@ -97,6 +97,8 @@ server_us, workers_us = partial(cpu_us, 1), partial(cpu_us, 0)
 FIGURES: dict[Callable[[Run], float], tuple[str, str]] = {
     rate: ("jobs", "1/s"), server_us: ("CPU of the server", "us/job"), workers_us: ("CPU of the workers", "us/job"),
     machine_us: ("CPU of the machine", "us/job"), p50_ms: ("median", "ms"), p99_ms: ("p99", "ms")}
+TABLES: dict[Callable[[Run], float], str] = {
+    rate: "jobs a second", server_us: "CPU of the server, us a job", p50_ms: "median time, ms", p99_ms: "p99, ms"}
 
 
 @dataclass
@@ -117,8 +119,7 @@ class Load:
             values = self.values(side, figure)
             digits = 0 if min(values) >= 10 else 1
             rows.append(Row(f"{self.name}, {side}: {what} ({min(values):,.{digits}f} to {max(values):,.{digits}f})",
-                            statistics.median(values), unit,
-                            cell=Cell(self.name, side, what, min(values), max(values))))
+                            statistics.median(values), unit))
         return rows
 
     def ratio(self, side: str, other: str, figure: Callable[[Run], float] = rate, **target: float) -> list[Row]:
@@ -130,8 +131,13 @@ class Load:
         what, unit = FIGURES[figure]
         return [Row(f"{self.name}, {side} to {other}: {what} (ratio {min(ratios):.2f} to {max(ratios):.2f})",
                     statistics.median(ours), unit, statistics.median(others), other,
-                    statistics.median(ratios), cell=Cell(self.name, side, what, min(ratios), max(ratios), other),
-                    **target)]
+                    statistics.median(ratios), **target)]
+
+    def line(self, ours: str, peers: tuple[str, ...], figure: Callable[[Run], float] = rate, load: str = "") -> Line:
+        """For the page. The side `ours` stands in Kontiki's column."""
+        runs = {side: self.turns.runs.get(f"{self.name}, {side}") for side in (ours, *peers)}
+        return Line(TABLES[figure], load or self.name,
+                    {OURS if side == ours else side: side_of(its, figure) for side, its in runs.items() if its})
 
 
 def measure(bench: Any, result: Result, name: str, sides: dict[str, Workers]) -> Load:
@@ -151,7 +157,7 @@ def workers_at(servers: Kontiki, side: str, count: int, take: int, backlog: int)
 
 def jobs(bench: Any) -> Result:
     """Jobs of 100 bytes from a backlog, at one broker: by HTTP and SQS beside BullMQ, and beside $KONTIKI_OTHER."""
-    result = Result(plotted={"latency": [], "time": []})
+    result = Result()
     with ExitStack() as running:
         servers = running.enter_context(kontiki(1))
         folder = Path(running.enter_context(tempfile.TemporaryDirectory()))
@@ -159,6 +165,7 @@ def jobs(bench: Any) -> Result:
         if why := bullmq.why_missing(not bench.tiny):
             result.leave_out("BullMQ", why)
         else:
+            result.peers |= bullmq.versions()
             redis = {side: running.enter_context(bullmq.SingleRedis(folder / str(number), side == FLUSHING))
                      for number, side in enumerate((FLUSHING, DEFAULT))}
 
@@ -170,7 +177,7 @@ def jobs(bench: Any) -> Result:
             return measure(bench, result, f"{count} worker{'s' if count > 1 else ''}", workers)
 
         # A turn ends early when its backlog does, so that of a tiny run is larger than its counts.
-        one = beside_bullmq(1, [TWO_CALLS, ONE_CALL, FLUSHING], 1000 if bench.tiny else 5000)
+        one = beside_bullmq(1, [TWO_CALLS, ONE_CALL, FLUSHING, DEFAULT], 1000 if bench.tiny else 5000)
         many = beside_bullmq(64, [TWO_CALLS, ONE_CALL, SQS, FLUSHING, DEFAULT], 3000 if bench.tiny else 25_000)
 
         other_name = os.environ.get("KONTIKI_OTHER_NAME", "the other build")
@@ -184,8 +191,6 @@ def jobs(bench: Any) -> Result:
             single = {side: workers_at(build, ONE_CALL, 32, 1, 6000 if bench.tiny else 50_000)
                       for side, build in ((ONE_CALL, servers), (other_name, other))}
             beside_other = measure(bench, result, "32 workers", single).ratio(ONE_CALL, other_name, at_least=0.97)
-        else:
-            result.leave_out(other_name, "KONTIKI_OTHER names no binary")
         large = measure(bench, result, "8 workers, takes of 500", sides)
 
     result.rows[:0] = [*one.ratio(ONE_CALL, FLUSHING, at_least=1.2), *one.ratio(TWO_CALLS, FLUSHING),
@@ -193,4 +198,8 @@ def jobs(bench: Any) -> Result:
                        *many.ratio(TWO_CALLS, DEFAULT), *many.ratio(ONE_CALL, DEFAULT, at_least=1.5),
                        *many.ratio(SQS, TWO_CALLS, server_us, at_most=1.5),
                        *large.ratio(TWO_CALLS, other_name, at_least=0.97), *beside_other]
+    figures: tuple[Callable[[Run], float], ...] = rate, server_us
+    for load, ways in (one, (TWO_CALLS, ONE_CALL)), (many, (TWO_CALLS, ONE_CALL, SQS)), (large, (TWO_CALLS, ONE_CALL)):
+        result.lines += [load.line(way, (DEFAULT, FLUSHING), figure, f"{load.name}, {way}")
+                         for way in ways for figure in figures]
     return result

@@ -9,12 +9,13 @@ from typing import Any
 
 from peers import bullmq
 from rig import ROOT, Kontiki, kontiki
-from scenarios import Result, Run
-from scenarios.job_libraries import FLAGS, OURS
+from scenarios import OURS, Result, Run
+from scenarios.job_libraries import FLAGS
 from scenarios.job_rates import DEFAULT, FLUSHING, ROUNDS, Load, Workers, p50_ms, p99_ms, rate, run_node, server_us
 from turns import Turn, take_turns
 
 PREFETCHING = "Kontiki with prefetch"
+RIVALS = (DEFAULT, FLUSHING)
 WARMUP_SECONDS = 1
 
 
@@ -56,6 +57,7 @@ class Sides:
         self.result.rows += load.ratio(OURS, FLUSHING, p50_ms, at_most=1)
         for side in places:
             self.result.rows += load.rows_of(side, (p50_ms, p99_ms))
+        self.result.lines += [load.line(OURS, RIVALS, figure) for figure in (p50_ms, p99_ms)]
 
     def rates(self, name: str, slots: int, prefetch: int, sides: tuple[str, ...], rules: tuple[str, ...] = ()) -> Load:
         turns: dict[str, Turn] = {}
@@ -73,7 +75,7 @@ class Sides:
 
 def library_speed(bench: Any) -> Result:
     """The TypeScript library beside BullMQ: the time until a result, and the rates with prefetch and priorities."""
-    result = Result(plotted={"latency": [], "time": []})
+    result = Result()
     subprocess.run([str(ROOT / "tools/libraries.sh"), "compile"], check=True)
     with ExitStack() as running:
         sides = Sides(bench, result, running.enter_context(kontiki(1)), {})
@@ -81,15 +83,21 @@ def library_speed(bench: Any) -> Result:
         if why := bullmq.why_missing(not bench.tiny):
             result.leave_out("BullMQ", why)
         else:
+            result.peers |= bullmq.versions()
             sides.rivals = {FLUSHING: running.enter_context(bullmq.SingleRedis(folder / "1", True)),
                             DEFAULT: running.enter_context(bullmq.SingleRedis(folder / "2", False))}
         sides.waits("from an add to its result", 1, (0, 0), seconds=2)
-        sides.waits("50 callers, beyond jobs of 1 to 3 s", 50, (1000, 3000), seconds=4)
+        sides.waits("the same for 50 callers, beyond jobs of 1 to 3 s", 50, (1000, 3000), seconds=4)
         load = sides.rates("concurrency 1, prefetch 32", 1, 32, (OURS, PREFETCHING, DEFAULT, FLUSHING))
         result.rows += load.ratio(PREFETCHING, DEFAULT, at_least=2)
         result.rows += load.ratio(OURS, DEFAULT, at_least=0.24) + load.ratio(OURS, FLUSHING)
-        load = sides.rates("concurrency 64, prefetch 256", 64, 256, (PREFETCHING, DEFAULT))
-        result.rows += load.ratio(PREFETCHING, DEFAULT, at_least=3)
+        result.lines += [load.line(OURS, RIVALS, load="concurrency 1"), load.line(PREFETCHING, RIVALS)]
+        load = sides.rates("concurrency 64, prefetch 256", 64, 256, (OURS, PREFETCHING, DEFAULT))
+        result.rows += load.ratio(OURS, DEFAULT, at_least=2.5) + load.ratio(PREFETCHING, DEFAULT, at_least=4)
+        # The page has the side without prefetch from `libraries`.
+        result.lines.append(load.line(PREFETCHING, RIVALS))
         load = sides.rates("results and five levels", 64, 256, (OURS, PREFETCHING, DEFAULT), ("results", "priorities"))
         result.rows += load.ratio(OURS, DEFAULT, at_least=2) + load.ratio(PREFETCHING, DEFAULT, at_least=2)
+        result.lines += [load.line(OURS, RIVALS, load="concurrency 64 with results and five priorities"),
+                         load.line(PREFETCHING, RIVALS, load="the same with prefetch 256")]
     return result

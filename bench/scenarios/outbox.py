@@ -14,7 +14,7 @@ from scenarios import Result, Row
 
 def outbox(bench: Any) -> Result:
     """One relay empties Django's outbox on PostgreSQL, in turns with add_many of the same jobs."""
-    result = Result(plotted={"latency": [], "time": []})
+    result = Result()
     python = subprocess.check_output([sys.executable, "-B", ROOT / "tools/framework_python.py"], text=True).strip()
     with kontiki(1) as ours, tempfile.TemporaryDirectory() as folder, postgres.Postgres(Path(folder, "1")) as database:
         lines = subprocess.check_output([python, "-B", "-P", ROOT / "bench/outbox_relay.py", ours.brokers[0].http,

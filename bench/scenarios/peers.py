@@ -1,16 +1,17 @@
 """Kontiki beside warm peers: six loads of the light client, in turns. bench/peers/README.md has the method."""
-import statistics
 import time
 from contextlib import ExitStack
 from typing import Any, Callable, Iterator
 
+import cells
+import machine
 from bare_work import append_bytes_per_second
 from field import TURN_SECONDS, Field, Load
 from peers import NODES, programs
 from peers.contenders import FLUSHING_KAFKA, KAFKA, KONTIKI, NATS, REDIS, VALKEY, Contender
 from peers.kafka import kafka_version
-from scenarios import Result, Row, Run, available
-from turns import STOLEN_SHARE_MAX, order_in_round, stolen_share
+from scenarios import Line, Result, Row, Run, Side, available
+from turns import STOLEN_SHARE_MAX, order_in_round, side_of, stolen_share
 
 LOADS = [
     Load("large_batches", "batches of 250 KiB, 12 partitions, 24 connections", 2, producers=24, batch=250,
@@ -26,12 +27,14 @@ LOADS = [
 ]
 PEERS = [KAFKA, FLUSHING_KAFKA, REDIS, VALKEY, NATS]
 ROUNDS_MAX = 15
-# Shares of --minutes.
-WARM_SHARE_MAX = 0.4
+# These are shares of the scenario's time.
+WARM_SHARE_MAX = 0.5
 REPEAT_SHARE_MAX = 0.1
+BARE = "the disk's limit"
+RATE, P99, CPU = "messages a second", "p99 of a request, ms", "CPU of the three servers, us a message"
 
 Turns = dict[tuple[Load, Contender], list[Run]]
-DiskTurns = dict[Load, list[float]]  # bytes per second
+DiskTurns = dict[Load, Side]
 
 
 def take_rounds(bench: Any, field: Field, loads: list[Load], deadline: float) -> tuple[Turns, DiskTurns]:
@@ -49,8 +52,11 @@ def take_rounds(bench: Any, field: Field, loads: list[Load], deadline: float) ->
                       f"{flow['latency_us']['p99'] / 1000:.1f} ms, hypervisor {stolen_share(run):.0%}", flush=True)
             if load.fills_the_disk:
                 field.rest()
-                disk.setdefault(load, []).append(append_bytes_per_second(NODES, min(TURN_SECONDS, bench.seconds),
-                                                                         load.producers * load.batch * load.size))
+                ticks = machine.cpu_ticks()
+                appended = append_bytes_per_second(NODES, min(TURN_SECONDS, bench.seconds),
+                                                   load.producers * load.batch * load.size)
+                disk.setdefault(load, Side()).add(appended / NODES / load.size,
+                                                  machine.stolen_share(ticks) <= STOLEN_SHARE_MAX)
         now = time.monotonic()
         without_repeats = now - begin - (repeat_seconds - field.repeat_seconds)
         if now + without_repeats > deadline:
@@ -59,77 +65,56 @@ def take_rounds(bench: Any, field: Field, loads: list[Load], deadline: float) ->
     return turns, disk
 
 
-def is_quiet(run: Run) -> bool:
-    return stolen_share(run) <= STOLEN_SHARE_MAX
-
-
-def figures_of(load: Load, runs: list[Run], our_runs: list[Run]) -> dict[str, Any]:
-    """The medians and ranges of the quiet turns; of all turns if none was quiet."""
-    counted = list(filter(is_quiet, runs)) or runs
-    rates = list(map(load.rate, counted))
-    rounds = list(zip(our_runs, runs))
-    quiet_rounds = [both for both in rounds if all(map(is_quiet, both))]
-    ratios = [load.rate(ours) / load.rate(its) for ours, its in quiet_rounds or rounds]
-    return {"rate": statistics.median(rates), "rate_min": min(rates), "rate_max": max(rates),
-            "ratio_min": min(ratios), "ratio_max": max(ratios), "is_quiet": is_quiet(counted[0]), "turns": len(counted),
-            "p99_ms": statistics.median(load.flow(run)["latency_us"]["p99"] for run in counted) / 1000,
-            "cpu_us": statistics.median(map(load.servers_us, counted))}
-
-
-def targets_of(load: Load) -> dict[str, float | None]:
-    return {KAFKA.name: load.to_kafka, REDIS.name: load.to_redis}
-
-
-def noise_of(load: Load, figures: dict[str, dict[str, Any]]) -> Iterator[str]:
-    """Each side of a target needs a quiet turn. The table only marks the disturbed cells of other contenders."""
-    disturbed = [name for name, its in figures.items()
-                 if not its["is_quiet"] and (name == KONTIKI.name or targets_of(load).get(name))]
-    if disturbed:
-        yield (f"the hypervisor disturbed all turns of {' and '.join(disturbed)} in {load.name}; "
-               "repeat this at a quiet time")
-
-
-def warm_up(field: Field, loads: list[Load], seconds_max: float, result: Result) -> None:
+def warm_up(field: Field, loads: list[Load], seconds_max: float, result: Result) -> dict[Contender, str]:
+    """Returns the reason for each contender that is not warm."""
+    cold = {}
     for one, took, is_level in field.warm(loads, seconds_max):
-        result.notes[one.name] = ", ".join(filter(None, [result.notes.get(one.name), f"warm-up of {took:.0f} s"]))
+        if one.is_java:
+            result.peers[one.name] += f", after a warm-up of {took:.0f} s"
         if not is_level:
-            result.noise.append(f"the warm-up of {one.name} ended before its rate was level; give more --minutes")
+            cold[one] = f"the warm-up of {one.name} ended before its rate was level, and needs more --minutes"
+    return cold
 
 
-def rows_of(load: Load, figures: dict[str, dict[str, Any]]) -> Iterator[Row]:
-    ours = figures[KONTIKI.name]
-    targets = targets_of(load)
-    yield Row(load.title, ours["rate"], "1/s")
-    for name, its in figures.items():
-        if name != KONTIKI.name:
-            yield Row(f"  to {name}", ours["rate"], "1/s", its["rate"], at_least=targets.get(name))
-    if load.has_p99_target and KAFKA.name in figures:
-        yield Row(f"  p99 to {KAFKA.name}", ours["p99_ms"], "ms", figures[KAFKA.name]["p99_ms"], at_most=1)
+def rows_of(load: Load, lines: dict[str, Line]) -> Iterator[Row]:
+    def beside(what: str, table: str, unit: str, name: str, **target: float | None) -> Iterator[Row]:
+        ours, its = lines[table].sides[KONTIKI.name], lines[table].sides[name]
+        figure, other, ratio = cells.figure(ours), cells.figure(its), cells.ratio(ours, its)
+        if figure and other and ratio:
+            yield Row(f"  {what} {name} (ratio {ratio.low:.2f} to {ratio.high:.2f})", figure.median, unit, other.median,
+                      share=ratio.median, **target)
+    (_, ours), *others = lines[RATE].sides.items()
+    if figure := cells.figure(ours):
+        yield Row(load.title, figure.median, "1/s")
+    for name, _ in others:
+        yield from beside("to", RATE, "1/s", name,
+                          at_least={KAFKA.name: load.to_kafka, REDIS.name: load.to_redis}.get(name))
+    if load.has_p99_target and KAFKA.name in lines[P99].sides:
+        yield from beside("p99 to", P99, "ms", KAFKA.name, at_most=1)
 
 
-def compare(bench: Any, loads: list[Load], peers: list[Contender] = PEERS) -> Result:
-    result = Result(plotted={"latency": [], "time": []})
-    wanted = [peer for peer in peers if any(load.applies_to(peer) for load in loads)]
-    others = list(available(bench, result, wanted))
-    seconds = bench.minutes * 60
+def compare(bench: Any, loads: list[Load]) -> Result:
+    result = Result(has_turns=True)
+    seconds = bench.seconds_left()
     deadline = time.monotonic() + seconds
+    others = list(available(bench, result, [peer for peer in PEERS if any(load.applies_to(peer) for load in loads)]))
     for peer in others:
         version = kafka_version() if peer.is_java else programs.version(programs.path(peer.program))
-        result.notes[peer.name] = f"version {version}"
+        result.peers[peer.name] = f"version {version}"
     with ExitStack() as running:
         field = Field(bench, [KONTIKI, *others], running, REPEAT_SHARE_MAX * seconds)
-        warm_up(field, loads, 0 if bench.tiny else WARM_SHARE_MAX * seconds, result)
+        cold = warm_up(field, loads, 0 if bench.tiny else WARM_SHARE_MAX * seconds, result)
         turns, disk = take_rounds(bench, field, loads, deadline)
     for (load, one), runs in turns.items():
-        result.comparison.setdefault(load.title, {})[one.name] = figures_of(load, runs, turns[load, KONTIKI])
         result.runs.update({f"{load.name}, {one.name}, round {i}": run for i, run in enumerate(runs, 1)})
     for load in loads:
-        result.rows += rows_of(load, result.comparison[load.title])
-        result.noise += noise_of(load, result.comparison[load.title])
+        lines = {table: Line(table, load.title, {one.name: side_of(turns[load, one], figure, cold.get(one, ""))
+                                                 for one in field.contenders if load.applies_to(one)})
+                 for table, figure in ((RATE, load.rate), (P99, load.p99_ms), (CPU, load.servers_us))}
         if load.fills_the_disk:
-            result.rows.append(Row("  to a bare program that only appends and flushes three copies",
-                                   result.comparison[load.title][KONTIKI.name]["rate"], "1/s",
-                                   statistics.median(disk[load]) / NODES / load.size))
+            lines[RATE].sides[BARE] = disk[load]
+        result.lines += lines.values()
+        result.rows += rows_of(load, lines)
     return result
 
 

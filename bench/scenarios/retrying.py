@@ -2,10 +2,9 @@
 from typing import Any
 
 from rig import kontiki
-from scenarios import Result, Row
+from scenarios import MIB, Result, Row
 from scenarios.depth import counts
-from scenarios.jobs import SMALL_BYTES, fill
-from scenarios.reading import MIB
+from scenarios.backlogs import SMALL_BYTES, fill
 
 from _http import Http  # after rig, which finds it
 
@@ -46,4 +45,4 @@ def retrying(bench: Any) -> Result:
     return Result([Row(f"{waiting:,} retrying jobs: their tries, errors and traces", remembered / MIB, "MiB",
                        budget / MIB, "the budget", at_most=1),
                    Row("  the broker's resident memory", resident / MIB, "MiB", CONTAINER_MIB,
-                       "a container with that budget", at_most=1)], {}, plotted={"latency": []})
+                       "a container with that budget", at_most=1)])

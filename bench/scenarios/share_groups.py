@@ -13,9 +13,9 @@ import rig
 from peers import NODES, kafka
 from peers.contenders import KAFKA, KONTIKI
 from downloads import java_program  # peers.kafka has put tools/ on the path
-from scenarios import Result, Run
+from scenarios import Line, Result, Run
 from scenarios.builds import rows_of
-from turns import take_turns
+from turns import side_of, take_turns
 
 PARTITIONS = 3
 ROUNDS = 5
@@ -41,8 +41,35 @@ LOADS = [
     Load("sixteen", "16 consumers, one job for each poll", 16, 1, 3, backlog=60_000),
     Load("one", "1 consumer, one job for each poll", 1, 1, 3, backlog=20_000),
     Load("batches", "4 consumers, polls of 500", 4, 500, 2, backlog=1_500_000),
-    Load("paced", "p99 from a send to a consumer, at 1,000 a second", 1, 500, 0.5, rate=1000),
+    Load("paced", "from a send to a consumer, at 1,000 a second", 1, 500, 0.5, rate=1000),
 ]
+
+
+class JavaClient:
+    """ShareLoad.java. It ends with `running`."""
+
+    def __init__(self, running: ExitStack) -> None:
+        program = java_program(kafka.class_path(), rig.ROOT / "bench/ShareLoad.java")
+        self.process = running.enter_context(subprocess.Popen(
+            ["java", "-Xms1G", "-Xmx1G", "-cp", program, "ShareLoad"], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+            text=True, preexec_fn=rig.die_with_parent))
+        running.callback(self.process.kill)
+
+    def step(self, *words: object) -> Run:
+        assert self.process.stdout
+        print(*words, file=self.process.stdin, flush=True)
+        if not (answer := self.process.stdout.readline()):
+            raise RuntimeError(f"the Java client ended with code {self.process.wait()}; its error is above")
+        return dict(json.loads(answer))
+
+
+def create_share_group(servers: str, name: str, partitions: int, replicas: int) -> None:
+    """Gives Kafka a topic, and a share group of the same name that reads it from its beginning."""
+    for line in (f"topic create {name} -p {partitions} -r {replicas}",
+                 f"group alter {name} --set share.auto.offset.reset=earliest"):
+        code, _, error = rig.Brokers.try_kontiki(*line.split(), "-b", servers)
+        if code != 0:
+            raise RuntimeError(f"kontiki {line}: exit code {code}: {error}")
 
 
 class Sides:
@@ -50,28 +77,15 @@ class Sides:
 
     def __init__(self, bench: Any, running: ExitStack) -> None:
         self.bench = bench
-        program = java_program(kafka.class_path(), rig.ROOT / "bench/ShareLoad.java")
         self.servers = {one.name: running.enter_context(one.servers()) for one in (KONTIKI, KAFKA)}
-        self.client = running.enter_context(subprocess.Popen(
-            ["java", "-Xms1G", "-Xmx1G", "-cp", program, "ShareLoad"], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-            text=True, preexec_fn=rig.die_with_parent))
-        running.callback(self.client.kill)
-        self.pids = [self.client.pid, *(pid for servers in self.servers.values() for pid in servers.pids)]
+        self.client = JavaClient(running)
+        self.pids = [self.client.process.pid, *(pid for servers in self.servers.values() for pid in servers.pids)]
         for load in LOADS:
-            self.command(KONTIKI.name, f"queue create {load.queue} -p {PARTITIONS}")
-            self.command(KAFKA.name, f"topic create {load.queue} -p {PARTITIONS} -r {NODES}")
-            self.command(KAFKA.name, f"group alter {load.queue} --set share.auto.offset.reset=earliest")
-
-    def command(self, side: str, line: str) -> None:
-        self.servers[KONTIKI.name].host.kontiki(*line.split(), "-b", self.servers[side].addresses)
+            self.servers[KONTIKI.name].create_queue(load.queue, "-p", str(PARTITIONS))
+            create_share_group(self.servers[KAFKA.name].addresses, load.queue, PARTITIONS, NODES)
 
     def step(self, side: str, load: Load, *words: object) -> Run:
-        assert self.client.stdout
-        print(self.servers[side].addresses, load.queue, load.consumers, load.per_poll, *words, file=self.client.stdin,
-              flush=True)
-        if not (answer := self.client.stdout.readline()):
-            raise RuntimeError(f"the Java client ended with code {self.client.wait()}; its error is above")
-        return dict(json.loads(answer))
+        return self.client.step(self.servers[side].addresses, load.queue, load.consumers, load.per_poll, *words)
 
     def turn(self, side: str, load: Load) -> Run:
         seconds = TURN * self.bench.seconds
@@ -91,10 +105,11 @@ class Sides:
 
 def share_groups(bench: Any) -> Result:
     """Java's share consumers on a queue, beside the share groups of a warm Kafka 4; three brokers each."""
-    result = Result(plotted={"latency": [], "time": []})
+    result = Result()
     if why := kafka.why_no_kafka():
         result.leave_out(KAFKA.name, why)
         return result
+    result.peers[KAFKA.name] = f"version {kafka.kafka_version()}"
     with ExitStack() as running:
         sides = Sides(bench, running)
         sides.warm_up(KAFKA.name, bench.warmup(KAFKA_WARM_UP * bench.seconds))
@@ -106,5 +121,8 @@ def share_groups(bench: Any) -> Result:
             ours, theirs = ([run["consumed"][figure] for run in runs] for runs in turns.runs.values())
             result.rows += rows_of(load.title, unit, ours, theirs,
                                    f"Kafka {kafka.kafka_version()}, which does not flush", **{bound: load.target})
+            result.lines.append(Line("p99, ms" if load.rate else "jobs a second", load.title, {
+                side: side_of(runs, lambda run: run["consumed"][figure])
+                for side, runs in zip(sides.servers, turns.runs.values())}))
             turns.add_to(result)
     return result

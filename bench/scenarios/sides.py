@@ -2,8 +2,7 @@
 from functools import partial
 from typing import Any, Callable
 
-from scenarios import Result, Row, Run, brokers_of, checked, cpu_us_per_message
-from scenarios.producing import KIB
+from scenarios import KIB, Run, brokers_of, checked, cpu_us_per_message
 from turns import Turn, Turns, take_turns
 
 WARMING_TURNS = 3
@@ -21,10 +20,6 @@ def warm_turns(bench: Any, rounds: int, sides: dict[str, Side]) -> Turns:
         for turn in loads.values():
             checked(turn())
     return take_turns(bench, rounds, loads)
-
-
-def without_plots(turns: Turns, rows: list[Row]) -> Result:
-    return turns.add_to(Result(rows, plotted={"latency": [], "time": []}))
 
 
 def rate(run: Run) -> float:

@@ -15,12 +15,10 @@ from typing import Any
 
 from peers.s3 import S3, s3_server
 from rig import Kontiki, kontiki, series, wait_until
-from scenarios import Result, Row, Run, checked
+from scenarios import KIB, MIB, Result, Row, Run, checked
 from scenarios.builds import rows_of
 from turns import order_in_round, take_turns
 
-KIB = 1024
-MIB = 1 << 20
 HISTORY = 10_000_000
 # That is five times the caches of the three brokers.
 SHORT_HISTORY = 4_000_000

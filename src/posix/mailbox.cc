@@ -11,7 +11,7 @@ Mailbox::Mailbox(LoopContext& context) : context_(context), bell_(::eventfd(0, E
   CHECK(context_.readiness().add(bell_.number(), EPOLLIN, *this), "a process that starts has descriptors");
 }
 
-[[gnu::noinline]] void Mailbox::put(env::Task task) {  // bench/scenarios/shards.py counts its calls
+void Mailbox::put(env::Task task) {
   {
     const std::lock_guard lock(mutex_);
     tasks_.push_back(std::move(task));
