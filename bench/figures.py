@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3 -B
 """Writes figures.md and queue-figures.md from the results of one build on one machine.
 
 If several runs have a scenario, the last one that did not fail counts.
