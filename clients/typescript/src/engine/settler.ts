@@ -17,7 +17,6 @@ import {
 } from "./verdict.js";
 
 const REQUESTS_USUAL = 2;
-const HALVED_VERDICTS_MIN = 32;
 export const TIMEOUT_MS_FIRST = 2000;
 export const TIMEOUT_MS_MAX = 16_000; // a broker needs 10 s to say which receipts have no leader
 
@@ -70,10 +69,7 @@ export class Settler {
     #sendNew(mayTake: boolean): void {
         const entries = this.#new.splice(0);
         if (mayTake && this.routes.queues.length === 1 && entries.every(({ lease }) => lease.slot === undefined)) {
-            // The handlers of one half run while the broker serves the other half.
-            const half = this.#requests === 0 && entries.length >= HALVED_VERDICTS_MIN ? entries.length >> 1 : 0;
-            const parts = [entries.slice(0, half), entries.slice(half)];
-            for (const batch of parts.flatMap((part) => batchesBy(part, () => "", charactersOf))) {
+            for (const batch of batchesBy(entries, () => "", charactersOf)) {
                 void this.#read(batch, this.routes.settleAndTake(batch));
             }
         } else {
