@@ -49,7 +49,9 @@ PAGES = [
     Page("figures.md", "Figures of the log", "[Queues](queue-figures.md) have their own page.", [
         Section("Beside Kafka, Redis, Valkey and NATS", ("peers",),
                 "Each product has three servers. Kontiki flushes each write, and Kafka's default does not, so a slower "
-                "disk favours Kafka. [The peers](peers/README.md) has the loads, and what each setting promises.",
+                "disk favours Kafka. [The peers](peers/README.md) has the loads, and what each setting promises. "
+                "With other clients, Kafka can be faster at reading the last seconds. With one message at a time, "
+                "Valkey can wait for a timer of one second, so compare with Redis there.",
                 is_optional=False),
         Section("Tiered topics", ("tiering", "replay"), "The S3 server runs on the same machine."),
         Section("Failover", ("failover",), "One of three brokers is killed under load."),
@@ -61,7 +63,8 @@ PAGES = [
     Page("queue-figures.md", "Figures of queues", "[The log](figures.md) has its own page.", [
         Section("Libraries", ("libraries", "library_speed", "flows"),
                 "Each side has one server, one client process, and jobs of 100 bytes with a handler that does nothing. "
-                "Kontiki flushes each add, lock and verdict. BullMQ runs on Redis unless its column says otherwise.",
+                "Kontiki flushes each add, lock and verdict. BullMQ runs on Redis unless its column says otherwise. "
+                "It keeps every finished job, which is its default. Only Kontiki's worker prefetches.",
                 is_optional=False),
         Section("HTTP and SQS", ("jobs",),
                 "Workers without a library empty a backlog of jobs of 100 bytes at one server. `next` accepts a job "
@@ -199,7 +202,7 @@ def machine_section(report: Report) -> Iterator[str]:
             ("writing and flushing 1 KiB", flush["latency_us"]["p50"], "us"),
             ("the same in three logs, with a leader and two followers",
              limits["replicated"]["one_at_a_time_us"]["p50"], "us"),
-            ("appending and flushing large pieces", appends / 1e6, "MB/s"),
+            ("appending and flushing large pieces through the page cache", appends / 1e6, "MB/s"),
             ("a round trip over the loopback", limits["loopback"]["round_trip_us"]["p50"], "us"),
             ("one stream over the loopback", limits["loopback"]["bytes_per_second"] / 1e6, "MB/s")):
         yield row([name, f"{rounded(value)} {unit}"])
