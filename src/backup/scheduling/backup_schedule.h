@@ -36,7 +36,8 @@ struct BackupRole {
   // The broker runs with --accept-old-copy.
   bool may_be_copy = false;
   // The largest --backup-keep of all brokers. So one broker's flag deletes no backup that the others would keep.
-  std::int32_t keep_min = 0;
+  // It is unknown until each broker has told its own.
+  std::optional<std::int32_t> keep_min = {};
 };
 
 struct BackupStatus {

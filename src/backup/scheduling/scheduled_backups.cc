@@ -167,10 +167,18 @@ class BackupScheduler {
 
   Outcome<void> remove_outdated(const std::string& made) {
     if (!list()) return {};
+    // The other brokers may have answered while the backup was made.
+    const std::optional<std::int32_t> keep_min = host_.role().keep_min;
     const auto outdated =
-        outdated_backups(own_, made, std::max(schedule_.keep, role_.keep_min), wall_clock_ms());
+        outdated_backups(own_, made, std::max(schedule_.keep, keep_min.value_or(0)), wall_clock_ms());
     if (role_.may_be_copy && !outdated.empty()) {
       log(LogLevel::kWarning, "This broker deletes no old backup until it starts without --accept-old-copy.");
+      return {};
+    }
+    if (!keep_min && !outdated.empty()) {
+      log(LogLevel::kWarning,
+          "This broker deletes no old backup until each broker has told it its --backup-keep. "
+          "Start or remove the brokers that are down.");
       return {};
     }
     for (const std::string& name : outdated) {

@@ -42,6 +42,25 @@ class SharedSettings(TierTest):
         self.await_backups(4)
         self.assertLessEqual(made, self.backups())
 
+    def test_a_broker_deletes_no_backup_before_it_knows_what_the_others_keep(self):
+        flags = ("--backup-to", PLACE, "--backup-every", "1s")
+        self.begin(3, ())
+        forgetful, careful = self.nodes[1:]
+        self.restart(careful, *flags, "--backup-keep", "100")
+        self.await_backups(2)
+        for broker in careful, forgetful:
+            self.assertEqual(broker.stop(), 0)
+        made = self.backups()
+        forgetful.options = [*SMALL, *flags, "--backup-keep", "1"]
+        self.launch(forgetful)
+        self.await_backups(3)
+        self.assertLessEqual(made, self.backups())
+        self.assertIn("deletes no old backup until each broker has told it", forgetful.log_text())
+
+        careful.options = forgetful.options
+        self.launch(careful)
+        self.eventually("the old backups go", lambda: not made & self.backups())
+
     def test_a_broker_with_another_endpoint_uploads_nothing_and_tells_no_secret(self):
         other = Bucket()
         self.addCleanup(other.close)

@@ -41,6 +41,20 @@ BrokersByValue brokers_by_value(ShardContext& first, std::string_view name) {
   return all;
 }
 
+// These brokers have not told their settings since this one started. Below the level, none is expected to.
+std::size_t count_of_untold(ShardContext& first) {
+  const metadata::Cluster& cluster = first.cluster();
+  if (cluster.level() < metadata::kLevelOfAgreedSettings) return 0;
+  const auto& reports = first.broker().status_board().reports();
+  std::size_t untold = 0;
+  for (const auto& [id, node] : cluster.nodes()) {
+    if (id == first.self() || cluster.is_gone(id)) continue;
+    if (const auto report = reports.find(id); report == reports.end() || report->second.settings.empty())
+      ++untold;
+  }
+  return untold;
+}
+
 // It is empty if more brokers have this value than any other one.
 std::string difference_from_others(ShardContext& first, const SharedSetting& own) {
   BrokersByValue others = brokers_by_value(first, own.name);
@@ -88,19 +102,13 @@ bool may_be_outvoted(ShardContext& first, std::string_view name) {
   const metadata::Cluster& cluster = first.cluster();
   if (own == first.options().shared_flags.end() || cluster.level() < metadata::kLevelOfAgreedSettings)
     return false;
-  const auto& reports = first.broker().status_board().reports();
   std::size_t brokers = 0;
-  std::size_t unknown = 0;
-  for (const auto& [id, node] : cluster.nodes()) {
-    if (cluster.is_gone(id)) continue;
-    ++brokers;
-    const auto report = reports.find(id);
-    if (id != first.self() && (report == reports.end() || report->second.settings.empty())) ++unknown;
-  }
+  for (const auto& [id, node] : cluster.nodes())
+    if (!cluster.is_gone(id)) ++brokers;
   std::size_t most = 0;
   for (const auto& [value, ids] : brokers_by_value(first, name))
     if (value != own->second) most = std::max(most, ids.size());
-  return 2 * (most + unknown) > brokers;
+  return 2 * (most + count_of_untold(first)) > brokers;
 }
 
 NodeId maker_of_backups(ShardContext& first) {
@@ -117,7 +125,8 @@ NodeId maker_of_backups(ShardContext& first) {
   return leader;
 }
 
-std::int32_t largest_shared_number(ShardContext& first, std::string_view name) {
+std::optional<std::int32_t> largest_shared_number(ShardContext& first, std::string_view name) {
+  if (count_of_untold(first) != 0) return std::nullopt;
   std::int32_t largest = 0;
   for (const auto& [value, ids] : brokers_by_value(first, name))
     if (std::int32_t number = 0;

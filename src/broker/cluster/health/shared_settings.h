@@ -6,6 +6,7 @@
 #include "broker/cluster/health/status_call.h"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -22,8 +23,8 @@ inline constexpr std::string_view kSharedNone = "none";
 bool may_be_outvoted(ShardContext& first, std::string_view name);
 // The metadata's leader makes the backups. If it has no place for them, the lowest running broker with a place does.
 NodeId maker_of_backups(ShardContext& first);
-// The largest number that a broker tells for this setting, or 0.
-std::int32_t largest_shared_number(ShardContext& first, std::string_view name);
+// The largest number that a broker tells for this setting, or 0. It is unknown until each broker has told its settings.
+std::optional<std::int32_t> largest_shared_number(ShardContext& first, std::string_view name);
 
 // Raises the finding different_settings about its own broker. The Broker owns it.
 class SettingsWatch {
