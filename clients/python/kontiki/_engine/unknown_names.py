@@ -26,7 +26,7 @@ class UnknownNames:
         message = f"This worker has no handler for {kind}."
         if name is not None and self.wait and hash(name) not in self._seen_at and len(self._seen_at) < NAMES_MAX:
             self._seen_at[hash(name)] = now
-            advice = 'If a subscription does not want such events, give it a handler "*" that does nothing.'
+            advice = "If a subscription does not want such events, give it a handler '*' that does nothing."
             warning = f"{message} Such jobs wait {self.wait:g} s for another worker. {advice}"
             self.reporter.report(UnknownName(warning), lease)
         seen_at = self._seen_at.get(hash(name))

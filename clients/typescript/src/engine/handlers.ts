@@ -133,7 +133,7 @@ export class Handlers {
         if (!wait) throw new UnknownName(problem);
         if (wait.isFirst) {
             const seconds = this.unknownNames.patienceMs / 1000;
-            const advice = 'If a subscription does not want such events, give it a handler "*" that does nothing.';
+            const advice = "If a subscription does not want such events, give it a handler '*' that does nothing.";
             const warning = `${problem} Such jobs wait up to ${seconds} s for a newer worker. ${advice}`;
             this.log.report(new UnknownName(warning), job);
         }
