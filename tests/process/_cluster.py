@@ -87,6 +87,14 @@ def wait_until(what, condition, seconds=READY_SECONDS, every=POLL_SECONDS):
         left -= min(time.monotonic() - began, 1)  # while the machine stands still nothing can become true
 
 
+def pause_process(process):
+    """Sends SIGSTOP to a child, and waits until it has stopped. On a busy machine its threads run on for a while."""
+    process.send_signal(signal.SIGSTOP)
+    states = os.WSTOPPED | os.WEXITED | os.WNOHANG | os.WNOWAIT
+    wait_until("the process stops", lambda: process.returncode is not None or os.waitid(os.P_PID, process.pid, states),
+               HANG_SECONDS, every=0.001)
+
+
 class Broker:
     """One `kontiki server`; its data stays when it is killed."""
 
@@ -152,7 +160,7 @@ class Broker:
         return code
 
     def pause(self):
-        self.process.send_signal(signal.SIGSTOP)
+        pause_process(self.process)
 
     def resume(self):
         self.process.send_signal(signal.SIGCONT)

@@ -4,7 +4,7 @@ import signal
 import time
 import unittest
 
-from _cluster import HANG_SECONDS, wait_until
+from _cluster import HANG_SECONDS, pause_process, wait_until
 from _commands import NOT_DELIVERED, NOT_FOUND, REFUSED, USAGE, CommandTest, hours_ago
 
 LOADING = ("--set retention.ms=-1 --set retention.bytes=-1 --set max.message.bytes=104857600 "
@@ -213,7 +213,7 @@ class Restores(BackupTest):
 
         def has_begun():
             """The restore runs only for moments, so that it cannot end before the signal."""
-            restore.send_signal(signal.SIGSTOP)
+            pause_process(restore)
             exists = self.attempt("topic describe big")[0] == 0
             if exists:
                 restore.terminate()

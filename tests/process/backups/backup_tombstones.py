@@ -4,7 +4,7 @@ import json
 import signal
 import unittest
 
-from _cluster import HANG_SECONDS, wait_until
+from _cluster import HANG_SECONDS, pause_process, wait_until
 from _commands import NOT_DELIVERED
 from _gate import FETCH, GateTest
 
@@ -23,7 +23,7 @@ class Tombstones(GateTest):
         def delete(key, _):
             if key != FETCH or next(fetches) != 1:
                 return
-            self.process.send_signal(signal.SIGSTOP)
+            pause_process(self.process)
             self.send("users", {"key": "gone", "value": None})
             for _ in range(3):
                 self.write(range(120))

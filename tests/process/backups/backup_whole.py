@@ -5,7 +5,7 @@ import signal
 import unittest
 from typing import Any
 
-from _cluster import HANG_SECONDS, wait_until
+from _cluster import HANG_SECONDS, pause_process, wait_until
 from _commands import NOT_DELIVERED, CommandTest, hours_ago
 from _gate import FETCH, GateTest, Hook, at_first_fetch
 from _schemas import Registry, record
@@ -37,7 +37,7 @@ class Whole(GateTest):
             self.do("produce users -K :", stdin="".join(f"{key}:{version * 20_000}\n" for key in range(60)))
 
         def update() -> None:
-            self.process.send_signal(signal.SIGSTOP)
+            pause_process(self.process)
             for version in "bcd":
                 write(version)
             wait_until("old values are gone", lambda: "a" not in self.do("consume users -n 1"), HANG_SECONDS, 0.3)

@@ -2,7 +2,7 @@
 import signal
 import unittest
 
-from _cluster import HANG_SECONDS, wait_until
+from _cluster import HANG_SECONDS, pause_process, wait_until
 from _commands import NOT_FOUND, USAGE, CommandTest
 
 UNREACHABLE = 3
@@ -50,7 +50,7 @@ class NothingSilent(CommandTest):
                    lambda: '"committed":1' in self.attempt("group describe g --json")[1].replace(" ", ""))
         for consumer in consumers:
             self.assertEqual(consumer.stdout.readline(), "old\n")
-            consumer.send_signal(signal.SIGSTOP)
+            pause_process(consumer)
         self.do("topic delete t")
         self.do("topic create t --partitions 1")
         self.do("produce t", stdin="a\nb\nc\n")

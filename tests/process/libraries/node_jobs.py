@@ -3,7 +3,7 @@ import json
 import signal
 import unittest
 
-from _cluster import HANG_SECONDS, wait_until
+from _cluster import HANG_SECONDS, pause_process, wait_until
 from _libraries.proxy import Proxy
 from _node_workers import NodeTest
 
@@ -27,7 +27,7 @@ class NodeJobs(NodeTest):
         def freeze_during_the_first_take(path):
             if "/take" not in path or proxy.seen("/take"):
                 return None
-            worker.send_signal(signal.SIGSTOP)
+            pause_process(worker)
             late, second = (wait_until("the job comes", take, HANG_SECONDS) for _ in range(2))
             self.http.post("/queues/frozen/frozen/accept", {"receipts": [second["messages"][0]["receipt"]]})
             worker.send_signal(signal.SIGCONT)

@@ -3,7 +3,7 @@ import signal
 import time
 import unittest
 
-from _cluster import HANG_SECONDS, ProcessTest
+from _cluster import HANG_SECONDS, ProcessTest, pause_process
 from _http import Http
 from _libraries.scene import SHORT_LOCK_MS, has, play, same, until
 
@@ -116,7 +116,7 @@ def a_thawed_worker_starts_no_stale_job(scene):
 
     def freeze(path):
         if "/take" in path and not proxy.seen("/take"):
-            worker.process.send_signal(signal.SIGSTOP)
+            pause_process(worker.process)
     proxy.fate = freeze
     worker = scene.worker([proxy.url])
     scene.job("stale", delivery_count=1)
