@@ -23,6 +23,9 @@ constexpr std::chrono::milliseconds kProbeAgain = std::chrono::seconds(10);
 constexpr std::chrono::milliseconds kListAgain = std::chrono::minutes(10);
 constexpr std::chrono::milliseconds kFirstBackupRetry = std::chrono::minutes(1);
 constexpr std::chrono::milliseconds kLastBackupRetry = std::chrono::hours(1);
+// Brokers that run tell their settings within this time.
+constexpr std::chrono::milliseconds kSettingsWait = std::chrono::seconds(10);
+constexpr std::chrono::milliseconds kWarnAgain = std::chrono::hours(1);
 
 // The listing of the place is its only lasting state.
 class BackupScheduler {
@@ -46,6 +49,7 @@ class BackupScheduler {
       judge_newest();
       report();
     }
+    if (!unrotated_.empty()) resume_rotation();
     // Another broker may have made a backup since the last listing.
     const bool may_back_up = is_due() && listing_failure_.empty();
     if ((may_back_up || SteadyClock::now() >= next_listing_) && list() && is_due()) back_up();
@@ -166,7 +170,6 @@ class BackupScheduler {
   }
 
   Outcome<void> remove_outdated(const std::string& made) {
-    if (!list()) return {};
     // The other brokers may have answered while the backup was made.
     const std::optional<std::int32_t> keep_min = host_.role().keep_min;
     const auto outdated =
@@ -176,16 +179,32 @@ class BackupScheduler {
       return {};
     }
     if (!keep_min && !outdated.empty()) {
-      log(LogLevel::kWarning,
-          "This broker deletes no old backup until each broker has told it its --backup-keep. "
-          "Start or remove the brokers that are down.");
+      if (unrotated_.empty()) next_warning_ = SteadyClock::now() + kSettingsWait;
+      unrotated_ = made;
       return {};
     }
+    unrotated_.clear();
     for (const std::string& name : outdated) {
       if (auto removed = store_->remove_folder(name); !removed) return removed;
       log(LogLevel::kInfo, "deleted the old backup {}", store_->address_of(name));
     }
     return {};
+  }
+
+  // The broker may stop before its next backup, so the deletions do not wait for that.
+  void resume_rotation() {
+    if (role_.keep_min && listing_failure_.empty() && list()) {
+      const std::string made = std::exchange(unrotated_, {});
+      // A later backup, perhaps of another leader, has its own deletions.
+      if (own_.empty() || own_.back().name != made) return;
+      if (const auto removed = remove_outdated(made); !removed)
+        log(LogLevel::kWarning, "an old backup was not deleted: {}", removed.error().message);
+    } else if (!role_.keep_min && SteadyClock::now() >= next_warning_) {
+      log(LogLevel::kWarning,
+          "This broker deletes no old backup until each broker has told it its --backup-keep. "
+          "Start or remove the brokers that are down.");
+      next_warning_ = SteadyClock::now() + kWarnAgain;
+    }
   }
 
   void back_up() {
@@ -200,7 +219,7 @@ class BackupScheduler {
     // The pause after a whole backup matters only if the listing does not show it.
     next_backup_ = is_whole ? next_whole : after(retry_);
     retry_ = is_whole ? kFirstBackupRetry : std::min(2 * retry_, kLastBackupRetry);
-    if (const auto removed = lacks ? remove_outdated(name) : Outcome<void>{}; !removed && is_whole)
+    if (const auto removed = lacks && list() ? remove_outdated(name) : Outcome<void>{}; !removed && is_whole)
       backup_failure_ = removed.error().message;
     if (const ListedBackup* newest = newest_whole(); newest != nullptr && newest->name == name)
       next_backup_ = std::min(next_backup_, after(kJudgeAgain));
@@ -221,9 +240,11 @@ class BackupScheduler {
   std::vector<ListedBackup> own_;
   // This is the stage of the cluster. It is followed only while that of the newest backup is not the last.
   FillStage stage_ = FillStage::kEmpty;
+  // The deletions that follow this backup wait for the other brokers' settings. It is empty while none wait.
+  std::string unrotated_;
   BackupStatus status_;
   std::string probe_failure_, listing_failure_, manifest_failure_, backup_failure_;
-  SteadyClock::time_point next_probe_, next_listing_, next_judgement_, next_backup_;
+  SteadyClock::time_point next_probe_, next_listing_, next_judgement_, next_backup_, next_warning_;
   std::chrono::milliseconds retry_ = kFirstBackupRetry;
 };
 

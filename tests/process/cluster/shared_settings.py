@@ -54,11 +54,26 @@ class SharedSettings(TierTest):
         forgetful.options = [*SMALL, *flags, "--backup-keep", "1"]
         self.launch(forgetful)
         self.await_backups(3)
+        self.eventually("the broker warns", lambda: "until each broker has told it" in forgetful.log_text())
         self.assertLessEqual(made, self.backups())
-        self.assertIn("deletes no old backup until each broker has told it", forgetful.log_text())
 
         careful.options = forgetful.options
         self.launch(careful)
+        self.eventually("the old backups go", lambda: not made & self.backups())
+
+    def test_old_backups_go_once_the_last_broker_has_started_and_not_only_after_the_next_backup(self):
+        self.begin(3, ("--backup-to", PLACE, "--backup-every", "1s", "--backup-keep", "100"))
+        self.await_backups(2)
+        for broker in self.nodes:
+            self.assertEqual(broker.stop(), 0)
+            broker.options = [*SMALL, "--backup-to", PLACE, "--backup-keep", "1"]
+        made = self.backups()
+        self.launch(*self.nodes[:2])
+        # The backups so far have no topic. So the first topic makes one due, and the next is due in a day.
+        self.do("topic create late -r 3")
+        self.eventually("a backup is made", lambda: self.backups() - made)
+        self.assertLessEqual(made, self.backups())
+        self.launch(self.nodes[2])
         self.eventually("the old backups go", lambda: not made & self.backups())
 
     def test_a_broker_with_another_endpoint_uploads_nothing_and_tells_no_secret(self):
