@@ -4,6 +4,7 @@ import signal
 import unittest
 
 from _programs import OnKafka, ProgramTest, compiled, version
+from _cluster import pause_process
 from downloads import jars
 from kafka import LOGGER, logger_settings
 
@@ -32,7 +33,7 @@ class Flink(ProgramTest):
         """Does the job stand still with an open transaction of each sink, after it has committed others?"""
         self.click()
         has_committed = all(self.values(topic) for topic in SINKS)
-        self.programs["job"].send_signal(signal.SIGSTOP)
+        pause_process(self.programs["job"])
         names = [one["transactional_id"] for one in self.ask("transaction list")]
         if has_committed and all(any(name.startswith(topic) for name in names) for topic in SINKS):
             return True

@@ -5,7 +5,7 @@ import unittest
 from pathlib import Path
 
 from _beside import HERE
-from _cluster import ProcessTest, die_with_parent, wait_until
+from _cluster import ProcessTest, die_with_parent, pause_process, wait_until
 from kafka import QUICK_JVM, class_path
 
 READ_SECONDS = 60
@@ -35,7 +35,7 @@ class MadeAnew(ProcessTest):
             return [line for line in output.read_text().splitlines() if line in OLD + NEW]
         wait_until("the old topic is read", lambda: read() == OLD, READ_SECONDS)
         # The consumer must not see the moment without the topic.
-        consumer.send_signal(signal.SIGSTOP)
+        pause_process(consumer)
         self.kontiki("topic", "delete", "events", "-b", self.addresses(brokers))
         self.fill(brokers, NEW)
         consumer.send_signal(signal.SIGCONT)
