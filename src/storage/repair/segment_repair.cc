@@ -21,10 +21,14 @@ constexpr std::int64_t kStuckUsMax = 30'000'000;
 
 // A peer keeps its earliest offset with a batch of its own, which may stand before this log's first one.
 // Without that first one, this log would start later than the other replicas.
-bool moves_start(const Log& log, const Patch& patch, const LostEntries& lost) {
+bool moves_start(const Log& log, const SegmentDamage& damage, const Patch& patch, const LostEntries& lost) {
   const Offset start = log.held->segments.front().prev.next_offset;
-  return patch.first == lost.first && lost.from == start && lost.has_offsets() &&
-         !(patch.entry && patch.entry->header.base_offset == start);
+  if (lost.from != start || !lost.has_offsets()) return false;
+  if (patch.entry && patch.entry->header.base_offset == start) return false;
+  if (patch.first == lost.first) return true;
+  // Commands take no offset, so the first batch may stand behind some.
+  const Patch* before = damage.patch_at(patch.first - 1);
+  return before != nullptr && before->entry && before->entry->header.next_offset() == start;
 }
 
 }  // namespace
@@ -288,7 +292,7 @@ SegmentRepair::Supplied SegmentRepair::supply(LogId log_id, const HeldPiece& pie
   const bool needs_checksum = origin.is_compacted || (origin.is_held && !is_held);
   const auto judge = [&, &own = *log](const Patch& patch, const Gap& gap) {
     if (!is_held && (!patch.entry || patch.first != patch.last)) return Supplied::kOtherVersion;
-    if (is_held && moves_start(own, patch, gap.entries)) return Supplied::kOtherVersion;
+    if (is_held && moves_start(own, damage, patch, gap.entries)) return Supplied::kOtherVersion;
     if (!patch.entry) return Supplied::kTaken;
     const EntryHeader& header = patch.entry->header;
     if (!is_held && header.term != own.term_at(header.index)) return Supplied::kOtherEntry;
