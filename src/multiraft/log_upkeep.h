@@ -40,6 +40,8 @@ class LogUpkeep {
   // See Replica::held_only_below() and awaits_cleaning().
   Offset held_only_below(const Replica& replica) const;
   bool awaits_cleaning(const Replica& replica) const;
+  // The replicas of this log have one earliest offset.
+  static bool shares_start(const Replica& replica) { return retention_of(replica).agreed_below.has_value(); }
   // Tells the core and the state machine where the store's log begins now.
   void start_moved(Replica& replica);
 

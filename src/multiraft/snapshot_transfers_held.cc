@@ -99,7 +99,8 @@ void SnapshotTransfers::fetch_next(LogId id) {
 
 void SnapshotTransfers::receive_held(const HeldEntries& held) {
   const LogId id = held.log_id;
-  if (fetching_replica(id) == nullptr) return;
+  const Replica* replica = fetching_replica(id);
+  if (replica == nullptr) return;
   const SnapshotTransfer& offer = fetches_.at(id).offer;
   if (held.to != offer.to || held.from != offer.from || held.piece.reached > offer.start.index) return;
   shard_.store->add_fetched(
@@ -112,7 +113,8 @@ void SnapshotTransfers::receive_held(const HeldEntries& held) {
         fetch->second.is_paused = true;
         if (added.error().code != storage::ErrorCode::kNoSpace)
           shard_.repairs.cannot_read(*shard_.find(id), added.error());
-      });
+      },
+      LogUpkeep::shares_start(*replica));
 }
 
 void SnapshotTransfers::resume_fetches() {

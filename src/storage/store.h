@@ -220,7 +220,8 @@ class Store {
   Index fetched_to(LogId log_id) const;  // the next piece follows this entry
   bool has_fetched(LogId log_id, Index until) const;
   // `done` runs once, perhaps before this returns, unless the fetch is dropped. kNotFound: the piece is out of turn.
-  void add_fetched(LogId log_id, const HeldPiece& piece, bool is_last, HeldDone done);
+  void add_fetched(LogId log_id, const HeldPiece& piece, bool is_last, HeldDone done,
+                   bool keeps_start = false);
 
   // Called by the shard when it is idle and about once a second: seals the WAL's end, moves entries on.
   void upkeep();

@@ -27,20 +27,6 @@ JobRecordFilter::Needed JobRecordFilter::needed_in(const storage::EntrySpan& spa
 }
 
 JobRecordFilter::Left JobRecordFilter::sift(const Entry& entry, bool has_expired) const {
-  Left left = left_of(entry, has_expired);
-  const EntryHeader& header = entry.header;
-  if (left.payload || !keeps_start_ || header.kind != EntryKind::kData ||
-      header.base_offset > partition_.log_start_offset())
-    return left;
-  const auto batch = RecordBatchView::parse(entry.payload.bytes());
-  if (!batch) return left;
-  const bool has_messages = batch->record_count() > 0 && !batch->is_control();
-  left = left_whole({header, has_messages ? with_records(*batch, {}, 0, Codec::kNone) : entry.payload});
-  left.is_filler = true;
-  return left;
-}
-
-JobRecordFilter::Left JobRecordFilter::left_of(const Entry& entry, bool has_expired) const {
   const EntryHeader& header = entry.header;
   if (header.kind != EntryKind::kData)
     return partition_.share_groups().live_pages_in(header.index, header.index) > 0 ? left_whole(entry)

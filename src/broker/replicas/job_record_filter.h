@@ -30,11 +30,11 @@ class JobRecordFilter final : public multiraft::ForgetfulFilter {
 
   Needed needed_in(const storage::EntrySpan& span) const override;
   Left sift(const Entry& entry, bool has_expired) const override;
+  bool keeps_start() const override { return keeps_start_; }
   Offset forgotten_below() const override;
   std::optional<Offset> forgotten_in(const Slice& snapshot) const override;
 
  private:
-  Left left_of(const Entry& entry, bool has_expired) const;
   Left needed_records(const Entry& entry, const RecordBatchView& batch,
                       const partition::NeededOffsets::Rules& rules) const;
 
@@ -42,7 +42,6 @@ class JobRecordFilter final : public multiraft::ForgetfulFilter {
   const Rules rules_;
   const std::size_t unpacked_bytes_max_;
   const bool is_compacted_;
-  // The replicas share their start, so no rewrite may raise the log's first offset above it.
   const bool keeps_start_;
 };
 

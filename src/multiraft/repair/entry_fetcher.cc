@@ -169,7 +169,9 @@ void EntryFetcher::answered(Replica& replica, Repair& repair, const storage::Los
     const bool is_compacted = answer.compacts || replica.state.machine.compaction_rule().has_value();
     supplied =
         shard_.store->segment_repair().supply(replica.id(), {asked.first - 1, answer.reached, answer.entries},
-                                              {.is_compacted = is_compacted, .is_held = answer.is_held});
+                                              {.is_compacted = is_compacted,
+                                               .is_held = answer.is_held,
+                                               .keeps_start = LogUpkeep::shares_start(replica)});
   }
   if (supplied == SegmentRepair::Supplied::kTaken) {
     round.from = asked.first + 1;

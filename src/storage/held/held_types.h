@@ -25,6 +25,11 @@ struct EntrySpan {
   bool has_expired = false;  // retention takes its records unless the state needs them
 };
 
+// A held file begins with this entry if the one behind `prev` is not needed. So the file keeps its first offset.
+inline Entry placeholder_behind(const LogStart& prev) {
+  return {{.index = prev.index + 1, .term = prev.term, .base_offset = prev.next_offset}, {}};
+}
+
 // Tells which entries must stay, by the applied state at the time of each call. Any committed state will do, because
 // every later leader has applied it. The Store uses a RecordFilter only while its log exists.
 class RecordFilter {
@@ -49,6 +54,8 @@ class RecordFilter {
   virtual ~RecordFilter() = default;
   virtual Needed needed_in(const EntrySpan& span) const = 0;
   virtual Left sift(const Entry& entry, bool has_expired) const = 0;
+  // The replicas share their start, so no copy of a file may begin at a later offset.
+  virtual bool keeps_start() const { return false; }
 };
 
 // The state machine's part of a HoldRule.

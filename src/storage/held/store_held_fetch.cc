@@ -66,7 +66,7 @@ bool Store::has_fetched(LogId log_id, Index until) const {
   return parts_->find(log_id).held->fetching == nullptr && fetched_to(log_id) == until;
 }
 
-void Store::add_fetched(LogId log_id, const HeldPiece& piece, bool is_last, HeldDone done) {
+void Store::add_fetched(LogId log_id, const HeldPiece& piece, bool is_last, HeldDone done, bool keeps_start) {
   Log& log = parts_->find(log_id);
   const bool is_busy = log.damage || log.cleaning || !log.folder || parts_->closed;
   if (is_busy || piece.after != fetched_to(log_id) || !fits_behind(piece, log.held->fetching.get())) {
@@ -80,6 +80,10 @@ void Store::add_fetched(LogId log_id, const HeldPiece& piece, bool is_last, Held
   if (held.fetching == nullptr) held.fetching = parts_->new_held_writer(log_id);
   SegmentWriter& writer = *held.fetching;
   held.fetching_to = piece.reached;
+  // The leader may keep the shared start with an entry that this log has passed. An empty log gets that entry.
+  const bool lacks_first = piece.entries.empty() || piece.entries.front().header.index > piece.after + 1;
+  if (keeps_start && lacks_first && piece.after == log.start.index && piece.after > Index(0))
+    writer.add(placeholder_behind(log.start).header, {});
   for (const Entry& entry : piece.entries) writer.add(entry.header, entry.payload);
   // An open file is lost with the process, so it is no longer than a segment.
   const bool ends_file = is_last || writer.segment().bytes >= parts_->segment_bytes_of(log);

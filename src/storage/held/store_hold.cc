@@ -32,12 +32,14 @@ Index last_complete(const Log& log, Index up_to) {
 
 // Returns the first index of the file whose removal would make the log begin behind its shared start, or 0.
 Index file_at_start(const Log& log, const Retention& retention) {
-  if (!retention.agreed_below || log.start.next_offset <= retention.below) return Index(0);
+  if (!retention.agreed_below) return Index(0);
   const std::vector<Segment>& held = log.held->segments;
   const Offset start = std::max(retention.below, held.front().prev.next_offset);
   const auto behind =
       std::ranges::find_if(held, [&](const Segment& one) { return one.prev.next_offset > start; });
-  return start < log.start.next_offset ? std::prev(behind)->first() : Index(0);
+  // Behind fetched files the log will begin at an offset that is not known yet.
+  const bool has_fetched = held.back().last > log.start.index;
+  return has_fetched || start < log.start.next_offset ? std::prev(behind)->first() : Index(0);
 }
 
 }  // namespace

@@ -19,18 +19,6 @@ constexpr std::uint64_t kPatchBytesOfShard = 64u << 20;
 constexpr std::int64_t kProofLastsUs = 120'000'000;
 constexpr std::int64_t kStuckUsMax = 30'000'000;
 
-// A peer keeps its earliest offset with a batch of its own, which may stand before this log's first one.
-// Without that first one, this log would start later than the other replicas.
-bool moves_start(const Log& log, const SegmentDamage& damage, const Patch& patch, const LostEntries& lost) {
-  const Offset start = log.held->segments.front().prev.next_offset;
-  if (lost.from != start || !lost.has_offsets()) return false;
-  if (patch.entry && patch.entry->header.base_offset == start) return false;
-  if (patch.first == lost.first) return true;
-  // Commands take no offset, so the first batch may stand behind some.
-  const Patch* before = damage.patch_at(patch.first - 1);
-  return before != nullptr && before->entry && before->entry->header.next_offset() == start;
-}
-
 }  // namespace
 
 SegmentRepair::SegmentRepair(StoreParts& store)
@@ -292,11 +280,12 @@ SegmentRepair::Supplied SegmentRepair::supply(LogId log_id, const HeldPiece& pie
   const bool needs_checksum = origin.is_compacted || (origin.is_held && !is_held);
   const auto judge = [&, &own = *log](const Patch& patch, const Gap& gap) {
     if (!is_held && (!patch.entry || patch.first != patch.last)) return Supplied::kOtherVersion;
-    if (is_held && moves_start(own, damage, patch, gap.entries)) return Supplied::kOtherVersion;
     if (!patch.entry) return Supplied::kTaken;
     const EntryHeader& header = patch.entry->header;
     if (!is_held && header.term != own.term_at(header.index)) return Supplied::kOtherEntry;
-    const bool may_differ = needs_checksum && header.kind == EntryKind::kData;
+    // A peer's held file may begin with a placeholder, which looks like the start of a term.
+    const bool may_be_placeholder = !is_held && origin.is_held && header.kind == EntryKind::kTermStart;
+    const bool may_differ = may_be_placeholder || (needs_checksum && header.kind == EntryKind::kData);
     return !may_differ || (gap.crc && has_checksum(log_id, *patch.entry, *gap.crc)) ? Supplied::kTaken
                                                                                     : Supplied::kOtherVersion;
   };
@@ -307,7 +296,10 @@ SegmentRepair::Supplied SegmentRepair::supply(LogId log_id, const HeldPiece& pie
        gap = damage.gap_at(next)) {
     Patch patch{next, std::min(gap->entries.last, piece.reached), std::nullopt};
     if (entry != piece.entries.end() && entry->header.index < next) break;
-    if (entry != piece.entries.end() && entry->header.index <= patch.last) {
+    const bool is_sent = entry != piece.entries.end() && entry->header.index == next;
+    if (origin.keeps_start && is_held && next == segment->first() && !is_sent) {
+      patch = {next, next, placeholder_behind(segment->prev)};
+    } else if (entry != piece.entries.end() && entry->header.index <= patch.last) {
       patch.last = entry->header.index;
       patch.entry = *entry++;
     }

@@ -60,6 +60,8 @@ class SegmentRepair {
   struct Origin {
     bool is_compacted = false;
     bool is_held = false;
+    // See RecordFilter::keeps_start().
+    bool keeps_start = false;
   };
   enum class Supplied : std::uint8_t { kTaken, kOtherEntry, kOtherVersion };
   // Takes the committed entries of another replica. The result is about the first of the piece.

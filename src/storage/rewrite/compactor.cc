@@ -200,8 +200,11 @@ bool Compactor::take(Run& run, const Segment& segment, const Entry& entry) {
 void Compactor::add_to_copy(Run& run, const Entry& entry) {
   if (run.is_source_held && run.filter != nullptr &&
       !run.filter->sift(entry, false)
-           .stays(entry.header, run.source.prev.next_offset, run.source.next_offset))
+           .stays(entry.header, run.source.prev.next_offset, run.source.next_offset)) {
+    if (entry.header.index == run.source.first() && run.filter->keeps_start())
+      run.copy->add(placeholder_behind(run.source.prev).header, {});
     return;
+  }
   run.copy->add(entry.header, entry.payload);
   burst_bytes_ += kSegmentEntryBytes + entry.payload.size();
 }

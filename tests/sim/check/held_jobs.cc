@@ -1,6 +1,7 @@
 #include "sim/check/held_jobs.h"
 
 #include "partition/command.h"
+#include "storage/held/held_types.h"
 #include "storage/segments/segment_format.h"
 
 #include <fmt/format.h>
@@ -34,6 +35,11 @@ bool is_part_of(const Entry& held, const Entry& original, std::set<Offset>& offs
     offsets.insert(record.first);
     return all.contains(record.first) && all.at(record.first) == record.second;
   });
+}
+
+bool is_placeholder_of(const Entry& held, const EntryHeader& whole) {
+  return held.header.term <= whole.term &&
+         held == storage::placeholder_behind({whole.index - 1, held.header.term, whole.base_offset});
 }
 
 }  // namespace
@@ -78,7 +84,9 @@ std::string HeldJobs::judge(const PartitionKey& key, const FoundLog& log, Index 
   std::set<Offset> offsets;
   std::int64_t pages = 0;
   for (const Entry& entry : held) {
-    if (!is_part_of(entry, log.entries.at(entry.header.index.value - 1), offsets))
+    const Entry& whole = log.entries.at(entry.header.index.value - 1);
+    if (is_placeholder_of(entry, whole.header)) continue;
+    if (!is_part_of(entry, whole, offsets))
       return fmt::format("the held entry {} is not that of the log", entry.header.index.value);
     pages += groups.live_pages_in(entry.header.index, entry.header.index);
   }

@@ -24,8 +24,10 @@ class OffsetSieve final : public RecordFilter {
     if (has_expired && !needed.contains(entry.header.base_offset.value)) return {};
     return {.payload = entry.payload, .record_bytes = {static_cast<std::uint32_t>(entry.payload.size())}};
   }
+  bool keeps_start() const override { return shares_start; }
 
   std::set<std::int64_t> needed;
+  bool shares_start = false;
   mutable std::uint64_t sifted = 0;
 };
 
