@@ -37,8 +37,10 @@ TEST_F(CompactionTurns, SmallLogsHaveTheirTurnsBesideLargeOnes) {
   std::map<std::string, std::uint64_t> sizes;
   for (int round = 0; round < 20; ++round) {
     for (auto& [topic, count] : turns) {
-      if (size(topic) + 500 < sizes[topic]) ++count;
-      put(topic, topic < "220" ? 4000 : 1000);
+      const std::size_t bytes = topic < "220" ? 4000 : 1000;
+      // A join of files frees a few headers too, but only a turn frees a value.
+      if (size(topic) + bytes / 2 < sizes[topic]) ++count;
+      put(topic, bytes);
       sizes[topic] = size(topic);
     }
     world.sim().run_for(30 * kSecond);
