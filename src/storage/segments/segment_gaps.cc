@@ -273,14 +273,15 @@ Result<Segments::Blocks, Error> Segments::read_blocks(const Log& log, const Segm
   Blocks blocks;
   bool is_sound = is_index_header(read->bytes(), log.id, segment.first());
   bool is_complete = !segment.sealed;
-  for (std::size_t at = kIndexHeaderBytes; at < read->size() && (at < bytes_min || !is_complete);
-       at += kIndexEntryBytes) {
+  for (std::size_t at = kIndexHeaderBytes;
+       at + kIndexEntryBytes <= read->size() && (at < bytes_min || !is_complete); at += kIndexEntryBytes) {
     const auto entry = decode_index_entry(read->bytes().subspan(at));
     is_sound = is_sound && entry;
     if (entry && entry->type == IndexEntryType::kFooter) is_complete = true;
     if (entry && entry->type == IndexEntryType::kBlock && at < bytes_min) blocks.sound.push_back(*entry);
   }
-  if (!is_sound || !is_complete) blocks.damage = fmt::format("{} does not match its checksums", path);
+  // A full disk may have had no room for the footer. Only a start needs it, and makes it anew.
+  if (!is_sound) blocks.damage = fmt::format("{} does not match its checksums", path);
   return blocks;
 }
 

@@ -45,6 +45,16 @@ Error does_not_fit(const std::string& path, std::uint64_t position) {
   return damaged(path, position, "an entry does not fit into the segment");
 }
 
+Result<IndexEntry, Error> last_before(const std::vector<IndexEntry>& blocks, const auto& before,
+                                      const std::string& path) {
+  if (blocks.empty()) return unexpected(damaged(path, 0, "the index is empty"));
+  IndexEntry best = blocks.front();
+  for (const auto& entry : blocks) {
+    if (before(entry)) best = entry;
+  }
+  return best;
+}
+
 }  // namespace
 
 Result<Slice, Error> Segments::read_at(const std::string& path, std::uint64_t at, std::size_t bytes,
@@ -159,9 +169,10 @@ Result<void, Error> Segments::scan_after(Log& log, Segment& segment, const Befor
     if (scanned || reached || scanned.error().code != ErrorCode::kDamaged) return scanned;
     if (place.index != block->index || leads_to_damage(log, segment, *block, how)) return scanned;
   }
-  const auto rebuilt = rebuild_index(log, segment);
+  // A full disk must not stop the readers, since they may free it.
+  const auto rebuilt = rebuild_index(log, segment, false);
   if (!rebuilt) return unexpected(rebuilt.error());
-  block = find_block(log, segment, before, how.wait);
+  block = last_before(*rebuilt, before, index_path_of(log.id, segment));
   if (!block) return unexpected(block.error());
   place = {block->index, block->position};
   return scan(log, segment, how, place, visit);
@@ -202,17 +213,11 @@ Result<IndexEntry, Error> Segments::find_block(const Log& log, const Segment& se
   }
   const auto rest = read_index(log, segment, low, high - low, wait);
   if (!rest) return unexpected(rest.error());
-  if (rest->empty()) {
-    return unexpected(damaged(index_path_of(log.id, segment), 0, "the index is empty"));
-  }
-  IndexEntry best = rest->front();
-  for (const auto& entry : *rest) {
-    if (before(entry)) best = entry;
-  }
-  return best;
+  return last_before(*rest, before, index_path_of(log.id, segment));
 }
 
-Result<std::vector<IndexEntry>, Error> Segments::rebuild_index(const Log& log, Segment& segment) {
+Result<std::vector<IndexEntry>, Error> Segments::rebuild_index(const Log& log, Segment& segment,
+                                                               bool needs_room) {
   Segment fresh = segment;
   fresh.last = segment.prev.index;
   fresh.next_offset = segment.prev.next_offset;
@@ -231,12 +236,13 @@ Result<std::vector<IndexEntry>, Error> Segments::rebuild_index(const Log& log, S
                               fmt::format("the segment ends before entry {}", segment.last.value)));
   }
   segment = fresh;
-  if (auto written = write_new_index(log.id, segment, indexer); !written) return unexpected(written.error());
+  const auto written = write_new_index(log.id, segment, indexer);
+  if (!written && (needs_room || written.error().code != ErrorCode::kNoSpace))
+    return unexpected(written.error());
   return indexer.take();
 }
 
-// A failure is not fatal: nothing depends on an index but the speed of reads, and those fail with a clear
-// error.
+// A failure is not fatal: nothing depends on an index but the speed of reads.
 Result<void, Error> Segments::write_new_index(LogId log_id, const Segment& segment, const Indexer& indexer) {
   auto all = indexer.entries();
   if (segment.sealed) {

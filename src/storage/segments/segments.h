@@ -193,7 +193,9 @@ class Segments {
   Result<IndexEntry, Error> find_block(const Log& log, const Segment& segment, const Before& before,
                                        Wait wait);
   // Makes the index anew from the segment; an Error if that is damaged.
-  Result<std::vector<IndexEntry>, Error> rebuild_index(const Log& log, Segment& segment);
+  // Without `needs_room`, a full disk is no error, and only the result has the index.
+  Result<std::vector<IndexEntry>, Error> rebuild_index(const Log& log, Segment& segment,
+                                                       bool needs_room = true);
 
   // segment_gaps.cc
   Result<Slice, Error> read_as(const How& how, const std::string& path, std::uint64_t at, std::size_t bytes,
