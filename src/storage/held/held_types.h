@@ -27,7 +27,15 @@ struct EntrySpan {
 
 // A held file begins with this entry if the one behind `prev` is not needed. So the file keeps its first offset.
 inline Entry placeholder_behind(const LogStart& prev) {
-  return {{.index = prev.index + 1, .term = prev.term, .base_offset = prev.next_offset}, {}};
+  return {{.index = prev.index + 1,
+           .term = prev.term,
+           .base_offset = prev.next_offset,
+           .kind = EntryKind::kCommand},
+          {}};
+}
+// No command of a partition is empty.
+inline bool is_placeholder(const Entry& entry) {
+  return entry.header.kind == EntryKind::kCommand && entry.payload.empty();
 }
 
 // Tells which entries must stay, by the applied state at the time of each call. Any committed state will do, because

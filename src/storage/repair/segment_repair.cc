@@ -281,11 +281,10 @@ SegmentRepair::Supplied SegmentRepair::supply(LogId log_id, const HeldPiece& pie
   const auto judge = [&, &own = *log](const Patch& patch, const Gap& gap) {
     if (!is_held && (!patch.entry || patch.first != patch.last)) return Supplied::kOtherVersion;
     if (!patch.entry) return Supplied::kTaken;
+    if (!is_held && is_placeholder(*patch.entry)) return Supplied::kOtherVersion;
     const EntryHeader& header = patch.entry->header;
     if (!is_held && header.term != own.term_at(header.index)) return Supplied::kOtherEntry;
-    // A peer's held file may begin with a placeholder, which looks like the start of a term.
-    const bool may_be_placeholder = !is_held && origin.is_held && header.kind == EntryKind::kTermStart;
-    const bool may_differ = may_be_placeholder || (needs_checksum && header.kind == EntryKind::kData);
+    const bool may_differ = needs_checksum && header.kind == EntryKind::kData;
     return !may_differ || (gap.crc && has_checksum(log_id, *patch.entry, *gap.crc)) ? Supplied::kTaken
                                                                                     : Supplied::kOtherVersion;
   };

@@ -72,6 +72,23 @@ TEST_F(CompactedSize, EveryOffsetLeadsToTheLiveRecords) {
   EXPECT_EQ(put("c", "1"), 600);
 }
 
+class CompactedWithoutSharedStart : public CompactedSize {
+ protected:
+  CompactedWithoutSharedStart()
+      : CompactedSize({.nodes = 3,
+                       .small_wal = true,
+                       .old_brokers = 3,
+                       .old_level = metadata::kLevelOfSharedStarts - 1}) {}
+};
+
+// No placeholder keeps the earliest offset here, so the first batch has to.
+TEST_F(CompactedWithoutSharedStart, TheEarliestOffsetStays) {
+  write_often(300);
+  run(60);
+  expect_small_everywhere();
+  for (std::size_t i = 0; i < world.size(); ++i) EXPECT_EQ(host(i).log_start(), Offset(0));
+}
+
 TEST_F(CompactedSize, ALaggingAndAReplacedReplicaGetOnlyTheLiveRecords) {
   put("gone", "old");
   write_often(51);

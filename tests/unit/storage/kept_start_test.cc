@@ -48,10 +48,19 @@ TEST_F(RepairedStart, APeersPlaceholderDoesNotReplaceAnEntryOfTheRaftLog) {
   flip(13);
   scrub();
   const EntryHeader& lost = entry(13).header;
-  EXPECT_EQ(supply_gap({placeholder_behind({Index(12), lost.term, lost.base_offset})}),
-            SegmentRepair::Supplied::kOtherVersion);
+  for (const Term term : {lost.term, Term(0)})
+    EXPECT_EQ(supply_gap({placeholder_behind({Index(12), term, lost.base_offset})}),
+              SegmentRepair::Supplied::kOtherVersion);
   EXPECT_EQ(supply_gap({entry(13)}), SegmentRepair::Supplied::kTaken);
   expect_whole();
+}
+
+TEST_F(RepairedStart, APeersHeldFileSuppliesTheStartOfATerm) {
+  destroy_header(20);
+  scrub();
+  ASSERT_EQ(entry(20).header.kind, EntryKind::kTermStart);
+  EXPECT_EQ(supply(entry(20), kHeldPeer), SegmentRepair::Supplied::kTaken);
+  EXPECT_TRUE(reads(20));
 }
 
 class KeptStart : public HeldTest {
