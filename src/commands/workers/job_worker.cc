@@ -36,7 +36,6 @@ constexpr std::int64_t kLastTakeUs = kSecondUs;
 constexpr std::int64_t kLastVerdictUs = 15 * kSecondUs;
 constexpr std::int64_t kAbortUs = 3 * kSecondUs;  // for the verdicts after a second signal
 constexpr std::int32_t kMissingCommandWaitMs = 1000;
-constexpr std::int64_t kQuietOutageUs = 5 * kSecondUs;
 
 // A running command takes up to four files, and connections for its verdicts.
 Outcome<void> make_room_for(std::int32_t commands) {
@@ -62,7 +61,7 @@ class JobWorker {
         loop_(client->loop()),
         wanted_(wanted),
         options_(options),
-        source_(client, wanted),
+        source_(client, wanted, [this](const coro::Problem& problem) { name_outage(problem); }),
         end_(*client, io.err),
         writer_(io, options.format, options.json),
         decoder_(*client, io.err, options.decodes),
@@ -156,9 +155,13 @@ class JobWorker {
       }
       if (!kafka_client::is_worth_waiting(stepped.error())) co_await unexpected(stepped.error());
       paused_until_us_ = std::max(paused_until_us_, loop_.now_us() + kInterruptCheckUs);
-      if (loop_.now_us() - served_us_ >= kQuietOutageUs && !std::exchange(has_named_outage_, true))
-        log_.waiting(stepped.error().message);
+      if (loop_.now_us() - served_us_ >= kafka_client::JobSource::kQuietOutageUs)
+        name_outage(stepped.error());
     }
+  }
+
+  void name_outage(const coro::Problem& problem) {
+    if (!std::exchange(has_named_outage_, true)) log_.waiting(problem.message);
   }
 
   coro::Task<> take_once() {
@@ -328,7 +331,10 @@ class JobWorker {
     const bool has_answer = co_await outlast(settling, kLastVerdictUs, is_ending);
     std::vector<coro::Outcome<kafka_client::Ruling>> rulings{
         coro::refuse(coro::Code::kUnavailable, "No leader answers.")};
-    if (has_answer) rulings = co_await settling;
+    if (has_answer) {
+      rulings = co_await settling;
+      has_named_outage_ = false;
+    }
     log_.ruled(queue, verdicts, rulings);
   }
 

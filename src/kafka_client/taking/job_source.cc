@@ -18,8 +18,11 @@ constexpr std::size_t kAttemptsAtOnceMax = 8;
 
 }  // namespace
 
-JobSource::JobSource(ClientRef client, Wanted wanted)
-    : client_(std::move(client)), wanted_(std::move(wanted)), takers_(client_->loop()) {
+JobSource::JobSource(ClientRef client, Wanted wanted, OutageReport report)
+    : client_(std::move(client)),
+      wanted_(std::move(wanted)),
+      report_(std::move(report)),
+      takers_(client_->loop()) {
   wanted_.wait_ms = kSourceWaitMs;
   wanted_.tether = new_tether(client_);
   wanted_.protocol = &own_requests();
@@ -96,6 +99,7 @@ Task<std::vector<Outcome<Ruling>>> JobSource::settle(std::size_t queue, std::vec
   Signal ended(loop);
   std::list<Task<Rulings>> attempts;
   std::int64_t next_us = 0;
+  std::int64_t report_us = report_ ? loop.now_us() + kQuietOutageUs : INT64_MAX;
   while (!std::ranges::all_of(known, [](const auto& one) { return one.has_value(); })) {
     const auto done = std::ranges::find_if(attempts, [](const auto& one) { return one.is_done(); });
     if (done != attempts.end()) {
@@ -104,6 +108,9 @@ Task<std::vector<Outcome<Ruling>>> JobSource::settle(std::size_t queue, std::vec
       for (std::size_t i = 0; i < known.size(); ++i) {
         const Outcome<Ruling> one = outcome ? (*outcome)[i] : Outcome<Ruling>(unexpected(outcome.error()));
         if (!known[i] && (one || !is_worth_waiting(one.error()))) known[i] = one;
+        if (known[i] || loop.now_us() < report_us) continue;
+        report_us = INT64_MAX;
+        report_(one.error());
       }
       next_us = std::min(next_us, loop.now_us() + kAttemptPauseUs);
     } else if (loop.now_us() < next_us) {

@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <list>
 #include <memory>
 #include <vector>
@@ -16,8 +17,12 @@ namespace kontiki::kafka_client {
 
 class JobSource {
  public:
-  // Only `queues` and `lock_ms` of `wanted` count.
-  JobSource(ClientRef client, Wanted wanted);
+  // A shorter outage is not worth a message.
+  static constexpr std::int64_t kQuietOutageUs = 5 * kSecondUs;
+  using OutageReport = std::function<void(const Problem&)>;
+
+  // Only `queues` and `lock_ms` of `wanted` count. Each settle() calls `report` once if it waits through a longer outage.
+  JobSource(ClientRef client, Wanted wanted, OutageReport report = {});
 
   // `takes_by_session`: it uses sessions in any cluster.
   Task<> open(bool takes_by_session);
@@ -46,6 +51,7 @@ class JobSource {
 
   const ClientRef client_;
   Wanted wanted_;
+  const OutageReport report_;
   Takers takers_;
   std::list<ShareMember> members_;
   std::unique_ptr<JobProtocol> sessions_;  // if wanted_.protocol is one with state

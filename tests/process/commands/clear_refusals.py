@@ -5,6 +5,7 @@ import select
 import subprocess
 import unittest
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 from _cluster import HANG_SECONDS, KONTIKI, wait_until
 from _commands import DEGRADED, REFUSED, USAGE, CommandTest
@@ -115,6 +116,20 @@ class RightsTakenAway(CommandTest):
         self.wait_for_text(worker.stdout, "first")
         self.log_in("admin", "secret")
         self.do("user delete bob")
+        self.wait_for_text(worker.stderr, "SASL authentication error")
+        worker.kill()
+
+    def test_a_worker_whose_only_command_has_ended_names_the_refused_login_of_its_verdict(self):
+        self.do("queue create jobs")
+        self.do("produce jobs", stdin="first\n")
+        self.do("acl allow bob read --topic jobs --group jobs")
+        self.log_in("bob", "pw")
+        go = Path(self.folder, "go")
+        worker = self.spawn("queue work jobs --exec", f"cat; until [ -e '{go}' ]; do sleep 0.1; done")
+        self.wait_for_text(worker.stdout, "first")
+        self.log_in("admin", "secret")
+        self.do("user delete bob")
+        go.touch()
         self.wait_for_text(worker.stderr, "SASL authentication error")
         worker.kill()
 
