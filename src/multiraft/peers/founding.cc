@@ -183,7 +183,8 @@ void Founding::tick() {
   } else if (!is_new) {
     log(LogLevel::kWarning,
         "This broker's copy of the cluster's metadata was damaged or lost, and no majority of the brokers "
-        "that vote on it can be reached to replace it. Start them. {}",
+        "that vote on it can be reached to replace it. Start them. {}{}",
+        seeds_.empty() ? "If they run, give this broker the address of one of them with --join. " : "",
         node_.options().may_found
             ? fmt::format("Its remains are kept in {}.", kept)
             : "If the cluster is new, start with an empty folder and --seeds instead of --join.");

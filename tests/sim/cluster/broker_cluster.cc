@@ -59,7 +59,9 @@ broker::BrokerOptions BrokerCluster::options_of(std::size_t i) const {
   options.kafka = {host_name(i), 9092};
   options.peer = peer_of(i);
   for (std::size_t seed = 0; seed < seeds(); ++seed) options.seeds.push_back({host_name(seed), 9093});
-  if (replacements_.at(i) > 0) {  // it joins through the brokers that are there
+  // The others may know only the address of its twin, so an only seed with an empty disk has to find them itself.
+  const bool may_be_unknown = twin_node_ != nullptr && seeds() == 1 && i == 0;
+  if (replacements_.at(i) > 0 || may_be_unknown) {  // it joins through the brokers that are there
     options.seeds.clear();
     for (std::size_t other = 0; other < size(); ++other)
       if (other != i) options.seeds.push_back(peer_of(other));
