@@ -43,7 +43,9 @@ class Upgrade(ProcessTest):
     def replace_all(self, binary):
         """Each broker stops, and starts with the binary when the others can do without it."""
         for broker in self.all:
-            self.assertEqual([offer(one) for one in self.all], [offer(broker)] * 3, "a released broker is among them")
+            # A new cluster may still rise to the released version's level, and its brokers apply that one by one.
+            wait_until("all offer what the released broker offers",
+                       lambda: [offer(one) for one in self.all] == [offer(broker)] * 3)
             broker.stop()
             broker.binary = binary
             broker.start()
