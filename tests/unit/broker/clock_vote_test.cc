@@ -40,6 +40,15 @@ TEST(ClockVote, AfterAPowerCutTheEarliestPossibleClockCounts) {
   }
 }
 
+TEST(ClockVote, AFolderThatIsAheadMakesNoFarClockTheClustersTime) {
+  constexpr std::int64_t kDayMs = 86'400'000;
+  constexpr std::int64_t kRememberedMs = 500'000;
+  EXPECT_EQ(agreed_offset_ms({3 * kDayMs}, {{0}}, 3, kRememberedMs), 0);
+  EXPECT_EQ(agreed_offset_ms({-3'000}, {{3 * kDayMs}, {0}}, 3, kRememberedMs), 0);
+  EXPECT_EQ(agreed_offset_ms({3 * kDayMs}, {{-20'000 * kDayMs}}, 3, kRememberedMs), 3 * kDayMs)
+      << "after a long outage, the other machine starts in 1970";
+}
+
 TEST(ClockVote, ALoneBrokerTakesTheEarlierOfTheTwoTimes) {
   EXPECT_EQ(agreed_offset_ms({600'000, 0}, {}, 3), 0);
   EXPECT_EQ(agreed_offset_ms({-600'000, 0}, {}, 3), std::nullopt);

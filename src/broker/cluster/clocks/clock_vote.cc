@@ -1,7 +1,10 @@
 #include "broker/cluster/clocks/clock_vote.h"
 
+#include "broker/shard/cluster_clock.h"
+
 #include <algorithm>
 #include <cstdlib>
+#include <iterator>
 
 namespace kontiki::broker {
 namespace {
@@ -37,7 +40,12 @@ std::optional<std::int64_t> agreed_offset_ms(const ClockSample& own, const std::
   if (others.empty() || !least_ms) return std::nullopt;
   // After a power cut no broker has a result. The earliest clock that can be right deletes least.
   const auto earliest = std::ranges::lower_bound(offsets, *least_ms - kClocksAgreeMs);
-  return earliest == offsets.end() ? std::nullopt : std::optional(*earliest);
+  if (earliest == offsets.end()) return std::nullopt;
+  // The folder's time may be ahead itself. So a clock that is far past it yields to a nearer one before it.
+  const std::int64_t past_ms = *earliest - *least_ms;
+  const bool yields = past_ms > ClusterClock::kOutageMs && earliest != offsets.begin() &&
+                      *least_ms - *std::prev(earliest) < past_ms;
+  return yields ? *std::prev(earliest) : *earliest;
 }
 
 }  // namespace kontiki::broker

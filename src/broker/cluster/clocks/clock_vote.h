@@ -18,7 +18,7 @@ struct ClockSample {
 
 // Returns the offset by which this broker goes from now on. None: no time is agreed, so its own clock counts.
 // A majority is more than half of the samples and of the metadata's `voters`. `least_ms` continues the time that the data
-// folder remembers: a clock before it is surely wrong.
+// folder remembers: a clock before it is probably wrong.
 std::optional<std::int64_t> agreed_offset_ms(const ClockSample& own, const std::vector<ClockSample>& others,
                                              std::size_t voters, std::optional<std::int64_t> least_ms = {});
 
