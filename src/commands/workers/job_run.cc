@@ -50,19 +50,24 @@ std::int32_t renewed_lock_ms(const HeldJob& held) {
 }
 
 // An outage does not end it: a late renewal counts if nobody has got the job meanwhile.
-coro::Task<kafka_client::Rulings> renew_lock(kafka_client::JobSource& source, const HeldJob& held) {
+coro::Task<kafka_client::Rulings> renew_lock(kafka_client::JobSource& source, RunControl& control,
+                                             const HeldJob& held) {
   const std::int32_t lock_ms = renewed_lock_ms(held);
-  return source.settle(held.queue, {{held.job.receipt, JobVerdict::kExtend, lock_ms}}, patience_us(lock_ms));
+  const std::vector<kafka_client::Verdict> verdicts{{held.job.receipt, JobVerdict::kExtend, lock_ms}};
+  const auto settling = source.settle(held.queue, verdicts, patience_us(lock_ms));
+  kafka_client::Rulings rulings = co_await settling;
+  control.outage.reset();
+  co_return rulings;
 }
 
 // It succeeds if the job is cancelled, and fails if another worker may have the job.
-coro::Task<> renew_until_refused(const coro::Loop& loop, kafka_client::JobSource& source,
+coro::Task<> renew_until_refused(const coro::Loop& loop, kafka_client::JobSource& source, RunControl& control,
                                  const HeldJob& held) {
   const std::int64_t lock_us = renewed_lock_ms(held) * coro::kMillisecondUs;
   const std::int64_t every_us = std::min(lock_us / 3, kRenewalUsMax);
   for (std::int64_t wait_us = std::max<std::int64_t>(every_us - held.age.us(), 0);; wait_us = every_us) {
     co_await loop.pause(wait_us);
-    const auto rulings = co_await renew_lock(source, held);
+    const auto rulings = co_await renew_lock(source, control, held);
     if (!rulings.front()) {
       co_await loop.pause(lock_us - wait_us);  // the lock cannot be renewed, but it still lasts
       co_await unexpected(rulings.front().error());
@@ -81,11 +86,11 @@ JobResult given_back(const HeldJob& held, std::string cause, bool was_started) {
 // The answer of a take may have waited while the worker was frozen, and another worker may have done the job since.
 // None: the command may start.
 coro::Task<std::optional<JobResult>> check_start(const coro::Loop& loop, kafka_client::JobSource& source,
-                                                 const RunControl& control, HeldJob& held) {
+                                                 RunControl& control, HeldJob& held) {
   const std::int64_t lock_us = renewed_lock_ms(held) * coro::kMillisecondUs;
   for (int round = 0; round < kRenewalsBeforeStartMax && held.age.us() >= lock_us * 2 / 3; ++round) {
     const LockAge age(loop);
-    const auto renewing = renew_lock(source, held);
+    const auto renewing = renew_lock(source, control, held);
     while (!renewing.is_done() && !control.is_stopping()) co_await loop.pause(10 * coro::kMillisecondUs);
     if (!renewing.is_done()) co_return given_back(held, "", false);
     const auto rulings = co_await renewing;
@@ -115,7 +120,7 @@ class CommandEnder {
   }
   // A command gets no time to clean up if another worker may have its job.
   coro::Task<> end_with_lock(kafka_client::JobSource& source) {
-    const coro::Task<> renewing = renew_until_refused(loop_, source, held_);
+    const coro::Task<> renewing = renew_until_refused(loop_, source, control_, held_);
     const coro::Outcome<> renewed = co_await attempt(renewing);
     lost_ = JobResult{.cause = renewed ? "the job is cancelled, or this try is over in another way"
                                        : renewed.error().message,

@@ -62,6 +62,8 @@ struct RunControl {
   std::function<void(const HeldJob&)> on_stuck;
   coro::Signal abort;     // kills the commands, and gives their jobs back
   std::size_t stuck = 0;  // commands that SIGKILL has not ended
+  // The worker has named this cause of an outage. Any answer of the cluster clears it.
+  std::optional<std::string> outage = {};
 };
 
 coro::Task<JobResult> run_job(const coro::Loop& loop, kafka_client::JobSource& source, RunControl& control,

@@ -85,6 +85,8 @@ class JobWorker {
     // A settled job counts for a moment beside the next job of its command.
     if (stop_signals() > 0) log_.stopping(std::min(running_, static_cast<std::uint64_t>(options_.jobs)));
     while (running_ > control_.stuck && !is_out_of_time_) co_await changed_.wait();
+    // The verdicts that still wait give up now, and say so.
+    if (is_out_of_time_) co_await loop_.pause(kInterruptCheckUs);
     jobs_.clear();
     if (!is_out_of_time_) co_await source_.close();
     log_.stopped();
@@ -150,7 +152,7 @@ class JobWorker {
       const auto stepped = co_await attempt(step);
       if (stepped) {
         served_us_ = loop_.now_us();
-        has_named_outage_ = false;
+        control_.outage.reset();
         continue;
       }
       if (!kafka_client::is_worth_waiting(stepped.error())) co_await unexpected(stepped.error());
@@ -161,7 +163,7 @@ class JobWorker {
   }
 
   void name_outage(const coro::Problem& problem) {
-    if (!std::exchange(has_named_outage_, true)) log_.waiting(problem.message);
+    if (!std::exchange(control_.outage, problem.message)) log_.waiting(problem.message);
   }
 
   coro::Task<> take_once() {
@@ -329,11 +331,12 @@ class JobWorker {
     const auto is_ending = [this] { return is_stopping() || has_count(); };
     auto settling = source_.settle(queue, verdicts, patience_us(lock_ms));
     const bool has_answer = co_await outlast(settling, kLastVerdictUs, is_ending);
+    const char* other_cause = is_out_of_time_ ? "A second signal has ended the wait." : "No leader answers.";
     std::vector<coro::Outcome<kafka_client::Ruling>> rulings{
-        coro::refuse(coro::Code::kUnavailable, "No leader answers.")};
+        coro::refuse(coro::Code::kUnavailable, control_.outage.value_or(other_cause))};
     if (has_answer) {
       rulings = co_await settling;
-      has_named_outage_ = false;
+      control_.outage.reset();
     }
     log_.ruled(queue, verdicts, rulings);
   }
@@ -360,7 +363,6 @@ class JobWorker {
   std::int64_t busy_us_ = 0;     // when the worker last had a job
   std::int64_t checked_us_ = 0;  // when it last asked `end_`
   bool has_ever_run_ = false;
-  bool has_named_outage_ = false;
   bool is_stopped_ = false;
   bool is_out_of_time_ = false;  // it waits for no broker and no command any more
   Outcome<void> local_outcome_;

@@ -120,8 +120,9 @@ Task<std::vector<Outcome<Ruling>>> JobSource::settle(std::size_t queue, std::vec
       if (!attempts.empty()) client_->close_idle_links();  // they may lead to the broker that hangs
       next_us = loop.now_us() + patience_us;
       if (attempts.size() == kAttemptsAtOnceMax) continue;
-      attempts.push_back(
-          kafka_client::settle(*client_, wanted_.queues[queue].name, verdicts, wanted_.protocol));
+      // Only an attempt that ends tells the cause of an outage.
+      attempts.push_back(kafka_client::settle(*client_, wanted_.queues[queue].name, verdicts,
+                                              wanted_.protocol, kQuietOutageUs));
       attempts.back().when_done([&ended] { ended.notify(); });
     }
   }
