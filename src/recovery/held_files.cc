@@ -80,7 +80,13 @@ Outcome<std::vector<Lost>> find_lost_held(const LogSource& source) {
 Outcome<std::vector<storage::HeldFile>> mend_held(const LogSource& source, const std::string& folder,
                                                   storage::FileSwap& swap) {
   std::uint64_t number = 0;
-  for (const storage::HeldFile& held : source.state.held) number = std::max(number, held.number);
+  for (const storage::HeldFile& held : source.state.held) {
+    number = std::max(number, held.number);
+    if (held.number == 0 || held.last <= source.state.start.index) continue;
+    // A start would delete this file of an unfinished transfer, and it may be the last copy of its jobs.
+    for (const auto suffix : {storage::kHeldSuffix, storage::kHeldIndexSuffix})
+      swap.set_aside(source.folder + "/" + storage::number_name(held.number, suffix));
+  }
   std::vector<storage::HeldFile> mended;
   for (const storage::HeldFile& held : held_below_start(source)) {
     const auto reading = read_held(source, held, [](const storage::SoundEntry&) {});

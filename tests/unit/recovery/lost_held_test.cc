@@ -1,6 +1,7 @@
 // A recovery names the offsets of lost held segments, and none of their sound neighbours.
 #include "recovery/held_files.h"
 #include "storage/codec.h"
+#include "storage/segments/segments.h"
 #include "unit/storage/held.h"
 
 #include <gmock/gmock.h>
@@ -64,6 +65,19 @@ TEST_F(LostHeldTest, ADamagedHeaderLosesNoOffset) {
   ASSERT_TRUE(world.disk().flip_bit(path_of(1, ".seg"), 20, 0));
   remove(1, ".idx");
   EXPECT_THAT(named(), testing::IsEmpty());
+}
+
+TEST_F(LostHeldTest, TheFilesOfAnUnfinishedTransferAreSetAside) {
+  const std::string dir = storage::World::kDir;
+  const std::size_t below_start = source.state.held.size();
+  source.state.held.push_back({source.state.start.index + 1, source.state.start.index + 500, 7});
+  const std::string fetched = source.folder + "/" + storage::number_name(7, storage::kHeldSuffix);
+  storage::NewFile(world.disk(), fetched).finish();
+
+  storage::FileSwap swap(world.disk(), dir + "/staging", dir + "/aside");
+  EXPECT_EQ(mend_held(source, source.folder, swap).value().size(), below_start);
+  ASSERT_TRUE(swap.commit());
+  EXPECT_THAT(world.disk().files(), testing::Contains(dir + "/aside" + fetched.substr(dir.size())));
 }
 
 }  // namespace
