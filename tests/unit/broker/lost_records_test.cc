@@ -62,6 +62,19 @@ TEST_F(LostRecordsTest, DeletedRecordsAreCountedOnceIfTheyWereUnfinished) {
   EXPECT_THAT(lost(), IsEmpty()) << "the next leader does not count them again";
 }
 
+TEST_F(LostRecordsTest, DeliveredRecordsInTheGapOfARecoveryCountAsMissing) {
+  produce(10);
+  ShareClient a = member("a");
+  EXPECT_EQ(a.get(a.fetch(4)), delivered(0, 3));
+  partition::NoteGaps noted;
+  noted.gaps.add({Offset(2), Offset(6)});
+  ASSERT_TRUE(host().propose(noted, world.sim().now_us() + kSecond, [](kafka::ErrorCode) {}));
+  run(1);
+  host().delete_records(Offset(8), world.sim().now_us() + kSecond, [](kafka::ErrorCode, Offset) {});
+  run(1);
+  EXPECT_THAT(lost(), ElementsAre("g t deleted 4", "g t missing 2"));
+}
+
 TEST_F(LostRecordsTest, RecordsThatRetentionTakesAreCounted) {
   set_topic("retention.ms", "1000");
   produce(5);

@@ -4,6 +4,7 @@
 #include "broker/queue/moves/record_mover.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
+#include "model/message_runs.h"
 #include "share/deleted_parts.h"
 
 #include <algorithm>
@@ -18,6 +19,14 @@ std::int64_t count_unfinished(const partition::Partition& state, const share::Wi
   for (const share::Part& part : share::deleted_parts(window, end))
     count += window.unfinished_in(std::max(part.first, from), part.last + 1);
   return count - state.untouched_in_gaps(window, from, end);
+}
+
+std::int64_t count_beside_gaps(const partition::Partition& state, const share::Window& window, Offset from,
+                               Offset end) {
+  std::int64_t count = 0;
+  for (const auto& [first, behind] : MessageRuns(state.gaps(), from, end))
+    count += count_unfinished(state, window, first, behind);
+  return count;
 }
 
 }  // namespace
@@ -106,10 +115,13 @@ void DeletedJobs::note_deleted() {
     if (window.start() >= start) continue;
     finishing_.within(1);
     if (host_.is_copy()) continue;  // the source's workers have had these jobs
-    note_lost(shard_, host_.name(), group, Loss::kDeleted,
-              count_unfinished(host_.partition(), window, from, deleted));
-    note_lost(shard_, host_.name(), group, Loss::kRetention,
-              count_unfinished(host_.partition(), window, deleted, start));
+    const std::int64_t trimmed = count_beside_gaps(host_.partition(), window, from, deleted);
+    const std::int64_t aged = count_beside_gaps(host_.partition(), window, deleted, start);
+    note_lost(shard_, host_.name(), group, Loss::kDeleted, trimmed);
+    note_lost(shard_, host_.name(), group, Loss::kRetention, aged);
+    // The jobs in a gap were lost before a recovery.
+    note_lost(shard_, host_.name(), group, Loss::kMissing,
+              count_unfinished(host_.partition(), window, from, start) - trimmed - aged);
   }
 }
 
