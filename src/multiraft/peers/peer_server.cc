@@ -226,6 +226,8 @@ std::string PeerServer::objection(const Incoming& from, const Hello& hello) cons
   if (!cluster.is_zero() && !hello.cluster_id.is_zero() && cluster != hello.cluster_id)
     return fmt::format("it belongs to cluster {}, I to {}: its data folder is another cluster's",
                        hello.cluster_id.text(), cluster.text());
+  if (hello.process == node_.process_ && hello.incarnation == node_.options_.incarnation)
+    return "it is this broker itself, under another address: --join must name another broker";
   const auto& admitted = places_[from.executor].admitted;
   return admitted == nullptr ? objection_by_seeds(from, hello) : admitted->objection(hello);
 }

@@ -20,6 +20,12 @@ class JoinNobody(CommandTest):
         lonely.start()
         lonely.wait_ready()
 
+    def test_it_knows_itself_under_another_name(self):
+        (lonely,) = self.make_brokers(1)
+        lonely.seeds, lonely.has_company, lonely.joins = lonely.peer.replace("127.0.0.1", "localhost"), True, True
+        lonely.start()
+        wait_until("it warns", lambda: "it is this broker itself" in lonely.log_text())
+
 
 if __name__ == "__main__":
     unittest.main()
