@@ -41,11 +41,11 @@ TEST(ClockVote, AfterAPowerCutTheEarliestPossibleClockCounts) {
 }
 
 TEST(ClockVote, AFolderThatIsAheadMakesNoFarClockTheClustersTime) {
-  constexpr std::int64_t kDayMs = 86'400'000;
+  constexpr std::int64_t kFarMs = 3 * std::int64_t{86'400'000};
   constexpr std::int64_t kRememberedMs = 500'000;
-  EXPECT_EQ(agreed_offset_ms({3 * kDayMs}, {{0}}, 3, kRememberedMs), 0);
-  EXPECT_EQ(agreed_offset_ms({-3'000}, {{3 * kDayMs}, {0}}, 3, kRememberedMs), 0);
-  EXPECT_EQ(agreed_offset_ms({3 * kDayMs}, {{-20'000 * kDayMs}}, 3, kRememberedMs), 3 * kDayMs)
+  EXPECT_EQ(agreed_offset_ms({kFarMs}, {{0}}, 3, kRememberedMs), 0);
+  EXPECT_EQ(agreed_offset_ms({-3'000}, {{kFarMs}, {0}}, 3, kRememberedMs), 0);
+  EXPECT_EQ(agreed_offset_ms({kFarMs}, {{-7'000 * kFarMs}}, 3, kRememberedMs), kFarMs)
       << "after a long outage, the other machine starts in 1970";
 }
 
