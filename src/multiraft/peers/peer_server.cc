@@ -226,8 +226,6 @@ std::string PeerServer::objection(const Incoming& from, const Hello& hello) cons
   if (!cluster.is_zero() && !hello.cluster_id.is_zero() && cluster != hello.cluster_id)
     return fmt::format("it belongs to cluster {}, I to {}: its data folder is another cluster's",
                        hello.cluster_id.text(), cluster.text());
-  if (hello.process == node_.process_ && hello.incarnation == node_.options_.incarnation)
-    return "it is this broker itself, under another address: --join must name another broker";
   const auto& admitted = places_[from.executor].admitted;
   return admitted == nullptr ? objection_by_seeds(from, hello) : admitted->objection(hello);
 }
@@ -243,6 +241,8 @@ std::string PeerServer::objection_by_seeds(const Incoming& from, const Hello& he
   const auto is_other = [&](const auto& at) { return at.first != hello.slot && at.second == hello.node; };
   if (hello.seeds_hash != own.seeds_hash)
     return "its --seeds differ from mine: give every node the same list";
+  if (hello.to_slot != own.self_slot && hello.node == own.self && hello.process == node_.process_)
+    return "it is this broker itself, under another address: --join must name another broker";
   if (hello.to_slot != own.self_slot) return "it looked for another node at my address";
   if (hello.node == own.self)
     return fmt::format("its --node-id {} is mine: every node needs its own", hello.node.value);
