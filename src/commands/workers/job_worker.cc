@@ -299,6 +299,7 @@ class JobWorker {
     const coro::Task<kafka_client::JobSource::Next> asking = source_.settle_and_take(queue, verdicts, 1);
     kafka_client::JobSource::Next next = co_await asking;
     asked.reset();
+    if (!next.rulings.empty() && next.rulings.front()) control_.outage.reset();
     taken_ += next.jobs.jobs.size();
     if (!next.jobs.jobs.empty()) co_await handle(next.jobs, age);
     co_return std::move(next.rulings);

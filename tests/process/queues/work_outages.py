@@ -32,6 +32,18 @@ class Outages(WorkTest):
         broker.kill()
         self.await_line(worker, "still waiting")
 
+    def test_an_outage_during_the_next_job_is_named_too(self):
+        (broker,) = self.start(1, queue="jobs --lock 16s")
+        worker = self.start_job(HELD + "; rm go")
+        self.do("produce jobs", stdin="b\n")
+        broker.pause()
+        self.await_line(worker, "still waiting")
+        self.end_command(worker)
+        broker.resume()
+        self.lines("begun", 2)
+        broker.kill()
+        self.await_line(worker, "still waiting")
+
     def test_a_stopping_worker_names_the_refused_login_of_its_last_verdict(self):
         self.use_secured_broker()
         self.do("queue create jobs")
