@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <utility>
 
 namespace kontiki::recovery {
@@ -59,6 +60,20 @@ std::vector<storage::HeldFile> held_below_start(const LogSource& source) {
   return files;
 }
 
+// A start would delete these files. Those of an unfinished transfer may be the last copy of their jobs.
+Outcome<void> set_aside_unused_held(const LogSource& source, storage::FileSwap& swap) {
+  const auto names = source.disk->list(source.folder);
+  if (!names && names.error() == env::DiskError::kNotFound) return {};
+  if (!names) return failed(storage::io_error("list", source.folder, names.error()));
+  std::set<std::uint64_t> used;
+  for (const storage::HeldFile& held : held_below_start(source)) used.insert(held.number);
+  for (const std::string& name : *names)
+    for (const auto suffix : {storage::kHeldSuffix, storage::kHeldIndexSuffix})
+      if (const auto number = storage::parse_number_name(name, suffix); number && !used.contains(*number))
+        swap.set_aside(source.folder + "/" + name);
+  return {};
+}
+
 }  // namespace
 
 // The neighbours of a file bound the offsets that it does not tell.
@@ -80,13 +95,8 @@ Outcome<std::vector<Lost>> find_lost_held(const LogSource& source) {
 Outcome<std::vector<storage::HeldFile>> mend_held(const LogSource& source, const std::string& folder,
                                                   storage::FileSwap& swap) {
   std::uint64_t number = 0;
-  for (const storage::HeldFile& held : source.state.held) {
-    number = std::max(number, held.number);
-    if (held.number == 0 || held.last <= source.state.start.index) continue;
-    // A start would delete this file of an unfinished transfer, and it may be the last copy of its jobs.
-    for (const auto suffix : {storage::kHeldSuffix, storage::kHeldIndexSuffix})
-      swap.set_aside(source.folder + "/" + storage::number_name(held.number, suffix));
-  }
+  for (const storage::HeldFile& held : source.state.held) number = std::max(number, held.number);
+  if (const auto saved = set_aside_unused_held(source, swap); !saved) return unexpected(saved.error());
   std::vector<storage::HeldFile> mended;
   for (const storage::HeldFile& held : held_below_start(source)) {
     const auto reading = read_held(source, held, [](const storage::SoundEntry&) {});

@@ -71,13 +71,15 @@ TEST_F(LostHeldTest, TheFilesOfAnUnfinishedTransferAreSetAside) {
   const std::string dir = storage::World::kDir;
   const std::size_t below_start = source.state.held.size();
   source.state.held.push_back({source.state.start.index + 1, source.state.start.index + 500, 7});
-  const std::string fetched = source.folder + "/" + storage::number_name(7, storage::kHeldSuffix);
-  storage::NewFile(world.disk(), fetched).finish();
+  const std::string complete = source.folder + "/" + storage::number_name(7, storage::kHeldSuffix);
+  const std::string unlisted = source.folder + "/" + storage::number_name(8, storage::kHeldSuffix);
+  for (const std::string& path : {complete, unlisted}) storage::NewFile(world.disk(), path).finish();
 
   storage::FileSwap swap(world.disk(), dir + "/staging", dir + "/aside");
   EXPECT_EQ(mend_held(source, source.folder, swap).value().size(), below_start);
   ASSERT_TRUE(swap.commit());
-  EXPECT_THAT(world.disk().files(), testing::Contains(dir + "/aside" + fetched.substr(dir.size())));
+  for (const std::string& path : {complete, unlisted})
+    EXPECT_THAT(world.disk().files(), testing::Contains(dir + "/aside" + path.substr(dir.size())));
 }
 
 }  // namespace
