@@ -53,6 +53,17 @@ std::string replay_coordinator(const FoundLog& log, const broker::CommandHost& h
   return replay_transactions(log, dynamic_cast<const broker::TransactionHost&>(host).transactions());
 }
 
+// A member saves an offered snapshot first, and its log begins anew with the next flush. In between, the disk has the old log.
+void finish_installation(FoundLog& log, const LogStart& live_start) {
+  const auto is_start = [&](const Entry& entry) {
+    return entry.header.index == live_start.index && entry.header.term == live_start.term;
+  };
+  const bool is_replaced = live_start.index > log.start.index && std::ranges::none_of(log.entries, is_start);
+  if (!is_replaced || !log.snapshot || log.snapshot->applied < live_start.index) return;
+  log.start = live_start;
+  log.entries.clear();
+}
+
 }  // namespace
 
 std::vector<Observer::Partition> Observer::groups() {
@@ -270,7 +281,8 @@ std::string Observer::replay(std::size_t i, std::size_t shard, storage::Store& s
     const bool here = std::find(group.replicas.begin(), group.replicas.end(), i) != group.replicas.end();
     if (!here || broker.node().shard_of(group.id) != shard) continue;
     std::string what;
-    const auto log = found_log(store, group.id, what);
+    auto log = found_log(store, group.id, what);
+    if (log) finish_installation(*log, cluster_.member(i, group.id)->log_start());
     const auto* coordinator = cluster_.coordinator(i, group.id);
     if (log && group.id == kMetadataLog) {
       what = replay_metadata(*log, broker.shard(0).cluster());
