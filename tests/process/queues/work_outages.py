@@ -19,6 +19,12 @@ class Outages(WorkTest):
         (self.home / "go").touch()
         self.assertEqual(worker.stdout.readline(), "a\n")
 
+    def await_lock_beyond(self, time_ms):
+        def later_end():
+            ends_ms = self.ask("queue job show jobs --offset 0")["lock_ends_ms"]
+            return ends_ms if ends_ms is not None and ends_ms > time_ms else None
+        return wait_until("the lock is renewed", later_end)
+
     def test_a_second_outage_during_one_job_is_named_too(self):
         (broker,) = self.start(1, queue="jobs --lock 3s --backoff 0")
         worker = self.start_job()
@@ -26,9 +32,10 @@ class Outages(WorkTest):
         self.await_line(worker, "still waiting")
         broker.start()
         broker.wait_ready()
-        # After two locks, only renewals that are answered keep the job locked.
-        time.sleep(6)
-        wait_until("the lock is renewed", lambda: self.ask("queue list")[0]["locked"] == 1)
+        # The worker sends a further renewal only when it has the answer to the last one.
+        lock_ends_ms = time.time() * 1000 + 3000
+        for _ in range(2):
+            lock_ends_ms = self.await_lock_beyond(lock_ends_ms + 500)
         broker.kill()
         self.await_line(worker, "still waiting")
 
