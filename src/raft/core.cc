@@ -125,7 +125,10 @@ void Core::send(std::vector<Message>& out, NodeId to, Term term, decltype(Messag
 }
 
 bool Core::needs_tick() const {
-  if (role_ != Role::kLeader) return leader_ == kNoNode && (may_campaign() || in_doubt());
+  if (role_ != Role::kLeader) {
+    return leader_ == kNoNode &&
+           (may_campaign() || in_doubt() || Configuration::has(configuration().learners, options_.self));
+  }
   if (transfer_to_ != kNoNode || !reads_.empty() || !is_quorum_alive()) return true;
   // Only a tick measures the lag, and one answer can bring a peer from a snapshot to the log's end.
   return std::any_of(peers_.begin(), peers_.end(),

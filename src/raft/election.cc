@@ -37,7 +37,15 @@ void Core::become_follower(Term term, NodeId leader) {
 
 void Core::tick_without_leader(Effects& effects) {
   if (in_doubt()) return tick_in_doubt(effects);
-  if (!may_campaign()) return;
+  if (!may_campaign()) {
+    if (++elapsed_ticks_ < options_.election_ticks) return;
+    // A learner asks again. The leader's node drops the pre-votes of a slow node, and a leader without a quorum only
+    // refuses them.
+    elapsed_ticks_ = 0;
+    for (const NodeId voter : configuration().voters)
+      if (is_alive(voter)) look_for_leader(voter, effects);
+    return;
+  }
   // The request or the vote has not left yet. A new campaign would only discard it.
   if (durability_.hard_state_pending()) return;
   ++elapsed_ticks_;
