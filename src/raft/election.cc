@@ -42,8 +42,10 @@ void Core::tick_without_leader(Effects& effects) {
     // A learner asks again. The leader's node drops the pre-votes of a slow node, and a leader without a quorum only
     // refuses them.
     elapsed_ticks_ = 0;
-    for (const NodeId voter : configuration().voters)
-      if (is_alive(voter)) look_for_leader(voter, effects);
+    for (const auto* voters : {&configuration().voters, &configuration().outgoing}) {
+      for (const NodeId voter : *voters)
+        if (is_alive(voter)) look_for_leader(voter, effects);
+    }
     return;
   }
   // The request or the vote has not left yet. A new campaign would only discard it.
@@ -65,13 +67,14 @@ void Core::campaign_soon(Effects& effects) {
 }
 
 // A learner forgets a leader that is down, and the leader may not have noticed the loss. A voter's pre-vote makes such a
-// leader send again. So a learner sends one too, for its present term: it cannot win that.
+// leader send again. So a learner sends one too. It names term 0, which no voter grants: a voter that grants a pre-vote
+// delays its own campaign.
 void Core::look_for_leader(NodeId peer, Effects& effects) {
   const bool is_learner = Configuration::has(configuration().learners, options_.self);
   if (leader_ != kNoNode || !is_learner || !configuration().is_voter(peer)) return;
   const VoteRequest request{
       .pre_vote = true, .transfer = false, .last_index = log_.last(), .last_term = log_.last_term()};
-  send(effects.send_now, peer, hard_.term, request);
+  send(effects.send_now, peer, Term(0), request);
 }
 
 void Core::pre_campaign(Effects& effects) {
