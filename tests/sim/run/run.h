@@ -164,7 +164,8 @@ class Run {
   bool scatter_waiting_jobs();
   bool let_jobs_wait(const std::string& group);
   // The newest producer writes to the topic, and its group lets only one job of so many wait.
-  bool shrink_and_purge(const std::string& topic, std::int64_t waits_every);
+  bool shrink_and_purge(const std::string& topic, std::int64_t waits_every,
+                        std::int64_t limit_us = kLivenessUs);
   std::string what_takes_too_much_room(const Observer::Partition& group, std::int64_t waits_every);
   // run_full_disks.cc
   bool fill_disks_and_work_them_off();

@@ -14,6 +14,9 @@ namespace {
 constexpr const char* kScattered = "scattered";  // the topic and its group
 // Two segments of waste may stay above the start. Beside them are the open one, and the headers of files.
 constexpr std::uint64_t kSpareSegments = 5;
+// A shard visits so many logs a second. The queue needs several visits, and at some it finds no turn to save.
+constexpr std::int64_t kLogsVisitedPerSecond = 64;
+constexpr std::int64_t kVisitsMax = 16;
 
 std::string files_of(SimDisk& disk, LogId id) {
   std::string text;
@@ -64,14 +67,14 @@ std::string Run::what_takes_too_much_room(const Observer::Partition& group, std:
   return {};
 }
 
-bool Run::shrink_and_purge(const std::string& topic, std::int64_t waits_every) {
+bool Run::shrink_and_purge(const std::string& topic, std::int64_t waits_every, std::int64_t limit_us) {
   const auto find = [&] {
     const auto all = observer_.groups();
     return *std::ranges::find(all, topic + "-0", &Observer::Partition::name);
   };
   std::string what = "no broker runs";
   for (std::int64_t waited_us = 0; !what.empty(); waited_us += kSecond) {
-    if (waited_us >= kLivenessUs) watch_.verdicts.stuck("disk bound", fmt::format("{}: {}", topic, what));
+    if (waited_us >= limit_us) watch_.verdicts.stuck("disk bound", fmt::format("{}: {}", topic, what));
     if (!run_for(kSecond)) return false;
     if (cluster_.metadata() != nullptr) what = what_takes_too_much_room(find(), waits_every);
   }
@@ -138,7 +141,8 @@ bool Run::scatter_waiting_jobs() {
     cluster_.power_off(away);
     faults_.restart(away);
   }
-  return shrink_and_purge(kScattered, member.waits_every) && settle();
+  const std::int64_t round_us = std::ssize(observer_.groups()) / kLogsVisitedPerSecond * kSecond;
+  return shrink_and_purge(kScattered, member.waits_every, kLivenessUs + kVisitsMax * round_us) && settle();
 }
 
 }  // namespace kontiki::sim
