@@ -42,10 +42,11 @@ void Core::tick_without_leader(Effects& effects) {
     // A learner asks again. The leader's node drops the pre-votes of a slow node, and a leader without a quorum only
     // refuses them.
     elapsed_ticks_ = 0;
-    for (const auto* voters : {&configuration().voters, &configuration().outgoing}) {
-      for (const NodeId voter : *voters)
-        if (is_alive(voter)) look_for_leader(voter, effects);
-    }
+    const Configuration& members = configuration();
+    for (const NodeId voter : members.voters)
+      if (is_alive(voter)) look_for_leader(voter, effects);
+    for (const NodeId node : members.outgoing)
+      if (is_alive(node) && !Configuration::has(members.voters, node)) look_for_leader(node, effects);
     return;
   }
   // The request or the vote has not left yet. A new campaign would only discard it.
