@@ -151,7 +151,7 @@ bool ReadyLoop::step_now(Replica& replica, const raft::Event& event, std::span<c
   const bool is_new_log =
       replica.core().last_index() <= Index(1);  // the logs of a new cluster begin in doubt
   if (doubtful && !replica.core().in_doubt() && !is_new_log)
-    log(LogLevel::kInfo, "{}: the replica is restored, and votes again", replica.state.machine.log_name());
+    log(LogLevel::kInfo, "{}: the replica is restored", replica.state.machine.log_name());
   // How much of each append went into its message lets the core plan the next one.
   bool is_held = false;
   for (std::size_t i = 0; i < filled_.size(); ++i) {
