@@ -14,9 +14,11 @@ namespace {
 constexpr const char* kScattered = "scattered";  // the topic and its group
 // Two segments of waste may stay above the start. Beside them are the open one, and the headers of files.
 constexpr std::uint64_t kSpareSegments = 5;
-// A shard visits so many logs a second. The queue needs several visits, and at some it finds no turn to save.
-constexpr std::int64_t kLogsVisitedPerSecond = 64;
-constexpr std::int64_t kVisitsMax = 16;
+// A shard visits so many logs a second, or more if a round would take too long.
+constexpr std::size_t kLogsVisitedPerSecond = 64;
+constexpr std::size_t kRoundSecondsMax = 16;
+// The queue needs several visits, and at some it finds no turn to save.
+constexpr std::int64_t kVisitsMax = 8;
 
 std::string files_of(SimDisk& disk, LogId id) {
   std::string text;
@@ -141,7 +143,8 @@ bool Run::scatter_waiting_jobs() {
     cluster_.power_off(away);
     faults_.restart(away);
   }
-  const std::int64_t round_us = std::ssize(observer_.groups()) / kLogsVisitedPerSecond * kSecond;
+  const std::size_t logs = observer_.groups().size() / plan_.shards;
+  const auto round_us = std::int64_t(std::min(logs / kLogsVisitedPerSecond, kRoundSecondsMax)) * kSecond;
   return shrink_and_purge(kScattered, member.waits_every, kLivenessUs + kVisitsMax * round_us) && settle();
 }
 
