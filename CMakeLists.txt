@@ -1,4 +1,5 @@
-cmake_minimum_required(VERSION 3.25)
+# Kontiki is written for CMake 4.4 and GCC 16. The Dockerfile and the build for arm64 have only Debian 12's versions.
+cmake_minimum_required(VERSION 3.25...4.4)
 project(kontiki LANGUAGES CXX)
 
 list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/cmake)

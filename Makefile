@@ -32,7 +32,7 @@ RELEASE_CHECKS = seeds explore chaos bench tidy thread address released tuned cl
 SYSTEMS ?= build/systems
 # ON: a file that you edit is compiled by itself, not in a batch (docs/develop/hacking.md).
 EDITED_ALONE ?= ON
-# ON: a warning stops the build with any compiler, and not only with the compilers of Debian 12.
+# ON: a warning stops the build with any compiler, and not only with the compilers of CI.
 WERROR ?= OFF
 
 .DEFAULT_GOAL := help

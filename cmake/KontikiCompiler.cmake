@@ -12,6 +12,8 @@ option(KONTIKI_FUZZ "build the fuzzers" OFF)
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+# Kontiki has no C++ modules, and the search for them would read each file twice.
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 
@@ -26,7 +28,7 @@ target_compile_options(kontiki_flags INTERFACE
   -Wall -Wextra -Wshadow -Wnon-virtual-dtor -Woverloaded-virtual -Wimplicit-fallthrough
   -Wcast-align -Wunused -Wvla -fno-omit-frame-pointer -fdiagnostics-color=auto)
 # A warning is an error in CI, and with the compilers that CI has tried. Another compiler may know further warnings.
-if(KONTIKI_WERROR OR "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 12\\.2|Clang 19)\\.")
+if(KONTIKI_WERROR OR "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 16\\.2|Clang 19)\\.")
   target_compile_options(kontiki_flags INTERFACE -Werror)
 endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
