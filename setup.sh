@@ -26,7 +26,7 @@ build_packages=(
     libprotobuf-dev libprotoc-dev
 )
 package_packages=(
-    dpkg-dev python3 xz-utils
+    dpkg-dev patchelf python3 xz-utils
 )
 image_packages=(
     buildah "busybox|busybox-static" ca-certificates

@@ -34,6 +34,12 @@ owners() {
 mapfile -t resolved < <(realpath "$loader" "${libraries[@]}")
 known=$(owners "$loader" "${libraries[@]}" "${resolved[@]}" 2>/dev/null || true)
 for library in "$loader" "${libraries[@]}"; do
+    if [[ -n $(./compiler_runtime.sh "$library") ]]; then
+        strip "$root/lib/${library##*/}"
+        # All versions of GCC's runtime have the same licence.
+        install -m 644 /usr/share/doc/libstdc++6/copyright "$root/licenses/libstdc++6"
+        continue
+    fi
     package=$(grep -F -m 1 ": $library" <<<"$known" || grep -F -m 1 ": $(realpath "$library")" <<<"$known") || {
         echo "tar.sh: $library is of no Debian package, so its licence is not known" >&2
         exit 1
