@@ -54,6 +54,9 @@ if(KONTIKI_SANITIZE)
   add_link_options(-fsanitize=${link_sanitize})
 endif()
 
+# packaging/symbols.sh needs the build id. Debian's GCC asks for it by itself, and others do not.
+add_link_options(-Wl,--build-id)
+
 find_program(KONTIKI_MOLD mold)
 if(KONTIKI_MOLD)
   add_link_options(-fuse-ld=mold)
