@@ -14,7 +14,7 @@ from pathlib import Path
 
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "kontiki"
 QUICK_JVM = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]  # half the CPU for a program that runs briefly
-PYTHON = "/usr/bin/python3"
+PYTHON = "python3"  # that of .python-version, and not the one of Debian that may run this file
 STEP_SECONDS = 1800
 COPY_JARS = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies"
 POM = """<project><modelVersion>4.0.0</modelVersion><groupId>kontiki</groupId><artifactId>jars</artifactId>
@@ -76,7 +76,8 @@ def python_with(name: str, *requirements: str) -> Path:
     def fill(folder: Path) -> None:
         run(PYTHON, "-m", "venv", "--without-pip", folder)
         run(PYTHON, "-m", "pip", "--python", folder / "bin" / "python", "install", "-q", *requirements)
-    return cached(name, (Path(PYTHON).resolve().name, requirements), fill) / "bin" / "python"
+    build = subprocess.check_output([PYTHON, "-c", "import sys; print(sys.base_prefix, sys.version)"])
+    return cached(name, (build, requirements), fill) / "bin" / "python"
 
 
 def go_program(module: Path, sources: dict[str, str], **variables: str) -> Path:

@@ -1,22 +1,16 @@
 """Prints the path of a Python with the optional packages of clients/python, for its tests, types and benchmark."""
-import shutil
 import sys
 from pathlib import Path
 
-from downloads import NotInstalled, cached, run
+from downloads import NotInstalled, python_with
 
-PACKAGES = ("django==6.0.11", "psycopg[binary]==3.3.11", "psycopg-pool==3.3.4", "fastapi==0.170.9",
-            "uvicorn==0.58.0", "opentelemetry-sdk==1.46.2", "mypy==1.20.2", "django-stubs==6.0.9")
-VERSION = "python=3.12"  # Django 6 needs it, and Debian 12 has 3.11
+PACKAGES = ("django==6.1.4", "psycopg[binary]==3.3.11", "psycopg-pool==3.3.4", "fastapi==0.171.0",
+            "uvicorn==0.59.1", "opentelemetry-sdk==1.46.2", "mypy==2.5.0", "django-stubs==6.1.4",
+            "gevent==26.9.0", "freezegun==1.5.5")
 
 
 def framework_python() -> Path:
-    def fill(folder: Path) -> None:
-        if shutil.which("micromamba") is None:
-            raise NotInstalled("Install micromamba, which fetches Python 3.12 for Django 6.")
-        run("micromamba", "create", "-y", "-q", "-p", folder / "env", "-c", "conda-forge", VERSION, "pip")
-        run(folder / "env/bin/python", "-m", "pip", "install", "-q", *PACKAGES)
-    return cached("frameworks", (VERSION, PACKAGES), fill) / "env/bin/python"
+    return python_with("frameworks", *PACKAGES)
 
 
 if __name__ == "__main__":

@@ -8,5 +8,5 @@ from downloads import python_with  # noqa: E402
 
 
 def python():
-    return python_with("python-clients", "confluent-kafka[avro,json,protobuf,schemaregistry]==2.16.1",
-                       "aiokafka[snappy,lz4,zstd]==0.14.0")
+    return python_with("python-clients", "confluent-kafka[avro,json,protobuf,schemaregistry]==2.16.2",
+                       "aiokafka[snappy,lz4,zstd]==0.15.0")

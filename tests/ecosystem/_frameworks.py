@@ -28,7 +28,7 @@ DATABASES = {"default": {"ENGINE": "django.db.backends.postgresql", "NAME": "pos
 def installed():
     folder = tempfile.TemporaryDirectory()
     subprocess.run([ROOT / "tools/libraries.sh", "wheel", folder.name], check=True)
-    subprocess.run([framework_python(), "-m", "pip", "install", "-q", "--no-index", "--root-user-action=ignore", "-t",
+    subprocess.run(["python3", "-m", "pip", "install", "-q", "--no-index", "--root-user-action=ignore", "-t",
                     folder.name, *Path(folder.name).glob("*.whl")], check=True)
     return folder
 

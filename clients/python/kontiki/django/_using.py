@@ -26,9 +26,8 @@ class JobOptions(TypedDict, total=False):
     when: When | None
 
 
-# Django's class is frozen, unlike its stub.
 @dataclass(frozen=True, kw_only=True)
-class TaskWithOptions(AnyTask):  # type: ignore[misc]
+class TaskWithOptions(AnyTask):
     job_options: JobOptions = field(hash=False)
 
     def __post_init__(self) -> None:
