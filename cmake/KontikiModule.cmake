@@ -300,7 +300,9 @@ function(kontiki_script_tests label)
   foreach(script IN LISTS scripts)
     get_filename_component(stem ${script} NAME_WE)
     set(interpreter bash)
-    if(script MATCHES "\\.py$")
+    if(script MATCHES "/tests/process/libraries/[^/]*\\.py$")
+      set(interpreter python3) # which the Python library requires
+    elseif(script MATCHES "\\.py$")
       set(interpreter /usr/bin/python3) # which has the clients that setup.sh installs
     endif()
     add_test(NAME ${label}_${stem} COMMAND ${interpreter} ${script})

@@ -20,7 +20,7 @@ compile() (
     fi
 )
 
-# It packs copies, because setuptools leaves files beside the sources. Debian's Python has the tools, so pip fetches none.
+# It packs copies, because setuptools leaves files beside the sources. pip fetches setuptools from PyPI.
 wheel() {
     mkdir -p "$1"
     target=$(realpath "$1")
@@ -29,7 +29,7 @@ wheel() {
     mkdir "$copies"/{python,typescript}
     cp "$root"/LICENSE "$root"/clients/pyproject.toml "$copies"
     cp -r "$root"/clients/python/{README.md,kontiki} "$copies/python"
-    /usr/bin/python3 -m pip wheel --quiet --no-index --no-build-isolation --wheel-dir "$target" "$copies"
+    python3 -m pip wheel --quiet --wheel-dir "$target" "$copies"
 }
 
 pack() {

@@ -349,10 +349,7 @@ class ProcessTest(Brokers, unittest.TestCase):
 
     def has_failed(self):
         """Whether this test has; a subtest counts for its test."""
-        outcome = self._outcome
-        if hasattr(outcome, "errors"):  # before Python 3.11
-            return any(error for _, error in outcome.errors)
-        failed = outcome.result.failures + outcome.result.errors
+        failed = self._outcome.result.failures + self._outcome.result.errors
         return any(getattr(test, "test_case", test) is self for test, _ in failed)
 
     def mount(self, folder, *words):

@@ -48,7 +48,7 @@ class LibraryPackages(unittest.TestCase):
         return done.stderr if code else done.stdout
 
     def pip_install(self, source):
-        self.do(sys.executable, "-m", "pip", "install", "--no-index", "--no-build-isolation", "-t", "installed", source)
+        self.do(sys.executable, "-m", "pip", "install", "-t", "installed", source)
         self.assertTrue((self.folder / "installed/kontiki/py.typed").exists())
 
     def runs_on_the_fixture(self, example, *test):

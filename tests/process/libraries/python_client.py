@@ -16,10 +16,13 @@ from pathlib import Path
 from _certificates import Certificates
 from _cluster import HANG_SECONDS, ProcessTest, die_with_parent, free_ports
 from _http import Http
-from _libraries import WITH_PYTHON_LIBRARY
+from _libraries import ROOT, WITH_PYTHON_LIBRARY
 from _libraries.proxy import SILENCE, Proxy
 from _libraries.python import kontiki, recipe
 from _libraries.scene import until
+
+sys.path.append(str(ROOT / "tools"))
+from framework_python import framework_python  # noqa: E402
 
 GUEST = """
 import sys, time, unittest
@@ -73,10 +76,10 @@ class PythonClient(ProcessTest):
         tls = "--tls-certificate", self.made.file("good"), "--tls-key", self.made.key("good")
         return f"https://{self.broker_with(*tls, *options).http}"
 
-    def start_program(self, text, *words):
+    def start_program(self, text, *words, python=sys.executable):
         Path(self.folder, "program.py").write_text(text)
         program = self.enterContext(subprocess.Popen(
-            [sys.executable, "program.py", *words], cwd=self.folder, env=WITH_PYTHON_LIBRARY, text=True,
+            [python, "program.py", *words], cwd=self.folder, env=WITH_PYTHON_LIBRARY, text=True,
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT, preexec_fn=die_with_parent))
         self.addCleanup(program.kill)
         return program
@@ -177,7 +180,8 @@ class PythonClient(ProcessTest):
         for before, after, options in ((GEVENT, "", ""), ("", GEVENT, ""), (GEVENT, "", "processes=1"),
                                        (FREEZEGUN, "", ""), ("", FREEZEGUN, "processes=1")):
             with self.subTest(before=before, after=after, options=options):
-                self.output_of(self.start_program(GUEST.format(before=before, after=after, options=options), url))
+                text = GUEST.format(before=before, after=after, options=options)
+                self.output_of(self.start_program(text, url, python=framework_python()))
 
     def test_the_recipe_adds_one_follow_up_for_each_job(self):
         client = self.client(f"http://{self.broker_with().http}")

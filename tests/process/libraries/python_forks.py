@@ -12,9 +12,10 @@ def forks(job):
         return sys.exit(job.data) if job.data != "return" else None
     return os.waitstatus_to_exitcode(os.waitpid(child, 0)[1])
 
-worker = kontiki.Worker(kontiki.Client(os.environ["KONTIKI_URL"]), "q", **%r)
-worker.handle("forks", forks)
-worker.run()
+if __name__ == "__main__":
+    worker = kontiki.Worker(kontiki.Client(os.environ["KONTIKI_URL"]), "q", **%r)
+    worker.handle("forks", forks)
+    worker.run()
 """
 
 
@@ -22,8 +23,9 @@ class PythonForks(PythonTest):
     def test_the_handler_sees_the_exit_code_of_its_child(self):
         queue = self.library.queue("q")
         queue.ensure(tries=1, results_ms=3_600_000)
-        for options in {}, {"processes": 1}:
-            worker = self.program("-c", PROGRAM % options)
+        for options in {}, {"processes": 1}, {"processes": 1, "start_method": "fork"}:
+            self.save("worker.py", PROGRAM % options)
+            worker = self.program("worker.py")
             codes = [queue.wait(queue.add("forks", how)) for how in (0, 3, None, "a message", "return")]
             self.assertEqual(codes, [0, 3, 0, 1, 0])
             worker.terminate()

@@ -25,9 +25,8 @@ class PythonFromGit(unittest.TestCase):
         for page in (MANUAL, ROOT / "clients/python/README.md"):
             with self.subTest(page.name):
                 printed = re.search("pip install '(.*REPOSITORY_URL.*)'", page.read_text())[1]
-                subprocess.run([sys.executable, "-m", "pip", "install", "-q", "--no-index", "--no-build-isolation",
-                                "-t", folder / page.stem, printed.replace("REPOSITORY_URL", url)],
-                               check=True, timeout=300)
+                subprocess.run([sys.executable, "-m", "pip", "install", "-q", "-t", folder / page.stem,
+                                printed.replace("REPOSITORY_URL", url)], check=True, timeout=300)
                 self.assertTrue((folder / page.stem / "kontiki/py.typed").exists())
 
 

@@ -12,10 +12,13 @@ import unittest
 from pathlib import Path
 
 from _cluster import HANG_SECONDS, KONTIKI, ProcessTest, free_ports, wait_until
-from _libraries import WITH_PYTHON_LIBRARY, link_typescript
+from _libraries import ROOT, WITH_PYTHON_LIBRARY, link_typescript
 from _transcript import CONSOLE, FILE, Shell, steps_of
 
-DOCS = Path(__file__).resolve().parents[3] / "docs"
+sys.path.append(str(ROOT / "tests/clients"))
+import _pypi  # noqa: E402
+
+DOCS = ROOT / "docs"
 REWRITE = os.environ.get("KONTIKI_REWRITE") == "1"
 ADDRESS = re.compile(r"(localhost|127\.0\.0\.1):\d+")
 # These commands change nothing. They show a state that the brokers reach by themselves, a moment after its cause.
@@ -35,7 +38,7 @@ class PageTest(ProcessTest):
         """The page's addresses become free ones. A page that starts no broker gets the test's."""
         home = Path(tempfile.mkdtemp(dir=self.folder))
         (home / "kontiki").symlink_to(Path(KONTIKI).resolve())
-        variables = {"PATH": f"{home}:{Path(sys.executable).parent}:{os.environ['PATH']}", "XDG_CONFIG_HOME": str(home),
+        variables = {"PATH": f"{home}:{_pypi.python().parent}:{os.environ['PATH']}", "XDG_CONFIG_HOME": str(home),
                      "KONTIKI_SHARDS": "1", "no_proxy": "*", "PYTHONPATH": WITH_PYTHON_LIBRARY["PYTHONPATH"],
                      "PYTHONDONTWRITEBYTECODE": "1"}
         if "$ kontiki server" in page:

@@ -1,4 +1,4 @@
-"""A backend for the tasks of Django 6. As an installed app, it brings `manage.py kontiki_worker` and the outbox."""
+"""A backend for the tasks of Django 6.1. As an installed app, it brings `manage.py kontiki_worker` and the outbox."""
 from ._backend import Backend
 from ._flows import TaskCall, TaskFlow, add_flow, job
 from ._using import using
