@@ -18,7 +18,7 @@ from .._types import Priority, QueueRules, When
 from .._worker import Worker
 from .connections import check_pools, fresh_connections, has_django, own_connections
 from .queues import Queues, default_urls
-from .spec import TaskSpec, arguments_of
+from .spec import TaskSpec, arguments_of, signature_of
 
 Arguments = ParamSpec("Arguments")
 Result = TypeVar("Result")
@@ -50,7 +50,7 @@ class Task(Generic[Arguments, Result]):
         update_wrapper(self, function)
         self.name = spec.name
         self._app, self._function, self._spec = app, function, spec
-        self._signature = inspect.signature(function, follow_wrapped=False)
+        self._signature = signature_of(function)
         self._options: Mapping[str, object] = {"priority": priority}
         if spec.cron is not None:
             self._job((), {})

@@ -1,4 +1,7 @@
 """The options of a task, and the form of its jobs."""
+import inspect
+import sys
+from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
@@ -26,6 +29,15 @@ class TaskSpec:
             _checks.count("tries", self.tries)
         if (self.zone is not None or self.skip_unfinished) and self.cron is None:
             raise ValueError(f"The task {self.name!r} has zone or skip_unfinished, but no cron.")
+
+
+def signature_of(function: Callable[..., Any]) -> inspect.Signature:
+    """It evaluates no annotation, because one may name a class that is defined later, or only for a type checker."""
+    # The tests of `make test` also import this with Debian's older Python.
+    if sys.version_info < (3, 14):
+        return inspect.signature(function, follow_wrapped=False)
+    from annotationlib import Format
+    return inspect.signature(function, follow_wrapped=False, annotation_format=Format.STRING)
 
 
 def arguments_of(job: Job[Any]) -> tuple[list[Any], dict[str, Any]]:

@@ -25,7 +25,7 @@ from .._engine.verdict import REASON_BYTES_MAX, RESULT_BYTES_MAX
 from .._errors import HandlerTimeout
 from .._job import Job, Reject, Snooze, ungrouped
 from .._tasks.connections import check_pools, fresh_connections, own_connections
-from .._tasks.spec import arguments_of
+from .._tasks.spec import arguments_of, signature_of
 from .._worker import Worker
 from . import _declared, _outbox
 from ._backend import Backend
@@ -167,7 +167,7 @@ async def _run_async(backend: Backend, task: AnyTask, job: Job[Any]) -> object:
 
 def _check_takes_no_arguments(task: AnyTask) -> None:
     try:
-        inspect.signature(task.func, follow_wrapped=False).bind(*[None] * task.takes_context)
+        signature_of(task.func).bind(*[None] * task.takes_context)
     except TypeError as error:
         raise ImproperlyConfigured(f"The task {task.module_path!r} has a cron, and so gets no arguments: "
                                    f"{error}.") from None
