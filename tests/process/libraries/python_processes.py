@@ -111,11 +111,11 @@ def a_child_that_cannot_start_costs_no_try(scene):
 
 
 WAYS = {
-    c_code_keeps_its_lock_and_ends_with_the_parent: "fork spawn",
-    a_timeout_ends_the_group_before_the_verdict: "fork spawn",
+    c_code_keeps_its_lock_and_ends_with_the_parent: "fork spawn forkserver",
+    a_timeout_ends_the_group_before_the_verdict: "fork spawn forkserver",
     a_crash_fails_only_its_job: "fork spawn forkserver",
-    children_are_replaced: "fork spawn",
-    sigterm_to_all_processes_lets_jobs_end: "fork spawn",
+    children_are_replaced: "fork spawn forkserver",
+    sigterm_to_all_processes_lets_jobs_end: "fork spawn forkserver",
     errors_and_deep_data_cross_the_pipe: "fork",
     a_child_that_cannot_start_costs_no_try: "spawn",
 }
