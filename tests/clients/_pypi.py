@@ -1,4 +1,4 @@
-"""The clients that come from PyPI."""
+"""The clients that come from PyPI. The manual's programs use them too."""
 import sys
 from pathlib import Path
 
@@ -9,4 +9,4 @@ from downloads import python_with  # noqa: E402
 
 def python():
     return python_with("python-clients", "confluent-kafka[avro,json,protobuf,schemaregistry]==2.16.2",
-                       "aiokafka[snappy,lz4,zstd]==0.15.0")
+                       "aiokafka[snappy,lz4,zstd]==0.15.0", "kafka-python==3.0.13")
