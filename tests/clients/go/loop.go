@@ -9,7 +9,7 @@ import (
 	"log"
 	"os"
 	"runtime/debug"
-	"sort"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -19,7 +19,7 @@ const patience = 30 * time.Second
 
 var brokers []string
 
-type answer map[string]interface{}
+type answer map[string]any
 
 var output sync.Mutex
 
@@ -60,7 +60,7 @@ func hold(isHeld bool, changed ...int32) {
 			all = append(all, one)
 		}
 	}
-	sort.Slice(all, func(a, b int) bool { return all[a] < all[b] })
+	slices.Sort(all)
 	emit(answer{"event": "assigned", "partitions": all})
 }
 

@@ -56,7 +56,7 @@ type header struct{ Key, Value []byte }
 
 func (one *header) UnmarshalJSON(text []byte) error {
 	var name string
-	err := json.Unmarshal(text, &[]interface{}{&name, &one.Value})
+	err := json.Unmarshal(text, &[]any{&name, &one.Value})
 	one.Key = []byte(name)
 	return err
 }

@@ -42,7 +42,7 @@ func (one *member) ConsumeClaim(session sarama.ConsumerGroupSession, claim saram
 		if one.marks {
 			session.MarkMessage(each, "")
 		}
-		emit(answer{"event": "records", "records": [][]interface{}{{each.Partition, each.Offset, string(each.Value)}}})
+		emit(answer{"event": "records", "records": [][]any{{each.Partition, each.Offset, string(each.Value)}}})
 	}
 	return nil
 }

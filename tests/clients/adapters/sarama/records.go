@@ -4,6 +4,7 @@ import (
 	"errors"
 	"log"
 	"strconv"
+	"sync"
 	"time"
 
 	"github.com/Shopify/sarama"
@@ -64,20 +65,18 @@ func produce(asked request) answer {
 func stream(asked request) answer {
 	producer := must(sarama.NewAsyncProducer(brokers, producerConfig(asked)))
 	acknowledged, failed := []int{}, []int{}
-	done := make(chan bool)
-	go func() {
+	var collecting sync.WaitGroup
+	collecting.Go(func() {
 		for one := range producer.Successes() {
 			acknowledged = append(acknowledged, one.Metadata.(int))
 		}
-		done <- true
-	}()
-	go func() {
+	})
+	collecting.Go(func() {
 		for one := range producer.Errors() {
 			log.Printf("message %v: %v", one.Msg.Metadata, one.Err)
 			failed = append(failed, one.Msg.Metadata.(int))
 		}
-		done <- true
-	}()
+	})
 	pace := time.NewTicker(time.Second / time.Duration(asked.PerSecond))
 	defer pace.Stop()
 	for number := 0; number < asked.Count; number++ {
@@ -87,8 +86,7 @@ func stream(asked request) answer {
 		producer.Input() <- one
 	}
 	producer.AsyncClose()
-	<-done
-	<-done
+	collecting.Wait()
 	return answer{"acknowledged": acknowledged, "failed": failed}
 }
 
@@ -103,15 +101,15 @@ func read(asked request) answer {
 	defer consumer.Close()
 	partition := must(consumer.ConsumePartition(asked.Topic, asked.Partition, start))
 	defer partition.Close()
-	records := [][]interface{}{}
+	records := [][]any{}
 	for late := time.After(patience); len(records) < asked.Count; {
 		select {
 		case one := <-partition.Messages():
-			headers := [][]interface{}{}
+			headers := [][]any{}
 			for _, each := range one.Headers {
-				headers = append(headers, []interface{}{string(each.Key), each.Value})
+				headers = append(headers, []any{string(each.Key), each.Value})
 			}
-			records = append(records, []interface{}{
+			records = append(records, []any{
 				one.Partition, one.Offset, one.Key, one.Value, headers, one.Timestamp.UnixMilli()})
 		case <-late:
 			panic(errors.New("reading took longer than " + patience.String()))
