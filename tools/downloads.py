@@ -13,9 +13,12 @@ from collections.abc import Callable
 from pathlib import Path
 
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "kontiki"
-QUICK_JVM = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]  # half the CPU for a program that runs briefly
-PYTHON = "python3"  # that of .python-version, and not the one of Debian that may run this file
+# The first two halve the CPU of a program that runs briefly. Without the last, Java warns of codecs and RocksDB.
+QUICK_JVM = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "--enable-native-access=ALL-UNNAMED"]
+# This is the Python of .python-version, and not the one of Debian that may run this file.
+PYTHON = "python3"
 STEP_SECONDS = 1800
+JAVA_RELEASE = 25
 COPY_JARS = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies"
 POM = """<project><modelVersion>4.0.0</modelVersion><groupId>kontiki</groupId><artifactId>jars</artifactId>
 <version>1</version><dependencies>{}</dependencies></project>"""
@@ -66,7 +69,7 @@ def jars(name: str, *artifacts: str) -> str:
 def java_program(class_path: str, *sources: Path) -> str:
     """The class path with the compiled sources in front."""
     def fill(folder: Path) -> None:
-        run("javac", *(f"-J{one}" for one in QUICK_JVM), "-proc:none", "-parameters", "-encoding", "UTF-8",
+        run("javac", *(f"-J{one}" for one in QUICK_JVM), "--release", str(JAVA_RELEASE), "-parameters",
             "-d", folder, "-cp", class_path, *sources)
     return f"{cached('classes', (class_path, [one.read_bytes() for one in sources]), fill)}:{class_path}"
 

@@ -6,16 +6,18 @@
 Kafka comes from its makers' packages on Maven Central (downloads.py). KAFKA_VERSION is `newest` (the default), `old`, or a
 number. KAFKA_HOME picks an unpacked Kafka of kafka.apache.org instead.
 """
+import functools
 import os
+import re
 import shutil
 import subprocess
 import sys
 from pathlib import Path
 
-from downloads import QUICK_JVM, NotInstalled, cached, jars
+from downloads import JAVA_RELEASE, QUICK_JVM, NotInstalled, cached, jars
 
 NEWEST = "4.4.0"
-OLD = "3.9.1"  # the last line that many users still run
+OLD = "3.9.2"  # the last line that many users still run
 LOGGER = ("org.slf4j:slf4j-api:2.0.20", "org.slf4j:slf4j-simple:2.0.20")
 LOG_SETTINGS = "org.slf4j.simpleLogger.defaultLogLevel=warn\norg.slf4j.simpleLogger.showDateTime=true\n"
 # For a measured broker, as Kafka's own start script has it; its heap is 1 GB.
@@ -45,10 +47,20 @@ super.users=User:ANONYMOUS
 """
 
 
+@functools.cache
+def java_release():
+    """The first number in the version of the `java` on the PATH."""
+    done = subprocess.run(["java", "-version"], capture_output=True, text=True, check=False)
+    found = re.search(r'version "(\d+)', done.stderr)
+    return int(found[1]) if found else 0
+
+
 def why_missing():
     """Why Kafka cannot be run here; empty if it can, perhaps after an installation."""
     if shutil.which("java") is None:
         return "java is not installed (./setup.sh clients or ./setup.sh bench)"
+    if java_release() < JAVA_RELEASE:
+        return f"{shutil.which('java')} is not Java {JAVA_RELEASE} or later. Put such a JDK first on the PATH"
     home = os.environ.get("KAFKA_HOME")
     if home:
         found = list(Path(home).glob("libs/kafka-clients-*.jar"))

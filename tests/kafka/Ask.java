@@ -35,11 +35,7 @@ class Ask {
 
     final String host;
     final int port;
-    final ExecutorService thread = Executors.newSingleThreadExecutor(work -> {
-        Thread made = new Thread(work);
-        made.setDaemon(true);
-        return made;
-    });
+    final ExecutorService thread = Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().factory());
     Socket socket;
     int correlation = 0;
 
@@ -56,7 +52,7 @@ class Ask {
             try {
                 JsonNode line = JSON.readTree(lines.nextLine());
                 String name = line.path("connection").asText("");
-                connections.computeIfAbsent(name, any -> new Ask(arguments[0])).answer(line);
+                connections.computeIfAbsent(name, _ -> new Ask(arguments[0])).answer(line);
             } catch (IOException error) {
                 throw new IllegalArgumentException(error);
             }

@@ -47,14 +47,12 @@ class JavaAdapter {
     /** Standard input, line by line; an empty one at its end. */
     static BlockingQueue<String> readLines() {
         BlockingQueue<String> lines = new LinkedBlockingQueue<>();
-        Thread reader = new Thread(() -> {
+        Thread.ofPlatform().daemon().start(() -> {
             Scanner input = new Scanner(System.in);
             while (input.hasNextLine())
                 lines.add(input.nextLine());
             lines.add("");
         });
-        reader.setDaemon(true);
-        reader.start();
         return lines;
     }
 
