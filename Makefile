@@ -250,7 +250,7 @@ chaos: setup-build setup-test
 	@for test in links slow_health disks workers mix; do \
 	  KONTIKI=build/release/kontiki CHAOS_SECONDS=$(SECONDS) python3 -B tests/chaos/$$test.py || exit; done
 	@KONTIKI=build/release/kontiki CHAOS_FIGURES=1 /usr/bin/python3 -B tests/chaos/gaps.py
-	@KONTIKI=build/release/kontiki LEDGER_JOBS=100000 PYTHONPATH=tests/process /usr/bin/python3 -B tests/process/libraries/library_ledger.py
+	@KONTIKI=build/release/kontiki LEDGER_JOBS=100000 PYTHONPATH=tests/process python3 -B tests/process/libraries/library_ledger.py
 	@KONTIKI=build/release/kontiki python3 -B tests/chaos/overload.py --seconds $(SECONDS) --beside "$(BESIDE)"
 
 clients: setup-build setup-test setup-clients librdkafka

@@ -50,7 +50,7 @@ node_packages=()
 command -v node >/dev/null || node_packages+=(nodejs)
 command -v npm >/dev/null || node_packages+=(npm)
 library_packages=(
-    python3-pip python3-setuptools python3-wheel jq "${node_packages[@]}"
+    python3-pip jq "${node_packages[@]}"
 )
 first_test_packages=(
     libgtest-dev libgmock-dev python3 python3-markdown-it
@@ -64,7 +64,6 @@ test_packages=(
     clang-19 clang-tidy-19 clang-tools-19 clang-format-19 libclang-rt-19-dev
     flake8 mypy shellcheck lintian
     "${package_packages[@]}" "systemd-standalone-sysusers|systemd"  # tests install what they make
-    python3-gevent python3-freezegun  # the Python library works under them
     postgresql  # of the tests with Django
     chromium python3-jsonschema  # of tests/console
 )
@@ -75,7 +74,7 @@ bench_packages=(
     nginx libnginx-mod-http-echo  # They serve the objects of tiered topics.
 )
 java_packages=()  # for Kafka and its clients, which tools/kafka.py fetches
-command -v javac >/dev/null || java_packages+=(default-jdk-headless)
+command -v javac >/dev/null || java_packages+=("openjdk-25-jdk-headless|default-jdk-headless")
 command -v mvn >/dev/null || java_packages+=(maven)
 bench_packages+=("${java_packages[@]}")
 # What some of them start by themselves; the benchmarks start their own.

@@ -5,7 +5,8 @@ set -euo pipefail
 cd "$(dirname "$0")/../.."
 
 suffix=
-options=()
+# The released versions were written for Debian's GCC, and some stop at a warning of a newer one.
+options=(-DCMAKE_CXX_COMPILER=/usr/bin/g++)
 if [[ ${1:-} == --quick ]]; then
     shift
     suffix=-quick
