@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 
-// Node 18 takes a .js file for CommonJS unless a package.json says otherwise, and src/console has none.
+// Node warns about a module in a .js file unless a package.json names its type, and src/console has none.
 const source = readFileSync(new URL("../../src/console/rates.js", import.meta.url), "base64");
 /** @type {typeof import("../../src/console/rates.js")} */
 const { growth } = await import(`data:text/javascript;base64,${source}`);
