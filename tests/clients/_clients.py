@@ -98,7 +98,7 @@ KAFKA_PYTHON = Client(
     | lacking("kafka-python 2.0 has no such call", "alter_group_offsets", "delete_records"))
 
 KAFKAJS = Client(
-    "kafkajs", "kafkajs", "npm", (_npm.NEW_NODE, ADAPTERS / "kafkajs_adapter.cjs"), module="kafkajs",
+    "kafkajs", "kafkajs", "npm", (_npm.NODE, ADAPTERS / "kafkajs_adapter.cjs"), module="kafkajs",
     notes={"broker_killed": "with one partition per send; of a send to several ones kafkajs drops what has to go to a broker "
                             "that answered for another partition already, should a leader have moved there meanwhile"},
     lacks=lacking("kafkajs has gzip alone; other codecs are the application's to add (zstd was, with Node's own)",
@@ -139,7 +139,7 @@ SARAMA = Client(
     | lacking("sarama's member cannot seek; it may begin its next session at another offset", "seek"))
 
 PLATFORMATIC = Client(
-    "platformatic", "@platformatic/kafka", "npm", (_npm.NEW_NODE, ADAPTERS / "platformatic_adapter.cjs"),
+    "platformatic", "@platformatic/kafka", "npm", (_npm.NODE, ADAPTERS / "platformatic_adapter.cjs"),
     module="@platformatic/kafka", resends=True, may_repeat=True,
     notes={"group": "after a rebalance it may hand out one more batch of a partition that it lost; that batch is read twice",
            "broker_killed": "it asks for new leaders once per send; a send that meets two changes fails, and the application "
@@ -156,7 +156,7 @@ CONFLUENT_JAVASCRIPT = Client(
     notes={"group_broker_killed": "a commit that it repeats when the coordinator has died may arrive after a later one and undo "
                                   "it; the clean commit here waits until it has given up"},
     lacks=lacking("@confluentinc/kafka-javascript's commit is one promise, to be waited for or not", "commit_async")
-    | lacking("@confluentinc/kafka-javascript 1.10 has no such call", "create_partitions", "describe_configs", "alter_configs",
+    | lacking("@confluentinc/kafka-javascript 1.11 has no such call", "create_partitions", "describe_configs", "alter_configs",
               "describe_cluster", "alter_group_offsets"))
 
 NODE_RDKAFKA = Client(

@@ -74,7 +74,7 @@ class SingleSignOn(CommandTest):
 
     def start_provider(self):
         port, = free_ports(1)
-        self.start([_npm.NEW_NODE, HERE / "provider" / "provider.cjs", str(port), str(TOKEN_SECONDS)], "listening",
+        self.start([_npm.NODE, HERE / "provider" / "provider.cjs", str(port), str(TOKEN_SECONDS)], "listening",
                    NODE_PATH=PROVIDER / "node_modules")
         return port
 

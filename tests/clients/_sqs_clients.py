@@ -138,7 +138,7 @@ class SqsClients(ProcessTest):
     def test_javascript(self):
         self.assertEqual(_npm.why_missing("sqs-consumer"), "")
         script = JAVASCRIPT.format(line=self.line("SQSClient"))
-        shown = json.loads(self.output_of(_npm.NEW_NODE, "--input-type=module", "-e", script, folder=_npm.FOLDER))
+        shown = json.loads(self.output_of(_npm.NODE, "--input-type=module", "-e", script, folder=_npm.FOLDER))
         self.assertEqual(shown, {"missing": "QueueDoesNotExist", "done": [[f"ä\r\n{n}", 0, 255] for n in range(10)]})
         self.assertEqual(self.unfinished("jobs"), 0)
 
