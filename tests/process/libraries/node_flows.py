@@ -37,7 +37,7 @@ class NodeFlows(NodeTest):
     def test_types(self):
         self.link_with_peers()
         self.save("types.mts", (HERE / "flow_types.mts").read_text())
-        Program(self, MODULES / ".bin/tsc", "--strict", "--skipLibCheck", "--noEmit", "--lib", "es2022",
+        Program(self, MODULES / ".bin/tsc", "--strict", "--skipLibCheck", "--noEmit", "--lib", "es2025",
                 "--module", "nodenext", "types.mts").ends()
 
     def test_the_outbox_refuses_members_and_followers(self):

@@ -43,8 +43,8 @@ class NodeFromGit(NodeTest):
 
         self.serve()
         self.save("user.mts", USER)
-        Program(self, MODULES / ".bin/tsc", "--strict", "--skipLibCheck", "--module", "node16", "--target", "es2022",
-                "--typeRoots", MODULES / "@types", "user.mts").ends()
+        Program(self, MODULES / ".bin/tsc", "--strict", "--skipLibCheck", "--module", "nodenext", "--target", "es2025",
+                "--typeRoots", MODULES / "@types", "--types", "node", "user.mts").ends()
         self.assertEqual(Program(self, "node", "user.mjs").ends().said(), ["42 true"])
         shutil.copy(ROOT / "clients/typescript/examples/mail.mjs", self.folder)
         self.assertIn("Welcome, ada@example.org (try 1)", Program(self, "node", "mail.mjs", self.url).ends().said())

@@ -24,8 +24,8 @@ class NodeTypes(NodeTest):
         self.save("types.mts", (HERE / "types.mts").read_text())
         for name, (text, _) in pages.items():
             self.save(f"{name}.mts", text)
-        Program(self, MODULES / ".bin/tsc", "--strict", "--skipLibCheck", "--experimentalDecorators", "--lib", "es2022",
-                "--module", "nodenext", *(f"{name}.mts" for name in ("types", *pages))).ends()
+        Program(self, MODULES / ".bin/tsc", "--strict", "--skipLibCheck", "--experimentalDecorators", "--lib", "es2025",
+                "--types", "node", "--module", "nodenext", *(f"{name}.mts" for name in ("types", *pages))).ends()
         for name, (_, output) in pages.items():
             with self.subTest(name):
                 self.assertRegex("\n".join(Program(self, "node", f"{name}.mjs").ends().said()), output)
