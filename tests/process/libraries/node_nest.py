@@ -1,4 +1,4 @@
-"""With NestJS 11, workers start after all providers, stop before them, and end the process when they fail."""
+"""With NestJS, workers start after all providers, stop before them, and end the process when they fail."""
 import unittest
 
 from _node_workers import NodeTest
