@@ -250,9 +250,12 @@ TEST(PagerTest, BackOffsAndLocksEndAtTheirTimesUnderEveryLeader) {
   world.records.resize(101);
   world.settle_down();
   ASSERT_EQ(records_in(world.take(101)), 101);
-  for (Offset job(0); job < Offset(100); job += 2) {
-    world.back_off(job, 20'000);
-    world.accept({{job + 1, job + 1}});
+  for (Offset job(0); job < Offset(100); ++job) {
+    if (job.value % 2 == 0) {
+      world.back_off(job, 20'000);
+    } else {
+      world.accept({{job, job}});
+    }
   }
   for (int round = 0; round < 4; ++round) {
     world.settle_down();
