@@ -11,6 +11,7 @@ from multiprocessing.connection import Connection
 from typing import Any
 
 from .._batch_results import ReadResults
+from .._child_import import CHILD_NAME
 from .._errors import Aborted
 from .._time import clock
 from . import child_main
@@ -79,7 +80,7 @@ class Child:
                 os.set_blocking(end.fileno(), True)  # gevent's sockets are not
             _parent_ends.update((self._pipe, self._lifeline, self._line))
             arguments = its_pipe, self._its_lifeline, its_line, self.progress, handlers.rebuild or handlers, max_memory
-            self._process = context.Process(target=child_main.main, name="kontiki-child", daemon=False, args=arguments)
+            self._process = context.Process(target=child_main.main, name=CHILD_NAME, daemon=False, args=arguments)
             with its_pipe, its_line:
                 try:
                     self._process.start()

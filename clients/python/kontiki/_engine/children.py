@@ -7,13 +7,12 @@ import sys
 import threading
 from collections import deque
 from collections.abc import Callable
-from contextlib import suppress
 from dataclasses import dataclass
 
 from .. import _checks
 from .._errors import HandlerCrashed, KontikiError
 from .._time import clock
-from .child import POLL_MS, Child
+from .child import Child
 from .child_main import READY, Answer
 from .handlers import Handler, Handlers
 from .lease import Lease
@@ -26,7 +25,7 @@ START_SECONDS = 120
 EXIT_SECONDS = 0.8
 MEMORY_BYTES_MIN = 1 << 20
 SPAWN_HINT = (" Its own error is above. If it has none, check that each handler is a function of a module, "
-              'and that run() is under `if __name__ == "__main__":`.')
+              'and that run() and all adds are under `if __name__ == "__main__":`.')
 
 
 @dataclass(frozen=True)
@@ -68,8 +67,6 @@ class Children:
 
     def open(self) -> None:
         atexit.register(self.close)  # multiprocessing would wait for the children of a worker on a daemon thread
-        if self._start_method() == "forkserver":
-            self._await_fork_server()
         for child in [self._start() for _ in range(self._slots())]:
             if child is not None and self._becomes_ready(child):
                 self._idle.append(child)
@@ -162,24 +159,9 @@ class Children:
             if self._options.start_method not in (None, "spawn"):
                 raise KontikiError("A fork would copy the worker's greenlets. Under gevent, use start_method='spawn'.")
             return "spawn"
-        return (self._options.start_method or multiprocessing.get_start_method(allow_none=True)
-                or multiprocessing.get_all_start_methods()[0])
-
-    def _await_fork_server(self) -> None:
-        """A new fork server imports the program. Until then a start blocks, and would notice no stop."""
-        def start_empty_process() -> None:
-            with suppress(Exception):  # the start of the first child reports it
-                process = multiprocessing.get_context("forkserver").Process(daemon=True)
-                process.start()
-                process.join()
-
-        deadline = clock() + START_SECONDS
-        starting = threading.Thread(target=start_empty_process, name="kontiki-fork-server", daemon=True)
-        starting.start()
-        while starting.is_alive() and not self._stop.has_begun:
-            if clock() >= deadline:
-                raise self._start_failure(f"needs over {START_SECONDS} s")
-            starting.join(POLL_MS / 1000)
+        default = multiprocessing.get_start_method(allow_none=True) or multiprocessing.get_all_start_methods()[0]
+        # A fork server fails once its socket in the temporary folder is deleted, and a stop must wait for its imports.
+        return self._options.start_method or ("spawn" if default == "forkserver" else default)
 
     def _becomes_ready(self, child: Child) -> bool:
         """Returns False after a stop."""
