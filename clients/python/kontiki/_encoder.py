@@ -1,6 +1,6 @@
 """Turns data, results and progress into JSON, and back."""
 import json
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from datetime import date, datetime, time, timedelta
 from decimal import Decimal
 from typing import Any
@@ -27,7 +27,7 @@ class Encoder:
     def encode(self, value: Any) -> Any:
         if isinstance(value, (list, tuple)):
             return [self.encode(one) for one in value]
-        if isinstance(value, dict):
+        if isinstance(value, Mapping):
             fields = {name: self.encode(one) for name, one in value.items()}
             return fields if _tag_of(value) is None else {ESCAPE: fields}
         for tag, (kind, write, _) in TYPES.items():
@@ -78,6 +78,6 @@ def value_in(text: str | None, encoder: Encoder) -> Any:
     return encoder.decode(value)
 
 
-def _tag_of(fields: dict[Any, Any]) -> str | None:
+def _tag_of(fields: Mapping[Any, Any]) -> str | None:
     name = next(iter(fields)) if len(fields) == 1 else None
     return name if isinstance(name, str) and name.startswith("$") else None

@@ -67,12 +67,12 @@ def job_value(name: str, data: object, encoder: Encoder) -> str:
 
 def checked_job(where: str, job: object) -> NewJob:
     known = NewJob.__annotations__.keys()
-    if not isinstance(job, dict) or "name" not in job:
+    if not isinstance(job, Mapping) or "name" not in job:
         raise TypeError(f"{where} must be a dictionary with a name, such as {{'name': 'welcome', 'data': 1}}.")
     if not job.keys() <= known:
         unknown = (job.keys() - known).pop()
         raise TypeError(f"{where} has the unknown field {unknown!r}. Use {', '.join(known)}.")
-    return cast(NewJob, job.copy())
+    return cast(NewJob, dict(job))
 
 
 def checked_jobs(given: Iterable[NewJob], queue: str) -> Iterator[NewJob]:
