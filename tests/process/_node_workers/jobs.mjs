@@ -106,6 +106,7 @@ export async function aFailureShowsItsCauses() {
         "Error: closed": new kontiki.Retry(new Date(0), { cause }),
         "spam: closed": new kontiki.Reject("spam", { cause }),
         "Error: loop": loop,
+        "SuppressedError: disposal: first; closed": new SuppressedError(cause, new Error("first"), "disposal"),
     };
     const lines = [];
     const levels = ["info", "warn", "error"].map((level) => [level, (line) => lines.push(`${level} ${line}`)]);
@@ -118,7 +119,7 @@ export async function aFailureShowsItsCauses() {
         assert(lines.some((line) => line.startsWith(`error ${subject} is dead after try`) && line.includes(reason)));
     }
     await worker.end();
-    assert.equal(lines.filter((line) => /^warn .* has failed in try 1: .*jobs\.mjs/s.test(line)).length, 4);
+    assert.equal(lines.filter((line) => /^warn .* has failed in try 1: .*jobs\.mjs/s.test(line)).length, 5);
     assert.doesNotMatch(lines.join(), /s3cret/);
     assert.deepEqual(
         lines.filter((line) => line.startsWith("info")).map((line) => line.replace("info The worker w ", "")),

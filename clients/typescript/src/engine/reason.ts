@@ -66,8 +66,10 @@ function detailsOf(error: unknown): string {
 
 function causesOf(error: unknown): unknown[] {
     if (!isError(error)) return [];
-    const { errors } = error as { errors?: unknown };
+    const { errors, suppressed, error: ofDisposal } = error as Error & Record<string, unknown>;
     const members: unknown[] = Array.isArray(errors) ? errors.slice(0, ERRORS_MAX) : [];
+    // `using` throws this if a disposal fails after another error.
+    if (error.name === "SuppressedError") members.push(suppressed, ofDisposal);
     return [...members, error.cause].filter((cause) => cause !== undefined && cause !== null);
 }
 
