@@ -5,5 +5,7 @@ set -euo pipefail
 
 for library in "$@"; do
     [[ ${library##*/} == @(libstdc++|libgcc_s).so.* ]] || continue
-    dpkg -S "$library" &>/dev/null || dpkg -S "$(realpath "$library")" &>/dev/null || echo "$library"
+    # A link of Debian may lead to a newer file. Debian 12 lists some files of /usr/lib under /lib.
+    file=$(realpath "$library")
+    dpkg -S "$file" &>/dev/null || dpkg -S "${file#/usr}" &>/dev/null || echo "$library"
 done

@@ -14,7 +14,7 @@ class Runtime(PackageTest):
         libraries = re.findall(r" => (/\S+) ", self.inside("ldd", "/usr/bin/kontiki"))
         self.assertEqual(len([one for one in libraries if "/libstdc++." in one]), 1, libraries)
         for library in libraries:
-            self.inside("sh", "-c", 'dpkg -S "$0" || dpkg -S "$(realpath "$0")"', library)
+            self.inside("sh", "-c", 'file=$(realpath "$0"); dpkg -S "$file" || dpkg -S "${file#/usr}"', library)
 
 
 if __name__ == "__main__":
