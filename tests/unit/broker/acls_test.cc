@@ -202,7 +202,7 @@ TEST_F(AclTest, ConsumingNeedsOneForTheTopicAndOneForTheGroup) {
   allow(AclOperation::kRead, AclResource::kGroup, "readers");
   EXPECT_NE(ask(alice, find).coordinators.at(0).error_code, ErrorCode::kGroupAuthorizationFailed);
   const Acl taken{.principal = "User:alice", .name = "t", .operation = AclOperation::kRead};
-  world.submit(0, metadata::ChangeAcls{{}, {taken}});
+  ASSERT_TRUE(world.submit(0, metadata::ChangeAcls{{}, {taken}}));
   world.sim().run_for(kSecond / 100);
   EXPECT_EQ(fetch("t"), ErrorCode::kTopicAuthorizationFailed) << "the connection is the same";
 }

@@ -209,7 +209,7 @@ TEST_F(ColdFetchTest, ADeletedTopicIsToldToWhoWaitsForTheDevice) {
   disk().set_sync_delay_us(kSecond, kSecond);
   const auto id = client.send(fetch_of("t", 0, 0), kFetchVersion);
   world.sim().run_for(kSecond / 10);
-  world.submit(0, metadata::DeleteTopic{world.broker(0).shard(0).cluster().topic("t")->id});
+  ASSERT_TRUE(world.submit(0, metadata::DeleteTopic{world.broker(0).shard(0).cluster().topic("t")->id}));
   EXPECT_NE(only(client.receive<kafka::FetchRequest>(id, kFetchVersion)).error_code, kafka::ErrorCode::kNone);
 }
 

@@ -160,10 +160,12 @@ TEST(CompactedTopics, OneThatCannotBeReadDoesNotKeepOthersFromTheirTurn) {
   ASSERT_GE(damaged, topics.size() - 1);
   const auto size = [&] { return world.host(0, sound, 0)->replica()->size_bytes(); };
   ASSERT_GT(size(), 9000u);
-  for (const auto& topic : topics)
-    world.submit(0, metadata::SetTopicConfigs{.id = world.broker(0).shard(0).cluster().topic(topic)->id,
-                                              .set = {{"min.compaction.lag.ms", "0"}},
-                                              .remove = {}});
+  for (const auto& topic : topics) {
+    ASSERT_TRUE(
+        world.submit(0, metadata::SetTopicConfigs{.id = world.broker(0).shard(0).cluster().topic(topic)->id,
+                                                  .set = {{"min.compaction.lag.ms", "0"}},
+                                                  .remove = {}}));
+  }
   EXPECT_TRUE(world.wait([&] { return size() < 4000; }, 100 * kSecond));
 }
 

@@ -387,7 +387,7 @@ TEST(ProduceFetch, AWaitingFetchIsToldThatItsTopicIsGone) {
   TestClient client = world.client(0);
   const auto id = client.send(fetch_of("t", 0, 0, 20'000), kFetchVersion);
   world.sim().run_for(kSecond / 10);
-  world.submit(0, metadata::DeleteTopic{world.broker(0).shard(0).cluster().topic("t")->id});
+  ASSERT_TRUE(world.submit(0, metadata::DeleteTopic{world.broker(0).shard(0).cluster().topic("t")->id}));
   EXPECT_NE(only(client.receive<kafka::FetchRequest>(id, kFetchVersion)).error_code, ErrorCode::kNone);
 }
 

@@ -140,7 +140,9 @@ TEST(Members, ReplicasThatStayAreWaitedForAndHoldNothingUp) {
     const int staying = leader == 3 ? 2 : 3;
     const int other = 6 - leader - staying;
     moves.world.crash(staying);
-    if (is_emptied) moves.world.machine_of(staying).disk().remove_all("/data");
+    if (is_emptied) {
+      ASSERT_TRUE(moves.world.machine_of(staying).disk().remove_all("/data"));
+    }
     moves.reassignment({other, staying});
     EXPECT_FALSE(moves.run(200));
     const std::size_t before = moves.acknowledged.size();

@@ -168,7 +168,7 @@ TEST_F(Repair, WhoCannotBeMissedStaysWithWhatItHasUntilTheOthersAreWhole) {
   const int leader = world.wait_for_leader(kLog);
   const int victim = follower();
   world.crash(victim);
-  world.machine_of(victim).disk().remove_all("/data");
+  ASSERT_TRUE(world.machine_of(victim).disk().remove_all("/data"));
   ASSERT_TRUE(world.machine_of(leader).disk().make_unreadable(file(leader, ".seg"), 100, 1));
   world.restart(victim, Origin::kLost);
   world.simulation.run_for(15'000'000);
@@ -227,7 +227,7 @@ TEST_F(Repair, ASnapshotThatIsLostIsWrittenAnew) {
   const Replica* replica = world.host(leader).replicas.at(kLog);
   ASSERT_GT(replica->log_start().index, Index(0));
   world.crash(victim);
-  world.machine_of(victim).disk().remove_all("/data");
+  ASSERT_TRUE(world.machine_of(victim).disk().remove_all("/data"));
   ASSERT_TRUE(world.machine_of(leader).disk().flip_bit(file(leader, "/snapshot"), 70, 3));
   world.restart(victim);
   ASSERT_TRUE(wait_repaired());
@@ -253,7 +253,7 @@ TEST_F(Repair, ADeviceThatStumblesNowAndThenHasLostNothing) {
 TEST_F(Repair, ANodeWithAnEmptyDiskIsFilledAndVotesOnlyThen) {
   const int victim = follower();
   world.crash(victim);
-  world.machine_of(victim).disk().remove_all("/data");
+  ASSERT_TRUE(world.machine_of(victim).disk().remove_all("/data"));
   const int leader = world.leader(kLog);
   world.restart(victim);
   EXPECT_TRUE(world.host(victim).replicas.at(kLog)->core().in_doubt());
