@@ -11,6 +11,8 @@ elseif(KONTIKI_PROFILE STREQUAL "use")
   # GCC would optimise for size all code that the training ran rarely or never.
   set(kontiki_profile_flags -O2 -fprofile-use -fprofile-correction -fprofile-partial-training
     --param=hot-bb-count-ws-permille=1000 -flto=auto -fno-plt -Wno-error)
+  # The linker names its temporary files as inputs, so each make would link again for minutes.
+  set(CMAKE_LINK_DEPENDS_USE_LINKER OFF)
 elseif(KONTIKI_PROFILE)
   message(FATAL_ERROR "KONTIKI_PROFILE is '${KONTIKI_PROFILE}'. It must be generate, use or empty.")
 endif()
