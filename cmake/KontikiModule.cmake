@@ -380,6 +380,12 @@ function(kontiki_house_tests)
   if(EXISTS ${PROJECT_SOURCE_DIR}/tests/mutations/run.py)
     add_test(NAME mutations_apply COMMAND python3 -B ${PROJECT_SOURCE_DIR}/tests/mutations/run.py --check)
     set_tests_properties(mutations_apply PROPERTIES LABELS unit TIMEOUT 60)
+    # One quick mutation shows that clang's objects still work with those of the release build.
+    if(CMAKE_BINARY_DIR STREQUAL "${PROJECT_SOURCE_DIR}/build/release")
+      add_test(NAME mutations_link COMMAND flock ${CMAKE_BINARY_DIR}.lock
+        python3 -B ${PROJECT_SOURCE_DIR}/tests/mutations/run.py --only moved_pipe_out_of_order)
+      set_tests_properties(mutations_link PROPERTIES LABELS unit TIMEOUT 600)
+    endif()
   endif()
 endfunction()
 

@@ -50,6 +50,12 @@ class Build:
         """All commands that build the program. The last line links it."""
         return self.run(["ninja", "-t", "commands", program])
 
+    @functools.cache
+    def library_flag(self, gcc: str) -> str:
+        """Gives clang this GCC's C++ headers. With those of another version, its objects do not fit the build's."""
+        libgcc = self.run([gcc, "-print-libgcc-file-name"]).strip()
+        return f"--gcc-install-dir={os.path.dirname(libgcc)}"
+
     def holders(self, file: str, program: str) -> list[str]:
         """The objects of the program into which the file was compiled."""
         objects = set(re.findall(r" -o (\S+\.o) ", self.commands(program)))
@@ -62,8 +68,8 @@ class Build:
         """Compiles with the flags of the object `like`, without optimisation. The default source is that object's."""
         words = self.compile_words[like]
         kept = [word for word in words[1:words.index("-o")] if not word.startswith(("-O", "-W", "--param"))]
-        self.run([COMPILER, *flags, *kept, "-std=c++2b", "-pthread", "-w", "-o", str(output), "-c",
-                  str(source or words[-1])])
+        self.run([COMPILER, self.library_flag(words[0]), *flags, *kept, "-std=c++2b", "-pthread", "-w",
+                  "-o", str(output), "-c", str(source or words[-1])])
         return output
 
     def link(self, program: str, first: list[Path], output: Path) -> Path:
