@@ -72,25 +72,35 @@ void RetentionLoad::operate() {
   });
 }
 
-// The settings before and after this look both count until now.
-void RetentionLoad::sample(std::size_t node, std::size_t shard) {
+void RetentionLoad::read_settings(std::size_t node, std::size_t shard) {
   View& view = views_[{node, shard}];
-  std::int64_t now_ms = SimClock::kWallStartMs + sim_.now_us() / 1000;
-  if (!plan_.are_clocks_right())
-    now_ms += ahead_ms_.value_or(watch_.expiry.ahead_ms()) + sim_.now_us() / 1000 / kDriftDivisor;
-  const auto tell = [&] {
-    for (const auto& [name, retention_ms] : view.retention_ms)
-      if (retention_ms != kKeptForEver) watch_.retained.expires(ids_.at(name), node, now_ms - retention_ms);
-  };
-  tell();
-  if (!cluster_.runs(node)) return;
   const metadata::Cluster& known = cluster_.broker(node).shard(shard).cluster();
   if (known.applied() < view.applied) return;
   view.applied = known.applied();
+  RetentionByTopic& now = view.settings.emplace_back();
   for (const auto& [name, id] : ids_)
     if (const metadata::Topic* topic = known.topic(name))
-      view.retention_ms[name] = retention_by(topic->configs, cluster_.default_retention_ms(node));
-  tell();
+      now[name] = retention_by(topic->configs, cluster_.default_retention_ms(node));
+}
+
+void RetentionLoad::notice_settings() {
+  for (const auto& [place, view] : views_)
+    if (const auto [node, shard] = place;
+        cluster_.runs(node) && cluster_.broker(node).shard(shard).cluster().applied() > view.applied)
+      read_settings(node, shard);
+}
+
+// Each setting that the shard has had since the last sample counts until now.
+void RetentionLoad::sample(std::size_t node, std::size_t shard) {
+  if (cluster_.runs(node)) read_settings(node, shard);
+  std::int64_t now_ms = SimClock::kWallStartMs + sim_.now_us() / 1000;
+  if (!plan_.are_clocks_right())
+    now_ms += ahead_ms_.value_or(watch_.expiry.ahead_ms()) + sim_.now_us() / 1000 / kDriftDivisor;
+  std::vector<RetentionByTopic>& settings = views_[{node, shard}].settings;
+  for (const RetentionByTopic& setting : settings)
+    for (const auto& [name, retention_ms] : setting)
+      if (retention_ms != kKeptForEver) watch_.retained.expires(ids_.at(name), node, now_ms - retention_ms);
+  if (!settings.empty()) settings.erase(settings.begin(), settings.end() - 1);
 }
 
 void RetentionLoad::sample() {

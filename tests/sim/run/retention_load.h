@@ -31,6 +31,8 @@ class RetentionLoad {
 
   Prng& prng() { return prng_; }
   void operate_until(std::int64_t end_us);
+  // A setting may hold only between two samples, so the run calls this after every event.
+  void notice_settings();
   // Tells the checker what has expired at each broker, and where the leaders' logs start.
   void sample();
   // From now on only one broker's clock jumps. That jump lets nothing expire for the other brokers.
@@ -42,13 +44,16 @@ class RetentionLoad {
   broker::PartitionHost* leader_of(const std::string& topic);
 
  private:
-  // The retention of each topic, as one shard has it. A restart may take the shard back, but not this view.
+  using RetentionByTopic = std::map<std::string, std::int64_t>;
+  // The settings that one shard has had since the last sample, oldest first. A restart may take the shard back, but
+  // not this view.
   struct View {
     Index applied;
-    std::map<std::string, std::int64_t> retention_ms;
+    std::vector<RetentionByTopic> settings;
   };
 
   void operate();
+  void read_settings(std::size_t node, std::size_t shard);
   void sample(std::size_t node, std::size_t shard);
 
   Simulation& sim_;

@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "broker/replicas/partition_host.h"
+#include "sim/run/retention_load.h"
 
 #include <fmt/format.h>
 
@@ -123,7 +124,10 @@ bool Run::run_until(const std::function<bool()>& done, std::int64_t timeout_us) 
   while (sim_.now_us() < end && watch_.verdicts.clean()) {
     if (done()) return true;
     const std::int64_t until = std::min(end, next_sample_us_);
-    while (cluster_.step(until, exited)) observer_.sample_queues(plan_.are_clocks_right());
+    while (cluster_.step(until, exited)) {
+      observer_.sample_queues(plan_.are_clocks_right());
+      if (retention_ != nullptr) retention_->notice_settings();
+    }
     if (sim_.now_us() >= next_sample_us_) observe();
   }
   return watch_.verdicts.clean() && done();
