@@ -32,6 +32,12 @@ Wire* KafkaClient::wire_to(std::int32_t node, int number) {
   return it == addresses_.end() ? nullptr : &connect(it->second, number);
 }
 
+std::int32_t KafkaClient::found(const kafka::FindCoordinatorResponse::Coordinator& coordinator) {
+  if (const auto known = addresses_.find(coordinator.node_id); known != addresses_.end())
+    known->second = {coordinator.host, static_cast<std::uint16_t>(coordinator.port)};
+  return coordinator.node_id;
+}
+
 Wire& KafkaClient::any_wire() {
   return connect(bootstrap_[prng_.below(bootstrap_.size())]);
 }

@@ -7,6 +7,7 @@
 
 #include "base/prng.h"
 #include "base/uuid.h"
+#include "kafka/messages/find_coordinator.h"
 #include "kafka/messages/metadata.h"
 #include "model/ids.h"
 #include "sim/clients/wire.h"
@@ -52,6 +53,8 @@ class KafkaClient {
   // The connection to the leader or node; made if need be. Null while the broker's address is not known.
   // Each `number` is a connection of its own.
   Wire* wire_to(std::int32_t node, int number = 0);
+  // Returns the coordinator's node. The address in the answer replaces a known one, as in real clients.
+  std::int32_t found(const kafka::FindCoordinatorResponse::Coordinator& coordinator);
   Wire& any_wire();  // to a bootstrap broker drawn at random
   std::size_t bootstrap_count() const { return bootstrap_.size(); }
   Wire& bootstrap_wire(std::size_t i) { return connect(bootstrap_[i]); }

@@ -97,7 +97,7 @@ void ShareMember::beat() {
         find, 4, kAnswerTimeoutUs, [this](auto response) {
           if (response && response->coordinators.size() == 1 &&
               response->coordinators[0].error_code == ErrorCode::kNone)
-            coordinator_ = response->coordinators[0].node_id;
+            coordinator_ = client_.found(response->coordinators[0]);
           if (coordinator_ && client_.wire_to(*coordinator_) == nullptr && !client_.refreshing())
             return client_.refresh([this] { next(); });
           next();

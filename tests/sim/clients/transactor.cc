@@ -76,7 +76,7 @@ void Transactor::find() {
   client_.any_wire().call<kafka::FindCoordinatorRequest>(request, 4, kAnswerTimeoutUs, [this](auto response) {
     if (response && response->coordinators.size() == 1 &&
         response->coordinators[0].error_code == ErrorCode::kNone) {
-      coordinator_ = response->coordinators[0].node_id;
+      coordinator_ = client_.found(response->coordinators[0]);
       if (client_.wire_to(*coordinator_) == nullptr && !client_.refreshing())
         return client_.refresh([this] { next(); });
     }
