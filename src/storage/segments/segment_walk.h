@@ -27,6 +27,10 @@ struct SegmentFile {
   std::optional<Offset> first_offset = {};   // by its header, or else by its index
 
   bool is_compacted() const { return header && header->version == kCompactedVersion; }
+  // This is false for every index if the file's range is not known.
+  bool has(Index index) const {
+    return footer && first != Index(0) && first <= index && index <= footer->index;
+  }
 };
 // A file that is missing has no header.
 Result<SegmentFile, Error> open_segment_file(env::Disk& disk, const std::string& folder, LogId log_id,

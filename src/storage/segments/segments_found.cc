@@ -1,5 +1,6 @@
 #include "storage/segments/segments_found.h"
 
+#include "storage/segments/held_ranges.h"
 #include "storage/segments/segment_walk.h"
 
 #include <algorithm>
@@ -43,7 +44,7 @@ void follow_held(std::vector<SegmentFile> files, Index old_start, LogState& stat
     const auto listed = std::ranges::find_if(state.held, [&](const HeldFile& one) {
       return one.number == file.number && (file.number != 0 || one.first == file.first);
     });
-    const bool is_new = file.footer && (file.number != 0 ? file.header.has_value() : file.first > old_start);
+    const bool is_new = file.has(file.first) && (file.number != 0 || file.first > old_start);
     if (listed == state.held.end() && !is_new) continue;
     const HeldFile held =
         listed != state.held.end() ? *listed : HeldFile{file.first, file.footer->index, file.number};
@@ -84,6 +85,13 @@ Result<std::vector<std::string>, Error> follow_segment_files(
   all->insert(all->end(), files->begin(), files->end());
   LogState followed = state;
   follow_start(*files, followed);
+  while (holds) {
+    const auto held_to = find_held_ranges(disk, wal_dir, log_id, followed.start.index, *all);
+    if (!held_to) return unexpected(held_to.error());
+    // A power loss can bring back some of the segments that a held one has replaced.
+    if (std::erase_if(*files, [&](const SegmentFile& file) { return file.first <= *held_to; }) == 0) break;
+    follow_start(*files, followed);
+  }
   if (files->empty() && !is_start_proven(*all, followed.start.index)) return std::vector<std::string>();
   if (holds) follow_held(std::move(*all), state.start.index, followed);
   state = std::move(followed);

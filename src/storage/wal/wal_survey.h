@@ -24,7 +24,7 @@ struct WalVisitor {
 
 struct SurveyedWal {
   Uuid store = {};
-  std::uint32_t version = kWalVersion;  // the newest of its files
+  std::uint32_t version = kWalVersion;  // the newest that its files may have had
   std::uint64_t next_file = 1;          // above the numbers of all files in the folder
   std::uint64_t next_sequence = 1;      // above those of all batches
   std::vector<std::string> damage = {};

@@ -1,0 +1,178 @@
+// No state names the held segments of a log any more. The log must keep their needed entries, or count as damaged.
+#include "storage/segments/segment_format.h"
+#include "storage/wal/wal_format.h"
+#include "unit/storage/held.h"
+
+#include <map>
+#include <string>
+
+namespace kontiki::storage {
+namespace {
+
+class LostWal : public HeldTest {
+ protected:
+  // A segment has 36 entries, and the start passes five segments.
+  static constexpr Index kStart{180};
+
+  void fill_and_need(std::initializer_list<std::pair<int, int>> ranges) {
+    store().write_notes();
+    fill(300);
+    for (const auto& [from, to] : ranges)
+      for (std::int64_t offset = from; offset < to; ++offset) filter->needed.insert(offset);
+  }
+  void clean_and_stop() {
+    upkeep(4);
+    ASSERT_EQ(store().start(kLog).index, kStart);
+    store().close();
+    world.stop();
+  }
+  // These segments stay as they were written. Those behind each of them go.
+  void hold_whole_segments() {
+    fill_and_need({{0, 35}, {112, 140}});
+    clean_and_stop();
+    ASSERT_EQ(files(".held").size(), 0U);
+  }
+  void hold_rewritten_segment() {
+    fill_and_need({{3, 5}, {50, 52}, {130, 131}});
+    clean_and_stop();
+    ASSERT_EQ(files(".held").size(), 1U);
+  }
+  // Returns the files of these segments, counted from 0.
+  std::map<std::string, Slice> files_of(std::initializer_list<std::size_t> segments) {
+    std::map<std::string, Slice> contents;
+    for (const std::string_view suffix : {".seg", ".idx"})
+      for (const std::size_t nth : segments)
+        contents.emplace(files(suffix).at(nth), *world.disk().contents(files(suffix).at(nth)));
+    return contents;
+  }
+  void remove(std::string_view suffix) {
+    for (const std::string& path : files(suffix)) ASSERT_TRUE(world.disk().remove(path).has_value());
+  }
+  void write(const std::string& path, const Slice& bytes) {
+    const auto file = world.disk().open(path, env::OpenMode::kCreate);
+    ASSERT_TRUE(file && (*file)->truncate(0) && (*file)->write(0, {&bytes, 1}));
+  }
+  void damage_wal_from(std::size_t first_byte) {
+    for (const std::string& path : files(".wal"))
+      for (std::size_t at = first_byte, size = size_of(path); at < size; ++at)
+        world.disk().flip_bit(path, at, 0);
+  }
+  std::size_t size_of(const std::string& path) { return world.disk().contents(path)->size(); }
+  void expect_needed_entries() {
+    world.open();
+    ASSERT_NE(world.found(kLog.value), nullptr);
+    ASSERT_EQ(world.found(kLog.value)->damage, std::nullopt);
+    EXPECT_EQ(store().start(kLog).index, kStart);
+    expect_all_needed(store());
+  }
+};
+
+TEST_F(LostWal, HeldSegmentsOutliveMissingFiles) {
+  hold_whole_segments();
+  remove(".wal");
+  expect_needed_entries();
+}
+
+TEST_F(LostWal, HeldSegmentsOutliveUnreadableFiles) {
+  hold_whole_segments();
+  damage_wal_from(0);
+  expect_needed_entries();
+}
+
+TEST_F(LostWal, HeldSegmentsOutliveASecondSalvage) {
+  store().mark_flushes();
+  hold_whole_segments();
+  remove(".wal");
+  world.open().close();
+  world.stop();
+  damage_wal_from(kWalFileHeaderBytes);
+  expect_needed_entries();
+}
+
+TEST_F(LostWal, HeldSegmentsOutliveAllFilesButOneOfAnOldVersion) {
+  world.flush();
+  const std::string old_path = files(".wal").at(0);
+  const Slice old_bytes = *world.disk().contents(old_path);
+  store().mark_flushes();
+  hold_whole_segments();
+  remove(".wal");
+  write(old_path, old_bytes);
+  expect_needed_entries();
+}
+
+TEST_F(LostWal, AWholeSegmentNeedsNoIndex) {
+  hold_whole_segments();
+  remove(".wal");
+  ASSERT_TRUE(world.disk().remove(files(".idx").at(0)).has_value());
+  expect_needed_entries();
+}
+
+TEST_F(LostWal, ARewrittenSegmentNeedsNoIndex) {
+  hold_rewritten_segment();
+  remove(".wal");
+  remove(".hidx");
+  expect_needed_entries();
+}
+
+TEST_F(LostWal, ARewrittenSegmentNeedsNoHeader) {
+  hold_rewritten_segment();
+  remove(".wal");
+  world.disk().flip_bit(files(".held").at(0), 30, 0);
+  expect_needed_entries();
+}
+
+TEST_F(LostWal, ADamagedEndWithoutAnIndexIsDamage) {
+  hold_rewritten_segment();
+  remove(".wal");
+  remove(".hidx");
+  const std::string path = files(".held").at(0);
+  world.disk().flip_bit(path, size_of(path) - 1, 0);
+  world.open();
+  EXPECT_NE(world.found(kLog.value)->damage, std::nullopt);
+  EXPECT_TRUE(world.disk().exists(path));
+}
+
+TEST_F(LostWal, AnUnfinishedCopyReplacesNothing) {
+  fill_and_need({{3, 5}, {50, 52}, {130, 131}});
+  const auto sources = files_of({0, 1, 3});
+  clean_and_stop();
+  for (const auto& [path, bytes] : sources) write(path, bytes);
+  remove(".wal");
+  remove(".hidx");
+  const std::string copy = files(".held").at(0);
+  write(copy, world.disk().contents(copy)->sub(0, size_of(copy) - 2 * (kSegmentEntryBytes + job_bytes(1))));
+  expect_needed_entries();
+}
+
+TEST_F(LostWal, AReplacedSegmentThatIsBackDoesNotHideTheCopy) {
+  fill_and_need({{3, 5}, {170, 171}});
+  const auto source = files_of({4});
+  clean_and_stop();
+  ASSERT_EQ(files(".held").size(), 1U);
+  for (const auto& [path, bytes] : source) write(path, bytes);
+  remove(".wal");
+  expect_needed_entries();
+}
+
+class LostWalAfterPowerLoss : public LostWal, public testing::WithParamInterface<int> {};
+
+TEST_P(LostWalAfterPowerLoss, NeededEntriesOutliveEachStepOfTheCleaning) {
+  fill_and_need({{0, 35}, {50, 52}, {130, 131}});
+  hold();
+  world.flush();
+  begin_cleaning();
+  int steps = 0;
+  world.scheduler().run_until([&] { return steps++ >= GetParam(); }, 4'000'000);
+  world.stop();
+  world.disk().power_loss();
+  remove(".wal");
+  world.open();
+  ASSERT_EQ(world.found(kLog.value)->damage, std::nullopt);
+  EXPECT_GT(store().last(kLog), kStart);
+  expect_all_needed(store());
+}
+
+INSTANTIATE_TEST_SUITE_P(Steps, LostWalAfterPowerLoss, testing::Range(0, 21));
+
+}  // namespace
+}  // namespace kontiki::storage
