@@ -54,6 +54,8 @@ class Build:
     def library_flag(self, gcc: str) -> str:
         """Gives clang this GCC's C++ headers. With those of another version, its objects do not fit the build's."""
         libgcc = self.run([gcc, "-print-libgcc-file-name"]).strip()
+        if not os.path.isabs(libgcc):
+            raise DoesNotBuild(f"{gcc} does not find its own libgcc, so its C++ headers are not known")
         return f"--gcc-install-dir={os.path.dirname(libgcc)}"
 
     def holders(self, file: str, program: str) -> list[str]:
