@@ -90,16 +90,26 @@ void RetentionLoad::notice_settings() {
       read_settings(node, shard);
 }
 
-// Each setting that the shard has had since the last sample counts until now.
+// Each setting that the shard has had since the last sample counts until now, if the node may have had a replica.
 void RetentionLoad::sample(std::size_t node, std::size_t shard) {
   if (cluster_.runs(node)) read_settings(node, shard);
   std::int64_t now_ms = SimClock::kWallStartMs + sim_.now_us() / 1000;
   if (!plan_.are_clocks_right())
     now_ms += ahead_ms_.value_or(watch_.expiry.ahead_ms()) + sim_.now_us() / 1000 / kDriftDivisor;
-  std::vector<RetentionByTopic>& settings = views_[{node, shard}].settings;
+  View& view = views_[{node, shard}];
+  const bool has_restarted = std::exchange(view.life, cluster_.life(node)) != cluster_.life(node);
+  std::set<std::string> witnessed = std::exchange(view.hosted, {});
+  for (const auto& [name, id] : ids_) {
+    const auto group = cluster_.group(name, 0);
+    const bool may_host = cluster_.runs(node) && (!group || cluster_.host(node, *group) != nullptr);
+    if (may_host) view.hosted.insert(name);
+    if (may_host || has_restarted) witnessed.insert(name);
+  }
+  std::vector<RetentionByTopic>& settings = view.settings;
   for (const RetentionByTopic& setting : settings)
     for (const auto& [name, retention_ms] : setting)
-      if (retention_ms != kKeptForEver) watch_.retained.expires(ids_.at(name), node, now_ms - retention_ms);
+      if (retention_ms != kKeptForEver && witnessed.contains(name))
+        watch_.retained.expires(ids_.at(name), node, now_ms - retention_ms);
   if (!settings.empty()) settings.erase(settings.begin(), settings.end() - 1);
 }
 

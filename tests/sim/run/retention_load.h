@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -50,6 +51,9 @@ class RetentionLoad {
   struct View {
     Index applied;
     std::vector<RetentionByTopic> settings;
+    // These are the node's life and its replicas at the last sample.
+    std::uint64_t life = 0;
+    std::set<std::string> hosted;
   };
 
   void operate();

@@ -3,6 +3,7 @@
 #include "base/log.h"
 #include "broker/replicas/partition_host.h"
 #include "sim/run/retention_load.h"
+#include "sim/run/schedule_load.h"
 
 #include <fmt/format.h>
 
@@ -127,6 +128,7 @@ bool Run::run_until(const std::function<bool()>& done, std::int64_t timeout_us) 
     while (cluster_.step(until, exited)) {
       observer_.sample_queues(plan_.are_clocks_right());
       if (retention_ != nullptr) retention_->notice_settings();
+      if (schedules_ != nullptr) schedules_->notice_leaders();
     }
     if (sim_.now_us() >= next_sample_us_) observe();
   }

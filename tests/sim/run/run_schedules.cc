@@ -48,6 +48,17 @@ void ScheduleLoad::operate() {
   });
 }
 
+void ScheduleLoad::notice_leaders() {
+  for (std::size_t i = 0; i < lives_.size() && !has_led_unchecked_; ++i) {
+    // Between two samples a right clock may differ by its rounding.
+    const bool is_wrong =
+        wrong_clocks_.contains(i) || std::abs(cluster_.node(i).clock().wall_ms() - true_ms()) > 1;
+    if (!is_wrong || !cluster_.runs(i) || cluster_.broker(i).clock().agreed_offset_ms()) continue;
+    for (const LogId id : partitions_)
+      if (const broker::PartitionHost* host = cluster_.host(i, id)) has_led_unchecked_ |= host->leads();
+  }
+}
+
 void ScheduleLoad::sample() {
   // A clock counts while it is within a second of the majority's, and the comparison has its own error.
   constexpr std::int64_t kToleranceMs = 2'000;
@@ -57,6 +68,8 @@ void ScheduleLoad::sample() {
   }
   const metadata::Cluster* newest = cluster_.metadata();
   if (newest == nullptr) return;
+  for (const auto& [name, schedule] : newest->schedules().all()) partitions_.insert(schedule.partition);
+  notice_leaders();
   for (const auto& [name, schedule] : newest->schedules().all()) {
     history_.seen(schedule, name.starts_with(kSteady));
     std::int64_t last_ms = 0;
@@ -64,8 +77,6 @@ void ScheduleLoad::sample() {
       const broker::PartitionHost* host = cluster_.host(i, schedule.partition);
       if (host == nullptr) continue;
       last_ms = std::max(last_ms, host->partition().moves().last_time_of(schedule.id));
-      has_led_unchecked_ |=
-          host->leads() && wrong_clocks_.contains(i) && !cluster_.broker(i).clock().agreed_offset_ms();
     }
     const bool is_outvoted = wrong_clocks_.size() == 1 && plan_.nodes >= 3 && !has_led_unchecked_ &&
                              !plan_.has(FaultKind::kClockDrift);

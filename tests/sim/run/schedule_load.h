@@ -26,6 +26,8 @@ class ScheduleLoad {
                std::vector<env::Address> bootstrap, std::uint64_t seed);
 
   void operate_until(std::int64_t end_us);
+  // A leader may lack the time of a majority only between two samples, so the run calls this after every event.
+  void notice_leaders();
   void sample();
   // A steady schedule with an interval that has no job from `since_ms` on; empty if there is none.
   std::string what_is_silent(std::int64_t since_ms);
@@ -43,6 +45,7 @@ class ScheduleLoad {
   KafkaClient client_;
   ScheduleHistory history_;
   std::vector<std::uint64_t> lives_;
+  std::set<LogId> partitions_;
   std::set<std::size_t> wrong_clocks_;  // the nodes that have ever had one
   bool has_led_unchecked_ = false;      // a broker with a wrong clock that could not compare it
 };
