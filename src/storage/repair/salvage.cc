@@ -149,10 +149,13 @@ Result<FoundLog, Error> StoreSurveyor::rescue(LogId id, const ReplayedLog& from,
     if (auto done = forget_former_start(disk_, folder, id, found.state); !done)
       return unexpected(done.error());
   const auto unsynced = follow_segment_files(disk_, dir_ + "/wal", folder, id, reach_of,
-                                             out_.wal.version >= kWalVersionOfNotes, found.state);
+                                             out_.wal.may_have_held_segments(), found.state);
   if (!unsynced) return unexpected(unsynced.error());
   // The hole may have begun the log anew. Then no retention has removed the files, and the start must miss them.
-  if (found.state.end.last.index == found.state.start.index && was_set_aside(id)) found.state = known;
+  const Index start = found.state.start.index;
+  const bool is_proven = std::ranges::any_of(
+      found.state.held, [&](const HeldFile& held) { return held.number != 0 && held.last == start; });
+  if (found.state.end.last.index == start && !is_proven && was_set_aside(id)) found.state = known;
   out_.unsynced.insert(out_.unsynced.end(), unsynced->begin(), unsynced->end());
   found.tail = tail_of(found.state.end);
   const LogStart last = found.last();

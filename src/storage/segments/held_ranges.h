@@ -1,5 +1,5 @@
-// Finds out from their entries which indexes held segments have, when no state names them. No index file is synced, so
-// a power loss may have taken the footer that tells it. Changes no file. Blocking.
+// Finds out which indexes held segments have, when no state names them. No index file is synced, so a power loss may have
+// taken the footer that tells it. Changes no file. Blocking.
 #pragma once
 
 #include "env/disk.h"
@@ -11,10 +11,12 @@
 
 namespace kontiki::storage {
 
-// `files` are all segments of the log's folder. Those up to `start` get the first index and the footer's index that they
-// lack. A copy gets none if older files have all its entries up to `start`, since it may be unfinished.
-// Returns the last index of a finished copy that reaches beyond `start`, or else `start`.
-Result<Index, Error> find_held_ranges(env::Disk& disk, const std::string& wal_dir, LogId log_id, Index start,
-                                      std::vector<SegmentFile>& files);
+// `files` are all segments of the log's folder. Their entries tell the first index and the footer that they lack.
+// A copy that may be unfinished gets no footer. Returns the end of the last copy that is known to be finished.
+Result<LogStart, Error> find_held_ranges(env::Disk& disk, const std::string& wal_dir, LogId log_id,
+                                         std::vector<SegmentFile>& files);
+
+// The end of the last of these files that ends before `index`. It is the empty start if there is none.
+LogStart end_before(const std::vector<SegmentFile>& files, Index index);
 
 }  // namespace kontiki::storage

@@ -161,6 +161,7 @@ Result<SegmentFile, Error> open_segment_file(env::Disk& disk, const std::string&
   const auto head = read_if_there(disk, file.path, 0, kSegmentHeaderBytes);
   const auto foot = read_if_there(disk, file.index_path, std::nullopt, kIndexEntryBytes);
   if (!head || !foot) return unexpected(head ? foot.error() : head.error());
+  file.is_empty = head->empty();
   const auto header = decode_segment_header(head->bytes());
   if (header && !is_known_segment(header->version))
     return unexpected(other_format(file.path, header->version, kHeldVersion));
@@ -175,7 +176,9 @@ Result<SegmentFile, Error> open_segment_file(env::Disk& disk, const std::string&
   const auto front = read_if_there(disk, file.index_path, kIndexHeaderBytes, kIndexEntryBytes);
   if (!front) return unexpected(front.error());
   const auto block = decode_index_entry(front->bytes());
-  if (block && block->type == IndexEntryType::kBlock) file.first_offset = block->offset;
+  if (!block || block->type != IndexEntryType::kBlock) return file;
+  file.first_offset = block->offset;
+  if (first == Index(0)) file.first = block->index;
   return file;
 }
 

@@ -25,6 +25,7 @@ struct SegmentFile {
   std::optional<IndexEntry> footer = {};     // of its index, if it is sealed
   std::uint64_t number = 0;                  // as in HeldFile
   std::optional<Offset> first_offset = {};   // by its header, or else by its index
+  bool is_empty = false;                     // or missing
 
   bool is_compacted() const { return header && header->version == kCompactedVersion; }
   // This is false for every index if the file's range is not known.
@@ -39,7 +40,7 @@ Result<SegmentFile, Error> open_segment_file(env::Disk& disk, const std::string&
 // segment.
 std::set<std::uint64_t> segment_numbers(const std::vector<std::string>& names, bool are_held = false);
 // The segments in the folder of a log, by these numbers. A missing folder has none. `are_held`: those with a number;
-// `first` is 0 for one of these without a header.
+// `first` is 0 for one of these if neither its header nor its index tells it.
 Result<std::vector<SegmentFile>, Error> list_segment_files(env::Disk& disk, const std::string& folder,
                                                            LogId log_id, bool are_held = false);
 

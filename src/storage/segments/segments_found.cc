@@ -12,7 +12,13 @@ namespace kontiki::storage {
 namespace {
 
 // Retention may have removed segments. The log then starts with the last run of those that follow each other.
-void follow_start(std::vector<SegmentFile>& files, LogState& state) {
+// It never starts before the end of a finished copy, even if a power loss has brought back some of its sources.
+void follow_start(std::vector<SegmentFile>& files, const std::vector<SegmentFile>& all,
+                  const LogStart& copies_end, LogState& state) {
+  const auto move_to = [&](const LogStart& start) {
+    if (start.index > state.start.index) state.start = start;
+  };
+  move_to(copies_end);
   std::erase_if(files, [&](const SegmentFile& file) { return file.first <= state.start.index; });
   for (std::size_t i = files.size(); i > 1; --i) {
     const std::optional<IndexEntry>& footer = files[i - 2].footer;
@@ -21,18 +27,13 @@ void follow_start(std::vector<SegmentFile>& files, LogState& state) {
     break;
   }
   if (files.empty()) {
-    state.start = state.end.last;
+    move_to(state.end.last);
   } else if (const auto& header = files.front().header) {
     state.start = header->prev;
+  } else {
+    move_to(end_before(all, files.front().first));
   }
   if (state.end.last.index <= state.start.index) state.end = {.last = state.start, .first = {}};
-}
-
-// Without segments the start is only a guess. A held file that reaches beyond it may have needed entries from below it.
-bool is_start_proven(const std::vector<SegmentFile>& files, Index start) {
-  return std::ranges::none_of(files, [&](const SegmentFile& file) {
-    return file.first <= start && file.footer && file.footer->index > start;
-  });
 }
 
 // `files`: all of the folder. A held segment is written whole before the older ones of its range go.
@@ -83,18 +84,12 @@ Result<std::vector<std::string>, Error> follow_segment_files(
   if (!all) return unexpected(all.error());
   const bool holds = may_hold || !all->empty() || !state.held.empty();
   all->insert(all->end(), files->begin(), files->end());
-  LogState followed = state;
-  follow_start(*files, followed);
-  while (holds) {
-    const auto held_to = find_held_ranges(disk, wal_dir, log_id, followed.start.index, *all);
-    if (!held_to) return unexpected(held_to.error());
-    // A power loss can bring back some of the segments that a held one has replaced.
-    if (std::erase_if(*files, [&](const SegmentFile& file) { return file.first <= *held_to; }) == 0) break;
-    follow_start(*files, followed);
-  }
-  if (files->empty() && !is_start_proven(*all, followed.start.index)) return std::vector<std::string>();
-  if (holds) follow_held(std::move(*all), state.start.index, followed);
-  state = std::move(followed);
+  if (!holds) all->clear();
+  const auto copies_end = find_held_ranges(disk, wal_dir, log_id, *all);
+  if (!copies_end) return unexpected(copies_end.error());
+  const Index old_start = state.start.index;
+  follow_start(*files, *all, *copies_end, state);
+  follow_held(std::move(*all), old_start, state);
 
   std::vector<std::string> walked;
   SegmentsEnd end = state.end;
@@ -111,7 +106,7 @@ Result<std::vector<std::string>, Error> follow_segment_files(
     });
     if (!done) return unexpected(done.error());
     is_compacted |= file.is_compacted();
-    walked.push_back(file.path);
+    if (!file.is_empty) walked.push_back(file.path);
   }
   // What stands behind the known end may be a torn write, so the write-ahead log is the better source.
   const bool is_needed = is_compacted || reach_of(state.end) < end.last.index;

@@ -76,7 +76,6 @@ class WalSurveyor {
   void visit(const SurveyedFile& file);
   void visit(const SurveyedFile& file, const SurveyedBatch& batch);
   void check_end(const SurveyedFile& newest);
-  SurveyedWal finish();
   void note_damage(std::uint64_t number, std::uint64_t byte, std::string_view what);
   void lose_batches(const std::optional<std::vector<TouchedLog>>& touched, std::string_view what);
 
@@ -85,7 +84,6 @@ class WalSurveyor {
   const WalVisitor& visitor_;
   SurveyedWal out_;
   std::set<std::uint64_t> lists_;  // files that have one
-  bool knows_version_ = false;
 
   // Behind the last intact batch.
   std::optional<std::uint64_t> next_;  // the sequence
@@ -130,7 +128,7 @@ Result<SurveyedFile, Error> WalSurveyor::load(std::uint64_t number) {
   }
   if (!file.header) note_damage(number, 0, "the file header does not match its checksum");
   if (file.header) out_.version = std::max(out_.version, file.header->version);
-  knows_version_ |= file.header.has_value();
+  out_.is_version_known |= file.header.has_value();
   find_batches(content->bytes, out_.store, file);
   if (!file.batches.empty())
     out_.next_sequence = std::max(out_.next_sequence, file.batches.back().header.sequence + 1);
@@ -175,7 +173,6 @@ void WalSurveyor::visit(const SurveyedFile& file, const SurveyedBatch& batch) {
   if (!decode_records(*batch.body, header.records, take)) return;
   const bool has_notes = file.header ? file.header->version >= kWalVersionOfNotes : !touched.empty();
   if (has_notes) out_.version = kWalVersionOfNotes;
-  knows_version_ |= !records.empty();
   if (header.sequence > *next_) {
     const bool is_listed = has_notes && *next_ != 0 && header.sequence == *next_ + 1;
     if (file_ != file.number && batch.at > kWalFileHeaderBytes)
@@ -199,12 +196,6 @@ void WalSurveyor::check_end(const SurveyedFile& newest) {
     lose_batches(std::nullopt, "the end of the log is not known");
 }
 
-// An unknown version counts as the newest, because the salvage of an older store looks for no held segments.
-SurveyedWal WalSurveyor::finish() {
-  if (!knows_version_) out_.version = kWalVersionOfNotes;
-  return std::move(out_);
-}
-
 Result<SurveyedWal, Error> WalSurveyor::run(std::optional<Uuid> store) {
   auto numbers = list();
   if (!numbers) return unexpected(numbers.error());
@@ -214,16 +205,16 @@ Result<SurveyedWal, Error> WalSurveyor::run(std::optional<Uuid> store) {
     if (const auto header = decode_file_header(head->bytes.bytes())) store = header->store;
   }
   out_.store = store.value_or(Uuid());
+  // Only a store with notes has a mark, even if its files with notes are lost.
+  if (has_flush_mark(disk_, dir_)) out_.version = kWalVersionOfNotes;
   if (numbers->empty()) {
     lose_batches(std::nullopt, "the write-ahead log has no file");
-    return finish();
+    return std::move(out_);
   }
   auto newest = load(numbers->back());
   if (!newest) return unexpected(newest.error());
   const auto flushed_below = read_flush_mark(disk_, dir_, out_.store);
   if (!flushed_below) return unexpected(flushed_below.error());
-  // Only a store with notes has a mark. So its files with notes are lost, if only older ones are here.
-  if (has_flush_mark(disk_, dir_)) out_.version = kWalVersionOfNotes;
   newest->synced_below = std::max(newest->synced_below, *flushed_below);
   drop_torn_end(*newest);
   std::uint64_t needed = newest->header ? newest->header->first_file : 0;
@@ -240,7 +231,7 @@ Result<SurveyedWal, Error> WalSurveyor::run(std::optional<Uuid> store) {
   }
   visit(*newest);
   check_end(*newest);
-  return finish();
+  return std::move(out_);
 }
 
 }  // namespace

@@ -24,11 +24,14 @@ struct WalVisitor {
 
 struct SurveyedWal {
   Uuid store = {};
-  std::uint32_t version = kWalVersion;  // the newest that its files may have had
-  std::uint64_t next_file = 1;          // above the numbers of all files in the folder
-  std::uint64_t next_sequence = 1;      // above those of all batches
+  std::uint32_t version = kWalVersion;  // the newest of its files
+  bool is_version_known = false;
+  std::uint64_t next_file = 1;      // above the numbers of all files in the folder
+  std::uint64_t next_sequence = 1;  // above those of all batches
   std::vector<std::string> damage = {};
   std::vector<std::string> damaged_files = {};  // without those that segments may point to
+
+  bool may_have_held_segments() const { return version >= kWalVersionOfNotes || !is_version_known; }
 };
 
 // Without `store` the newest sound file header names it. Errors: kIo, kFormat.

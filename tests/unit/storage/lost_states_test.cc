@@ -115,7 +115,9 @@ TEST_F(LostStates, ALogDoesNotBeginWithinAJoinedHeldSegment) {
   upkeep(5);
   ASSERT_EQ(files(".held").size(), 1U);
   lose_since(before);
-  EXPECT_EQ(world.found(kLog.value)->start.index, Index(0));
+  EXPECT_EQ(world.found(kLog.value)->start.index, Index(351));
+  filter->needed.erase(300);
+  expect_all_needed(store());
 }
 
 }  // namespace

@@ -58,11 +58,24 @@ class LostWal : public HeldTest {
         world.disk().flip_bit(path, at, 0);
   }
   std::size_t size_of(const std::string& path) { return world.disk().contents(path)->size(); }
-  void expect_needed_entries() {
+  void remove_live_segments() {
+    for (const std::string_view suffix : {".seg", ".idx"})
+      for (const std::string& path : files(suffix))
+        if (std::stoull(path.substr(path.rfind('/') + 1)) > kStart.value) remove(path);
+  }
+  // `kontiki recover` needs the held files of a damaged log.
+  void expect_damage() {
+    const auto held = files(".held");
+    world.open();
+    EXPECT_NE(world.found(kLog.value)->damage, std::nullopt);
+    EXPECT_EQ(files(".held"), held);
+  }
+  void expect_needed_entries(Index start = kStart) {
     world.open();
     ASSERT_NE(world.found(kLog.value), nullptr);
     ASSERT_EQ(world.found(kLog.value)->damage, std::nullopt);
-    EXPECT_EQ(store().start(kLog).index, kStart);
+    EXPECT_EQ(store().start(kLog),
+              (LogStart{start, Term(1), Offset(static_cast<std::int64_t>(start.value))}));
     expect_all_needed(store());
   }
 };
@@ -127,9 +140,7 @@ TEST_F(LostWal, ADamagedEndWithoutAnIndexIsDamage) {
   remove(".hidx");
   const std::string path = files(".held").at(0);
   world.disk().flip_bit(path, size_of(path) - 1, 0);
-  world.open();
-  EXPECT_NE(world.found(kLog.value)->damage, std::nullopt);
-  EXPECT_TRUE(world.disk().exists(path));
+  expect_damage();
 }
 
 TEST_F(LostWal, AnUnfinishedCopyReplacesNothing) {
@@ -152,6 +163,86 @@ TEST_F(LostWal, AReplacedSegmentThatIsBackDoesNotHideTheCopy) {
   for (const auto& [path, bytes] : source) write(path, bytes);
   remove(".wal");
   expect_needed_entries();
+}
+
+TEST_F(LostWal, AQuietQueueStartsBehindItsLastCopy) {
+  fill_and_need({{0, 35}, {50, 52}, {130, 131}});
+  clean_and_stop();
+  remove(".wal");
+  remove_live_segments();
+  expect_needed_entries(Index(131));
+}
+
+TEST_F(LostWal, AQuietQueueThatWasOnceRefilledKeepsItsCopy) {
+  hold_rewritten_segment();
+  remove(".wal");
+  remove_live_segments();
+  ASSERT_TRUE(world.disk().make_dirs(std::string(World::kDir) + "/damaged/7.refilled").has_value());
+  expect_needed_entries(Index(131));
+}
+
+TEST_F(LostWal, AQuietQueueKeepsItsCopyBesideASource) {
+  fill_and_need({{3, 5}, {170, 171}});
+  const auto source = files_of({4});
+  clean_and_stop();
+  remove(".wal");
+  remove_live_segments();
+  for (const auto& [path, bytes] : source) write(path, bytes);
+  expect_needed_entries(Index(171));
+}
+
+TEST_F(LostWal, IndexesOfReplacedSegmentsDoNoHarm) {
+  fill_and_need({{3, 5}, {170, 171}});
+  const auto sources = files_of({0, 4});
+  clean_and_stop();
+  remove(".wal");
+  remove(".hidx");
+  for (const auto& [path, bytes] : sources)
+    if (path.ends_with(".idx")) write(path, bytes);
+  expect_needed_entries();
+}
+
+TEST_F(LostWal, AWholeSegmentBeforeACopyNeedsNoIndex) {
+  fill_and_need({{0, 35}, {50, 52}, {130, 131}});
+  clean_and_stop();
+  remove(".wal");
+  remove(".idx");
+  expect_needed_entries();
+}
+
+TEST_F(LostWal, ACopyOfWhichOnlyTheIndexIsLeftIsDamage) {
+  hold_rewritten_segment();
+  remove(".wal");
+  remove(".held");
+  const auto read = world.open().read_held_records(kLog, Offset(3), kSegment);
+  EXPECT_TRUE(!read && read.error().is_damage());
+}
+
+TEST_F(LostWal, ACopyWithoutAReadableEntryIsDamage) {
+  hold_rewritten_segment();
+  remove(".wal");
+  remove(".hidx");
+  for (std::size_t at = 0; at < kSegmentEntryBytes; ++at)
+    world.disk().flip_bit(files(".held").at(0), kSegmentHeaderBytes + at, 0);
+  expect_damage();
+}
+
+TEST_F(LostWal, ASegmentOfWhichOnlyTheIndexIsLeftIsDamage) {
+  fill_and_need({});
+  world.stop();
+  remove(".wal");
+  remove(files(".seg").at(0));
+  const auto read = world.open().read(kLog, Index(1), Index(1), kSegment);
+  EXPECT_TRUE(!read && read.error().is_damage());
+}
+
+TEST_F(LostWal, ADamagedHeaderBehindTheStartCostsNoHeldSegment) {
+  hold_whole_segments();
+  remove(".wal");
+  const auto segments = files(".seg");
+  world.disk().flip_bit(segments.at(2), 30, 0);
+  expect_damage();
+  EXPECT_EQ(files(".seg"), segments);
 }
 
 class LostWalAfterPowerLoss : public LostWal, public testing::WithParamInterface<int> {};
