@@ -1,11 +1,13 @@
 // Store: moves a log's start past segments that are still needed, and removes or rewrites these held segments later.
 // The list of them is part of the log's state, so it changes together with the start. A file goes after the flush that
 // makes a state without it durable.
+#include "storage/codec.h"
 #include "storage/held/held_plan.h"
 #include "storage/store_parts.h"
 
 #include <algorithm>
 #include <iterator>
+#include <ranges>
 #include <utility>
 
 namespace kontiki::storage {
@@ -158,13 +160,22 @@ void StoreParts::replace_held(Log& log, Index first, Index last, const Segment* 
 
 void StoreParts::held_changed(Log& log, std::vector<Segment> gone) {
   if (!gone.empty()) eraser.note_deletion();
+  const bool are_fetched = !gone.empty() && gone.front().last > log.start.index;
   stage_state(log);
-  after_flush([this, id = log.id, epoch = log.epoch, gone = std::move(gone), left = log.kept_ranges()] {
-    const auto it = logs.find(id);
-    if (it == logs.end() || it->second->epoch != epoch) return;  // a later step removes them all
-    for (const Segment& segment : gone) segments.remove_files(id, segment);
-    kept.release(id, left, true);
-  });
+  after_flush(
+      [this, id = log.id, epoch = log.epoch, gone = std::move(gone), left = log.kept_ranges(), are_fetched] {
+        const auto it = logs.find(id);
+        if (it == logs.end() || it->second->epoch != epoch) return;  // a later step removes them all
+        // A salvage trusts a fetched file. So a power loss must not bring one back without those before it.
+        for (const Segment& segment : gone | std::views::reverse) {
+          segments.remove_files(id, segment);
+          const std::string folder = segments.folder_of(id);
+          if (const auto synced = are_fetched ? disk.sync_dir(folder) : env::DiskResult<void>();
+              !synced && synced.error() != env::DiskError::kNotFound)
+            disk_fatal("sync the folder", folder, synced.error());
+        }
+        kept.release(id, left, true);
+      });
   flush_soon();
 }
 

@@ -12,11 +12,11 @@
 namespace kontiki::storage {
 
 // `files` are all segments of the log's folder. Their entries tell the first index and the footer that they lack.
-// A copy that may be unfinished gets no footer. Returns the end of the last copy that is known to be finished.
+// A copy that may be unfinished gets no footer. Returns the end of the last sound entry in a finished copy.
 Result<LogStart, Error> find_held_ranges(env::Disk& disk, const std::string& wal_dir, LogId log_id,
                                          std::vector<SegmentFile>& files);
 
-// The end of the last of these files that ends before `index`. It is the empty start if there is none.
+// The end of the last of these files before `index` that is no copy. It is the empty start if there is none.
 LogStart end_before(const std::vector<SegmentFile>& files, Index index);
 
 }  // namespace kontiki::storage

@@ -47,8 +47,14 @@ void follow_held(std::vector<SegmentFile> files, Index old_start, LogState& stat
     });
     const bool is_new = file.has(file.first) && (file.number != 0 || file.first > old_start);
     if (listed == state.held.end() && !is_new) continue;
-    const HeldFile held =
+    HeldFile held =
         listed != state.held.end() ? *listed : HeldFile{file.first, file.footer->index, file.number};
+    // The start reports a damaged end if the range includes it.
+    if (listed == state.held.end() && file.has_damaged_end && held.last < state.start.index &&
+        !std::ranges::contains(files, held.last + 1, &SegmentFile::first))
+      held.last = held.last + 1;
+    // The unreadable end of a copy may reach beyond the start.
+    if (file.is_finished_copy) held.last = std::min(held.last, state.start.index);
     const auto next = by_last.lower_bound(held.first);
     const bool overlaps = next != by_last.end() && next->second.first <= held.last;
     if (!overlaps && held.first <= held.last && held.last <= state.start.index)

@@ -13,6 +13,7 @@ class LostWal : public HeldTest {
  protected:
   // A segment has 36 entries, and the start passes five segments.
   static constexpr Index kStart{180};
+  static constexpr Index kFetchedTo{600};
 
   void fill_and_need(std::initializer_list<std::pair<int, int>> ranges) {
     store().write_notes();
@@ -58,6 +59,15 @@ class LostWal : public HeldTest {
         world.disk().flip_bit(path, at, 0);
   }
   std::size_t size_of(const std::string& path) { return world.disk().contents(path)->size(); }
+  void fetch(std::uint64_t to, std::vector<Entry> more = {}) {
+    HeldPiece piece{.after = store().fetched_to(kLog), .reached = Index(to), .entries = {}};
+    for (std::uint64_t index = piece.after.value + 1; index <= to; ++index)
+      if (filter->needed.contains(static_cast<std::int64_t>(index) - 1)) piece.entries.push_back(job(index));
+    piece.entries.append_range(more);
+    store().add_fetched(kLog, piece, Index(to) == kFetchedTo,
+                        [](const Result<void, Error>& added) { EXPECT_TRUE(added.has_value()); });
+    world.settle();
+  }
   void remove_live_segments() {
     for (const std::string_view suffix : {".seg", ".idx"})
       for (const std::string& path : files(suffix))
@@ -74,8 +84,8 @@ class LostWal : public HeldTest {
     world.open();
     ASSERT_NE(world.found(kLog.value), nullptr);
     ASSERT_EQ(world.found(kLog.value)->damage, std::nullopt);
-    EXPECT_EQ(store().start(kLog),
-              (LogStart{start, Term(1), Offset(static_cast<std::int64_t>(start.value))}));
+    EXPECT_EQ(store().start(kLog), (LogStart{start, Term(start == Index(0) ? 0 : 1),
+                                             Offset(static_cast<std::int64_t>(start.value))}));
     expect_all_needed(store());
   }
 };
@@ -218,6 +228,16 @@ TEST_F(LostWal, ACopyOfWhichOnlyTheIndexIsLeftIsDamage) {
   EXPECT_TRUE(!read && read.error().is_damage());
 }
 
+TEST_F(LostWal, ALostCopyThatReachedBeyondTheStartIsDamage) {
+  fill_and_need({{3, 5}, {170, 171}});
+  const auto source = files_of({4});
+  clean_and_stop();
+  for (const auto& [path, bytes] : source) write(path, bytes);
+  remove(".wal");
+  remove(".held");
+  expect_damage();
+}
+
 TEST_F(LostWal, ACopyWithoutAReadableEntryIsDamage) {
   hold_rewritten_segment();
   remove(".wal");
@@ -245,6 +265,25 @@ TEST_F(LostWal, ADamagedHeaderBehindTheStartCostsNoHeldSegment) {
   EXPECT_EQ(files(".seg"), segments);
 }
 
+TEST_F(LostWal, APlaceholderDoesNotTellTheStart) {
+  fill_and_need({{320, 321}, {330, 331}});
+  store().begin_fetch(kLog, kFetchedTo);
+  fetch(kFetchedTo.value, {placeholder_behind({Index(349), Term(1), Offset(349)})});
+  world.stop();
+  remove(".wal");
+  expect_needed_entries(Index(331));
+}
+
+TEST_F(LostWal, AnOpenFetchedFileDoesNotTellTheStart) {
+  fill_and_need({{320, 321}, {330, 331}});
+  store().begin_fetch(kLog, kFetchedTo);
+  fetch(400);
+  world.stop();
+  ASSERT_EQ(files(".held").size(), 1U);
+  remove(".wal");
+  expect_needed_entries(Index(0));
+}
+
 class LostWalAfterPowerLoss : public LostWal, public testing::WithParamInterface<int> {};
 
 TEST_P(LostWalAfterPowerLoss, NeededEntriesOutliveEachStepOfTheCleaning) {
@@ -260,6 +299,22 @@ TEST_P(LostWalAfterPowerLoss, NeededEntriesOutliveEachStepOfTheCleaning) {
   world.open();
   ASSERT_EQ(world.found(kLog.value)->damage, std::nullopt);
   EXPECT_GT(store().last(kLog), kStart);
+  expect_all_needed(store());
+}
+
+TEST_P(LostWalAfterPowerLoss, NoDroppedFetchedFileIsBackWithoutThoseBeforeIt) {
+  fill_and_need({{300, 590}});
+  store().begin_fetch(kLog, kFetchedTo);
+  for (std::uint64_t to = 360; to <= kFetchedTo.value; to += 60) fetch(to);
+  ASSERT_GT(files(".held").size(), 3U);
+  fill(1);
+  ASSERT_EQ(files(".held").size(), 0U);
+  world.stop();
+  Prng prng(static_cast<std::uint64_t>(GetParam()));
+  world.disk().power_loss(prng);
+  remove(".wal");
+  world.open();
+  ASSERT_EQ(world.found(kLog.value)->damage, std::nullopt);
   expect_all_needed(store());
 }
 
