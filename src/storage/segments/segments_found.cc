@@ -51,7 +51,7 @@ void follow_held(std::vector<SegmentFile> files, Index old_start, LogState& stat
         listed != state.held.end() ? *listed : HeldFile{file.first, file.footer->index, file.number};
     // The start reports a damaged end if the range includes it.
     if (listed == state.held.end() && file.has_damaged_end && held.last < state.start.index &&
-        !std::ranges::contains(files, held.last + 1, &SegmentFile::first))
+        std::ranges::count(files, held.last + 1, &SegmentFile::first) == 0)
       held.last = held.last + 1;
     // The unreadable end of a copy may reach beyond the start.
     if (file.is_finished_copy) held.last = std::min(held.last, state.start.index);

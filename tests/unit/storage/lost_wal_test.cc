@@ -59,11 +59,11 @@ class LostWal : public HeldTest {
         world.disk().flip_bit(path, at, 0);
   }
   std::size_t size_of(const std::string& path) { return world.disk().contents(path)->size(); }
-  void fetch(std::uint64_t to, std::vector<Entry> more = {}) {
+  void fetch(std::uint64_t to, const std::vector<Entry>& more = {}) {
     HeldPiece piece{.after = store().fetched_to(kLog), .reached = Index(to), .entries = {}};
     for (std::uint64_t index = piece.after.value + 1; index <= to; ++index)
       if (filter->needed.contains(static_cast<std::int64_t>(index) - 1)) piece.entries.push_back(job(index));
-    piece.entries.append_range(more);
+    piece.entries.insert(piece.entries.end(), more.begin(), more.end());
     store().add_fetched(kLog, piece, Index(to) == kFetchedTo,
                         [](const Result<void, Error>& added) { EXPECT_TRUE(added.has_value()); });
     world.settle();
