@@ -153,6 +153,17 @@ TEST_F(LostWal, ADamagedEndWithoutAnIndexIsDamage) {
   expect_damage();
 }
 
+// A power loss can bring back what was cut off a segment.
+TEST_F(LostWal, StrayBytesBeforeTheNextSegmentAreNoDamage) {
+  fill_and_need({{0, 72}});
+  clean_and_stop();
+  remove(".wal");
+  remove(files(".idx").at(0));
+  const std::string path = files(".seg").at(0);
+  write(path, Slice::copy_of(std::string(world.disk().contents(path)->text()) + std::string(100, 'x')));
+  expect_needed_entries();
+}
+
 TEST_F(LostWal, AnUnfinishedCopyReplacesNothing) {
   fill_and_need({{3, 5}, {50, 52}, {130, 131}});
   const auto sources = files_of({0, 1, 3});
