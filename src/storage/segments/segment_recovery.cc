@@ -62,36 +62,30 @@ Result<void, Error> Segments::recover(Log& log, std::vector<EntryHeader>& config
 }
 
 // The first indexes of the segments that hold (start, durable]; files beside them are removed.
-Result<std::vector<Index>, Error> Segments::list_live(const Log& log) {
+Result<std::vector<Index>, Error> Segments::list_live(const Log& log, const std::vector<std::string>& names) {
   const std::string folder = folder_of(log.id);
-  const auto names = disk_.list(folder);
-  if (!names && names.error() != env::DiskError::kNotFound)
-    return unexpected(io_error("list", folder, names.error()));
   std::vector<Index> firsts;
   bool removed = false;
-  if (names) {
-    for (const auto& name : *names) {
-      if (const auto copied = parse_number_name(name, kCopySuffix)) {  // was not put in place
-        remove_copy(log.id, Index(*copied));
-        removed = true;
-      }
-      removed |= remove_if_unlisted(log.id, log.held->segments, name);
+  for (const auto& name : names) {
+    if (const auto copied = parse_number_name(name, kCopySuffix)) {  // was not put in place
+      remove_copy(log.id, Index(*copied));
+      removed = true;
     }
-    for (const std::uint64_t number : segment_numbers(*names)) {
-      const Index at(number);
-      if (has_original(log.held->segments, at)) continue;
-      if (at <= log.start.index || at > log.durable.last.index) {
-        remove_files(log.id, at);
-        removed = true;
-      } else {
-        firsts.push_back(at);
-      }
+  }
+  for (const std::uint64_t number : segment_numbers(names)) {
+    const Index at(number);
+    if (has_original(log.held->segments, at)) continue;
+    if (at <= log.start.index || at > log.durable.last.index) {
+      remove_files(log.id, at);
+      removed = true;
+    } else {
+      firsts.push_back(at);
     }
   }
   // One without an index may have just taken the place of another (see replace()), by a process that died
   // before the name was durable.
   const bool replaced = std::ranges::any_of(firsts, [&](Index first) {
-    return !std::ranges::binary_search(*names, number_name(first.value, ".idx"));
+    return !std::ranges::binary_search(names, number_name(first.value, ".idx"));
   });
   // For good, or a power loss could bring them back among newer ones.
   if (removed || replaced) require(disk_.sync_dir(folder), "sync the folder", folder);
@@ -106,7 +100,11 @@ Result<std::vector<Index>, Error> Segments::list_live(const Log& log) {
 }
 
 Result<void, Error> Segments::recover_all(Log& log, std::vector<EntryHeader>& configurations) {
-  const auto firsts = list_live(log);
+  const std::string folder = folder_of(log.id);
+  auto names = disk_.list(folder);
+  if (!names && names.error() == env::DiskError::kNotFound) names.emplace();
+  if (!names) return unexpected(io_error("list", folder, names.error()));
+  const auto firsts = list_live(log, *names);
   if (!firsts) return unexpected(firsts.error());
   if (auto held = recover_held(log); !held) return held;
   LogStart prev = log.start;
@@ -140,6 +138,10 @@ Result<void, Error> Segments::recover_all(Log& log, std::vector<EntryHeader>& co
     return unexpected(damaged(path_of(log.id, log.durable.first), 0,
                               "the segments do not end with the entry that the write-ahead log names"));
   }
+  // These go only from a sound log. The state of a damaged one may be older than the copy that has its jobs.
+  bool removed = false;
+  for (const std::string& name : *names) removed |= remove_if_unlisted(log.id, log.held->segments, name);
+  if (removed) require(disk_.sync_dir(folder), "sync the folder", folder);
   return {};
 }
 

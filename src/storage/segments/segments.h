@@ -213,7 +213,7 @@ class Segments {
   // None if it is destroyed.
   Result<std::optional<SegmentHeader>, Error> read_header(const Log& log, const Segment& segment);
 
-  Result<std::vector<Index>, Error> list_live(const Log& log);
+  Result<std::vector<Index>, Error> list_live(const Log& log, const std::vector<std::string>& names);
   Result<std::vector<IndexEntry>, Error> recover_sealed(const Log& log, Segment& segment, Index last);
   Result<std::vector<IndexEntry>, Error> recover_active(const Log& log, Segment& segment);
   Result<void, Error> recover_held(Log& log);

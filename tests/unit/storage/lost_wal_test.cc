@@ -295,6 +295,19 @@ TEST_F(LostWal, AnOpenFetchedFileDoesNotTellTheStart) {
   expect_needed_entries(Index(0));
 }
 
+TEST_F(LostWal, AStateThatIsOlderThanACopyDoesNotCostTheCopy) {
+  fill_and_need({{3, 5}, {50, 52}, {130, 131}});
+  hold();
+  world.flush();
+  std::map<std::string, Slice> old_files;
+  for (const std::string& path : files(".wal")) old_files.emplace(path, *world.disk().contents(path));
+  clean_and_stop();
+  ASSERT_EQ(files(".held").size(), 1U);
+  remove(".wal");
+  for (const auto& [path, bytes] : old_files) write(path, bytes);
+  expect_damage();
+}
+
 class LostWalAfterPowerLoss : public LostWal, public testing::WithParamInterface<int> {};
 
 TEST_P(LostWalAfterPowerLoss, NeededEntriesOutliveEachStepOfTheCleaning) {
