@@ -31,8 +31,23 @@ void add_remains(const storage::Remains& remains, LogSource& source) {
   source.known_end = remains.end;
 }
 
+// A full disk or damage may have taken the tail of the remains, or their state too. The segments then tell what they can.
+Outcome<void> follow_files(const Shard& shard, bool has_state, LogSource& old) {
+  const auto nothing_behind = [](const storage::SegmentsEnd& end) { return end.last.index; };
+  const auto files = storage::list_segment_files(*old.disk, old.folder, old.log_id);
+  if (!files) return failed(files.error());
+  const auto followed = has_state ? storage::follow_segments_end(*old.disk, old.wal_dir(), old.log_id, *files,
+                                                                 nothing_behind, old.state)
+                                  : storage::follow_segment_files(
+                                        *old.disk, old.wal_dir(), old.folder, old.log_id, nothing_behind,
+                                        shard.found.wal.may_have_held_segments(), old.state);
+  if (!followed) return failed(followed.error());
+  return {};
+}
+
 // A broker has set the log aside and begun it anew. The old copy counts if it reaches further.
-Outcome<void> prefer_set_aside(const std::string& folder, LogSource& source) {
+Outcome<void> prefer_set_aside(const Shard& shard, LogSource& source) {
+  const std::string folder = shard.damaged_folder_of(source.log_id);
   if (!source.disk->list(folder)) return {};
   auto all = storage::read_remains(*source.disk, folder + "/" + storage::kRemainsName);
   if (!all) return failed(all.error());
@@ -45,12 +60,8 @@ Outcome<void> prefer_set_aside(const std::string& folder, LogSource& source) {
                 .is_alone = source.is_alone,
                 .state = remains.state,
                 .committed = remains.committed};
-  if (!has_state) {
-    const auto nothing_behind = [](const storage::SegmentsEnd& end) { return end.last.index; };
-    const auto followed = storage::follow_segment_files(*old.disk, old.wal_dir(), folder, old.log_id,
-                                                        nothing_behind, false, old.state);
-    if (!followed) return failed(followed.error());
-  }
+  if (remains.entries.empty())
+    if (auto followed = follow_files(shard, has_state, old); !followed) return followed;
   for (const auto& [index, entry] : remains.entries)
     if (index == old.last().index + 1) old.entries.push_back(entry);
   if (remains.state.hard.doubt == source.state.hard.doubt) old.known_end = remains.end;
@@ -96,8 +107,7 @@ Outcome<LogSource> LogSource::open(env::Disk& disk, const Shard& shard, LogId lo
   if (source.state.hard.doubt.open) {
     const auto remains = shard.found.remains.find(log_id);
     add_remains(remains == shard.found.remains.end() ? storage::Remains{} : remains->second, source);
-    if (auto done = prefer_set_aside(shard.damaged_folder_of(log_id), source); !done)
-      return unexpected(done.error());
+    if (auto done = prefer_set_aside(shard, source); !done) return unexpected(done.error());
   }
   source.committed = std::min(source.committed, source.last().index);  // borrowed entries may follow
   if (auto done = read_files(source); !done) return unexpected(done.error());

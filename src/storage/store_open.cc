@@ -28,20 +28,21 @@ void move_aside(env::Disk& disk, const std::string& from, const std::string& to)
   require(disk.sync_dir(parent_of(from)), "sync the folder", parent_of(from));
 }
 
-// The log may be the only copy, and `kontiki recover` needs its state and its tail beside its segments. A disk that is
-// nearly full does without: a write that finds no room would end the broker.
+// The log may be the only copy, and `kontiki recover` needs its state and its tail beside its segments. A write that
+// finds no room would end the broker. So a nearly full disk does without the tail, and a full one without the state.
 void keep_tail(StoreParts& store, const Log& log, const HardState& state) {
   const std::string aside = store.damaged_folder_of(log.id);
   const std::string path = aside + "/" + kRemainsName;
   if (log.last() == Index(0) || store.disk.open(path, env::OpenMode::kRead)) return;
   const auto space = store.disk.space(store.dir);
-  if (!space || space->usable_bytes < 2 * store.memory_of(log.tail) + (1U << 20)) return;
   Remains remains{.state = log.state(), .entries = {}, .committed = std::max(log.noted, log.committed)};
+  if (!space || space->usable_bytes < remains.state.held.size() * sizeof(HeldFile) + (64U << 10)) return;
+  const bool has_room_for_tail = space->usable_bytes >= 2 * store.memory_of(log.tail) + (1U << 20);
   remains.state.hard = state;
   if (!log.damage) remains.state.end = store.segments.end_of(log);
   if (!store.wal.wants_notes()) remains.committed = log.last();
   if (!log.hard.doubt.open) remains.end = log.next_offset();
-  for (Index i = log.segments_end().index + 1; i <= log.last(); ++i)
+  for (Index i = log.segments_end().index + 1; has_room_for_tail && i <= log.last(); ++i)
     remains.entries.emplace(i, log.tail.at(i).entry);
   require(store.disk.make_dirs(aside), "create", aside);
   write_remains(NewFile(store.disk, path + ".new"), {{log.id, remains}});

@@ -96,11 +96,16 @@ Result<std::vector<std::string>, Error> follow_segment_files(
   const Index old_start = state.start.index;
   follow_start(*files, *all, *copies_end, state);
   follow_held(std::move(*all), old_start, state);
+  return follow_segments_end(disk, wal_dir, log_id, *files, reach_of, state);
+}
 
+Result<std::vector<std::string>, Error> follow_segments_end(
+    env::Disk& disk, const std::string& wal_dir, LogId log_id, const std::vector<SegmentFile>& files,
+    const std::function<Index(const SegmentsEnd&)>& reach_of, LogState& state) {
   std::vector<std::string> walked;
   SegmentsEnd end = state.end;
   bool is_compacted = false;  // such a segment cannot be cut
-  for (const SegmentFile& file : *files) {
+  for (const SegmentFile& file : files) {
     if (file.first < state.end.first) continue;
     SegmentStretch stretch{.first = file.first, .last = Index(std::numeric_limits<std::int64_t>::max())};
     if (file.first == state.end.first && !file.is_compacted())

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "env/disk.h"
+#include "storage/segments/segment_walk.h"
 #include "storage/store_types.h"
 #include "storage/wal/wal_format.h"
 
@@ -17,6 +18,11 @@ namespace kontiki::storage {
 Result<std::vector<std::string>, Error> follow_segment_files(
     env::Disk& disk, const std::string& wal_dir, const std::string& folder, LogId log_id,
     const std::function<Index(const SegmentsEnd&)>& reach_of, bool may_hold, LogState& state);
+
+// This is the last step of follow_segment_files(). It moves only the end of `state`.
+Result<std::vector<std::string>, Error> follow_segments_end(
+    env::Disk& disk, const std::string& wal_dir, LogId log_id, const std::vector<SegmentFile>& files,
+    const std::function<Index(const SegmentsEnd&)>& reach_of, LogState& state);
 
 // For a log that may have begun anew since `state`. If it has a segment below the start that `state` does not hold, the
 // start and the end belong to its former life. Both are then reset, and follow_segment_files() finds them.
