@@ -30,6 +30,7 @@ struct Forced {
   Offset skipped_from{0};
   bool is_skip_guessed = false;  // nobody knows how many offsets were lost
   Slice state = {};              // of a transaction coordinator
+  bool is_mirrored = false;
 
   bool may_lose() const { return is_end_lost || !copy || !copy->lost.empty() || copy->lacks_state; }
 };

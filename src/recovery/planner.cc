@@ -184,7 +184,8 @@ void Planner::force(const metadata::PartitionRef& ref) {
                 .kind = kind_of_topic(ref.topic->name),
                 .term = std::max(copies.term(), info.term) + kSkippedTerms,
                 .epoch = std::max(copies.epoch(), info.reassignments) + (plan_.is_local ? 0 : 1),
-                .is_end_lost = !copies.have_majority(members, std::identity())};
+                .is_end_lost = !copies.have_majority(members, std::identity()),
+                .is_mirrored = ref.topic->is_copy()};
   if (copies.all().empty()) {
     const auto replica =
         std::ranges::find_if(info.target(), [this](NodeId broker) { return survives(broker); });

@@ -10,6 +10,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -86,6 +87,7 @@ boost::json::object forced_as_json(const Forced& forced) {
                           {"has_copy", forced.copy.has_value()},
                           {"may_lose", forced.may_lose()}};
   if (forced.kind != recovery::LogKind::kPartition) return one;
+  one["is_mirrored"] = forced.is_mirrored;
   boost::json::array lost;
   for (const auto& [from, to] : lost_offsets_of(forced))
     lost.emplace_back(boost::json::object{{"first", from.value}, {"last", to.value - 1}});
@@ -188,6 +190,18 @@ std::string partitions_as_text(const Plan& plan) {
   return text;
 }
 
+// The mirror goes on at the end of its copy, and the skipped offsets may move that end beyond the source's.
+std::string mirrors_as_text(const Plan& plan) {
+  std::set<std::string> topics;
+  for (const auto& [log_id, forced] : plan.forced)
+    if (forced.is_mirrored && forced.may_lose()) topics.insert(forced.name.topic);
+  if (topics.empty()) return "";
+  return fmt::format(
+      "A mirror copies these topics: {}. It does not fetch their lost messages again, and may stop with `cut_back`. "
+      "If the source still has all messages, delete these topics here after the start. The mirror then copies them anew.\n",
+      fmt::join(topics, ", "));
+}
+
 std::string absence_as_text(const Plan& plan) {
   if (plan.absent.empty()) return "";
   if (!plan.is_local) return fmt::format("Lost for good: {}.\n", named_brokers(plan.absent));
@@ -227,7 +241,7 @@ std::string plan_as_text(const recovery::Recovery& recovery) {
            (plan.needs_absent() ? "This run has changed nothing.\n" : "Nothing needs to be recovered.\n");
   std::string text = user_losses_as_text(plan);
   if (recovery.is_resumed) text += "An earlier run was interrupted. This one completes its plan.\n";
-  text += brokers + partitions_as_text(plan);
+  text += brokers + partitions_as_text(plan) + mirrors_as_text(plan);
   if (recovery.could_borrow)
     text +=
         "Other survivors may still have lost entries, but reports carry none. To save them, do not go on: bring all "
