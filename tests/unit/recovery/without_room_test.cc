@@ -17,7 +17,7 @@ namespace {
 
 using storage::kLog;
 
-class SetAside : public storage::HeldTest {
+class WithoutRoom : public storage::HeldTest {
  protected:
   // A segment has 36 entries. The first and the fourth stay as they were written, and the start passes five.
   void SetUp() override {
@@ -59,7 +59,7 @@ class SetAside : public storage::HeldTest {
   Shard shard{.dir = storage::World::kDir, .found = {}};
 };
 
-TEST_F(SetAside, AMissingSegmentCountsAsLostAndNotAsCleaned) {
+TEST_F(WithoutRoom, AMissingSegmentCountsAsLostAndNotAsCleaned) {
   const storage::SegmentFile missing = segment(3);
   const storage::SegmentFile next = segment(4);
   remove(missing);
@@ -75,7 +75,7 @@ TEST_F(SetAside, AMissingSegmentCountsAsLostAndNotAsCleaned) {
 }
 
 // After a crash, the last segment has entries behind the end that the state names.
-TEST_F(SetAside, TheLastSegmentStandsInForTheTail) {
+TEST_F(WithoutRoom, TheLastSegmentStandsInForTheTail) {
   remove(segment(3));
   set_aside_with_little_room();
   storage::RemainsOfLogs remains = storage::read_remains(world.disk(), remains_path()).value();
@@ -90,7 +90,7 @@ TEST_F(SetAside, TheLastSegmentStandsInForTheTail) {
   EXPECT_EQ(source().state.end, whole);
 }
 
-TEST_F(SetAside, HeldSegmentsOutliveALostState) {
+TEST_F(WithoutRoom, HeldSegmentsOutliveALostState) {
   const storage::SegmentFile newest = segment(files(".seg").size() - 1);
   remove(newest);
   set_aside_with_little_room();
