@@ -51,7 +51,8 @@ Copy copy_of(const LogSource& source, const Scan& scan) {
   const auto has_damaged_header = [&](const storage::SegmentFile& file) {
     return !file.header && source.disk->open(file.path, env::OpenMode::kRead);
   };
-  copy.is_broken = copy.lacks_state || std::ranges::any_of(source.segments, has_damaged_header);
+  copy.is_broken = copy.lacks_state || std::ranges::any_of(source.segments, has_damaged_header) ||
+                   (copy.lost.empty() && source.has_cut_segment());
   return copy;
 }
 

@@ -64,7 +64,9 @@ class SegmentRewriter {
     const bool has_borrowed = std::ranges::any_of(copy_.source.borrowed, [&](const Entry& entry) {
       return entry.header.index >= first_ && entry.header.index <= last;
     });
-    if (!has_hole && !has_borrowed && old != nullptr && old->header && old->header->prev == last_) return;
+    const bool is_sound =
+        old != nullptr && old->header && old->header->prev == last_ && !copy_.source.is_cut(*old);
+    if (is_sound && !has_hole && !has_borrowed) return;
     storage::SegmentHeader header{.log_id = copy_.source.log_id, .prev = last_};
     if (old != nullptr && old->is_compacted()) {
       header.version = storage::kCompactedVersion;
@@ -93,8 +95,9 @@ Outcome<storage::FoundLog> mend_holes(const PartitionCopy& copy, const std::stri
   const bool are_segments_sound =
       (copy.scan.holes.empty() || copy.scan.holes.front().before.index >= in_segments) &&
       (source.borrowed.empty() || source.borrowed.front().header.index > in_segments) &&
-      std::ranges::all_of(source.segments,
-                          [](const storage::SegmentFile& file) { return file.header.has_value(); });
+      !source.has_cut_segment() && std::ranges::all_of(source.segments, [](const storage::SegmentFile& file) {
+        return file.header.has_value();
+      });
   storage::FoundLog log{.state = source.state, .tail = {}, .committed = {}};
   SegmentRewriter segments(copy, folder, swap);
   const Index from = (are_segments_sound ? in_segments : source.state.start.index) + 1;

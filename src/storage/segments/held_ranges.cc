@@ -33,9 +33,6 @@ Result<WalkedFile, Error> walk_file(env::Disk& disk, const std::string& wal_dir,
                                     const SegmentFile& file, std::span<const SegmentFile> older) {
   WalkedFile walked{.last = file.first};
   if (file.is_empty) return walked;
-  const auto opened = disk.open(file.path, env::OpenMode::kRead);
-  const auto size = opened ? (*opened)->size() : unexpected(opened.error());
-  if (!size) return unexpected(io_error("open", file.path, size.error()));
   const SegmentStretch all{.first = std::max(file.first, Index(1)),
                            .last = Index(std::numeric_limits<std::int64_t>::max())};
   const auto done = walk_segment(disk, wal_dir, log_id, file, all, [&](const SoundEntry& sound) {
@@ -45,7 +42,7 @@ Result<WalkedFile, Error> walk_file(env::Disk& disk, const std::string& wal_dir,
     // A placeholder may not have the term and the offsets of the entry that it stands for.
     if (!is_placeholder(sound.entry)) walked.end = {header.index, header.term, header.next_offset()};
     walked.has_own_entry = walked.has_own_entry || !overlaps(older, header.index, header.index);
-    walked.has_damaged_end = sound.end != *size;
+    walked.has_damaged_end = sound.end != file.bytes;
   });
   if (!done) return unexpected(done.error());
   return walked;

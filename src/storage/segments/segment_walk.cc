@@ -162,6 +162,11 @@ Result<SegmentFile, Error> open_segment_file(env::Disk& disk, const std::string&
   const auto foot = read_if_there(disk, file.index_path, std::nullopt, kIndexEntryBytes);
   if (!head || !foot) return unexpected(head ? foot.error() : head.error());
   file.is_empty = head->empty();
+  if (const auto opened = disk.open(file.path, env::OpenMode::kRead)) {
+    const auto size = (*opened)->size();
+    if (!size) return unexpected(io_error("open", file.path, size.error()));
+    file.bytes = *size;
+  }
   const auto header = decode_segment_header(head->bytes());
   if (header && !is_known_segment(header->version))
     return unexpected(other_format(file.path, header->version, kHeldVersion));

@@ -1,0 +1,58 @@
+// A segment is cut in the hole behind its last kept entry. No message is lost, and one recovery mends the file.
+#include "unit/recovery/disaster.h"
+
+#include <cstdint>
+#include <string>
+#include <tuple>
+#include <vector>
+
+namespace kontiki::recovery {
+namespace {
+
+// Whether it is the newest segment, and whether the broker runs before the recovery.
+class CutSegment : public testing::TestWithParam<std::tuple<bool, bool>>, protected Disaster {
+ protected:
+  static constexpr std::int64_t kMessages = 30;
+
+  CutSegment() : Disaster({.nodes = 1, .shards = 1, .seed = 2, .small_wal = true}) {
+    world.create_topic("t", 1, 1, {{"segment.bytes", "1048576"}});
+    world.sim().run_for(2 * kSecond);
+    for (std::int64_t i = 0; i < kMessages; ++i) produce("t", 0, std::string(70'000, 'x'));
+  }
+  std::vector<std::string> segments() {
+    const std::string folder = "/groups/" + std::to_string(world.group("t", 0).value) + "/";
+    std::vector<std::string> paths;
+    for (const std::string& path : world.node(0).disk().files())
+      if (path.contains(folder) && path.ends_with(".seg")) paths.push_back(path);
+    return paths;
+  }
+};
+
+TEST_P(CutSegment, OneRecoveryIsEnough) {
+  const auto [is_newest, runs_before] = GetParam();
+  const std::vector<std::string> paths = segments();
+  ASSERT_GT(paths.size(), 1U);
+  ASSERT_TRUE(world.stop(0));
+  sim::SimDisk& disk = world.node(0).disk();
+  const std::string& path = is_newest ? paths.back() : paths.front();
+  const Slice bytes = disk.contents(path).value_or(Slice());
+  ASSERT_TRUE(bytes.text().ends_with(std::string(1000, '\0')));
+  ASSERT_TRUE(disk.open(path, env::OpenMode::kWrite).value()->truncate(bytes.size() - 500));
+  if (runs_before) {
+    world.start(0);
+    world.sim().run_for(3 * kSecond);
+    ASSERT_TRUE(world.stop(0));
+  }
+
+  for (const auto& [log_id, forced] : recover({0}, false).forced)
+    EXPECT_THAT(forced.copy.value_or(Copy{}).lost, testing::IsEmpty());
+  EXPECT_EQ(produce("t", 0, "next"), kMessages);
+  EXPECT_EQ(std::ssize(read("t", 0)), kMessages + 1);
+  world.sim().run_for(5 * kSecond);
+  EXPECT_TRUE(world.broker(0).shard(0).findings().all().empty());
+}
+
+INSTANTIATE_TEST_SUITE_P(AnyPlace, CutSegment, testing::Combine(testing::Bool(), testing::Bool()));
+
+}  // namespace
+}  // namespace kontiki::recovery
