@@ -14,10 +14,29 @@ namespace {
 void pass_hole(const LogStart& start, PartitionCopy& copy) {
   LogSource& source = copy.source;
   const LogStart old = std::exchange(source.state.start, start);
-  copy.passed = Lost{old.index + 1, start.index, old.next_offset, start.next_offset};
+  const Offset uploaded = std::min(copy.state.tier().end(), start.next_offset);
+  copy.passed = Lost{old.index + 1, start.index, std::max(old.next_offset, uploaded), start.next_offset};
   copy.passed_files = std::exchange(source.segments, {});
   source.state.end = {.last = start, .first = {}};
   std::erase_if(source.entries, [&](const Entry& entry) { return entry.header.index <= start.index; });
+}
+
+LogStart end_of(const partition::Partition& saved) {
+  return {saved.applied(), saved.epochs().starts().back().term, saved.high_watermark()};
+}
+
+// Local retention may have removed every segment. Readers use the bucket only below the start, so stand-ins would hide it.
+void pass_uploaded(PartitionCopy& copy) {
+  const LogSource& source = copy.source;
+  const LogStart& old = source.state.start;
+  if (source.state.end.last.index > old.index || copy.state.tier().end() <= old.next_offset) return;
+  if (copy.passed || !source.state.hard.doubt.open || copy.state.epochs().starts().empty()) return;
+  LogStart start = end_of(copy.state);
+  for (const std::vector<Entry>* entries : {&source.entries, &source.borrowed})
+    if (!entries->empty())
+      if (const EntryHeader& first = entries->front().header; first.index <= start.index)
+        start = {first.index - 1, first.term, first.base_offset};
+  if (start.index > old.index) pass_hole(start, copy);
 }
 
 // The snapshot may be ahead of the log: a hole has taken the log's end, or a leader has just sent the snapshot.
@@ -27,7 +46,7 @@ void follow_snapshot(PartitionCopy& copy) {
   if (saved.applied() > source.last().index && !source.is_alone)
     std::erase_if(source.entries, [&](const Entry& entry) { return entry.header.index > source.committed; });
   if (saved.applied() > source.last().index + kStandInsInMemoryMax && !saved.epochs().starts().empty())
-    pass_hole({saved.applied(), saved.epochs().starts().back().term, saved.high_watermark()}, copy);
+    pass_hole(end_of(saved), copy);
   if (source.entries.empty()) return;
   const EntryHeader first = source.entries.front().header;
   if (first.index > source.state.end.last.index + kStandInsInMemoryMax)
@@ -83,6 +102,7 @@ Outcome<PartitionCopy> PartitionCopy::examine(LogSource source) {
     if (!restored) snapshot.reset();
   }
   follow_snapshot(copy);
+  pass_uploaded(copy);
   if (copy.source.lacks_state()) copy.state = partition::Partition::starting_after(copy.source.state.start);
   auto scan = scan_log(copy.source, &copy.state);
   if (!scan) return unexpected(scan.error());

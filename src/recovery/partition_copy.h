@@ -15,7 +15,7 @@ struct PartitionCopy {
   // Reads the whole log.
   static Outcome<PartitionCopy> examine(LogSource source);
 
-  LogSource source;  // its start may have moved past a hole that is too long for stand-ins
+  LogSource source;  // its start may have moved past a hole that is too long for stand-ins, or is uploaded
   Scan scan = {};
   std::optional<Lost> passed = {};                      // that hole
   std::vector<storage::SegmentFile> passed_files = {};  // the segments before it
