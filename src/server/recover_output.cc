@@ -164,6 +164,8 @@ std::string user_losses_as_text(const Plan& plan) {
         "before clients connect\n";
   else if (plan.may_lose_metadata)
     text += "  perhaps changes of topics, users, rules and settings\n";
+  if (may_lose_any(plan, recovery::LogKind::kPartition))
+    text += "  perhaps deletions and acknowledgements, so deleted messages and finished jobs may return\n";
   if (may_lose_any(plan, recovery::LogKind::kGroups))
     text += "  perhaps offsets that groups have committed\n";
   if (may_lose_any(plan, recovery::LogKind::kTransactions))

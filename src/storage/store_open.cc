@@ -1,4 +1,5 @@
 // Store: opens a folder, recovers its logs, and sets damaged data aside.
+#include "base/log.h"
 #include "storage/codec.h"
 #include "storage/repair/salvage.h"
 #include "storage/repair/scrubber.h"
@@ -36,8 +37,15 @@ void keep_tail(StoreParts& store, const Log& log, const HardState& state) {
   if (log.last() == Index(0) || store.disk.open(path, env::OpenMode::kRead)) return;
   const auto space = store.disk.space(store.dir);
   Remains remains{.state = log.state(), .entries = {}, .committed = std::max(log.noted, log.committed)};
-  if (!space || space->usable_bytes < remains.state.held.size() * sizeof(HeldFile) + (64U << 10)) return;
-  const bool has_room_for_tail = space->usable_bytes >= 2 * store.memory_of(log.tail) + (1U << 20);
+  const std::uint64_t room = space ? space->usable_bytes : 0;
+  const bool has_room_for_tail = room >= 2 * store.memory_of(log.tail) + (1U << 20);
+  if (!has_room_for_tail && !log.tail.empty())
+    kontiki::log(
+        LogLevel::kWarning,
+        "The disk has no room to save the newest entries of the damaged log in {}. They are lost unless "
+        "another replica has them. `kontiki recover` names the lost messages",
+        aside);
+  if (room < remains.state.held.size() * sizeof(HeldFile) + (64U << 10)) return;
   remains.state.hard = state;
   if (!log.damage) remains.state.end = store.segments.end_of(log);
   if (!store.wal.wants_notes()) remains.committed = log.last();
