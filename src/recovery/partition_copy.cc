@@ -26,17 +26,24 @@ LogStart end_of(const partition::Partition& saved) {
 }
 
 // Local retention may have removed every segment. Readers use the bucket only below the start, so stand-ins would hide it.
+// They also stop at offsets below the start that the bucket lacks. So the log starts where the bucket ends.
 void pass_uploaded(PartitionCopy& copy) {
+  constexpr std::uint64_t kStandIns = 100'000;
   const LogSource& source = copy.source;
   const LogStart& old = source.state.start;
-  if (source.state.end.last.index > old.index || copy.state.tier().end() <= old.next_offset) return;
-  if (copy.passed || !source.state.hard.doubt.open || copy.state.epochs().starts().empty()) return;
+  const Offset uploaded = copy.state.tier().end();
+  if (source.state.end.last.index > old.index || uploaded <= old.next_offset) return;
+  if (!source.state.hard.doubt.open || copy.state.epochs().starts().empty()) return;
   LogStart start = end_of(copy.state);
   for (const std::vector<Entry>* entries : {&source.entries, &source.borrowed})
     if (!entries->empty())
       if (const EntryHeader& first = entries->front().header; first.index <= start.index)
         start = {first.index - 1, first.term, first.base_offset};
-  if (start.index > old.index) pass_hole(start, copy);
+  if (start.index <= old.index) return;
+  // Nothing tells the index of that offset. Any will do that leaves room for the stand-ins.
+  if (start.next_offset > uploaded)
+    start = {start.index - std::min(kStandIns, start.index - old.index - 1), start.term, uploaded};
+  pass_hole(start, copy);
 }
 
 // The snapshot may be ahead of the log: a hole has taken the log's end, or a leader has just sent the snapshot.
@@ -45,6 +52,7 @@ void follow_snapshot(PartitionCopy& copy) {
   const partition::Partition& saved = copy.state;
   if (saved.applied() > source.last().index && !source.is_alone)
     std::erase_if(source.entries, [&](const Entry& entry) { return entry.header.index > source.committed; });
+  pass_uploaded(copy);
   if (saved.applied() > source.last().index + kStandInsInMemoryMax && !saved.epochs().starts().empty())
     pass_hole(end_of(saved), copy);
   if (source.entries.empty()) return;
@@ -102,7 +110,6 @@ Outcome<PartitionCopy> PartitionCopy::examine(LogSource source) {
     if (!restored) snapshot.reset();
   }
   follow_snapshot(copy);
-  pass_uploaded(copy);
   if (copy.source.lacks_state()) copy.state = partition::Partition::starting_after(copy.source.state.start);
   auto scan = scan_log(copy.source, &copy.state);
   if (!scan) return unexpected(scan.error());
