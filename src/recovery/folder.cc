@@ -52,7 +52,7 @@ Copy copy_of(const LogSource& source, const Scan& scan) {
     return !file.header && source.disk->open(file.path, env::OpenMode::kRead);
   };
   copy.is_broken = copy.lacks_state || std::ranges::any_of(source.segments, has_damaged_header) ||
-                   (copy.lost.empty() && source.has_cut_segment());
+                   (copy.lost.empty() && !source.cut.empty());
   return copy;
 }
 

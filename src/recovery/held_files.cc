@@ -19,6 +19,7 @@ struct HeldReading {
   std::optional<LogStart> before = {};  // its first sound entry; none: it has none
   LogStart last = {};                   // its last sound entry
   std::optional<Offset> end = {};       // behind its last record; none: neither the file nor its index tells
+  bool is_cut = false;
 };
 
 Outcome<HeldReading> read_held(const LogSource& source, const storage::HeldFile& held,
@@ -36,6 +37,7 @@ Outcome<HeldReading> read_held(const LogSource& source, const storage::HeldFile&
       reading.lost.push_back(
           {reading.last.index + 1, header.index - 1, reading.last.next_offset, header.base_offset});
     reading.last = storage::FoundLog::end_of(header);
+    reading.is_cut = sound.end > file->bytes;
     visit(sound);
   };
   if (source.disk->open(file->path, env::OpenMode::kRead)) {
@@ -101,7 +103,7 @@ Outcome<std::vector<storage::HeldFile>> mend_held(const LogSource& source, const
   for (const storage::HeldFile& held : held_below_start(source)) {
     const auto reading = read_held(source, held, [](const storage::SoundEntry&) {});
     if (!reading) return unexpected(reading.error());
-    if (reading->lost.empty()) {
+    if (reading->lost.empty() && !reading->is_cut) {
       mended.push_back(held);
       continue;
     }

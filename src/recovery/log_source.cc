@@ -70,6 +70,24 @@ Outcome<void> prefer_set_aside(const Shard& shard, LogSource& source) {
   return {};
 }
 
+Outcome<void> find_cut_segments(LogSource& source) {
+  const storage::SegmentsEnd& end = source.state.end;
+  for (const storage::SegmentFile& file : source.segments) {
+    if (file.is_compacted()) continue;
+    std::uint64_t bytes = file.footer ? file.footer->position : 0;
+    if (file.first == end.first) {
+      bytes = end.bytes;
+    } else if (!file.footer) {
+      const auto walked = storage::walk_segment(*source.disk, source.wal_dir(), source.log_id, file,
+                                                {.first = file.first, .last = end.last.index},
+                                                [&](const storage::SoundEntry& sound) { bytes = sound.end; });
+      if (!walked) return failed(walked.error());
+    }
+    if (file.bytes < bytes) source.cut.insert(file.first);
+  }
+  return {};
+}
+
 Outcome<void> read_files(LogSource& source) {
   auto files = storage::list_segment_files(*source.disk, source.folder, source.log_id);
   if (!files) return failed(files.error());
@@ -77,6 +95,7 @@ Outcome<void> read_files(LogSource& source) {
   std::erase_if(source.segments, [&](const storage::SegmentFile& file) {
     return file.first <= source.state.start.index || file.first > source.state.end.last.index;
   });
+  if (auto found = find_cut_segments(source); !found) return found;
   const auto snapshot = storage::read_snapshot_file(*source.disk, source.folder + "/snapshot", source.log_id);
   if (!snapshot && !snapshot.error().is_damage()) return failed(snapshot.error());
   if (!snapshot || !*snapshot) return {};

@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -52,15 +53,6 @@ struct LogSource {
   }
   Index surely_committed() const { return std::max(state.end.last.index, has_notes ? committed : Index(0)); }
   bool lacks_state() const { return (snapshot ? snapshot->applied : Index(0)) < state.start.index; }
-  // A segment may be cut in the hole behind a kept entry. That entry is sound, but a start refuses the file.
-  bool is_cut(const storage::SegmentFile& file) const {
-    if (file.is_compacted()) return false;
-    if (file.first == state.end.first) return file.bytes < state.end.bytes;
-    return file.footer && file.bytes < file.footer->position;
-  }
-  bool has_cut_segment() const {
-    return std::ranges::any_of(segments, [this](const storage::SegmentFile& file) { return is_cut(file); });
-  }
   std::string wal_dir() const { return store_dir + "/wal"; }
 
   env::Disk* disk = nullptr;
@@ -77,6 +69,8 @@ struct LogSource {
   bool has_notes = false;        // without them, `committed` is a guess
   Offset known_end = kNoOffset;  // as in Copy
   std::optional<Snapshot> snapshot = {};
+  // These segments are too short, by their first indexes. A cut in the hole behind a kept entry costs no entry.
+  std::set<Index> cut = {};
 };
 
 }  // namespace kontiki::recovery

@@ -65,7 +65,7 @@ class SegmentRewriter {
       return entry.header.index >= first_ && entry.header.index <= last;
     });
     const bool is_sound =
-        old != nullptr && old->header && old->header->prev == last_ && !copy_.source.is_cut(*old);
+        old != nullptr && old->header && old->header->prev == last_ && !copy_.source.cut.contains(old->first);
     if (is_sound && !has_hole && !has_borrowed) return;
     storage::SegmentHeader header{.log_id = copy_.source.log_id, .prev = last_};
     if (old != nullptr && old->is_compacted()) {
@@ -94,10 +94,9 @@ Outcome<storage::FoundLog> mend_holes(const PartitionCopy& copy, const std::stri
   const Index in_segments = source.state.end.last.index;
   const bool are_segments_sound =
       (copy.scan.holes.empty() || copy.scan.holes.front().before.index >= in_segments) &&
-      (source.borrowed.empty() || source.borrowed.front().header.index > in_segments) &&
-      !source.has_cut_segment() && std::ranges::all_of(source.segments, [](const storage::SegmentFile& file) {
-        return file.header.has_value();
-      });
+      (source.borrowed.empty() || source.borrowed.front().header.index > in_segments) && source.cut.empty() &&
+      std::ranges::all_of(source.segments,
+                          [](const storage::SegmentFile& file) { return file.header.has_value(); });
   storage::FoundLog log{.state = source.state, .tail = {}, .committed = {}};
   SegmentRewriter segments(copy, folder, swap);
   const Index from = (are_segments_sound ? in_segments : source.state.start.index) + 1;
