@@ -1,4 +1,5 @@
 // A broker has set a damaged log aside on a disk without room for its tail. A recovery finds all that the files have.
+#include "base/log.h"
 #include "recovery/holes.h"
 #include "recovery/log_source.h"
 #include "storage/segments/segment_format.h"
@@ -10,6 +11,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace kontiki::recovery {
@@ -72,6 +74,15 @@ TEST_F(WithoutRoom, AMissingSegmentCountsAsLostAndNotAsCleaned) {
   ASSERT_EQ(lost.size(), 1U);
   EXPECT_EQ(lost[0].from, missing.first_offset);
   EXPECT_EQ(lost[0].to, next.first_offset);
+}
+
+TEST_F(WithoutRoom, TheLogWarnsOfTheLostTail) {
+  static std::string lines;
+  remove(segment(3));
+  set_log_sink([](LogLevel, std::string_view line) { lines += line; }, LogLevel::kWarning);
+  set_aside_with_little_room();
+  set_log_sink(nullptr, LogLevel::kError);
+  EXPECT_THAT(lines, testing::HasSubstr("no room to save the newest entries"));
 }
 
 // After a crash, the last segment has entries behind the end that the state names.
