@@ -51,8 +51,12 @@ Copy copy_of(const LogSource& source, const Scan& scan) {
   const auto has_damaged_header = [&](const storage::SegmentFile& file) {
     return !file.header && source.disk->open(file.path, env::OpenMode::kRead);
   };
+  // A broker mends a cut segment by itself if the footer of its index tells its length.
+  const auto fails_a_start = [&](const storage::SegmentFile& file) {
+    return source.cut.contains(file.first) && (file.first == source.state.end.first || !file.footer);
+  };
   copy.is_broken = copy.lacks_state || std::ranges::any_of(source.segments, has_damaged_header) ||
-                   (copy.lost.empty() && !source.cut.empty());
+                   (copy.lost.empty() && std::ranges::any_of(source.segments, fails_a_start));
   return copy;
 }
 

@@ -47,7 +47,10 @@ TEST_P(CutSegment, OneRecoveryIsEnough) {
     ASSERT_TRUE(world.stop(0));
   }
 
-  for (const auto& [log_id, forced] : recover({0}, false).forced)
+  const Plan plan = recover({0}, false);
+  const bool broker_mends_it = !is_newest && keeps_index;
+  EXPECT_EQ(plan.is_empty(), broker_mends_it);
+  for (const auto& [log_id, forced] : plan.forced)
     EXPECT_THAT(forced.copy.value_or(Copy{}).lost, testing::IsEmpty());
   EXPECT_EQ(produce("t", 0, "next"), kMessages);
   EXPECT_EQ(std::ssize(read("t", 0)), kMessages + 1);
