@@ -72,6 +72,8 @@ Outcome<Offset> earliest_offset_of(const PartitionCopy& copy) {
     if (!file) return failed(file.error());
     first = std::min(first, file->header ? file->header->prev.next_offset : Offset(0));
   }
+  if (const auto& objects = copy.state.tier().rows(); !objects.empty())
+    first = std::min(first, objects.front().name.first);
   return std::max(first, copy.state.deleted_below());
 }
 

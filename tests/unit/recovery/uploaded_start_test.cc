@@ -1,6 +1,8 @@
 // A tiered partition has lost its write-ahead log, and has no segment. No stand-in may hide the messages of its bucket.
 #include "partition/command.h"
+#include "recovery/finished_gaps.h"
 #include "recovery/partition_copy.h"
+#include "unit/broker/world.h"
 
 #include <gmock/gmock.h>
 
@@ -73,6 +75,18 @@ TEST_F(UploadedStart, ItsOwnEntriesStay) {
 TEST_F(UploadedStart, BorrowedEntriesStay) {
   source.borrowed.assign(entries.begin() + 3, entries.end());
   expect_lost_up_to(Offset(20));
+}
+
+TEST_F(UploadedStart, TheGroupOfRedrivesBeginsInTheBucket) {
+  broker::World world({.nodes = 1, .shards = 1});
+  world.create_topic("dead", 1, 1, {{"errors.deadletterqueue.group.enable", "true"}});
+  world.sim().run_for(2 * broker::kSecond);
+  source.log_id = world.group("dead", 0);
+  const PartitionCopy copy = PartitionCopy::examine(source).value();
+
+  const auto changes = finish_gaps(copy, {entries.at(3)}, world.broker(0).shard(0).cluster()).value();
+  EXPECT_EQ(changes.at(0).kind, share::Change::Kind::kBegin);
+  EXPECT_EQ(changes.at(0).start, Offset(0));
 }
 
 TEST_F(UploadedStart, AWholeLogKeepsItsStart) {
