@@ -34,13 +34,17 @@ void add_remains(const storage::Remains& remains, LogSource& source) {
 // A full disk or damage may have taken the tail of the remains, or their state too. The segments then tell what they can.
 Outcome<void> follow_files(const Shard& shard, bool has_state, LogSource& old) {
   const auto nothing_behind = [](const storage::SegmentsEnd& end) { return end.last.index; };
+  if (!has_state) {
+    const auto followed =
+        storage::follow_segment_files(*old.disk, old.wal_dir(), old.folder, old.log_id, nothing_behind,
+                                      shard.found.wal.may_have_held_segments(), old.state);
+    if (!followed) return failed(followed.error());
+    return {};
+  }
   const auto files = storage::list_segment_files(*old.disk, old.folder, old.log_id);
   if (!files) return failed(files.error());
-  const auto followed = has_state ? storage::follow_segments_end(*old.disk, old.wal_dir(), old.log_id, *files,
-                                                                 nothing_behind, old.state)
-                                  : storage::follow_segment_files(
-                                        *old.disk, old.wal_dir(), old.folder, old.log_id, nothing_behind,
-                                        shard.found.wal.may_have_held_segments(), old.state);
+  const auto followed =
+      storage::follow_segments_end(*old.disk, old.wal_dir(), old.log_id, *files, nothing_behind, old.state);
   if (!followed) return failed(followed.error());
   return {};
 }

@@ -15,7 +15,8 @@ struct PartitionCopy {
   // Reads the whole log.
   static Outcome<PartitionCopy> examine(LogSource source);
 
-  LogSource source;  // its start may have moved past a hole that is too long for stand-ins, or is uploaded
+  // Its start may have moved past a hole that is too long for stand-ins, or whose messages the bucket has.
+  LogSource source;
   Scan scan = {};
   std::optional<Lost> passed = {};                      // that hole
   std::vector<storage::SegmentFile> passed_files = {};  // the segments before it

@@ -16,7 +16,7 @@ namespace {
 
 bool overlaps(std::span<const SegmentFile> files, Index first, Index last) {
   return std::ranges::any_of(files, [&](const SegmentFile& file) {
-    return !file.is_empty && file.has(file.first) && file.first <= last && first <= file.footer->index;
+    return file.bytes > 0 && file.has(file.first) && file.first <= last && first <= file.footer->index;
   });
 }
 
@@ -32,7 +32,7 @@ struct WalkedFile {
 Result<WalkedFile, Error> walk_file(env::Disk& disk, const std::string& wal_dir, LogId log_id,
                                     const SegmentFile& file, std::span<const SegmentFile> older) {
   WalkedFile walked{.last = file.first};
-  if (file.is_empty) return walked;
+  if (file.bytes == 0) return walked;
   const SegmentStretch all{.first = std::max(file.first, Index(1)),
                            .last = Index(std::numeric_limits<std::int64_t>::max())};
   const auto done = walk_segment(disk, wal_dir, log_id, file, all, [&](const SoundEntry& sound) {

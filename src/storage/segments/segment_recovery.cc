@@ -67,7 +67,8 @@ Result<std::vector<Index>, Error> Segments::list_live(const Log& log, const std:
   std::vector<Index> firsts;
   bool removed = false;
   for (const auto& name : names) {
-    if (const auto copied = parse_number_name(name, kCopySuffix)) {  // was not put in place
+    // Such a copy was not put in place.
+    if (const auto copied = parse_number_name(name, kCopySuffix)) {
       remove_copy(log.id, Index(*copied));
       removed = true;
     }

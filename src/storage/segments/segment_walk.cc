@@ -161,9 +161,9 @@ Result<SegmentFile, Error> open_segment_file(env::Disk& disk, const std::string&
   const auto head = read_if_there(disk, file.path, 0, kSegmentHeaderBytes);
   const auto foot = read_if_there(disk, file.index_path, std::nullopt, kIndexEntryBytes);
   if (!head || !foot) return unexpected(head ? foot.error() : head.error());
-  file.is_empty = head->empty();
-  if (const auto opened = disk.open(file.path, env::OpenMode::kRead)) {
-    const auto size = (*opened)->size();
+  if (!head->empty()) {
+    const auto opened = disk.open(file.path, env::OpenMode::kRead);
+    const auto size = opened ? (*opened)->size() : unexpected(opened.error());
     if (!size) return unexpected(io_error("open", file.path, size.error()));
     file.bytes = *size;
   }

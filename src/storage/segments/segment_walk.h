@@ -25,10 +25,11 @@ struct SegmentFile {
   std::optional<IndexEntry> footer = {};     // of its index, if it is sealed
   std::uint64_t number = 0;                  // as in HeldFile
   std::optional<Offset> first_offset = {};   // by its header, or else by its index
+  // A missing file has no bytes.
   std::uint64_t bytes = 0;
-  bool is_empty = false;          // or missing
-  bool has_damaged_end = false;   // behind a footer that was made from its entries
-  bool is_finished_copy = false;  // find_held_ranges() sets this and the one before
+  // Only find_held_ranges() sets these two. A damaged end lies behind a footer that it has made from the entries.
+  bool has_damaged_end = false;
+  bool is_finished_copy = false;
 
   bool is_compacted() const { return header && header->version == kCompactedVersion; }
   // This is false for every index if the file's range is not known.

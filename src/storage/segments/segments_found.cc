@@ -117,7 +117,7 @@ Result<std::vector<std::string>, Error> follow_segments_end(
     });
     if (!done) return unexpected(done.error());
     is_compacted |= file.is_compacted();
-    if (!file.is_empty) walked.push_back(file.path);
+    if (file.bytes > 0) walked.push_back(file.path);
   }
   // What stands behind the known end may be a torn write, so the write-ahead log is the better source.
   const bool is_needed = is_compacted || reach_of(state.end) < end.last.index;
