@@ -23,4 +23,4 @@ ENTRYPOINT ["kontiki"]
 CMD ["server", "--config", "/etc/kontiki/kontiki.yaml"]
 HEALTHCHECK --interval=5s --timeout=5s --start-period=5m \
     CMD ["wget", "-q", "-Y", "off", "-O", "/dev/null", "http://127.0.0.1:9094/ready"]
-LABEL org.opencontainers.image.title=Kontiki org.opencontainers.image.version=0.7.0
+LABEL org.opencontainers.image.title=Kontiki org.opencontainers.image.version=0.8.0

@@ -8,7 +8,7 @@ SECONDS ?= 60
 MINUTES ?= 10
 # The released versions, oldest first.
 BEFORE_QUEUES = b2995b6 1b495fe
-RELEASES = $(BEFORE_QUEUES) ca227f1 3ac2c59 4b3ed31 4685492 5b58e93 c83893a ad3dc72 3eab2f77 898ab7b0
+RELEASES = $(BEFORE_QUEUES) ca227f1 3ac2c59 4b3ed31 4685492 5b58e93 c83893a ad3dc72 3eab2f77 898ab7b0 44df9351
 VERSION ?= $(RELEASES)
 VERSIONS = $(VERSION:newest=$(lastword $(RELEASES)))
 PREFIX ?= /usr/local

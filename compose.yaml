@@ -4,7 +4,7 @@
 services:
   kontiki:
     build: .
-    image: localhost/kontiki:0.7.0
+    image: localhost/kontiki:0.8.0
     pull_policy: build
     stop_grace_period: 1m
     environment:

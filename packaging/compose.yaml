@@ -3,7 +3,7 @@
 name: kontiki
 
 x-broker: &broker
-  image: localhost/kontiki:0.7.0
+  image: localhost/kontiki:0.8.0
   pull_policy: never
   restart: unless-stopped
   stop_grace_period: 1m

@@ -4,6 +4,6 @@
 
 namespace kontiki::cli {
 
-inline constexpr const char* kVersion = "0.7.0";
+inline constexpr const char* kVersion = "0.8.0";
 
 }  // namespace kontiki::cli

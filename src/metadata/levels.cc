@@ -36,6 +36,7 @@ constexpr auto kFeaturesOfLevels = std::to_array<std::string_view>({
     "publishing events, cancelling all ready jobs, waits for jobs, stored tries of jobs, batches",
     "one earliest offset for all replicas, unused offsets that go with their messages, settings that brokers compare, "
     "results in the order of the first adds, flows that begin anew, share groups that cannot be deleted while workers take",
+    "takes and locks that describe their worker by fields",
 });
 static_assert(kFeaturesOfLevels.size() == kLevelMax + 1, "each level says what it brings");
 

@@ -94,7 +94,11 @@ inline constexpr std::uint32_t kLevelOfSharedStarts = 12;
 inline constexpr std::uint32_t kLevelOfAgreedSettings = 12;
 inline constexpr std::uint32_t kLevelOfOrderedResults = 12;
 inline constexpr std::uint32_t kLevelOfGuardedSubscriptions = 12;
-inline constexpr std::uint32_t kLevelMax = 12;  // known to this program
+// The level of the release before. A cluster serves nothing below it.
+inline constexpr std::uint32_t kLevelMin = 12;
+// Takes and locks describe their worker by fields.
+inline constexpr std::uint32_t kLevelOfTakerFields = 13;
+inline constexpr std::uint32_t kLevelMax = 13;  // known to this program
 
 // What a level brings, for people. Requires level <= kLevelMax.
 std::string_view features_of_level(std::uint32_t level);

@@ -33,7 +33,7 @@ from ._topic import Subscription, Topic
 from ._types import BatchInfo, JobInfo, JobTry, Place, Priority, QueueInfo, QueueRules, When
 from ._worker import Worker
 
-__version__ = "0.7.0"
+__version__ = "0.8.0"
 
 __all__ = [
     "Aborted",
