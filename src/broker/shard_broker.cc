@@ -57,7 +57,7 @@ ShardBroker::ShardBroker(ClusterNode& broker, ConnectionQuota& quota, std::size_
       replica_work_(*this, std::bind_front(&ShardBroker::ensure_partition, this),
                     std::bind_front(&ShardBroker::remove_partition, this)) {
   for (const LogId log_id : raft_.orphans()) recovered_.insert(log_id);
-  raft_.entry_fetcher().set_source(copy_source_of(*this, caught_up_));
+  raft_.entry_fetcher().set_source(copy_source_of(*this));
 }
 
 ShardBroker::~ShardBroker() = default;

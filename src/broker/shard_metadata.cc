@@ -18,6 +18,7 @@
 #include "broker/shard/shard_partitions.h"
 #include "broker/shard_broker.h"
 #include "metadata/names.h"
+#include "metadata/replay_levels.h"
 #include "metadata/result_topics.h"
 #include "metadata/settings/topic_configs.h"
 

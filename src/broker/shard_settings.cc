@@ -5,7 +5,7 @@
 #include "broker/cluster/cluster_node.h"
 #include "broker/shard/live_settings.h"
 #include "broker/shard_broker.h"
-#include "metadata/levels.h"
+#include "metadata/replay_levels.h"
 #include "multiraft/repair/entry_fetcher.h"
 
 namespace kontiki::broker {

@@ -4,6 +4,7 @@
 #include "base/limits.h"
 #include "metadata/names.h"
 #include "metadata/placement/replica_lists.h"
+#include "metadata/replay_levels.h"
 #include "metadata/seeds.h"
 #include "metadata/settings/queue_partitioners.h"
 

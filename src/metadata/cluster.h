@@ -97,7 +97,7 @@ class Cluster {
   const Tiering& tiering() const { return tiering_; }
   // It looks at every topic.
   bool has_tiered_topics() const;
-  // What all registered brokers know; see kLevelOfShareGroups.
+  // The feature level; see levels.h.
   std::uint32_t level() const { return level_; }
   // Settings of share groups, by group; without those that have none of their own.
   const std::map<std::string, Configs, std::less<>>& group_configs() const { return group_configs_.all(); }

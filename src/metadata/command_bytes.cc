@@ -2,6 +2,7 @@
 #include "base/command_kinds.h"
 #include "metadata/command.h"
 #include "metadata/fields.h"
+#include "metadata/levels.h"
 
 #include <optional>
 

@@ -2,6 +2,7 @@
 #include "metadata/cluster.h"
 #include "metadata/fields.h"
 #include "metadata/mirrors.h"
+#include "metadata/replay_levels.h"
 
 #include <utility>
 

@@ -2,6 +2,7 @@
 #include "base/limits.h"
 #include "metadata/cluster.h"
 #include "metadata/names.h"
+#include "metadata/replay_levels.h"
 #include "metadata/subscriptions.h"
 
 #include <iterator>

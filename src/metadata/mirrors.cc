@@ -6,6 +6,7 @@
 #include "metadata/lineage.h"
 #include "metadata/names.h"
 #include "metadata/queues.h"
+#include "metadata/replay_levels.h"
 
 #include <fmt/format.h>
 

@@ -68,7 +68,7 @@ struct ChangeCopy {
   friend bool operator==(const ChangeCopy&, const ChangeCopy&) = default;
 };
 
-// Sets the earlier_ids of a copy. It needs level 9.
+// Sets the earlier_ids of a copy.
 struct NoteLineage {
   static constexpr std::size_t kIdsMax = 256;  // beyond, the oldest is forgotten
   TopicId id = {};

@@ -1,30 +1,14 @@
 #include "metadata/move_targets.h"
 
-#include "metadata/levels.h"
 #include "metadata/names.h"
 #include "metadata/result_topics.h"
-#include "metadata/schemas/id_checks.h"
-#include "metadata/settings/key_partitioner.h"
 #include "metadata/settings/queue_configs.h"
-#include "metadata/settings/queue_restoring.h"
 #include "metadata/settings/sqs_rules.h"
 #include "metadata/settings/topic_configs.h"
-#include "metadata/subscriptions.h"
 
 #include <fmt/format.h>
 
 namespace kontiki::metadata {
-namespace {
-
-std::uint32_t level_of_queue_config(std::string_view name) {
-  for (const QueueRule& rule : queue_rule_table())
-    if (rule.config.name == name) return rule.level;
-  if (name == kTakesResults) return kLevelOfResults;
-  if (name == kQueueMerged) return kLevelOfMerges;
-  return name == kQueueRestoring ? kLevelOfQueueLimits : kLevelOfShareGroups;
-}
-
-}  // namespace
 
 Result<const Topic*, std::string> delivery_target(const Cluster& cluster, const std::string& name) {
   const Topic* topic = cluster.topic(name);
@@ -64,28 +48,9 @@ std::vector<MoveTarget> move_targets_of(const std::string& topic, const Configs&
 std::optional<std::string> check_queue_configs(const Cluster& cluster, const std::string& topic,
                                                const Configs& set) {
   for (const auto& [name, value] : set) {
-    if (name == kKeyPartitioner && cluster.level() < kLevelOfKeyPartitioner)
-      return level_refusal(name + " needs", kLevelOfKeyPartitioner);
-    const bool places_keys = name == kQueuePartitioners || (name == kKeyPartitioner && value == "fnv1a");
-    if (places_keys && cluster.level() < kLevelOfQueuePartitioners)
-      return level_refusal(fmt::format("{}={} needs", name, value), kLevelOfQueuePartitioners);
-    if (needs_level_of_kafka_values(name, value) && cluster.level() < kLevelOfKafkaValues)
-      return level_refusal(fmt::format("{}={} needs", name, value), kLevelOfKafkaValues);
-    if (is_schema_check_config(name) && value == "true" && cluster.level() < kLevelOfSchemas)
-      return level_refusal(name + " needs", kLevelOfSchemas);
-    if (!is_queue_config(name) || value == find_topic_config(name)->default_value) continue;
-    if (name == kKeepsUnfinishedForNow && cluster.level() < kLevelOfGuardedSubscriptions)
-      return level_refusal(name + " needs", kLevelOfGuardedSubscriptions);
-    if (name.starts_with("queue.") && cluster.level() < kLevelOfQueues)
-      return level_refusal("A queue needs", kLevelOfQueues);
     if (name == kQueueTries && value == "0")
       return fmt::format("{} must be 1 to 1000, or -1 for unlimited", name);
-    if (const std::uint32_t level = level_of_queue_config(name); cluster.level() < level)
-      return level_refusal(name + " needs", level);
-    const bool is_rate = name == kQueueRate || name == kQueueKeyRate;
-    if (is_rate && !is_simple_job_rate(value) && cluster.level() < kLevelOfRatePeriods)
-      return level_refusal(fmt::format("{}={} needs", name, value), kLevelOfRatePeriods);
-    if (name != kDeliveryTopic) continue;
+    if (name != kDeliveryTopic || value.empty()) continue;
     if (value == topic) return fmt::format("{} must name another topic than \"{}\" itself", name, topic);
     if (const auto target = delivery_target(cluster, value); !target)
       return fmt::format("{}: {}", name, target.error());

@@ -25,7 +25,7 @@ struct MoveTarget {
 // The topics to which the settings of this topic send records.
 std::vector<MoveTarget> move_targets_of(const std::string& topic, const Configs& configs);
 
-// Nothing if the topic may get these settings, as far as the feature level and other topics matter.
+// Nothing if the topic may get these settings, as far as other topics matter.
 std::optional<std::string> check_queue_configs(const Cluster& cluster, const std::string& topic,
                                                const Configs& set);
 

@@ -4,6 +4,7 @@
 #include "metadata/cluster.h"
 #include "metadata/queue_logs.h"
 #include "metadata/recovery.h"
+#include "metadata/replay_levels.h"
 #include "metadata/topic_links.h"
 
 #include <fmt/format.h>

@@ -4,6 +4,7 @@
 #include "metadata/cluster.h"
 #include "metadata/fields.h"
 #include "metadata/names.h"
+#include "metadata/replay_levels.h"
 
 #include <algorithm>
 #include <utility>

@@ -32,7 +32,7 @@ struct Schedule {
   std::int64_t created_ms = 0;  // intervals count from here
   std::int64_t since_ms = 0;    // only later times get a job: the time of the creation, or of the last resume
   bool is_paused = false;
-  bool skips_unfinished = false;  // a time gets no job while the last job is unfinished. It needs level 9
+  bool skips_unfinished = false;  // a time gets no job while the last job is unfinished
 
   friend bool operator==(const Schedule&, const Schedule&) = default;
 };
@@ -43,7 +43,7 @@ Schedule replaced_schedule(const Schedule& known, Schedule wanted);
 
 // The command. A creation changes nothing if the name has this queue, these times and this value already.
 struct ChangeSchedule {
-  // Never renumber. kReplace creates or replaces, and needs level 9.
+  // Never renumber. kReplace creates or replaces.
   enum class Action : std::uint8_t { kCreate = 0, kDelete = 1, kPause = 2, kResume = 3, kReplace = 4 };
   Action action = Action::kCreate;
   // kCreate and kReplace: all but `id`. The others: `name` and `id`, and kResume also `since_ms`.
@@ -70,7 +70,7 @@ class Schedules {
 
   void write(ByteWriter& out) const;
   bool read(ByteReader& in);  // false, and an unspecified value, on bytes that write() does not make
-  // `skips_unfinished` is saved apart from the rest, since it needs level 9.
+  // `skips_unfinished` is saved apart from the rest, since older snapshots lack it.
   std::vector<std::string> skipping() const;
   void write_skipping(ByteWriter& out) const;
   bool read_skipping(ByteReader& in);

@@ -3,6 +3,7 @@
 #include "base/limits.h"
 #include "metadata/cluster.h"
 #include "metadata/fields.h"
+#include "metadata/levels.h"
 #include "metadata/names.h"
 #include "metadata/schemas/registry.h"
 

@@ -6,6 +6,7 @@
 #include "metadata/fields.h"
 #include "metadata/names.h"
 #include "metadata/queues.h"
+#include "metadata/replay_levels.h"
 #include "metadata/result_topics.h"
 
 #include <fmt/format.h>

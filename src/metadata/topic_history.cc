@@ -2,6 +2,7 @@
 #include "metadata/cluster.h"
 #include "metadata/fields.h"
 #include "metadata/queues.h"
+#include "metadata/replay_levels.h"
 #include "metadata/settings/key_partitioner.h"
 #include "metadata/settings/topic_configs.h"
 

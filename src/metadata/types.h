@@ -3,7 +3,6 @@
 
 #include "base/shared_list.h"
 #include "base/uuid.h"
-#include "metadata/levels.h"
 #include "model/ids.h"
 #include "model/scram_credential.h"
 

@@ -1,7 +1,6 @@
 #include "recovery/finished_gaps.h"
 
 #include "kafka/dead_letter.h"
-#include "metadata/levels.h"
 #include "metadata/queues.h"
 #include "metadata/settings/topic_configs.h"
 #include "model/record_batch.h"
@@ -89,7 +88,7 @@ Outcome<std::vector<share::Change>> finish_gaps(const PartitionCopy& copy, const
                                                 const metadata::Cluster& cluster) {
   std::vector<share::Change> changes;
   const auto ref = cluster.partition(copy.source.log_id);
-  if (!ref || cluster.level() < metadata::kLevelOfQueues) return changes;
+  if (!ref) return changes;
   share::Groups groups = copy.state.share_groups();
   const std::string redrives = kafka::redrive_group(ref->topic->name);
   const bool begins = has_redrive_group(*ref->topic) && groups.find(redrives) == nullptr;

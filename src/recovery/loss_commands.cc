@@ -1,7 +1,5 @@
 #include "recovery/loss_commands.h"
 
-#include "metadata/levels.h"
-
 #include <algorithm>
 #include <cstddef>
 #include <utility>
@@ -50,8 +48,7 @@ std::vector<partition::Command> loss_commands(const PartitionCopy& copy, const F
     }
   }
   if (!cancel.records.empty()) commands.emplace_back(std::move(cancel));
-  if (!noted.gaps.is_empty() && plan.metadata.level() >= metadata::kLevelOfNotedGaps)
-    commands.emplace_back(std::move(noted));
+  if (!noted.gaps.is_empty()) commands.emplace_back(std::move(noted));
   return commands;
 }
 

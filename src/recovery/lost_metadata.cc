@@ -41,15 +41,11 @@ metadata::Cluster stand_in_metadata(const Folder& folder) {
     apply(std::move(known));
   }
   cluster.recover({.skipped_producer_ids = metadata::kUsedProducerIdsMax});
-  const bool has_mark = storage::has_flush_mark(*folder.disk, folder.shards.front().dir + "/wal");
-  // A mark proves the level of schemas, so records may have their ids. A snapshot with a registry needs some level.
-  if (has_mark) {
-    apply(metadata::RaiseLevel{metadata::kLevelOfShareGroups});
+  apply(metadata::RaiseLevel{metadata::kLevelMin});
+  // Flush marks are as old as schemas, so the records of such a folder may have schema ids.
+  if (storage::has_flush_mark(*folder.disk, folder.shards.front().dir + "/wal"))
     cluster.recover({.lacks_all_schemas = true});
-  }
   if (roster == nullptr) return cluster;
-  // The files prove these levels.
-  apply(metadata::RaiseLevel{has_mark ? metadata::kLevelOfKnownLosses : metadata::kLevelOfKeptSeeds});
   if (const auto seeds = metadata::Seeds::of(addresses); seeds && seeds->hash() == roster->seeds_hash)
     apply(metadata::KeepSeeds{seeds->addresses()});
   return cluster;

@@ -2,7 +2,6 @@
 #pragma once
 
 #include "metadata/cluster.h"
-#include "metadata/levels.h"
 #include "model/era.h"
 #include "recovery/folder.h"
 #include "recovery/problem.h"
@@ -59,8 +58,6 @@ struct Plan {
   std::set<LogId> orphans = {};  // the other logs that the metadata does not know
   std::size_t ended_transactions = 0;
 
-  // Below that level, another survivor may work out the plan with an older release.
-  bool follows_clocks() const { return metadata.level() >= metadata::kLevelOfSkippedNumbers; }
   bool needs_absent() const { return is_metadata_waiting || waiting_partitions > 0; }
   bool is_empty() const { return forced.empty() && !is_metadata_forced; }
 };

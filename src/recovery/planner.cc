@@ -171,7 +171,7 @@ void Planner::plan_skip(const metadata::PartitionInfo& info, const Configuration
   const std::uint64_t recoveries = era_of(info.term);
   const std::uint64_t missed = recoveries - std::min(recoveries, era_of(copy.last.term));
   forced.is_skip_guessed = true;
-  const std::int64_t longest = plan_.follows_clocks() ? offsets_skipped_in(Term(kPlaces)) : 0;
+  const std::int64_t longest = offsets_skipped_in(Term(kPlaces));
   forced.skipped = case_.skipped_offsets +
                    2 * static_cast<std::int64_t>(missed) * std::max(case_.skipped_offsets, longest);
 }

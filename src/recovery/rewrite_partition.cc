@@ -1,7 +1,6 @@
 #include "recovery/rewrite_partition.h"
 
 #include "base/crc32c.h"
-#include "metadata/levels.h"
 #include "metadata/names.h"
 #include "model/record_batch.h"
 #include "partition/command.h"
@@ -187,7 +186,7 @@ Outcome<storage::FoundLog> rewrite_partition(LogSource source, const Plan& plan,
   last.term = forced.term;
   add_entry(last, EntryKind::kTermStart, {}, append);
   add_entry(last, EntryKind::kConfiguration, multiraft::encode_configuration(members), append);
-  if (forced.may_lose() && plan.metadata.level() >= metadata::kLevelOfShareGroups)
+  if (forced.may_lose())
     for (const auto& command :
          partition::skip_move_numbers(copy->state, from.log_id, last.term, last.next_offset))
       add_entry(last, EntryKind::kCommand, partition::encode(command), append);

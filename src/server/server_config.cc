@@ -69,11 +69,6 @@ ConfigResult finish(ServerConfig& config) {
     config.limits.request_memory_max = at_most_an_eighth_of_memory(config.limits.request_memory_max);
   constexpr std::int64_t kLingeringOffsetsMs = std::int64_t{365} * 86'400'000;
   if (!config.given.contains("offsets.retention.minutes")) config.groups.lingering_ms = kLingeringOffsetsMs;
-  if (config.given.contains("share-groups") && config.given.contains("feature-level") &&
-      config.share_groups != (config.known_level > 0))
-    return wrong(fmt::format("--share-groups {} contradicts --feature-level {}; give only --feature-level",
-                             config.share_groups, config.known_level));
-  if (!config.share_groups) config.known_level = 0;
   config.is_alone = config.seeds.empty();
   if (config.is_alone) config.seeds = {config.peer};
   if (!config.is_alone && config.peer.port == 0)

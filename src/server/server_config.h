@@ -50,9 +50,8 @@ struct ServerConfig : broker::BrokerOptions {
   // It is empty without --bucket. The bucket is reached as that of the backups.
   std::string tier_bucket;
   std::size_t mirror_memory_bytes = 32U << 20;
-  bool share_groups = true;  // false: the older way to say --feature-level 0
-  std::size_t shards = 0;    // 0: as the data folder has, else one per processor
-  bool joins = false;        // `seeds` are others
+  std::size_t shards = 0;  // 0: as the data folder has, else one per processor
+  bool joins = false;      // `seeds` are others
   LogFormat log_format = LogFormat::kAuto;
 
   // The inputs of make_server_config(), and the values that won, by ServerKey::name.

@@ -1,6 +1,7 @@
 #include "server/server_keys.h"
 
 #include "base/limits.h"
+#include "metadata/levels.h"
 #include "server/key_types.h"
 #include "server/local_clients.h"
 
@@ -287,13 +288,9 @@ std::vector<ServerKey> group_keys() {
           "The name of a share group's dead-letter topic must begin with this. Give each broker the same.",
           KONTIKI_TEXT(set_topic_prefix, group_defaults.dead_letter_prefix)),
       number_key(
-          {{"feature-level"}}, {kCount, 0, metadata::kLevelMax}, KONTIKI_FIELD(known_level),
+          {{"feature-level"}}, {kCount, metadata::kLevelMin, metadata::kLevelMax}, KONTIKI_FIELD(known_level),
           "The highest feature level that this broker offers. The cluster rises to the lowest offer and never "
-          "falls, and older releases cannot run above their own level."),
-      bool_key(
-          {{"share-groups"}}, KONTIKI_FIELD(share_groups),
-          "false is the same as --feature-level 0: the cluster keeps the level that it has. Share groups that are "
-          "on stay on."),
+          "falls. With the level of the release before, you can go back to that release."),
   };
 }
 

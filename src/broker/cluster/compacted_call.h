@@ -1,4 +1,4 @@
-// CompactedCall: asks how far a replica is compacted, since metadata::kLevelOfKeptTombstones. A tombstone stays until no
+// CompactedCall: asks how far a replica is compacted. A tombstone stays until no
 // replica has the values that it deletes. See docs/design/retention.md.
 #pragma once
 

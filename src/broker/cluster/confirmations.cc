@@ -68,9 +68,8 @@ void Confirmations::look() {
   if (held_.empty()) return;
   std::vector<NodeId> nodes{broker_.options().node_id};
   const metadata::Cluster& cluster = broker_.shard(0).cluster();
-  if (cluster.level() >= metadata::kLevelOfConfirmations)
-    for (const NodeId node : broker_.node().alive())
-      if (node != nodes.front() && cluster.node(node) != nullptr) nodes.push_back(node);
+  for (const NodeId node : broker_.node().alive())
+    if (node != nodes.front() && cluster.node(node) != nullptr) nodes.push_back(node);
   const NodeId slowest = std::ranges::min(nodes, {}, [this](NodeId node) { return peers_[node].applied; });
   const Index confirmed = peers_[slowest].applied;
   const std::int64_t now_us = broker_.clock().monotonic_us();

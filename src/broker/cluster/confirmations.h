@@ -2,7 +2,7 @@
 // on all its shards. A client's next request may go to any of them.
 //
 // A broker that is gone is not waited for: it catches up before it serves again. One that seems to run but does not
-// confirm is waited for up to kWaitUsMax. Below kLevelOfConfirmations only this broker is asked.
+// confirm is waited for up to kWaitUsMax.
 //
 // Owned by the Controller, used on shard 0. One call to each broker at a time, however many changes wait.
 #pragma once

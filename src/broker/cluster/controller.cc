@@ -4,6 +4,7 @@
 #include "broker/cluster/clocks/clock_watch.h"
 #include "broker/cluster/cluster_node.h"
 #include "broker/cluster/folder_age.h"
+#include "broker/cluster/level_keeper.h"
 #include "broker/cluster/placement/metadata_members.h"
 #include "broker/replicas/usable_state.h"
 #include "metadata/seeds.h"
@@ -109,8 +110,12 @@ void Controller::send(const Uuid& token, Waiting& waiting) {
   const NodeId leader = this->leader();
   if (leader == kNoNode || leader == broker_.options().node_id) return;
   waiting.send_us = lost_us;
-  ask_broker(broker_.shard(0), leader, ProposeCall{waiting.command},
-             [this, token](const CallResult<ProposeCall>& taken) { sent(token, taken.has_value()); });
+  broker_.level_keeper().check_leader(
+      leader, [this, leader, token, command = waiting.command](bool has_answered) {
+        if (!has_answered || stopped_) return sent(token, false);
+        ask_broker(broker_.shard(0), leader, ProposeCall{command},
+                   [this, token](const CallResult<ProposeCall>& taken) { sent(token, taken.has_value()); });
+      });
 }
 
 void Controller::sent(const Uuid& token, bool taken) {
@@ -295,9 +300,13 @@ void Controller::node_registered(const SubmitResult& result) {
   });
 }
 
-// Not before the cluster has its id: clients keep the id and the features that they are told first.
+// Not before the cluster has its id: clients keep the id and the features that they are told first. And not
+// below kLevelMin: partitions, coordinators and requests rely on all that this level brings.
 void Controller::open_shards() {
-  if (broker_.shard(0).cluster().cluster_id().is_zero() || !std::exchange(may_open_, false)) return;
+  const metadata::Cluster& cluster = broker_.shard(0).cluster();
+  if (cluster.cluster_id().is_zero() || cluster.level() < metadata::kLevelMin ||
+      !std::exchange(may_open_, false))
+    return;
   for (std::size_t i = 0; i < broker_.shard_count(); ++i)
     broker_.shard(0).to_shard(i, [](ShardContext& shard) { shard.metadata_caught_up(); });
 }

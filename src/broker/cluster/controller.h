@@ -113,7 +113,7 @@ class Controller final : public multiraft::StateMachine {
   env::TimerId retry_timer_ = env::TimerId::kNone;
   std::optional<metadata::RegisterNode> registration_;
   bool registered_ = false;
-  bool may_open_ = false;          // the shards wait for nothing but the cluster's id
+  bool may_open_ = false;          // the shards wait for nothing but the cluster's id and level
   bool taking_in_ = false;         // a task will look who has joined
   bool knows_brokers_ = false;     // this node: all that are registered
   bool is_keeping_seeds_ = false;  // the command is under way

@@ -5,6 +5,7 @@
 #include "broker/cluster/folder_age.h"
 #include "broker/cluster/links/silences.h"
 #include "broker/cluster/placement/metadata_members.h"
+#include "metadata/replay_levels.h"
 #include "metadata/seeds.h"
 
 #include <fmt/format.h>

@@ -35,8 +35,7 @@ struct EntryCopiesCall {
 };
 void serve(ShardContext& at, EntryCopiesCall call, CallDone<EntryCopiesCall> done);
 
-// Sends the requests of this shard's replicas. `is_caught_up` must outlive them: it says that the shard knows the
-// cluster's level.
-multiraft::CopySource copy_source_of(ShardContext& shard, const bool& is_caught_up);
+// Sends the requests of this shard's replicas.
+multiraft::CopySource copy_source_of(ShardContext& shard);
 
 }  // namespace kontiki::broker

@@ -1,4 +1,4 @@
-// The calls by which retention moves a partition's start, since metadata::kLevelOfSharedStarts. A replica that would drop
+// The calls by which retention moves a partition's start. A replica that would drop
 // records asks the voters for their limits. It then asks the leader to expire what a majority would.
 // See docs/design/retention.md.
 #pragma once

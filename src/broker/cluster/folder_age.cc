@@ -126,8 +126,7 @@ void FolderAge::ask() {
       continue;
     asked_.push_back(node);
     auto done = [this, node](const CallResult<AskAgeCall>& age) {
-      if (!age && age.error() == CallStatus::kNoAnswer) return answered(node, std::nullopt);
-      answered(node, age.value_or(0));  // an older version does not understand, and remembers nothing
+      answered(node, age ? std::optional(*age) : std::nullopt);
     };
     ask_broker(broker_.shard(0), node, AskAgeCall{broker_.options().node_id, folder()}, done, kAnswerUs);
   }

@@ -52,7 +52,7 @@ struct KnownCluster {
   // The other brokers that are no seeds. They may be the only ones that vote on the metadata and can be
   // reached.
   std::vector<multiraft::PeerAddress> joined;
-  multiraft::SharedRoster roster = {};  // from feature level 7 on; it takes the place of `joined`
+  multiraft::SharedRoster roster = {};  // once the cluster has one, it takes the place of `joined`
   friend bool operator==(const KnownCluster&, const KnownCluster&) = default;
 };
 // Of a folder; nothing is known if it cannot be read. In a file of its own (<dir>/cluster), which older

@@ -1,11 +1,14 @@
 #include "broker/cluster/level_keeper.h"
 
+#include "base/check.h"
 #include "base/log.h"
 #include "broker/cluster/cluster_node.h"
 #include "broker/cluster/controller.h"
 #include "broker/cluster/links/silences.h"
 #include "broker/cluster/placement/metadata_members.h"
 #include "broker/shard/shard_context.h"
+
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <set>
@@ -16,13 +19,24 @@ namespace kontiki::broker {
 namespace {
 
 constexpr std::int64_t kLookEveryUs = 1'000'000;
-constexpr std::int64_t kLookInNewClusterUs = 10'000;  // clients wait
+constexpr std::int64_t kLookWhileClientsWaitUs = 10'000;
 constexpr std::int64_t kRaiseTimeoutUs = 5'000'000;
+
+[[noreturn]] void refuse(NodeId broker, std::uint32_t offered) {
+  fatal(
+      Reason::kDataMismatch,
+      fmt::format(
+          "Broker {} offers only feature level {}, and this version cannot run beside a broker below level {}. "
+          "Either stop all brokers, and then start each with this version. Or upgrade each broker to {} first, "
+          "without --feature-level, which needs no downtime. This broker has served nothing, and its old "
+          "version still opens its data folder.",
+          broker.value, offered, metadata::kLevelMin, metadata::kReleaseBefore));
+}
 
 }  // namespace
 
 void LevelKeeper::look_later() {
-  broker_.shard(0).deadlines().after(is_cluster_new() ? kLookInNewClusterUs : kLookEveryUs,
+  broker_.shard(0).deadlines().after(do_clients_wait() ? kLookWhileClientsWaitUs : kLookEveryUs,
                                      [this] { look(); });
 }
 
@@ -60,21 +74,37 @@ void LevelKeeper::ask_all(bool may_raise) {
   open_ = nodes.size();
   // Also those that do not answer: they come back with whatever version they have.
   for (const NodeId id : nodes)
-    ask_broker(shard, id, LevelCall{}, [this, asked = id](const CallResult<LevelCall>& level) {
-      if (!level && level.error() == CallStatus::kNoAnswer) return answered(asked, std::nullopt);
-      answered(asked, level.value_or(0));
-    });
+    ask(id, [this, id](std::optional<std::uint32_t> level) { answered(id, level); });
+}
+
+void LevelKeeper::check_leader(NodeId leader, std::move_only_function<void(bool has_answered)> done) {
+  if (!is_below_min()) return done(true);
+  ask(leader,
+      [done = std::move(done)](std::optional<std::uint32_t> level) mutable { done(level.has_value()); });
+}
+
+void LevelKeeper::ask(NodeId broker, std::move_only_function<void(std::optional<std::uint32_t>)> done) {
+  auto answered = [this, broker, done = std::move(done)](const CallResult<LevelCall>& answer) mutable {
+    if (!answer && answer.error() == CallStatus::kNoAnswer) return done(std::nullopt);
+    // The first release does not understand the call.
+    const std::uint32_t level = answer.value_or(0);
+    if (level < metadata::kLevelMin && is_below_min() && broker != broker_.options().node_id)
+      refuse(broker, level);
+    done(level);
+  };
+  ask_broker(broker_.shard(0), broker, LevelCall{}, std::move(answered));
 }
 
 void LevelKeeper::answered(NodeId broker, std::optional<std::uint32_t> level) {
   offers_[broker] = level;
-  lowest_ = std::min(lowest_, level.value_or(0));
+  lowest_ = std::min(lowest_, level.value_or(metadata::kLevelMin));
   is_one_silent_ |= !level;
   if (--open_ > 0) return;
   if (!is_cluster_new()) log_holders();
-  if (!may_raise_) return look_later();
+  const bool awaits_one = is_one_silent_ && do_clients_wait() && !is_wait_over();
+  if (!may_raise_ || awaits_one) return look_later();
   if (lowest_ > broker_.shard(0).cluster().level()) return raise();
-  if (is_cluster_new() && (!is_one_silent_ || is_wait_over())) return name_cluster();
+  if (is_cluster_new()) return name_cluster();
   look_later();
 }
 
@@ -101,14 +131,10 @@ void LevelKeeper::log_level() {
   const auto before = std::exchange(seen_level_, level);
   const std::uint32_t own = broker_.options().known_level;
   if (before == level) return;
-  for (std::uint32_t reached = before.value_or(level) + 1; reached <= level; ++reached)
-    log(LogLevel::kInfo, "Feature level {} is active. It brings {}.", reached,
-        metadata::features_of_level(reached));
+  if (before) log(LogLevel::kInfo, "Feature level {} is active.", level);
   if (own < level)
     log(LogLevel::kWarning,
-        "{} turns nothing off: the cluster has feature level {} already, and a level never falls. Share groups and "
-        "everything else up to that level stay on. Use --feature-level {} to keep the cluster at this level.",
-        own == 0 ? "--share-groups false (--feature-level 0)" : fmt::format("--feature-level {}", own), level,
+        "--feature-level {} has no effect: the cluster has level {} already, and a level never falls.", own,
         level);
 }
 
@@ -116,8 +142,13 @@ void LevelKeeper::log_holders() {
   const std::string text = metadata::describe_holders(holders());
   if (std::exchange(logged_holders_, text) == text || text.empty()) return;
   const std::uint32_t level = broker_.shard(0).cluster().level();
-  log(LogLevel::kInfo, "The cluster stays at feature level {} of {}: {}. Level {} brings {}.", level,
-      metadata::kLevelMax, text, level + 1, metadata::features_of_level(level + 1));
+  if (!is_below_min())
+    return log(LogLevel::kInfo, "The cluster stays at feature level {} of {}: {}.", level,
+               metadata::kLevelMax, text);
+  log(LogLevel::kWarning,
+      "This broker serves no clients before the cluster rises from feature level {} to {}: {}. If all running brokers "
+      "have this version, the level rises within {} s. Otherwise upgrade them, or start the missing brokers.",
+      level, metadata::kLevelMin, text, kFounderWaitUs / 1'000'000);
 }
 
 void LevelKeeper::name_cluster() {
@@ -130,8 +161,12 @@ bool LevelKeeper::is_cluster_new() const {
   return broker_.shard(0).cluster().cluster_id().is_zero();
 }
 
+bool LevelKeeper::is_below_min() const {
+  return broker_.shard(0).cluster().level() < metadata::kLevelMin;
+}
+
 bool LevelKeeper::is_wait_over() const {
-  return is_cluster_new() && broker_.clock().monotonic_us() - *leads_since_us_ >= kFounderWaitUs;
+  return do_clients_wait() && broker_.clock().monotonic_us() - *leads_since_us_ >= kFounderWaitUs;
 }
 
 // The founders of a new cluster are its seeds, and the brokers that have come to join it meanwhile.
@@ -144,8 +179,6 @@ bool LevelKeeper::are_all_registered() const {
 }
 
 void serve(ShardContext& at, LevelCall, CallDone<LevelCall> done) {
-  // At level 0 a broker answers as the releases do that have no levels.
-  if (at.options().known_level == 0) return done(unexpected(CallStatus::kNotUnderstood));
   done(at.options().known_level);
 }
 

@@ -2,6 +2,9 @@
 // program's highest. While this broker leads the metadata, it raises the cluster's level to the lowest answer
 // (metadata::RaiseLevel). A broker that is gone does not count. Owned by the Broker, used on shard 0.
 //
+// It keeps the one gate for older releases. No shard opens below metadata::kLevelMin (Controller::open_shards()). Below
+// that level, this broker ends if a peer offers less, and the leader raises the level to kLevelMin without silent brokers.
+//
 // It also gives a new cluster its id, after the founders have registered and the level is raised. No broker
 // serves a client before the id, so the first answer has all brokers and all features.
 #pragma once
@@ -11,6 +14,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -22,7 +26,7 @@ class ClusterNode;
 
 class LevelKeeper {
  public:
-  // A new cluster waits so long for a founder that has gone silent, and then begins without it.
+  // A new cluster, or one below metadata::kLevelMin, waits so long for a silent broker, and then goes on without it.
   static constexpr std::int64_t kFounderWaitUs = 10'000'000;
 
   explicit LevelKeeper(ClusterNode& broker) : broker_(broker) {}
@@ -31,17 +35,24 @@ class LevelKeeper {
   void nodes_changed();
   // The brokers that hold the level back, by their last answers. Empty at this program's highest level.
   std::vector<metadata::LevelHolder> holders() const;
+  // Comes before each command for the metadata's leader, so that this broker ends before it has changed an older cluster.
+  // `done` may run at once.
+  void check_leader(NodeId leader, std::move_only_function<void(bool has_answered)> done);
 
  private:
   void look_later();
   void look();
   void ask_all(bool may_raise);
+  // `done` gets nothing if the broker does not answer.
+  void ask(NodeId broker, std::move_only_function<void(std::optional<std::uint32_t>)> done);
   void answered(NodeId broker, std::optional<std::uint32_t> level);
   void log_level();
   void log_holders();
   void raise();
   void name_cluster();
   bool is_cluster_new() const;
+  bool is_below_min() const;
+  bool do_clients_wait() const { return is_cluster_new() || is_below_min(); }
   bool is_wait_over() const;
   bool are_all_registered() const;
 

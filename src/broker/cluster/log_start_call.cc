@@ -15,7 +15,7 @@ void serve(ShardContext& at, const LogStartCall& call, CallDone<LogStartCall> do
 
 void ask_leaders_for_starts(ShardContext& home, const std::set<TopicPartition>& partitions,
                             std::function<void(const LogStarts&)> done) {
-  if (partitions.empty() || home.cluster().level() < metadata::kLevelOfSharedStarts) return;
+  if (partitions.empty()) return;
   struct Round {
     LogStarts starts;
     std::size_t open = 0;

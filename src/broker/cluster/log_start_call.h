@@ -1,4 +1,4 @@
-// LogStartCall: asks a partition's leader for its earliest offset, since metadata::kLevelOfSharedStarts. A group's coordinator
+// LogStartCall: asks a partition's leader for its earliest offset. A group's coordinator
 // keeps an unused offset until that has passed it. See docs/design/consumer-groups.md.
 #pragma once
 

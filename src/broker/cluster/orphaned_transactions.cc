@@ -55,7 +55,7 @@ void ask_coordinators_from(ShardContext& shard, std::int32_t number, std::vector
 
 void abort_orphaned_transactions(ShardContext& shard) {
   const ProducerId of_era = metadata::first_producer_id_of_era(shard.cluster());
-  if (of_era == ProducerId(0) || shard.cluster().level() < metadata::kLevelOfSkippedNumbers) return;
+  if (of_era == ProducerId(0)) return;
   std::set<ProducerId> suspects;
   for (const auto& [id, end] : possible_aborts(shard))
     if (end.producer < of_era && suspects.size() < kSuspectProducersMax) suspects.insert(end.producer);

@@ -12,7 +12,7 @@ namespace kontiki::broker {
 // For the logs that the shard leads. It does nothing unless all coordinators answer, so it runs once a minute.
 void abort_orphaned_transactions(ShardContext& shard);
 
-// Asks the leader of a transaction coordinator, since metadata::kLevelOfSkippedNumbers.
+// Asks the leader of a transaction coordinator.
 struct UnknownProducersCall {
   static constexpr PeerCall kKind = PeerCall::kUnknownProducers;
   struct Answer {

@@ -3,7 +3,6 @@
 #include "broker/replicas/replica_host.h"
 #include "broker/replicas/replicas.h"
 #include "broker/shard/shard_context.h"
-#include "metadata/levels.h"
 
 #include <algorithm>
 #include <map>
@@ -80,9 +79,7 @@ void serve(ShardContext& home, const TellParticipantsCall& call, CallDone<TellPa
   }
 }
 
-// Released brokers cannot answer. The transaction then counts as begun, so that it does not stay open for good.
 void run(ShardContext& home, const ParticipantQuestion& question, const std::function<void()>& found) {
-  if (home.cluster().level() < metadata::kLevelOfReservedTransactions) return home.executor().post(found);
   for (const auto& [leader, log_ids] : participants_by_leader(home, question.participants))
     ask_broker(home, leader, HasBegunCall{question.producer, question.number, log_ids},
                [&home, found](const CallResult<HasBegunCall>& answer) {

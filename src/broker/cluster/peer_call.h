@@ -34,17 +34,13 @@ enum class PeerCall : std::uint8_t {  // never renumber
   kLevel = 9,
   kBacklogs = 16,
   kReport = 20,
-  // Since level 1.
   kShareOffsets = 10,
   kLateAcknowledgement = 11,
   kMovedBatch = 14,
-  // Since level 2.
   kReadRecord = 17,
-  // Since level 5.
   kJoinTransaction = 21,
   kFollowerOffer = 24,
   kSendCommits = 25,
-  // Since level 7.
   kHasBegun = 29,
   kApplied = 30,
   kBarTopics = 31,
@@ -56,11 +52,9 @@ enum class PeerCall : std::uint8_t {  // never renumber
   kClock = 48,
   kTellStall = 34,
   kHealth = 53,
-  // Since level 10.
   kCompacted = 70,
   kKnownTokens = 71,
   kUnknownProducers = 75,
-  // Since level 12.
   kExpiryLimits = 80,
   kExpire = 81,
   kSettingsStatus = 83,

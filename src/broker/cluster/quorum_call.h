@@ -29,7 +29,7 @@ struct QuorumState {
   static void fields(auto& io, auto& self) {
     io(self.leader, self.term, self.committed, self.last, self.wall_ms);
     io.short_list(self.voters);
-    if (io.has_more(!self.observers.empty())) io.short_list(self.observers);  // older versions know of none
+    if (io.has_more(!self.observers.empty())) io.short_list(self.observers);
   }
   friend bool operator==(const QuorumState&, const QuorumState&) = default;
 };

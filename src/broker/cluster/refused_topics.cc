@@ -46,9 +46,8 @@ void bar_topics(ShardContext& home, std::vector<std::string> names, env::Task do
   home.to_shard(0, [from = home.number(), call = BarTopicsCall{std::move(names)},
                     done = std::move(done)](ShardContext& at) mutable {
     std::vector<NodeId> nodes{at.self()};
-    if (at.cluster().level() >= metadata::kLevelOfRefusedTopics)
-      for (const NodeId node : at.broker().node().alive())
-        if (node != at.self()) nodes.push_back(node);
+    for (const NodeId node : at.broker().node().alive())
+      if (node != at.self()) nodes.push_back(node);
     const auto telling = std::make_shared<Telling>(Telling{nodes.size(), std::move(done)});
     for (const NodeId node : nodes)
       ask_broker(at, node, call, [&at, from, telling](const CallResult<BarTopicsCall>&) {

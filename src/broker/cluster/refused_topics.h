@@ -51,7 +51,7 @@ void serve(ShardContext& at, const BarTopicsCall& call, CallDone<BarTopicsCall> 
 void log_refused_creation(std::string_view name, std::string_view sender, std::string_view reason,
                           bool is_barred = false);
 
-// Tells the running brokers; below kLevelOfRefusedTopics only this one. `done` runs on `home` when each has answered or failed to.
+// Tells the running brokers. `done` runs on `home` when each has answered or failed to.
 void bar_topics(ShardContext& home, std::vector<std::string> names, env::Task done);
 
 }  // namespace kontiki::broker

@@ -25,9 +25,6 @@ constexpr std::string_view kCleanupPolicy = "cleanup.policy";
   [](const BrokerOptions& o) { return static_cast<std::int64_t>(o.field); }, \
       [](BrokerOptions& o, std::int64_t value) { o.field = static_cast<decltype(o.field)>(value); }
 
-// A released broker would ignore these settings if the cluster stored them.
-constexpr std::uint32_t kLevelOfErasure = metadata::kLevelOfHeldCompaction;
-
 metadata::TopicConfig ranged(std::string_view name, std::int64_t min, std::int64_t max,
                              std::string_view effect) {
   return {name, max > kSettingIntMax ? metadata::ConfigType::kLong : metadata::ConfigType::kInt,
@@ -134,7 +131,6 @@ std::vector<LiveSetting> newer_topic_defaults() {
           KONTIKI_FIELD(topic_defaults.log_append_time)),
       {in_sync, KONTIKI_FIELD(default_min_insync_replicas), "min.insync.replicas"},
   };
-  for (LiveSetting& setting : settings) setting.level = metadata::kLevelOfTopicDefaults;
   return settings;
 }
 
@@ -164,14 +160,10 @@ std::vector<LiveSetting> healing_settings() {
       {ranged(
            "erase.within.ms", 1000, kYearMs,
            "The write-ahead log loses the bytes of a message within this time after the message has left its topic."),
-       KONTIKI_FIELD(erase_within_ms),
-       {},
-       kLevelOfErasure},
+       KONTIKI_FIELD(erase_within_ms)},
       {ranged("keep.recovered.ms", 0, 10 * kYearMs,
               "Deletes the files that `kontiki recover` has set aside after this time. 0 keeps them."),
-       KONTIKI_FIELD(keep_recovered_ms),
-       {},
-       kLevelOfErasure},
+       KONTIKI_FIELD(keep_recovered_ms)},
   };
 }
 

@@ -4,7 +4,6 @@
 
 #include "broker/shard/options.h"
 #include "metadata/cluster.h"
-#include "metadata/levels.h"
 #include "metadata/settings/topic_configs.h"
 
 #include <cstdint>
@@ -20,8 +19,6 @@ struct LiveSetting {
   std::int64_t (*get)(const BrokerOptions&);
   void (*set)(BrokerOptions&, std::int64_t);
   std::string_view topic_config = {};  // the topic setting whose default this is
-  // The cluster stores a value only from this feature level on.
-  std::uint32_t level = metadata::kLevelOfBrokerConfigs;
 
   std::string text(const BrokerOptions& options) const;
   // Returns false and changes nothing if the setting does not take this value.

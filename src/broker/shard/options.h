@@ -7,6 +7,7 @@
 #include "broker/shard/access_options.h"
 #include "env/network.h"
 #include "group/coordinator.h"
+#include "metadata/levels.h"
 #include "metadata/settings/group_configs.h"
 #include "metadata/settings/topic_configs.h"
 #include "metadata/types.h"
@@ -162,7 +163,7 @@ struct BrokerOptions {
   // behind gets a snapshot.
   std::size_t state_log_bytes = 64u << 20;
 
-  // The highest feature level that this broker offers. With 0 it answers as a release without levels.
+  // The highest feature level that this broker offers.
   std::uint32_t known_level = metadata::kLevelMax;
 
   std::uint64_t seed = 1;  // of every choice by chance; the broker mixes in its id and the time of its start

@@ -1,6 +1,7 @@
 // Cluster: the commands and the stored state of healing and balancing (docs/design/healing.md).
 #include "base/fields.h"
 #include "metadata/cluster.h"
+#include "metadata/replay_levels.h"
 
 #include <algorithm>
 #include <set>

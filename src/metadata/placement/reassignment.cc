@@ -3,6 +3,7 @@
 #include "base/limits.h"
 #include "metadata/cluster.h"
 #include "metadata/placement/replica_lists.h"
+#include "metadata/replay_levels.h"
 
 #include <algorithm>
 

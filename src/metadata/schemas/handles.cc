@@ -2,7 +2,7 @@
 #include "metadata/schemas/handles.h"
 
 #include "metadata/cluster.h"
-#include "metadata/levels.h"
+#include "metadata/replay_levels.h"
 #include "metadata/schemas/registry.h"
 #include "model/era.h"
 

@@ -1,6 +1,6 @@
 // Registry: the reasons to refuse a change. Every broker must come to the same verdict, in every version of Kontiki.
 #include "base/utf8.h"
-#include "metadata/levels.h"
+#include "metadata/replay_levels.h"
 #include "metadata/schemas/registry.h"
 
 #include <fmt/format.h>

@@ -1,6 +1,7 @@
 #include "metadata/security/quota_table.h"
 
 #include "metadata/fields.h"
+#include "metadata/replay_levels.h"
 
 #include <algorithm>
 #include <utility>

@@ -2,6 +2,7 @@
 
 #include "base/limits.h"
 #include "metadata/fields.h"
+#include "metadata/replay_levels.h"
 
 #include <utility>
 

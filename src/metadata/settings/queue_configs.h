@@ -1,7 +1,6 @@
 // The rows of the table of topic settings that are for share groups and queues.
 #pragma once
 
-#include "metadata/levels.h"
 #include "metadata/settings/topic_configs.h"
 
 #include <algorithm>
@@ -45,7 +44,6 @@ struct QueueRule {
       {};  // for the help, if the default of `config` does not say what a new queue has
   // `queue describe` shows it for a switch that is on, for no waits and for no topic. {} is the name of the queue.
   std::string_view state = {};
-  std::uint32_t level = kLevelOfQueues;  // below it, only the default is taken
 
   std::int64_t lowest() const { return std::max<std::int64_t>(config.min, form == Form::kCount ? 1 : 0); }
   bool has_field() const { return !std::holds_alternative<std::monostate>(field); }
@@ -60,7 +58,6 @@ const QueueRule& queue_rule(std::string_view setting);
 
 // For share groups and delays on any topic.
 std::span<const TopicConfig> settings_of_queues();
-// Only brokers of kLevelOfQueues act on them.
 std::span<const TopicConfig> queue_rule_configs();
 // None if the topic is not a queue. A value that this program cannot read counts as the default.
 std::optional<QueueRules> queue_rules(const Configs& configs);

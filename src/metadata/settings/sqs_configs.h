@@ -20,7 +20,6 @@ inline constexpr std::string_view kSqsCreated = "sqs.created.seconds";
 inline constexpr std::string_view kSqsModified = "sqs.modified.seconds";
 inline constexpr std::string_view kSqsMove = "sqs.move.task";
 inline constexpr std::string_view kSqsMoveCancelled = "sqs.move.cancelled";
-// These need kLevelOfSqsPolicies.
 inline constexpr std::string_view kSqsRedriveSources = "sqs.redrive.sources";
 inline constexpr std::string_view kSqsRedrivePolicy = "sqs.redrive.policy";
 inline constexpr std::string_view kSqsRedriveAllowPolicy = "sqs.redrive.allow.policy";

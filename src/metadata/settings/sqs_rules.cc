@@ -1,6 +1,5 @@
 #include "metadata/settings/sqs_rules.h"
 
-#include "metadata/levels.h"
 #include "metadata/queues.h"
 #include "metadata/settings/sqs_configs.h"
 #include "metadata/settings/topic_configs.h"
@@ -21,11 +20,6 @@ bool allows_source(const Configs& configs, std::string_view source) {
 
 std::optional<std::string> check_sqs_configs(const Cluster& cluster, const std::string& topic,
                                              const Configs& set) {
-  for (const std::string_view name : {kSqsRedriveSources, kSqsRedrivePolicy, kSqsRedriveAllowPolicy,
-                                      kSqsPolicy, kSqsKmsKey, kSqsKmsReuse, kSqsSse})
-    if (cluster.level() < kLevelOfSqsPolicies &&
-        topic_config_value(set, name) != find_topic_config(name)->default_value)
-      return level_refusal(fmt::format("{} needs", name), kLevelOfSqsPolicies);
   const Topic* target = cluster.topic(topic_config_value(set, kQueueDeadLetters));
   if (target != nullptr && !allows_source(target->configs, topic))
     return fmt::format(

@@ -304,11 +304,6 @@ bool is_own_topic_config(std::string_view name) {
   return name == kKeyPartitioner || is_queue_config(name) || is_schema_check_config(name);
 }
 
-bool needs_level_of_kafka_values(std::string_view name, std::string_view value) {
-  if (name == "cleanup.policy") return value.empty();
-  return name == "max.message.bytes" && std::cmp_greater(number(value).value_or(0), limits::kRequestBytesMax);
-}
-
 std::string tidy_topic_config(std::string_view name, std::string_view value) {
   std::string tidy = tidy_value(find_topic_config(name), value);
   // Kafka takes every negative size for unlimited.

@@ -37,12 +37,10 @@ std::string_view topic_config_value(const Configs& configs, std::string_view nam
 // Likewise, but a value that this program cannot read (set by a newer one) counts as the default.
 std::string_view readable_topic_config(const Configs& configs, std::string_view name);
 
-// Whether only brokers of kLevelOfShareGroups, or of a higher level, act on the setting.
+// Whether the setting concerns queues, share groups or delays.
 bool is_queue_config(std::string_view name);
 // Whether the setting is Kontiki's own, and unknown to Kafka's tools.
 bool is_own_topic_config(std::string_view name);
-// Whether it is a value of Kafka that only brokers of kLevelOfKafkaValues can read.
-bool needs_level_of_kafka_values(std::string_view name, std::string_view value);
 inline constexpr std::string_view kDeliveryTopic = "delivery.topic";
 inline constexpr std::string_view kTakesDeadLetters = "errors.deadletterqueue.group.enable";
 

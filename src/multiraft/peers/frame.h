@@ -109,7 +109,7 @@ struct Relay {
   NodeId to;                             // broker id
   std::string user;                      // empty: the client needs no login
   std::string remote;                    // "host:port" of the client
-  std::vector<std::string> groups = {};  // of the user's token; only from feature level 5
+  std::vector<std::string> groups = {};  // of the user's token
 };
 
 using Frame =

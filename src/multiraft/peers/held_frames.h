@@ -1,5 +1,5 @@
 // The frames by which a member fetches the held entries of a snapshot's log. They exist only for logs with held
-// segments, so from feature level 7 on. Bytes: docs/format/peer.md. Values and pure functions.
+// segments. Bytes: docs/format/peer.md. Values and pure functions.
 #pragma once
 
 #include "base/bytes_io.h"

@@ -21,9 +21,8 @@ struct CopiesRequest {
 // Brokers send these numbers to each other: never renumber.
 enum class CopyState : std::uint8_t {
   kSound = 0,
-  kNone = 1,        // the member's copy of the first entry is damaged too, or it lacks the entry
-  kNoAnswer = 2,    // it is down, has not started the replica, or cannot read now
-  kOldRelease = 3,  // never sent
+  kNone = 1,      // the member's copy of the first entry is damaged too, or it lacks the entry
+  kNoAnswer = 2,  // it is down, has not started the replica, or cannot read now
 };
 
 struct CopiesAnswer {
@@ -36,10 +35,7 @@ struct CopiesAnswer {
 };
 using CopiesDone = std::move_only_function<void(CopiesAnswer)>;
 
-struct CopySource {
-  std::function<bool(LogId)> is_open;  // the other brokers know the request
-  // `done` runs once on this shard, in a task of its own.
-  std::function<void(NodeId member, const CopiesRequest&, CopiesDone done)> ask;
-};
+// Asks a member. `done` runs once on this shard, in a task of its own.
+using CopySource = std::function<void(NodeId member, const CopiesRequest&, CopiesDone done)>;
 
 }  // namespace kontiki::multiraft

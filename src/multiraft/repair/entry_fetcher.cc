@@ -48,7 +48,6 @@ void EntryFetcher::Answers::add(const Answers& other) {
   is_incomplete |= other.is_incomplete;
   has_other_version |= other.has_other_version;
   was_removed |= other.was_removed;
-  has_old_release |= other.has_old_release;
   has_proof |= other.has_proof;
 }
 
@@ -120,7 +119,7 @@ void EntryFetcher::begin_round(Replica& replica, Repair& repair) {
 void EntryFetcher::ask_next(Replica& replica, Repair& repair) {
   Round& round = *repair.round;
   while (const auto wanted = shard_.store->segment_repair().wanted(replica.id(), round.from)) {
-    if (round.member < round.members.size() && fetches(replica.id())) {
+    if (round.member < round.members.size()) {
       const CopiesRequest request{replica.id(), wanted->entries.first, wanted->until, repair.wants_proof};
       const storage::LostEntries asked = wanted->entries;
       auto done = [this, id = replica.id(), active = std::weak_ptr(repair.round),
@@ -130,12 +129,10 @@ void EntryFetcher::ask_next(Replica& replica, Repair& repair) {
         if (asking == nullptr) return repairs_.at(id).round.reset();
         answered(*asking, repairs_.at(id), asked, answer);
       };
-      return source_.ask(round.members[round.member], request, std::move(done));
+      return source_(round.members[round.member], request, std::move(done));
     }
-    Answers answers = std::exchange(round.of_gap, {});
-    answers.has_old_release |= round.member < round.members.size();
-    const bool may_exist =
-        answers.is_incomplete || answers.has_other_version || answers.was_removed || answers.has_old_release;
+    const Answers answers = std::exchange(round.of_gap, {});
+    const bool may_exist = answers.is_incomplete || answers.has_other_version || answers.was_removed;
     if (!may_exist) round.lost.push_back(wanted->entries);
     round.of_failed.add(answers);
     if (!round.first_failed) round.first_failed = wanted->entries.first;
@@ -182,7 +179,6 @@ void EntryFetcher::answered(Replica& replica, Repair& repair, const storage::Los
         {.is_incomplete = answer.state == CopyState::kNoAnswer,
          .has_other_version = supplied == SegmentRepair::Supplied::kOtherVersion && !answer.is_held,
          .was_removed = supplied == SegmentRepair::Supplied::kOtherVersion && answer.is_held,
-         .has_old_release = answer.state == CopyState::kOldRelease,
          .has_proof = answer.is_proven});
     ++round.member;
   }
@@ -198,10 +194,10 @@ void EntryFetcher::end_round(Replica& replica, Repair& repair) {
   const bool has_waited = now - repair.since_us >= kVerdictUs;
   const bool stops_applying = round->first_failed > replica.applied();
   repair.wants_proof = answers.has_other_version || (answers.was_removed && (has_waited || stops_applying));
-  if ((repair.wants_proof && answers.has_proof) || (answers.has_old_release && has_waited)) {
+  if (repair.wants_proof && answers.has_proof) {
     const auto damage = shard_.store->segment_repair().damage_of(replica.id());
     if (damage) shard_.repairs.refill(replica, {storage::ErrorCode::kDamaged, damage->why});
-  } else if (fetches(replica.id()) && !answers.has_old_release) {
+  } else {
     shard_.repairs.forget(replica.id());
   }
   note_lost(replica, repair, *round);

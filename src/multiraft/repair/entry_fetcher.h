@@ -31,9 +31,8 @@ class EntryFetcher {
  public:
   explicit EntryFetcher(ShardParts& shard);
 
-  // Without an open source, a damaged replica is refilled as a whole (repairs.h).
+  // Required before the shard has replicas.
   void set_source(CopySource source) { source_ = std::move(source); }
-  bool fetches(LogId id) const { return source_.is_open && source_.is_open(id); }
   void set_scrub(const storage::ScrubSettings& settings);
   // `done` runs once, perhaps before this returns.
   void serve(const CopiesRequest& request, CopiesDone done) { serve(request, 0, nullptr, std::move(done)); }
@@ -55,7 +54,6 @@ class EntryFetcher {
     bool is_incomplete = false;  // a member has not answered
     bool has_other_version = false;
     bool was_removed = false;
-    bool has_old_release = false;
     bool has_proof = false;
 
     void add(const Answers& other);

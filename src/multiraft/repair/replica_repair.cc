@@ -11,12 +11,10 @@
 namespace kontiki::multiraft {
 namespace {
 
-constexpr std::int64_t kReadRetryUs = 100'000;   // after a read that failed for want of something
-constexpr std::int64_t kLostUs = 10'000'000;     // what a device refuses again after this it has lost ...
-constexpr std::int64_t kPassedUs = 600'000'000;  // ... but after this it has stumbled twice
+constexpr std::int64_t kReadRetryUs = 100'000;  // after a read that failed for want of something
+constexpr std::int64_t kLostUs = 10'000'000;    // after a read of entries that are lost
 constexpr std::int64_t kWarnEachUs = 1'000'000;
 constexpr std::int64_t kHalfTurnMs = 2'000;
-constexpr std::size_t kRefusedMax = 100;  // more places at once are no lost ones, but all of a device
 
 // The followers must look for another leader, and nothing else will tell them.
 void dismiss_followers(Sender& sender, Replica& replica) {
@@ -28,16 +26,11 @@ void dismiss_followers(Sender& sender, Replica& replica) {
 
 }  // namespace
 
-// The log's start may have moved past what was asked: the core hears of that by LogStartMoved. A disk that
-// cannot read now (no descriptor left, say) may read later; what the checksums refuse is gone, and so is what
-// the device refuses for long.
+// The log's start may have moved past what was asked: the core hears of that by LogStartMoved. The store notes damage,
+// and the EntryFetcher mends it. A disk that cannot read now (no descriptor left, say) may read later.
 void ReplicaRepair::cannot_read(Replica& replica, const storage::Error& error) {
-  if (error.code == storage::ErrorCode::kNotFound || replica.state.damaged) return;
-  if (error.is_damage() && shard_.entry_fetcher->fetches(replica.id()))
-    return;  // the store has noted the place
-  const bool is_gone = error.code == storage::ErrorCode::kDamaged ||
-                       error.code == storage::ErrorCode::kFormat ||
-                       (error.code == storage::ErrorCode::kUnreadable && is_lost(*error.piece));
+  if (error.code == storage::ErrorCode::kNotFound || error.is_damage() || replica.state.damaged) return;
+  const bool is_gone = error.code == storage::ErrorCode::kFormat;
   // Who could not be missed at first leaves in its turn: see release_needed().
   const bool may_leave = !needed_.contains(replica.id());
   if (is_gone && may_leave && can_be_missed(replica)) return set_aside(replica, error);
@@ -48,22 +41,6 @@ void ReplicaRepair::cannot_read(Replica& replica, const storage::Error& error) {
   log(LogLevel::kWarning, "{}: {}; {}", replica.state.machine.log_name(), error.message,
       is_gone ? "the other replicas have no majority without this one, so it goes on with its readable data"
               : "it may work again later");
-}
-
-// The device did not give the piece. If it refused the same place a while ago, that was no loose cable.
-bool ReplicaRepair::is_lost(const storage::Piece& piece) {
-  const std::int64_t now = shard_.clock.monotonic_us();
-  const auto known = std::find_if(refused_.begin(), refused_.end(), [&](const Refused& other) {
-    const storage::Piece& it = other.piece;
-    return it.path == piece.path && it.at < piece.at + piece.bytes && piece.at < it.at + it.bytes;
-  });
-  if (known != refused_.end()) {
-    if (now - known->since_us < kPassedUs) return now - known->since_us >= kLostUs;
-    refused_.erase(known);
-  }
-  if (refused_.size() >= kRefusedMax) refused_.clear();
-  refused_.push_back({piece, now});
-  return false;
 }
 
 // A device may try for seconds to read what it has lost, and state machine and peers ask for it again and

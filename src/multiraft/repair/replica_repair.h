@@ -6,8 +6,8 @@
 #include "multiraft/replica.h"
 
 #include <cstdint>
+#include <string>
 #include <unordered_map>
-#include <vector>
 
 namespace kontiki::multiraft {
 
@@ -42,11 +42,6 @@ class ReplicaRepair {
   std::size_t replicas_in_doubt() const;
 
  private:
-  // A piece that the device failed to read, and since when.
-  struct Refused {
-    storage::Piece piece;
-    std::int64_t since_us = 0;
-  };
   // A replica that has lost entries, but that the others need for a majority.
   struct Needed {
     storage::Error lost;
@@ -56,13 +51,11 @@ class ReplicaRepair {
   };
   void replace_outdated(Replica& replica, const std::string& why);
   void stop_and_empty(Replica& replica);
-  bool is_lost(const storage::Piece& piece);
   bool can_be_missed(const Replica& replica) const;
   bool is_its_turn(const Replica& replica) const;
 
   ShardParts& shard_;
   std::unordered_map<LogId, Needed> needed_;  // Invariant: these replicas exist, and are not set aside
-  std::vector<Refused> refused_;
   std::int64_t warned_of_reads_us_ = 0;
   std::uint64_t tokens_ = 0;
 };

@@ -48,8 +48,7 @@ void JobSteward::insist(const Request& request, Answered answered) {
     using enum kafka::ErrorCode;
     const kafka::ErrorCode error = response ? response->error_code : kNetworkException;
     if (error == kNone) return answered(*response);
-    // A broker that has lost its disk knows no level until it has caught up.
-    if (!kafka::is_retriable(error) && error != kUnsupportedVersion)
+    if (!kafka::is_retriable(error))
       watch_.judge("jobs by id", fmt::format("the steward is told {}", kafka::to_string(error)));
     again();
   });

@@ -37,8 +37,7 @@ void QueueOperator::insist(const Request& request, Then then) {
     using enum kafka::ErrorCode;
     const kafka::ErrorCode error = response ? response->error_code : kNetworkException;
     if (error == kNone || error == kResourceNotFound) return then(*response);
-    // A broker that has lost its disk knows no level until it has caught up.
-    if (!kafka::is_retriable(error) && error != kUnsupportedVersion)
+    if (!kafka::is_retriable(error))
       watch_.judge("queue operator", fmt::format("{}: told {}", options_.topic, kafka::to_string(error)));
     again();
   });

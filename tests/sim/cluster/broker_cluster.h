@@ -41,8 +41,9 @@ class BrokerCluster {
     bool external = false;  // there is a second port for clients, 19092; only they log in
     std::int64_t scrub_every_ms = 0;
     std::int64_t erase_within_ms = broker::BrokerOptions().erase_within_ms;
-    std::size_t old_brokers = 0;       // the first so many answer as an older release until they start again
-    std::uint32_t old_level = 0;       // that they offer
+    // The first so many brokers offer `old_level` until they start again.
+    std::size_t old_brokers = 0;
+    std::uint32_t old_level = metadata::kLevelMin;
     multiraft::NodeOptions node = {};  // sizes and timing
     std::int32_t replication = 0;      // of the topics that brokers create; 0: their default
     std::string prefix = "n";          // of the names of its hosts

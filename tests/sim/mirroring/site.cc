@@ -52,8 +52,7 @@ bool Site::is_ready() {
   for (std::size_t i = 0; i < cluster_.size(); ++i) {
     if (!cluster_.runs(i) || !cluster_.broker(i).ready()) return false;
     const broker::ShardBroker& shard = cluster_.broker(i).shard(0);
-    if (shard.cluster().level() < metadata::kLevelOfTeamMoves || shard.alive().size() < cluster_.size() ||
-        shard.quorum().voters.size() < cluster_.size())
+    if (shard.alive().size() < cluster_.size() || shard.quorum().voters.size() < cluster_.size())
       return false;
   }
   for (const auto& [name, topic] : cluster_.metadata()->topics())

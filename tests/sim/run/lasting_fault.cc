@@ -121,14 +121,10 @@ bool Run::serve_through_a_lasting_fault() {
     if (watch_.verdicts.clean()) watch_.verdicts.stuck("service", what);
     return false;
   };
-  const auto is_well = [this] {
-    for (std::size_t i = 0; i < plan_.nodes; ++i)
-      if (cluster_.broker(i).shard(0).cluster().level() < metadata::kLevelMax) return false;
-    return cluster_.all_ready();
-  };
+  const auto is_well = [this] { return cluster_.all_ready(); };
   const metadata::CreateTopic shared{LastingFault::kTopic, Uuid::random(sim_.prng()), {}, {}, true};
   const metadata::CreateTopic alone{LastingFault::kLoneTopic, Uuid::random(sim_.prng()), {}, {}, true};
-  if (!require(is_well, "the cluster does not reach its feature level") ||
+  if (!require(is_well, "the cluster does not get ready") ||
       !create_topic(shared, LastingFault::kPartitions, 3) || !create_topic(alone, 1, 1))
     return false;
 

@@ -114,7 +114,8 @@ struct Plan {
   bool scatters = false;   // after the faults, jobs wait all over a queue: see run_scatter.cc
   // The run has the topics of a RetentionLoad.
   bool changes_retention = false;
-  std::size_t old_brokers = 0;     // that begin as an older release, and get the new one before the faults
+  // So many brokers offer the level of the release before until a fault restarts them. The level then rises under load.
+  std::size_t old_brokers = 0;
   std::int64_t pause_us = 50'000;  // of producers
   std::int64_t safety_us = 60'000'000;
   std::int64_t heal_after_ms = 0;  // while the faults strike; 0: the default, which no run reaches

@@ -180,7 +180,7 @@ bool Run::set_up() {
   cluster_.is_founded();
   const bool has_topics = std::all_of(plan_.topics.begin(), plan_.topics.end(),
                                       [this](const TopicPlan& topic) { return create_topic(topic); });
-  return has_topics && upgrade() && set_up_shares();
+  return has_topics && set_up_shares();
 }
 
 bool Run::submit(const metadata::CommandBody& command, const std::string& what) {

@@ -99,7 +99,6 @@ class Run {
   std::vector<env::Address> bootstrap() const;
   bool set_up();
   bool create_topic(const TopicPlan& topic);
-  bool upgrade();
   bool set_up_shares();
   bool set_up_moves();
   bool set_up_jobs();

@@ -1,4 +1,4 @@
-// Run: share groups, dead letters and delayed records, and the upgrade that turns them on.
+// Run: share groups, dead letters and delayed records.
 
 #include "broker/replicas/partition_host.h"
 #include "sim/check/job_flows.h"
@@ -24,30 +24,8 @@ constexpr std::int32_t kDelayPartitions = 3;
 
 }  // namespace
 
-// One broker after the other.
-bool Run::upgrade() {
-  for (std::size_t i = 0; i < plan_.old_brokers; ++i) {
-    if (!run_for(2 * kSecond)) return false;
-    if (cluster_.broker(i).shard(0).cluster().level() > 0)
-      watch_.judge("upgrade", fmt::format("n{} does not know share groups, and they are on", i));
-    cluster_.crash(i);
-    faults_.restart(i);
-    if (!run_until([this] { return cluster_.all_ready(); }, kLivenessUs)) return false;
-  }
-  return true;
-}
-
 bool Run::set_up_shares() {
   if (plan_.share_groups == 0) return true;
-  const auto is_on = [this] {
-    for (std::size_t i = 0; i < plan_.nodes; ++i)
-      if (cluster_.broker(i).shard(0).cluster().level() < metadata::kLevelMax) return false;
-    return true;
-  };
-  if (!run_until(is_on, kLivenessUs)) {
-    watch_.verdicts.stuck("upgrade", "all brokers know share groups, and they are not on");
-    return false;
-  }
   if (plan_.moves && !set_up_moves()) return false;
   if (plan_.jobs && !set_up_jobs()) return false;
   if (plan_.has_queue && !(set_up_queue() && set_up_steering())) return false;

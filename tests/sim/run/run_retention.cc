@@ -37,13 +37,6 @@ bool Run::await(const char* checker, const std::function<std::string()>& what_is
 
 bool Run::begin_retention() {
   if (!plan_.changes_retention) return true;
-  const auto what_is_off = [this]() -> std::string {
-    for (std::size_t i = 0; i < plan_.nodes; ++i)
-      if (cluster_.broker(i).shard(0).cluster().level() < metadata::kLevelMax)
-        return "the level does not rise";
-    return {};
-  };
-  if (!await("upgrade", what_is_off)) return false;
   Prng prng(plan_.seed ^ 0x6c6f6164ULL);
   const std::size_t replicas = std::min<std::size_t>(plan_.nodes, 3);
   for (const std::string name : RetentionLoad::kTopics) {

@@ -106,13 +106,6 @@ std::string ScheduleLoad::judge(const std::vector<Slice>& log) const {
 bool Run::begin_schedules() {
   Prng prng(plan_.seed ^ 0x63726f6e6a6f62ULL);
   if (prng.chance(1, 2)) return true;
-  const auto is_on = [this] {
-    return cluster_.broker(0).shard(0).cluster().level() >= metadata::kLevelOfSchedules;
-  };
-  if (!run_until(is_on, kLivenessUs)) {
-    watch_.verdicts.stuck("upgrade", "all brokers know schedules, and they are not on");
-    return false;
-  }
   const Uuid queue = Uuid::random(prng);
   const metadata::Configs configs{
       {"queue.enable", "true"}, {"retention.unfinished", "true"}, {"retention.ms", "-1"}};

@@ -38,13 +38,16 @@ BrokerOptions& Fleet::joiner(const std::string& host, std::int32_t id, const Hos
   return options;
 }
 
-void Fleet::found(std::size_t brokers, std::size_t seeds, std::uint32_t level) {
+void Fleet::found(std::size_t brokers, std::size_t seeds) {
   Hosts hosts;
   for (std::size_t i = 0; i < brokers; ++i) hosts.emplace_back(1, static_cast<char>('a' + i));
   const Hosts founders(hosts.begin(), hosts.begin() + static_cast<std::ptrdiff_t>(seeds));
   for (std::size_t i = 0; i < brokers; ++i) {
     const auto id = static_cast<std::int32_t>(i + 1);
-    (i < seeds ? seed(hosts[i], id, founders) : joiner(hosts[i], id, founders)).known_level = level;
+    if (i < seeds)
+      seed(hosts[i], id, founders);
+    else
+      joiner(hosts[i], id, founders);
     start(hosts[i]);
   }
   ASSERT_TRUE(wait_ready());

@@ -29,7 +29,7 @@ class Fleet {
   BrokerOptions& joiner(const std::string& host, std::int32_t id, const Hosts& contacts);
   BrokerOptions& flags(const std::string& host) { return machines_.at(host).flags; }
   // Starts brokers 1 to `brokers` on the machines "a", "b", and so on. The first `seeds` are the seeds.
-  void found(std::size_t brokers, std::size_t seeds, std::uint32_t level = metadata::kLevelMax);
+  void found(std::size_t brokers, std::size_t seeds);
 
   void start(const std::string& host);
   void kill(const std::string& host);

@@ -88,7 +88,7 @@ TEST_F(HealerTest, ABrokerThatOthersHearIsNotSilent) {
 }
 
 TEST(HealerLevel, AGoneBrokerDoesNotHoldTheLevelBack) {
-  World world({.nodes = 4, .seeds = 3, .old_brokers = 1, .old_level = metadata::kLevelOfHealing - 1});
+  World world({.nodes = 4, .seeds = 3, .old_brokers = 1});
   ASSERT_TRUE(world.wait_ready());
   ASSERT_TRUE(world.submit(1, metadata::SetBrokerConfigs{.set = {{"heal.after.ms", "20000"}}, .remove = {}}));
   world.crash(3);
@@ -114,7 +114,7 @@ class PlacementByRoom : public AdminTest {
  public:
   void SetUp() override {
     add_nodes(5);
-    apply(metadata::RaiseLevel{metadata::kLevelOfHealing});
+    apply(metadata::RaiseLevel{metadata::kLevelMin});
   }
 
   std::set<std::int32_t> brokers_of_new_topic() {

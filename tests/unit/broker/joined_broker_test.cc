@@ -187,16 +187,6 @@ TEST_F(GrownCluster, IsNotOverwrittenByAFirstBrokerThatBeginsAnew) {
   EXPECT_THAT(read(world), ElementsAre("one", "two"));
 }
 
-TEST(JoinedBroker, FindsTheOtherVoterWithoutASeedOrARoster) {
-  World world({.nodes = 3, .seeds = 1, .old_brokers = 1, .old_level = kLevelOfListedSeeds});
-  ASSERT_TRUE(wait_for_votes(world, {kSeed, World::node_id(2), World::node_id(1)}));
-  world.sim().run_for(kSecond);
-  for (std::size_t i = 0; i < world.size(); ++i) world.crash(i);
-  world.start(1);
-  world.start(2);
-  EXPECT_TRUE(world.wait_ready());
-}
-
 TEST(JoinedBroker, ComesBackWithAnEmptyDisk) {
   World world({.nodes = 4, .seeds = 3, .shards = 2});
   ASSERT_TRUE(world.wait_ready());
@@ -216,7 +206,7 @@ TEST(JoinedBroker, ComesBackWithAnEmptyDisk) {
 }
 
 // Starts node 3 of the world at another address, with its own disk or another.
-class MovedJoiner : public testing::TestWithParam<std::uint32_t> {
+class MovedJoiner : public testing::Test {
  protected:
   MovedJoiner() {
     EXPECT_TRUE(world.wait_ready());
@@ -240,14 +230,12 @@ class MovedJoiner : public testing::TestWithParam<std::uint32_t> {
   }
 
   const sim::FatalThrows fatal_throws;
-  World world{{.nodes = 4, .seeds = 3, .shards = 2, .old_brokers = 4, .old_level = GetParam()}};
+  World world{{.nodes = 4, .seeds = 3, .shards = 2}};
   sim::SimNode& elsewhere = world.sim().add_node("elsewhere", 2);
   std::unique_ptr<Broker> moved;
 };
 
-INSTANTIATE_TEST_SUITE_P(Levels, MovedJoiner, testing::Values(kLevelOfListedSeeds, metadata::kLevelMax));
-
-TEST_P(MovedJoiner, IsFoundWhereItIsNow) {
+TEST_F(MovedJoiner, IsFoundWhereItIsNow) {
   world.crash(3);
   start_elsewhere(world.node(3).disk());
   ASSERT_TRUE(world.wait([&] { return moved->ready(); }));
@@ -258,7 +246,7 @@ TEST_P(MovedJoiner, IsFoundWhereItIsNow) {
 }
 
 // With another disk at another address it may be anybody.
-TEST_P(MovedJoiner, IsNotReplacedByAStranger) {
+TEST_F(MovedJoiner, IsNotReplacedByAStranger) {
   static bool is_refused;
   is_refused = false;
   set_log_sink(
@@ -273,36 +261,6 @@ TEST_P(MovedJoiner, IsNotReplacedByAStranger) {
   world.crash(0);
   produce(world, "three");
   EXPECT_THAT(read(world), ElementsAre("one", "two", "three"));
-}
-
-TEST(JoinedBroker, TakesTheSeatOfASeedThatIsGone) {
-  World world({.nodes = 4, .seeds = 3, .old_brokers = 4, .old_level = kLevelOfListedSeeds});
-  ASSERT_TRUE(world.wait_ready());
-  ASSERT_EQ(world.submit(3, topic_on({0, 1, 3}, world))->error, metadata::Error::kNone);
-  for (std::size_t i = 0; i < world.size(); ++i) world.crash(i);
-  world.node(3).disk().wipe();
-  std::map<std::size_t, std::unique_ptr<Broker>> brokers;
-  const auto start = [&](std::size_t i) {
-    sim::SimNode& at = world.node(i);
-    at.start();
-    BrokerOptions options = world.options_of(i);
-    options.seeds.back().host = World::name(3);  // node 2 is gone for good
-    options.seed += 100;
-    auto started = Broker::start(at.clock(), at.disk(), at.network(), at.executors(), options);
-    ASSERT_TRUE(started) << started.error().message;
-    brokers[i] = std::move(*started);
-  };
-  start(0);
-  start(1);
-  world.sim().run_for(5 * kSecond);
-  start(3);
-  EXPECT_TRUE(world.wait([&] { return brokers[3]->ready(); }));
-  EXPECT_EQ(brokers[0]->shard(0).cluster().node(World::node_id(3))->seed_slot, 2);
-  EXPECT_TRUE(world.wait([&] {
-    const Configuration& members = brokers[0]->controller().replica().core().configuration();
-    return members.learners.empty();
-  }));
-  for (const auto& [i, broker] : brokers) world.node(i).crash();
 }
 
 // The other one has no vote, so nobody can say what was decided last.
@@ -339,7 +297,7 @@ kafka::ErrorCode unregister(World& world, std::size_t broker) {
 }
 
 TEST(JoinedBroker, IsRemovedWhenItHasNothingAndMayComeAgain) {
-  World world({.nodes = 5, .seeds = 3, .old_brokers = 5, .old_level = kLevelOfListedSeeds});
+  World world({.nodes = 5, .seeds = 3});
   ASSERT_TRUE(world.wait_ready());
   ASSERT_EQ(world.submit(0, topic_on({3, 0, 1}, world))->error, metadata::Error::kNone);
   produce(world, "one");
@@ -364,7 +322,7 @@ TEST(JoinedBroker, IsRemovedWhenItHasNothingAndMayComeAgain) {
 }
 
 TEST(JoinedBroker, LeavesItsVoteToAnotherOneWhenItIsRemoved) {
-  World world({.nodes = 4, .seeds = 1, .old_brokers = 1, .old_level = kLevelOfListedSeeds});
+  World world({.nodes = 4, .seeds = 1});
   world.crash(3);
   const NodeId five = World::node_id(3), eleven = World::node_id(2), fortytwo = World::node_id(1);
   ASSERT_TRUE(wait_for_votes(world, {kSeed, eleven, fortytwo}));
@@ -421,27 +379,6 @@ TEST(JoinedBroker, IsAnObserverOfTheMetadata) {
     EXPECT_EQ(partition.observers[0].replica_id, World::node_id(3).value);
     EXPECT_GT(partition.observers[0].log_end_offset, 0);
   }
-}
-
-TEST(JoinedBroker, AFolderStaysWithOrWithoutAVote) {
-  World world({.nodes = 4, .seeds = 3, .old_brokers = 4, .old_level = kLevelOfListedSeeds});
-  ASSERT_TRUE(world.wait_ready());
-  const auto error_of = [&](std::size_t folder, std::size_t seeds) {
-    world.crash(folder);
-    sim::SimNode& at = world.node(folder);
-    at.start();
-    BrokerOptions options = world.options_of(folder);
-    if (seeds < options.seeds.size()) {
-      std::erase(options.seeds, options.peer);
-    } else {
-      options.seeds.back() = options.peer;
-    }
-    auto started = Broker::start(at.clock(), at.disk(), at.network(), at.executors(), options);
-    at.crash();
-    return started ? std::string("started") : started.error().message;
-  };
-  EXPECT_THAT(error_of(3, 3), HasSubstr("--join again"));
-  EXPECT_THAT(error_of(0, 2), HasSubstr("one of the 3 seeds"));
 }
 
 }  // namespace

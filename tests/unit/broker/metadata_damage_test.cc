@@ -95,28 +95,6 @@ TEST_P(MetadataDamage, OfTheOnlyBrokerEndsItAndCostsNoPartition) {
   }
 }
 
-// Such a folder has no roster that would tell of its cluster.
-TEST_P(MetadataDamage, InAnOlderFolderFoundsNoOtherCluster) {
-  World world(
-      {.shards = 2, .seed = 3, .small_wal = true, .old_brokers = 1, .old_level = kLevelOfListedSeeds});
-  fill(world);
-  sim::SimDisk& disk = world.node(0).disk();
-  damage(disk);
-  if (is_log()) {
-    for (const std::string& path : disk.files())
-      if (path.starts_with(kShard + "/wal/")) (void)disk.remove(path);
-    (void)disk.remove_all(kShard + "/groups/0");
-    std::erase_if(segments[0],
-                  [](const std::string& path) { return path.starts_with(kShard + "/groups/0/"); });
-  }
-  const auto run = [&] {
-    world.start(0);
-    world.sim().run_for(10 * kSecond);
-  };
-  EXPECT_THROW(run(), sim::ProcessExit);
-  expect_all_kept(world);
-}
-
 TEST_P(MetadataDamage, OfAllBrokersFoundsNoOtherCluster) {
   World world({.nodes = 3, .shards = 2, .seed = 3, .small_wal = true});
   fill(world);

@@ -21,7 +21,7 @@ using Hosts = std::array<std::string, 3>;  // of the brokers, by number
 
 constexpr std::int32_t kMovedPartitions = 6;
 
-class MovedBroker : public testing::TestWithParam<std::uint32_t> {
+class MovedBroker : public testing::Test {
  protected:
   MovedBroker() {
     world.create_topic("t", kMovedPartitions, 3);
@@ -91,7 +91,7 @@ class MovedBroker : public testing::TestWithParam<std::uint32_t> {
     std::unique_ptr<Broker> broker;
   };
   const sim::FatalThrows fatal_throws;
-  World world{{.nodes = 3, .shards = 2, .seed = 1, .old_brokers = 3, .old_level = GetParam()}};
+  World world{{.nodes = 3, .shards = 2, .seed = 1}};
   std::vector<LogId> group_of;  // by partition
   std::map<std::string, sim::SimNode*> machines = {
       {"n0", &world.node(0)}, {"n1", &world.node(1)}, {"n2", &world.node(2)}};
@@ -99,9 +99,7 @@ class MovedBroker : public testing::TestWithParam<std::uint32_t> {
   std::uint64_t starts = 0;
 };
 
-INSTANTIATE_TEST_SUITE_P(Levels, MovedBroker, testing::Values(kLevelOfListedSeeds, metadata::kLevelMax));
-
-TEST_P(MovedBroker, IsWhoItWasWhereverItsAddressStandsAmongTheSeeds) {
+TEST_F(MovedBroker, IsWhoItWasWhereverItsAddressStandsAmongTheSeeds) {
   for (const Hosts& hosts : {Hosts{"n0", "n1", "n3"}, Hosts{"n0", "n1", "m"}, Hosts{"p", "n1", "n2"}}) {
     SCOPED_TRACE(hosts[0] + hosts[1] + hosts[2]);
     start_at(hosts);
@@ -111,7 +109,7 @@ TEST_P(MovedBroker, IsWhoItWasWhereverItsAddressStandsAmongTheSeeds) {
 }
 
 // The log tells of the time when the other one was there.
-TEST_P(MovedBroker, MayTakeThePlaceThatAnotherHasLeft) {
+TEST_F(MovedBroker, MayTakeThePlaceThatAnotherHasLeft) {
   for (const Hosts& hosts : {Hosts{"n0", "n1", "n3"}, Hosts{"n0", "n2", "n3"}, Hosts{"n0", "n2", "n1"}}) {
     SCOPED_TRACE(hosts[0] + hosts[1] + hosts[2]);
     start_at(hosts);
@@ -120,7 +118,7 @@ TEST_P(MovedBroker, MayTakeThePlaceThatAnotherHasLeft) {
   }
 }
 
-TEST_P(MovedBroker, MayHaveAnotherDiskToo) {
+TEST_F(MovedBroker, MayHaveAnotherDiskToo) {
   world.node(2).disk().wipe();
   const Hosts hosts{"n0", "n1", "m"};
   start_at(hosts);

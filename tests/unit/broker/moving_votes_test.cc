@@ -156,24 +156,6 @@ TEST_F(MovingVotes, TheOnlyVoterCanLeave) {
   EXPECT_TRUE(decides("b"));
 }
 
-TEST_F(MovingVotes, AnUpgradedClusterKeepsItsSlots) {
-  fleet.found(4, 3, metadata::kLevelOfKeptSeeds - 1);
-  EXPECT_EQ(fleet.broker("a").node().admission().roster(), nullptr);
-  for (const char* host : {"a", "b", "c", "d"}) {
-    fleet.flags(host).known_level = metadata::kLevelMax;
-    restart(host);
-    ASSERT_TRUE(fleet.wait_ready());
-  }
-  ASSERT_TRUE(fleet.wait([&] { return fleet.broker("c").node().admission().roster() != nullptr; }));
-  fleet.run_for(kSecond);
-  fleet.joiner("c", 3, {"d"});
-  restart("c");
-  ASSERT_TRUE(fleet.wait_ready());
-  EXPECT_EQ(name_of("c"), metadata::Seeds::member(2));
-  fleet.kill("a");
-  EXPECT_TRUE(decides("c"));
-}
-
 TEST_F(MovingVotes, ABrokerMendsItsDamagedRoster) {
   fleet.found(3, 3);
   fleet.joiner("x", 9, {"b"});

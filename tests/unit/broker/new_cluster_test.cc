@@ -82,12 +82,25 @@ TEST(NewCluster, BeginsWithAllFeaturesWithoutAFounderThatNeverRegisters) {
   expect_when_ready(world, metadata::kLevelMax, 2);
 }
 
+// That founder may return with the release before.
+TEST(NewCluster, BeginsAtTheLowestLevelWithoutAFounderThatHasRegistered) {
+  World world(kThree);
+  std::size_t leader = 0;
+  ASSERT_TRUE(world.wait([&] {
+    leader = (leader + 1) % world.size();
+    auto& at = world.broker(leader);
+    return at.controller().replica().is_leader() && at.shard(0).cluster().nodes().size() == 3;
+  }));
+  world.crash(other_than(leader));
+  expect_when_ready(world, metadata::kLevelMin, 3);
+}
+
 TEST(NewCluster, BeginsAtOnceAtTheLevelOfItsOldestBroker) {
   for (const std::size_t old_brokers : {1, 2, 3}) {
     World world({.nodes = 3, .old_brokers = old_brokers});
     EXPECT_TRUE(world.wait([&] { return world.broker(2).ready(); }, LevelKeeper::kFounderWaitUs / 2));
-    EXPECT_EQ(world.broker(2).shard(0).cluster().level(), 0u);
-    expect_when_ready(world, 0, 3);
+    EXPECT_EQ(world.broker(2).shard(0).cluster().level(), metadata::kLevelMin);
+    expect_when_ready(world, metadata::kLevelMin, 3);
   }
 }
 

@@ -9,7 +9,7 @@ namespace kontiki::broker {
 namespace {
 
 // Node 0 gets an empty disk and the id of node 2.
-class AnothersId : public testing::TestWithParam<std::uint32_t> {
+class AnothersId : public testing::Test {
  protected:
   AnothersId() {
     world.create_topic("t", 6, 3);
@@ -53,13 +53,11 @@ class AnothersId : public testing::TestWithParam<std::uint32_t> {
   }
 
   const sim::FatalThrows fatal_throws;
-  World world{{.nodes = 3, .shards = 2, .seed = 1, .old_brokers = 3, .old_level = GetParam()}};
+  World world{{.nodes = 3, .shards = 2, .seed = 1}};
   std::unique_ptr<Broker> wrong;
 };
 
-INSTANTIATE_TEST_SUITE_P(Levels, AnothersId, testing::Values(kLevelOfListedSeeds, metadata::kLevelMax));
-
-TEST_P(AnothersId, CutsNobodyOff) {
+TEST_F(AnothersId, CutsNobodyOff) {
   begin();
   run_for(5 * kSecond);
   expect_all_served();
@@ -68,7 +66,7 @@ TEST_P(AnothersId, CutsNobodyOff) {
   expect_all_served();
 }
 
-TEST_P(AnothersId, CutsNobodyOffWhoMeetsItFirst) {
+TEST_F(AnothersId, CutsNobodyOffWhoMeetsItFirst) {
   world.crash(1);
   world.crash(2);
   begin();
@@ -79,7 +77,7 @@ TEST_P(AnothersId, CutsNobodyOffWhoMeetsItFirst) {
   expect_all_served();
 }
 
-TEST_P(AnothersId, IsNoHindranceToTheRightOne) {
+TEST_F(AnothersId, IsNoHindranceToTheRightOne) {
   begin();
   run_for(5 * kSecond);
   end();

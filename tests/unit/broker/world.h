@@ -111,9 +111,10 @@ class World {
     decltype(BrokerOptions::users) users = {};      // who may log in; none: nobody has to
     bool acls = false;                              // others may do what they are allowed
     std::optional<AccessOptions> access = {};
-    std::size_t old_brokers = 0;  // the first so many answer as an older release until they start again
-    std::uint32_t old_level = 0;  // that they offer
-    bool external = false;        // port 19092 is for others, who log in; those inside need not
+    // The first so many brokers offer `old_level` until they start again.
+    std::size_t old_brokers = 0;
+    std::uint32_t old_level = metadata::kLevelMin;
+    bool external = false;  // port 19092 is for others, who log in; those inside need not
     // With a value, the brokers have bucket().
     std::optional<TierOptions> tier = {};
   };
@@ -167,9 +168,6 @@ class World {
   sim::SimBucket bucket_{sim_.scheduler(), options_.seed};
   sim::BrokerCluster cluster_;
 };
-
-// The highest level at which all brokers need the same list of seeds.
-inline constexpr std::uint32_t kLevelOfListedSeeds = metadata::kLevelOfKeptSeeds - 1;
 
 inline constexpr World::Options kThree{.nodes = 3, .shards = 2, .seed = 1};
 inline std::size_t other_than(std::size_t leader) {

@@ -1,5 +1,6 @@
 // The access keys of users.
 #include "builder.h"
+#include "metadata/replay_levels.h"
 
 #include <gtest/gtest.h>
 

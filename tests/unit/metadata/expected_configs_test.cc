@@ -1,6 +1,7 @@
 // A change of settings that names their present values applies only while they have them.
 #include "builder.h"
 #include "metadata/levels.h"
+#include "metadata/replay_levels.h"
 
 #include <gtest/gtest.h>
 

@@ -3,6 +3,7 @@
 
 #include "builder.h"
 #include "metadata/placement/healing.h"
+#include "metadata/replay_levels.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,6 @@
 // Healing replaces the replicas of lost brokers, and nothing else.
 #include "healing_fixture.h"
+#include "metadata/replay_levels.h"
 
 #include <gmock/gmock.h>
 

@@ -1,6 +1,7 @@
 // Once the seeds are kept, a slot names one broker for good, and a folder that has left stays out.
 #include "base/prng.h"
 #include "metadata/cluster.h"
+#include "metadata/replay_levels.h"
 
 #include <gtest/gtest.h>
 

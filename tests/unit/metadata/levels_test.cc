@@ -1,6 +1,7 @@
 // What a cluster may use only once all its brokers know it: the level, and with it the settings of share
 // groups.
 #include "builder.h"
+#include "metadata/replay_levels.h"
 #include "metadata/settings/group_configs.h"
 
 #include <gtest/gtest.h>

@@ -2,6 +2,7 @@
 #include "builder.h"
 #include "metadata/levels.h"
 #include "metadata/recovery.h"
+#include "metadata/replay_levels.h"
 #include "metadata/schemas/registry.h"
 
 namespace kontiki::metadata {

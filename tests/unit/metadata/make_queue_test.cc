@@ -1,5 +1,6 @@
 // MakeQueue applies all of its parts, or none.
 #include "builder.h"
+#include "metadata/replay_levels.h"
 #include "metadata/settings/group_configs.h"
 
 #include <gtest/gtest.h>

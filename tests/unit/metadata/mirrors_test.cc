@@ -1,5 +1,6 @@
 // Mirrors and their copies in the metadata.
 #include "builder.h"
+#include "metadata/replay_levels.h"
 
 #include <gtest/gtest.h>
 

@@ -12,7 +12,7 @@ TEST(QueueLogs, EqualQueuesSpreadEvenlyOverAnyNumberOfShards) {
     for (const std::size_t partitions : {1, 2, 3, 5, 7}) {
       Built built;
       built.register_nodes({1});
-      built.apply(RaiseLevel{kLevelOfSpreadQueues});
+      built.apply(RaiseLevel{kLevelMin});
       std::vector<std::size_t> counts(shards);
       for (int number = 1; number <= 2 * shards; ++number) {
         const std::string name = "q" + std::to_string(number);

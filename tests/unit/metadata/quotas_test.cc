@@ -2,6 +2,7 @@
 #include "metadata/security/quotas.h"
 
 #include "builder.h"
+#include "metadata/replay_levels.h"
 
 #include <gtest/gtest.h>
 

@@ -4,6 +4,7 @@
 #include "base/prng.h"
 #include "builder.h"
 #include "metadata/recovery.h"
+#include "metadata/replay_levels.h"
 #include "support/pinned_bytes.h"
 
 namespace kontiki::metadata {

@@ -1,5 +1,6 @@
 // The schedules in the cluster's metadata.
 #include "builder.h"
+#include "metadata/replay_levels.h"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,7 @@
 #include "metadata/subscriptions.h"
 
 #include "builder.h"
+#include "metadata/replay_levels.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,6 @@
 // Promotions of some topics, and stops of single partitions.
 #include "builder.h"
+#include "metadata/replay_levels.h"
 #include "support/pinned_bytes.h"
 
 #include <gtest/gtest.h>

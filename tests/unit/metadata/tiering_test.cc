@@ -1,5 +1,6 @@
 // The cluster's bucket and the tombstones of tiered topics.
 #include "metadata/cluster.h"
+#include "metadata/replay_levels.h"
 #include "support/pinned_bytes.h"
 
 #include <gtest/gtest.h>

@@ -1,6 +1,7 @@
 // The topics that share groups hold, and the settings of deleted groups.
 #include "base/limits.h"
 #include "builder.h"
+#include "metadata/replay_levels.h"
 
 #include <gtest/gtest.h>
 

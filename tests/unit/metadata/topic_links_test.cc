@@ -2,6 +2,7 @@
 #include "metadata/topic_links.h"
 
 #include "builder.h"
+#include "metadata/replay_levels.h"
 
 #include <gtest/gtest.h>
 

@@ -20,7 +20,7 @@ class MendingOfReplicas : public testing::Test {
     world.base_options.storage.wal_bytes_max = 16U << 10;
     world.start_all({kLog});
     write(120);
-    for (const int id : world.ids()) connect(id);
+    for (const int id : world.ids()) scrub(id);
   }
   static std::string text_of(std::uint64_t offset) {
     return fmt::format("<{}>{}", offset, std::string(300, 'a'));
@@ -35,25 +35,12 @@ class MendingOfReplicas : public testing::Test {
   }
   Shard& shard(int id) { return world.host(id).node->shard(kLog.value % 2); }
   Replica& replica(int id) { return *world.host(id).replicas.at(kLog); }
-  // Does the broker's part. `change` sees each answer.
-  void connect(int id, std::int64_t scrub_ms = 5'000) {
-    const auto ask = [this, id](NodeId member, const CopiesRequest& request, CopiesDone done) {
-      const auto answer = std::make_shared<CopiesAnswer>();
-      if (world.is_running(member.value))
-        shard(member.value).entry_fetcher().serve(request, [answer](CopiesAnswer got) {
-          *answer = std::move(got);
-        });
-      shard(id).executor().schedule(5'000, [this, answer, member, done = std::move(done)]() mutable {
-        change(member.value, *answer);
-        done(std::move(*answer));
-      });
-    };
-    shard(id).entry_fetcher().set_source({[](LogId) { return true; }, ask});
+  void scrub(int id, std::int64_t scrub_ms = 5'000) {
     shard(id).entry_fetcher().set_scrub({.period_ms = scrub_ms, .bytes_per_second_max = 1 << 30});
   }
   void restart(int id) {
     world.restart(id);
-    connect(id);
+    scrub(id);
   }
   // Flips a bit of each of these bytes, counted from the payload's beginning.
   void flip(int id, std::uint64_t offset, int from = 10, int to = 11) {
@@ -100,7 +87,6 @@ class MendingOfReplicas : public testing::Test {
 
   World world;
   std::uint64_t written = 0;
-  std::function<void(int, CopiesAnswer&)> change = [](int, CopiesAnswer&) {};
 };
 
 TEST_F(MendingOfReplicas, ALeaderKeepsItsLeadAndFetchesOneEntry) {
@@ -170,7 +156,7 @@ TEST_F(MendingOfReplicas, AnEntryWithoutASoundCopyIsNamedAndTheRestIsServed) {
 
 TEST_F(MendingOfReplicas, AnotherVersionOfACompactedEntryMeansARefill) {
   const int victim = follower();
-  change = [](int, CopiesAnswer& answer) {
+  world.change_copies = [](int, CopiesAnswer& answer) {
     answer.compacts = true;
     for (Entry& entry : answer.entries) entry.payload = Slice::copy_of("with a deleted key");
   };
@@ -182,12 +168,12 @@ TEST_F(MendingOfReplicas, AnotherVersionOfACompactedEntryMeansARefill) {
 // The refill would need the entry of which only the refilled replica has a sound copy.
 TEST_F(MendingOfReplicas, NoReplicaIsRefilledBeforeAnotherOneHasProvedToBeWhole) {
   const int victim = follower();
-  change = [](int, CopiesAnswer& answer) {
+  world.change_copies = [](int, CopiesAnswer& answer) {
     answer.compacts = true;
     for (Entry& entry : answer.entries) entry.payload = Slice::copy_of("another version");
   };
   for (const int id : world.ids()) {
-    if (id != victim) connect(id, 0);
+    if (id != victim) scrub(id, 0);
     flip(id, id == victim ? 20 : 60);
   }
   EXPECT_FALSE(run_seconds(60));

@@ -124,44 +124,6 @@ TEST_F(Repair, WhatIsDamagedWhileTheNodeRunsIsFoundWhenItIsReadAndRepaired) {
   expect_whole();
 }
 
-TEST_F(Repair, DamageThatAReaderFindsCostsTheLeaderItsLead) {
-  const int leader = world.wait_for_leader(kLog);
-  Replica* replica = world.host(leader).replicas.at(kLog);
-  const std::string path = file(leader, ".seg");
-  auto& disk = world.machine_of(leader).disk();
-  ASSERT_TRUE(disk.flip_bit(path, disk.contents(path)->size() / 2, 3));
-  bool found = false;
-  for (Offset at{0}; !found && at < replica->next_offset();) {
-    const auto read = replica->read_from_offset(at, 1);
-    found = !read;
-    if (read) at = read->back().header.next_offset();
-  }
-  ASSERT_TRUE(found);
-  EXPECT_FALSE(replica->is_leader());
-  ASSERT_TRUE(world.simulation.run_until([&] { return world.leader(kLog) != 0; }, 10'000'000));
-  EXPECT_NE(world.leader(kLog), leader);
-  expect_whole();
-}
-
-TEST_F(Repair, WhatTheDeviceRefusesForSecondsCostsTheLeaderItsLeadAndNothingSooner) {
-  const int leader = world.wait_for_leader(kLog);
-  Replica* replica = world.host(leader).replicas.at(kLog);
-  const auto can_read = [&] { return replica->read_from_offset(Offset(0), 1).has_value(); };
-  ASSERT_TRUE(can_read());
-  ASSERT_TRUE(world.machine_of(leader).disk().make_unreadable(file(leader, ".seg"), 100, 1));
-  for (int tenths = 0; tenths < 95; ++tenths) {
-    ASSERT_FALSE(can_read());
-    world.simulation.run_for(100'000);
-  }
-  EXPECT_TRUE(replica->is_leader()) << "it may have been a cable";
-  world.simulation.run_for(1'000'000);
-  EXPECT_FALSE(can_read());
-  EXPECT_FALSE(replica->is_leader());
-  ASSERT_TRUE(world.simulation.run_until([&] { return world.leader(kLog) != 0; }, 10'000'000));
-  EXPECT_NE(world.leader(kLog), leader);
-  expect_whole();
-}
-
 // Another replica is being filled, for which the leader's old log is read: it may find a lost sector then,
 // and if it left as well, nobody could be elected ever again.
 TEST_F(Repair, WhoCannotBeMissedStaysWithWhatItHasUntilTheOthersAreWhole) {

@@ -6,6 +6,7 @@
 #include "base/bytes_io.h"
 #include "base/crc32c.h"
 #include "multiraft/node.h"
+#include "multiraft/repair/entry_fetcher.h"
 #include "sim/simulation.h"
 
 #include <fmt/format.h>
@@ -140,10 +141,29 @@ class World {
     ASSERT_TRUE(node) << node.error().message;
     host->node = std::move(*node);
     hosts[id] = std::move(host);
+    for (std::size_t shard = 0; shard < shards_; ++shard) connect_entry_fetcher(id, shard);
     for (LogId log_id : log_ids)
       if (memberships[log_id].contains(id)) create(id, log_id, origin);
     ASSERT_TRUE(hosts[id]->node->start());
   }
+  // Does the broker's part: it carries the requests for entries to the other nodes.
+  void connect_entry_fetcher(int id, std::size_t shard) {
+    Shard& asking = host(id).node->shard(shard);
+    asking.entry_fetcher().set_source(
+        [this, &asking, shard](NodeId member, const CopiesRequest& request, CopiesDone done) {
+          const auto answer = std::make_shared<CopiesAnswer>();
+          if (is_running(member.value))
+            host(member.value).node->shard(shard).entry_fetcher().serve(request, [answer](CopiesAnswer got) {
+              *answer = std::move(got);
+            });
+          asking.executor().schedule(5'000, [this, answer, member, done = std::move(done)]() mutable {
+            change_copies(member.value, *answer);
+            done(std::move(*answer));
+          });
+        });
+  }
+  // Sees each answer with entries, before the asking node does.
+  std::function<void(int member, CopiesAnswer&)> change_copies = [](int, CopiesAnswer&) {};
   void create(int id, LogId log_id, Origin origin = Origin::kNew) {
     Host& host = *hosts[id];
     auto machine = std::make_unique<Recorder>();

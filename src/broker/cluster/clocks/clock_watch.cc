@@ -3,7 +3,6 @@
 #include "broker/cluster/clocks/known_time.h"
 #include "broker/cluster/cluster_node.h"
 #include "broker/cluster/placement/metadata_members.h"
-#include "metadata/levels.h"
 
 #include <fmt/format.h>
 
@@ -56,7 +55,6 @@ void ClockWatch::nodes_changed() {
 }
 
 void ClockWatch::check(env::Task then) {
-  if (broker_.options().known_level < metadata::kLevelOfClocks) return then();
   await_next_.push_back(std::move(then));
   compare();
 }
@@ -81,7 +79,7 @@ void ClockWatch::look() {
 
 void ClockWatch::compare() {
   ShardContext& shard = broker_.shard(0);
-  if (shard.is_stopped() || broker_.options().known_level < metadata::kLevelOfClocks) return;
+  if (shard.is_stopped()) return;
   is_wanted_again_ = open_ > 0;
   if (is_wanted_again_) return;
   compared_offset_ms_ = broker_.clock().machine_offset_ms();
@@ -110,7 +108,7 @@ void ClockWatch::answered(std::int64_t asked_us, const CallResult<ClockCall>& re
     ClockSample& sample = samples_.emplace_back(ClockSample{.machine_ms = reading->machine_ms - read_ms});
     if (reading->agreed_ms != 0) sample.agreed_ms = reading->agreed_ms - read_ms;
     due_times_.push_back(reading->due_ms);
-  } else if (reading || reading.error() == CallStatus::kNoAnswer) {
+  } else {
     lacks_answer_ = true;
   }
   if (--open_ > 0 || broker_.shard(0).is_stopped()) return;
@@ -165,8 +163,7 @@ void ClockWatch::remember() {
   // The next start would rule out right clocks by a time that only this machine has.
   // Before the shards open, the voters may still be the founders.
   const bool votes_alone = broker_.shards_open() && broker_.shard(0).quorum().voters.size() == 1;
-  const bool can_compare = broker_.options().known_level >= metadata::kLevelOfClocks && !votes_alone;
-  if (can_compare && !broker_.clock().agreed_offset_ms()) return;
+  if (!votes_alone && !broker_.clock().agreed_offset_ms()) return;
   const std::int64_t due_ms = broker_.clock().due_ms();
   if (is_remembering_ || (remembered_ms_ && std::abs(due_ms - *remembered_ms_) < kRememberEveryMs)) return;
   remembered_ms_ = due_ms;
@@ -176,8 +173,6 @@ void ClockWatch::remember() {
 }
 
 void serve(ShardContext& at, ClockCall, CallDone<ClockCall> done) {
-  if (at.options().known_level < metadata::kLevelOfClocks)
-    return done(unexpected(CallStatus::kNotUnderstood));
   const ClusterClock& clock = at.clock();
   const auto agreed_ms = clock.agreed_offset_ms();
   done(ClockReading{.machine_ms = clock.steady_ms() + clock.machine_offset_ms(),

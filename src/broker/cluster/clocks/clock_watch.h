@@ -23,7 +23,6 @@ struct ClockReading {
   bool is_valid() const;
 };
 
-// A broker sends it before it knows the cluster's level. A released broker does not understand it, and gets no say.
 struct ClockCall : NoFields {
   static constexpr PeerCall kKind = PeerCall::kClock;
   using Answer = ClockReading;

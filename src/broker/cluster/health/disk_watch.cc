@@ -113,10 +113,7 @@ void DiskWatch::change(DiskRoom room, std::uint64_t free_bytes) {
 
 void DiskWatch::tell() {
   told_us_ = broker_.clock().monotonic_us();
-  // An older release sends no messages to a broker with kReserve either.
-  const bool knows_none = broker_.shard(0).cluster().level() >= metadata::kLevelOfNoRoom;
-  const DiskRoom room = knows_none ? room_ : std::min(room_, DiskRoom::kReserve);
-  const TellRoomCall call{broker_.options().node_id, room};
+  const TellRoomCall call{broker_.options().node_id, room_};
   for (const NodeId node : broker_.node().alive())
     if (node != call.node) ask_broker(broker_.shard(0), node, call, [](const CallResult<TellRoomCall>&) {});
 }

@@ -58,7 +58,7 @@ void FindingReporter::tell_stall() {
   tells_stall_ = shard_.raft().stalled_us() > 0;
   if (!tells_stall_) return;
   shard_.deadlines().after(kTellStallUs, [this] { tell_stall(); });
-  if (shard_.number() == 0 || shard_.cluster().level() < metadata::kLevelOfStatus) return;
+  if (shard_.number() == 0) return;
   for (const NodeId other : shard_.alive())
     if (other != shard_.self() && shard_.raft().reaches(other))
       ask_broker(shard_, other, TellStallCall{shard_.self()}, [](const CallResult<TellStallCall>&) {});

@@ -129,9 +129,8 @@ class HealthJudge {
   }
 
   bool is_overdue(NodeId id) const {
-    return id != view_.self && view_.cluster.level() >= metadata::kLevelOfStatus &&
-           is_among(own_.reaches, id) && view_.cluster.node(id) != nullptr && !board_.was_stalled(id) &&
-           board_.fresh_report(id) == nullptr;
+    return id != view_.self && is_among(own_.reaches, id) && view_.cluster.node(id) != nullptr &&
+           !board_.was_stalled(id) && board_.fresh_report(id) == nullptr;
   }
 
   // When most answers are late, the fault is more likely here than with each of the others.

@@ -41,10 +41,9 @@ BrokersByValue brokers_by_value(ShardContext& first, std::string_view name) {
   return all;
 }
 
-// These brokers have not told their settings since this one started. Below the level, none is expected to.
+// These brokers have not told their settings since this one started.
 std::size_t count_of_untold(ShardContext& first) {
   const metadata::Cluster& cluster = first.cluster();
-  if (cluster.level() < metadata::kLevelOfAgreedSettings) return 0;
   const auto& reports = first.broker().status_board().reports();
   std::size_t untold = 0;
   for (const auto& [id, node] : cluster.nodes()) {
@@ -100,8 +99,7 @@ void serve(ShardContext& at, SettingsStatusCall call, CallDone<SettingsStatusCal
 bool may_be_outvoted(ShardContext& first, std::string_view name) {
   const auto own = first.options().shared_flags.find(std::string(name));
   const metadata::Cluster& cluster = first.cluster();
-  if (own == first.options().shared_flags.end() || cluster.level() < metadata::kLevelOfAgreedSettings)
-    return false;
+  if (own == first.options().shared_flags.end()) return false;
   std::size_t brokers = 0;
   for (const auto& [id, node] : cluster.nodes())
     if (!cluster.is_gone(id)) ++brokers;

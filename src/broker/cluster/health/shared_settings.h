@@ -1,5 +1,5 @@
 // Shared settings: those that all brokers must have alike, since whichever broker leads applies its own to the data of all.
-// Each broker tells its own with its status, from metadata::kLevelOfAgreedSettings on. All of this runs on shard 0.
+// Each broker tells its own with its status. All of this runs on shard 0.
 // See docs/design/health.md.
 #pragma once
 

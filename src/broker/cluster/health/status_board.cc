@@ -41,9 +41,8 @@ void StatusBoard::refresh(env::Task done) {
 void StatusBoard::ask_all(std::int64_t timeout_us, env::Task done) {
   ShardContext& shard = broker_.shard(0);
   std::vector<NodeId> asked{shard.self()};
-  if (shard.cluster().level() >= metadata::kLevelOfStatus)
-    for (const NodeId other : shard.alive())
-      if (other != shard.self() && shard.cluster().nodes().contains(other)) asked.push_back(other);
+  for (const NodeId other : shard.alive())
+    if (other != shard.self() && shard.cluster().nodes().contains(other)) asked.push_back(other);
   struct Round {
     std::size_t open = 0;
     env::Task done;
@@ -58,14 +57,6 @@ void StatusBoard::ask_all(std::int64_t timeout_us, env::Task done) {
 void StatusBoard::ask(NodeId other, std::int64_t timeout_us, env::Task done) {
   ShardContext& shard = broker_.shard(0);
   const std::int64_t asked_us = broker_.clock().monotonic_us();
-  if (shard.cluster().level() < metadata::kLevelOfAgreedSettings)
-    return ask_broker(
-        shard, other, StatusCall{},
-        [this, other, asked_us, done = std::move(done)](CallResult<StatusCall> status) mutable {
-          if (status) take(other, std::move(*status), asked_us);
-          done();
-        },
-        timeout_us);
   const auto known = reports_.find(other);
   ask_broker(
       shard, other, SettingsStatusCall{known == reports_.end() ? 0 : known->second.settings_checksum},

@@ -1,5 +1,5 @@
-// StatusBoard: the latest status of each broker. Every broker asks those that it hears in rounds, since
-// metadata::kLevelOfStatus. Below that level it knows only its own. Owned by the Broker, used on shard 0.
+// StatusBoard: the latest status of each broker. Every broker asks those that it hears in rounds.
+// Owned by the Broker, used on shard 0.
 #pragma once
 
 #include "broker/cluster/health/status_call.h"
@@ -18,7 +18,6 @@ struct StatusReport {
   BrokerStatus status = {};
   std::int64_t received_us = 0;  // on this broker's monotonic clock
   std::int64_t round_trip_us = 0;
-  // They are empty below metadata::kLevelOfAgreedSettings.
   std::vector<SharedSetting> settings = {};
   std::uint32_t settings_checksum = 0;
 

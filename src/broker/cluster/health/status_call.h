@@ -1,4 +1,4 @@
-// The peer calls by which a broker reports its state, since metadata::kLevelOfStatus. The StatusBoard sends the first one.
+// The peer calls by which a broker reports its state.
 #pragma once
 
 #include "broker/cluster/health/reported_finding.h"
@@ -33,6 +33,7 @@ struct BrokerStatus {
   friend bool operator==(const BrokerStatus&, const BrokerStatus&) = default;
 };
 
+// Only a broker of 0.7.0 sends it, while it catches up on the metadata.
 struct StatusCall : NoFields {
   static constexpr PeerCall kKind = PeerCall::kStatus;
   using Answer = BrokerStatus;
@@ -47,7 +48,7 @@ struct SharedSetting {
   friend bool operator==(const SharedSetting&, const SharedSetting&) = default;
 };
 
-// It takes the place of StatusCall from metadata::kLevelOfAgreedSettings on.
+// The StatusBoard asks this in each round.
 struct SettingsStatusCall {
   static constexpr PeerCall kKind = PeerCall::kSettingsStatus;
   struct Answer {

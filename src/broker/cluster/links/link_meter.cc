@@ -97,7 +97,6 @@ void LinkMeter::note_links() {
 
 void LinkMeter::look() {
   note_links();
-  if (broker_.shard(0).cluster().level() < metadata::kLevelOfLinkProbes) return;
   for (auto& [other, link] : links_) probe(other, link);
 }
 

@@ -81,7 +81,7 @@ void LinkWatch::exchange_views() {
   ShardContext& shard = broker_.shard(0);
   const bool has_trouble = !picture_.are_all_sound();
   const bool had_trouble = std::exchange(had_trouble_, has_trouble);  // the others hear of its end, too
-  if ((!has_trouble && !had_trouble) || shard.cluster().level() < metadata::kLevelOfLinkProbes) return;
+  if (!has_trouble && !had_trouble) return;
   const LinksCall call{shard.self(), picture_.view()};
   for (const auto& [other, node] : shard.cluster().nodes()) {
     if (!shard.raft().reaches(other) || !asked_.insert(other).second) continue;

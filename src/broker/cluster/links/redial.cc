@@ -72,9 +72,7 @@ void redial(ShardContext& first, NodeId subject, HealthDone done) {
     }
   };
   const auto round = std::make_shared<Round>(Round{std::move(done)});
-  // Below that level a broker may be too old to take a relayed client.
-  const bool takes_relays = first.cluster().level() >= metadata::kLevelOfSharedSessions;
-  const std::shared_ptr<env::Network> network = takes_relays ? first.broker().new_peer_network() : nullptr;
+  const std::shared_ptr<env::Network> network = first.broker().new_peer_network();
   const NodeId self = first.self();
   for (const NodeId other : first.broker().status_board().reached()) {
     const metadata::Node* node = first.cluster().node(other);

@@ -31,10 +31,8 @@ void RollCall::begin() {
 void RollCall::ask(NodeId broker, std::int64_t deadline_us) {
   const std::int64_t left_us = std::max<std::int64_t>(deadline_us - broker_.clock().monotonic_us(), 1);
   auto done = [this, broker, deadline_us](const CallResult<PresenceCall>& answer) {
-    // Any answer will do: also that of an older version, which does not understand the question.
-    const bool is_there = answer || answer.error() != CallStatus::kNoAnswer;
     const bool is_gone = !std::ranges::binary_search(broker_.node().alive(), broker);
-    if (is_there || is_gone) return answered(broker, false);
+    if (answer || is_gone) return answered(broker, false);
     if (broker_.clock().monotonic_us() >= deadline_us) return answered(broker, true);
     // One of its connections broke. Whether it is gone shows in a moment.
     broker_.shard(0).deadlines().after(kAskAgainUs,

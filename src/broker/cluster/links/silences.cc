@@ -49,7 +49,6 @@ bool Silences::is_lost(NodeId broker) const {
 bool Silences::runs(NodeId broker) const {
   const ShardContext& shard = broker_.shard(0);
   if (!std::ranges::binary_search(shard.alive(), broker)) return false;
-  if (shard.cluster().level() < metadata::kLevelOfStatus) return true;
   const StatusReport* report = broker_.status_board().fresh_report(broker);
   return report != nullptr && report->status.stalled_ms < kStalledForHealingMs;
 }

@@ -5,6 +5,7 @@
 #include "broker/cluster/health/status_board.h"
 #include "broker/cluster/links/silences.h"
 #include "metadata/placement/healing.h"
+#include "metadata/replay_levels.h"
 
 #include <fmt/format.h>
 
