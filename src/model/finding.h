@@ -71,6 +71,18 @@ std::string_view name_of(FindingKind kind);  // such as "damaged_copy"
 std::string_view name_of(Severity severity);
 Severity severity_of(FindingKind kind);
 
+// What the health check must know about a finding beyond its kind.
+struct FindingTraits {
+  // The broker's copy of the partition does not vote.
+  bool has_lost_vote = false;
+  // The advice has the operator stop a broker.
+  bool advises_a_stop = false;
+  // The partition stops at its lost offsets.
+  bool stops_partition = false;
+
+  friend bool operator==(const FindingTraits&, const FindingTraits&) = default;
+};
+
 struct Finding {
   FindingKind kind = {};
   NodeId broker = kNoNode;        // the broker that has the fault, if one has it
@@ -79,6 +91,7 @@ struct Finding {
   // partition before it.
   std::string text = {};
   std::string advice = {};  // whole sentences: what Kontiki does by itself, and what the operator must do
+  FindingTraits traits = {};
 
   friend bool operator==(const Finding&, const Finding&) = default;
 };

@@ -11,8 +11,4 @@ inline constexpr std::string_view kLossWithoutLeader = "The partition serves not
 inline constexpr std::string_view kLossStopsPartition =
     "The partition stops there, because its state depends on the lost data.";
 
-// The findings about a copy that does not vote begin their text or their advice with these words.
-inline constexpr std::string_view kOnlyCopy = "its only copy";
-inline constexpr std::string_view kCopyAwaitsRefill = "Kontiki refills it";
-
 }  // namespace kontiki::multiraft

@@ -15,7 +15,8 @@ Finding contradicted_copy(NodeId broker, LogId id, const std::string& dir) {
           "Acknowledged messages may exist only in this copy. Stop broker {}, and copy {} to save them. Then start "
           "it once with --accept-old-copy true, which gives them up and refills the replica. Check the disks of "
           "the other brokers.",
-          broker.value, dir)};
+          broker.value, dir),
+      .traits = {.advises_a_stop = true}};
 }
 
 }  // namespace kontiki::multiraft

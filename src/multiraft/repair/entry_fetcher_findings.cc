@@ -59,7 +59,8 @@ void EntryFetcher::report(LogId id) {
          .broker = self,
          .log = id,
          .text = fmt::format("no broker has a sound copy of {}", name_lost(lost, kRangesOfFinding)),
-         .advice = advice_for_lost(*replica)});
+         .advice = advice_for_lost(*replica),
+         .traits = {.advises_a_stop = true, .stops_partition = is_stopped_by_loss(*replica)}});
     named_lost_.insert(id);
   } else if (named_lost_.erase(id) != 0) {
     shard_.findings.clear(FindingKind::kLostOffsets, self, id);
@@ -79,8 +80,9 @@ void EntryFetcher::report(LogId id) {
             ? "The repair needs free space for twice the segment. Free some on this broker's disk."
             : "Kontiki writes the segment anew. Check this broker's disk.";
   } else if (set_aside_.contains(id)) {
-    finding.advice = std::string(kCopyAwaitsRefill) +
-                     " if other replicas exist and have a majority. Check this broker's disk.";
+    finding.advice =
+        "Kontiki refills it if other replicas exist and have a majority. Check this broker's disk.";
+    finding.traits.has_lost_vote = true;
   } else if (snapshots_.contains(id)) {
     finding.advice = "Kontiki writes its snapshot anew. Check this broker's disk.";
   } else {

@@ -1,7 +1,6 @@
 #include "multiraft/repair/last_resort.h"
 
 #include "base/log.h"
-#include "multiraft/loss_effects.h"
 #include "multiraft/repair/recover_all_advice.h"
 #include "storage/repair/recover_advice.h"
 
@@ -35,8 +34,8 @@ Finding copy_without_vote(NodeId self, LogId id) {
       .broker = self,
       .log = id,
       .text = fmt::format("the copy on broker {} is damaged or incomplete, and does not vote", self.value),
-      .advice = std::string(kCopyAwaitsRefill) +
-                " once the sound copies have elected a leader. Check this broker's disk."};
+      .advice = "Kontiki refills it once the sound copies have elected a leader. Check this broker's disk.",
+      .traits = {.has_lost_vote = true}};
 }
 
 // EntryFetcher raises findings of the same kinds, and ends its own.
@@ -88,9 +87,10 @@ void LastResort::look_at_doubts() {
           .kind = FindingKind::kLostOffsets,
           .broker = self,
           .log = id,
-          .text = fmt::format("{}, on broker {}, is damaged and out of service: {}", kOnlyCopy, self.value,
+          .text = fmt::format("its only copy, on broker {}, is damaged and out of service: {}", self.value,
                               doubted.loss.empty() ? "its offsets may be lost" : doubted.loss),
-          .advice = storage::recover_advice(options_.dir)};
+          .advice = storage::recover_advice(options_.dir),
+          .traits = {.has_lost_vote = true, .advises_a_stop = true}};
       findings_.raise(*doubted.of_only_copy);
     }
   }

@@ -1,7 +1,7 @@
-// The words of released brokers keep their meaning for the health check.
+// The health check goes by the traits of findings. Only at level 12 do the words of 0.7.0 stand for them.
 #include "broker/cluster/health/finding_traits.h"
 
-#include "multiraft/loss/contradicted_copy.h"
+#include "broker/cluster/health/status_call.h"
 
 #include <gtest/gtest.h>
 
@@ -9,7 +9,30 @@ namespace kontiki::broker {
 namespace {
 
 FindingTraits traits_of_words(const std::string& text, const std::string& advice) {
-  return traits_from_wording({.text = text, .advice = advice});
+  std::vector<ReportedFinding> findings{{.text = text, .advice = advice}};
+  take_told_traits(findings, {});
+  return findings.front().traits;
+}
+
+std::vector<ReportedFinding> sent_at(std::uint32_t level, const std::vector<ReportedFinding>& findings) {
+  const SettingsStatusCall::Answer sent{.status = {.findings = findings},
+                                        .traits = traits_to_tell(findings, level)};
+  auto got = decode_answer<SettingsStatusCall>(encode_answer<SettingsStatusCall>(sent)).value();
+  take_told_traits(got.status.findings, got.traits);
+  return got.status.findings;
+}
+
+TEST(ToldTraits, DoNotDependOnTheWords) {
+  const std::vector<ReportedFinding> findings{
+      {.advice = "Stop broker 2 only if you like."},
+      {.advice = "Any words.",
+       .traits = {.has_lost_vote = true, .advises_a_stop = true, .stops_partition = true}}};
+  EXPECT_EQ(sent_at(metadata::kLevelOfFindingTraits, findings), findings);
+}
+
+TEST(ToldTraits, AreLeftOutForTheReleaseBefore) {
+  const std::vector<ReportedFinding> findings{{.traits = {.has_lost_vote = true}}};
+  EXPECT_TRUE(traits_to_tell(findings, metadata::kLevelMin).empty());
 }
 
 TEST(FindingWording, TellsOfALostVote) {
@@ -20,8 +43,7 @@ TEST(FindingWording, TellsOfALostVote) {
 }
 
 TEST(FindingWording, TellsOfAStopOfABroker) {
-  EXPECT_TRUE(
-      traits_of_words("", multiraft::contradicted_copy(NodeId(1), LogId(2), "/d").advice).advises_a_stop);
+  EXPECT_TRUE(traits_of_words("", "Stop broker 1, and copy /d to save them.").advises_a_stop);
   EXPECT_TRUE(traits_of_words("", "Run `kontiki recover --data /d`.").advises_a_stop);
   EXPECT_FALSE(traits_of_words("", "See `kontiki recover --help`.").advises_a_stop);
 }

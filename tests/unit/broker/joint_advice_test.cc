@@ -1,9 +1,6 @@
 // The advice of one finding never contradicts that of another.
 #include "broker/cluster/health/joint_advice.h"
 
-#include "multiraft/repair/recover_all_advice.h"
-#include "storage/repair/recover_advice.h"
-
 #include <gmock/gmock.h>
 
 namespace kontiki::broker {
@@ -13,20 +10,19 @@ namespace {
 std::string advice_beside(FindingKind other, FindingKind kind, const std::string& advice,
                           const std::set<NodeId>& abandoned = {}) {
   std::vector findings{reported(kind, NodeId(2), "", advice), reported(other, NodeId(2), "", "")};
+  findings.front().traits.advises_a_stop = kind == FindingKind::kLostOffsets;
   reconcile_advice(findings, abandoned);
   return findings.front().advice;
 }
 
 TEST(JointAdvice, NoBrokerIsToBeStoppedWhileAnotherFindingForbidsIt) {
   using enum FindingKind;
-  for (const std::string& stop :
-       {storage::recover_advice("/d"), multiraft::recover_all_advice(storage::recover_command("/d"))}) {
-    EXPECT_THAT(advice_beside(kBrokerDown, kLostOffsets, stop), testing::StartsWith("Start the stopped"));
-    EXPECT_THAT(advice_beside(kNoMajority, kLostOffsets, stop), testing::StartsWith("Bring a majority"));
-    EXPECT_THAT(advice_beside(kDamagedCopy, kLostOffsets, stop), testing::StartsWith("Wait until broker 2"));
-    EXPECT_EQ(advice_beside(kBrokerGone, kLostOffsets, stop), stop);
-    EXPECT_EQ(advice_beside(kBrokerDown, kLostOffsets, stop, {NodeId(2)}), stop);
-  }
+  const std::string stop = "Halt it.";
+  EXPECT_THAT(advice_beside(kBrokerDown, kLostOffsets, stop), testing::StartsWith("Start the stopped"));
+  EXPECT_THAT(advice_beside(kNoMajority, kLostOffsets, stop), testing::StartsWith("Bring a majority"));
+  EXPECT_THAT(advice_beside(kDamagedCopy, kLostOffsets, stop), testing::StartsWith("Wait until broker 2"));
+  EXPECT_EQ(advice_beside(kBrokerGone, kLostOffsets, stop), stop);
+  EXPECT_EQ(advice_beside(kBrokerDown, kLostOffsets, stop, {NodeId(2)}), stop);
 }
 
 TEST(JointAdvice, HealingDoesNotAskForAnAbandonedBroker) {

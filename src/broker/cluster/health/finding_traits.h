@@ -1,21 +1,18 @@
-// FindingTraits: what the health check must know about a finding beyond its kind. A pure function.
+// How the traits of findings travel with a broker's status. Pure functions.
 #pragma once
 
 #include "broker/cluster/health/reported_finding.h"
 
+#include <cstdint>
+#include <span>
+#include <vector>
+
 namespace kontiki::broker {
 
-struct FindingTraits {
-  // The broker's copy of the partition does not vote.
-  bool has_lost_vote = false;
-  // The advice has the operator stop a broker.
-  bool advises_a_stop = false;
-  // The partition stops at its lost offsets.
-  bool stops_partition = false;
-};
+// One for each finding. The list is empty below metadata::kLevelOfFindingTraits, since 0.7.0 would refuse the status.
+std::vector<FindingTraits> traits_to_tell(std::span<const ReportedFinding> findings, std::uint32_t level);
 
-// A status report has no field for the traits, and released brokers tell them only by their words. This is the only
-// function that reads those words, so the findings must keep them.
-FindingTraits traits_from_wording(const ReportedFinding& finding);
+// Gives another broker's findings the traits that it has told. Without those, it derives them from the words of 0.7.0.
+void take_told_traits(std::span<ReportedFinding> findings, std::span<const FindingTraits> told);
 
 }  // namespace kontiki::broker

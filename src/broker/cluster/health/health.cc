@@ -5,7 +5,6 @@
 #include "broker/cluster/health/affected_partitions.h"
 #include "broker/cluster/health/disk_watch.h"
 #include "broker/cluster/health/few_replicas.h"
-#include "broker/cluster/health/finding_traits.h"
 #include "broker/cluster/health/joint_advice.h"
 #include "broker/cluster/health/status_board.h"
 #include "broker/cluster/health/unfinished_restores.h"
@@ -70,6 +69,8 @@ struct LeaderlessCauses {
   bool has_stopped = false;  // the broker of a replica
   std::set<NodeId> damaged;  // copies without which a partition has no majority
   bool needs_all = false;    // the recovery of one of these partitions needs the folders of all brokers
+
+  bool needs_recovery() const { return needs_all && !has_stopped; }
 };
 
 bool tells_of_damage(const ReportedFinding& finding) {
@@ -122,9 +123,10 @@ class HealthJudge {
   }
 
   void add(FindingKind kind, NodeId broker, std::string text, std::string advice,
-           std::vector<TopicPartition> examples = {}) {
+           std::vector<TopicPartition> examples = {}, FindingTraits traits = {}) {
     ReportedFinding finding = reported(kind, broker, std::move(text), std::move(advice));
     finding.examples = std::move(examples);
+    finding.traits = traits;
     add_finding(found_, std::move(finding));
   }
 
@@ -188,8 +190,9 @@ class HealthJudge {
       if (info == nullptr || !needs_all_folders(place.topic, *info)) continue;
       std::string_view effect =
           has_leader(*info) ? multiraft::kLossSparesTheRest : multiraft::kLossWithoutLeader;
-      if (traits_from_wording(finding).stops_partition) effect = multiraft::kLossStopsPartition;
+      if (finding.traits.stops_partition) effect = multiraft::kLossStopsPartition;
       finding.advice = fmt::format("{} {}", effect, advice_to_recover());
+      finding.traits.advises_a_stop = true;
     }
   }
 
@@ -214,12 +217,13 @@ class HealthJudge {
         causes.damaged.empty() ? "" : fmt::format("Copies on {} are damaged. ", brokers_text(causes.damaged));
     if (causes.has_stopped)
       return damage + "Start the stopped brokers. If they are lost for good, see `kontiki recover --help`.";
+    if (causes.needs_recovery())
+      return damage + "If no leader is elected within a minute, only a recovery helps. " +
+             advice_to_recover();
     if (damage.empty())
       return "Their brokers run. If no leader is elected soon, read their logs. A replica on a new disk does not "
              "vote. If the others are no majority, see `kontiki recover --help`.";
-    return damage + (causes.needs_all ? "If no leader is elected within a minute, only a recovery helps. " +
-                                            advice_to_recover()
-                                      : "The finding about each copy says what to do.");
+    return damage + "The finding about each copy says what to do.";
   }
 
   // It cannot tell a broker that is down from one that it does not reach.
@@ -289,6 +293,7 @@ class HealthJudge {
                     advice_to_recover()
               : "Start a majority of the brokers that vote on the metadata.");
       finding.partition = {std::string(metadata::kMetadataTopic), 0};
+      finding.traits.advises_a_stop = do_all_run;
       return add_finding(found_, std::move(finding));
     }
     if (const multiraft::Leadership* known = view_.leaders.find(kMetadataLog);
@@ -357,7 +362,7 @@ class HealthJudge {
       add(FindingKind::kNoLeader, kNoNode,
           leaderless.counted("partition has", "partitions have") + " no leader",
           "A partition needs a majority of its replicas. " + advice_for_leaderless(causes, has_majority),
-          leaderless.examples);
+          leaderless.examples, {.advises_a_stop = has_majority && causes.needs_recovery()});
     if (refusing.count > 0)
       add(FindingKind::kNoRoom, kNoNode,
           refusing.counted("partition refuses", "partitions refuse") + " messages for lack of room",

@@ -1,7 +1,5 @@
 #include "broker/cluster/health/joint_advice.h"
 
-#include "broker/cluster/health/finding_traits.h"
-
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -56,7 +54,7 @@ void advise_by_cause(ReportedFinding& behind, const std::vector<ReportedFinding>
 void reconcile_advice(std::vector<ReportedFinding>& findings, const std::set<NodeId>& abandoned) {
   const std::string first_step = step_before_recovery(findings, abandoned);
   for (ReportedFinding& finding : findings) {
-    if (!first_step.empty() && traits_from_wording(finding).advises_a_stop) finding.advice = first_step;
+    if (!first_step.empty() && finding.traits.advises_a_stop) finding.advice = first_step;
     if (is_finding_of(finding, FindingKind::kStuckHealing) && abandoned.contains(finding.broker))
       finding.advice = "Start a broker with an empty folder and enough room. Healing then goes on by itself.";
     if (is_finding_of(finding, FindingKind::kReplicaBehind)) advise_by_cause(finding, findings, abandoned);

@@ -24,6 +24,7 @@ ReportedFinding reported(FindingKind kind, NodeId broker, std::string text, std:
 
 ReportedFinding reported(const Finding& finding, const metadata::Cluster& cluster) {
   ReportedFinding shown = reported(finding.kind, finding.broker, finding.text, finding.advice);
+  shown.traits = finding.traits;
   if (!finding.log) return shown;
   if (*finding.log == kMetadataLog)
     shown.partition = {std::string(metadata::kMetadataTopic), 0};

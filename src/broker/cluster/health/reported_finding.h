@@ -21,6 +21,13 @@ struct FieldsOf<TopicPartition> {
   static void fields(auto& io, auto& self) { io(self.topic, self.partition); }
 };
 
+template <>
+struct FieldsOf<FindingTraits> {
+  static void fields(auto& io, auto& self) {
+    io(self.has_lost_vote, self.advises_a_stop, self.stops_partition);
+  }
+};
+
 // A reader shows a kind that it does not know by its severity and its text.
 struct ReportedFinding {
   std::string kind = {};  // name_of(FindingKind)
@@ -31,6 +38,8 @@ struct ReportedFinding {
   std::string advice = {};
   std::vector<TopicPartition> examples = {};  // if the text counts partitions
   std::uint32_t more = 0;                     // further findings of its kind, for which the list has no room
+  // A SettingsStatusCall carries them beside the list. Other calls leave them out.
+  FindingTraits traits = {};
 
   static void fields(auto& io, auto& self) {
     io(self.kind, self.severity, self.broker, self.partition, self.text, self.advice, self.examples,

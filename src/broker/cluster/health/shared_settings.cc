@@ -4,6 +4,7 @@
 #include "base/printable.h"
 #include "broker/cluster/cluster_node.h"
 #include "broker/cluster/controller.h"
+#include "broker/cluster/health/finding_traits.h"
 #include "broker/cluster/health/status_board.h"
 #include "broker/shard/live_settings.h"
 
@@ -93,7 +94,9 @@ void serve(ShardContext& at, SettingsStatusCall call, CallDone<SettingsStatusCal
   std::vector<SharedSetting> settings = shared_settings_of(at.options());
   const std::uint32_t checksum = checksum_of(settings);
   if (checksum == call.known_checksum) settings.clear();
-  done(SettingsStatusCall::Answer{at.broker().status_board().own_status(), checksum, std::move(settings)});
+  BrokerStatus status = at.broker().status_board().own_status();
+  std::vector<FindingTraits> traits = traits_to_tell(status.findings, at.cluster().level());
+  done(SettingsStatusCall::Answer{std::move(status), checksum, std::move(settings), std::move(traits)});
 }
 
 bool may_be_outvoted(ShardContext& first, std::string_view name) {

@@ -2,6 +2,7 @@
 
 #include "broker/cluster/cluster_node.h"
 #include "broker/cluster/health/disk_watch.h"
+#include "broker/cluster/health/finding_traits.h"
 #include "multiraft/stall_watch.h"
 
 #include <algorithm>
@@ -62,6 +63,7 @@ void StatusBoard::ask(NodeId other, std::int64_t timeout_us, env::Task done) {
       shard, other, SettingsStatusCall{known == reports_.end() ? 0 : known->second.settings_checksum},
       [this, other, asked_us, done = std::move(done)](CallResult<SettingsStatusCall> answer) mutable {
         if (!answer) return done();
+        if (other != broker_.options().node_id) take_told_traits(answer->status.findings, answer->traits);
         StatusReport& report = take(other, std::move(answer->status), asked_us);
         if (!answer->settings.empty()) {
           report.settings = std::move(answer->settings);

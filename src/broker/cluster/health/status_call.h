@@ -56,7 +56,12 @@ struct SettingsStatusCall {
     std::uint32_t checksum = 0;
     // The list is empty if the caller knows its checksum.
     std::vector<SharedSetting> settings = {};
-    static void fields(auto& io, auto& self) { io(self.status, self.checksum, self.settings); }
+    // See finding_traits.h.
+    std::vector<FindingTraits> traits = {};
+    static void fields(auto& io, auto& self) {
+      io(self.status, self.checksum, self.settings);
+      if (io.has_more(!self.traits.empty())) io(self.traits);
+    }
     friend bool operator==(const Answer&, const Answer&) = default;
   };
   // It is 0 if the caller knows no settings of the broker.

@@ -2,7 +2,6 @@
 
 #include "broker/cluster/cluster_node.h"
 #include "broker/cluster/cluster_view.h"
-#include "broker/cluster/health/finding_traits.h"
 #include "broker/cluster/health/status_board.h"
 #include "broker/shard/shard_context.h"
 
@@ -17,8 +16,7 @@ std::map<LogId, NodeId> find_stranded(const ClusterView& view, const StatusBoard
   std::map<NodeId, std::vector<const ReportedFinding*>> losses;
   for (const auto& [id, report] : board.reports())
     for (const ReportedFinding& finding : report.status.findings)
-      if (traits_from_wording(finding).has_lost_vote && board.fresh_report(id) != nullptr)
-        losses[id].push_back(&finding);
+      if (finding.traits.has_lost_vote && board.fresh_report(id) != nullptr) losses[id].push_back(&finding);
   std::map<LogId, NodeId> stranded;
   if (losses.empty() || view.is_cut_off()) return stranded;
   for (const auto& [name, topic] : view.cluster.topics()) {
