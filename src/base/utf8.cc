@@ -5,6 +5,12 @@
 namespace kontiki {
 namespace {
 
+constexpr std::size_t kCharacterBytesMax = 4;
+
+bool continues_character(char byte) {
+  return (byte & 0xc0) == 0x80;
+}
+
 // Length of the UTF-8 sequence that begins `text`; 0 if it is none.
 std::size_t sequence_bytes(std::string_view text) {
   const auto at = [&](std::size_t i) { return static_cast<unsigned char>(text[i]); };
@@ -50,12 +56,25 @@ std::string as_utf8(std::string text) {
   return mended;
 }
 
+std::string_view utf8_head(std::string_view text, std::size_t bytes_max) {
+  if (text.size() <= bytes_max) return text;
+  std::size_t size = bytes_max;
+  while (size > 0 && bytes_max - size < kCharacterBytesMax - 1 && continues_character(text[size])) --size;
+  return text.substr(0, size);
+}
+
+std::string_view utf8_tail(std::string_view text, std::size_t bytes_max) {
+  if (text.size() <= bytes_max) return text;
+  text.remove_prefix(text.size() - bytes_max);
+  while (!text.empty() && bytes_max - text.size() < kCharacterBytesMax - 1 &&
+         continues_character(text.front()))
+    text.remove_prefix(1);
+  return text;
+}
+
 std::string short_text(std::string_view text, std::size_t bytes_max) {
-  constexpr std::size_t kCharacterBytesMax = 4;
-  std::string whole = as_utf8(std::string(text.substr(0, bytes_max + kCharacterBytesMax)));
-  if (whole.size() <= bytes_max) return whole;
-  while (bytes_max > 0 && (whole[bytes_max] & 0xc0) == 0x80) --bytes_max;
-  return whole.substr(0, bytes_max);
+  const std::string mended = as_utf8(std::string(text.substr(0, bytes_max + kCharacterBytesMax)));
+  return std::string(utf8_head(mended, bytes_max));
 }
 
 }  // namespace kontiki

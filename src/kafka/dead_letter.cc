@@ -48,9 +48,8 @@ std::int64_t header_number(std::string_view bytes, bool is_binary) {
 }
 
 std::string short_reason(std::string_view text) {
-  std::size_t size = std::min({text.size(), text.find_first_of("\r\n"), kReasonBytesMax});
-  while (size > 0 && size < text.size() && (text[size] & 0xc0) == 0x80) --size;  // keeps UTF-8 whole
-  return is_utf8(text.substr(0, size)) ? std::string(text.substr(0, size)) : "(not text)";
+  const std::string_view reason = utf8_head(text.substr(0, text.find_first_of("\r\n")), kReasonBytesMax);
+  return std::string(is_utf8(reason) ? reason : "(not text)");
 }
 
 std::string first_topic_in(const HeaderTexts& headers) {

@@ -1,5 +1,6 @@
 #include "broker/queue/job_search.h"
 
+#include "base/utf8.h"
 #include "broker/queue/job_ids.h"
 #include "broker/queue/moves/delivery_id.h"
 #include "broker/queue/page_walk.h"
@@ -40,11 +41,7 @@ static_assert(kafka::ListJobsRequest::kFinished == static_cast<int>(JobState::kF
 std::size_t copy_content(const RecordBatchView::Record& record, std::size_t bytes_max, ListedJob& job) {
   std::size_t whole = 0, copied = 0;
   const auto copy = [&](Bytes bytes, std::size_t most) {
-    std::size_t size = std::min(bytes.size(), most);
-    // The cut keeps a character of UTF-8 whole.
-    while (size < bytes.size() && size > 0 && most - size < 3 &&
-           (bytes[size] & std::byte{0xc0}) == std::byte{0x80})
-      --size;
+    const std::size_t size = utf8_head(as_text(bytes), most).size();
     job.is_cut |= size < bytes.size();
     whole += bytes.size();
     copied += size;

@@ -92,13 +92,7 @@ class OutputTail {
   }
 
  private:
-  // The rest begins with a whole character.
-  void cut() {
-    if (bytes_.size() <= JobProcess::kTailBytesMax) return;
-    std::size_t first = bytes_.size() - JobProcess::kTailBytesMax;
-    for (int skipped = 0; skipped < 3 && (bytes_[first] & 0xc0) == 0x80; ++skipped) ++first;
-    bytes_.erase(0, first);
-  }
+  void cut() { bytes_.erase(0, bytes_.size() - utf8_tail(bytes_, JobProcess::kTailBytesMax).size()); }
 
   std::string bytes_;
 };

@@ -2,6 +2,7 @@
 // those with a text in their key, value or headers. One request reads for a bounded time; a cursor says where the next goes on.
 #include "gateway/messages/search.h"
 
+#include "base/utf8.h"
 #include "gateway/messages/handlers.h"
 #include "gateway/messages/span.h"
 #include "kafka_client/offsets.h"
@@ -75,9 +76,7 @@ bool has_text_anywhere(const records::RecordView& record, std::string_view text)
 // Text stays text: it is cut between two characters.
 bool cut_short(std::optional<std::string_view>& bytes) {
   if (!bytes || bytes->size() <= kShownBytesMax) return false;
-  std::size_t size = kShownBytesMax;
-  while (size > kShownBytesMax - 3 && ((*bytes)[size] & 0xC0) == 0x80) --size;
-  bytes = bytes->substr(0, size);
+  bytes = utf8_head(*bytes, kShownBytesMax);
   return true;
 }
 

@@ -102,9 +102,9 @@ std::string details_in(const TraceLines& lines) {
 std::string without_middle(std::string text, std::size_t head_bytes, std::string_view gap,
                            std::size_t bytes_max) {
   if (text.size() <= bytes_max) return text;
-  std::size_t end_from = text.size() - (bytes_max - head_bytes - gap.size());
-  while ((text[end_from] & 0xc0) == 0x80) ++end_from;  // keeps UTF-8 whole
-  return short_text(text, head_bytes).append(gap).append(text, end_from);
+  return short_text(text, head_bytes)
+      .append(gap)
+      .append(utf8_tail(text, bytes_max - head_bytes - gap.size()));
 }
 
 }  // namespace

@@ -1,0 +1,31 @@
+// A cut at either end of a text splits no character.
+#include "base/utf8.h"
+
+#include <gtest/gtest.h>
+
+namespace kontiki {
+namespace {
+
+// Its characters have one, two, three and four bytes.
+constexpr std::string_view kMixedText = "a\u00e9\u20ac\U0001F600";
+
+TEST(Utf8, TheHeadEndsWithTheLastCharacterThatFits) {
+  const std::size_t sizes[] = {0, 1, 1, 3, 3, 3, 6, 6, 6, 6, 10, 10};
+  for (std::size_t most = 0; most < std::size(sizes); ++most)
+    EXPECT_EQ(utf8_head(kMixedText, most), kMixedText.substr(0, sizes[most])) << most;
+}
+
+TEST(Utf8, TheTailBeginsWithTheFirstCharacterThatFits) {
+  const std::size_t sizes[] = {0, 0, 0, 0, 4, 4, 4, 7, 7, 9, 10, 10};
+  for (std::size_t most = 0; most < std::size(sizes); ++most)
+    EXPECT_EQ(utf8_tail(kMixedText, most), kMixedText.substr(kMixedText.size() - sizes[most])) << most;
+}
+
+TEST(Utf8, BytesThatAreNoTextLoseThreeMoreAtMost) {
+  const std::string bytes(100, '\x80');
+  EXPECT_EQ(utf8_head(bytes, 50).size(), 47U);
+  EXPECT_EQ(utf8_tail(bytes, 50).size(), 47U);
+}
+
+}  // namespace
+}  // namespace kontiki
