@@ -1,5 +1,7 @@
-# Kontiki is written for CMake 4.4 and GCC 16. The Dockerfile and the build for arm64 have only Debian 12's versions.
-cmake_minimum_required(VERSION 3.25...4.4)
+if(CMAKE_VERSION VERSION_LESS 4.4)
+  message(FATAL_ERROR "Kontiki needs CMake 4.4, and this is ${CMAKE_VERSION}. Run `make release`, which gets it or says how.")
+endif()
+cmake_minimum_required(VERSION 4.4)
 project(kontiki LANGUAGES CXX)
 
 list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/cmake)

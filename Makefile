@@ -1,6 +1,9 @@
 # The commands of docs/develop/hacking.md. All of them install what they miss (setup.sh) and use every core
 # for which the memory holds a compiler (JOBS=n).
 
+# GCC and CMake lie there if setup.sh had to fetch them.
+export PATH := $(shell tools/toolchain.sh folder):$(PATH)
+
 JOBS ?= $(shell tools/compilers.sh)
 DATA ?= ./kontiki-data
 SEED ?= 1

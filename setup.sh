@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs the Debian packages that Kontiki needs, and only those that are missing.
+# Installs the Debian packages that Kontiki needs, and only those that are missing. tools/toolchain.sh gets GCC and CMake.
 #
 #   ./setup.sh build   what compiling and running the broker needs
 #   ./setup.sh package what packing and installing it need on top of that
@@ -19,7 +19,7 @@
 set -euo pipefail
 
 build_packages=(
-    cmake ninja-build ccache g++ mold pkg-config git
+    ninja-build ccache libc6-dev binutils mold pkg-config git ca-certificates
     "libboost1.81-dev|libboost1.83-dev" libssl-dev libfmt-dev libspdlog-dev libcli11-dev libyaml-cpp-dev
     libisal-dev libjemalloc-dev libxxhash-dev libzstd-dev liblz4-dev libsnappy-dev zlib1g-dev libre2-dev
     librdkafka-dev prometheus-cpp-dev libpugixml-dev libcurl4-openssl-dev liburing-dev libcctz-dev tzdata
@@ -35,7 +35,7 @@ chroot_packages=(
     debootstrap git
 )
 arm64_packages=(
-    g++-aarch64-linux-gnu qemu-user "${package_packages[@]}" buildah busybox-static:arm64 ca-certificates
+    binutils-aarch64-linux-gnu qemu-user "${package_packages[@]}" buildah busybox-static:arm64
 )
 for one in "${build_packages[@]}"; do
     # CLI11 is headers only, and the same package for all processors.
@@ -56,12 +56,14 @@ first_test_packages=(
     libgtest-dev libgmock-dev python3 python3-markdown-it
     kcat python3-kafka python3-lz4 python3-snappy python3-zstandard python3-confluent-kafka python3-boto3
     curl ca-certificates iproute2 jq openssl
+    gcc  # Some tests compile a few lines of C.
     python3-avro python3-requests  # of the tests with schemas
     "${node_packages[@]}"
 )
 test_packages=(
     "${first_test_packages[@]}" "${library_packages[@]}" libbenchmark-dev
-    clang-19 clang-tidy-19 clang-tools-19 clang-format-19 libclang-rt-19-dev
+    clang-22 clang-tidy-22 clang-tools-22 clang-format-22 libclang-rt-22-dev
+    g++  # Debian's compiler builds the old releases.
     flake8 mypy shellcheck lintian
     "${package_packages[@]}" "systemd-standalone-sysusers|systemd"  # tests install what they make
     postgresql  # of the tests with Django
@@ -96,7 +98,7 @@ case "${1:-}" in
     package) wanted=("${package_packages[@]}") ;;
     libraries) wanted=("${library_packages[@]}") ;;
     image) wanted=("${image_packages[@]}") ;;
-    container) wanted=("${build_packages[@]}" "${package_packages[@]}" make busybox ca-certificates) ;;
+    container) wanted=("${build_packages[@]}" "${package_packages[@]}" make busybox) ;;
     arm64) wanted=("${arm64_packages[@]}") ;;
     chroot) wanted=("${chroot_packages[@]}") ;;
     deploy) wanted=("${deploy_packages[@]}") ;;
@@ -107,7 +109,7 @@ case "${1:-}" in
     *) fail "say which set to install: './setup.sh build', or package, libraries, image, container, arm64, chroot, first-tests, test, bench, clients or deploy" ;;
 esac
 
-# Older systems lack CMake 3.25, GCC 12 or Boost 1.81. Debian's testing has no version.
+# Older systems lack Boost 1.81. Debian's testing has no version.
 refuse_old_system() (
     release=${OS_RELEASE:-/etc/os-release}
     [[ -r $release ]] || return 0
@@ -134,11 +136,23 @@ is_installed() {
     return 1
 }
 
+# The check comes before the packages, so a machine that cannot build stays as it is. The download needs their certificates.
+toolchain() {
+    case $1 in
+        build | container) "$(dirname "$0")/tools/toolchain.sh" "$2" ;;
+        arm64) "$(dirname "$0")/tools/toolchain.sh" "$2" arm64 ;;
+    esac
+}
+toolchain "$1" check
+
 missing=()
 for one in "${wanted[@]}"; do
     is_installed "$one" || missing+=("$one")
 done
-[[ ${#missing[@]} -eq 0 ]] && exit 0
+if [[ ${#missing[@]} -eq 0 ]]; then
+    toolchain "$1" install
+    exit
+fi
 
 # Takes of each a|b the first that the package lists have, or a if they have none: then apt names it.
 choose() {
@@ -179,6 +193,8 @@ apt install --no-install-recommends "${missing[@]}" || {
     tail -n 20 "$log" >&2
     fail "apt-get could not install: ${missing[*]} (its last lines are above)"
 }
+
+toolchain "$1" install
 
 [[ -d /run/systemd/system ]] || exit 0
 for service in "${unwanted_services[@]}"; do

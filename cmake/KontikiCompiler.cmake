@@ -21,6 +21,44 @@ if(NOT CMAKE_BUILD_TYPE)
   message(FATAL_ERROR "Configure with a preset, for example: cmake --preset release (see docs/develop/hacking.md)")
 endif()
 
+# Clang builds with the C++ library of g++, so each build needs a recent GCC. Only the cross compiler may be GCC 15.
+set(kontiki_gcc ${CMAKE_CXX_COMPILER})
+if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  set(kontiki_gcc g++)
+endif()
+set(kontiki_gcc_least 16)
+if(CMAKE_CROSSCOMPILING)
+  set(kontiki_gcc_least 15)
+endif()
+execute_process(COMMAND ${kontiki_gcc} -dumpfullversion OUTPUT_VARIABLE gcc_version OUTPUT_STRIP_TRAILING_WHITESPACE)
+if(NOT gcc_version VERSION_GREATER_EQUAL kontiki_gcc_least)
+  message(FATAL_ERROR "Kontiki needs GCC ${kontiki_gcc_least}, and ${kontiki_gcc} has the version '${gcc_version}'. "
+    "Delete ${CMAKE_BINARY_DIR} and run `make release`, which gets it or says how.")
+endif()
+
+# Fills <out> with the real folder of one of GCC's own files.
+function(kontiki_gcc_folder out file)
+  execute_process(COMMAND ${kontiki_gcc} -print-file-name=${file} OUTPUT_VARIABLE path OUTPUT_STRIP_TRAILING_WHITESPACE
+    COMMAND_ERROR_IS_FATAL ANY)
+  if(NOT IS_ABSOLUTE "${path}")
+    message(FATAL_ERROR "${kontiki_gcc} does not find its own ${file}. Install it again.")
+  endif()
+  file(REAL_PATH ${path} path)
+  cmake_path(GET path PARENT_PATH folder)
+  set(${out} ${folder} PARENT_SCOPE)
+endfunction()
+
+if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  kontiki_gcc_folder(gcc_folder libgcc.a)
+  add_compile_options(--gcc-install-dir=${gcc_folder})
+  add_link_options(--gcc-install-dir=${gcc_folder})
+endif()
+# The system's own libstdc++ may be too old for the programs. The packages bring the newer one.
+kontiki_gcc_folder(runtime_folder libstdc++.so)
+if(NOT runtime_folder MATCHES "^/usr/lib(64)?(/[^/]+-linux-gnu)?$")
+  add_link_options(LINKER:--enable-new-dtags,-rpath,${runtime_folder})
+endif()
+
 # Every target of ours links this; imported libraries are SYSTEM and so stay free of our warnings.
 add_library(kontiki_flags INTERFACE)
 target_include_directories(kontiki_flags INTERFACE ${PROJECT_SOURCE_DIR}/src)
@@ -28,13 +66,11 @@ target_compile_options(kontiki_flags INTERFACE
   -Wall -Wextra -Wshadow -Wnon-virtual-dtor -Woverloaded-virtual -Wimplicit-fallthrough
   -Wcast-align -Wunused -Wvla -fno-omit-frame-pointer -fdiagnostics-color=auto)
 # A warning is an error in CI, and with the compilers that CI has tried. Another compiler may know further warnings.
-if(KONTIKI_WERROR OR "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 16\\.2|Clang 19)\\.")
+if(KONTIKI_WERROR OR "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 16\\.2|Clang 22)\\.")
   target_compile_options(kontiki_flags INTERFACE -Werror)
 endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  # GCC 12 gives these two for inlined libstdc++ templates (std::expected, string + literal), not for code of ours.
-  target_compile_options(kontiki_flags INTERFACE -Wno-maybe-uninitialized -Wno-restrict
-    -Wduplicated-cond -Wlogical-op)
+  target_compile_options(kontiki_flags INTERFACE -Wduplicated-cond -Wlogical-op)
   # GCC takes a file of a batch for a header, which must not use unnamed namespaces.
   target_compile_options(kontiki_flags INTERFACE -Wno-subobject-linkage)
   # GCC collects its garbage only above 1 GB (the value is in KiB). That saves 7 % of its time.

@@ -126,11 +126,6 @@ function(kontiki_module name)
     if(type STREQUAL "STATIC_LIBRARY")
       # Not for tests: there, literals are converted all the time and nothing is lost by it.
       target_compile_options(kontiki_${name} PRIVATE -Wconversion -Wno-sign-conversion)
-      # A coroutine is resumed in the middle of its loops. There GCC 12 may build a vector of two values before it has
-      # loaded them. At -O2 count_jobs() of kafka_client/jobs/queue_counts.cc shows this, so that file is HOT: `queue list` would crash.
-      if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND (name STREQUAL "coro" OR "coro" IN_LIST kontiki_deps_${name}))
-        target_compile_options(kontiki_${name} PRIVATE -fno-tree-slp-vectorize)
-      endif()
     endif()
   endif()
   file(GLOB main CONFIGURE_DEPENDS ${folder}/main.cc)

@@ -13,7 +13,7 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-CLANG_TIDY = "clang-tidy-19"
+CLANG_TIDY = "clang-tidy-22"
 PASSED = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache")) / "kontiki" / "clang-tidy"
 PASSED_MAX = 10_000
 
@@ -34,7 +34,7 @@ def keys_of(folder: Path, files: list[Path]) -> dict[Path, str]:
                if Path(entry["file"]) in files]
     chosen = folder / "chosen_commands.json"
     chosen.write_text(json.dumps(entries))
-    scan = subprocess.run(["clang-scan-deps-19", "-format=experimental-full", f"-compilation-database={chosen}"],
+    scan = subprocess.run(["clang-scan-deps-22", "-format=experimental-full", f"-compilation-database={chosen}"],
                           stdout=subprocess.PIPE, check=False)
     inputs: dict[Path, set[Path]] = {}
     for unit in json.loads(scan.stdout)["translation-units"]:

@@ -20,7 +20,7 @@ class ReusedResults(unittest.TestCase):
         (root / "a.h").write_text(header)
         (root / "a.cc").write_text('#include "a.h"\ntypedef int I;\n#ifdef MORE\nint* q = 0;\n#endif\n')
         (root / ".clang-tidy").write_text(SETTINGS % checks)
-        entry = {"directory": str(root), "file": f"{root}/a.cc", "command": f"clang++-19 {flags} -c {root}/a.cc"}
+        entry = {"directory": str(root), "file": f"{root}/a.cc", "command": f"clang++-22 {flags} -c {root}/a.cc"}
         (root / "compile_commands.json").write_text(json.dumps([entry]))
         done = subprocess.run([sys.executable, Path(__file__).resolve().with_name("clang_tidy.py"), ".", "1", "a.cc"],
                               cwd=root, env={**os.environ, "XDG_CACHE_HOME": str(self.folder)}, capture_output=True)

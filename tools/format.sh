@@ -11,8 +11,8 @@ mapfile -d '' files < <(find "$@" -name node_modules -prune -o -type f \( -name 
 [[ ${#files[@]} -gt 0 ]] || exit 0
 
 if [[ $mode == write ]]; then
-    clang-format-19 -i "${files[@]}"
-elif ! clang-format-19 --dry-run --Werror "${files[@]}"; then
+    clang-format-22 -i "${files[@]}"
+elif ! clang-format-22 --dry-run --Werror "${files[@]}"; then
     echo "Not formatted (files and lines above); run: make format" >&2
     exit 1
 fi

@@ -125,20 +125,6 @@ class TidyTest(TreeTest):
     def test_coroutine(self):
         self.check("src/broker/a.cc", "co_await f();\n", "src/broker/a.cc:1: coroutine (co_await)")
 
-    def test_co_await_that_gcc_12_miscompiles(self):
-        for line in ('co_await f({"a"});', "x = co_await f(a,\n  Key{1});", "co_await f([&] { return g(); });",
-                     "x = a ? co_await f() : b;", "x = a ? T{} : co_await f();", "if (a && !co_await f()) g();",
-                     "while (co_await f(1) || b) g();", "x = (co_await f()).empty() ? a : b;"):
-            with self.subTest(line):
-                self.check("src/kafka_client/a.cc", f"\n{line}\n", "src/kafka_client/a.cc:2: co_await: GCC 12")
-
-    def test_co_await_that_is_safe(self):
-        for line in ("if (a && b) co_await f(c ? d : e);", "for (auto&& x : co_await f()) {\n}",
-                     "if (co_await f()) x = a ? b : c;", "if (a || b) {\n  g({1});\n}\nco_await f(key);",
-                     'co_await f("{} or {}?", a);', "Awaiter operator co_await() const { return {a}; }"):
-            with self.subTest(line):
-                self.check("src/kafka_client/a.cc", f"{line}\n")
-
     def test_threads_are_fine_in_tests(self):
         self.check("tests/unit/posix/a.cc", "std::thread t;\n")
 

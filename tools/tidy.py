@@ -11,8 +11,6 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-import coroutine_rules
-
 LINES_AIM = 300  # most files stay under this
 LINES_MAX = 500  # none goes over this
 FUNCTION_LINES_MAX = 100
@@ -162,8 +160,6 @@ def check_file(path, text):
         yield from check_functions(path, text)
     if path.startswith("src/") and "fmt::print" in text:
         yield from check_notices(path, without_comments_and_strings(text))
-    if suffix in CODE and "co_await" in text:
-        yield from coroutine_rules.check(path, without_comments_and_strings(text))
 
 
 def text_files(root):

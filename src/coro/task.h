@@ -5,9 +5,6 @@
 //   Outcome<T> outcome = co_await attempt(task);  // a Problem is a value
 //   T value = co_await outcome_of_a_function();   // as the first line
 //   co_await refuse(code, message);               // ends this coroutine
-//
-// GCC 12 destroys some temporaries of a `co_await` expression twice. So give lambdas and aggregates a name first, and
-// keep `co_await` out of `?:`, `&&` and `||`.
 #pragma once
 
 #include "coro/problem.h"

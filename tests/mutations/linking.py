@@ -14,7 +14,7 @@ import shutil
 import subprocess
 from pathlib import Path
 
-COMPILER = "clang++-19"
+COMPILER = "clang++-22"
 
 
 class DoesNotBuild(Exception):
