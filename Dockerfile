@@ -1,9 +1,15 @@
 # Builds Kontiki from this source for the processor of this machine: `docker build -t kontiki .`
 ARG BASE=debian:12-slim
+ARG MICROMAMBA=mambaorg/micromamba:2
+
+FROM ${MICROMAMBA} AS micromamba
 
 FROM ${BASE} AS build
 WORKDIR /source
+# Debian lacks GCC 16 and CMake 4.4, so setup.sh takes conda-forge's.
+COPY --from=micromamba /bin/micromamba /usr/local/bin/
 COPY setup.sh ./
+COPY tools/toolchain.sh tools/
 RUN ./setup.sh container
 COPY . .
 # A build that mounts the ccache of its host finds entries only under the same LANG.

@@ -40,7 +40,7 @@ WERROR ?= OFF
 
 .DEFAULT_GOAL := help
 .PHONY: help run build install package tar test sim sim-soak explore mutants released fuzz chaos clients kafka-support beside-kafka bench demo format format-check check tidy setup-build setup-package setup-test setup-bench setup-clients clean
-.PHONY: dist libraries tar-arm64 image deploy-test settings-page test-all sanitizer-builds released-builds librdkafka release tuned test-tuned release-check
+.PHONY: dist libraries tar-arm64 build-arm64 image deploy-test settings-page test-all sanitizer-builds released-builds librdkafka release tuned test-tuned release-check
 .PHONY: setup-first-tests test-others test-sanitized tidy-changed ecosystem $(RELEASE_CHECKS:%=release-check-%)
 
 # $(call build,<preset>,<targets>): configure and build. The lock keeps two makes out of one build directory.
@@ -117,6 +117,11 @@ libraries:
 tar-arm64:
 	@./setup.sh chroot
 	@packaging/arm64.sh $(SYSTEMS)/arm64 build/packages $(JOBS)
+
+# packaging/arm64.sh runs this in its own system, since it adds the architecture arm64 to dpkg.
+build-arm64:
+	@./setup.sh arm64
+	@$(call build,arm64,$(or $(TARGETS),kontiki))
 
 image: setup-package $(PACKED)
 	@./setup.sh image

@@ -17,15 +17,7 @@ install -D -m 755 debian/restart-when-spared "$root/usr/lib/kontiki/restart-when
 install -D -m 755 -t "$root/DEBIAN" debian/postinst debian/prerm debian/postrm
 echo /etc/kontiki/kontiki.yaml >"$root/DEBIAN/conffiles"
 
-# The package brings the runtime of a newer GCC. Debian's C++ libraries then use that copy too.
-mapfile -t loaded < <(ldd "$binary" | sed -n 's/.* => \(\/[^ ]*\) .*/\1/p')
-runtime=$(./compiler_runtime.sh "${loaded[@]}")
-if [[ -n $runtime ]]; then
-    xargs -d '\n' install -m 644 -s -t "$root/usr/lib/kontiki" <<<"$runtime"
-    patchelf --set-rpath /usr/lib/kontiki "$root/usr/bin/kontiki"
-fi
-
-# The other libraries that the binary needs, as packages of the system that built it.
+# The libraries that the binary needs and does not bring, as packages of the system that built it.
 mkdir "$work/debian"
 printf 'Source: kontiki\n\nPackage: kontiki\nArchitecture: any\n' >"$work/debian/control"
 libraries=$(cd "$work" && dpkg-shlibdeps -O "$root/usr/bin/kontiki" | sed -n 's/^shlibs:Depends=//p')

@@ -19,6 +19,14 @@ etc=/etc/kontiki
 
 to=$root$prefix
 ./strip.sh "$binary" "$to/bin/kontiki"
+# The copy brings the runtime of a newer GCC. Debian's C++ libraries then use that one too.
+mapfile -t loaded < <(ldd "$binary" | sed -n 's/.* => \(\/[^ ]*\) .*/\1/p')
+runtime=$(./compiler_runtime.sh "${loaded[@]}")
+if [[ -n $runtime ]]; then
+    xargs -d '\n' install -D -m 644 -s -t "$to/lib/kontiki" <<<"$runtime"
+    patchelf --set-rpath "$prefix/lib/kontiki" "$to/bin/kontiki"
+fi
+
 page() {
     mkdir -p "$(dirname "$2")"
     python3 -B help_pages.py "$binary" "$1" >"$2"

@@ -35,7 +35,7 @@ mapfile -t resolved < <(realpath "$loader" "${libraries[@]}")
 known=$(owners "$loader" "${libraries[@]}" "${resolved[@]}" 2>/dev/null || true)
 for library in "$loader" "${libraries[@]}"; do
     if [[ -n $(./compiler_runtime.sh "$library") ]]; then
-        strip "$root/lib/${library##*/}"
+        "$processor-linux-gnu-strip" "$root/lib/${library##*/}"
         # All versions of GCC's runtime have the same licence.
         install -m 644 /usr/share/doc/libstdc++6/copyright "$root/licenses/libstdc++6"
         continue

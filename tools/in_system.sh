@@ -5,6 +5,7 @@
 #
 # SUITE is bookworm (Debian 12), trixie (Debian 13) or noble (Ubuntu 24.04). The first run makes the system in FOLDER, and later
 # runs reuse its packages and builds. The clone is FOLDER/source. MIRROR is the URL of the archive, and Ubuntu needs it.
+# The system gets this machine's micromamba, with which setup.sh fetches GCC and CMake there.
 # All mounts end with the command, so FOLDER can be deleted like any other.
 set -euo pipefail
 suite=${1:?say which suite: bookworm, trixie or noble}
@@ -28,7 +29,7 @@ enter() {
         mount --rbind /dev dev
         mount --rbind /sys sys
         mount --move . /
-        exec chroot . env -i -C /source HOME=/root PATH=/usr/sbin:/usr/bin:/sbin:/bin LANG=C.UTF-8 "$@"' "$root" "$@"
+        exec chroot . env -i -C /source HOME=/root PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin LANG=C.UTF-8 "$@"' "$root" "$@"
 }
 
 bootstrap() {
@@ -42,7 +43,7 @@ if [[ ! -d $root/source/.git ]]; then
         bookworm | trixie) bootstrap "$suite" "$root" ${MIRROR:+"$MIRROR"} ;;
         noble)
             [[ -n ${MIRROR:-} ]] || fail "set MIRROR to the URL of an Ubuntu archive, and install the package ubuntu-keyring"
-            # All Ubuntu releases share the script gutsy. Clang 19 came with the updates.
+            # All Ubuntu releases share the script gutsy. Newer versions of clang come with the updates.
             bootstrap --components=main,universe "$suite" "$root" "$MIRROR" gutsy
             echo "deb $MIRROR $suite-updates main universe" >>"$root/etc/apt/sources.list"
             ;;
@@ -52,6 +53,9 @@ if [[ ! -d $root/source/.git ]]; then
 fi
 grep -qx "VERSION_CODENAME=$suite" "$root/usr/lib/os-release" || fail "$root holds another system than $suite"
 cp /etc/hosts /etc/resolv.conf "$root/etc/"
+# A proxy in front of the downloads may need this machine's own certificates.
+[[ ! -d /usr/local/share/ca-certificates ]] || cp -rL /usr/local/share/ca-certificates "$root/usr/local/share/"
+if micromamba=$(command -v micromamba); then install "$micromamba" "$root/usr/local/bin/"; fi
 git -C "$root/source" fetch -q --update-shallow "$checkout" HEAD
 git -C "$root/source" checkout -qf --detach FETCH_HEAD
 enter "$@"

@@ -1,5 +1,9 @@
-"""The Dockerfile and the compose file of the root, with buildah and Podman on a bootstrapped Debian. Needs root."""
+"""The Dockerfile and the compose file of the root, with buildah and Podman on a bootstrapped Debian.
+
+Needs root and micromamba.
+"""
 import json
+import shutil
 import unittest
 
 from _deploy import ROOT, SYSTEMS, DeployTest, attempt, conda_tool, run
@@ -7,7 +11,8 @@ from _cluster import wait_until
 
 # The store stays, so a further run reuses the base and its packages.
 STORE = ("--root", SYSTEMS / "images", "--runroot", "/run/kontiki-images", "--storage-driver", "overlay")
-BASE = "localhost/debian:12"
+BASE = "localhost/debian-with-micromamba:12"
+CERTIFICATES = "/usr/local/share/ca-certificates"
 
 
 class Dockerfile(DeployTest):
@@ -16,11 +21,14 @@ class Dockerfile(DeployTest):
             run("unshare", "--mount", "debootstrap", "--variant=minbase", "bookworm", f"{self.folder}/base")
             container = run("buildah", *STORE, "from", "scratch").strip()
             run("buildah", *STORE, "copy", container, f"{self.folder}/base", "/")
+            # The base also stands for the image of micromamba. A proxy may need this machine's own certificates.
+            run("buildah", *STORE, "copy", container, shutil.which("micromamba"), "/usr/bin/")
+            run("buildah", *STORE, "copy", container, CERTIFICATES, CERTIFICATES)
             run("buildah", *STORE, "commit", "--rm", container, BASE)
         cache = run("ccache", "--get-config", "cache_dir").strip()
         run("buildah", *STORE, "build", "--layers", "--format", "docker", "--isolation", "chroot", "--pull-never",
-            "--build-arg", f"BASE={BASE}", "--build-arg", "LANG", "--volume", f"{cache}:/root/.cache/ccache", *words,
-            timeout=7200)
+            "--build-arg", f"BASE={BASE}", "--build-arg", f"MICROMAMBA={BASE}", "--build-arg", "LANG",
+            "--volume", f"{cache}:/root/.cache/ccache", *words, timeout=7200)
 
     def test_the_service_is_built_and_serves_the_loopback_of_its_host(self):
         service = json.loads(run(conda_tool("docker-compose"), "-f", ROOT / "compose.yaml", "config",

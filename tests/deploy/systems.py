@@ -1,4 +1,4 @@
-"""The tar, `make run` and the Debian package on bare systems that debootstrap makes. Needs root.
+"""The tar, `make run` and the Debian package on bare systems that debootstrap makes. Needs root and micromamba.
 
 Each system compiles the last commit. The systems stay in $SYSTEMS, so that a second run is short.
 """
