@@ -70,8 +70,12 @@ def main():
     parser.add_argument("--scenario", action="append", default=[])
     parser.add_argument("--save", action="store_true", help="write down what was found of some scenarios, too")
     parser.add_argument("--jobs", type=int, default=2, help="clients at once, each with a cluster of its own")
+    parser.add_argument("--piece", nargs=2, type=int, default=[1, 1], metavar=("K", "N"),
+                        help="deal the clients out to N pieces, and run the Kth")
     arguments = parser.parse_args()
+    piece, pieces = arguments.piece
     clients = [client for client in _clients.ALL if not arguments.only or client.key in arguments.only]
+    clients = clients[piece - 1::pieces]
     if any(client.module for client in clients) and _npm.main() != 0:
         return 2
     for client in clients:

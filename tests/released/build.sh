@@ -11,7 +11,7 @@ if [[ ${1:-} == --quick ]]; then
     shift
     suffix=-quick
     # The last -O counts, so this one stands behind the flags of each file.
-    options=(-DCMAKE_CXX_COMPILER=clang++-19
+    options=(-DCMAKE_CXX_COMPILER=clang++-22
         "-DCMAKE_CXX_COMPILE_OBJECT=<CMAKE_CXX_COMPILER> <DEFINES> <INCLUDES> <FLAGS> -O0 -o <OBJECT> -c <SOURCE>")
 fi
 version=${1:?say which version: a commit}
