@@ -231,7 +231,7 @@ Outcome<MergePlan> plan_merge(Io& io, Session& session, const RestoreOptions& op
   if (letters == manifest.topics.end() || !target || metadata::is_queue(target->settings)) {
     cli::print_notice(io.err, "kontiki: the dead letters in '{}' are left out: {}\n", name,
                       letters == manifest.topics.end() ? "the backup does not have them"
-                      : !target                        ? "the queue has no topic for them now"
+                      : !target ? "the queue has no topic for them now"
                                 : "they go to another queue, which needs a merge of its own");
     return plan;
   }
