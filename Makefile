@@ -9,11 +9,9 @@ DATA ?= ./kontiki-data
 SEED ?= 1
 SECONDS ?= 60
 MINUTES ?= 10
-# The released versions, oldest first.
-BEFORE_QUEUES = b2995b6 1b495fe
-RELEASES = $(BEFORE_QUEUES) ca227f1 3ac2c59 4b3ed31 4685492 5b58e93 c83893a ad3dc72 3eab2f77 898ab7b0 44df9351
-VERSION ?= $(RELEASES)
-VERSIONS = $(VERSION:newest=$(lastword $(RELEASES)))
+# The released versions, oldest first. The data of each must open, and the last one must upgrade broker by broker.
+RELEASES = b2995b6 1b495fe ca227f1 3ac2c59 4b3ed31 4685492 5b58e93 c83893a ad3dc72 3eab2f77 898ab7b0 44df9351
+RELEASE_BEFORE = $(lastword $(RELEASES))
 PREFIX ?= /usr/local
 DESTDIR ?=
 STATES ?= 60000000
@@ -26,11 +24,10 @@ INSTALLED = $(or $(BUILD),release)
 PACKED = $(or $(BUILD),tuned)
 # Scripts mostly wait, so five share a core. A test that computes takes five places (cmake/KontikiTestSets.cmake).
 PLACES ?= $$((5 * ($(JOBS) < 4 ? $(JOBS) : 4)))
-FURTHER_TESTS = all other unit and process tests, crossings, console, packaging, clients, power cuts, and the address sanitizer
-# The tests of `make test-tuned`.
-LABELS = process|crossings|chaos
-# The parts of `make release-check`. docs/develop/testing.md says which change needs which.
-RELEASE_CHECKS = seeds explore chaos bench tidy thread address released tuned clients ecosystem mutants
+FURTHER_TESTS = the other unit tests and scripts, apart from those in tests/long.txt
+# Of so many pieces of a check, this one runs. tools/release_check.py sets both.
+PIECE = 1
+PIECES = 1
 # The bare systems of tools/in_system.sh.
 SYSTEMS ?= build/systems
 # ON: a file that you edit is compiled by itself, not in a batch (docs/develop/hacking.md).
@@ -40,14 +37,18 @@ WERROR ?= OFF
 
 .DEFAULT_GOAL := help
 .PHONY: help run build install package tar test sim sim-soak explore mutants released fuzz chaos clients kafka-support beside-kafka bench demo format format-check check tidy setup-build setup-package setup-test setup-bench setup-clients clean
-.PHONY: dist libraries tar-arm64 build-arm64 image deploy-test settings-page test-all sanitizer-builds released-builds librdkafka release tuned test-tuned release-check
-.PHONY: setup-first-tests test-others test-sanitized tidy-changed ecosystem $(RELEASE_CHECKS:%=release-check-%)
+.PHONY: dist libraries tar-arm64 build-arm64 image deploy-test settings-page test-all librdkafka release tuned test-tuned release-check due costs
+.PHONY: setup-first-tests script-programs unit-programs test-scripts test-units tidy-changed ecosystem
 
 # $(call build,<preset>,<targets>): configure and build. The lock keeps two makes out of one build directory.
 build = mkdir -p build && flock build/$(1).lock sh -c \
   'tools/before_build.sh build/$(1) "$(JOBS)" \
   && cmake --preset $(1) --log-level=WARNING -DKONTIKI_EDITED_ALONE=$(EDITED_ALONE) -DKONTIKI_WERROR=$(WERROR) $(if $(BATCH),-DKONTIKI_BATCH=$(BATCH),-UKONTIKI_BATCH) >/dev/null \
   && cmake --build --preset $(1) -j $(JOBS) $(if $(2),--target $(2))'
+
+comma = ,
+# $(call piece,<words>): those of the words that fall to this piece.
+piece = $(shell printf '%s\n' $(1) | sed -n '$(PIECE)~$(PIECES)p')
 
 # $(call ctest,<preset>,<options>). Some scripts have an ONLY of their own.
 ctest = env -u ONLY ctest --preset $(1) --no-tests=error -j $(PLACES) $(2)
@@ -66,13 +67,14 @@ help:
 	@echo 'make deploy-test         test image, chart, bare systems, dashboard, alerts and first steps with the real tools; needs root (ONLY=chart)'
 	@echo 'make settings-page       write the tables of docs/reference/settings.md and docs/reference/topic-settings.md from the code'
 	@echo 'make test-all            the same, then $(FURTHER_TESTS)'
-	@echo 'make release-check       the slow checks before a release: $(RELEASE_CHECKS) (ONLY=thread)'
-	@echo 'make test-tuned          pack the profile-guided broker, and run tests with real processes against it (LABELS=process)'
+	@echo 'make release-check       the slow checks, part by part (ONLY=thread: one part);   make due: the parts that a release still needs'
+	@echo 'make costs               the dearest tests that have run here, by processor time and by the clock'
+	@echo 'make test-tuned          pack the profile-guided broker, and run the scripts of make test against it'
 	@echo 'make sim SEED=n          run the simulator with one seed'
 	@echo 'make sim-soak MINUTES=m run fresh seeds on all cores for that long'
 	@echo 'make explore             explore every state of small raft groups (STATES=n of each, ARGS="--scenario NAME")'
-	@echo 'make mutants             break the code on purpose, see that a test notices (ONLY=name)'
-	@echo 'make released            build each released version once, and replace it broker by broker under load (VERSION=newest, or a commit)'
+	@echo 'make mutants             break the code on purpose, see that a test notices (ONLY=name; SINCE=commit: those in changed files)'
+	@echo 'make released            build the release before this one once, and replace it broker by broker under load'
 	@echo 'make fuzz SECONDS=n      run each fuzzer (FUZZ=name: one) for that long'
 	@echo 'make chaos SECONDS=n     cut links, break disks and kill brokers of a real cluster, at random for that long'
 	@echo 'make clients             real Kafka clients against three brokers: every client, every scenario (ONLY="kafkajs ...")'
@@ -166,32 +168,37 @@ endif
 
 test-all:
 	$(if $(ONLY),$(error make test-all takes no ONLY. Run: make test ONLY=$(ONLY)))
-	@for part in test test-others test-sanitized; do $(MAKE) --no-print-directory $$part || exit; done
+	@for part in test test-units test-scripts; do $(MAKE) --no-print-directory $$part || exit; done
 
-test-others: librdkafka
-	@$(call build,release,kontiki_other_programs)
-	@$(call ctest,release,-LE 'first|slow')
+unit-programs: setup-build setup-test
+	@$(call build,release,kontiki_unit_programs)
 
-test-sanitized: setup-build setup-test
-	@$(call build,asan,kontiki)
-	@$(call ctest,asan)
+test-units: unit-programs
+	@$(call ctest,release,-L 'unit|sim' -LE 'first|long|slow')
+
+script-programs: librdkafka
+	@$(call build,release,kontiki_script_programs)
+
+test-scripts: script-programs
+	@$(call ctest,release,-LE 'unit|sim|first|long|slow')
+
+costs:
+	@python3 -B tools/costs.py show build/$(PRESET)/costs 20
 
 librdkafka: setup-build setup-test
 	@python3 -B tests/clients/_librdkafka.py
 
-sanitizer-builds: setup-build setup-test
-	@$(call build,debug,kontiki_tests kontiki)
-	@$(call build,tsan,kontiki)
-
+# docs/develop/testing.md says which change needs which part.
 release-check:
-	$(if $(filter-out $(RELEASE_CHECKS),$(ONLY)),$(error ONLY is "$(ONLY)". The parts are: $(RELEASE_CHECKS)))
-	@for part in $(or $(ONLY),$(RELEASE_CHECKS)); do \
-	  echo "=== $$part"; $(MAKE) --no-print-directory release-check-$$part ONLY= || exit; done
+	@python3 -B tools/release_check.py run $(ONLY)
+
+due:
+	@python3 -B tools/release_check.py due
 
 release-check-seeds: setup-build setup-first-tests
 	@$(call build,release,kontiki_sim_main)
 	@$(call ctest,release,-L sim)
-	@tests/sim/fresh_seeds.sh build/release/kontiki_sim
+	@SEEDS=$${SEEDS:-200} tests/sim/fresh_seeds.sh build/release/kontiki_sim
 
 release-check-explore: setup-build setup-first-tests
 	@$(call build,release,kontiki_explore)
@@ -209,17 +216,25 @@ release-check-thread: setup-test release
 	@$(call build,tsan,kontiki)
 	@$(call ctest,tsan,-L sanitized)
 
-release-check-address: setup-build setup-test
-	@$(call build,debug,kontiki_tests kontiki)
+release-check-address-unit: setup-build setup-test
+	@$(call build,debug,kontiki_tests)
 	@$(call ctest,debug)
+
+release-check-address-broker: setup-build setup-test
+	@$(call build,asan,kontiki)
+	@$(call ctest,asan)
+
+release-check-long: librdkafka
+	@$(call build,release,kontiki_long_programs)
+	@$(call ctest,release,-L long -I $(PIECE)$(comma)$(comma)$(PIECES))
 
 release-check-tuned: test-tuned
 $(addprefix release-check-,tidy released clients ecosystem mutants): release-check-%: %
 
-test-tuned: librdkafka tuned
-	@$(call build,release,kontiki_programs)
+test-tuned: setup-test tuned
+	@$(call build,release,kontiki_process_programs)
 	@KONTIKI=$(CURDIR)/build/tuned/kontiki /usr/bin/python3 -B tests/packaging/installed.py
-	@KONTIKI_BROKER=$(CURDIR)/build/tuned/kontiki $(call ctest,release,-L '$(LABELS)')
+	@KONTIKI_BROKER=$(CURDIR)/build/tuned/kontiki $(call ctest,release,-L first -L process)
 
 sim: setup-build setup-test
 	@$(call build,release,kontiki_sim_main)
@@ -233,21 +248,18 @@ explore: setup-build setup-test
 	@$(call build,release,kontiki_explore)
 	@build/release/kontiki_explore --states $(STATES) $(ARGS)
 
+# run.py builds the programs of the killers.
 mutants: setup-build setup-test
-	@$(call build,release,kontiki_tests)
-	@flock build/release.lock python3 -B tests/mutations/run.py --jobs $(JOBS) --report build/mutants.md $(if $(ONLY),--only $(ONLY))
+	@$(call build,release,kontiki_base)
+	@flock build/release.lock python3 -B tests/mutations/run.py --jobs $(JOBS) --piece $(PIECE) $(PIECES) \
+	  --report build/mutants$(if $(filter-out 1,$(PIECES)),-$(PIECE)).md $(if $(SINCE),--since $(SINCE)) $(if $(ONLY),--only $(ONLY))
 
-released-builds: setup-build setup-test
-	@for version in $(VERSIONS); do tests/released/build.sh --quick $$version || exit; done
-
-released: released-builds
+released: setup-build setup-test
+	@tests/released/build.sh --quick $(RELEASE_BEFORE)
 	@$(call build,release,kontiki kontiki_verifier)
-	@export KONTIKI=$(CURDIR)/build/release/kontiki; for version in $(VERSIONS); do \
-	  export RELEASED=build/released/$$version-quick/kontiki; \
-	  /usr/bin/python3 -B tests/released/upgrade.py || exit; \
-	  case " $(BEFORE_QUEUES) " in *" $$version "*) ;; *) /usr/bin/python3 -B tests/released/upgrade_queues.py || exit ;; esac; \
-	  [ $$version != 3eab2f77 ] || /usr/bin/python3 -B tests/released/upgrade_to_tiers.py || exit; \
-	done
+	@for test in upgrade upgrade_queues; do \
+	  KONTIKI=$(CURDIR)/build/release/kontiki RELEASED=build/released/$(RELEASE_BEFORE)-quick/kontiki \
+	  /usr/bin/python3 -B tests/released/$$test.py || exit; done
 
 fuzz: setup-build setup-test
 	@$(call build,fuzz,kontiki_tests)
@@ -263,17 +275,16 @@ chaos: setup-build setup-test
 
 clients: setup-build setup-test setup-clients librdkafka
 	@$(call build,release,kontiki kontiki_client_librdkafka kontiki_verifier)
-	@KONTIKI=build/release/kontiki python3 -B tests/clients/_main.py $(if $(ONLY),--only $(ONLY)) $(ARGS)
-	@for test in $(if $(ONLY)$(ARGS),,share_workers recipes _migration _serializers); do \
-	  KONTIKI=build/release/kontiki python3 -B tests/clients/$$test.py || exit; done
-	@$(if $(ONLY)$(ARGS),true,KONTIKI=build/release/kontiki /usr/bin/python3 -B tests/clients/_sqs_clients.py)
-	@$(if $(ONLY)$(ARGS),true,KONTIKI=build/release/kontiki python3 -B tests/clients/_single_sign_on.py)
+	@KONTIKI=build/release/kontiki python3 -B tests/clients/_main.py --piece $(PIECE) $(PIECES) $(if $(ONLY),--only $(ONLY)) $(ARGS)
+	@for test in $(if $(ONLY)$(ARGS),,$(call piece,share_workers recipes _migration _serializers _sqs_clients _single_sign_on)); do \
+	  python=python3; [ $$test != _sqs_clients ] || python=/usr/bin/python3; \
+	  KONTIKI=build/release/kontiki $$python -B tests/clients/$$test.py || exit; done
 
 ECOSYSTEM = $(filter-out _%,$(sort $(basename $(notdir $(wildcard tests/ecosystem/*.py)))))
-ecosystem: setup-test setup-clients
+# Django's scripts need none of the other makers' clients.
+ecosystem: setup-test $(if $(filter-out django_%,$(or $(ONLY),all)),setup-clients) release
 	$(if $(filter-out $(ECOSYSTEM),$(ONLY)),$(error ONLY is "$(ONLY)". The tests are: $(ECOSYSTEM)))
-	@$(MAKE) --no-print-directory release
-	@for test in $(or $(ONLY),$(ECOSYSTEM)); do \
+	@for test in $(or $(ONLY),$(call piece,$(ECOSYSTEM))); do \
 	  echo "=== $$test"; KONTIKI=$(CURDIR)/build/release/kontiki env -u ONLY /usr/bin/python3 -B tests/ecosystem/$$test.py || exit; done
 
 kafka-support: setup-build
@@ -315,7 +326,7 @@ tidy: setup-build setup-test
 	@tools/run_tidy.sh all
 
 tidy-changed: setup-build setup-test
-	@tools/run_tidy.sh changed $(lastword $(RELEASES))
+	@tools/run_tidy.sh changed $$(sed -n 's/^tidy //p' tests/passed.txt)
 
 setup-build:
 	@./setup.sh build

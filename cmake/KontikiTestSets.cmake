@@ -1,8 +1,9 @@
 # Which command runs which test, and how tests share the machine.
 #
 # label first  `make test` runs it; tests/first.txt lists these tests
-# label slow   only `make release-check` runs it
-# neither      `make test-all` and CI run it
+# label long   `make release-check ONLY=long` runs it; tests/long.txt lists these tests
+# label slow   another part of `make release-check` runs it
+# none of them `make test-all` and CI run it
 
 # Fills <out> with the lines of a list of tests in tests/. Each line begins with the name of a test.
 function(kontiki_test_list out name)
@@ -30,7 +31,17 @@ function(kontiki_share_cores)
   endforeach()
 endfunction()
 
-# Gives the labels, and makes the targets kontiki_first_programs and kontiki_other_programs.
+# Adds to <target> the programs of those of the tests that are a program of ours.
+function(kontiki_test_programs_of target)
+  foreach(test IN LISTS ARGN)
+    get_property(program GLOBAL PROPERTY kontiki_target_of_${test})
+    if(program)
+      add_dependencies(${target} ${program})
+    endif()
+  endforeach()
+endfunction()
+
+# Gives the labels, and makes the targets kontiki_<set>_programs for the sets first, script, unit and long.
 function(kontiki_test_sets)
   kontiki_share_cores()
   if(NOT TARGET kontiki_support OR KONTIKI_SANITIZE)
@@ -40,33 +51,41 @@ function(kontiki_test_sets)
   kontiki_test_list(first first.txt)
   set_property(TEST ${first} APPEND PROPERTY LABELS first)
   set(scripts ${PROJECT_SOURCE_DIR}/tests/process/_cluster.py)
-  set(programs kontiki_sim_main)
   foreach(test IN LISTS first)
-    if(test MATCHES "^unit_(.*)")
-      list(APPEND programs test_${CMAKE_MATCH_1})
-    elseif(test MATCHES "^process_(.*)")
+    if(test MATCHES "^process_(.*)")
       kontiki_process_script(script ${CMAKE_MATCH_1})
       list(APPEND scripts ${script})
     endif()
   endforeach()
   kontiki_script_programs(first ${scripts})
-  add_dependencies(kontiki_first_programs ${programs})
+  kontiki_test_programs_of(kontiki_first_programs ${first})
 
-  add_custom_target(kontiki_other_programs)
-  foreach(label process crossings console packaging clients)
-    add_dependencies(kontiki_other_programs kontiki_tests kontiki_${label}_programs)
+  add_custom_target(kontiki_script_programs)
+  foreach(label process crossings console packaging clients chaos)
+    add_dependencies(kontiki_script_programs kontiki_${label}_programs)
   endforeach()
 
-  get_property(slow DIRECTORY PROPERTY TESTS)
-  list(FILTER slow INCLUDE REGEX "^(sim_seed_|explore|bench_smoke|chaos_)")
-  list(REMOVE_ITEM slow chaos_power ${first})
+  kontiki_test_list(long long.txt)
+  set_property(TEST ${long} APPEND PROPERTY LABELS long)
+  add_custom_target(kontiki_long_programs)
+  add_dependencies(kontiki_long_programs kontiki_script_programs)
+  kontiki_test_programs_of(kontiki_long_programs ${long})
+
+  get_property(tests DIRECTORY PROPERTY TESTS)
+  set(slow ${tests})
+  list(FILTER slow INCLUDE REGEX "^(explore|bench_smoke|chaos_)")
+  list(REMOVE_ITEM slow chaos_power)
   set_property(TEST ${slow} APPEND PROPERTY LABELS slow)
 
-  kontiki_test_list(long long.txt)
-  foreach(line IN LISTS long)
+  list(REMOVE_ITEM tests ${long} ${slow})
+  add_custom_target(kontiki_unit_programs)
+  kontiki_test_programs_of(kontiki_unit_programs ${tests})
+
+  kontiki_test_list(places places.txt)
+  foreach(line IN LISTS places)
     string(REGEX MATCH "^([^ ]+) +([0-9]+) +([0-9]+)$" matched "${line}")
     if(NOT matched)
-      message(FATAL_ERROR "tests/long.txt has the line '${line}'. Write a test, its seconds and its places.")
+      message(FATAL_ERROR "tests/places.txt has the line '${line}'. Write a test, its seconds and its places.")
     endif()
     set_tests_properties(${CMAKE_MATCH_1} PROPERTIES COST ${CMAKE_MATCH_2} PROCESSORS ${CMAKE_MATCH_3})
   endforeach()

@@ -10,9 +10,10 @@ SCRIPT = Path(__file__).resolve().parent.parent / "tests/sim/fresh_seeds.sh"
 
 
 class FreshSeeds(unittest.TestCase):
-    def commit_and_run(self, known, failing):
+    def commit_and_run(self, failing):
         """The exit code, and the seeds that ran. `failing` is a pattern of the shell."""
-        (self.root / "seeds.txt").write_text(known)
+        with open(self.root / "changes", "a") as changes:
+            changes.write("one more\n")
         (self.root / "simulator").write_text(f"#!/bin/sh\necho $3\ncase $3 in {failing}) exit 1; esac\n")
         (self.root / "simulator").chmod(0o755)
         for words in ("init -q", "add .", "-c user.name=a -c user.email=a@example.org commit --no-gpg-sign -qm a"):
@@ -21,15 +22,16 @@ class FreshSeeds(unittest.TestCase):
                               env={**os.environ, "XDG_STATE_HOME": str(self.root / ".git/state")}, check=False)
         return done.returncode, [line for line in done.stdout.splitlines() if line.isdigit()]
 
-    def test_a_failed_seed_runs_until_the_list_has_it(self):
+    def test_a_failed_seed_runs_until_it_passes(self):
         self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
         shutil.copy(SCRIPT, self.root)
-        code, seeds = self.commit_and_run("", "*007")
+        code, seeds = self.commit_and_run("*007")
         self.assertEqual((bool(code), len(seeds)), (True, 60))
         failed, = (seed for seed in seeds if seed.endswith("007"))
 
-        code, seeds = self.commit_and_run("", failed)
+        code, seeds = self.commit_and_run(failed)
         self.assertEqual((bool(code), len(seeds)), (True, 61))
 
-        code, seeds = self.commit_and_run(f"{failed} is a test of its own\n", failed)
-        self.assertEqual((code, len(seeds)), (0, 60))
+        for count in 61, 60:
+            code, seeds = self.commit_and_run("none")
+            self.assertEqual((code, len(seeds)), (0, count))

@@ -57,6 +57,10 @@ case "${1:-all}" in
         choose_files "$folder/chosen.txt"
         ;;
     changed)
+        git rev-parse -q --verify "${2:-HEAD}^{commit}" >/dev/null || {
+            echo "clang-tidy: this clone lacks the commit $2. Run 'git fetch --unshallow', or 'make release-check ONLY=tidy'" >&2
+            exit 1
+        }
         changed_since "${2:-HEAD}" | unlisted | while read -r file; do source_with "$file"; done |
             unlisted >"$folder/chosen.txt"
         choose_files "$folder/chosen.txt"

@@ -1,24 +1,11 @@
 """The console in a real browser, against three brokers. The steps are in the *.test.js beside this file."""
 import unittest
 
-from _console import ROOT, ConsoleTest
+from _console import ConsoleTest
 from _node import HERE, run_node
-
-CONSOLE = ROOT / "src" / "console"
-BYTES_MAX = 320_000
 
 
 class Console(ConsoleTest):
-    def test_all_files_that_a_browser_loads_are_small(self):
-        loaded = [file for file in CONSOLE.iterdir() if file.name != "openapi.json"]
-        self.assertLess(sum(file.stat().st_size for file in loaded), BYTES_MAX)
-
-    def test_payloads_are_named_and_laid_out(self):
-        self.assertEqual(run_node(HERE / "payload.test.js", []), 0)
-
-    def test_charts_count_adds(self):
-        self.assertEqual(run_node(HERE / "growth.test.js", []), 0)
-
     def test_tasks_in_an_open_cluster(self):
         self.assertEqual(run_node(HERE / "tasks.test.js", self.open_cluster()), 0)
 

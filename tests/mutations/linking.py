@@ -70,7 +70,7 @@ class Build:
         """Compiles with the flags of the object `like`, without optimisation. The default source is that object's."""
         words = self.compile_words[like]
         kept = [word for word in words[1:words.index("-o")] if not word.startswith(("-O", "-W", "--param"))]
-        self.run([COMPILER, self.library_flag(words[0]), *flags, *kept, "-std=c++2b", "-pthread", "-w",
+        self.run([COMPILER, self.library_flag(words[0]), *flags, *kept, "-pthread", "-w",
                   "-o", str(output), "-c", str(source or words[-1])])
         return output
 
@@ -83,7 +83,7 @@ class Build:
 
 
 class Linker:
-    """Links the mutations of one module, one after the other. They share precompiled headers and batches."""
+    """Links mutations of one module, one after the other. They share precompiled headers and batches."""
 
     def __init__(self, build: Build, folder: Path, files: set[str]) -> None:
         self.build, self.folder = build, folder

@@ -5,6 +5,7 @@ It prints a table, and exits with 1 unless every mutation is killed. A mutation 
 (mutation.py). The source stays as it is: programs are linked from build/release and the changed files (linking.py).
 """
 import argparse
+import math
 import os
 import re
 import signal
@@ -25,6 +26,8 @@ RELEASE = ROOT / "build" / "release"
 # The limit counts processor time, so a busy machine gives the same table. The other limit ends a test that sleeps.
 CPU_SECONDS_MAX = 120
 WALL_SECONDS_MAX = 1200
+# The mutations of a chunk run in a row on one core, and share its precompiled headers and batches.
+CHUNK_MAX = 40
 KILLED, SURVIVES, NO_END = "killed", "SURVIVES", "DOES NOT END"
 
 
@@ -84,7 +87,7 @@ def hunt(mutation: Mutation, linker: Linker, passing: set[tuple[str, ...]]) -> R
     return result
 
 
-def hunt_module(mutations: list[Mutation], build: Build) -> list[tuple[Mutation, Result]]:
+def hunt_chunk(mutations: list[Mutation], build: Build) -> list[tuple[Mutation, Result]]:
     rows = []
     passing: set[tuple[str, ...]] = set()
     with tempfile.TemporaryDirectory(prefix="mutants.", dir=ROOT / "build") as folder:
@@ -102,15 +105,35 @@ def hunt_module(mutations: list[Mutation], build: Build) -> list[tuple[Mutation,
     return rows
 
 
-def hunt_all(mutations: list[Mutation], jobs: int) -> list[tuple[Mutation, Result]]:
-    programs = sorted({killer[0] for m in mutations for killer in m.killers})
+def chunks_of(mutations: list[Mutation]) -> list[list[Mutation]]:
+    """The largest chunk is first. Each has one module, and neighbouring files, which are likely to share a batch."""
+    modules: dict[str, list[Mutation]] = {}
+    for mutation in sorted(mutations, key=lambda m: (m.edits[0].file, m.name)):
+        modules.setdefault(Path(mutation.edits[0].file).parts[1], []).append(mutation)
+    chunks = []
+    for module in modules.values():
+        size = math.ceil(len(module) / math.ceil(len(module) / CHUNK_MAX))
+        chunks += [module[at:at + size] for at in range(0, len(module), size)]
+    return sorted(chunks, key=len, reverse=True)
+
+
+def changed_since(commit: str, mutations: list[Mutation]) -> list[Mutation]:
+    """Those whose own file, or a file that they edit, differs from that commit."""
+    files = set()
+    for words in (["diff", "--name-only", commit, "--"], ["ls-files", "--others", "--exclude-standard"]):
+        done = subprocess.run(["git", *words], cwd=ROOT, stdout=subprocess.PIPE, text=True, check=False)
+        if done.returncode != 0:
+            sys.exit(f"git cannot compare the source with '{commit}'. Name a commit of this clone.")
+        files.update(done.stdout.splitlines())
+    return [m for m in mutations if files & {f"tests/mutations/{m.name}.txt", *(edit.file for edit in m.edits)}]
+
+
+def hunt_all(chunks: list[list[Mutation]], jobs: int) -> list[tuple[Mutation, Result]]:
+    programs = sorted({killer[0] for chunk in chunks for m in chunk for killer in m.killers})
     subprocess.run(["ninja", "-C", str(RELEASE), "-j", str(jobs), *programs], stdout=sys.stderr, check=True)
     build = Build(ROOT, RELEASE)
-    modules: dict[str, list[Mutation]] = {}
-    for mutation in mutations:
-        modules.setdefault(Path(mutation.edits[0].file).parts[1], []).append(mutation)
     with ThreadPoolExecutor(jobs) as pool:
-        parts = pool.map(lambda part: hunt_module(part, build), sorted(modules.values(), key=len, reverse=True))
+        parts = pool.map(lambda chunk: hunt_chunk(chunk, build), chunks)
         return sorted((row for part in parts for row in part), key=lambda row: row[0].name)
 
 
@@ -127,9 +150,12 @@ def table(rows: list[tuple[Mutation, Result]]) -> str:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--only", nargs="*", default=[], metavar="NAME", help="try only these mutations")
+    parser.add_argument("--since", metavar="COMMIT", help="try only those in files that differ from that commit")
+    parser.add_argument("--piece", nargs=2, type=int, default=[1, 1], metavar=("K", "N"),
+                        help="deal the chunks out to N pieces, and try the Kth")
     parser.add_argument("--report", metavar="FILE", help="write the table there, too")
     parser.add_argument("--check", action="store_true", help="only check that every mutation applies to the source")
-    parser.add_argument("--jobs", default=os.cpu_count(), type=int, help="modules at a time")
+    parser.add_argument("--jobs", default=os.cpu_count(), type=int, help="chunks at a time")
     options = parser.parse_args()
     mutations = [parse(path) for path in sorted(HERE.glob("*.txt"))]
     complaints = [complaint for m in mutations for complaint in mutated(m, ROOT)[1]]
@@ -141,7 +167,16 @@ def main() -> int:
     unknown = set(options.only) - {m.name for m in mutations}
     if unknown:
         sys.exit(f"no such mutation: {', '.join(sorted(unknown))}")
-    rows = hunt_all([m for m in mutations if not options.only or m.name in options.only], options.jobs)
+    piece, pieces = options.piece
+    if not 1 <= piece <= pieces:
+        sys.exit(f"--piece is {piece} of {pieces}. The first number must be from 1 to the second.")
+    if options.since:
+        mutations = changed_since(options.since, mutations)
+    chunks = chunks_of([m for m in mutations if not options.only or m.name in options.only])[piece - 1::pieces]
+    if not chunks:
+        print("no mutation is to be tried")
+        return 0
+    rows = hunt_all(chunks, options.jobs)
     if options.report:
         Path(options.report).write_text(table(rows))
     print(table(rows), end="")
