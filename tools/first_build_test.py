@@ -1,5 +1,6 @@
-"""`make run` fits the machine's memory, and refuses a system that is too old before it installs anything."""
+"""`make run` fits the machine's memory, and refuses a system or tools that are too old before it installs anything."""
 import os
+import shutil
 import subprocess
 import tempfile
 import unittest
@@ -48,10 +49,36 @@ class FirstBuild(unittest.TestCase):
             self.assertEqual(self.before_build(checkout, jobs).returncode, 2, jobs)
         self.assertIn("CXX has no effect", self.before_build(checkout, CXX="g++-99").stderr)
 
-    def set_up_on(self, release):
-        folder = self.folder_with({"os-release": release, "dpkg-query": "#!/bin/sh\necho installed"})
+    def set_up_on(self, release="ID=debian", gcc="16.2.0", cmake="4.4.4", conda=None):
+        """PATH has only the plain commands that the scripts need, so it has no conda but the given one."""
+        commands = {"dpkg-query": "echo installed", "g++": f"echo {gcc}", "cmake": f"echo cmake version {cmake}",
+                    **({"conda": conda} if conda else {})}
+        scripts = {name: f"#!/bin/sh\n{text}" for name, text in commands.items()}
+        folder = self.folder_with({"os-release": release, **scripts})
+        for name in "bash dirname uname grep sort mkdir flock rm cat chmod mv ln".split():
+            (folder / name).symlink_to(shutil.which(name))
+        self.fetched = folder / ".cache/kontiki/toolchain/bin"
         return subprocess.run([ROOT / "setup.sh", "build"], capture_output=True, text=True, check=False,
-                              env={"PATH": f"{folder}:{os.environ['PATH']}", "OS_RELEASE": f"{folder}/os-release"})
+                              env={"PATH": str(folder), "HOME": str(folder), "OS_RELEASE": f"{folder}/os-release"})
+
+    def test_old_tools_are_named_with_the_ways_to_get_new_ones(self):
+        for tools, needed in (({"gcc": "12.2.0"}, "GCC 16 (as g++)."), ({"cmake": "4.3.9"}, "CMake 4.4."),
+                              ({"gcc": "", "cmake": "3.25.1"}, "GCC 16 (as g++) and CMake 4.4.")):
+            done = self.set_up_on(**tools)
+            self.assertEqual(done.returncode, 1, tools)
+            self.assertIn(f"Kontiki needs {needed}", done.stderr)
+            self.assertIn("micromamba or conda", done.stderr)
+        self.assertEqual(self.set_up_on(gcc="17.1.0", cmake="4.10.0").returncode, 0)
+
+    def test_conda_fetches_only_the_missing_tool(self):
+        done = self.set_up_on(gcc="12.2.0", conda='echo "$@"')
+        self.assertEqual((done.returncode, os.listdir(self.fetched)), (0, ["g++"]))
+        self.assertRegex(done.stderr, r"--channel conda-forge .* gxx_impl_linux-\w+=16")
+
+    def test_a_failed_download_leaves_no_compiler(self):
+        done = self.set_up_on(gcc="12.2.0", conda="exit 1")
+        self.assertEqual((done.returncode, os.listdir(self.fetched)), (1, []))
+        self.assertIn("conda could not fetch GCC 16", done.stderr)
 
     def test_an_old_system_is_sent_to_the_dockerfile(self):
         for release in 'ID=ubuntu\nVERSION_ID="22.04"', 'ID=debian\nVERSION_ID="11"', "ID=pop\nUBUNTU_CODENAME=jammy":
