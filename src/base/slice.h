@@ -25,7 +25,7 @@ inline std::string_view as_text(Bytes bytes) {
   return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
 }
 
-// Returns the end of the copy. GCC 12's ranges::copy would move single bytes.
+// Returns the end of the copy.
 inline std::byte* copy_bytes(Bytes from, std::byte* to) {
   if (!from.empty()) std::memmove(to, from.data(), from.size());
   return to + from.size();
