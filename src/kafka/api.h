@@ -11,105 +11,104 @@
 #include <string>
 
 // One line per API, by key:
-//   API(key, name, versions advertised, versions of the codec, first flexible version, feature level, changes the cluster)
-// broker/api/request_rules.h explains the last two, and alone reads them.
+//   API(key, name, versions advertised, versions of the codec, first flexible version, changes the cluster)
+// broker/api/changes_cluster.h explains the last column, and alone reads it.
 // Advertised and codec ranges differ where a client
 // decides its features by an old version lying inside the advertised range although the request itself is
-// refused (Produce 0-2: older librdkafka would not compress otherwise). A version that no released broker serves is
-// offered from a feature level on: see broker/api/brokers/api_versions.cc.
-#define KONTIKI_KAFKA_APIS(API)                                               \
-  API(0, Produce, 0, 13, 3, 13, 9, kAnyLevel, kNo)                            \
-  API(1, Fetch, 4, 18, 4, 18, 12, kAnyLevel, kNo)                             \
-  API(2, ListOffsets, 1, 11, 1, 11, 6, kAnyLevel, kNo)                        \
-  API(3, Metadata, 0, 13, 0, 13, 9, kAnyLevel, kAtTimes)                      \
-  API(8, OffsetCommit, 1, 10, 1, 10, 8, kAnyLevel, kAtTimes)                  \
-  API(9, OffsetFetch, 1, 10, 1, 10, 6, kAnyLevel, kNo)                        \
-  API(10, FindCoordinator, 0, 6, 0, 6, 3, kAnyLevel, kNo)                     \
-  API(11, JoinGroup, 0, 9, 0, 9, 6, kAnyLevel, kNo)                           \
-  API(12, Heartbeat, 0, 4, 0, 4, 4, kAnyLevel, kNo)                           \
-  API(13, LeaveGroup, 0, 5, 0, 5, 4, kAnyLevel, kAtTimes)                     \
-  API(14, SyncGroup, 0, 5, 0, 5, 4, kAnyLevel, kNo)                           \
-  API(15, DescribeGroups, 0, 6, 0, 6, 5, kAnyLevel, kNo)                      \
-  API(16, ListGroups, 0, 5, 0, 5, 3, kAnyLevel, kNo)                          \
-  API(17, SaslHandshake, 0, 1, 0, 1, kNeverFlexible, kAnyLevel, kNo)          \
-  API(18, ApiVersions, 0, 4, 0, 4, 3, kAnyLevel, kNo)                         \
-  API(19, CreateTopics, 2, 7, 2, 7, 5, kAnyLevel, kYes)                       \
-  API(20, DeleteTopics, 1, 6, 1, 6, 4, kAnyLevel, kYes)                       \
-  API(21, DeleteRecords, 0, 2, 0, 2, 2, kAnyLevel, kYes)                      \
-  API(22, InitProducerId, 0, 5, 0, 5, 2, kAnyLevel, kAtTimes)                 \
-  API(23, OffsetForLeaderEpoch, 2, 4, 2, 4, 4, kAnyLevel, kNo)                \
-  API(24, AddPartitionsToTxn, 0, 3, 0, 3, 3, kAnyLevel, kNo)                  \
-  API(25, AddOffsetsToTxn, 0, 4, 0, 4, 3, kAnyLevel, kNo)                     \
-  API(26, EndTxn, 0, 5, 0, 5, 3, kAnyLevel, kNo)                              \
-  API(27, WriteTxnMarkers, 1, 1, 1, 1, 1, kAnyLevel, kYes)                    \
-  API(28, TxnOffsetCommit, 0, 5, 0, 5, 3, kAnyLevel, kNo)                     \
-  API(29, DescribeAcls, 1, 3, 1, 3, 2, kAnyLevel, kNo)                        \
-  API(30, CreateAcls, 1, 3, 1, 3, 2, kAnyLevel, kYes)                         \
-  API(31, DeleteAcls, 1, 3, 1, 3, 2, kAnyLevel, kYes)                         \
-  API(32, DescribeConfigs, 0, 4, 0, 4, 4, kAnyLevel, kNo)                     \
-  API(33, AlterConfigs, 0, 2, 0, 2, 2, kAnyLevel, kYes)                       \
-  API(35, DescribeLogDirs, 1, 4, 1, 4, 2, kAnyLevel, kNo)                     \
-  API(36, SaslAuthenticate, 0, 2, 0, 2, 2, kAnyLevel, kNo)                    \
-  API(37, CreatePartitions, 0, 3, 0, 3, 2, kAnyLevel, kYes)                   \
-  API(42, DeleteGroups, 0, 2, 0, 2, 2, kAnyLevel, kYes)                       \
-  API(43, ElectLeaders, 0, 2, 0, 2, 2, kAnyLevel, kYes)                       \
-  API(44, IncrementalAlterConfigs, 0, 1, 0, 1, 1, kAnyLevel, kYes)            \
-  API(45, AlterPartitionReassignments, 0, 1, 0, 1, 0, kAnyLevel, kYes)        \
-  API(46, ListPartitionReassignments, 0, 0, 0, 0, 0, kAnyLevel, kNo)          \
-  API(47, OffsetDelete, 0, 0, 0, 0, kNeverFlexible, kAnyLevel, kYes)          \
-  API(48, DescribeClientQuotas, 0, 1, 0, 1, 1, kAnyLevel, kNo)                \
-  API(49, AlterClientQuotas, 0, 1, 0, 1, 1, kAnyLevel, kYes)                  \
-  API(50, DescribeUserScramCredentials, 0, 0, 0, 0, 0, kAnyLevel, kNo)        \
-  API(51, AlterUserScramCredentials, 0, 0, 0, 0, 0, kAnyLevel, kYes)          \
-  API(55, DescribeQuorum, 0, 2, 0, 2, 0, kAnyLevel, kNo)                      \
-  API(60, DescribeCluster, 0, 2, 0, 2, 0, kAnyLevel, kNo)                     \
-  API(61, DescribeProducers, 0, 0, 0, 0, 0, kAnyLevel, kNo)                   \
-  API(64, UnregisterBroker, 0, 0, 0, 0, 0, kAnyLevel, kYes)                   \
-  API(65, DescribeTransactions, 0, 0, 0, 0, 0, kAnyLevel, kNo)                \
-  API(66, ListTransactions, 0, 2, 0, 2, 0, kAnyLevel, kNo)                    \
-  API(68, ConsumerGroupHeartbeat, 0, 1, 0, 1, 0, kAnyLevel, kNo)              \
-  API(69, ConsumerGroupDescribe, 0, 1, 0, 1, 0, kAnyLevel, kNo)               \
-  API(74, ListConfigResources, 0, 1, 0, 1, 0, kAnyLevel, kNo)                 \
-  API(75, DescribeTopicPartitions, 0, 0, 0, 0, 0, kAnyLevel, kNo)             \
-  API(76, ShareGroupHeartbeat, 1, 1, 1, 1, 0, kLevelOfShareGroups, kNo)       \
-  API(77, ShareGroupDescribe, 1, 1, 1, 1, 0, kLevelOfShareGroups, kNo)        \
-  API(78, ShareFetch, 1, 2, 1, 2, 0, kLevelOfShareGroups, kNo)                \
-  API(79, ShareAcknowledge, 1, 2, 1, 2, 0, kLevelOfShareGroups, kNo)          \
-  API(90, DescribeShareGroupOffsets, 0, 1, 0, 1, 0, kLevelOfShareGroups, kNo) \
-  API(91, AlterShareGroupOffsets, 0, 0, 0, 0, 0, kLevelOfShareGroups, kYes)   \
-  API(92, DeleteShareGroupOffsets, 0, 0, 0, 0, 0, kLevelOfShareGroups, kYes)  \
-  API(32000, ListDelayed, 0, 0, 0, 0, 0, kLevelOfRedrive, kNo)                \
-  API(32001, CancelDelayed, 0, 0, 0, 0, 0, kLevelOfRedrive, kYes)             \
-  API(32002, DescribeShareRecords, 0, 0, 0, 0, 0, kLevelOfRedrive, kNo)       \
-  API(32003, RedriveDeadLetters, 0, 0, 0, 0, 0, kLevelOfRedrive, kYes)        \
-  API(32010, AccessKeys, 0, 0, 0, 0, 0, kLevelOfQueues, kYes)                 \
-  API(32020, TakeJobs, 0, 0, 0, 0, 0, kLevelOfQueues, kNo)                    \
-  API(32021, SettleJobs, 0, 0, 0, 0, 0, kLevelOfQueues, kNo)                  \
-  API(32022, ListUnfinished, 0, 0, 0, 0, 0, kLevelOfUnfinishedLists, kNo)     \
-  API(32023, SetUnfinished, 0, 0, 0, 0, 0, kLevelOfUnfinishedLists, kYes)     \
-  API(32025, ListJobs, 0, 0, 0, 0, 0, kLevelOfJobsById, kNo)                  \
-  API(32026, SteerJobs, 0, 0, 0, 0, 0, kLevelOfJobsById, kYes)                \
-  API(32027, DescribeJobs, 0, 0, 0, 0, 0, kLevelOfJobsById, kNo)              \
-  API(32028, AwaitJobs, 0, 0, 0, 0, 0, kLevelOfJobWaits, kNo)                 \
-  API(32029, ChangeSchedule, 0, 0, 0, 0, 0, kLevelOfSchedules, kYes)          \
-  API(32030, DescribeClients, 0, 0, 0, 0, 0, kLevelOfQuotas, kNo)             \
-  API(32031, ListSchedules, 0, 0, 0, 0, 0, kLevelOfSchedules, kNo)            \
-  API(32032, Mirrors, 0, 0, 0, 0, 0, kLevelOfMirrors, kYes)                   \
-  API(32033, CopyTopics, 0, 0, 0, 0, 0, kLevelOfMirrors, kYes)                \
-  API(32034, CopyRecords, 0, 0, 0, 0, 0, kLevelOfMirrors, kNo)                \
-  API(32035, CopyJobs, 0, 0, 0, 0, 0, kLevelOfMirrors, kNo)                   \
-  API(32036, MirrorProgress, 0, 0, 0, 0, 0, kLevelOfMirrors, kNo)             \
-  API(32038, ScheduleTimes, 0, 0, 0, 0, 0, kLevelOfSchedules, kNo)            \
-  API(32044, RunSchedule, 0, 0, 0, 0, 0, kLevelOfScheduleRuns, kYes)          \
-  API(32050, InspectSource, 0, 0, 0, 0, 0, kLevelOfTeamMoves, kYes)           \
-  API(32053, ListFacts, 0, 0, 0, 0, 0, kLevelOfQueueState, kNo)               \
-  API(32054, SetFacts, 0, 0, 0, 0, 0, kLevelOfQueueState, kYes)               \
-  API(32055, DescribeTies, 0, 0, 0, 0, 0, kLevelOfQueueState, kNo)            \
-  API(32056, ReadSchemas, 0, 0, 0, 0, 0, kLevelOfSchemas, kNo)                \
-  API(32057, ChangeSchemas, 0, 0, 0, 0, 0, kLevelOfSchemas, kYes)             \
-  API(32060, DescribeBatches, 0, 0, 0, 0, 0, kLevelOfBatches, kNo)            \
-  API(32061, ListResults, 0, 0, 0, 0, 0, kLevelOfBatches, kNo)                \
-  API(32070, SkipOffsets, 0, 0, 0, 0, 0, kLevelOfSkippedNumbers, kYes)
+// refused (Produce 0-2: older librdkafka would not compress otherwise).
+#define KONTIKI_KAFKA_APIS(API)                             \
+  API(0, Produce, 0, 13, 3, 13, 9, kNo)                     \
+  API(1, Fetch, 4, 18, 4, 18, 12, kNo)                      \
+  API(2, ListOffsets, 1, 11, 1, 11, 6, kNo)                 \
+  API(3, Metadata, 0, 13, 0, 13, 9, kAtTimes)               \
+  API(8, OffsetCommit, 1, 10, 1, 10, 8, kAtTimes)           \
+  API(9, OffsetFetch, 1, 10, 1, 10, 6, kNo)                 \
+  API(10, FindCoordinator, 0, 6, 0, 6, 3, kNo)              \
+  API(11, JoinGroup, 0, 9, 0, 9, 6, kNo)                    \
+  API(12, Heartbeat, 0, 4, 0, 4, 4, kNo)                    \
+  API(13, LeaveGroup, 0, 5, 0, 5, 4, kAtTimes)              \
+  API(14, SyncGroup, 0, 5, 0, 5, 4, kNo)                    \
+  API(15, DescribeGroups, 0, 6, 0, 6, 5, kNo)               \
+  API(16, ListGroups, 0, 5, 0, 5, 3, kNo)                   \
+  API(17, SaslHandshake, 0, 1, 0, 1, kNeverFlexible, kNo)   \
+  API(18, ApiVersions, 0, 4, 0, 4, 3, kNo)                  \
+  API(19, CreateTopics, 2, 7, 2, 7, 5, kYes)                \
+  API(20, DeleteTopics, 1, 6, 1, 6, 4, kYes)                \
+  API(21, DeleteRecords, 0, 2, 0, 2, 2, kYes)               \
+  API(22, InitProducerId, 0, 5, 0, 5, 2, kAtTimes)          \
+  API(23, OffsetForLeaderEpoch, 2, 4, 2, 4, 4, kNo)         \
+  API(24, AddPartitionsToTxn, 0, 3, 0, 3, 3, kNo)           \
+  API(25, AddOffsetsToTxn, 0, 4, 0, 4, 3, kNo)              \
+  API(26, EndTxn, 0, 5, 0, 5, 3, kNo)                       \
+  API(27, WriteTxnMarkers, 1, 1, 1, 1, 1, kYes)             \
+  API(28, TxnOffsetCommit, 0, 5, 0, 5, 3, kNo)              \
+  API(29, DescribeAcls, 1, 3, 1, 3, 2, kNo)                 \
+  API(30, CreateAcls, 1, 3, 1, 3, 2, kYes)                  \
+  API(31, DeleteAcls, 1, 3, 1, 3, 2, kYes)                  \
+  API(32, DescribeConfigs, 0, 4, 0, 4, 4, kNo)              \
+  API(33, AlterConfigs, 0, 2, 0, 2, 2, kYes)                \
+  API(35, DescribeLogDirs, 1, 4, 1, 4, 2, kNo)              \
+  API(36, SaslAuthenticate, 0, 2, 0, 2, 2, kNo)             \
+  API(37, CreatePartitions, 0, 3, 0, 3, 2, kYes)            \
+  API(42, DeleteGroups, 0, 2, 0, 2, 2, kYes)                \
+  API(43, ElectLeaders, 0, 2, 0, 2, 2, kYes)                \
+  API(44, IncrementalAlterConfigs, 0, 1, 0, 1, 1, kYes)     \
+  API(45, AlterPartitionReassignments, 0, 1, 0, 1, 0, kYes) \
+  API(46, ListPartitionReassignments, 0, 0, 0, 0, 0, kNo)   \
+  API(47, OffsetDelete, 0, 0, 0, 0, kNeverFlexible, kYes)   \
+  API(48, DescribeClientQuotas, 0, 1, 0, 1, 1, kNo)         \
+  API(49, AlterClientQuotas, 0, 1, 0, 1, 1, kYes)           \
+  API(50, DescribeUserScramCredentials, 0, 0, 0, 0, 0, kNo) \
+  API(51, AlterUserScramCredentials, 0, 0, 0, 0, 0, kYes)   \
+  API(55, DescribeQuorum, 0, 2, 0, 2, 0, kNo)               \
+  API(60, DescribeCluster, 0, 2, 0, 2, 0, kNo)              \
+  API(61, DescribeProducers, 0, 0, 0, 0, 0, kNo)            \
+  API(64, UnregisterBroker, 0, 0, 0, 0, 0, kYes)            \
+  API(65, DescribeTransactions, 0, 0, 0, 0, 0, kNo)         \
+  API(66, ListTransactions, 0, 2, 0, 2, 0, kNo)             \
+  API(68, ConsumerGroupHeartbeat, 0, 1, 0, 1, 0, kNo)       \
+  API(69, ConsumerGroupDescribe, 0, 1, 0, 1, 0, kNo)        \
+  API(74, ListConfigResources, 0, 1, 0, 1, 0, kNo)          \
+  API(75, DescribeTopicPartitions, 0, 0, 0, 0, 0, kNo)      \
+  API(76, ShareGroupHeartbeat, 1, 1, 1, 1, 0, kNo)          \
+  API(77, ShareGroupDescribe, 1, 1, 1, 1, 0, kNo)           \
+  API(78, ShareFetch, 1, 2, 1, 2, 0, kNo)                   \
+  API(79, ShareAcknowledge, 1, 2, 1, 2, 0, kNo)             \
+  API(90, DescribeShareGroupOffsets, 0, 1, 0, 1, 0, kNo)    \
+  API(91, AlterShareGroupOffsets, 0, 0, 0, 0, 0, kYes)      \
+  API(92, DeleteShareGroupOffsets, 0, 0, 0, 0, 0, kYes)     \
+  API(32000, ListDelayed, 0, 0, 0, 0, 0, kNo)               \
+  API(32001, CancelDelayed, 0, 0, 0, 0, 0, kYes)            \
+  API(32002, DescribeShareRecords, 0, 0, 0, 0, 0, kNo)      \
+  API(32003, RedriveDeadLetters, 0, 0, 0, 0, 0, kYes)       \
+  API(32010, AccessKeys, 0, 0, 0, 0, 0, kYes)               \
+  API(32020, TakeJobs, 0, 0, 0, 0, 0, kNo)                  \
+  API(32021, SettleJobs, 0, 0, 0, 0, 0, kNo)                \
+  API(32022, ListUnfinished, 0, 0, 0, 0, 0, kNo)            \
+  API(32023, SetUnfinished, 0, 0, 0, 0, 0, kYes)            \
+  API(32025, ListJobs, 0, 0, 0, 0, 0, kNo)                  \
+  API(32026, SteerJobs, 0, 0, 0, 0, 0, kYes)                \
+  API(32027, DescribeJobs, 0, 0, 0, 0, 0, kNo)              \
+  API(32028, AwaitJobs, 0, 0, 0, 0, 0, kNo)                 \
+  API(32029, ChangeSchedule, 0, 0, 0, 0, 0, kYes)           \
+  API(32030, DescribeClients, 0, 0, 0, 0, 0, kNo)           \
+  API(32031, ListSchedules, 0, 0, 0, 0, 0, kNo)             \
+  API(32032, Mirrors, 0, 0, 0, 0, 0, kYes)                  \
+  API(32033, CopyTopics, 0, 0, 0, 0, 0, kYes)               \
+  API(32034, CopyRecords, 0, 0, 0, 0, 0, kNo)               \
+  API(32035, CopyJobs, 0, 0, 0, 0, 0, kNo)                  \
+  API(32036, MirrorProgress, 0, 0, 0, 0, 0, kNo)            \
+  API(32038, ScheduleTimes, 0, 0, 0, 0, 0, kNo)             \
+  API(32044, RunSchedule, 0, 0, 0, 0, 0, kYes)              \
+  API(32050, InspectSource, 0, 0, 0, 0, 0, kYes)            \
+  API(32053, ListFacts, 0, 0, 0, 0, 0, kNo)                 \
+  API(32054, SetFacts, 0, 0, 0, 0, 0, kYes)                 \
+  API(32055, DescribeTies, 0, 0, 0, 0, 0, kNo)              \
+  API(32056, ReadSchemas, 0, 0, 0, 0, 0, kNo)               \
+  API(32057, ChangeSchemas, 0, 0, 0, 0, 0, kYes)            \
+  API(32060, DescribeBatches, 0, 0, 0, 0, 0, kNo)           \
+  API(32061, ListResults, 0, 0, 0, 0, 0, kNo)               \
+  API(32070, SkipOffsets, 0, 0, 0, 0, 0, kYes)
 
 // One line per message that travels as bytes inside others, with a version of its own:
 //   MESSAGE(name, versions of the codec); none is flexible
@@ -129,8 +128,8 @@ enum class ApiKey : std::int16_t {
 constexpr std::int16_t kNeverFlexible = std::numeric_limits<std::int16_t>::max();
 
 // Keys from here on are Kontiki's own. ApiVersions does not list them, since other clients need not cope with them.
-// All brokers serve them once ApiVersions (from version 3) has this finalized feature. Before that, a broker answers
-// UNSUPPORTED_VERSION, or closes the connection if it is an older one.
+// A broker that serves them has this finalized feature in ApiVersions (from version 3). The epoch of the finalized
+// features is the cluster's feature level.
 constexpr std::int16_t kFirstOwnKey = 32000;
 constexpr const char* kOwnApisFeature = "kontiki.queue.version";
 
@@ -149,7 +148,7 @@ struct VersionRange {
 struct ApiInfo {
   ApiKey key;
   const char* name;
-  VersionRange advertised;  // stands in ApiVersions at the highest feature level
+  VersionRange advertised;  // stands in ApiVersions
   VersionRange codec;       // can be encoded and decoded
   std::int16_t flexible_since;
 

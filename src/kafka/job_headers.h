@@ -16,7 +16,7 @@ namespace kontiki::kafka {
 inline constexpr std::string_view kUniqueIdHeader = "x-opt-unique-id";
 // Any queue stores one job for each value of this header within two minutes. The stored job does not have it.
 inline constexpr std::string_view kAddTokenHeader = "x-opt-add-token";
-// The gateway's form of it, since level 10: a little-endian u32, and then the token. The number is the
+// The gateway's form of it: a little-endian u32, and then the token. The number is the
 // metadata::Topic::routing() that chose the partition. A queue with a higher one answers for a known token, and refuses a new one.
 inline constexpr std::string_view kRoutedTokenHeader = "x-opt-add-n";
 inline bool is_token_header(std::string_view name) {

@@ -85,7 +85,7 @@ void DiskRooms::drop_messages(raft::AppendRequest& request, std::vector<Entry>& 
   entries.erase(message, entries.end());
 }
 
-// A leader of an older version sends messages all the same, and one that has not heard yet. True if nothing
+// A leader that does not know of the full disk yet sends messages all the same. True if nothing
 // is left of this one: it is not answered, since the leader would send it again at once.
 bool DiskRooms::finds_no_room(const Replica& replica, RaftMessage& received) const {
   auto* request = std::get_if<raft::AppendRequest>(&received.message.body);

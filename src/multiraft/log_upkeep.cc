@@ -42,7 +42,7 @@ std::vector<LogId> next_in_turn(ShardParts& shard, std::vector<LogId>& queue, st
 // replica that is down makes it fail, so the tries are half of that lag apart.
 bool has_overdue_deletions(const CompactionRule& rule, const storage::CompactionShare& share,
                            std::int64_t now_ms) {
-  if (!rule.holds_first || rule.lag_max_ms == std::numeric_limits<std::int64_t>::max()) return false;
+  if (rule.lag_max_ms == std::numeric_limits<std::int64_t>::max()) return false;
   if (!share.deletions_since_ms || now_ms - *share.deletions_since_ms <= rule.deletions_stay_ms) return false;
   return !share.read_ms || now_ms - *share.read_ms > std::max(rule.lag_max_ms / 2, kDeletionsPauseMsMin);
 }
@@ -231,7 +231,7 @@ bool LogUpkeep::would_free_more(const Replica& replica, Offset keep_from, Offset
 }
 
 storage::CompactionReach LogUpkeep::reach_of(const CompactionRule& rule) const {
-  storage::CompactionReach reach{.below = rule.below, .is_only_held = rule.holds_first};
+  storage::CompactionReach reach{.below = rule.below, .is_only_held = true};
   if (rule.lag_ms != 0) reach.newest_ms = retention_now_ms_ - rule.lag_ms;
   return reach;
 }

@@ -17,7 +17,7 @@
 
 namespace kontiki::multiraft {
 
-// When a log is compacted.
+// When a log is compacted. The log's start passes each segment first, so that the segment can lose whole entries.
 struct CompactionRule {
   double dirty_share_min = 0.5;  // that was never compacted, of what can be
   std::int64_t lag_ms = 0;       // records that are not older are left alone
@@ -27,8 +27,6 @@ struct CompactionRule {
   std::int64_t segment_ms = std::numeric_limits<std::int64_t>::max();
   Offset below{std::numeric_limits<std::int64_t>::max()};  // records from here on are left alone
   std::int64_t deletions_stay_ms = 0;
-  // The log's start passes each segment before it is compacted, so that the segment can lose whole entries.
-  bool holds_first = false;
 };
 
 class StateMachine {

@@ -53,8 +53,7 @@ class Store {
   const std::optional<std::string>& set_aside() const;
   void drop_set_aside();
 
-  // The WAL notes from now on which logs each batch touched, and how far they are committed. No release below feature
-  // level 7 opens the store after that.
+  // The WAL notes from now on which logs each batch touched, and how far they are committed.
   void write_notes();
   // A log is committed up to here at least, by these notes.
   Index noted_commit(LogId log_id) const;

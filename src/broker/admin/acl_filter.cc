@@ -1,6 +1,5 @@
 #include "broker/admin/acl_filter.h"
 
-#include "metadata/levels.h"
 #include "metadata/security/address_range.h"
 
 #include <fmt/format.h>
@@ -49,7 +48,7 @@ bool matches(const kafka::DeleteAclsRequest::Filter& filter, const Acl& acl) {
 
 }  // namespace
 
-AdminResult<Acl> acl_of(const kafka::CreateAclsRequest::Creation& creation, std::uint32_t level) {
+AdminResult<Acl> acl_of(const kafka::CreateAclsRequest::Creation& creation) {
   using metadata::AclOperation;
   using metadata::AclResource;
   const auto wrong = [](std::string message) {
@@ -79,12 +78,8 @@ AdminResult<Acl> acl_of(const kafka::CreateAclsRequest::Creation& creation, std:
   if (resource == AclResource::kTopic && creation.resource_name.contains('*') &&
       creation.resource_name != metadata::kAnyName)
     return wrong("No topic has a star in its name. For names with a common beginning, make a prefixed rule.");
-  const bool is_range = creation.host.contains('/');
-  if (is_range && !metadata::AddressRange::parse(creation.host))
+  if (creation.host.contains('/') && !metadata::AddressRange::parse(creation.host))
     return wrong("A range of addresses must be its first address and a prefix length, as in 10.1.0.0/16.");
-  if ((is_group || is_range) && level < metadata::kLevelOfGroupPrincipals)
-    return wrong(metadata::level_refusal("Rules for groups and for ranges of addresses need",
-                                         metadata::kLevelOfGroupPrincipals));
   const auto operation = static_cast<AclOperation>(creation.operation);
   if (operation < AclOperation::kAll || operation > AclOperation::kIdempotentWrite)
     return wrong("The operation is unknown.");

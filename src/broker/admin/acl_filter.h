@@ -12,7 +12,7 @@
 namespace kontiki::broker {
 
 // kInvalidRequest, with what is wrong.
-AdminResult<metadata::Acl> acl_of(const kafka::CreateAclsRequest::Creation& creation, std::uint32_t level);
+AdminResult<metadata::Acl> acl_of(const kafka::CreateAclsRequest::Creation& creation);
 
 inline std::int8_t pattern_type_of(const metadata::Acl& acl) {
   return acl.is_prefix ? 4 : 3;

@@ -166,12 +166,6 @@ AdminResult<std::string> broker_value(const ConfigChange& change, const metadata
   return value;
 }
 
-// A broker below kLevelOfKafkaValues would ignore it.
-bool is_new_broker_value(std::string_view name, std::string_view value) {
-  return name == "log.message.timestamp.after.max.ms" ||
-         metadata::needs_level_of_kafka_values(find_live_setting(name)->topic_config, value);
-}
-
 }  // namespace
 
 AdminResult<metadata::SetTopicConfigs> plan_change(const metadata::Topic& topic,
@@ -200,9 +194,6 @@ AdminResult<metadata::SetTopicConfigs> plan_change(const metadata::Topic& topic,
 AdminResult<metadata::SetGroupConfigs> plan_group_change(const metadata::Cluster& cluster,
                                                          const BrokerOptions& own, const std::string& group,
                                                          std::span<const ConfigChange> changes) {
-  if (cluster.level() < metadata::kLevelOfShareGroups)
-    return refused(ErrorCode::kInvalidRequest,
-                   metadata::level_refusal("Settings of groups need", metadata::kLevelOfShareGroups));
   if (group.empty()) return refused(ErrorCode::kInvalidRequest, "A group has to be named.");
   if (const auto form = check_form(changes); !form) return unexpected(form.error());
   const metadata::Configs& configs = cluster.configs_of_group(group);
@@ -221,12 +212,6 @@ AdminResult<metadata::SetGroupConfigs> plan_group_change(const metadata::Cluster
       return refused(ErrorCode::kInvalidConfig, std::move(*message));
     if (auto message = metadata::check_group_of_queue(cluster, group, change.name, value))
       return refused(ErrorCode::kInvalidConfig, std::move(*message));
-    if (change.name == metadata::kShareOrdered && cluster.level() < metadata::kLevelOfQueues)
-      return refused(ErrorCode::kInvalidConfig,
-                     metadata::level_refusal(change.name + " needs", metadata::kLevelOfQueues));
-    if (change.name.starts_with("consumer.") && cluster.level() < metadata::kLevelOfGroupMigration)
-      return refused(ErrorCode::kInvalidConfig,
-                     metadata::level_refusal(change.name + " needs", metadata::kLevelOfGroupMigration));
     if (auto message = metadata::check_broker_rules(change.name, value, own.group_defaults))
       return refused(ErrorCode::kInvalidConfig, std::move(*message));
     if (change.name == metadata::kDeadLetterTopic && !value.empty() &&
@@ -269,13 +254,6 @@ AdminResult<metadata::SetBrokerConfigs> plan_broker_change(const metadata::Clust
     }
     auto value = broker_value(change, stored, own);
     if (!value) return unexpected(value.error());
-    if (const std::uint32_t level = find_live_setting(change.name)->level;
-        level > metadata::kLevelOfBrokerConfigs && cluster.level() < level)
-      return refused(ErrorCode::kInvalidConfig, metadata::level_refusal(change.name + " needs", level));
-    if (is_new_broker_value(change.name, *value) && cluster.level() < metadata::kLevelOfKafkaValues)
-      return refused(ErrorCode::kInvalidConfig,
-                     metadata::level_refusal(fmt::format("{}={} needs", change.name, *value),
-                                             metadata::kLevelOfKafkaValues));
     if (command.node == own.node_id && own.pinned.contains(change.name))
       return refused(
           ErrorCode::kInvalidRequest,
@@ -284,11 +262,6 @@ AdminResult<metadata::SetBrokerConfigs> plan_broker_change(const metadata::Clust
                       change.name, broker));
     command.set[change.name] = std::move(*value);
   }
-  if (!command.set.empty() && cluster.level() < metadata::kLevelOfBrokerConfigs)
-    return refused(
-        ErrorCode::kInvalidRequest,
-        "The cluster cannot store broker settings yet. Upgrade all brokers, and run none of them with "
-        "--feature-level 0 or --share-groups false.");
   return command;
 }
 

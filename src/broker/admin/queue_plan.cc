@@ -2,7 +2,6 @@
 
 #include "kafka/dead_letter.h"
 #include "kafka/partitioner.h"
-#include "metadata/levels.h"
 #include "metadata/move_targets.h"
 #include "metadata/names.h"
 #include "metadata/queues.h"
@@ -75,7 +74,7 @@ AdminResult<metadata::CommandBody> QueuePlanner::create(metadata::CreateTopic& t
   metadata::complete_queue(topic.name, topic.configs);
   metadata::complete_new_queue_topic(topic.configs);
   metadata::MakeQueue command{.created = {topic}, .holds = {{topic.name, topic.id}}};
-  if (cluster_.level() >= metadata::kLevelOfSpreadQueues) command.shards = static_cast<std::uint16_t>(shards);
+  command.shards = static_cast<std::uint16_t>(shards);
   const std::size_t replicas = topic.partitions.front().size();
   auto added = add_dead_letters(topic.name, letters_in(topic.configs), replicas, command);
   if (added) added = add_results(topic.name, metadata::results_ms_of(topic.configs), replicas, command);

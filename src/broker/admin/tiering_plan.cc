@@ -16,9 +16,6 @@ namespace kontiki::broker {
 namespace {
 
 std::optional<std::string> why_no_tiering(const metadata::Cluster& cluster, const BrokerOptions& options) {
-  if (cluster.level() < metadata::kLevelOfTiering)
-    return metadata::level_refusal(fmt::format("{}=true needs", metadata::kRemoteStorage),
-                                   metadata::kLevelOfTiering);
   const std::string& named = cluster.tiering().bucket;
   if (options.tier.store == nullptr || (!named.empty() && named != options.tier.store->address()))
     return fmt::format(

@@ -51,21 +51,12 @@ Fitness fitness_of(const ClusterView& view, NodeId node) {
 }
 
 // Abandoned brokers take the place of other brokers that are down, since a partition can begin without them.
-AdminResult<void> fill_with_abandoned(const ClusterView& view, std::vector<metadata::NodeLoad> down,
-                                      std::size_t replication_factor,
-                                      std::vector<metadata::NodeLoad>& nodes) {
+void fill_with_abandoned(const ClusterView& view, std::vector<metadata::NodeLoad> down,
+                         std::size_t replication_factor, std::vector<metadata::NodeLoad>& nodes) {
   std::erase_if(down, [&](const auto& load) { return !metadata::is_abandoned(view.cluster, load.node); });
   std::erase_if(nodes, [&](const auto& load) { return !view.is_alive(load.node); });
-  if (nodes.empty() || nodes.size() + down.size() < replication_factor) return {};
-  if (view.cluster.level() < metadata::kLevelOfLateReplicas)
-    return refused(
-        ErrorCode::kInvalidReplicationFactor,
-        fmt::format("{0} replicas need brokers that `kontiki recover` has abandoned. Start them with empty "
-                    "folders. Or ask for fewer replicas: `kontiki topic create -r {1}`, or `kontiki server "
-                    "--default.replication.factor {1} --offsets.topic.replication.factor {1}`.",
-                    replication_factor, nodes.size()));
+  if (nodes.empty() || nodes.size() + down.size() < replication_factor) return;
   std::copy_n(down.begin(), replication_factor - nodes.size(), std::back_inserter(nodes));
-  return {};
 }
 
 // One list of replicas that a client chose.
@@ -178,9 +169,7 @@ AdminResult<std::vector<metadata::NodeLoad>> TopicPlanner::usable_nodes(std::siz
     if (!is_among_best && nodes.size() >= replication_factor) break;
     if (runs || 2 * ++down < replication_factor) nodes.push_back(*load);
   }
-  if (nodes.size() < replication_factor)
-    if (auto filled = fill_with_abandoned(view_, down_, replication_factor, nodes); !filled)
-      return unexpected(filled.error());
+  if (nodes.size() < replication_factor) fill_with_abandoned(view_, down_, replication_factor, nodes);
   if (nodes.size() < replication_factor)
     return refused(ErrorCode::kInvalidReplicationFactor,
                    fmt::format("{} replicas need as many brokers: {} are registered, {} of them answer.",
@@ -271,7 +260,7 @@ AdminResult<metadata::CreateTopic> TopicPlanner::plan(const kafka::CreateTopicsR
   if (view_.cluster.topic(wanted.name) != nullptr) return unexpected(explain(metadata::Error::kTopicExists));
   auto configs = plan_configs(wanted.configs);
   if (!configs) return unexpected(configs.error());
-  if (view_.cluster.level() >= metadata::kLevelOfKeyPartitioner && !metadata::is_internal_topic(wanted.name))
+  if (!metadata::is_internal_topic(wanted.name))
     configs->emplace(metadata::kKeyPartitioner, metadata::kPartitionerOfNewTopics);
   if (metadata::key_partitioner_of(*configs) == metadata::kPerWriter)
     configs->erase(std::string(metadata::kKeyPartitioner));
@@ -299,12 +288,11 @@ AdminResult<metadata::CreateTopic> TopicPlanner::plan(const kafka::CreateTopicsR
   if (!placement) return unexpected(placement.error());
   if (auto message = metadata::check_replica_configs(*configs, placement->front().size()))
     return refused(ErrorCode::kInvalidConfig, std::move(*message));
-  metadata::CreateTopic command{
-      .name = wanted.name,
-      .id = Uuid::random(prng_),
-      .configs = std::move(*configs),
-      .partitions = std::move(*placement),
-      .is_by_hand = !wanted.assignments.empty() && view_.cluster.level() >= metadata::kLevelOfHealing};
+  metadata::CreateTopic command{.name = wanted.name,
+                                .id = Uuid::random(prng_),
+                                .configs = std::move(*configs),
+                                .partitions = std::move(*placement),
+                                .is_by_hand = !wanted.assignments.empty()};
   if (const auto error = view_.cluster.check(command); error != metadata::Error::kNone)
     return unexpected(explain(error));
   return command;
@@ -359,11 +347,10 @@ AdminResult<metadata::CreatePartitions> TopicPlanner::grow(
                                     static_cast<std::size_t>(wanted.count - existing), replication_factor)
                        : place(wanted.count - existing, replication_factor);
   if (!placement) return unexpected(placement.error());
-  metadata::CreatePartitions command{
-      .id = topic->id,
-      .existing = existing,
-      .added = std::move(*placement),
-      .is_by_hand = wanted.assignments && view_.cluster.level() >= metadata::kLevelOfHealing};
+  metadata::CreatePartitions command{.id = topic->id,
+                                     .existing = existing,
+                                     .added = std::move(*placement),
+                                     .is_by_hand = wanted.assignments.has_value()};
   if (const auto error = view_.cluster.check(command); error != metadata::Error::kNone)
     return unexpected(explain(error));
   return command;

@@ -4,8 +4,8 @@
 
 #include "broker/api/audit_changes.h"
 #include "broker/api/audit_json.h"
+#include "broker/api/changes_cluster.h"
 #include "broker/api/request.h"
-#include "broker/api/request_rules.h"
 #include "broker/shard/audit.h"
 #include "kafka/messages/access_keys.h"
 #include "kafka/messages/mirrors.h"
@@ -21,7 +21,7 @@ class AuditTrail {
   // Before permit() changes the request. Null unless the request asks for a change.
   template <class Request>
   static boost::json::value change_in(const RequestContext& context, const Request& request) {
-    constexpr ChangesCluster kChanges = rules_of(kafka::MessageOf<Request>::kKey).changes;
+    constexpr ChangesCluster kChanges = changes_cluster(kafka::MessageOf<Request>::kKey);
     if constexpr (kChanges == ChangesCluster::kYes)
       if (!only_looks(request)) return AuditJson(context.header.api_key, context.version()).json_of(request);
     if constexpr (kChanges == ChangesCluster::kAtTimes) return occasional_change(context, request);
@@ -64,7 +64,7 @@ class AuditTrail {
     constexpr kafka::ApiKey kKey = kafka::MessageOf<Response>::kKey;
     const ErrorsIn errors(response);
     // The answer shows which part has failed, and which rules a filter has deleted.
-    if constexpr (rules_of(kKey).changes == ChangesCluster::kYes)
+    if constexpr (changes_cluster(kKey) == ChangesCluster::kYes)
       if (is_carried_out_ && !details_.empty() &&
           (!errors.codes().empty() || kKey == kafka::ApiKey::kDeleteAcls))
         details_["answer"] = AuditJson(kKey, version_).json_of(response);

@@ -1,10 +1,9 @@
-// The steps of every request: it is decoded, checked against the user's rights, its quota and the feature level, and given to its handler.
+// The steps of every request: it is decoded, checked against the user's rights and its quota, and given to its handler.
 #pragma once
 
 #include "broker/api/audit_trail.h"
 #include "broker/api/handlers.h"
 #include "broker/api/quotas/within_quota.h"
-#include "broker/api/request_rules.h"
 #include "broker/api/topic_ids.h"
 #include "broker/api/unknown_subjects.h"
 #include "broker/shard/shard_context.h"
@@ -51,24 +50,6 @@ auto permit_and_audit(const RequestContext& context, Request& request) {
   return permitted;
 }
 
-// Returns true if it has answered.
-template <class Response>
-bool refuse_below_level(ShardContext& shard, Respond<Response>& respond) {
-  constexpr kafka::ApiKey kKey = kafka::MessageOf<Response>::kKey;
-  constexpr std::uint32_t kLevel = rules_of(kKey).level;
-  if constexpr (kLevel > 0 && requires { &Response::error_code; }) {
-    if (shard.cluster().level() >= kLevel) return false;
-    Response refusal;
-    refusal.error_code = kafka::ErrorCode::kUnsupportedVersion;
-    if constexpr (requires { refusal.error_message; })
-      refusal.error_message = metadata::level_refusal("This request needs", kLevel);
-    shard.count_error(refusal.error_code);
-    respond(refusal);
-    return true;
-  }
-  return false;
-}
-
 template <class Request>
 Result<void, std::string> serve_request(const RequestContext& context, const Slice& body, Reply reply) {
   auto request = kafka::decode<Request>(body, context.version());
@@ -90,7 +71,6 @@ Result<void, std::string> serve_request(const RequestContext& context, const Sli
     if (permitted.amend) respond.amend(std::move(permitted.amend));
   }
   if (context.throttle != nullptr && !keep_within_quota(context, *request, respond)) return {};
-  if (refuse_below_level(context.shard, respond)) return {};
   handle(context, std::move(*request), std::move(respond));
   return {};
 }

@@ -66,8 +66,7 @@ Authenticator::Answer Authenticator::take_request(const kafka::RequestHeader& he
     case kafka::ApiKey::kApiVersions: {
       const auto request = kafka::decode<kafka::ApiVersionsRequest>(body, header.api_version);
       if (!request) return malformed(header, request.error());
-      client_.told_level = shard_.cluster().level();
-      const auto response = api_versions(*request, header.api_version, *client_.told_level);
+      const auto response = api_versions(*request, header.api_version, shard_.cluster().level());
       shard_.count_error(response.error_code);
       return {encode(header, response), {}};
     }

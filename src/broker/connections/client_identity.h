@@ -26,9 +26,8 @@ struct ClientIdentity {
   // "host:port" of a client of some broker's HTTP port; that broker has checked its login. Else empty.
   std::string relayed_from = {};
   ClientTraffic traffic = {};
-  std::optional<std::uint32_t> told_level = {};  // the feature level of its answer to ApiVersions
-  bool is_guest = false;                         // it has moved to the shard of its partitions
-  std::uint8_t refused_moves = 0;                // that shard had no room
+  bool is_guest = false;           // it has moved to the shard of its partitions
+  std::uint8_t refused_moves = 0;  // that shard had no room
 
   bool is_relayed() const { return !relayed_from.empty(); }
   bool has_password() const { return mechanism && mechanism != sasl::Mechanism::kOauthBearer; }

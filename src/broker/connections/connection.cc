@@ -3,7 +3,6 @@
 #include "base/limits.h"
 #include "base/log.h"
 #include "base/prefetch.h"
-#include "broker/api/brokers/api_versions.h"
 #include "broker/api/dispatch.h"
 #include "broker/api/queues/share_sessions.h"
 #include "broker/api/quotas/throttle.h"
@@ -207,9 +206,8 @@ std::string Connection::why_refused(const Incoming& incoming) const {
     return fmt::format("{} of {} bytes is too large for the memory of this broker",
                        kafka::to_string(incoming.key), incoming.bytes);
   const kafka::ApiInfo* api = kafka::find_api(incoming.key);
-  const bool served = api != nullptr && find_handler(incoming.key) != nullptr &&
-                      api->serves(incoming.version) &&
-                      incoming.version <= newest_offered(*api, shard_.cluster().level());
+  const bool served =
+      api != nullptr && find_handler(incoming.key) != nullptr && api->serves(incoming.version);
   // Of that one the answer to an unknown version says which ones are known.
   if (served || incoming.key == kafka::ApiKey::kApiVersions) return {};
   return fmt::format("{} version {} is not supported", kafka::to_string(incoming.key), incoming.version);
@@ -326,9 +324,6 @@ void Connection::serve(const Request& request) {
   if (!api->serves(header.api_version))
     return answer(place, kafka::encode_unsupported_api_versions(header.correlation_id));
   if (renews_login(header.api_key)) return renew_login(request, place);
-  const std::uint32_t level = shard_.cluster().level();
-  if (header.api_key == kafka::ApiKey::kApiVersions) client_.told_level = level;
-  if (needs_newer_versions(header, request.body, client_.told_level.value_or(level), level)) return close({});
   if (!run_handler(request, place, may_lack_metadata(shard_))) serve_after_check(request, place);
 }
 

@@ -1,7 +1,6 @@
 // A queue stores one job for each token, and one for each id if its rules say so. Any other topic has only tokens.
 
 #include "broker/intake/checks.h"
-#include "metadata/levels.h"
 
 #include <utility>
 
@@ -9,15 +8,11 @@ namespace kontiki::broker::intake {
 
 UniqueRule unique_rule(const Arrival& arrival) {
   const auto& rules = arrival.queue.rules;
-  const std::uint32_t level = arrival.cluster.level();
-  UniqueRule rule{.now_ms = arrival.now_ms, .lost = arrival.lost, .log_start = arrival.log_start};
-  if (level < (rules ? metadata::kLevelOfQueues : metadata::kLevelOfEvents)) return rule;
-  if (rules) rule.window_ms = rules->unique_ms;
-  rule.room = arrival.room;
-  if (level < metadata::kLevelOfAddTokens) return rule;
-  rule.takes_tokens = true;
+  UniqueRule rule{
+      .now_ms = arrival.now_ms, .lost = arrival.lost, .log_start = arrival.log_start, .room = arrival.room};
   if (const auto here = arrival.cluster.partition(arrival.id)) rule.routing = here->topic->routing();
   if (!rules) return rule;
+  rule.window_ms = rules->unique_ms;
   if (rules->unique_until == "finished") rule.of_ids = partition::IdRule::kUntilFinished;
   if (rules->unique_until == "started") rule.of_ids = partition::IdRule::kUntilStarted;
   return rule;

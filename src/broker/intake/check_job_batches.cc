@@ -105,8 +105,7 @@ std::optional<Refusal> check_job_batches(const OpenBatch& batch, const Arrival& 
   const bool is_moved = arrival.origin == Origin::kMove;
   if (!is_moved && !facts.has_batch_headers) return std::nullopt;
   const Offset base = arrival.partition.log_end_offset();
-  JoiningJobs joining(std::string(arrival.topic), base, arrival.now_ms, is_moved,
-                      arrival.cluster.level() >= metadata::kLevelOfOrderedResults);
+  JoiningJobs joining(std::string(arrival.topic), base, arrival.now_ms, is_moved);
   std::set<std::string, std::less<>> joined;
   const ProducedRecords none;
   const ProducedRecords& answers = facts.unique ? facts.unique->records : none;
@@ -137,9 +136,7 @@ std::optional<Refusal> check_job_batches(const OpenBatch& batch, const Arrival& 
       joining.add(next - 1, fields, record);
   });
   if (!bad.is_empty()) return std::move(bad).refusal();
-  // An older broker could not read the announcement, and no queue has batches then.
-  if (joining.command().jobs.empty() || arrival.cluster.level() < metadata::kLevelOfBatches)
-    return std::nullopt;
+  if (joining.command().jobs.empty()) return std::nullopt;
   if (auto refusal = is_moved ? std::nullopt : refusal_for_room(joining.command(), arrival)) return refusal;
   partition::JoinJobBatches join = std::move(joining).take();
   for (const std::string& flow : join.begun_flows)

@@ -30,7 +30,7 @@ std::optional<Refusal> check_partitions(const OpenBatch& batch, const Arrival& a
       batch.header().producer_id() >= partition::schedule_stamp(Index(0), 0).id)
     return std::nullopt;
   const auto here = arrival.cluster.partition(arrival.id);
-  auto places = here ? KeyPlaces::of(arrival.cluster, *here->topic) : std::nullopt;
+  auto places = here ? KeyPlaces::of(*here->topic) : std::nullopt;
   if (!places) return std::nullopt;
   BadRecords bad;
   batch.for_each([&](const OpenBatch::Record& record) {

@@ -120,7 +120,7 @@ void CopiedBatches::fill_once() {
   place_.end = place_.end + std::int64_t{count};
   // Markers and compaction leave many short gaps, which the source counts too.
   constexpr std::uint32_t kNotedOffsetsMin = 1U << 24;
-  if (!place_.notes_gaps || count < kNotedOffsetsMin || place_.end <= place_.announced.start) return;
+  if (count < kNotedOffsetsMin || place_.end <= place_.announced.start) return;
   partition::NoteGaps noted;
   noted.gaps.add({place_.end - std::int64_t{count}, place_.end});
   entries_.push_back({.kind = EntryKind::kCommand, .payload = partition::encode(noted)});
@@ -131,9 +131,7 @@ void CopiedBatches::add(const RecordBatchView& batch) {
   const bool is_moved = partition::move_number(batch).has_value();
   ProducerStamp producer = is_moved ? partition::copied_move_stamp() : ProducerStamp{};
   if (has_restored_redrives(batch)) producer.epoch = kEpochOfRestoredRedrives;
-  // Both need level 9.
-  if (place_.notes_gaps && partition::is_scheduled_job(batch))
-    producer = partition::copied_schedule_stamp(batch);
+  if (partition::is_scheduled_job(batch)) producer = partition::copied_schedule_stamp(batch);
   Slice stored = outside_transaction(batch, producer);
   if (batch.base_offset() < place_.end) {
     const auto records = batch.codec() == Codec::kNone
@@ -159,7 +157,7 @@ void CopiedBatches::add(const RecordBatchView& batch) {
 // A forced promotion then finds each copied member in its batch, although the source's facts come later.
 void CopiedBatches::announce_jobs(const RecordBatchView& stored, bool is_moved) {
   if (place_.queue.empty()) return;
-  JoiningJobs joining(place_.queue, place_.end, place_.now_ms, is_moved, place_.has_level12_rules);
+  JoiningJobs joining(place_.queue, place_.end, place_.now_ms, is_moved);
   const auto unpacked =
       kafka::unpack_each(stored, limits::kRequestBytesMax, [&](const RecordBatchView::Record& record) {
         joining.add(place_.end + std::int64_t{record.offset_delta}, joining.fields_of(record), record);

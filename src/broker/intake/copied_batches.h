@@ -28,11 +28,9 @@ class CopiedBatches {
     partition::FollowSource announced = {};
     std::int32_t leader_epoch = 0;
     std::int64_t now_ms = 0;
-    bool notes_gaps = false;  // the cluster's level allows it
     // This is the name of a queue whose members and followers are announced. It is empty for any other topic.
     std::string queue = {};
     bool has_batches = false;
-    bool has_level12_rules = false;
   };
   CopiedBatches(kafka::CopyRecordsRequest::Partition fetched, const Place& place);
 

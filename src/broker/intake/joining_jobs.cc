@@ -8,12 +8,11 @@
 
 namespace kontiki::broker::intake {
 
-JoiningJobs::JoiningJobs(std::string queue, Offset base, std::int64_t now_ms, bool is_moved,
-                         bool has_level12_rules)
+JoiningJobs::JoiningJobs(std::string queue, Offset base, std::int64_t now_ms, bool is_moved)
     : command_{.group = std::move(queue),
                .at_ms = std::clamp<std::int64_t>(now_ms, 0, share::kTimeMaxMs),
                .base = base,
-               .has_level12_rules = has_level12_rules},
+               .has_level12_rules = true},
       is_moved_(is_moved) {}
 
 JobBatchFields JoiningJobs::fields_of(const RecordBatchView::Record& record) const {
@@ -30,8 +29,7 @@ void JoiningJobs::add(Offset job, const JobBatchFields& fields, const RecordBatc
   const Offset earlier = marked ? std::min(*marked, share::kOffsetMax) : kNoOffset;
   const std::string_view batch = fields.batch.value_or(""), after = fields.after.value_or("");
   const When when = fields.when.and_then(parse_when).value_or(When::kAccepted);
-  const auto begins =
-      command_.has_level12_rules && !mark ? kafka::last_header(record, kBeginsFlowHeader) : std::nullopt;
+  const auto begins = mark ? std::nullopt : kafka::last_header(record, kBeginsFlowHeader);
   if (const std::string_view flow = begins ? as_text(begins->value.value_or(Bytes())) : std::string_view();
       !flow.empty() && is_step_of(flow, batch))
     command_.begun_flows.emplace_back(flow);

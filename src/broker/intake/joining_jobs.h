@@ -14,7 +14,7 @@ namespace kontiki::broker::intake {
 class JoiningJobs {
  public:
   // `is_moved`: a broker has moved the records into the queue.
-  JoiningJobs(std::string queue, Offset base, std::int64_t now_ms, bool is_moved, bool has_level12_rules);
+  JoiningJobs(std::string queue, Offset base, std::int64_t now_ms, bool is_moved);
 
   // They are empty for a record that only has the headers of another job.
   JobBatchFields fields_of(const RecordBatchView::Record& record) const;

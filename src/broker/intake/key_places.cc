@@ -13,8 +13,7 @@
 
 namespace kontiki::broker::intake {
 
-std::optional<KeyPlaces> KeyPlaces::of(const metadata::Cluster& cluster, const metadata::Topic& topic) {
-  if (cluster.level() < metadata::kLevelOfQueuePartitioners) return std::nullopt;
+std::optional<KeyPlaces> KeyPlaces::of(const metadata::Topic& topic) {
   auto names = metadata::partitioners_of_queue(topic.configs, topic.partitions.size());
   if (names.empty()) return std::nullopt;
   const auto own = std::ranges::find(names, metadata::key_partitioner_of(topic.configs));

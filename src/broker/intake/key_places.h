@@ -25,7 +25,7 @@ struct KeyAtSource {
 class KeyPlaces {
  public:
   // None if the topic takes a key in any partition.
-  static std::optional<KeyPlaces> of(const metadata::Cluster& cluster, const metadata::Topic& topic);
+  static std::optional<KeyPlaces> of(const metadata::Topic& topic);
 
   // The partitioners that are left. The first is that of Kontiki's own writers, if it is among them.
   const std::vector<std::string_view>& partitioners() const { return partitioners_; }

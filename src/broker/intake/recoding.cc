@@ -2,7 +2,6 @@
 
 #include "base/check.h"
 #include "kafka/compression_level.h"
-#include "metadata/levels.h"
 #include "partition/scheduled_jobs.h"
 
 #include <algorithm>
@@ -39,7 +38,6 @@ Recoding::Recoding(const RecordBatchView& arrived, metadata::Compression wanted,
     : budget_(budget), stored_bytes_max_(arrival.partition.config().max_message_bytes), level_(wanted.level) {
   const std::optional<Codec> codec = codec_of_type(wanted.type);
   if (!codec || *codec == arrived.codec()) return;
-  if (arrival.cluster.level() < metadata::kLevelOfCompression) return;
   // A mirror recognises the job of a schedule only without compression.
   if (partition::is_scheduled_job(arrived)) return;
   // A moved batch cannot wait here, and its source would count a failure.

@@ -1,7 +1,6 @@
 #include "broker/intake/unique_batch.h"
 
 #include "kafka/job_headers.h"
-#include "metadata/levels.h"
 #include "sasl/crypto.h"
 
 #include <fmt/format.h>
@@ -58,12 +57,6 @@ Result<std::vector<RecordIds>, Refusal> ids_in(const OpenBatch& batch, const Uni
               fmt::format("the header {} has no token: leave it out", routed->name));
   });
   if (auto refusal = std::move(bad).refusal()) return unexpected(std::move(*refusal));
-  // Clients retry this error. The metadata of this broker may only be behind that of the gateway.
-  if (!rule.takes_tokens &&
-      std::ranges::any_of(all, [](const RecordIds& ids) { return ids.token.has_value(); }))
-    return unexpected(
-        Refusal{ErrorCode::kNotEnoughReplicas,
-                metadata::level_refusal("the header x-opt-add-token needs", metadata::kLevelOfAddTokens)});
   return all;
 }
 

@@ -25,7 +25,6 @@ struct UniqueRule {
   std::span<const storage::LostEntries> lost = {};  // the ids of their jobs are free
   Offset log_start{0};
   partition::IdRule of_ids = partition::IdRule::kForTime;
-  bool takes_tokens = false;
   StateRoom room = {};
   std::size_t routing = 1;  // see metadata::Topic
 

@@ -2,7 +2,6 @@
 
 #include "base/log.h"
 #include "broker/shard/shard_context.h"
-#include "metadata/levels.h"
 #include "model/era.h"
 #include "partition/skips.h"
 
@@ -17,21 +16,19 @@ constexpr std::int64_t kOffsetSkipAgainUs = 100'000;
 constexpr std::int64_t kOffsetsSkippedAtOnce = 64 * partition::kBatchOffsetsMax;
 
 std::vector<multiraft::Proposal> offset_skip_entries(const PartitionContext& host, Term term, OffsetGap gap) {
-  const std::uint32_t level = host.shard().cluster().level();
   std::vector<multiraft::Proposal> entries;
   const auto add = [&](const partition::Command& command) {
     entries.push_back({.kind = EntryKind::kCommand, .payload = partition::encode(command)});
   };
-  if (level >= metadata::kLevelOfShareGroups && era_of(term) > 0)
+  if (era_of(term) > 0)
     for (const auto& command : partition::skip_move_numbers(host.partition(), host.id(), term, gap.from))
       add(command);
   // The note comes first, so that the repeat of an interrupted skip finds its end.
   partition::NoteGaps noted;
   noted.gaps.add(gap);
-  if (level >= metadata::kLevelOfNotedGaps) add(noted);
+  add(noted);
   for (partition::GapBatch& batch : partition::gap_batches(gap, term))
     entries.push_back({.payload = std::move(batch.bytes), .offset_count = batch.offsets});
-  if (level < metadata::kLevelOfQueues) return entries;
   // A group without room finishes the gap when its workers come to it.
   share::Groups groups = host.partition().share_groups();
   const share::Part finished{.first = gap.from, .last = gap.to - 1, .state = share::State::kFinished};

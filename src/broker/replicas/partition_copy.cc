@@ -54,8 +54,8 @@ void PartitionHost::promote() {
     const Offset end = std::max(partition_.log_end_offset(), partition_.copy().source_start());
     return skip_to(end + offsets_skipped_in(kTermOfPromotion), std::move(go_on));
   }
-  propose(partition::PromoteCopy{shard_.cluster().level() >= metadata::kLevelOfTeamMoves},
-          shard_.clock().monotonic_us() + kPromotionPatienceUs, std::move(go_on));
+  propose(partition::PromoteCopy{.notes_cut = true}, shard_.clock().monotonic_us() + kPromotionPatienceUs,
+          std::move(go_on));
 }
 
 bool PartitionHost::is_ready_for_copied(bool is_first) const {

@@ -162,12 +162,9 @@ void PartitionHost::skip_to(Offset end, CommandDone done) {
 }
 
 Slice PartitionHost::snapshot() const {
-  const std::uint32_t level = shard_.cluster().level();
   // A nearly full disk needs a small snapshot before it can delete segments.
-  const bool saves_tries =
-      level >= metadata::kLevelOfTries && (replica_ == nullptr || !replica_->is_short_of_room());
-  return partition_.snapshot(level >= metadata::kLevelOfJobEnds ? &retention_.ends() : nullptr,
-                             saves_tries ? &tries() : nullptr);
+  const bool saves_tries = replica_ == nullptr || !replica_->is_short_of_room();
+  return partition_.snapshot(&retention_.ends(), saves_tries ? &tries() : nullptr);
 }
 
 bool PartitionHost::can_restore(const Slice& snapshot) const {

@@ -6,7 +6,6 @@
 #include "broker/replicas/state_budget.h"
 #include "broker/shard/live_settings.h"
 #include "broker/shard/shard_context.h"
-#include "metadata/levels.h"
 #include "metadata/settings/group_configs.h"
 
 #include <algorithm>
@@ -91,14 +90,12 @@ void PartitionHost::forget_ended_batches() {
   const auto time = [](std::int64_t ms) { return std::clamp<std::int64_t>(ms, 0, share::kTimeMaxMs); };
   partition::ForgetJobBatches forget{time(shard_.dating_ms()), time(shard_.clock().due_ms()),
                                      shard_.state_budget().room_of(id_).is_full()};
-  if (shard_.cluster().level() >= metadata::kLevelOfOrderedResults) {
-    const metadata::QueueRules rules = queue_settings().rules.value_or(metadata::QueueRules());
-    forget.needs = partition::ForgetJobBatches::Needs{time(rules.results_ms), 0};
-    if (const metadata::Topic* topic = shard_.cluster().topic(rules.dead_letter_topic)) {
-      const metadata::TopicSettings letters = topic_settings(topic->configs, shard_.options());
-      const bool never_expire = letters.retention_ms < 0 || letters.queue.keeps_unfinished;
-      forget.needs->letters_ms = never_expire ? share::kTimeMaxMs : time(letters.retention_ms);
-    }
+  const metadata::QueueRules rules = queue_settings().rules.value_or(metadata::QueueRules());
+  forget.needs = partition::ForgetJobBatches::Needs{time(rules.results_ms), 0};
+  if (const metadata::Topic* topic = shard_.cluster().topic(rules.dead_letter_topic)) {
+    const metadata::TopicSettings letters = topic_settings(topic->configs, shard_.options());
+    const bool never_expire = letters.retention_ms < 0 || letters.queue.keeps_unfinished;
+    forget.needs->letters_ms = never_expire ? share::kTimeMaxMs : time(letters.retention_ms);
   }
   if (!partition_.batches().is_changed_by(forget)) return;
   const multiraft::Proposal proposal{.kind = EntryKind::kCommand, .payload = partition::encode(forget)};

@@ -38,7 +38,7 @@ class ProduceQueue {
   // answer to joined(). With `is_version2`, the batch adds this partition to its transaction (KIP-890).
   std::optional<JoinTicket> add_in_transaction(const Slice& batch, bool is_version2, std::int64_t deadline_us,
                                                ProduceDone done);
-  // Takes the transaction's beginning, or the error for the batch. With kNone, the partition judges the batch alone.
+  // Takes the transaction's beginning, or the error for the batch.
   void joined(const JoinTicket& ticket, const Result<TransactionEvent, kafka::ErrorCode>& answer);
   void transaction_ended(ProducerId producer);
   // Keeps a batch for a moment, until an earlier one of its producer comes. See ProducerOrder.

@@ -54,10 +54,7 @@ void ProduceQueue::joined(const JoinTicket& ticket,
     // The other batches came after the question, and a transaction may have begun for them since.
     kafka::ErrorCode error = answer.error();
     for (QueuedBatch& next : take_joining(ticket)) {
-      if (error == kafka::ErrorCode::kNone)
-        produce_joined(std::move(next));
-      else
-        refuse_joined(std::move(next), error);
+      refuse_joined(std::move(next), error);
       if (error == kafka::ErrorCode::kInvalidTxnState) error = kafka::ErrorCode::kNotEnoughReplicas;
     }
     return;

@@ -134,12 +134,11 @@ Offset RetentionPolicy::unfinished_from() const {
 }
 
 bool RetentionPolicy::holds_segments() const {
-  return !rare_->compacted && host_.shard().cluster().level() >= metadata::kLevelOfHeldSegments;
+  return !rare_->compacted;
 }
 
 bool RetentionPolicy::expires_jobs_itself() const {
-  return !host_.is_copy() && queue().delays_jobs() && !queue().keeps_unfinished &&
-         host_.shard().cluster().level() >= metadata::kLevelOfHeldSegments;
+  return !host_.is_copy() && queue().delays_jobs() && !queue().keeps_unfinished;
 }
 
 bool RetentionPolicy::keeps_unfinished() const {
@@ -161,8 +160,7 @@ void RetentionPolicy::adjust(storage::Retention& retention) const {
 
 // A tiered partition's replicas drop only what the bucket has. A copy's start follows its source.
 bool RetentionPolicy::shares_start() const {
-  return host_.shard().cluster().level() >= metadata::kLevelOfSharedStarts && !state().is_tiered() &&
-         !host_.is_copy();
+  return !state().is_tiered() && !host_.is_copy();
 }
 
 void RetentionPolicy::adjust_for_shared_start(storage::Retention& retention) const {
@@ -250,11 +248,9 @@ std::optional<storage::Holding> RetentionPolicy::holding() const {
   const bool takes_more = (keeps_unfinished() || !queue().delivery_topic.empty()) && holds_segments() &&
                           (!host_.is_copy() || host_.takes_copied());
   const multiraft::Replica& replica = *host_.replica();
-  const std::uint32_t level = host_.shard().cluster().level();
   // A rewrite would take expired records whether or not they are uploaded.
-  const bool erases_overdue = level >= metadata::kLevelOfHeldSegments && !state().is_tiered();
-  const bool holds_some = takes_more || (erases_overdue && replica.state.has_overdue) ||
-                          (rare_->compacted && level >= metadata::kLevelOfHeldCompaction);
+  const bool erases_overdue = !state().is_tiered();
+  const bool holds_some = takes_more || (erases_overdue && replica.state.has_overdue) || rare_->compacted;
   // A leader's snapshot may bring held segments, whatever this broker knows of the topic's settings.
   if (!holds_some && !replica.has_held() && !replica.state.snapshot_under_way) return std::nullopt;
   const auto rules = [this] {
@@ -280,7 +276,6 @@ std::optional<storage::Holding> RetentionPolicy::holding() const {
 std::optional<multiraft::CompactionRule> RetentionPolicy::compaction_rule() const {
   if (!rare_->compacted) return std::nullopt;
   multiraft::CompactionRule rule = *rare_->compacted;
-  rule.holds_first = host_.shard().cluster().level() >= metadata::kLevelOfHeldCompaction;
   rule.below = state().last_stable_offset();  // what comes after it may yet be aborted
   rule.below = std::min(rule.below, to_be_moved_from());
   return rule;
@@ -288,11 +283,8 @@ std::optional<multiraft::CompactionRule> RetentionPolicy::compaction_rule() cons
 
 std::unique_ptr<storage::Compaction> RetentionPolicy::compaction(std::int64_t wall_ms) {
   const BrokerLimits& limits = host_.shard().options().limits;
-  std::shared_ptr<std::optional<Offset>> needed_from;
-  if (host_.shard().cluster().level() >= metadata::kLevelOfKeptTombstones) {
-    needed_from = std::make_shared<std::optional<Offset>>();
-    host_.shard().ask_compacted(*host_.replica(), [needed_from](Offset below) { *needed_from = below; });
-  }
+  const auto needed_from = std::make_shared<std::optional<Offset>>();
+  host_.shard().ask_compacted(*host_.replica(), [needed_from](Offset below) { *needed_from = below; });
   if (rare_->unreadable == nullptr) rare_.edit().unreadable = std::make_shared<std::optional<Offset>>();
   return std::make_unique<KeyCompaction>(KeyCompaction::Options{
       .now_ms = wall_ms,

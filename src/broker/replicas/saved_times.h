@@ -2,7 +2,6 @@
 #pragma once
 
 #include "metadata/cluster.h"
-#include "metadata/levels.h"
 #include "metadata/settings/queue_restoring.h"
 #include "metadata/settings/topic_configs.h"
 
@@ -13,7 +12,7 @@ namespace kontiki::broker {
 // Each batch then gets its own newest time as the time of its append, and a request may have many batches of a partition.
 inline bool keeps_saved_append_times(const metadata::Cluster& cluster, const std::string& name) {
   const metadata::Topic* topic = cluster.topic(name);
-  return topic != nullptr && cluster.level() >= metadata::kLevelOfMerges &&
+  return topic != nullptr &&
          metadata::topic_config_value(topic->configs, metadata::kQueueRestoring) == "true";
 }
 

@@ -31,8 +31,7 @@ group::Rules ClusterTopics::rules(const std::string& group) const {
   using enum metadata::MigrationPolicy;
   using metadata::SessionKind;
   const metadata::GroupDefaults& defaults = options_.group_defaults;
-  const auto policy =
-      cluster_.level() >= metadata::kLevelOfGroupMigration ? defaults.migration_policy : kDisabled;
+  const auto policy = defaults.migration_policy;
   return {
       .consumer_session_timeout_ms =
           session_times(cluster_, group, SessionKind::kConsumer, options_).timeout_ms,

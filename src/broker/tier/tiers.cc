@@ -225,15 +225,8 @@ void Tiers::expire(PartitionHost& host, Lead& lead) {
     if (limits) retention = limits->narrow(retention, now_ms);
     return storage::Expired{.start = expiry.expired_below(at.partition().tier(), retention, now_ms)};
   };
-  const Offset below = expired_within(host, std::nullopt).start;
-  if (below <= state.deleted_below()) return;
-  if (shard_.cluster().level() >= metadata::kLevelOfSharedStarts)
-    return expire_by_majority(host, expired_within);
-  const multiraft::Proposal proposal{.kind = EntryKind::kCommand,
-                                     .payload = partition::encode(partition::DeleteRecords{below}),
-                                     .urgency = multiraft::Urgency::kUrgent};
-  // The next round repeats a proposal that was refused or lost.
-  (void)host.replica()->propose({&proposal, 1});
+  if (expired_within(host, std::nullopt).start > state.deleted_below())
+    expire_by_majority(host, expired_within);
 }
 
 void Tiers::begin_errands() {

@@ -1,5 +1,5 @@
 // AwaitJobs (Kontiki's API key 32028, version 0): waits until one of some jobs in one partition of a queue has ended. Send it
-// to the partition's leader, from level 11 on. It takes the right to read the topic.
+// to the partition's leader. It takes the right to read the topic.
 #pragma once
 
 #include "kafka/api.h"

@@ -1,5 +1,5 @@
 // CopyJobs (Kontiki's API key 32035, version 0): a puller gives a partition of a copy one page of its source's
-// ListUnfinished or ListDelayed. Send it to the partition's leader, from level 8 on. It takes the right to alter the
+// ListUnfinished or ListDelayed. Send it to the partition's leader. It takes the right to alter the
 // cluster, and may be repeated. The leader leaves out what lies beyond the copy's end.
 #pragma once
 
@@ -50,7 +50,7 @@ struct CopyJobsRequest {
   std::int64_t scheduled_end = -1;
 
   std::int32_t timeout_ms = 4000;
-  FactPage facts = {};                 // From level 9 on. If it has a kind, the request has no other page.
+  FactPage facts = {};                 // If it has a kind, the request has no other page.
   std::vector<Uuid> earlier_ids = {};  // Likewise, if there are any: those of the source's DescribeTies.
 
   friend bool operator==(const CopyJobsRequest&, const CopyJobsRequest&) = default;

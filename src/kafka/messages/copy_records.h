@@ -1,5 +1,5 @@
 // CopyRecords (Kontiki's API key 32034, version 0): a puller appends what it has fetched with read_committed to partitions
-// of copies, or asks for their positions. Send it to their leader, from level 8 on. It takes the right to alter the
+// of copies, or asks for their positions. Send it to their leader. It takes the right to alter the
 // cluster, and may be repeated. The answer comes when all that was taken is committed.
 #pragma once
 

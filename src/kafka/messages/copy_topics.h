@@ -1,5 +1,5 @@
 // CopyTopics (Kontiki's API key 32033, version 0): a puller creates a mirror's copies, adds their partitions, changes their
-// settings or stops them. Any broker takes it, from level 8 on. It takes the right to alter the cluster, and may be repeated.
+// settings or stops them. Any broker takes it. It takes the right to alter the cluster, and may be repeated.
 #pragma once
 
 #include "base/uuid.h"
@@ -34,7 +34,7 @@ struct CopyTopicsRequest {
     // Not null: the copy stops, and nothing else changes. The empty word lets it go on.
     std::optional<std::string> stop = {};
     std::string stop_reason = {};
-    std::int32_t stop_partition = -1;  // only this one stops; below level 9 all do
+    std::int32_t stop_partition = -1;  // only this one stops
 
     friend bool operator==(const Topic&, const Topic&) = default;
     template <class V>

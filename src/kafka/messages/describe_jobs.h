@@ -1,5 +1,5 @@
 // DescribeJobs (Kontiki's API key 32027, version 0): the figures of one partition of a queue. Send it to the partition's
-// leader, from level 8 on. It takes the rights to describe the topic and the queue's group; keys take the right to read
+// leader. It takes the rights to describe the topic and the queue's group; keys take the right to read
 // the topic instead.
 #pragma once
 

@@ -114,10 +114,10 @@ struct DescribeShareRecordsResponse {
     std::int64_t dead_letters_pending = 0;
     bool has_more = false;  // there are more ranges
     std::vector<Range> ranges;
-    // The first finished record whose dead letter its topic has not confirmed yet. -1: none, or an older broker.
+    // The first finished record whose dead letter its topic has not confirmed yet. -1: none.
     std::int64_t moving_offset = -1;
-    std::int64_t moving_letters = 0;  // all such records; 0 from an older broker
-    // The following are also told before the group has begun. `ready` is -1 from a broker without queues.
+    std::int64_t moving_letters = 0;  // all such records
+    // The following are also told before the group has begun.
     std::int64_t ready = -1;   // unfinished records that are due, and neither locked nor backing off
     std::int64_t delayed = 0;  // not due yet
     // This part of `delayed` waits for a batch.
@@ -131,19 +131,20 @@ struct DescribeShareRecordsResponse {
     std::int64_t near_offset = -1;
     std::int8_t limited_by =
         0;  // of a queue with ready jobs. 1: its rate holds them back; 2: its concurrency
-    // The offsets before `open_end` that are neither finished, locked nor given up. -1: not asked for, or below level 4.
+    // The offsets before `open_end` that are neither finished, locked nor given up. -1: not asked for.
     std::vector<Run> open = {};
     std::int64_t open_end = -1;
-    // 1: a worker holds a job of the queue here, or has asked for one in the last minute. -1: an older broker.
+    // 1: a worker holds a job of the queue here, or has asked for one in the last minute.
+    // -1: the topic is a copy, or the group is neither the queue's own nor a subscription.
     std::int8_t has_workers = -1;
-    std::int64_t succeeded = -1;  // tries of a queue in the last minute; -1: an older broker
+    std::int64_t succeeded = -1;  // tries of a queue in the last minute; -1: as for `has_workers`
     std::int64_t failed = -1;
     bool is_copy = false;             // of a mirror
     std::int64_t gap_offsets = 0;     // a recovery has left so many before `end_offset` without messages
     std::int64_t result_offset = -1;  // like moving_offset, for results
     // moves_wait_ms has passed, and some of those moves have not ended.
     bool has_late_moves = false;
-    // The group is a subscription, from version 0.7.0 on. It then has the next two fields, `has_workers` and the tries.
+    // The group is a subscription. It then has the next two fields, `has_workers` and the tries.
     bool is_subscription = false;
     std::string letter_topic = {};
     std::vector<Worker> workers = {};

@@ -1,5 +1,5 @@
 // DescribeTies (Kontiki's API key 32055, version 0): the groups, queues and earlier topics that are tied to some topics. Its
-// cost does not depend on the other topics. Any broker takes it, from level 9 on. The answer leaves out unknown topics, and
+// cost does not depend on the other topics. Any broker takes it. The answer leaves out unknown topics, and
 // the topics and groups that the user may not describe.
 #pragma once
 

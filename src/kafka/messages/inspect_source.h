@@ -1,5 +1,5 @@
 // InspectSource (Kontiki's API key 32050, version 0): the puller of the broker that gets it asks a mirror's source. Any broker
-// takes it, from level 9 on. It takes the right to alter the cluster, and kCopyAccess also the right to alter its settings.
+// takes it. It takes the right to alter the cluster, and kCopyAccess also the right to alter its settings.
 #pragma once
 
 #include "base/slice.h"

@@ -1,4 +1,4 @@
-// The batches of a queue. Both requests have version 0, need level 11, and go to the partition's leader.
+// The batches of a queue. Both requests have version 0 and go to the partition's leader.
 //
 // DescribeBatches (Kontiki's API key 32060) gives counts, and the accepted members of a batch. It takes the right to read
 // the queue. ListResults (32061) gives the results of many jobs. It takes the right to read the topic of results.
@@ -30,10 +30,10 @@ struct DescribeBatchesRequest {
   // A page has at most so many batches or members.
   std::int32_t count_max = 100;
   std::int32_t timeout_ms = 4000;
-  // The accepted members come in the order of their first adds, one for each. A broker before 0.7.0 ignores it.
+  // The accepted members come in the order of their first adds, one for each.
   bool by_first_add = false;
   // If there are any, the answer has only `empty` and `first_members`. That takes the right to write to the queue, and
-  // not the right to read it. A broker before 0.7.0 ignores them.
+  // not the right to read it.
   std::vector<std::string> maybe_empty = {};
 
   friend bool operator==(const DescribeBatchesRequest&, const DescribeBatchesRequest&) = default;
@@ -107,7 +107,7 @@ struct ListResultsRequest {
   // These two name the partition of results.QUEUE.
   std::string topic = {};
   std::int32_t partition = 0;
-  // The jobs have these distinct offsets in this partition of the queue. Below level 12 they must rise.
+  // The jobs have these distinct offsets in this partition of the queue.
   std::int32_t job_partition = 0;
   std::vector<std::int64_t> jobs = {};
   std::int32_t timeout_ms = 4000;

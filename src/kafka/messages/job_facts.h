@@ -1,5 +1,5 @@
 // Facts: the state of a queue's single jobs beside the windows of its groups. All kinds have the same form, so backups and
-// mirrors carry them without knowing their meaning. Both requests have version 0, need level 9, and go to the partition's leader.
+// mirrors carry them without knowing their meaning. Both requests have version 0 and go to the partition's leader.
 //
 // ListFacts (Kontiki's API key 32053) gives one page. It takes the right to read the topic.
 // SetFacts (32054) restores a page, after SetUnfinished. It takes the right to alter the topic's settings, and may be repeated.
@@ -23,7 +23,7 @@ inline constexpr std::string_view kCancelledFacts = "cancelled";
 inline constexpr std::string_view kOutcomeFacts = "outcomes";  // all are in one page
 inline constexpr std::string_view kErrorFacts = "errors";
 inline constexpr std::string_view kIdFacts = "ids";
-// These two need level 11. The text of a row is the name of a batch, and BatchFactNumber gives the places of its numbers.
+// In these two, the text of a row is the name of a batch, and BatchFactNumber gives the places of its numbers.
 inline constexpr std::string_view kMemberFacts = "members";
 inline constexpr std::string_view kFollowerFacts = "followers";
 enum BatchFactNumber : std::uint8_t {
@@ -44,7 +44,7 @@ struct JobFact {
   // None of them is an offset, except kFactReplacedAt.
   std::vector<std::int64_t> numbers = {};
   Slice text = {};
-  // Members that have returned lie so many offsets behind their first adds. A cluster below level 12 drops it.
+  // Members that have returned lie so many offsets behind their first adds.
   std::int64_t moved_by = 0;
 
   friend bool operator==(const JobFact&, const JobFact&) = default;

@@ -62,7 +62,7 @@ struct ListDelayedResponse {
   std::int64_t unread = 0;
   bool has_more = false;  // there is another page
   std::vector<Record> records;
-  // On every page, without ids: due records that their target has not confirmed yet. Older brokers send none.
+  // On every page, without ids: due records that their target has not confirmed yet.
   std::vector<Record> moving;
   std::int64_t unread_gaps = 0;  // of `unread`: the offsets that a recovery has left without messages
 

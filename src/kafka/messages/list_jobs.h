@@ -1,5 +1,5 @@
 // ListJobs (Kontiki's API key 32025, version 0): a page of the jobs in one partition of a queue, chosen by state, id or
-// offset. Send it to the partition's leader, from level 8 on. It takes the right to read the topic.
+// offset. Send it to the partition's leader. It takes the right to read the topic.
 #pragma once
 
 #include "base/slice.h"
@@ -29,12 +29,12 @@ struct ListJobsRequest {
   static constexpr std::int8_t kDead =
       3;  // in the list of a queue: only jobs whose letters are not planned yet
   static constexpr std::int8_t kFinished = 4;
-  static constexpr std::int8_t kUnfinished = 5;  // ready, locked or waiting; from level 9 on
+  static constexpr std::int8_t kUnfinished = 5;  // ready, locked or waiting
 
   std::string topic = {};
   std::int32_t partition = 0;
   // The topic has dead letters. An open one is kDead, and any other kFinished. Only kDead can be listed.
-  // From level 10 on it also serves a topic of results, by id or by result_origin().
+  // It also serves a topic of results, by id or by result_origin().
   bool of_letters = false;
   // Give exactly one of the next four. Jobs come by rising offset; finished ones, and those of a name, by falling offset.
   std::int8_t state = kAnyState;
@@ -46,7 +46,7 @@ struct ListJobsRequest {
   std::int32_t value_bytes_max = 1024;  // of each key and value
   std::int32_t timeout_ms = 4000;
 
-  // The further fields need level 9. The first two need kWaiting or kUnfinished, and the others kWaiting.
+  // Of the further fields, the first two need kWaiting or kUnfinished, and the others kWaiting.
   std::optional<Slice> key = {};
   bool only_counts = false;  // the answer has `counts` in place of `jobs`, and may cover more than jobs_max
   std::int8_t why = 0;       // as in a Job; 0: any
@@ -58,8 +58,8 @@ struct ListJobsRequest {
   static constexpr std::uint32_t kLevelOfPriority = 11;
   std::int8_t priority = -1;
 
-  // From level 11 on: only the members of this batch, or else its followers. They come by rising offset.
-  // The request may have a `state`, or none, and the filters of level 9.
+  // Only the members of this batch, or else its followers. They come by rising offset.
+  // The request may have a `state`, or none, and the filters from `key` to `cursor_ms`.
   std::optional<std::string> batch = {};
   bool of_followers = false;
 

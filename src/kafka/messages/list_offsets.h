@@ -11,7 +11,7 @@
 
 namespace kontiki::kafka {
 
-// In place of a time, from level 9 on: the offset at which a mirror's copy was promoted, or -1.
+// In place of a time: the offset at which a mirror's copy was promoted, or -1.
 inline constexpr std::int64_t kPromotionTimestamp = -32'000;
 
 struct ListOffsetsRequest {

@@ -1,5 +1,5 @@
 // ListUnfinished (Kontiki's API key 32022, version 0): one page of the records that a share group has not finished in a
-// partition, for a backup. Send it to the partition's leader, from level 7 on. It takes the right to describe the group
+// partition, for a backup. Send it to the partition's leader. It takes the right to describe the group
 // and the topic.
 #pragma once
 
@@ -15,7 +15,7 @@ namespace kontiki::kafka {
 
 // Unfinished records in a row that have the same state. It may cover markers and aborted records.
 struct UnfinishedRun {
-  // As due_ms of one job without a delivery, from level 8 on: its delay is over, whatever its record says.
+  // As due_ms of one job without a delivery: its delay is over, whatever its record says.
   static constexpr std::int64_t kDueAlready = 1;
   static constexpr std::int64_t kLastTurn = 0xfffffffe;  // of a job that keeps its place
 
@@ -23,7 +23,7 @@ struct UnfinishedRun {
   std::int64_t last_offset = 0;
   std::int16_t delivery_count = 0;  // so far
   std::int64_t due_ms = 0;          // the end of a back-off, since 1970; otherwise 0
-  // From level 9 on, in a run of one job: its place among the jobs of its key lies just before this offset. -1: at its own.
+  // In a run of one job: its place among the jobs of its key lies just before this offset. -1: at its own.
   std::int64_t rank_offset = -1;
   std::int64_t rank_turn = 0;  // orders the jobs with the same rank_offset
 

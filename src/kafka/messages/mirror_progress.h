@@ -1,5 +1,5 @@
-// MirrorProgress (Kontiki's API key 32036, version 0): how far the puller of the broker that gets it has come. From level 8
-// on. It takes the right to describe the cluster. kafka_client/mirrors/mirrors.h joins the answers of all brokers.
+// MirrorProgress (Kontiki's API key 32036, version 0): how far the puller of the broker that gets it has come.
+// It takes the right to describe the cluster. kafka_client/mirrors/mirrors.h joins the answers of all brokers.
 #pragma once
 
 #include "kafka/api.h"

@@ -1,5 +1,5 @@
-// Mirrors (Kontiki's API key 32032, version 0): lists, creates, changes, promotes or deletes mirrors. Any broker takes it,
-// from level 8 on. Listing takes the right to describe the cluster, and a change the right to alter it. No answer holds
+// Mirrors (Kontiki's API key 32032, version 0): lists, creates, changes, promotes or deletes mirrors. Any broker takes it.
+// Listing takes the right to describe the cluster, and a change the right to alter it. No answer holds
 // the secret. See docs/design/mirroring.md.
 #pragma once
 
@@ -42,12 +42,11 @@ struct MirrorsRequest {
   std::string refusal = {};            // kRefusePromotion: a sentence
   bool lists_copies = true;            // kList
   std::int32_t timeout_ms = 10'000;
-  // From level 9 on:
   std::optional<std::string> exclude = {};  // kCreate and kAlter
   std::string only = {};  // an expression for the copies that are promoted or listed; empty means all
   std::vector<Uuid> promoted = {};  // kFinishPromotion with `only`: the copies that the puller has checked
   Slice long_secret = {};           // in place of a `secret` that is too long for a text
-  std::int8_t copies_schemas = -1;  // kCreate and kAlter, from level 9 on: 0 or 1; -1: as it is
+  std::int8_t copies_schemas = -1;  // kCreate and kAlter: 0 or 1; -1: as it is
 
   friend bool operator==(const MirrorsRequest&, const MirrorsRequest&) = default;
   template <class V>

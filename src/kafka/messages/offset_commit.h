@@ -52,7 +52,7 @@ struct OffsetCommitRequest {
   std::optional<std::string> group_instance_id;
   std::int64_t retention_time_ms = -1;  // -1: as the broker has it
   std::vector<Topic> topics;
-  bool is_copied = false;  // Kontiki's own, from level 9 on: a mirror commits for its copies
+  bool is_copied = false;  // Kontiki's own: a mirror commits for its copies
 
   friend bool operator==(const OffsetCommitRequest&, const OffsetCommitRequest&) = default;
   template <class V>

@@ -32,8 +32,7 @@ struct RedriveDeadLettersRequest {
   bool validate_only = false;       // nothing changes, and the answer is the one that the request would get
   std::int64_t validate_from = -1;  // with validate_only: letters below this offset count as done
   std::int32_t timeout_ms = 4000;
-  // Not empty: only these letters, rising. An older broker ignores this and takes all, so send it only after an
-  // `open_end` of DescribeShareRecords.
+  // Not empty: only these letters, rising.
   std::vector<std::int64_t> offsets = {};
   // The letter of a follower that cannot go stays open, and the request goes on. Otherwise that letter is refused.
   bool passes_followers = false;

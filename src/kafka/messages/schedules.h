@@ -1,10 +1,10 @@
-// Kontiki's requests about schedules, all of version 0 and since level 8. Times are ms since 1970.
+// Kontiki's requests about schedules, all of version 0. Times are ms since 1970.
 //
 // ChangeSchedule (API key 32029) creates, replaces, deletes, pauses or resumes one. Any broker takes it. It takes the right to
 // write to the schedule's queue.
 // ListSchedules (32031) gives a page of those whose queue the user may describe. Any broker takes it.
 // ScheduleTimes (32038) gives the last and next times of those whose partitions the broker leads.
-// RunSchedule (32044, since level 9) adds a schedule's job now. Its partition's leader takes it, with the right to write.
+// RunSchedule (32044) adds a schedule's job now. Its partition's leader takes it, with the right to write.
 #pragma once
 
 #include "base/slice.h"
@@ -31,8 +31,8 @@ struct Schedule {
   std::optional<Slice> value = {};  // text; null unless the user may read the queue
   std::int64_t created_ms = -1;     // intervals count from here. In a creation, -1 means now
   bool paused = false;
-  std::int64_t next_ms = -1;      // only in answers; -1 while it is paused, or the broker lacks its zone
-  bool skips_unfinished = false;  // from level 9 on
+  std::int64_t next_ms = -1;  // only in answers; -1 while it is paused, or the broker lacks its zone
+  bool skips_unfinished = false;
 
   friend bool operator==(const Schedule&, const Schedule&) = default;
   template <class V>
@@ -56,12 +56,12 @@ struct ChangeScheduleRequest {
   static constexpr std::string_view kDelete = "delete";
   static constexpr std::string_view kPause = "pause";
   static constexpr std::string_view kResume = "resume";
-  static constexpr std::string_view kReplace = "replace";  // or create; from level 9 on
+  static constexpr std::string_view kReplace = "replace";  // or create
 
   std::string action = {};
   Schedule schedule = {};    // all actions but kCreate and kReplace take only its name
   std::int64_t now_ms = -1;  // by the client's clock, which confirms that of a broker after a long outage
-  // From level 9 on, a mirror names the copy whose schedule it changes. That takes the right to alter the cluster.
+  // A mirror names the copy whose schedule it changes. That takes the right to alter the cluster.
   Uuid copy_id = {};
 
   friend bool operator==(const ChangeScheduleRequest&, const ChangeScheduleRequest&) = default;

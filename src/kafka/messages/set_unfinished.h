@@ -1,5 +1,5 @@
 // SetUnfinished (Kontiki's API key 32023, version 0): gives a stretch of a partition the state that ListUnfinished has
-// told, for a restore. Send it to the partition's leader, from level 7 on, after AlterShareGroupOffsets. It takes the right
+// told, for a restore. Send it to the partition's leader, after AlterShareGroupOffsets. It takes the right
 // to read the group and the topic. It leaves finished and locked records alone, and may be repeated.
 #pragma once
 

@@ -1,5 +1,5 @@
 // SkipOffsets (Kontiki's API key 32070): raises the end of a partition by a gap without messages. A restore sends it to the
-// partition's leader. It has version 0, needs level 10 and the permission to alter the topic's settings, and may be repeated.
+// partition's leader. It has version 0, needs the permission to alter the topic's settings, and may be repeated.
 #pragma once
 
 #include "kafka/api.h"

@@ -1,5 +1,5 @@
 // SteerJobs (Kontiki's API key 32026, version 0): cancels jobs in one partition of a queue, or makes waiting ones due now.
-// Send it to the partition's leader, from level 8 on. Cancelling takes the right to delete the topic's records, and
+// Send it to the partition's leader. Cancelling takes the right to delete the topic's records, and
 // running takes the right to write to it.
 #pragma once
 
@@ -29,9 +29,9 @@ struct SteerJobsRequest {
   // then changes nothing, and counts what the first attempt has changed. A partition remembers 256 of them. 0: none.
   std::int64_t token = 0;
   std::int32_t timeout_ms = 4000;
-  // In place of a run: ends the locks of the jobs, at no cost of a try. It needs level 9, and the right to write.
+  // In place of a run: ends the locks of the jobs, at no cost of a try. It takes the right to write.
   bool releases = false;
-  // A cancellation leaves the jobs that a worker has by now. Leaders may ignore it below level 11.
+  // A cancellation leaves the jobs that a worker has by now.
   bool spares_locked = false;
   // A run leaves the jobs that wait for a batch, unless this is set.
   bool runs_followers = false;

@@ -10,8 +10,8 @@
 namespace kontiki::multiraft {
 namespace {
 
-// A reminder is an append without entries that has this in `settles`. No doubt has such a token, so the core and every
-// older release take the message for an ordinary probe.
+// A reminder is an append without entries that has this in `settles`. No doubt has such a token, so the core
+// takes the message for an ordinary probe.
 constexpr std::uint64_t kReminderToken = std::uint64_t{1} << 60;
 
 }  // namespace

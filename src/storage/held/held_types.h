@@ -80,7 +80,7 @@ struct Holding {
 
 // The part of a HoldRule for a compacted log.
 struct HeldCompaction {
-  // With is_only_held, the segments within this reach are held.
+  // The segments within this reach are held.
   CompactionReach reach;
   std::int64_t deletions_stay_ms = 0;
 };

@@ -83,13 +83,12 @@ Index Store::holdable(LogId log_id, const HoldRule& rule) {
   Log& log = parts_->find(log_id);
   Index end = log.start.index;
   if (log.damage || log.cleaning || log.is_fetching()) return end;
-  const bool holds_for_compaction = rule.compaction && rule.compaction->reach.is_only_held;
-  if (holds_for_compaction) parts_->let_rest(log);
+  if (rule.compaction) parts_->let_rest(log);
   // A follower that lags gets a minute or two before it needs a snapshot.
   const Index up_to =
       parts_->is_nearly_full ? rule.applied : std::min(rule.applied, std::max(rule.replicated, log.rested));
   if (rule.holding.takes_more) end = parts_->wasteful_end(log, rule, up_to);
-  if (holds_for_compaction) {
+  if (rule.compaction) {
     CompactionReach reach = rule.compaction->reach;
     reach.is_only_held = false;
     end = std::max(end, last_complete(log, std::min(up_to, Compactor::end_of(log, reach))));

@@ -133,8 +133,7 @@ void handle(const RequestContext& context, kafka::AlterPartitionReassignmentsReq
             {run->response.responses.size() - 1, answered.partitions.size() - 1, std::move(*command)});
     }
   }
-  // Below this level nothing moves by itself, so there is nothing to keep from a broker or a partition.
-  if (request.is_spread && shard.cluster().level() >= metadata::kLevelOfHealing) {
+  if (request.is_spread) {
     mark_drained(run, request.drained_brokers, true, timeout_us);
     mark_drained(run, request.undrained_brokers, false, timeout_us);
     for (Planned& one : planned) one.command.is_by_hand = false;

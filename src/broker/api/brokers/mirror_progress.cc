@@ -5,7 +5,6 @@
 #include "broker/api/handlers.h"
 #include "broker/cluster/cluster_node.h"
 #include "broker/shard/shard_context.h"
-#include "metadata/levels.h"
 
 #include <utility>
 

@@ -1,5 +1,5 @@
 // UnregisterBroker (API key 64): takes a broker that is gone for good out of the cluster. Any broker takes
-// it. Not while the broker answers or has replicas, nor for a seed below feature level 7.
+// it. Not while the broker answers or has replicas, nor for a seed before the metadata has the list of seeds.
 
 #include "kafka/messages/unregister_broker.h"
 
@@ -27,9 +27,10 @@ AdminError objection(const ShardContext& shard, NodeId id) {
   const auto is_it = [node](const env::Address& seed) { return seed.text() == node->peer_address; };
   if (shard.cluster().seeds().empty() && std::ranges::any_of(shard.options().seeds, is_it))
     return {ErrorCode::kInvalidRequest,
-            metadata::level_refusal(fmt::format("Broker {} is a seed. Its removal needs", id.value),
-                                    metadata::kLevelOfKeptSeeds) +
-                "."};
+            fmt::format(
+                "Broker {} is a seed, and the cluster has not stored its list of seeds yet. Check that all "
+                "running seeds have the same --seeds, and try again.",
+                id.value)};
   if (std::ranges::binary_search(shard.alive(), id))
     return {ErrorCode::kInvalidRequest, fmt::format("Broker {} answers: stop it first.", id.value)};
   return explain(shard.cluster().check(metadata::RemoveNode{id}));

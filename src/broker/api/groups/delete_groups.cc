@@ -65,8 +65,7 @@ void release_idle_group(ShardContext& shard, const std::string& name, bool has_w
 }
 
 void delete_share_group(ShardContext& shard, const std::string& name, const Deleted& done) {
-  const bool is_guarded = shard.cluster().holds_any_topic(name) &&
-                          shard.cluster().level() >= metadata::kLevelOfGuardedSubscriptions;
+  const bool is_guarded = shard.cluster().holds_any_topic(name);
   is_guarded ? release_idle_group(shard, name, false, done) : release_share_group(shard, name, done);
 }
 

@@ -17,7 +17,7 @@ void handle(const RequestContext& context, kafka::OffsetCommitRequest request,
                  std::move(request.member_id), std::move(request.group_instance_id)},
       .partitions = {},
       .retention_ms = request.retention_time_ms,
-      .is_copied = request.is_copied && context.shard.cluster().level() >= metadata::kLevelOfTeamMoves,
+      .is_copied = request.is_copied,
   };
   commit_offsets(context.shard, request, std::move(commit), std::move(respond),
                  context.version() >= kafka::kOffsetsByIdSince);

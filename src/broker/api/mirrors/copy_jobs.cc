@@ -165,8 +165,6 @@ void copy_jobs(ShardContext& at, LogId partition, CopyJobsRequest request, std::
 void handle(const RequestContext& context, CopyJobsRequest request,
             Respond<kafka::CopyJobsResponse> respond) {
   if (!request.earlier_ids.empty()) {
-    if (context.shard.cluster().level() < metadata::kLevelOfQueueState)
-      return respond({ErrorCode::kUnsupportedVersion});
     return context.shard.submit(metadata::NoteLineage{request.topic_id, std::move(request.earlier_ids)},
                                 admin_timeout_us(request.timeout_ms),
                                 [answer = std::move(respond)](const SubmitResult& result) mutable {

@@ -8,7 +8,6 @@ namespace kontiki::broker {
 
 inline Result<LogId, kafka::ErrorCode> copy_partition(const metadata::Cluster& cluster, const TopicId& id,
                                                       std::int32_t partition) {
-  if (cluster.level() < metadata::kLevelOfMirrors) return unexpected(kafka::ErrorCode::kUnsupportedVersion);
   const metadata::Topic* topic = cluster.topic(id);
   if (topic == nullptr) return unexpected(kafka::ErrorCode::kUnknownTopicId);
   if (!topic->copy) return unexpected(kafka::ErrorCode::kPolicyViolation);

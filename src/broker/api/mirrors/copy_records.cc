@@ -54,14 +54,11 @@ class CopyRun : public std::enable_shared_from_this<CopyRun> {
 
   intake::CopiedBatches::Place place_in(const PartitionHost& host) const {
     const partition::Partition& state = host.partition();
-    const std::uint32_t level = shard_.cluster().level();
     intake::CopiedBatches::Place place{state.log_end_offset(), state.copy().announced(),
-                                       leader_epoch_of(term_), shard_.dating_ms(),
-                                       level >= metadata::kLevelOfNotedGaps};
-    if (const auto& rules = host.queue_settings().rules; rules && level >= metadata::kLevelOfBatches) {
+                                       leader_epoch_of(term_), shard_.dating_ms()};
+    if (const auto& rules = host.queue_settings().rules) {
       place.queue = host.name().topic;
       place.has_batches = rules->has_batches || !state.batches().is_empty();
-      place.has_level12_rules = level >= metadata::kLevelOfOrderedResults;
     }
     return place;
   }

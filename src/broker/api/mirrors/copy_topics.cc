@@ -58,8 +58,7 @@ AdminResult<metadata::ChangeCopy> plan_copy(ShardContext& shard, TopicPlanner& p
   if (wanted.stop) {
     command.stop = short_text(*wanted.stop, kStopTextBytesMax);
     command.stop_reason = short_text(wanted.stop_reason, kStopTextBytesMax);
-    if (wanted.stop_partition >= 0 && shard.cluster().level() >= metadata::kLevelOfTeamMoves)
-      command.stop_partition = wanted.stop_partition;
+    if (wanted.stop_partition >= 0) command.stop_partition = wanted.stop_partition;
     return command;
   }
   if (topic != nullptr && topic->copy->source_id != wanted.source_topic_id)

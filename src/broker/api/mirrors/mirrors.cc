@@ -109,16 +109,9 @@ AdminResult<metadata::ChangeMirror> plan_mirror_change(ShardContext& shard, Mirr
   if (creates && !metadata::is_valid_topic_name(request.name))
     return refused(ErrorCode::kInvalidRequest,
                    "The name of a mirror is 1 to 249 of a-z, A-Z, 0-9, '.', '_' and '-'.");
-  if ((request.exclude || !request.only.empty() || !request.long_secret.empty()) &&
-      shard.cluster().level() < metadata::kLevelOfTeamMoves)
-    return refused(ErrorCode::kUnsupportedVersion,
-                   metadata::level_refusal("That needs", metadata::kLevelOfTeamMoves));
   if (!request.long_secret.empty()) request.secret = request.long_secret.text();
   std::optional<bool> copies_schemas;
   if (request.copies_schemas >= 0) copies_schemas = request.copies_schemas > 0;
-  if (copies_schemas && shard.cluster().level() < metadata::kLevelOfSchemas)
-    return refused(ErrorCode::kUnsupportedVersion,
-                   metadata::level_refusal("Schemas need", metadata::kLevelOfSchemas));
   if (copies_schemas && !creates && request.action != MirrorsRequest::kAlter)
     return refused(ErrorCode::kInvalidRequest, "This action does not take copies_schemas.");
   if (creates && !request.from) request.from = "";

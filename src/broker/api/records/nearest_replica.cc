@@ -4,7 +4,6 @@
 #include "broker/cluster/follower_calls.h"
 #include "broker/replicas/replicas.h"
 #include "broker/shard/shard_context.h"
-#include "metadata/levels.h"
 
 #include <algorithm>
 
@@ -111,7 +110,7 @@ bool names_other_epoch(const kafka::FetchRequest::Partition& want, Term term) {
 
 std::vector<NodeId> brokers_in_rack(const metadata::Cluster& cluster, std::string_view rack) {
   std::vector<NodeId> near;
-  if (rack.empty() || cluster.level() < metadata::kLevelOfFollowerReads) return near;
+  if (rack.empty()) return near;
   for (const auto& [id, node] : cluster.nodes())
     if (node.rack == rack) near.push_back(id);
   return near;

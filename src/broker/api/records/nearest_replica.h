@@ -11,7 +11,7 @@
 
 namespace kontiki::broker {
 
-// Sorted. Empty without a rack, and below the feature level: then only leaders answer.
+// Sorted. Empty without a rack: then only leaders answer.
 std::vector<NodeId> brokers_in_rack(const metadata::Cluster& cluster, std::string_view rack);
 
 // As PartitionReader::fetch(), for a consumer in the rack of the brokers `near`, which is not empty.

@@ -10,8 +10,7 @@ namespace {
 Result<TransactionEvent, kafka::ErrorCode> answer_for_batches(const CallResult<JoinTransactionCall>& answer,
                                                               bool is_version2) {
   using enum kafka::ErrorCode;
-  // A coordinator of an older release has told the partition before it answered AddPartitionsToTxn.
-  if (!answer) return unexpected(answer.error() == CallStatus::kNotUnderstood ? kNone : kNotEnoughReplicas);
+  if (!answer) return unexpected(kNotEnoughReplicas);
   switch (answer->error) {
     case kNone:
       return answer->beginning;

@@ -46,13 +46,12 @@ AdminResult<metadata::QuotaValues> quota_changes(const QuotaEntry& entry) {
 }
 
 // The result is empty if the entry has nothing to change.
-AdminResult<metadata::Quotas> planned_quota(const metadata::Cluster& cluster, const QuotaEntry& entry) {
+AdminResult<metadata::Quotas> planned_quota(const QuotaEntry& entry) {
   if (entry.entity.empty()) return invalid_quota("The entry names no user and no client id.");
   const bool sets = std::ranges::any_of(entry.ops, [](const auto& operation) { return !operation.remove; });
   const auto entity = metadata::entity_of_parts(entry.entity);
   const bool is_possible = entity && entity->is_valid();
-  const bool is_offered = cluster.level() >= metadata::kLevelOfQuotas;
-  if (!sets && (!is_possible || !is_offered)) return {};
+  if (!sets && !is_possible) return {};
   if (!is_possible)
     return invalid_quota(fmt::format(
         "A quota is for one user, one client-id, or both, with names of 1 to {} bytes. Kontiki has no quotas "
@@ -60,7 +59,6 @@ AdminResult<metadata::Quotas> planned_quota(const metadata::Cluster& cluster, co
         limits::kMetadataTextBytesMax));
   const auto values = quota_changes(entry);
   if (!values) return unexpected(values.error());
-  if (!is_offered) return invalid_quota(metadata::level_refusal("Quotas need", metadata::kLevelOfQuotas));
   return metadata::Quotas{{*entity, *values}};
 }
 
@@ -83,7 +81,7 @@ void handle(const RequestContext& context, kafka::AlterClientQuotasRequest reque
   for (const QuotaEntry& entry : request.entries) {
     auto& shown = response.entries.emplace_back();
     for (const auto& part : entry.entity) shown.entity.push_back({part.entity_type, part.entity_name});
-    auto planned = planned_quota(shard.cluster(), entry);
+    auto planned = planned_quota(entry);
     if (planned && !planned->empty() && times_named[planned->begin()->first] > 1)
       planned = invalid_quota("The request names this user and client id twice.");
     if (planned) {

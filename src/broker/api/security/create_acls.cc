@@ -32,7 +32,7 @@ void handle(const RequestContext& context, kafka::CreateAclsRequest request,
   }
   metadata::ChangeAcls command;
   for (const auto& creation : request.creations) {
-    const auto acl = acl_of(creation, context.shard.cluster().level());
+    const auto acl = acl_of(creation);
     auto& result = response.results.emplace_back();
     if (acl && denies_in_vain(*acl, context.shard.options())) {
       result = {

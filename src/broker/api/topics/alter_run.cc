@@ -86,7 +86,7 @@ PlannedCommand plan_for_broker(const ShardContext& shard, const std::string& nam
                                std::span<const ConfigChange> changes) {
   auto command = plan_broker_change(shard.cluster(), shard.options(), name, changes);
   if (!command) return unexpected(command.error());
-  if (command->set.empty() && command->remove.empty()) return std::nullopt;  // at every level
+  if (command->set.empty() && command->remove.empty()) return std::nullopt;
   return checked(shard.cluster(), std::move(*command));
 }
 

@@ -31,9 +31,8 @@ void handle(const RequestContext& context, kafka::AddPartitionsToTxnRequest requ
   transaction::AddRequest add{.id = std::move(request.transactional_id),
                               .producer = ProducerId(request.producer_id),
                               .epoch = request.producer_epoch,
-                              .participants = {}};
-  if (shard.cluster().level() >= metadata::kLevelOfTransactionsV2)
-    add.way = transaction::AddRequest::Way::kInAnswer;
+                              .participants = {},
+                              .way = transaction::AddRequest::Way::kInAnswer};
   kafka::AddPartitionsToTxnResponse response;
   bool is_allowed = true;
   bool is_known = true;

@@ -7,7 +7,6 @@
 #include "broker/api/coordinators.h"
 #include "broker/api/handlers.h"
 #include "broker/cluster/producer_ids.h"
-#include "metadata/levels.h"
 
 #include <utility>
 
@@ -20,13 +19,12 @@ void handle(const RequestContext& context, kafka::EndTxnRequest request,
   if (const auto coordinator =
           coordinator_of(shard.cluster(), request.transactional_id, metadata::kTransactionsTopic))
     context.work_shard = shard.shard_of(*coordinator);
-  transaction::EndRequest end{
-      .id = std::move(request.transactional_id),
-      .producer = ProducerId(request.producer_id),
-      .epoch = request.producer_epoch,
-      .commits = request.committed,
-      .is_version2 = context.version() >= kRaisesEpochSince,
-      .may_reserve = shard.cluster().level() >= metadata::kLevelOfReservedTransactions};
+  transaction::EndRequest end{.id = std::move(request.transactional_id),
+                              .producer = ProducerId(request.producer_id),
+                              .epoch = request.producer_epoch,
+                              .commits = request.committed,
+                              .is_version2 = context.version() >= kRaisesEpochSince,
+                              .may_reserve = true};
   TransactionHost::Done done = [&shard, knows_fenced = context.version() >= kFencedSince,
                                 respond = std::move(respond)](const transaction::Answer& ended) mutable {
     kafka::EndTxnResponse response;
