@@ -51,18 +51,17 @@ std::optional<std::string> mistake_in_schedule(const kafka::Schedule& wanted) {
 }
 
 // The place that Kontiki's own writers give the key.
-std::int32_t partition_of_schedule(const metadata::Cluster& cluster, const metadata::Topic& queue,
-                                   const std::string& name) {
-  if (const auto places = intake::KeyPlaces::of(cluster, queue)) return places->partition_of(as_bytes(name));
+std::int32_t partition_of_schedule(const metadata::Topic& queue, const std::string& name) {
+  if (const auto places = intake::KeyPlaces::of(queue)) return places->partition_of(as_bytes(name));
   const auto rule = kafka::partitioner_named(metadata::key_partitioner_of(queue.configs));
   return kafka::partition_of_key(rule.value_or(kafka::Partitioner::kMurmur2), as_bytes(name),
                                  queue.partitions.size());
 }
 
 // A schedule never changes its partition. So each rule that an ordered queue may still learn must choose that one.
-AdminResult<void> check_order_of_schedule(const metadata::Cluster& cluster, const metadata::Topic& queue,
-                                          const std::string& name, std::int32_t partition) {
-  const auto places = intake::KeyPlaces::of(cluster, queue);
+AdminResult<void> check_order_of_schedule(const metadata::Topic& queue, const std::string& name,
+                                          std::int32_t partition) {
+  const auto places = intake::KeyPlaces::of(queue);
   if (!places) return {};
   if (!places->all_agree_on(as_bytes(name)))
     return refused(
@@ -125,13 +124,12 @@ AdminResult<metadata::Schedule> new_schedule(ShardContext& shard, const CallerRe
     return schedule;
   }
   const std::int32_t number =
-      wanted.partition == -1 ? partition_of_schedule(cluster, *queue, wanted.name) : wanted.partition;
+      wanted.partition == -1 ? partition_of_schedule(*queue, wanted.name) : wanted.partition;
   const metadata::PartitionInfo* partition = cluster.partition(queue->name, number);
   if (partition == nullptr)
     return refused(kInvalidRequest,
                    fmt::format("partition: the queue has no partition {}", wanted.partition));
-  if (const auto ordered = check_order_of_schedule(cluster, *queue, wanted.name, number);
-      !ordered && !is_restored)
+  if (const auto ordered = check_order_of_schedule(*queue, wanted.name, number); !ordered && !is_restored)
     return unexpected(ordered.error());
   schedule.partition = partition->log_id;
   return schedule;

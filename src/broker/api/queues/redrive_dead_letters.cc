@@ -262,7 +262,7 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
     const Letter& first = letters_.front();
     if (request_.validate_only || first.content.empty()) return true;
     const auto target = topic_for(target_name(first), metadata::AclOperation::kWrite);
-    const auto places = target ? intake::KeyPlaces::of(shard_.cluster(), **target) : std::nullopt;
+    const auto places = target ? intake::KeyPlaces::of(**target) : std::nullopt;
     const auto first_key = places ? only_record(first.content).key : std::nullopt;
     if (!first_key || first_key->empty() || places->all_agree_on(*first_key)) return true;
     std::vector<intake::KeyAtSource> keys;
@@ -296,7 +296,7 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
     const auto partitioner = kafka::partitioner_named(metadata::key_partitioner_of((*topic)->configs));
     std::size_t number =
         static_cast<std::size_t>(goes_home ? letter.partition : request_.partition) % partitions.size();
-    if (const auto places = intake::KeyPlaces::of(shard_.cluster(), **topic); places && content.key)
+    if (const auto places = intake::KeyPlaces::of(**topic); places && content.key)
       number = static_cast<std::size_t>(places->partition_of(*content.key));
     else if (!goes_home && content.key)
       number = static_cast<std::size_t>(kafka::partition_of_key(
