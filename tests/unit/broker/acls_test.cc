@@ -130,7 +130,7 @@ TEST_F(AclTest, WhoStandsInTheFileMayDoEverything) {
 }
 
 TEST_F(AclTest, DeliveringToATopicNeedsTheRightToWriteToIt) {
-  world.sim().run_for(3 * kSecond);  // until the level is raised
+  world.sim().run_for(3 * kSecond);
   allow(AclOperation::kAlterConfigs, AclResource::kTopic, "t");
   allow(AclOperation::kCreate, AclResource::kTopic, "new");
   kafka::IncrementalAlterConfigsRequest alter;

@@ -1,4 +1,5 @@
 #include "broker/admin/topic_plan.h"
+#include "metadata/levels.h"
 #include "unit/broker/admin_fixture.h"
 
 #include <gmock/gmock.h>
@@ -18,6 +19,7 @@ using Growth = kafka::CreatePartitionsRequest::Topic;
 class AdminTopicPlan : public AdminTest {
  protected:
   AdminTopicPlan() {
+    apply(metadata::RaiseLevel{metadata::kLevelMax});
     options_.default_partitions = 4;
     options_.default_replication_factor = 2;
   }
@@ -117,7 +119,7 @@ TEST_F(AdminTopicPlan, ChecksSettings) {
   wanted.configs = {{"retention.ms", "1000"}};
   const auto plan = create(wanted);
   ASSERT_TRUE(plan);
-  EXPECT_EQ(plan->configs, (metadata::Configs{{"retention.ms", "1000"}}));
+  EXPECT_EQ(plan->configs, (metadata::Configs{{"key.partitioner", "murmur2"}, {"retention.ms", "1000"}}));
   wanted.configs = {{"retention.ms", "soon"}};
   EXPECT_EQ(refusal(wanted), ErrorCode::kInvalidConfig);
   wanted.configs = {{"no.such.setting", "1"}};

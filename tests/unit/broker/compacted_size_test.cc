@@ -1,6 +1,7 @@
 // A compacted topic grows with its keys, and not with its writes. Its offsets, transactions and sequences hold.
 
 #include "unit/broker/aging_topic.h"
+#include "unit/broker/old_logs.h"
 
 namespace kontiki::broker {
 namespace {
@@ -10,8 +11,7 @@ class CompactedSize : public AgingTopic {
   // A few files with a header and an empty batch at each end take so much.
   static constexpr std::uint64_t kSmallBytes = 3000;
 
-  explicit CompactedSize(World::Options options = {.nodes = 3, .small_wal = true})
-      : AgingTopic(std::move(options)) {
+  CompactedSize() {
     world.create_topic(
         "t", 1, 3,
         {{"cleanup.policy", "compact"}, {"segment.ms", "1000"}, {"min.cleanable.dirty.ratio", "0.01"}});
@@ -70,23 +70,6 @@ TEST_F(CompactedSize, EveryOffsetLeadsToTheLiveRecords) {
     EXPECT_LE(files_of_topic(i).size(), 7u);
   }
   EXPECT_EQ(put("c", "1"), 600);
-}
-
-class CompactedWithoutSharedStart : public CompactedSize {
- protected:
-  CompactedWithoutSharedStart()
-      : CompactedSize({.nodes = 3,
-                       .small_wal = true,
-                       .old_brokers = 3,
-                       .old_level = metadata::kLevelOfSharedStarts - 1}) {}
-};
-
-// No placeholder keeps the earliest offset here, so the first batch has to.
-TEST_F(CompactedWithoutSharedStart, TheEarliestOffsetStays) {
-  write_often(300);
-  run(60);
-  expect_small_everywhere();
-  for (std::size_t i = 0; i < world.size(); ++i) EXPECT_EQ(host(i).log_start(), Offset(0));
 }
 
 TEST_F(CompactedSize, ALaggingAndAReplacedReplicaGetOnlyTheLiveRecords) {
@@ -167,22 +150,17 @@ TEST_F(CompactedSize, RetentionCutsAJoinedFile) {
   EXPECT_EQ(values_on(leader()).size(), 2u);
 }
 
-class CompactedSizeInAnUpgrade : public CompactedSize {
- protected:
-  CompactedSizeInAnUpgrade()
-      : CompactedSize({.nodes = 3,
-                       .small_wal = true,
-                       .old_brokers = 1,
-                       .old_level = metadata::kLevelOfHeldCompaction - 1}) {}
-};
-
-TEST_F(CompactedSizeInAnUpgrade, TheEmptyBatchesGoOnceAllBrokersAreNew) {
+// Earlier releases compacted in place, and left an empty batch for each replaced one.
+TEST_F(CompactedSize, TheEmptyBatchesOfAnOldFolderGo) {
+  configure({{"min.compaction.lag.ms", "86400000"}});
   const Values newest = write_often(200);
-  ASSERT_TRUE(world.wait([&] { return host(1).replica()->compacted_below() == Offset(400); }, 600 * kSecond));
-  EXPECT_FALSE(host(1).replica()->has_held());
-  EXPECT_GT(size(1), 40'000u);
-  world.crash(0);
-  world.start(0);
+  for (std::size_t i = 0; i < world.size(); ++i) {
+    compact_in_place(world, i, "t");
+    ASSERT_EQ(host(i).replica()->compacted_below(), Offset(400));
+    EXPECT_GT(size(i), 40'000u);
+  }
+  restart_all();
+  configure({{"min.compaction.lag.ms", "0"}});
   expect_small_everywhere();
   EXPECT_EQ(values_on(leader(), Offset(0)), newest);
 }

@@ -33,8 +33,7 @@ class CopiesTest : public testing::Test {
   CopiesTest() : world(kThree) {
     EXPECT_TRUE(world.wait([&] {
       for (std::size_t i = 0; i < world.size(); ++i)
-        if (!world.broker(i).ready() ||
-            world.broker(i).shard(0).cluster().level() < metadata::kLevelOfMirrors)
+        if (!world.broker(i).ready() || world.broker(i).shard(0).cluster().level() < metadata::kLevelMax)
           return false;
       return true;
     }));

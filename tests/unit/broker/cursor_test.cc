@@ -5,6 +5,7 @@
 #include "broker/cluster/health/backlog.h"
 #include "broker/replicas/partition_host.h"
 #include "kafka/messages/list_offsets.h"
+#include "old_logs.h"
 #include "share_fixture.h"
 
 #include <gmock/gmock.h>
@@ -157,13 +158,10 @@ TEST_F(CursorTest, AFailedLoadIsAnErrorAndTheNextReadTriesAgain) {
   expect_only_loads();
 }
 
-// Only compaction in place leaves a row of empty batches.
+// The compaction of earlier releases has left rows of empty batches.
 TEST_F(CursorTest, PassesAGapAndRemembersIt) {
-  World old(
-      {.nodes = 3, .small_wal = true, .old_brokers = 3, .old_level = metadata::kLevelOfHeldCompaction - 1});
-  old.create_topic(
-      "c", 1, 3,
-      {{"cleanup.policy", "compact"}, {"segment.ms", "1000"}, {"min.cleanable.dirty.ratio", "0.01"}});
+  World old({.nodes = 3, .small_wal = true});
+  old.create_topic("c", 1, 3, {{"cleanup.policy", "compact"}, {"min.compaction.lag.ms", "86400000"}});
   ASSERT_TRUE(old.wait_leader("c", 0));
   const std::size_t leader = old.leader("c", 0).value();
   PartitionHost& compacted = *old.host(leader, "c", 0);
@@ -171,7 +169,7 @@ TEST_F(CursorTest, PassesAGapAndRemembersIt) {
     const std::vector<RecordToBuild> records = {{"key", std::string(1000, 'v'), sim::SimClock::kWallStartMs}};
     old.client(leader).call(produce_of("c", 0, build_batch(records)), kProduceVersion);
   }
-  ASSERT_TRUE(old.wait([&] { return compacted.replica()->size_bytes() < 5'000; }, 200 * kSecond));
+  compact_in_place(old, leader, "c");
   const auto step = [&](std::size_t bytes) {
     return Cursor(compacted.partition_log(), Offset(0), Isolation::kReadUncommitted).next({bytes});
   };

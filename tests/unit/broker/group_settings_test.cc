@@ -1,4 +1,4 @@
-// The settings of groups and the feature level, as a member of a group meets them.
+// The settings of groups, as a member of a group meets them.
 #include "base/log.h"
 #include "groups_fixture.h"
 #include "kafka/messages/consumer_protocol.h"
@@ -10,9 +10,7 @@ namespace {
 
 class GroupSettingsTest : public GroupsTest {
  protected:
-  explicit GroupSettingsTest(const World::Options& options = {.nodes = 1}) : GroupsTest(options) {
-    world.sim().run_for(5'000'000);  // the level rises
-  }
+  GroupSettingsTest() : GroupsTest({.nodes = 1}) { world.sim().run_for(5'000'000); }
 
   // Of group "g" or of all brokers. Returns the message of the refusal.
   std::string set(const std::string& name, const std::string& value) {
@@ -132,21 +130,6 @@ TEST_F(PolicyLogTest, ARefusedClassicMemberIsLogged) {
   ASSERT_EQ(consume().error_code, ErrorCode::kNone);
   EXPECT_EQ(join_classic(), ErrorCode::kInconsistentGroupProtocol);
   EXPECT_THAT(lines, testing::ElementsAre(testing::HasSubstr(R"(classic member in the group "g")")));
-}
-
-class GroupsBesideAnOldBrokerTest : public GroupSettingsTest {
- protected:
-  GroupsBesideAnOldBrokerTest() : GroupSettingsTest({.nodes = 3, .old_brokers = 1}) {}
-};
-
-TEST_F(GroupsBesideAnOldBrokerTest, AClassicGroupStaysOne) {
-  ASSERT_EQ(join_classic(), ErrorCode::kNone);
-  EXPECT_EQ(consume().error_code, ErrorCode::kGroupIdNotFound);
-}
-
-TEST_F(GroupsBesideAnOldBrokerTest, AGroupOfConsumersTakesNoClassicMember) {
-  ASSERT_EQ(consume().error_code, ErrorCode::kNone);
-  EXPECT_EQ(join_classic(), ErrorCode::kInconsistentGroupProtocol);
 }
 
 }  // namespace

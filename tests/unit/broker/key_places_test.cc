@@ -1,6 +1,8 @@
 // An ordered queue has each key in one partition, whoever writes to it.
 
+#include "admin_fixture.h"
 #include "kafka/partitioner.h"
+#include "metadata/levels.h"
 #include "queue_fixture.h"
 
 #include <gmock/gmock.h>
@@ -160,15 +162,16 @@ TEST_F(KeyPlacesTest, OwnWritersCannotGetAPartitionerThatTheQueueRefuses) {
   EXPECT_EQ(send_all("q", Partitioner::kMurmur2), kKeysSent);
 }
 
-TEST(KeyPlacesAfterAnUpgrade, AnOlderOrderedQueueTakesAnyPartitioner) {
-  World world({.nodes = 3, .old_brokers = 1, .old_level = metadata::kLevelOfQueuePartitioners - 1});
-  world.create_topic("old", kQueueWidth, 3, ordered_queue());
-  world.crash(0);
-  world.start(0);
-  const metadata::Cluster& cluster = world.broker(1).shard(0).cluster();
-  ASSERT_TRUE(
-      world.wait([&] { return cluster.level() >= metadata::kLevelOfQueuePartitioners; }, 120 * kSecond));
-  EXPECT_EQ(metadata::topic_config_value(cluster.topic("old")->configs, "queue.partitioners"), "any");
+using KeyPlacesOfAnOldLog = AdminTest;
+
+TEST_F(KeyPlacesOfAnOldLog, AnOrderedQueueOfLevel6TakesAnyPartitioner) {
+  add_nodes(1);
+  apply(metadata::RaiseLevel{6});
+  const std::vector<metadata::Replicas> partitions(kQueueWidth, {alive_.front()});
+  ASSERT_EQ(apply(metadata::CreateTopic{"old", Uuid::random(prng_), ordered_queue(), partitions}).error,
+            metadata::Error::kNone);
+  apply(metadata::RaiseLevel{metadata::kLevelMax});
+  EXPECT_EQ(metadata::topic_config_value(cluster_.topic("old")->configs, "queue.partitioners"), "any");
 }
 
 }  // namespace

@@ -25,7 +25,7 @@ class NearestReplicaTest : public testing::Test {
   explicit NearestReplicaTest(World::Options options = {.nodes = 3, .shards = 2, .racks = 3})
       : world(std::move(options)) {
     world.create_topic("t", 1, 3);
-    world.sim().run_for(5 * kSecond);  // until the feature level has risen
+    world.sim().run_for(5 * kSecond);  // until the leaders have settled
     EXPECT_EQ(world.leader("t", 0), kLeader);
   }
   static std::int32_t id_of(std::size_t broker) { return World::node_id(broker).value; }
@@ -312,16 +312,6 @@ TEST_F(NearestReplicaOfFourTest, AReplicaThatHasMovedAwaySendsItsConsumersBack) 
   expect_sent_to(ask(kNear, from_rack(0)), kLeader);
   expect_served(ask(kLeader, from_rack(0)), {"a"});
   expect_sent_to(ask(kLeader, from_rack(0, 0, 3)), 3);
-}
-
-struct NearestReplicaBelowTheLevelTest : NearestReplicaTest {
-  NearestReplicaBelowTheLevelTest() : NearestReplicaTest({.nodes = 3, .racks = 3, .old_brokers = 1}) {}
-};
-
-TEST_F(NearestReplicaBelowTheLevelTest, OnlyTheLeaderServes) {
-  store("a");
-  expect_served(ask(kLeader, from_rack(0)), {"a"});
-  EXPECT_EQ(ask(kNear, from_rack(0)).error_code, ErrorCode::kNotLeaderOrFollower);
 }
 
 }  // namespace

@@ -17,7 +17,7 @@ class QuotaFixture : public ShareGroupsTest {
 
   QuotaFixture() : ShareGroupsTest({.shards = 2}) {
     EXPECT_TRUE(
-        world.wait([&] { return world.broker(0).shard(1).cluster().level() >= metadata::kLevelOfQuotas; }));
+        world.wait([&] { return world.broker(0).shard(1).cluster().level() == metadata::kLevelMax; }));
   }
 
   // 0 removes the quota.

@@ -76,18 +76,6 @@ TEST_F(QuotaRequestsTest, EachEntryIsObeyedOrRefusedWithItsReason) {
   }
 }
 
-TEST(QuotasInAMixedCluster, AreRefusedUntilEveryBrokerKnowsThem) {
-  World world({.nodes = 3, .old_brokers = 1});
-  ASSERT_TRUE(world.wait_ready());
-  kafka::AlterClientQuotasRequest request;
-  request.entries.push_back({{{"user", "a"}}, {{"producer_byte_rate", 7}}});
-  TestClient client = world.client(2);
-  EXPECT_THAT(client.call(request, 1).entries.at(0).error_message.value_or(""),
-              testing::HasSubstr("need feature level 5"));
-  EXPECT_EQ(client.call(kafka::DescribeClientsRequest(), 0).error_code,
-            kafka::ErrorCode::kUnsupportedVersion);
-}
-
 TEST_F(QuotaRequestsTest, ClientsAreListedWithSoftwareRatesAndThrottling) {
   limit(metadata::kProducerBytes, kRate);
   TestClient first = world.client(0);

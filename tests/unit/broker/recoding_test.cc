@@ -3,7 +3,6 @@
 #include "broker/intake/intake.h"
 #include "kafka/compression.h"
 #include "kafka/job_headers.h"
-#include "metadata/levels.h"
 #include "model/record_headers.h"
 #include "partition/scheduled_jobs.h"
 
@@ -31,17 +30,7 @@ class RecodingTest : public testing::Test {
     start.header.kind = EntryKind::kTermStart;
     partition.apply(start);
   }
-  void raise_level(std::uint32_t level) {
-    Entry entry;
-    entry.header.index = Index(++commands);
-    entry.header.kind = EntryKind::kCommand;
-    entry.payload = metadata::encode({Uuid(), metadata::RaiseLevel{level}});
-    EXPECT_EQ(cluster.apply(entry).outcome.error, metadata::Error::kNone);
-  }
-  void start(const metadata::Configs& configs) {
-    if (commands == 0) raise_level(metadata::kLevelOfCompression);
-    topic = metadata::topic_settings(configs);
-  }
+  void start(const metadata::Configs& configs) { topic = metadata::topic_settings(configs); }
 
   static NewRecord of_text(const std::string& value) { return {kNowMs, as_bytes("key"), as_bytes(value)}; }
   static Slice plain(std::size_t bytes = 10'000, ProducerStamp producer = {}) {
@@ -71,7 +60,6 @@ class RecodingTest : public testing::Test {
 
   metadata::TopicSettings topic;
   metadata::Cluster cluster;
-  std::uint64_t commands = 0;
   partition::Partition partition;
   Allowance allowance{kBytesPerSecond};
   std::int64_t now_us = 0;
@@ -107,14 +95,6 @@ TEST_F(RecodingTest, TheTopicsLevelCounts) {
     return stored(batch_from(std::vector{of_text(text)})).size();
   };
   EXPECT_LT(size_at("3"), size_at("-131072"));
-}
-
-TEST_F(RecodingTest, NothingChangesWhileAnOlderBrokerMayLead) {
-  raise_level(metadata::kLevelOfCompression - 1);
-  start({{"compression.type", "zstd"}});
-  EXPECT_EQ(stored_codec(plain()), Codec::kNone);
-  raise_level(metadata::kLevelOfCompression);
-  EXPECT_EQ(stored_codec(plain()), Codec::kZstd);
 }
 
 TEST_F(RecodingTest, WithoutBudgetAProducersBatchWaitsAndAMovedOneIsStored) {

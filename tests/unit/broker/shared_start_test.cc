@@ -267,23 +267,6 @@ TEST_P(RefilledReplica, ShowsNoAbortedRecord) {
   EXPECT_EQ(values_on(follower).size(), 0u);
 }
 
-class SharedStartBelowItsLevel : public SharedStartTest {
- protected:
-  SharedStartBelowItsLevel()
-      : SharedStartTest({.nodes = 3,
-                         .small_wal = true,
-                         .old_brokers = 1,
-                         .old_level = metadata::kLevelOfSharedStarts - 1}) {}
-};
-
-TEST_F(SharedStartBelowItsLevel, EachReplicaDeletesWithoutACommand) {
-  world.create_topic("t", 1, 3, {{"retention.ms", "1000"}});
-  put("k", "old");
-  run(130);
-  expect_everywhere(1, {});
-  EXPECT_EQ(host(0).partition().deleted_below(), Offset(0));
-}
-
 TEST(SharedStartOfATieredTopic, ItsLeadersDefaultDeletesNoObject) {
   TieredSite site;
   site.world.create_topic("t", 1, 3, {{"remote.storage.enable", "true"}, {"local.retention.ms", "1000"}});

@@ -1,6 +1,7 @@
 // The edges of a tiered topic: its limits, the wait of a lookup, and holes between its objects.
 #include "broker/log/bucket_reader.h"
 #include "model/era.h"
+#include "unit/broker/old_logs.h"
 #include "unit/broker/tiered_topic.h"
 
 #include <gmock/gmock.h>
@@ -48,19 +49,9 @@ TEST_F(TieredTopic, AReaderStopsAtAHoleBetweenTwoRows) {
   EXPECT_EQ(reader.read(lost.end, 1000).error(), BucketReader::Stop::kPending);
 }
 
-class TieredTopicWithOwnStarts : public testing::Test, public TieredSite {
- protected:
-  TieredTopicWithOwnStarts() : TieredSite(below_shared_starts()) {}
-  static World::Options below_shared_starts() {
-    World::Options options = tiered_world();
-    options.old_brokers = options.nodes;
-    options.old_level = metadata::kLevelOfSharedStarts - 1;
-    return options;
-  }
-};
-
-// The replica `behind` misses the retention that the others apply, so it starts at 0 and they do not.
-TEST_F(TieredTopicWithOwnStarts, ANewLeaderCoversTheExpiredRecordsThatItLacks) {
+// Earlier releases let each replica apply the retention by itself. The replica `behind` has missed it, so it starts at 0
+// and the others do not.
+TEST_F(TieredTopic, ANewLeaderCoversTheExpiredRecordsThatItLacks) {
   world.create_topic("t", 1, 3, {{"retention.ms", "-1"}, {"segment.bytes", "1048576"}});
   produce(1500);
   run(1);
@@ -70,13 +61,10 @@ TEST_F(TieredTopicWithOwnStarts, ANewLeaderCoversTheExpiredRecordsThatItLacks) {
     const metadata::SetTopicConfigs change{metadata().topic("t")->id, std::move(configs), {}};
     ASSERT_TRUE(world.submit(leader(), change));
   };
-  set({{"retention.bytes", "100000"}});
-  ASSERT_TRUE(within(300, [&] {
-    const std::size_t third = 3 - behind - leader();
-    return host().replica()->first_offset() > Offset(150) &&
-           world.host(third, "t", 0)->replica()->first_offset() > Offset(150);
-  }));
-  set({{"retention.bytes", "-1"}});
+  for (const std::size_t i : {leader(), 3 - behind - leader()}) {
+    cut_alone(world, i, "t", {.bytes = 100'000});
+    ASSERT_GT(world.host(i, "t", 0)->replica()->first_offset(), Offset(150));
+  }
   run(5);
   const std::size_t ahead = leader();
   const Offset local_start = host().replica()->first_offset();

@@ -80,16 +80,11 @@ TEST_F(TieredTopic, ABucketThatHasNeverWorkedIsNotNamedAndStopsNoStart) {
   EXPECT_THAT(health(), testing::HasSubstr("s3://sim/tier/ has not answered"));
 }
 
-TEST(TierSettings, TieringNeedsABucketAndItsFeatureLevel) {
+TEST(TierSettings, TieringNeedsABucket) {
   World without({});
   ASSERT_TRUE(without.wait_ready());
   without.sim().run_for(10 * kSecond);
   EXPECT_THAT(refusal_of_tiered(without, {}), testing::HasSubstr("Start every broker with --bucket"));
-  World::Options options = tiered_world();
-  options.old_brokers = 1;
-  options.old_level = 10;
-  TieredSite upgraded(options);
-  EXPECT_THAT(refusal_of_tiered(upgraded.world, {}), testing::HasSubstr("feature level 11"));
 }
 
 TEST_F(TieredTopic, AMirrorsCopyTakesTheSettingsThatGoTogether) {

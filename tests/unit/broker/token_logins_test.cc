@@ -19,11 +19,9 @@ using testing::HasSubstr;
 
 class TokenLoginsTest : public testing::Test {
  protected:
-  explicit TokenLoginsTest(const AccessOptions& access = {}, std::size_t old_brokers = 0)
-      : world(options(access, old_brokers)) {
+  explicit TokenLoginsTest(const AccessOptions& access = {}) : world(options(access)) {
     world.create_topic("t", 1, 1);
     EXPECT_EQ(log_in(admin, sasl::Mechanism::kPlain, "admin", kPassword), ErrorCode::kNone);
-    if (old_brokers > 0) return;
     EXPECT_TRUE(
         world.wait([&] { return world.broker(0).shard(0).cluster().level() == metadata::kLevelMax; }));
     EXPECT_TRUE(
@@ -35,7 +33,7 @@ class TokenLoginsTest : public testing::Test {
                {}}));
     world.sim().run_for(kSecond / 100);  // until all shards know
   }
-  World::Options options(AccessOptions access, std::size_t old_brokers) {
+  World::Options options(AccessOptions access) {
     access.check_token = [this, keys = signer.keys()](
                              std::string_view text,
                              std::int64_t wall_ms) -> Result<sasl::Token, sasl::TokenError> {
@@ -45,7 +43,7 @@ class TokenLoginsTest : public testing::Test {
                              wall_ms);
     };
     access.audit = [this](AuditEvent event) { events.push_back(std::move(event)); };
-    World::Options made{.shards = 2, .acls = true, .access = std::move(access), .old_brokers = old_brokers};
+    World::Options made{.shards = 2, .acls = true, .access = std::move(access)};
     made.users = {{"admin", sasl::credentials_of(kPassword)}};
     return made;
   }
@@ -301,17 +299,6 @@ TEST_F(LenientLoginsTest, TheBrokersLimitEndsTokensAndPasswords) {
   EXPECT_EQ(produce(admin), ErrorCode::kNone);
   world.sim().run_for(6 * kSecond);
   EXPECT_EQ(produce(admin), ErrorCode::kNetworkException);
-}
-
-class OldLevelLoginsTest : public TokenLoginsTest {
- protected:
-  OldLevelLoginsTest() : TokenLoginsTest({}, 1) {}
-};
-
-TEST_F(OldLevelLoginsTest, RulesForGroupsAndRangesWaitForTheLevel) {
-  EXPECT_EQ(add_rule("Group:ops", "*"), ErrorCode::kInvalidRequest);
-  EXPECT_EQ(add_rule("User:bob", "10.0.0.0/8"), ErrorCode::kInvalidRequest);
-  EXPECT_EQ(add_rule("User:bob", "10.0.0.1"), ErrorCode::kNone);
 }
 
 }  // namespace

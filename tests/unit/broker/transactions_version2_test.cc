@@ -1,9 +1,7 @@
 // Version 2 of transactions (KIP-890) in a cluster, and the commits that a transaction waits for.
 
-#include "broker/api/brokers/api_versions.h"
 #include "broker/api/coordinators.h"
 #include "broker/replicas/partition_host.h"
-#include "kafka/messages/api_versions.h"
 #include "kafka/messages/describe_transactions.h"
 #include "kafka/messages/offset_fetch.h"
 #include "kafka/messages/txn_offset_commit.h"
@@ -24,8 +22,7 @@ class TransactionsVersion2Test : public TransactionsTest {
  protected:
   static constexpr std::int16_t kAdding = 12, kRaising = 5;  // versions of Produce and EndTxn
   explicit TransactionsVersion2Test(const World::Options& options = kThree) : TransactionsTest(options) {
-    const std::uint32_t level = options.old_brokers == 0 ? metadata::kLevelMax : options.old_level;
-    EXPECT_TRUE(world.wait([&] { return shard().cluster().level() == level; }));
+    EXPECT_TRUE(world.wait([&] { return shard().cluster().level() == metadata::kLevelMax; }));
     world.sim().run_for(kSecond);
   }
 
@@ -285,42 +282,6 @@ TEST_F(TransactionsVersion2Test, ANewCoordinatorShowsAndAbortsAReservationOnlyIf
     EXPECT_EQ(shown(), use == Use::kNone ? "CompleteCommit" : "CompleteAbort");
     EXPECT_EQ(take_part() == ErrorCode::kNone, use == Use::kNone);
   }
-}
-
-TEST_F(TransactionsVersion2Test, TheFeatureIsOfferedFromItsLevelOn) {
-  kafka::ApiVersionsRequest request;
-  request.client_software_name = request.client_software_version = "test";
-  for (const std::uint32_t level : {metadata::kLevelOfTransactionsV2 - 1, metadata::kLevelOfTransactionsV2}) {
-    const auto response = api_versions(request, 3, level);
-    const bool is_named = std::ranges::any_of(response.finalized_features, [](const auto& feature) {
-      return feature.name == "transaction.version" && feature.max_version_level == 2;
-    });
-    EXPECT_EQ(is_named, level == metadata::kLevelOfTransactionsV2);
-    EXPECT_EQ(newest_offered(*kafka::find_api(kafka::ApiKey::kEndTxn), level), is_named ? 5 : 4);
-  }
-}
-
-class TransactionsOldLevelTest : public TransactionsVersion2Test {
- protected:
-  TransactionsOldLevelTest() : TransactionsVersion2Test({.nodes = 3, .shards = 2, .old_brokers = 1}) {}
-};
-
-// AddPartitionsToTxn waits for the partition's beginning, too.
-TEST_F(TransactionsOldLevelTest, ATransactionWaitsForFiveCommitsInARow) {
-  Producer producer = begin("a");
-  EXPECT_NEAR(commits_in_a_row(producer, 0, false), 5, 0.3);
-}
-
-class TransactionsLevel5Test : public TransactionsVersion2Test {
- protected:
-  TransactionsLevel5Test()
-      : TransactionsVersion2Test({.nodes = 3, .shards = 2, .old_brokers = 1, .old_level = 5}) {}
-};
-
-// A coordinator of level 5 would never end a reservation that times out.
-TEST_F(TransactionsLevel5Test, NothingIsReserved) {
-  Producer producer = begin("a");
-  EXPECT_NEAR(commits_in_a_row(producer, 0, true), 4, 0.3);
 }
 
 class TransactionsOverflowTest : public TransactionsVersion2Test {

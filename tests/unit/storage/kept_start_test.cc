@@ -145,5 +145,26 @@ TEST_F(KeptStart, ACompactedFileKeepsItsPlaceholder) {
   EXPECT_LE(store().held_start(kLog).next_offset, Offset(500));
 }
 
+// A mirror's copy has no placeholder, so its first batch has to keep the earliest offset.
+TEST_F(KeptStart, ACompactedFileWithoutAPlaceholderKeepsItsFirstBatch) {
+  struct OnlyFillers final : RecordFilter {
+    Needed needed_in(const EntrySpan&) const override { return {.count = 1}; }
+    Left sift(const Entry& entry, bool) const override {
+      return {.payload = entry.payload, .is_filler = true};
+    }
+  };
+  fill(300);
+  store().hold(kLog, Index(300));
+  world.flush();
+  store().compact(
+      kLog, {.is_only_held = true}, wall_ms, std::make_unique<ByKey>(wall_ms, 0),
+      [](const Result<void, Error>& done) { EXPECT_TRUE(done); }, std::make_shared<OnlyFillers>());
+  world.scheduler().run_for(10'000'000);
+  world.restart_machine();
+  EXPECT_EQ(store().held_start(kLog).next_offset, Offset(0));
+  EXPECT_TRUE(held_offsets(store()).contains(0));
+  EXPECT_FALSE(held_offsets(store()).contains(1));
+}
+
 }  // namespace
 }  // namespace kontiki::storage
