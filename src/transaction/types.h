@@ -89,7 +89,6 @@ struct AddRequest {
   // How the participants get the beginning.
   enum class Way : std::uint8_t {
     kBeforeAnswer,  // the answer waits until they have logged it
-    // Since level 5:
     kInAnswer,  // each asks for it at its first batch, so that one flush serves both
     kCheck,     // as kInAnswer, but adds nothing: kInvalidTxnState unless all take part already
   };
