@@ -6,7 +6,6 @@
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
 #include "kafka/job_headers.h"
-#include "model/error_line.h"
 #include "model/message_runs.h"
 
 #include <algorithm>
@@ -115,7 +114,7 @@ class JobFilter : public std::enable_shared_from_this<JobFilter> {
     if (is_beyond(place)) return false;
     if (standing.state == share::JobState::kWaiting && wants(standing.why) && place >= from_ &&
         job >= view_->start && job < end_ && next_in_batch(job) == job &&
-        (!request_.error || is_same_error(*request_.error, standing.error)))
+        (!request_.error || standing.error == *request_.error))
       keep(place);
     return true;
   }

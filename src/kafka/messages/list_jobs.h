@@ -50,7 +50,7 @@ struct ListJobsRequest {
   std::optional<Slice> key = {};
   bool only_counts = false;  // the answer has `counts` in place of `jobs`, and may cover more than jobs_max
   std::int8_t why = 0;       // as in a Job; 0: any
-  std::optional<std::string> error = {};  // the last error, see is_same_error(); empty: none is known
+  std::optional<std::string> error = {};  // the whole last error; empty: none is known
   bool sorts_by_due = false;              // by Job::place_ms(), and then by offset
   std::int64_t cursor_ms = 0;             // of the previous answer
 
