@@ -14,10 +14,6 @@ inline constexpr std::string_view kBeforeErrorDetails = " | ";
 
 // Returns "CardDeclined" for "CardDeclined: 5000". The result is empty if the line begins with no class.
 std::string_view error_class(std::string_view line);
-// Returns the line as 0.5.0 had it from a library: without the class and the further lines.
-std::string bare_error(std::string_view line);
-// Returns true if the filter is this line, or the line that 0.5.0 stored for the same error.
-bool is_same_error(std::string_view filter, std::string_view line);
 
 // Returns the innermost frame of a trace of Python, Node or Java. The result is empty if there is none.
 std::string error_place(std::string_view trace);

@@ -9,9 +9,6 @@
 
 namespace kontiki::kafka_client {
 
-// In a folded pattern, this stands for any text.
-inline constexpr std::string_view kAnyErrorText = "<...>";
-
 struct PlacedError {
   std::string_view error;
   // See error_place().

@@ -110,6 +110,10 @@ std::string with_stars(std::string_view error) {
     } else if (rest[0] == '?' && precedes_word) {
       part = leading_bytes(rest, ErrorByte::is_of_query);
       pattern += "?*";
+    } else if (rest.starts_with(kAnyErrorText)) {
+      // As a filter, the pattern would match the errors of other groups.
+      part = kAnyErrorText;
+      pattern += "<*>";
     } else {
       part = rest.substr(0, 1);
       pattern += part;
@@ -132,9 +136,7 @@ std::string error_pattern(std::string_view error) {
 }
 
 CutPattern cut_error_pattern(std::string_view error) {
-  // A cut line is shorter without its class.
-  const bool is_cut = error.size() >= kCutErrorBytesMin ||
-                      (error.size() + kCutPatternStep >= kCutErrorBytesMin && error.contains(kErrorLineGap));
+  const bool is_cut = error.size() >= kCutErrorBytesMin;
   std::size_t cut = std::string::npos;
   const std::size_t gap = is_cut ? error.find(kErrorLineGap) : std::string_view::npos;
   std::string pattern = with_stars(error.substr(0, gap));

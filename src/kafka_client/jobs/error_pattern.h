@@ -7,6 +7,9 @@
 
 namespace kontiki::kafka_client {
 
+// In a folded pattern, this stands for any text. No other pattern has it.
+inline constexpr std::string_view kAnyErrorText = "<...>";
+
 // "status 503 from /invoices/5001/pay" becomes "status 503 from /invoices/*/pay". Numbers, ids, times, IP and e-mail
 // addresses and the queries of URLs change. Status codes and the names of exceptions stay. The time is linear.
 std::string error_pattern(std::string_view error);

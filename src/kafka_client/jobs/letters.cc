@@ -5,8 +5,6 @@
 #include "kafka_client/jobs/new_group.h"
 #include "kafka_client/offsets.h"
 #include "kafka_client/reader.h"
-#include "metadata/levels.h"
-#include "model/error_line.h"
 
 #include <fmt/format.h>
 
@@ -63,7 +61,7 @@ std::vector<LetterRange> within_logs(std::vector<LetterRange> ranges, const std:
 
 bool LetterChoice::takes(const kafka::DeadLetter& letter) const {
   return (letter.reason.contains(words) || letter.cause.contains(words)) &&
-         (!reason || is_same_error(*reason, letter.reason)) && (!origin || letter.topic == *origin) &&
+         (!reason || letter.reason == *reason) && (!origin || letter.topic == *origin) &&
          text.takes_error(letter.reason);
 }
 
@@ -90,14 +88,12 @@ Task<> Letters::open() {
       late_.push_back(
           {range.partition, std::max(range.first, ends_.offsets[{in_.topic, range.partition}]), kOpenEnd});
   choice_.ranges = within_logs(std::move(choice_.ranges), in_.topic, starts, ends_.offsets);
-  leaves_gaps_ = choice_.looks_at_headers();
-  const bool asks_leaders = co_await client_.has_own_apis();
-  if (!asks_leaders) co_return co_await skip_done_by_coordinator();
+  if (!co_await client_.is_kontiki()) co_return co_await skip_done_by_coordinator();
   co_await check_queue();
   for (const TopicPartition& one : partitions) {
     const auto wanted = std::ranges::equal_range(choice_.ranges, one.partition, {}, &LetterRange::partition);
     const std::vector<LetterRange> ranges(wanted.begin(), wanted.end());
-    if (!ranges.empty()) co_await add_open(one, ranges, starts[one]);
+    if (!ranges.empty()) co_await add_open(one, ranges);
   }
 }
 
@@ -135,8 +131,7 @@ Task<> Letters::check_queue() {
   if (!asked && asked.error().code != Code::kForbidden) co_await std::move(asked);
 }
 
-Task<> Letters::add_open(const TopicPartition& partition, const std::vector<LetterRange>& wanted,
-                         std::int64_t start) {
+Task<> Letters::add_open(const TopicPartition& partition, const std::vector<LetterRange>& wanted) {
   auto next = wanted.begin();
   const auto add = [&](std::int64_t first, std::int64_t last) {
     while (next != wanted.end() && next->last < first) ++next;
@@ -146,21 +141,14 @@ Task<> Letters::add_open(const TopicPartition& partition, const std::vector<Lett
   for (std::int64_t from = wanted.front().first; from <= wanted.back().last;) {
     auto step = [&] { return letter_window(client_, partition, from); };
     const LetterWindow window = co_await client_.insist(step);
-    if (window.open_end < 0) {
-      takes_gaps_ = false;
-      leaves_gaps_ |= wanted.size() > 1 || wanted.front().first > std::max(start, window.start_offset);
-      add(std::max(from, window.start_offset), LetterRange::kLastMax);
-      break;
-    }
     for (const auto& run : window.open) add(run.first_offset, run.last_offset);
     if (window.open_end <= from) break;  // the topic was made anew
     from = window.open_end;
   }
 }
 
-// For Kafka, and for a cluster that still has older brokers.
+// For Kafka.
 Task<> Letters::skip_done_by_coordinator() {
-  takes_gaps_ = false;
   GroupOffsets done;
   const bool has_share_groups = co_await client_.serves(kafka::ApiKey::kDescribeShareGroupOffsets);
   if (has_share_groups) {
@@ -250,15 +238,7 @@ std::vector<std::int64_t> Letters::next_offsets(std::int64_t count_max) {
 }
 
 Task<> Letters::prepare(const LetterMove& how) {
-  const bool is_offered = co_await client_.has_own_apis();
-  if (!is_offered)
-    co_await refuse(Code::kConflict,
-                    metadata::level_refusal("Sending dead letters back or dropping them needs",
-                                            metadata::kLevelOfRedrive));
-  if (leaves_gaps_ && !takes_gaps_)
-    co_await refuse(
-        Code::kConflict,
-        metadata::level_refusal("Choosing dead letters by reason or offset needs", metadata::kLevelOfQueues));
+  co_await client_.require_kontiki(how.drops ? "drop dead letters" : "redrive dead letters");
   // This makes the group known to `kontiki group`, and fails while somebody consumes with it.
   const std::string group = kafka::redrive_group(in_.topic);
   const GroupOffsets none;
@@ -290,8 +270,8 @@ Task<> Letters::ask_to_move(const LetterMove& how, const std::vector<std::int64_
   request.target_topic = how.target;
   request.validate_only = how.is_dry_run;
   request.validate_from = offsets.front();
-  if (takes_gaps_) request.offsets = offsets;
-  request.passes_followers = how.passes_followers && takes_gaps_;
+  request.offsets = offsets;
+  request.passes_followers = how.passes_followers;
   const std::string action =
       fmt::format("{} dead letters of topic '{}'", how.drops ? "drop" : "redrive", in_.topic);
   const std::int64_t moved_before = moved_;
@@ -319,7 +299,7 @@ Task<> Letters::ask_to_move(const LetterMove& how, const std::vector<std::int64_
 }
 
 Outcome<> Letters::refuse_letter(const kafka::RedriveDeadLettersResponse& response) {
-  const bool is_named = takes_gaps_ && response.error_code != kafka::ErrorCode::kPolicyViolation;
+  const bool is_named = response.error_code != kafka::ErrorCode::kPolicyViolation;
   refusal_ = Refusal{in_.partition, response.refused_offset, response.error_code, response.error_message,
                      fmt::format("kontiki dlq drop {} -p {} {}", in_.topic, in_.partition,
                                  is_named ? fmt::format("--offset {}", response.refused_offset) : "-n 1")};

@@ -93,8 +93,7 @@ class Letters {
   const BrokenFlows& flows() const { return flows_; }
 
  private:
-  Task<> add_open(const TopicPartition& partition, const std::vector<LetterRange>& wanted,
-                  std::int64_t start);
+  Task<> add_open(const TopicPartition& partition, const std::vector<LetterRange>& wanted);
   Task<> await_arrivals();
   Task<> check_queue();
   bool chooses(const records::RecordView& record, const kafka::DeadLetter& facts);
@@ -111,8 +110,6 @@ class Letters {
   LogEnds ends_;                     // at open()
   records::FetchedRecords fetched_;  // of `in_`
   std::size_t place_ = 0;            // in it
-  bool takes_gaps_ = true;           // the cluster can finish letters out of their order
-  bool leaves_gaps_ = false;         // the choice may pass over open letters
   bool skips_jobs_ = false;          // the topic is a queue, and may have jobs between the letters
   bool is_prepared_ = false;
   bool has_late_letters_ = false;

@@ -6,7 +6,6 @@
 #include "kafka_client/jobs/error_pattern.h"
 #include "kafka_client/jobs/job_batch_fields.h"
 #include "kafka_client/partition_requests.h"
-#include "model/error_line.h"
 #include "model/job_name.h"
 
 #include <boost/json/parse.hpp>
@@ -39,6 +38,13 @@ bool has_text(const boost::json::value& value, std::string_view part) {
       return std::string_view(field.key()).contains(part) || has_text(field.value(), part);
     });
   return value.is_string() && std::string_view(value.get_string()).contains(part);
+}
+
+// A group's pattern is no example, because its own pattern may be that of another group: a cut can take the word before
+// a status code. That adds no star.
+bool is_example_of(std::string_view example, std::string_view pattern) {
+  const auto stars = std::ranges::count(example, '*');
+  return (stars == 0 || stars < std::ranges::count(pattern, '*')) && error_pattern(example) == pattern;
 }
 
 // The leader knows the offsets of a batch, so it need not send the other jobs of the queue. It sends them by offset.
@@ -93,17 +99,11 @@ bool TextFilter::takes_content(const kafka::ListJobsResponse::Job& job) const {
 }
 
 bool TextFilter::takes_error(std::string_view error) const {
-  if (error_contains && !error.contains(*error_contains) && !bare_error(error).contains(*error_contains))
-    return false;
+  if (error_contains && !error.contains(*error_contains)) return false;
   if (!error_like) return true;
-  const std::string own = error_pattern(error), wanted = error_pattern(*error_like);
-  const auto is_wanted = [&](const std::string& pattern) {
-    return pattern == *error_like || pattern == wanted || printable(pattern) == *error_like;
-  };
-  // A filter that was written for 0.5.0 lacks the class, or the further lines.
-  return is_wanted(own) || matches_folded(*error_like, own) || is_same_error(*error_like, error) ||
-         is_wanted(error_pattern(bare_error(error))) ||
-         is_wanted(error_pattern(error.substr(0, error.find(kBeforeErrorDetails))));
+  const std::string own = error_pattern(error);
+  return own == *error_like || printable(own) == *error_like || matches_folded(*error_like, own) ||
+         is_example_of(*error_like, own);
 }
 
 // An empty variable in a script must not choose all jobs.
@@ -123,8 +123,6 @@ Task<kafka::ListJobsResponse> ask_for_candidates(Client& client, const kafka::Li
                                                  const TextFilter& filter, std::string_view action) {
   kafka::ListJobsRequest wide = request;
   if (!filter.is_empty()) wide.jobs_max = kafka::ListJobsRequest::kJobsMax;
-  if (filter.looks_at_batch() || request.why == kafka::ListJobsResponse::Job::kBatch)
-    co_await require_level_for(client, metadata::kLevelOfBatches, action);
   if (leader_narrows_to_batch(request, filter)) {
     wide.batch = filter.batch ? filter.batch : filter.after;
     wide.of_followers = !filter.batch;

@@ -84,6 +84,29 @@ class ErrorFilters(CommandTest):
         self.assertEqual(self.ask("dlq drop dlq.q --name größe")["messages"], 10)
         self.assertEqual(self.http.post(f"{LETTERS}/redrive", {"error_like": PATTERN})["count"], 20)
 
+    def play_similar_reasons(self, verb):
+        """Each reason has another number of jobs. The result has those numbers."""
+        counts = {"card declined": 1, "ValueError: card declined": 2, "ValueError: card declined | try later": 4}
+        self.start()
+        reasons = [reason for reason, count in counts.items() for _ in range(count)]
+        self.do("produce q", stdin="v\n" * len(reasons))
+        while reasons:
+            for job in self.take():
+                self.http.post(f"/queues/q/q/{verb}", {"receipts": [job["receipt"]], "reason": reasons.pop()})
+        return counts
+
+    def test_the_drop_of_a_reason_takes_only_its_letters(self):
+        counts = self.play_similar_reasons("reject")
+        for field, reason in zip(("error_like", "reason", "error_like"), list(counts)):
+            rows = self.http.get(f"{LETTERS}?grouped=true")["reasons"]
+            self.assertEqual({row["pattern"]: row["count"] for row in rows}, counts)
+            self.assertEqual(self.http.post(f"{LETTERS}/drop", {field: reason})["count"], counts.pop(reason))
+
+    def test_the_cancellation_of_an_error_takes_only_its_jobs(self):
+        counts = self.play_similar_reasons("release")
+        for field, reason in zip(("error", "error_like", "error"), counts):
+            self.assertEqual(self.http.post(f"{JOBS}/cancel-all", {"where": {field: reason}})["count"], counts[reason])
+
     def test_a_count_says_why_retrying_jobs_have_no_error(self):
         self.start()
         self.do("produce q", stdin='{"name": "welcom", "data": 1}\n')

@@ -1,6 +1,7 @@
-// One outage is one group, two causes stay two, and the filters of 0.5.0 find their errors.
+// One outage is one group, two causes stay two, and the filter of a group takes exactly the errors that it counts.
 #include "kafka_client/jobs/error_counts.h"
 #include "kafka_client/jobs/job_tries.h"
+#include "kafka_client/jobs/letters.h"
 #include "kafka_client/jobs/text_filter.h"
 #include "kafka_client/jobs/traces.h"
 
@@ -54,15 +55,52 @@ TEST(ErrorFolding, AClassAloneIsAGroupOnlyAtOnePlace) {
   EXPECT_EQ(two_places.most_frequent().size(), 10u);
 }
 
-TEST(ErrorFolding, OlderFiltersMatch) {
+TEST(ErrorFolding, TheFilterOfARowTakesExactlyItsLetters) {
   const std::string message = "cannot get " + std::string(300, 'x') + ": denied";
-  EXPECT_TRUE(is_same_error("'to' (KeyError)", "KeyError: 'to'"));
-  EXPECT_TRUE(is_same_error(short_error_line(message), short_error_line("OSError: " + message)));
-  EXPECT_TRUE(is_same_error(message.substr(0, 200), short_error_line(message)));
-  EXPECT_TRUE(TextFilter{.error_like = "no order *"}.takes_error("Oops: no order 17 | DETAIL: gone"));
-  EXPECT_FALSE(is_same_error(short_error_line(message), short_error_line(message + " again")));
-  EXPECT_FALSE(is_same_error("", "Oops: "));
-  EXPECT_FALSE(TextFilter{.error_like = "CardDeclined: *"}.takes_error("BankUnreachable: 5003"));
+  // The cut keeps the code, and loses the word before it.
+  const auto cut_before = [](std::string_view code) {
+    return short_error_line(fmt::format("{} {} {}", std::string(200, 'x'), code, std::string(36, 'y')));
+  };
+  const std::vector<std::string> reasons{"card declined",
+                                         "ValueError: card declined",
+                                         "ValueError: card declined | try later",
+                                         "'to' (KeyError)",
+                                         "KeyError: 'to'",
+                                         "no order 17",
+                                         "no order 18",
+                                         "Oops: no order 17 | DETAIL: gone",
+                                         short_error_line(message),
+                                         short_error_line("OSError: " + message),
+                                         "bad value <...> in 17",
+                                         "bad value <...> in 18",
+                                         "bad value 'x' in 17",
+                                         cut_before("status 503"),
+                                         cut_before("number 503"),
+                                         "Oops: ",
+                                         ""};
+  for (const auto by : {ErrorCounts::By::kPattern, ErrorCounts::By::kError}) {
+    ErrorCounts counts(by);
+    for (const std::string& reason : reasons) counts.add(reason, 1);
+    for (const ErrorCounts::Row& row : counts.most_frequent()) {
+      const auto taken_by = [&reasons](const LetterChoice& choice) {
+        return std::ranges::count_if(reasons, [&](const auto& one) { return choice.takes({.reason = one}); });
+      };
+      if (by == ErrorCounts::By::kError)
+        EXPECT_EQ(taken_by({.reason = row.text}), row.count) << row.text;
+      else
+        EXPECT_EQ(taken_by({.text = {.error_like = row.pattern}}), row.count) << row.pattern;
+    }
+  }
+}
+
+TEST(ErrorFolding, AnErrorWithAStarIsAnExampleToo) {
+  const TextFilter filter{.error_like = "SELECT * FROM orders WHERE id = 17 has failed"};
+  EXPECT_TRUE(filter.takes_error("SELECT * FROM orders WHERE id = 4711 has failed"));
+  EXPECT_FALSE(filter.takes_error("SELECT * FROM users WHERE id = 17 has failed"));
+}
+
+TEST(ErrorFolding, AFilterFindsOnlyTextThatTheErrorHas) {
+  EXPECT_FALSE(TextFilter{.error_contains = "(KeyError)"}.takes_error("KeyError: 'to'"));
 }
 
 TEST(JobTries, AForeignHeaderGivesAnUnknownHistory) {
