@@ -82,9 +82,6 @@ std::optional<std::string> check_queue_configs(const Cluster& cluster, const std
       return fmt::format("{} must be 1 to 1000, or -1 for unlimited", name);
     if (const std::uint32_t level = level_of_queue_config(name); cluster.level() < level)
       return level_refusal(name + " needs", level);
-    const bool is_rate = name == kQueueRate || name == kQueueKeyRate;
-    if (is_rate && !is_simple_job_rate(value) && cluster.level() < kLevelOfRatePeriods)
-      return level_refusal(fmt::format("{}={} needs", name, value), kLevelOfRatePeriods);
     if (name != kDeliveryTopic) continue;
     if (value == topic) return fmt::format("{} must name another topic than \"{}\" itself", name, topic);
     if (const auto target = delivery_target(cluster, value); !target)
