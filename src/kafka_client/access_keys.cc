@@ -1,7 +1,5 @@
 #include "kafka_client/access_keys.h"
 
-#include "kafka_client/taking/jobs.h"
-#include "metadata/levels.h"
 #include "sasl/crypto.h"
 
 #include <fmt/format.h>
@@ -16,11 +14,7 @@ constexpr std::int32_t kKeyChangeMs = 30'000;  // a broker tries so long to get 
 
 Task<kafka::AccessKeysResponse> ask_about_keys(Client& client, const kafka::AccessKeysRequest& request,
                                                std::string_view action) {
-  // An older broker would close the connection.
-  const bool is_offered = co_await serves_jobs(client);
-  if (!is_offered)
-    co_await check(kafka::ErrorCode::kUnsupportedVersion, action,
-                   metadata::level_refusal("access keys need", metadata::kLevelOfQueues));
+  co_await client.require_kontiki(action);
   const Wait wait{request.action == kafka::AccessKeysRequest::kList ? 0 : kKeyChangeMs};
   kafka::AccessKeysResponse response = co_await client.ask_any(request, wait);
   const std::optional<std::string> reason = response.error_message;

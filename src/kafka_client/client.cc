@@ -5,7 +5,6 @@
 #include "kafka/messages/describe_cluster.h"
 #include "kafka/messages/describe_configs.h"
 #include "kafka/messages/find_coordinator.h"
-#include "metadata/levels.h"
 #include "metadata/settings/queue_partitioners.h"
 #include "metadata/settings/queue_rules.h"
 
@@ -106,15 +105,18 @@ Task<bool> Client::serves(kafka::ApiKey key) {
   co_return false;
 }
 
-Task<bool> Client::has_own_apis() {
-  return has_level(metadata::kLevelOfRedrive);
+Task<bool> Client::is_kontiki() {
+  co_return kontiki_level_in(co_await ask_features()).has_value();
 }
 
-Task<bool> Client::has_level(std::uint32_t level) {
-  const auto features = co_await ask_features();
-  co_return features.finalized_features_epoch >=
-      level&& std::ranges::count(features.finalized_features, kafka::kOwnApisFeature,
-                                 &kafka::ApiVersionsResponse::FinalizedFeatureKey::name) > 0;
+Task<> Client::require_kontiki(std::string_view action) {
+  if (!co_await is_kontiki())
+    co_await check(kafka::ErrorCode::kUnsupportedVersion, action,
+                   "only Kontiki offers that, and this cluster is not Kontiki");
+}
+
+Task<std::uint32_t> Client::feature_level() {
+  co_return kontiki_level_in(co_await ask_features()).value_or(0);
 }
 
 // ---- topics and leaders ---------------------------------------------------------------------------------
@@ -291,15 +293,14 @@ Task<metadata::Configs> key_settings_of(Client& client, const std::string& topic
   co_await check(result.error_code, fmt::format("use the topic '{}'", topic), result.error_message);
   metadata::Configs settings;
   for (const auto& setting : result.configs) settings[setting.name] = setting.value.value_or("");
-  settings.emplace(metadata::kQueuePartitioners,
-                   metadata::kAnyPartitioner);  // as in brokers without the setting
+  settings.emplace(metadata::kQueuePartitioners, metadata::kAnyPartitioner);  // Kafka lacks the setting
   co_return settings;
 }
 
 }  // namespace
 
 Task<std::optional<kafka::Partitioner>> Client::key_rule_of(const std::string& topic) {
-  const auto names = std::span(kKeySettings).first(1);  // older brokers tell a writer no other
+  const auto names = std::span(kKeySettings).first(1);
   const metadata::Configs settings = co_await key_settings_of(*this, topic, names);
   co_return kafka::partitioner_named(metadata::key_partitioner_of(settings));
 }

@@ -121,9 +121,12 @@ class Client {
 
   // Whether the home broker lists the request now, in a version that this client sends.
   Task<bool> serves(kafka::ApiKey key);
-  // Whether all brokers serve Kontiki's own requests about delays and dead letters. False for Kafka.
-  Task<bool> has_own_apis();
-  Task<bool> has_level(std::uint32_t level);  // false for Kafka
+  // False for Kafka, which closes the connection at one of Kontiki's own requests.
+  Task<bool> is_kontiki();
+  // Fails for Kafka, with kUnsupportedVersion.
+  Task<> require_kontiki(std::string_view action);
+  // As the home broker knows it now. It is 0 for Kafka.
+  Task<std::uint32_t> feature_level();
 
   // Brokers are sorted by id, topics by name, and partitions by number.
   Task<kafka::MetadataResponse> ask_metadata(const kafka::MetadataRequest& request);

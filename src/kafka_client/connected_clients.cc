@@ -1,7 +1,6 @@
 #include "kafka_client/connected_clients.h"
 
 #include "base/printable.h"
-#include "metadata/levels.h"
 
 #include <algorithm>
 #include <cmath>
@@ -17,11 +16,7 @@ bool ClientAtBroker::has_text(std::string_view text) const {
 
 Task<ConnectedClients> list_connected_clients(Client& client) {
   const auto brokers = co_await client.running_brokers();
-  // An older broker would close the connection.
-  const bool is_offered = co_await client.has_level(metadata::kLevelOfQuotas);
-  if (!is_offered)
-    co_await check(kafka::ErrorCode::kUnsupportedVersion, "list the clients",
-                   metadata::level_refusal("that needs", metadata::kLevelOfQuotas));
+  co_await client.require_kontiki("list the clients");
   const kafka::DescribeClientsRequest request;
   std::vector<Task<kafka::DescribeClientsResponse>> asking;
   asking.reserve(brokers.size());

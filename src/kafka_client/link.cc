@@ -30,11 +30,9 @@ Task<> silence_of(const Loop& loop, const env::Connection& connection, Wait wait
 unexpected<Problem> unanswered(std::int32_t node) {
   if (node < 0)
     return unexpected(Problem(Code::kUnavailable, "No broker answers.", kafka::ErrorCode::kNetworkException));
-  return unexpected(Problem(
-      Code::kUnavailable,
-      fmt::format("Broker {} does not answer. It is down, cut off, or runs a version without the HTTP API.",
-                  node),
-      kafka::ErrorCode::kNetworkException));
+  return unexpected(Problem(Code::kUnavailable,
+                            fmt::format("Broker {} does not answer. It is down, or cut off.", node),
+                            kafka::ErrorCode::kNetworkException));
 }
 
 Link::Link(const Loop& loop, std::int32_t node, std::unique_ptr<env::Connection> connection,

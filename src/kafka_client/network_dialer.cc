@@ -1,7 +1,9 @@
 #include "kafka_client/network_dialer.h"
 
+#include "kafka/messages/api_versions.h"
 #include "kafka/messages/describe_cluster.h"
 #include "kafka/messages/metadata.h"
+#include "metadata/levels.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -53,10 +55,30 @@ Trouble trouble_of(const Problem& problem, const Link& link, const env::Address&
 
 // A refused login may pass, too: the user may be added again, or get a new token.
 unexpected<Problem> unanswered_for(const Trouble& trouble, std::int32_t node) {
+  if (trouble.kind == Trouble::Kind::kTooOld) return refuse(Code::kConflict, trouble.text);
   auto failure = unanswered(node);
   if (trouble.kind == Trouble::Kind::kLogin || trouble.kind == Trouble::Kind::kHandshake)
     failure.error().message = trouble.text;
   return failure;
+}
+
+// The answer of negotiate() has no features. Kafka takes no second ApiVersions before the login.
+Task<std::optional<std::uint32_t>> ask_kontiki_level(Link& link) {
+  constexpr std::int16_t kFeaturesSince = 3;
+  if (!link.serves(kafka::ApiKey::kApiVersions, kFeaturesSince)) co_return std::nullopt;
+  const kafka::ApiVersionsRequest request{"kontiki", "1"};
+  const auto response = co_await link.call(request);
+  co_await check(response.error_code, "list the features of the cluster");
+  co_return kontiki_level_in(response);
+}
+
+Trouble too_old(const env::Address& address, std::uint32_t level) {
+  return {Trouble::Kind::kTooOld,
+          fmt::format(
+              "The cluster at {} has feature level {}, and this version of Kontiki needs level {} or higher. "
+              "Upgrade all brokers of that cluster, and start them without --feature-level. Or use the "
+              "commands of its own version.",
+              address.text(), level, metadata::kLevelMin)};
 }
 
 }  // namespace
@@ -153,9 +175,10 @@ Task<Destinations> NetworkDialer::find_gone(Destinations overdue) {
   co_return gone;
 }
 
-Task<> NetworkDialer::greet(Link& link) {
+Task<std::optional<std::uint32_t>> NetworkDialer::greet(Link& link) {
   co_await link.negotiate();
   if (options_.login) co_await log_in(link, *options_.login);
+  co_return co_await ask_kontiki_level(link);
 }
 
 Task<std::unique_ptr<Link>> NetworkDialer::dial_address(env::Address address, std::int32_t node) {
@@ -171,12 +194,17 @@ Task<std::unique_ptr<Link>> NetworkDialer::dial_address(env::Address address, st
   if (options_.encrypt) made = options_.encrypt(std::move(made.connection), loop_.executor, address.host);
   auto link = std::make_unique<Link>(loop_, node, std::move(made.connection), options_.client_id, links_);
   link->watch_by(gone_watch_, to);
-  const Task<> greeting = greet(*link);
-  const Outcome<> greeted = co_await attempt(greeting);
+  const auto greeting = greet(*link);
+  const auto greeted = co_await attempt(greeting);
   if (!greeted) {
     Trouble now = trouble_of(greeted.error(), *link, address, made.failure ? made.failure() : "");
     if (!is_told_to_few(troubles_[address]) || now.kind != Trouble::Kind::kCloses)
       troubles_[address] = std::move(now);
+    co_await unanswered_for(troubles_[address], node);
+  }
+  // Such a cluster lacks requests that this client sends to every Kontiki.
+  if (const std::optional<std::uint32_t> level = *greeted; level && *level < metadata::kLevelMin) {
+    troubles_[address] = too_old(address, *level);
     co_await unanswered_for(troubles_[address], node);
   }
   troubles_.erase(address);

@@ -1,5 +1,5 @@
-// NetworkDialer: the connections of a command or a mirror to a cluster, with TLS and a login. It also finds out why a
-// cluster does not answer. Owned by a Client.
+// NetworkDialer: the connections of a command or a mirror to a cluster, with TLS and a login. It refuses a Kontiki
+// below metadata::kLevelMin, and finds out why a cluster does not answer. Owned by a Client.
 #pragma once
 
 #include "env/encryption.h"
@@ -26,7 +26,16 @@ std::vector<env::Address> parse_brokers(const std::string& brokers);
 // The reason why an address does not serve.
 struct Trouble {
   // A later kind says more to the user.
-  enum class Kind : std::uint8_t { kSilent, kNobodyListens, kHandshake, kCloses, kFull, kLogin, kNoMajority };
+  enum class Kind : std::uint8_t {
+    kSilent,
+    kNobodyListens,
+    kHandshake,
+    kCloses,
+    kFull,
+    kLogin,
+    kNoMajority,
+    kTooOld
+  };
   Kind kind = Kind::kSilent;
   std::string text = {};
 };
@@ -47,7 +56,8 @@ class NetworkDialer : public Dialer {
   }
   bool change_home() override;
   bool has_resting_loop() const override { return options_.has_resting_loop; }
-  // Every failure is unanswered(). trouble() has the reason.
+  // A Kontiki that is too old gives a Problem that does not pass. Every other failure is unanswered(), and trouble() has
+  // the reason.
   Task<std::unique_ptr<Link>> dial(std::int32_t node) override;
   void learn(std::int32_t node, const env::Address& address) override;
 
@@ -71,7 +81,7 @@ class NetworkDialer : public Dialer {
   Task<Destinations> find_gone(Destinations overdue);
   Task<std::unique_ptr<Link>> dial_address(env::Address address, std::int32_t node);
   Task<std::unique_ptr<Link>> dial_any();
-  Task<> greet(Link& link);
+  Task<std::optional<std::uint32_t>> greet(Link& link);  // the feature level; none for Kafka
   Task<> probe_address(env::Address address);
   std::vector<env::Address> homes() const;
 

@@ -3,7 +3,6 @@
 #pragma once
 
 #include "kafka_client/client.h"
-#include "metadata/levels.h"
 
 #include <cstddef>
 #include <cstdint>
@@ -11,18 +10,6 @@
 #include <vector>
 
 namespace kontiki::kafka_client {
-
-// An older broker would close the connection, or ignore a tagged field.
-inline Task<> require_level_for(Client& client, std::uint32_t level, std::string_view action) {
-  const bool is_offered = co_await client.has_level(level);
-  if (!is_offered)
-    co_await check(kafka::ErrorCode::kUnsupportedVersion, action,
-                   metadata::level_refusal("that needs", level));
-}
-
-inline Task<> require_jobs_by_id(Client& client, std::string_view action) {
-  return require_level_for(client, metadata::kLevelOfJobsById, action);
-}
 
 template <class Request>
 Task<ResponseTo<Request>> ask_partition(Client& client, const Request& request, std::string_view action) {

@@ -32,7 +32,7 @@ Task<std::vector<Setting>> read_settings(Client& client, std::int32_t node, Sett
                                          const std::string& name);
 Task<> change_settings(Client& client, SettingsOf kind, const std::string& name,
                        const SettingChanges& changes, bool only_checks = false);
-// Sets a topic's setting if it still has the value `before`. False if it has another. Needs kLevelOfExpectedConfigs.
+// Sets a topic's setting if it still has the value `before`. False if it has another. Only Kontiki compares.
 Task<bool> replace_setting(Client& client, const std::string& topic, const std::string& setting,
                            const std::string& before, const std::string& after);
 // Waits until every broker knows that the setting has this value.

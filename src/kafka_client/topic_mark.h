@@ -1,5 +1,5 @@
 // The mark of a topic: 48 bits of its id. Receipts and ids of events carry it, so that they are refused by a later topic of the
-// same name. They carry it in forms that older brokers take, too.
+// same name.
 #pragma once
 
 #include "kafka_client/client.h"

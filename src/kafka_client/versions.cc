@@ -12,8 +12,8 @@ struct SpokenVersions {
   kafka::VersionRange versions;
 };
 
-// The oldest version has the fields that this client needs. The gateway sends the newest without asking, so every released
-// broker with an HTTP API must serve it. A request without a row is sent in any version of the codec.
+// The oldest version has the fields that this client needs. The gateway sends the newest without asking, so the brokers
+// of the release before must serve it. A request without a row is sent in any version of the codec.
 constexpr SpokenVersions kSpoken[] = {
     {ApiKey::kProduce, {3, 9}},
     {ApiKey::kFetch, {4, 12}},
@@ -55,6 +55,17 @@ constexpr SpokenVersions kSpoken[] = {
     {ApiKey::kDescribeShareGroupOffsets, {0, 1}},
 };
 
+// Below level 2, Kontiki names no feature of its own. These rows tell it from Kafka, which has got version 11 of
+// ListOffsets long after version 13 of Fetch, and after it has dropped version 1 of OffsetCommit.
+bool has_versions_of_first_levels(const kafka::ApiVersionsResponse& response) {
+  const auto lists = [&response](ApiKey key, std::int16_t min, std::int16_t max) {
+    return std::ranges::contains(
+        response.api_keys, kafka::ApiVersionsResponse::ApiVersion{static_cast<std::int16_t>(key), min, max});
+  };
+  return lists(ApiKey::kFetch, 4, 12) && lists(ApiKey::kListOffsets, 1, 11) &&
+         lists(ApiKey::kOffsetCommit, 1, 9);
+}
+
 }  // namespace
 
 std::optional<std::int16_t> version_for(ApiKey key, const std::optional<ServedVersions>& served) {
@@ -70,6 +81,15 @@ std::optional<std::int16_t> version_for(ApiKey key, const std::optional<ServedVe
   if (key == ApiKey::kListOffsets && newest < 6)
     return std::clamp<std::int16_t>(3, theirs->second.min, newest);
   return newest;
+}
+
+std::optional<std::uint32_t> kontiki_level_in(const kafka::ApiVersionsResponse& response) {
+  const bool has_own_feature = std::ranges::contains(response.finalized_features, kafka::kOwnApisFeature,
+                                                     &kafka::ApiVersionsResponse::FinalizedFeatureKey::name);
+  if (!has_own_feature && !has_versions_of_first_levels(response)) return std::nullopt;
+  // Level 0 has no epoch.
+  return static_cast<std::uint32_t>(
+      std::clamp<std::int64_t>(response.finalized_features_epoch, 0, UINT32_MAX));
 }
 
 }  // namespace kontiki::kafka_client

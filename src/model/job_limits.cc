@@ -48,8 +48,4 @@ std::string job_rate_text(JobRate rate) {
   return std::string(kNoJobRate);
 }
 
-bool is_simple_job_rate(std::string_view text) {
-  return text == kNoJobRate || text.ends_with("/s") || text.ends_with("/m") || text.ends_with("/h");
-}
-
 }  // namespace kontiki

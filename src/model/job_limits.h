@@ -22,8 +22,6 @@ struct JobRate {
 // "100/s", "5/m", "2/h", "1000/d", "5/10s" or "unlimited".
 std::optional<JobRate> parse_job_rate(std::string_view text);
 std::string job_rate_text(JobRate rate);
-// Whether a broker below level 9 reads this text of a rate.
-bool is_simple_job_rate(std::string_view text);
 // For an error, after "must be".
 inline constexpr std::string_view kJobRateForms =
     "N/s, N/m, N/h, N/d or such as 5/10s, with N from 1 to 10000000 and at most 31 days, or unlimited";

@@ -1,29 +1,19 @@
 #include "toolkit/admin_calls.h"
 
 #include "kafka_client/settings.h"
-#include "metadata/levels.h"
 
 #include <fmt/format.h>
 
 namespace kontiki::toolkit {
-
-Outcome<void> require_queue_requests(Session& session) {
-  const auto is_offered = session.run(session.client().has_own_apis(), "list the features of the cluster");
-  if (!is_offered) return unexpected(is_offered.error());
-  if (*is_offered) return {};
-  return failed(ExitCode::kRefused,
-                metadata::level_refusal("this cluster does not offer this command yet, which needs",
-                                        metadata::kLevelOfRedrive));
-}
 
 Outcome<void> require_share_groups(Session& session) {
   const auto is_offered =
       session.run(session.client().serves(kafka::ApiKey::kShareFetch), "list the features of the cluster");
   if (!is_offered) return unexpected(is_offered.error());
   if (*is_offered) return {};
-  return failed(ExitCode::kRefused,
-                metadata::level_refusal("this cluster does not offer share groups, which need",
-                                        metadata::kLevelOfShareGroups));
+  return failed(
+      ExitCode::kRefused,
+      "this cluster does not offer share groups; use Kontiki, or Kafka 4.2 or newer with share.version=1");
 }
 
 Outcome<void> create_topic(Session& session, const TopicToCreate& topic) {

@@ -9,9 +9,7 @@
 
 namespace kontiki::toolkit {
 
-// kRefused, with the remedy, unless the cluster serves Kontiki's own requests about delays and dead letters.
-Outcome<void> require_queue_requests(Session& session);
-// The same for share groups.
+// kRefused, with the remedy, unless the cluster serves share groups.
 Outcome<void> require_share_groups(Session& session);
 
 using NamedValues = std::vector<std::pair<std::string, std::string>>;

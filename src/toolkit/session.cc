@@ -106,6 +106,16 @@ void Session::turn_until(const std::function<bool()>& is_over, std::string_view 
   executor_.run_until(is_over);
 }
 
+Outcome<bool> Session::is_kontiki() {
+  return run(client_->is_kontiki(), "list the features of the cluster");
+}
+
+Outcome<void> Session::check_not_too_old() const {
+  const auto trouble = dialer_->trouble();
+  if (!trouble || trouble->kind != Trouble::Kind::kTooOld) return {};
+  return unexpected(failure_of(coro::Problem(coro::Code::kConflict, trouble->text), {}));
+}
+
 // ---- topics ---------------------------------------------------------------------------------------------
 
 Outcome<ClusterInfo> Session::cluster() {

@@ -75,6 +75,11 @@ class Session {
   Failure failure(const coro::Problem& problem, std::string_view what = {}, std::string_view doubt = {},
                   std::int64_t spent_us = 0);
 
+  // Client::is_kontiki(), which blocks.
+  Outcome<bool> is_kontiki();
+  // Fails if a connection has found a Kontiki that is too old. It is for a command that goes on after a failed request.
+  Outcome<void> check_not_too_old() const;
+
   // As they are now. kNotFound, with a suggestion, for a topic that does not exist.
   Outcome<ClusterInfo> cluster();
   Outcome<TopicInfo> topic(const std::string& name);

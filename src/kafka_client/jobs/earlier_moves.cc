@@ -2,7 +2,6 @@
 
 #include "kafka/messages/describe_ties.h"
 #include "kafka_client/jobs/share_records.h"
-#include "metadata/levels.h"
 
 #include <algorithm>
 #include <deque>
@@ -50,8 +49,7 @@ Task<bool> await_moves_from(Client& client, const std::string& topic, const std:
 
 Task<bool> await_letters_to(Client& client, const std::string& target,
                             const std::optional<std::string>& origin) {
-  const bool is_served = co_await client.has_level(metadata::kLevelOfQueueState);
-  if (!is_served) co_return true;
+  if (!co_await client.is_kontiki()) co_return true;
   const std::int64_t until_us = client.loop().now_us() + client.patience_us() / 2;
   kafka::DescribeTiesRequest request{.wants_letter_sources = true};
   request.topics.push_back(target);

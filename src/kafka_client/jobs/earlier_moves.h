@@ -1,7 +1,7 @@
 // A job counts as dead before its letter has reached the dead-letter topic. These functions wait for the letters that are
 // on their way when they are called. The wait is bounded, and each gives false if a letter may still be missing then.
 //
-// They do not wait for a group that the user may not describe, or for brokers before 0.7.0. Arguments outlive the Tasks.
+// They do not wait for a group that the user may not describe, or for Kafka. Arguments outlive the Tasks.
 #pragma once
 
 #include "kafka_client/client.h"

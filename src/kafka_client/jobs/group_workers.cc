@@ -16,8 +16,7 @@ Task<Workers> workers_of_group(Client& client, const Group& group, bool skips_na
     for (const auto& one : group.offsets)
       if (!skips_namesake || one.first.topic != group.name) partitions.push_back(one.first);
   if (partitions.empty()) co_return Workers();
-  const bool is_served = co_await client.has_own_apis();
-  if (!is_served) co_return Workers();
+  if (!co_await client.is_kontiki()) co_return Workers();
   const ShareRecords records = co_await describe_share_records(client, group.name, partitions, 0);
   co_return workers_in(records);
 }

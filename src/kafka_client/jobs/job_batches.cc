@@ -42,10 +42,7 @@ Task<DescribeBatchesResponse> describe_batches(Client& client, const DescribeBat
     co_await refuse(Code::kBadRequest,
                     fmt::format("The name of a batch has 1 to {} bytes of UTF-8.", kBatchNameBytesMax));
   const std::string action = fmt::format("read the batches of the queue '{}'", request.topic);
-  const bool is_offered = co_await client.has_level(metadata::kLevelOfBatches);
-  if (!is_offered)
-    co_await refuse(Code::kConflict,
-                    metadata::level_refusal("Reading batches needs", metadata::kLevelOfBatches));
+  co_await client.require_kontiki(action);
   DescribeBatchesResponse answer = co_await ask_partition(client, request, action);
   if (request.name && answer.batches.empty())
     co_await refuse(
@@ -137,8 +134,8 @@ Task<ResultPage> list_batch_results(Client& client, const Queue& queue, const st
         fmt::format("The queue '{}' had too many batches, and has forgotten earlier members of '{}'. So "
                     "its results are not complete. Run the batch again under another name.",
                     queue.name, printable(name)));
-  // An older broker lists the members by their own offsets.
-  if (members.first_adds.size() != members.accepted.size()) members.first_adds = members.accepted;
+  if (members.first_adds.size() != members.accepted.size())
+    co_await refuse(Code::kKafka, "A broker has listed the members of a batch without their first offsets.");
   const auto listed = static_cast<std::ptrdiff_t>(
       std::erase_if(members.first_adds, [&from](std::int64_t offset) { return offset < from.first_offset; }));
   members.accepted.erase(members.accepted.begin(), members.accepted.begin() + listed);

@@ -1,5 +1,5 @@
 // Reads the batches of a queue and the results of their members, for the commands and the HTTP API alike. All of it needs
-// level 11, and the right to read the queue. Arguments outlive the Tasks.
+// the right to read the queue. Arguments outlive the Tasks.
 #pragma once
 
 #include "kafka/messages/job_batches.h"
@@ -21,8 +21,7 @@ inline constexpr std::int32_t kBatchRowsMax = kafka::DescribeBatchesRequest::kCo
 // It fails with Code::kNotFound if no batch has the name.
 Task<JobBatchCounts> find_batch(Client& client, const Queue& queue, const std::string& name);
 
-// Returns those of these followed batches that have no member. It takes the right to write to the queue. The answer is
-// empty if the queue's leader is older than 0.7.0.
+// Returns those of these followed batches that have no member. It takes the right to write to the queue.
 Task<std::set<std::string>> empty_batches(Client& client, const std::string& queue,
                                           const std::set<std::string>& names);
 // Returns the offset of the first member for each of these batches that has one. The rest is as above.

@@ -1,4 +1,4 @@
-// Waits for the ends of jobs, for the commands and the HTTP API alike. It needs level 11.
+// Waits for the ends of jobs, for the commands and the HTTP API alike.
 #pragma once
 
 #include "kafka/messages/await_jobs.h"

@@ -84,12 +84,11 @@ Outcome<ListJobsRequest> request_of_selection(const Queue& queue, const JobSelec
   return request;
 }
 
-Task<> require_job_filter(Client& client, const ListJobsRequest& request, std::string_view action) {
-  if (request.state != ListJobsRequest::kWaiting && request.state != ListJobsRequest::kUnfinished)
-    co_await refuse(
-        Code::kBadRequest,
-        "Choose the state waiting, retrying or unfinished. Jobs of other states cannot be listed by key. Of those, only ready jobs can be counted, or cancelled all at once.");
-  co_await require_level_for(client, metadata::kLevelOfJobFilters, action);
+Outcome<> check_job_filter(const ListJobsRequest& request) {
+  if (request.state == ListJobsRequest::kWaiting || request.state == ListJobsRequest::kUnfinished) return {};
+  return refuse(
+      Code::kBadRequest,
+      "Choose the state waiting, retrying or unfinished. Jobs of other states cannot be listed by key. Of those, only ready jobs can be counted, or cancelled all at once.");
 }
 
 struct SiftedJobs {
@@ -231,7 +230,7 @@ Task<JobPage> list_selected_jobs(Client& client, const Queue& queue, const JobSe
                                  selection.sort == "priority");
   SelectionCursor next = co_await SelectionCursor::of(cursor);
   const std::string action = fmt::format("filter the jobs of the queue '{}'", queue.name);
-  co_await require_job_filter(client, request, action);
+  co_await check_job_filter(request);
   request.jobs_max = std::min(limit, ListJobsRequest::kJobsMax);
   if (request.sorts_by_due)
     co_return co_await list_by_due_time(client, queue, request, selection.text, next, action);
@@ -259,7 +258,7 @@ Task<> count_selected_jobs(Client& client, const Queue& queue, const JobSelectio
   const bool only_ready = widen_ready_request(request);
   SelectionCursor next = co_await SelectionCursor::of(tally.cursor);
   const std::string action = fmt::format("count the jobs of the queue '{}'", queue.name);
-  co_await require_job_filter(client, request, action);
+  co_await check_job_filter(request);
   request.only_counts = selection.text.is_empty() && !only_ready;
   request.jobs_max = ListJobsRequest::kJobsMax;
   request.value_bytes_max = 0;
@@ -298,8 +297,7 @@ Task<> steer_selected_jobs(Client& client, const Queue& queue, Steer how, const 
                     "Only a job that waits for a delay, a back-off or a batch can be run now.");
   SelectionCursor next = co_await SelectionCursor::of(sweep.cursor);
   const std::string action = fmt::format("find the jobs of the queue '{}'", queue.name);
-  co_await require_job_filter(client, request, action);
-  if (only_ready) co_await require_level_for(client, metadata::kLevelOfCancelReady, "cancel all ready jobs");
+  co_await check_job_filter(request);
   request.value_bytes_max = 0;
   const std::int64_t until_us = client.loop().now_us() + kSelectionTurnUs;
   while (next.partition < queue.partitions && limit > 0 && client.loop().now_us() < until_us) {

@@ -1,5 +1,5 @@
 // Lists, counts, cancels and runs all jobs of a queue that pass a filter, for the commands and the HTTP API alike. A filter
-// needs level 9, and the right to read the queue. Arguments outlive the Tasks.
+// needs the right to read the queue. Arguments outlive the Tasks.
 #pragma once
 
 #include "kafka_client/jobs/error_counts.h"

@@ -4,7 +4,6 @@
 #include "kafka_client/jobs/queues.h"
 #include "kafka_client/offsets.h"
 #include "kafka_client/settings.h"
-#include "metadata/levels.h"
 #include "metadata/settings/group_configs.h"
 #include "metadata/settings/topic_configs.h"
 
@@ -94,8 +93,8 @@ Task<std::int64_t> count_begun_partitions(Client& client, const QueueName& name)
   co_return std::ranges::count_if(*offsets, has_begun);
 }
 
-// The request names no partition, so a repeat moves no offset. Each leader begins the group by its settings. From
-// kLevelOfGuardedSubscriptions on, a group without a start begins at the oldest record.
+// The request names no partition, so a repeat moves no offset. Each leader begins the group by its settings. A group
+// without a start begins at the oldest record.
 Task<> hold_topic_for(Client& client, const QueueName& name, std::string_view kind) {
   kafka::AlterShareGroupOffsetsRequest request;
   request.group_id = name.group;
@@ -114,10 +113,9 @@ Task<> hold_topic_for(Client& client, const QueueName& name, std::string_view ki
   co_await client.insist(step);
 }
 
-// The result is false if the cluster's feature level is too low.
+// The result is false for Kafka.
 Task<bool> hold_from_oldest(Client& client, const QueueName& name) {
-  const bool may_start = co_await client.has_level(metadata::kLevelOfGuardedSubscriptions);
-  if (!may_start) co_return false;
+  if (!co_await client.is_kontiki()) co_return false;
   const Task<> holding = hold_topic_for(client, name, "share group");
   const auto held = co_await attempt(holding);
   // A member that has joined meanwhile begins the group.

@@ -6,7 +6,6 @@
 #include "kafka_client/jobs/share_records.h"
 #include "kafka_client/mirrors/queue_state.h"
 #include "kafka_client/removal.h"
-#include "metadata/levels.h"
 #include "metadata/result_topics.h"
 #include "metadata/settings/topic_configs.h"
 
@@ -101,24 +100,6 @@ Task<JobCounts> count_once(Client& client, const Queue& queue, const std::string
 Task<JobCounts> count_until(Client& client, const Queue& queue, std::int64_t until_us) {
   auto step = [&] { return count_once(client, queue, queue.name, until_us); };
   co_return co_await client.insist(step, until_us - client.loop().now_us());
-}
-
-// Of the queue and its dead letters. Below level 9 that takes a look at all queues and groups.
-Task<TiesByTopic> ties_of_queue(Client& client, const Queue& queue, bool needs_readers) {
-  const std::vector<std::string> names{queue.name, queue.rules.dead_letter_topic};
-  const bool is_served = co_await client.has_level(metadata::kLevelOfQueueState);
-  if (is_served) co_return co_await describe_ties(client, names);
-  TiesByTopic ties;
-  const std::vector<Queue> queues = co_await find_queues(client);
-  for (const Queue& other : queues) ties[other.rules.dead_letter_topic].senders.push_back(other.name);
-  if (!needs_readers) co_return ties;
-  const std::string any_name;
-  const std::vector<Group> groups = co_await list_groups(client, any_name);
-  const auto is_here = [&](const auto& one) { return one.first.topic == queue.name; };
-  for (const Group& group : groups)
-    if (group.is_share() && std::ranges::any_of(group.offsets, is_here))
-      ties[queue.name].readers.push_back(group.name);
-  co_return ties;
 }
 
 // Whether the queue's dead letters are in a topic that exists for it alone.
@@ -271,7 +252,8 @@ Task<std::int64_t> purge_queue(Client& client, const std::string& name) {
 
 Task<> delete_queue(Client& client, const std::string& name, bool is_forced) {
   const Queue queue = co_await find_queue(client, name);
-  TiesByTopic ties = co_await ties_of_queue(client, queue, !is_forced);
+  const std::vector<std::string> tied{queue.name, queue.rules.dead_letter_topic};
+  TiesByTopic ties = co_await describe_ties(client, tied);
   const kafka::TopicTies& own = ties[name];
   if (!is_forced && !own.senders.empty())
     co_await refuse(

@@ -288,13 +288,10 @@ Task<JobPage> list_jobs(Client& client, const Queue& queue, std::string_view sta
                     fmt::format("The state must be one of {}.", fmt::join(kJobStates, ", ")));
   JobCursor next = co_await job_cursor_of(cursor);
   const std::string action = fmt::format("list the jobs of the queue '{}'", queue.name);
-  co_await require_jobs_by_id(client, action);
   ListJobsRequest request;
   request.state = static_cast<std::int8_t>(named - kJobStates.begin());
   by_priority &=
       request.state == ListJobsRequest::kReady && queue.rules.has_priorities && queue.partitions == 1;
-  if (by_priority)
-    co_await require_level_for(client, ListJobsRequest::kLevelOfPriority, "sort jobs by priority");
   std::int32_t lanes = by_priority ? static_cast<std::int32_t>(kPriorities.size()) : queue.partitions;
   JobPage page;
   if (request.state == ListJobsRequest::kDead && cursor.empty()) {
@@ -396,7 +393,6 @@ Task<QueueJob> find_job(Client& client, const Queue& queue, const JobName& name)
   co_await check_job_name(queue, name);
   const std::string action =
       fmt::format("find the job {} in the queue '{}'", job_name_text(name), queue.name);
-  co_await require_jobs_by_id(client, action);
   std::optional<QueueJob> job = co_await job_named(client, queue, name, action);
   if (job && job->facts.state == ListJobsRequest::kDead && !job->letter &&
       !queue.rules.dead_letter_topic.empty()) {

@@ -1,5 +1,5 @@
 // Lists, shows, cancels and runs the single jobs of a queue, and reads its figures, for the commands and the HTTP API alike.
-// All of it needs level 8. Arguments outlive the Tasks.
+// Arguments outlive the Tasks.
 #pragma once
 
 #include "kafka/messages/list_jobs.h"
@@ -35,7 +35,7 @@ struct QueueJob {
   JobPlace place = {};  // in the queue; -1 if a letter does not say
   kafka::ListJobsResponse::Job facts = {};
   std::optional<JobPlace> letter = {};  // of a dead job, in the queue's dead-letter topic
-  // A letter tells when its job was added. It is -1 for other jobs, and for the letters of older brokers.
+  // A letter tells when its job was added. It is -1 for other jobs, and for the letters that older releases have written.
   std::int64_t added_ms = -1;
   // Only find_job() sets it.
   std::optional<JobHistory> history = {};
@@ -62,7 +62,7 @@ struct JobPage {
   bool has_late_letters = false;
 };
 // Partition after partition. A page that has a cursor may be short. `cursor` is empty for the first page.
-// `by_priority` counts only for the ready jobs of a queue with priorities, and then needs level 11.
+// `by_priority` counts only for the ready jobs of a queue with priorities.
 Task<JobPage> list_jobs(Client& client, const Queue& queue, std::string_view state, std::int32_t limit,
                         const std::string& cursor, const TextFilter& filter, bool by_priority);
 // The newest job of that name, with its whole value and its result. Code::kNotFound if there is none.

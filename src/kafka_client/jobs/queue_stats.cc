@@ -23,7 +23,6 @@ Task<kafka::DescribeJobsResponse> describe_jobs_in(Client& client, kafka::Descri
 Task<std::vector<kafka::DescribeJobsResponse>> describe_all_jobs(Client& client, const Queue& queue,
                                                                  bool counts_keys) {
   const std::string action = fmt::format("read the figures of the queue '{}'", queue.name);
-  co_await require_jobs_by_id(client, action);
   auto ask = [&](std::int32_t partition) {
     return describe_jobs_in(client, {queue.name, partition, counts_keys}, action);
   };

@@ -67,7 +67,7 @@ struct JobCounts {
   std::optional<BlockingKey> blocking_key = {};  // the one that holds up most jobs
   BindingLimit limited_by = BindingLimit::kNone;
   bool is_copy = false;         // of a mirror, so it hands out no job
-  std::int64_t succeeded = -1;  // tries of the last minute; also -1 while an older broker leads
+  std::int64_t succeeded = -1;  // tries of the last minute
   std::int64_t failed = -1;
   // Only a subscription has these two. The workers have the numbers of their locked events.
   std::optional<std::string> letter_topic = {};

@@ -2,7 +2,6 @@
 
 #include "base/utf8.h"
 #include "kafka_client/partition_requests.h"
-#include "metadata/levels.h"
 #include "metadata/schedules.h"
 
 #include <fmt/format.h>
@@ -36,15 +35,6 @@ constexpr ScheduleProblem kRestingSchedule{
     "A clock was ahead, and the schedule waits for that time. To start it now, delete it and create it again. "
     "The times that got their job early then get another."};
 
-// An older broker would close the connection.
-Task<> require_schedules(Client& client, std::string_view action) {
-  const bool is_offered = co_await client.has_level(metadata::kLevelOfSchedules);
-  if (is_offered) co_return;
-  const std::optional<std::string> reason =
-      metadata::level_refusal("schedules need", metadata::kLevelOfSchedules);
-  co_await check(kafka::ErrorCode::kUnsupportedVersion, action, reason);
-}
-
 // A request cannot carry other texts.
 Outcome<> check_schedule_texts(const kafka::Schedule& schedule) {
   constexpr std::size_t kBytesMax = INT16_MAX;
@@ -71,7 +61,7 @@ Outcome<> check_schedule_change(const kafka::ChangeScheduleResponse& response, s
 Task<std::vector<Schedule>> list_schedule_pages(Client& client, kafka::ListSchedulesRequest& request) {
   const kafka::Schedule named{.name = request.name, .queue = request.queue};
   co_await check_schedule_texts(named);
-  co_await require_schedules(client, kListSchedules);
+  co_await client.require_kontiki(kListSchedules);
   std::vector<Schedule> all;
   while (true) {
     kafka::ListSchedulesResponse page = co_await client.ask_any(request);
@@ -129,9 +119,7 @@ Task<ChangedSchedule> change_schedule(Client& client, std::string_view action,
                                       const kafka::Schedule& schedule) {
   co_await check_schedule_texts(schedule);
   const std::string what = fmt::format("{} schedule '{}'", action, schedule.name);
-  co_await require_schedules(client, what);
-  if (schedule.skips_unfinished || action == kafka::ChangeScheduleRequest::kReplace)
-    co_await require_level_for(client, metadata::kLevelOfScheduleRuns, what);
+  co_await client.require_kontiki(what);
   const kafka::ChangeScheduleRequest request{std::string(action), schedule, client.loop().clock.wall_ms()};
   const Wait wait{kScheduleChangeMs};
   kafka::ChangeScheduleResponse response = co_await client.ask_any(request, wait);
@@ -149,7 +137,6 @@ Task<ChangedSchedule> change_schedule(Client& client, std::string_view action,
 Task<Schedule> run_schedule(Client& client, const std::string& name) {
   Schedule schedule = co_await find_schedule(client, name);
   const std::string action = fmt::format("run schedule '{}'", name);
-  co_await require_level_for(client, metadata::kLevelOfScheduleRuns, action);
   kafka::RunScheduleRequest request{schedule.queue, schedule.partition, name};
   const kafka::RunScheduleResponse before = co_await ask_partition(client, request, action);
   request.run = before.runs + 1;

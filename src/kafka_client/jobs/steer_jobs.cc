@@ -119,13 +119,6 @@ Task<SteeredJobs> steer_jobs(Client& client, const Queue& queue, Steer how,
                                          : how == Steer::kRelease ? "release"
                                                                   : "run",
                                          queue.name);
-  co_await require_jobs_by_id(client, action);
-  if (how == Steer::kRelease) {
-    const bool is_offered = co_await client.has_level(metadata::kLevelOfReleasedLocks);
-    if (!is_offered)
-      co_await check(kafka::ErrorCode::kUnsupportedVersion, action,
-                     metadata::level_refusal("that needs", metadata::kLevelOfReleasedLocks));
-  }
   kafka::SteerJobsRequest request;
   request.topic = queue.name;
   request.cancels = how == Steer::kCancel;

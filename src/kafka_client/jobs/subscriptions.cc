@@ -3,7 +3,6 @@
 #include "kafka/dead_letter.h"
 #include "kafka_client/jobs/group_workers.h"
 #include "kafka_client/mirrors/queue_state.h"
-#include "metadata/levels.h"
 #include "metadata/settings/group_configs.h"
 #include "metadata/subscriptions.h"
 
@@ -63,8 +62,7 @@ Task<std::string> lasting_hold_warning(Client& client, const std::string& topic)
 
 // The brokers cannot tell the worker of a long job from one that has left its locks behind.
 Task<std::string> locks_warning(Client& client, const std::string& group) {
-  const bool is_served = co_await client.has_own_apis();
-  if (!is_served) co_return "";
+  if (!co_await client.is_kontiki()) co_return "";
   const GroupOffsets offsets = co_await offsets_of_group(client, group, true);
   std::vector<TopicPartition> partitions;
   for (const auto& one : offsets) partitions.push_back(one.first);
@@ -122,8 +120,7 @@ Task<std::optional<Subscription>> find_subscription(Client& client, const std::s
   Queue topic;
   topic.name = metadata::topic_of_subscription(group);
   if (!metadata::is_subscription_name(group, topic.name)) co_return std::nullopt;
-  const bool is_served = co_await client.has_own_apis();
-  if (!is_served) co_return std::nullopt;
+  if (!co_await client.is_kontiki()) co_return std::nullopt;
   topic.rules.dead_letter_topic = std::string(kLettersOfSubscription) + group;
   const Task<JobCounts> counting = count_jobs_of_group(client, topic, group);
   Outcome<JobCounts> counts = co_await attempt(counting);
@@ -172,8 +169,7 @@ records::json::object subscription_json(const Subscription& subscription) {
 }
 
 Task<std::vector<std::string>> share_groups_of(Client& client, const std::string& topic) {
-  const bool is_served = co_await client.has_level(metadata::kLevelOfQueueState);
-  if (!is_served) co_return std::vector<std::string>();
+  if (!co_await client.is_kontiki()) co_return std::vector<std::string>();
   const std::vector<std::string> names(1, topic);
   TiesByTopic ties = co_await describe_ties(client, names);
   co_return std::move(ties[topic].readers);

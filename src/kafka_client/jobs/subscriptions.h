@@ -18,8 +18,7 @@ struct Subscription {
   std::optional<JobCounts> counts = {};
 };
 
-// Asks once. The result is none if the share group is no subscription, if the user may not describe its topic,
-// or if its leaders are older than 0.7.0.
+// Asks once. The result is none if the share group is no subscription, or if the user may not describe its topic.
 Task<std::optional<Subscription>> find_subscription(Client& client, const std::string& group);
 // The result has an entry for each group.
 Task<std::vector<std::optional<Subscription>>> find_subscriptions(Client& client,

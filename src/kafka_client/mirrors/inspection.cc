@@ -1,7 +1,5 @@
 #include "kafka_client/mirrors/inspection.h"
 
-#include "metadata/levels.h"
-
 #include <boost/json/value.hpp>
 
 #include <algorithm>
@@ -9,16 +7,9 @@
 
 namespace kontiki::kafka_client {
 
-Task<> require_team_moves(Client& client, std::string_view action) {
-  const bool is_offered = co_await client.has_level(metadata::kLevelOfTeamMoves);
-  if (!is_offered)
-    co_await check(kafka::ErrorCode::kUnsupportedVersion, action,
-                   metadata::level_refusal("that needs", metadata::kLevelOfTeamMoves));
-}
-
 Task<Inspection> inspect_source(Client& client, const kafka::InspectSourceRequest& request,
                                 std::string_view action) {
-  co_await require_team_moves(client, action);
+  co_await client.require_kontiki(action);
   auto step = [&]() -> Task<Inspection> {
     Inspection response = co_await client.ask_any(request, Wait(request.timeout_ms));
     co_await check(response.error_code, action, response.error_message);

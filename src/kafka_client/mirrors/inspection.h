@@ -13,8 +13,6 @@ namespace kontiki::kafka_client {
 
 using Inspection = kafka::InspectSourceResponse;
 
-// Fails below level 9. An older broker would ignore a new field, or close the connection.
-Task<> require_team_moves(Client& client, std::string_view action);
 Task<Inspection> inspect_source(Client& client, const kafka::InspectSourceRequest& request,
                                 std::string_view action);
 

@@ -5,7 +5,6 @@
 #include "kafka_client/mirrors/inspection.h"
 #include "kafka_client/network_dialer.h"
 #include "kafka_client/offsets.h"
-#include "metadata/levels.h"
 #include "metadata/types.h"
 #include "sasl/crypto.h"
 
@@ -25,23 +24,10 @@ using StoredMirrors = std::vector<kafka::MirrorsResponse::Mirror>;
 constexpr std::int64_t kMirrorPollUs = 100 * kMillisecondUs;
 constexpr std::int64_t kFirstContactUs = 25 * kSecondUs;
 
-// An older broker would close the connection.
-Task<> require_mirrors(Client& client) {
-  const bool is_offered = co_await client.has_level(metadata::kLevelOfMirrors);
-  if (!is_offered)
-    co_await check(kafka::ErrorCode::kUnsupportedVersion, "use mirrors",
-                   metadata::level_refusal("that needs", metadata::kLevelOfMirrors));
-}
-
 // Each action may be repeated.
 Task<StoredMirrors> ask_mirrors(Client& client, const MirrorsRequest& request, std::string_view verb) {
   const std::string action =
       request.name.empty() ? "list the mirrors" : fmt::format("{} the mirror '{}'", verb, request.name);
-  const char* novelty =
-      request.long_secret.empty() ? "choose single topics" : "store settings of more than 32,767 bytes";
-  if (request.exclude || !request.only.empty() || !request.long_secret.empty())
-    co_await require_team_moves(client, novelty);
-  if (request.copies_schemas >= 0) co_await require_team_moves(client, "choose whether schemas are copied");
   bool has_asked = false;
   auto step = [&]() -> Task<StoredMirrors> {
     const bool is_repeat = std::exchange(has_asked, true);
@@ -164,39 +150,13 @@ Task<> await_promoted_brokers(Client& client, const MirrorsRequest& listing) {
     }
 }
 
-// MirrorProgress has no field for the address that a puller has tried. Released brokers name it only in their reason, and
-// this is the only function that reads it there.
-bool wording_names_stored_source(const MirrorStatus& status) {
-  return status.reason.contains(status.stored.from);
-}
-
-// The puller goes on with the old addresses for a moment. A source that is away may come later.
-Task<> check_new_source(Client& client, const std::string& name) {
-  constexpr std::int64_t kChangeOverUs = 2 * kSecondUs;
-  constexpr std::int64_t kContactUs = 10 * kSecondUs;
-  const std::int64_t since_us = client.loop().now_us();
-  for (std::int64_t asked_us = since_us; asked_us - since_us < kContactUs;
-       asked_us = client.loop().now_us()) {
-    const MirrorStatus status = co_await describe_mirror(client, name);
-    const bool is_of_new_source = wording_names_stored_source(status);
-    if (is_of_new_source && status.state == kafka::mirror_state::kWrongCluster)
-      co_await refuse(
-          Code::kConflict,
-          fmt::format("The mirror '{}' has the new address, and copies nothing. {}", name, status.reason));
-    if (is_of_new_source ||
-        (status.contact_ms >= 0 && asked_us - status.contact_ms * kMillisecondUs >= since_us + kChangeOverUs))
-      co_return;
-    co_await client.loop().pause(kMirrorPollUs);
-  }
-}
-
 }  // namespace
 
 Task<MirrorStatus> create_mirror(Client& client, const std::string& name, const MirrorChange& change) {
   MirrorsRequest request = co_await mirror_change_request(MirrorsRequest::kCreate, name, change);
   std::memcpy(request.id.bytes.data(), sasl::random_bytes(request.id.bytes.size()).data(),
               request.id.bytes.size());
-  co_await require_mirrors(client);
+  co_await client.require_kontiki("use mirrors");
   co_await ask_mirrors(client, request, "create");
   const std::int64_t until_us = client.loop().now_us() + kFirstContactUs;
   MirrorStatus status;
@@ -217,34 +177,32 @@ Task<MirrorStatus> create_mirror(Client& client, const std::string& name, const 
 
 Task<> alter_mirror(Client& client, const std::string& name, const MirrorChange& change) {
   const MirrorsRequest request = co_await mirror_change_request(MirrorsRequest::kAlter, name, change);
-  co_await require_mirrors(client);
-  const bool can_try = co_await client.has_level(metadata::kLevelOfTeamMoves);
-  if (can_try && !change.is_forced && (change.from || change.access)) co_await try_source(client, request);
+  co_await client.require_kontiki("use mirrors");
+  if (!change.is_forced && (change.from || change.access)) co_await try_source(client, request);
   co_await ask_mirrors(client, request, "change");
-  if (!can_try && !change.is_forced && change.from) co_await check_new_source(client, name);
 }
 
 Task<> delete_mirror(Client& client, const std::string& name) {
   const MirrorsRequest request{.action = MirrorsRequest::kDelete, .name = name};
-  co_await require_mirrors(client);
+  co_await client.require_kontiki("use mirrors");
   co_await ask_mirrors(client, request, "delete");
 }
 
 Task<std::vector<MirrorStatus>> list_mirrors(Client& client) {
   const std::string all;
-  co_await require_mirrors(client);
+  co_await client.require_kontiki("use mirrors");
   co_return co_await read_mirror_status(client, all);
 }
 
 Task<MirrorStatus> describe_mirror(Client& client, const std::string& name) {
-  co_await require_mirrors(client);
+  co_await client.require_kontiki("use mirrors");
   const std::vector<MirrorStatus> found = co_await read_mirror_status(client, name);
   const MirrorStatus* only = co_await only_entry(found);
   co_return *only;
 }
 
 Task<std::string> recopy_warning(Client& client, const std::string& topic) {
-  co_await require_mirrors(client);
+  co_await client.require_kontiki("use mirrors");
   const MirrorsRequest listing{};
   const StoredMirrors stored = co_await ask_mirrors(client, listing, "show");
   for (const auto& mirror : stored)
@@ -264,9 +222,7 @@ Task<> add_cuts(Client& client, MirrorStatus& status) {
          ++number)
       partitions.push_back({topic.name, number});
   if (partitions.empty()) co_return;
-  const bool has_cuts = co_await client.has_level(metadata::kLevelOfTeamMoves);
-  Offsets cuts;
-  if (has_cuts) cuts = co_await known_offsets_at(client, partitions, kafka::kPromotionTimestamp);
+  const Offsets cuts = co_await known_offsets_at(client, partitions, kafka::kPromotionTimestamp);
   for (const TopicPartition& at : partitions)
     std::ranges::lower_bound(status.topics, at.topic, {}, &MirrorStatus::Topic::name)
         ->cut.push_back(offset_in(cuts, at));
@@ -284,7 +240,7 @@ Task<std::int64_t> begin_promotion(Client& client, const WantedPromotion& wanted
       .action = wanted.is_forced ? MirrorsRequest::kForcePromotion : MirrorsRequest::kPromote,
       .name = wanted.name,
       .only = wanted.only};
-  co_await require_mirrors(client);
+  co_await client.require_kontiki("use mirrors");
   // The next run of the restore would take a promoted topic for complete.
   if (wanted.name.starts_with(kafka::kRestoreMirrorPrefix)) {
     const MirrorsRequest listing{.name = wanted.name};

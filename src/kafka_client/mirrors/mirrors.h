@@ -64,7 +64,7 @@ struct MirrorChange {
 
 // Waits for the first contact. If that fails, it deletes the mirror again, and tells why.
 Task<MirrorStatus> create_mirror(Client& client, const std::string& name, const MirrorChange& change);
-// It tries new addresses and settings first. Below level 9 it stores them, and then fails if another cluster answers.
+// It tries new addresses and settings first.
 Task<> alter_mirror(Client& client, const std::string& name, const MirrorChange& change);
 Task<> delete_mirror(Client& client, const std::string& name);
 Task<std::vector<MirrorStatus>> list_mirrors(Client& client);  // by name

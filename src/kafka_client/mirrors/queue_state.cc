@@ -49,11 +49,10 @@ bool is_batch_kind(std::string_view kind) {
   return kind == kafka::kMemberFacts || kind == kafka::kFollowerFacts;
 }
 
-std::vector<std::string> fact_kinds(bool with_batches) {
+std::vector<std::string> fact_kinds() {
   std::vector<std::string> kinds;
   for (const QueueState& state : kQueueStates)
-    if (state.carrier == Carrier::kFacts && (with_batches || !is_batch_kind(state.name)))
-      kinds.emplace_back(state.name);
+    if (state.carrier == Carrier::kFacts) kinds.emplace_back(state.name);
   return kinds;
 }
 

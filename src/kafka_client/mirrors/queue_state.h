@@ -30,12 +30,11 @@ struct QueueState {
   std::string_view members;  // that store it. A test fails for a stored member that no row has
 };
 std::span<const QueueState> queue_states();
-// These kinds of facts need level 11.
 bool is_batch_kind(std::string_view kind);
 // They are in the order in which they are carried.
-std::vector<std::string> fact_kinds(bool with_batches);
+std::vector<std::string> fact_kinds();
 
-// Both need level 9.
+// Only Kontiki serves these two.
 Task<kafka::ListFactsResponse> list_facts(Client& client, const kafka::ListFactsRequest& request);
 using TiesByTopic = std::map<std::string, kafka::TopicTies>;
 Task<TiesByTopic> describe_ties(Client& client, const std::vector<std::string>& topics);

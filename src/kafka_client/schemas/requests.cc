@@ -1,6 +1,5 @@
 #include "kafka_client/schemas/requests.h"
 
-#include "metadata/levels.h"
 #include "metadata/schemas/registry.h"
 
 #include <fmt/format.h>
@@ -18,15 +17,9 @@ template <class Request>
 Task<ResponseTo<Request>> ask_registry(Client& client, const Request& request, const Wait& wait) {
   const auto asking = client.ask_any(request, wait);
   auto response = co_await attempt(asking);
-  bool is_offered = !response || response->error_code != kafka::ErrorCode::kUnsupportedVersion;
-  // Kafka and older brokers close the connection.
+  // Kafka closes the connection.
   if (!response && is_unanswered(response.error()))
-    is_offered = co_await client.has_level(metadata::kLevelOfSchemas);
-  if (!is_offered) {
-    const std::optional<std::string> reason =
-        metadata::level_refusal("schemas need", metadata::kLevelOfSchemas);
-    co_await check(kafka::ErrorCode::kUnsupportedVersion, "use the schema registry", reason);
-  }
+    co_await client.require_kontiki("use the schema registry");
   co_return co_await std::move(response);
 }
 
@@ -59,8 +52,7 @@ Task<SchemaSet> read_schemas(Client& client, const SchemaQuery& query) {
 }
 
 Task<SchemaSet> read_registry(Client& client, bool is_current) {
-  const bool is_offered = co_await client.has_level(metadata::kLevelOfSchemas);
-  if (!is_offered) co_return SchemaSet();
+  if (!co_await client.is_kontiki()) co_return SchemaSet();
   const SchemaQuery everything{.is_current = is_current};
   co_return co_await read_schemas(client, everything);
 }

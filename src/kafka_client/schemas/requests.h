@@ -22,7 +22,7 @@ struct FoundSchema {
 };
 
 Task<SchemaSet> read_schemas(Client& client, const SchemaQuery& query);  // all pages
-// All that the user may see. Blank for Kafka, and below the registry's feature level.
+// All that the user may see. Blank for Kafka.
 Task<SchemaSet> read_registry(Client& client, bool is_current = false);
 Task<SchemaSet> find_schema(Client& client, const SchemaQuery& query);  // kSchema or kUses; it has one schema
 Task<SchemaSet> find_subject(Client& client, const std::string& subject, bool with_deleted);  // without texts
