@@ -2,7 +2,6 @@
 
 #include "backup/contents/job_batch_facts.h"
 #include "kafka_client/mirrors/queue_state.h"
-#include "metadata/levels.h"
 #include "metadata/queues.h"
 
 #include <boost/json/serialize.hpp>
@@ -98,16 +97,12 @@ Outcome<void> set_facts(Session& session, const kafka::SetFactsRequest& request)
 }
 
 Outcome<void> save_facts(Session& session, BackupWriter& writer, Manifest& manifest) {
-  const auto is_served = session.run(session.client().has_level(metadata::kLevelOfQueueState),
-                                     "list the features of the cluster");
-  if (!is_served) return unexpected(is_served.error());
-  const auto knows_batches =
-      session.run(session.client().has_level(metadata::kLevelOfBatches), "list the features of the cluster");
-  if (!knows_batches) return unexpected(knows_batches.error());
+  const auto is_kontiki = session.is_kontiki();
+  if (!is_kontiki) return unexpected(is_kontiki.error());
   for (SavedTopic& topic : manifest.topics) {
-    // Below that level, the header of a follower means nothing.
-    topic.has_batches &= *knows_batches;
-    if (!*is_served || !metadata::is_queue(topic.settings)) continue;
+    // In Kafka, the header of a follower means nothing.
+    topic.has_batches &= *is_kontiki;
+    if (!*is_kontiki || !metadata::is_queue(topic.settings)) continue;
     const auto save = [&](const TopicPartition& at, kafka::FactPage page) -> Outcome<void> {
       // Outcomes without a row say that each finished job was accepted.
       if (page.rows.empty() && page.kind != kafka::kOutcomeFacts) return {};
@@ -119,7 +114,7 @@ Outcome<void> save_facts(Session& session, BackupWriter& writer, Manifest& manif
     };
     for (const auto& [partition, range] : topic.read)
       if (auto saved = for_each_fact_page(session, {topic.name, partition}, range.end,
-                                          kafka_client::fact_kinds(*knows_batches), save);
+                                          kafka_client::fact_kinds(), save);
           !saved)
         return saved;
   }
@@ -150,7 +145,7 @@ std::vector<kafka::SetFactsRequest> ids_in_gaps(const kafka::SetFactsRequest& sa
   for (const bool is_before : {true, false}) {
     kafka::SetFactsRequest part = saved;
     std::erase_if(part.page.rows, [&](const kafka::JobFact& row) {
-      return has_restored_job(at, row, offsets) || (row.first_offset < offsets.first(at)) != is_before;
+      return has_restored_job(at, row, offsets) || (row.first_offset < offsets.base(at)) != is_before;
     });
     if (part.page.rows.empty()) continue;
     part.page.from_offset = part.page.rows.front().first_offset;
@@ -158,19 +153,6 @@ std::vector<kafka::SetFactsRequest> ids_in_gaps(const kafka::SetFactsRequest& sa
     pages.push_back(std::move(part));
   }
   return pages;
-}
-
-kafka::SetFactsRequest ids_without_jobs(kafka::SetFactsRequest saved, const RestoredOffsets& offsets,
-                                        std::int64_t& next) {
-  const TopicPartition at{saved.topic, saved.partition};
-  kafka::FactPage& page = saved.page;
-  std::erase_if(page.rows, [&](const kafka::JobFact& row) {
-    return page.kind != kafka::kIdFacts || has_restored_job(at, row, offsets);
-  });
-  page.from_offset = next;
-  for (kafka::JobFact& row : page.rows) row.first_offset = row.last_offset = next++;
-  page.end_offset = next;
-  return saved;
 }
 
 kafka::SetFactsRequest translated(kafka::SetFactsRequest saved, const RestoredOffsets& offsets) {

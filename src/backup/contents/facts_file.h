@@ -21,7 +21,7 @@ Outcome<void> for_each_fact_page(
 // Gives the page to the cluster, unless its range is empty.
 Outcome<void> set_facts(Session& session, const kafka::SetFactsRequest& request);
 
-// Saves the pages of the manifest's queues, and enters their tally. A cluster below level 9 has none.
+// Saves the pages of the manifest's queues, and enters their tally. Kafka has none.
 // It marks the queues that know a batch.
 Outcome<void> save_facts(Session& session, BackupWriter& writer, Manifest& manifest);
 
@@ -33,9 +33,6 @@ Outcome<void> read_facts(const BackupReader& reader, const Manifest& manifest,
 // gap before the restored records, and for the gap behind them. Requires RestoredOffsets::avoid_old_offsets().
 std::vector<kafka::SetFactsRequest> ids_in_gaps(const kafka::SetFactsRequest& saved,
                                                 const RestoredOffsets& offsets);
-// For a cluster without gaps. This gives such ids of a page the reserved offsets from `next` on, and moves `next`.
-kafka::SetFactsRequest ids_without_jobs(kafka::SetFactsRequest saved, const RestoredOffsets& offsets,
-                                        std::int64_t& next);
 
 // The page with the offsets of the restored partition, and without the jobs that it lacks.
 kafka::SetFactsRequest translated(kafka::SetFactsRequest saved, const RestoredOffsets& offsets);

@@ -83,7 +83,7 @@ bool has_member_behind_a_record(const kafka::SetFactsRequest& saved, const Resto
   const TopicPartition at{saved.topic, saved.partition};
   for (const kafka::JobFact& row : saved.page.rows)
     for (const OffsetRange& gone : offsets.without_records(at, {row.first_offset, row.last_offset + 1}))
-      if (offsets.translate(at, gone.begin) > offsets.first(at)) return true;
+      if (offsets.translate(at, gone.begin) > offsets.base(at)) return true;
   return false;
 }
 

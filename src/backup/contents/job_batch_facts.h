@@ -13,7 +13,7 @@ namespace kontiki::backup {
 // They are empty for the dead letter of another topic, which only keeps the headers for its redrive. They point into the record.
 JobBatchFields batch_fields_in(const RecordView& job);
 
-// Such a page needs format 8, and a cluster of level 12 for the order of its results.
+// Such a page needs format 8.
 bool has_returned_members(const kafka::FactPage& page);
 
 // The backup has the records below `end`. A job counts as replaced only if the backup has its replacement.

@@ -36,11 +36,6 @@ RestoredOffsets::RestoredOffsets(const std::vector<SavedTopic>& topics) {
   }
 }
 
-void RestoredOffsets::reserve(const TopicPartition& partition, std::int64_t offsets) {
-  Partition& empty = topics_.at(partition.topic).partitions[partition.partition];
-  empty.count = empty.reserved = offsets;
-}
-
 void RestoredOffsets::keep(const TopicPartition& partition, std::int64_t first, std::int64_t end) {
   Partition& kept = topics_.at(partition.topic).partitions[partition.partition];
   kept.runs = {{first, 0}};
@@ -129,7 +124,7 @@ std::int64_t RestoredOffsets::count(const TopicPartition& partition) const {
 std::int64_t RestoredOffsets::translate(const TopicPartition& partition, std::int64_t offset) const {
   const Partition& found = partition_at(partition);
   const auto next = std::ranges::upper_bound(found.runs, offset, {}, &Run::saved);
-  if (next == found.runs.begin()) return found.base + found.reserved;
+  if (next == found.runs.begin()) return found.base;
   const Run& run = *std::prev(next);
   const std::int64_t size = (next == found.runs.end() ? found.count : next->restored) - run.restored;
   return found.base + run.restored + std::min(offset - std::max<std::int64_t>(run.saved, 0), size);

@@ -1,5 +1,5 @@
 // RestoredOffsets: where the records of a backup lie after a restore, and what becomes of the dead letters that name them.
-// A restored partition has a gap up to its base, then its reserved offsets, and then its records in a row.
+// A restored partition has a gap up to its base, and then its records in a row.
 // Pure; owned by one `kontiki restore`.
 //
 // It takes 16 bytes for each gap in the saved offsets, and a map entry for each letter that has no topic id.
@@ -25,9 +25,6 @@ class RestoredOffsets {
  public:
   explicit RestoredOffsets(const std::vector<SavedTopic>& topics);
 
-  // Before add(): so many offsets lie between the base and the first record.
-  void reserve(const TopicPartition& partition, std::int64_t offsets);
-  std::int64_t reserved(const TopicPartition& partition) const { return partition_at(partition).reserved; }
   // In place of add(), for a partition whose records stay at their offsets.
   void keep(const TopicPartition& partition, std::int64_t first, std::int64_t end);
   // Takes every saved record once, each partition in order.
@@ -47,8 +44,7 @@ class RestoredOffsets {
   void avoid_old_offsets(const Manifest& manifest);
 
   std::int64_t base(const TopicPartition& partition) const { return partition_at(partition).base; }
-  std::int64_t first(const TopicPartition& partition) const { return base(partition) + reserved(partition); }
-  std::int64_t count(const TopicPartition& partition) const;  // of the reserved offsets and the records
+  std::int64_t count(const TopicPartition& partition) const;  // of the records
   std::int64_t end(const TopicPartition& partition) const { return base(partition) + count(partition); }
   // Behind all restored offsets, and all offsets that the backup has seen in the old cluster.
   std::int64_t used_end(const TopicPartition& partition) const;
@@ -70,7 +66,6 @@ class RestoredOffsets {
   struct Partition {
     std::vector<Run> runs;
     std::int64_t count = 0;
-    std::int64_t reserved = 0;
     std::int64_t base = 0;
     std::int64_t saved_end = 0;
     std::map<std::int64_t, std::int64_t> timestamps;  // by offset

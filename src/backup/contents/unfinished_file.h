@@ -16,13 +16,13 @@ namespace kontiki::backup {
 
 using UnfinishedPage = kafka::SetUnfinishedRequest;
 
-// Visits the cluster's pages that cover the range. Returns whether an older level has set jobs aside.
+// Visits the cluster's pages that cover the range. Returns whether an older release has set jobs aside.
 Outcome<bool> for_each_unfinished_page(Session& session, const std::string& group, const TopicPartition& at,
                                        OffsetRange range,
                                        const std::function<Outcome<void>(const UnfinishedPage&)>& visit);
 
-// Saves the pages of the manifest's share groups, and enters their tally. Requires a cluster of level 7. Returns the topics in
-// which an older level has set jobs aside.
+// Saves the pages of the manifest's share groups, and enters their tally. Requires Kontiki. Returns the topics in
+// which an older release has set jobs aside.
 Outcome<std::set<std::string>> save_unfinished(Session& session, BackupWriter& writer, Manifest& manifest);
 
 // Visits the pages of the manifest's groups and topics. kDamaged if the file is not what the manifest describes.

@@ -23,7 +23,7 @@ namespace {
 constexpr std::int64_t kPlainBackupVersion = 2;
 constexpr std::int64_t kUnfinishedBackupVersion = 3;  // with pages of unfinished records
 constexpr std::int64_t kScheduleBackupVersion = 4;    // with schedules
-constexpr std::int64_t kDetailedBackupVersion = 5;    // with state of level 9
+constexpr std::int64_t kDetailedBackupVersion = 5;    // with facts or ranks
 // The files of this version are in compressed parts.
 constexpr std::int64_t kCompressedBackupVersion = 6;
 // A queue has batches. The files may be plain or compressed.

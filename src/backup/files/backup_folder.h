@@ -46,7 +46,7 @@ struct SavedTopic {
   OffsetRanges read = {};               // while a backup runs: the offsets whose records it has saved
   // Most of its records had this compression.
   Codec codec = Codec::kNone;
-  // The queue has the rule, knows a batch, or has the record of a follower. Only level 11 can take it.
+  // The queue has the rule, knows a batch, or has the record of a follower. Only Kontiki can take it.
   bool has_batches = false;
   // The earliest offsets of a tiered topic's partitions. An object may still have deleted records below them.
   std::vector<std::int64_t> starts = {};
@@ -89,7 +89,7 @@ struct Manifest {
   RecordTally schemas = {};                     // the lines of saved_schemas.h
 
   RecordTally facts = {};        // the pages of facts_file.h
-  bool has_job_details = false;  // a fact or a rank, which only level 9 takes
+  bool has_job_details = false;  // a fact or a rank, which only Kontiki takes
   std::vector<BackupLack> lacks = {};
   // By topic id and partition: the messages below this offset were not saved, because objects had them.
   std::map<Uuid, std::map<std::int32_t, std::int64_t>> left_in_bucket = {};

@@ -6,7 +6,6 @@
 #include "cli/notice.h"
 #include "kafka_client/mirrors/copied_state.h"
 #include "kafka_client/mirrors/queue_state.h"
-#include "metadata/levels.h"
 #include "metadata/queues.h"
 #include "metadata/result_topics.h"
 #include "metadata/settings/queue_restoring.h"
@@ -46,11 +45,8 @@ Outcome<SavedTopic> queue_for_merge(Session& session, const SavedTopic& saved) {
         fmt::format("--merge takes a queue, and '{}' is none in the backup; for dead letters name their "
                     "queue, and for another topic use --as",
                     saved.name));
-  const auto is_served =
-      session.run(session.client().has_level(metadata::kLevelOfMerges), "list the features of the cluster");
-  if (!is_served) return unexpected(is_served.error());
-  if (!*is_served)
-    return failed(ExitCode::kRefused, metadata::level_refusal("--merge needs", metadata::kLevelOfMerges));
+  if (auto required = session.run(session.client().require_kontiki("merge a backup into a queue")); !required)
+    return unexpected(required.error());
   auto queue = merge_target(session, saved.name);
   if (!queue && queue.error().code == ExitCode::kNotFound)
     return failed(ExitCode::kNotFound,

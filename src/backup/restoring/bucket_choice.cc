@@ -3,7 +3,6 @@
 #include "backup/restoring/bucket_topics.h"
 #include "backup/restoring/restore_plan.h"
 #include "cli/notice.h"
-#include "metadata/levels.h"
 #include "metadata/settings/key_partitioner.h"
 #include "metadata/tiering.h"
 
@@ -24,15 +23,6 @@ Outcome<bucket::Bucket> open_tier_bucket(const RestoreOptions& options) {
   if (const auto checked = bucket::check_place(options.bucket, options.access); !checked)
     return failed(ExitCode::kUsage, checked.error());
   return bucket::Bucket::open(*address, options.access);
-}
-
-// An older broker would take the restore's mirror for one with a source.
-Outcome<void> require_tiering_level(Session& session) {
-  const auto has_level =
-      session.run(session.client().has_level(metadata::kLevelOfTiering), "list the features of the cluster");
-  if (!has_level) return unexpected(has_level.error());
-  if (*has_level) return {};
-  return failed(ExitCode::kRefused, metadata::level_refusal("--bucket needs", metadata::kLevelOfTiering));
 }
 
 // The brokers' disks may be much smaller than the topic, and no object names the old local retention.
@@ -195,7 +185,8 @@ Outcome<std::unique_ptr<BucketTopics>> BucketTopics::find(Io& io, Session& sessi
                                                           const RestoreOptions& options, Manifest& manifest) {
   auto opened = open_tier_bucket(options);
   if (!opened) return unexpected(opened.error());
-  if (auto required = require_tiering_level(session); !required) return unexpected(required.error());
+  if (auto required = session.run(session.client().require_kontiki("restore from a bucket")); !required)
+    return unexpected(required.error());
   const auto cluster = session.cluster();
   if (!cluster) return unexpected(cluster.error());
   auto all = std::make_unique<BucketTopics>(std::move(*opened));

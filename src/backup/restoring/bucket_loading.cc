@@ -138,7 +138,7 @@ Outcome<void> load_later_records(const RestorePlan& plan, const SavedTopic& save
     if (std::exchange(partition, record.partition) != record.partition) {
       const TopicPartition at{saved.name, partition};
       step = batches.close();
-      if (step) step = filler.turn_to(at, plan.offsets.first(at));
+      if (step) step = filler.turn_to(at, plan.offsets.base(at));
     }
     if (step && record.offset >= filler.end()) step = batches.add(record);
     if (!step) return unexpected(step.error());
@@ -164,7 +164,7 @@ Outcome<void> BucketTopics::load(Io& io, Session& session, const RestoreOptions&
     CopyFiller filler(io, session, *id, messages_);
     for (const auto& [partition, log] : stored.logs) {
       const TopicPartition at{topic.name, partition};
-      if (auto turned = filler.turn_to(at, plan.offsets.first(at)); !turned) return turned;
+      if (auto turned = filler.turn_to(at, plan.offsets.base(at)); !turned) return turned;
       for (const StoredObject& object : log)
         if (object.below > filler.end())
           if (auto loaded = load_object(io, options, bucket_, object, filler); !loaded) return loaded;

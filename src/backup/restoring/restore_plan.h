@@ -63,10 +63,9 @@ struct RestorePlan {
   // These topics have LogAppendTime, and the cluster can keep that.
   std::set<std::string> with_append_times = {};
   RestoredRanks ranks = {};
-  SchemaMarks schema_marks = {};                   // of the records, if topics are chosen
-  bool skips_offsets = false;                      // the cluster can
-  bool takes_facts = false;                        // the cluster
-                                                   // The work of an interrupted restore.
+  SchemaMarks schema_marks = {};  // of the records, if topics are chosen
+  bool is_kontiki = false;        // the cluster; Kafka takes no facts, and cannot skip offsets
+                                  // The work of an interrupted restore.
   std::map<std::string, OffsetRanges> begun = {};  // topics that exist, and their records
   std::set<std::string> finished =
       {};                   // those with their own settings; then all records and offsets are restored

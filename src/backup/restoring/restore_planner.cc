@@ -10,7 +10,6 @@
 #include "cli/notice.h"
 #include "cli/units.h"
 #include "kafka_client/jobs/schedules.h"
-#include "metadata/levels.h"
 #include "metadata/settings/queue_restoring.h"
 #include "metadata/settings/queue_rules.h"
 #include "metadata/settings/topic_configs.h"
@@ -76,9 +75,11 @@ class RestorePlanner {
       : io_(io), session_(session), options_(options), plan_(plan), topics_(plan.manifest.topics) {}
 
   Outcome<void> run() {
-    if (auto checked = check_batches_fit(session_, plan_.manifest); !checked) return checked;
+    const auto is_kontiki = session_.is_kontiki();
+    if (!is_kontiki) return unexpected(is_kontiki.error());
+    plan_.is_kontiki = *is_kontiki;
+    if (auto checked = check_batches_fit(plan_); !checked) return checked;
     if (auto checked = check_cluster(); !checked) return checked;
-    if (auto learnt = learn_skipping(); !learnt) return learnt;
     if (auto checked = check_facts(); !checked) return checked;
     if (auto looked = look_at_existing(); !looked) return looked;
     if (auto planned = plan_tiered_topics(io_, session_, options_, plan_); !planned) return planned;
@@ -86,13 +87,13 @@ class RestorePlanner {
       if (plan_.is_from_bucket(topic))
         if (auto planned = plan_.bucket->plan(io_, session_, options_, plan_, topic); !planned)
           return planned;
-    if (auto fitted = fit_settings(); !fitted) return fitted;
+    fit_settings();
     if (auto checked = check_unfinished(); !checked) return checked;
     if (auto checked = check_schedules(); !checked) return checked;
     for (SavedTopic& topic : topics_)
       if (auto checked = check_records(topic); !checked) return checked;
     if (auto kept = keep_order_of_members(io_.err, plan_); !kept) return kept;
-    if (plan_.skips_offsets) plan_.offsets.avoid_old_offsets(plan_.manifest);
+    if (plan_.is_kontiki) plan_.offsets.avoid_old_offsets(plan_.manifest);
     plan_.ranks.settle(plan_.offsets);
     plan_.manifest.has_job_details |= !plan_.ranks.is_empty();
     for (const SavedTopic& topic : topics_) {
@@ -155,19 +156,8 @@ class RestorePlanner {
           count_of(static_cast<std::size_t>(single), "topic"), brokers);
   }
 
-  Outcome<void> learn_skipping() {
-    const auto can_skip = session_.run(session_.client().has_level(metadata::kLevelOfSkippedNumbers),
-                                       "list the features of the cluster");
-    if (!can_skip) return unexpected(can_skip.error());
-    plan_.skips_offsets = *can_skip;
-    return {};
-  }
-
   // It names what the cluster cannot keep, where that is no reason to fail.
-  Outcome<void> fit_settings() {
-    const auto keeps_times = session_.run(session_.client().has_level(metadata::kLevelOfMerges),
-                                          "list the features of the cluster");
-    if (!keeps_times) return unexpected(keeps_times.error());
+  void fit_settings() {
     for (SavedTopic& topic : topics_) {
       topic.settings.erase(std::string(metadata::kQueueMerged));
       if (has_restore_mark(topic.settings)) topic.settings.erase(kRestoreMarkSetting);
@@ -178,16 +168,17 @@ class RestorePlanner {
         topic.inherited.erase("min.insync.replicas");
       }
       if (topic.records.count == 0 || topic.value_of(kTimestampType) != kAppendTime) continue;
-      // An older version may have begun the topic.
-      if (plan_.with_append_times.contains(topic.name) || (*keeps_times && !plan_.begun.contains(topic.name)))
+      // An older release may have begun the topic.
+      if (plan_.with_append_times.contains(topic.name) ||
+          (plan_.is_kontiki && !plan_.begun.contains(topic.name)))
         plan_.with_append_times.insert(topic.name);
       else
-        cli::print_notice(
-            io_.err,
-            "kontiki: the messages of topic '{}' keep their times, but as CreateTime; LogAppendTime needs a Kontiki of feature level {}\n",
-            topic.name, metadata::kLevelOfMerges);
+        cli::print_notice(io_.err,
+                          "kontiki: the messages of topic '{}' keep their times, but as CreateTime; {}\n",
+                          topic.name,
+                          plan_.is_kontiki ? "an earlier restore has begun the topic that way"
+                                           : "only Kontiki can restore LogAppendTime");
     }
-    return {};
   }
 
   Outcome<void> check_unfinished() {
@@ -200,67 +191,30 @@ class RestorePlanner {
           return {};
         });
     if (!read || runs.empty()) return read;
-    const auto is_served = session_.run(session_.client().has_level(metadata::kLevelOfUnfinishedLists),
-                                        "list the features of the cluster");
-    if (!is_served) return unexpected(is_served.error());
-    if (*is_served) return find_deep_queues(runs);
-    return failed(
-        ExitCode::kRefused,
-        fmt::format(
-            "the backup says which jobs are finished, and only a Kontiki of feature level {} can take "
-            "that; upgrade the cluster, or choose other topics with --topic",
-            metadata::kLevelOfUnfinishedLists));
+    if (!plan_.is_kontiki)
+      return failed(
+          ExitCode::kRefused,
+          "the backup says which jobs are finished, and only Kontiki can take that; restore it into "
+          "Kontiki, or choose other topics with --topic");
+    find_deep_queues(runs);
+    return {};
   }
 
   Outcome<void> check_facts() {
-    bool& has_details = plan_.manifest.has_job_details;
-    std::set<std::string> with_ids;
-    auto read = read_facts(plan_.reader, plan_.manifest, [&](const kafka::SetFactsRequest& saved) {
-      has_details |= !saved.page.rows.empty();
-      if (saved.page.kind == kafka::kIdFacts) with_ids.insert(saved.topic);
-      return Outcome<void>{};
-    });
-    if (!read) return read;
-    const auto is_served = session_.run(session_.client().has_level(metadata::kLevelOfQueueState),
-                                        "list the features of the cluster");
-    if (!is_served) return unexpected(is_served.error());
-    plan_.takes_facts = *is_served;
-    const bool needs_offsets = plan_.takes_facts && !plan_.skips_offsets && !with_ids.empty();
-    return needs_offsets ? reserve_offsets(with_ids) : Outcome<void>{};
-  }
-
-  // A queue knows an id by an offset, also if retention has deleted its job. A cluster that can skip offsets
-  // keeps the old one. Any other needs a new one.
-  Outcome<void> reserve_offsets(const std::set<std::string>& with_ids) {
-    RestoredOffsets present(topics_);
-    const auto add = [&present](const RecordView& record) {
-      present.add(record);
-      return true;
-    };
-    for (const SavedTopic& topic : topics_)
-      if (auto read = with_ids.contains(topic.name) ? plan_.reader.read_records(topic, add) : Outcome<void>{};
-          !read)
-        return read;
-    return read_facts(plan_.reader, plan_.manifest, [&](const kafka::SetFactsRequest& saved) {
-      std::int64_t next = plan_.offsets.reserved({saved.topic, saved.partition});
-      ids_without_jobs(saved, present, next);
-      plan_.offsets.reserve({saved.topic, saved.partition}, next);
+    return read_facts(plan_.reader, plan_.manifest, [this](const kafka::SetFactsRequest& saved) {
+      plan_.manifest.has_job_details |= !saved.page.rows.empty();
       return Outcome<void>{};
     });
   }
 
-  Outcome<void> find_deep_queues(const std::map<std::string, std::size_t>& runs) {
+  void find_deep_queues(const std::map<std::string, std::size_t>& runs) {
     constexpr std::size_t kDeepRuns = 20'000;
-    const auto can_hold = session_.run(session_.client().has_level(metadata::kLevelOfQueueLimits),
-                                       "list the features of the cluster");
-    if (!can_hold) return unexpected(can_hold.error());
     for (const SavedTopic& topic : topics_) {
       const auto found = runs.find(topic.name);
-      if (*can_hold && found != runs.end() && found->second > kDeepRuns &&
+      if (found != runs.end() && found->second > kDeepRuns &&
           metadata::topic_config_value(topic.settings, metadata::kQueueEnable) == "true")
         plan_.deep_queues.insert(topic.name);
     }
-    return {};
   }
 
   // A refusal of a schedule is found before anything is restored.
@@ -337,7 +291,7 @@ class RestorePlanner {
 
   Outcome<void> read_last_records(const std::string& topic, OffsetRanges ranges) {
     for (auto& [partition, range] : ranges) {
-      if (range.begin != 0 && range.begin != plan_.offsets.first({topic, partition}))
+      if (range.begin != 0 && range.begin != plan_.offsets.base({topic, partition}))
         return holds_other_messages(topic);
       range.begin = std::max<std::int64_t>(range.end - 1, range.begin);
     }
@@ -405,8 +359,7 @@ class RestorePlanner {
       if (!plan_.finished.empty() && range.end < plan_.offsets.end({topic.name, number}))
         return exists_already(*plan_.finished.begin());
       const TopicPartition at{topic.name, number};
-      const bool has_records =
-          range.end > plan_.offsets.first(at) || (range.end <= plan_.offsets.base(at) && last_.contains(at));
+      const bool has_records = range.end > plan_.offsets.base(at) || last_.contains(at);
       if (!is_finished && has_records && !matching_.contains(at)) return holds_other_messages(topic.name);
     }
     return {};

@@ -44,7 +44,7 @@ Outcome<void> skip_hole(Session& session, const RestorePlan& plan, RecordLoader&
 }
 
 Outcome<void> skip_lost_offsets(Session& session, RestorePlan& plan) {
-  if (!plan.skips_offsets) return {};
+  if (!plan.is_kontiki) return {};
   const std::int64_t skipped = offsets_skipped_in(term_of_restore(wall_clock_ms()));
   kafka_client::Offsets ends;
   for (const SavedTopic& topic : plan.manifest.topics)

@@ -4,7 +4,6 @@
 #include "backup/contents/job_batch_facts.h"
 #include "cli/notice.h"
 #include "kafka_client/mirrors/queue_state.h"
-#include "metadata/levels.h"
 
 #include <fmt/format.h>
 
@@ -14,18 +13,13 @@
 
 namespace kontiki::backup {
 
-Outcome<void> check_batches_fit(Session& session, const Manifest& manifest) {
-  const auto queue = std::ranges::find_if(manifest.topics, &SavedTopic::has_batches);
-  if (queue == manifest.topics.end()) return {};
-  const auto is_served =
-      session.run(session.client().has_level(metadata::kLevelOfBatches), "list the features of the cluster");
-  if (!is_served) return unexpected(is_served.error());
-  if (*is_served) return {};
-  return failed(
-      ExitCode::kRefused,
-      fmt::format("queue '{}' has batches, which need a Kontiki of feature level {}, so nothing was "
-                  "restored; upgrade the cluster, or choose other topics with --topic",
-                  queue->name, metadata::kLevelOfBatches));
+Outcome<void> check_batches_fit(const RestorePlan& plan) {
+  const auto queue = std::ranges::find_if(plan.manifest.topics, &SavedTopic::has_batches);
+  if (plan.is_kontiki || queue == plan.manifest.topics.end()) return {};
+  return failed(ExitCode::kRefused,
+                fmt::format("queue '{}' has batches, which only Kontiki can take, so nothing was restored; "
+                            "restore it into Kontiki, or choose other topics with --topic",
+                            queue->name));
 }
 
 Outcome<void> keep_order_of_members(std::FILE* err, RestorePlan& plan) {
@@ -47,10 +41,7 @@ Outcome<void> keep_order_of_members(std::FILE* err, RestorePlan& plan) {
 // The file has all members of a queue before its followers.
 Outcome<void> restore_batches(std::FILE* err, Session& session, const RestorePlan& plan) {
   if (std::ranges::none_of(plan.manifest.topics, &SavedTopic::has_batches)) return {};
-  const auto keeps_order = session.run(session.client().has_level(metadata::kLevelOfOrderedResults),
-                                       "list the features of the cluster");
-  if (!keeps_order) return unexpected(keeps_order.error());
-  std::set<std::string> unsure, unordered;
+  std::set<std::string> unsure;
   return read_facts(plan.reader, plan.manifest, [&](const kafka::SetFactsRequest& saved) -> Outcome<void> {
     // The saved runs would undo the work that a queue has done since an earlier run has started it.
     if (!kafka_client::is_batch_kind(saved.page.kind) || plan.in_use.contains(saved.topic)) return {};
@@ -62,11 +53,6 @@ Outcome<void> restore_batches(std::FILE* err, Session& session, const RestorePla
                           saved.topic);
       return {};
     }
-    if (!*keeps_order && has_returned_members(saved.page) && unordered.insert(saved.topic).second)
-      cli::print_notice(err,
-                        "kontiki: warning: the results of redriven members will come last in the batches of "
-                        "queue '{}'; their order needs a cluster of feature level {}\n",
-                        saved.topic, metadata::kLevelOfOrderedResults);
     for (const kafka::SetFactsRequest& request : restored_batch_pages(saved, plan.offsets))
       if (auto set = set_facts(session, request); !set) return set;
     return {};

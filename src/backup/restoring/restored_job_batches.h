@@ -8,7 +8,7 @@
 namespace kontiki::backup {
 
 // kRefused if a topic has batches, and the cluster would run their followers at once.
-Outcome<void> check_batches_fit(Session& session, const Manifest& manifest);
+Outcome<void> check_batches_fit(const RestorePlan& plan);
 
 // The results of a batch come by the offsets of its members. So a queue keeps its offsets if a move would change their order.
 // Call it before RestoredOffsets::avoid_old_offsets(). It names a queue with too many holes for that on `err`.

@@ -16,7 +16,6 @@
 #include "kafka_client/jobs/schedules.h"
 #include "kafka_client/mirrors/queue_state.h"
 #include "kafka_client/quotas.h"
-#include "metadata/levels.h"
 #include "metadata/result_topics.h"
 #include "metadata/settings/queue_restoring.h"
 #include "metadata/settings/queue_rules.h"
@@ -145,7 +144,7 @@ class Restore {
       bases[at] = plan_.offsets.base(at);
       present[at.partition].end -= bases[at];
       // Other topics keep their gap, so that no consumer's offset is out of range.
-      if (topic.frees_finished() && plan_.offsets.first(at) > 0) starts[at] = plan_.offsets.first(at);
+      if (topic.frees_finished() && bases[at] > 0) starts[at] = bases[at];
     }
     if (plan_.is_from_bucket(topic) || (topic.records.count == 0 && starts.empty())) return {};
     if (auto skipped = skip_offsets(session_, bases); !skipped) return skipped;
@@ -153,16 +152,6 @@ class Restore {
     form.has_one_time = plan_.with_append_times.contains(topic.name);
     RecordLoader loader(session_, topic.name, form, plan_.reader.renaming().saved_topic(topic.name));
     Progress progress(io_.err, "restored");
-    // Empty records take the reserved offsets, and are deleted below.
-    for (const auto& [at, start] : starts) {
-      RecordView empty;
-      empty.topic = topic.name;
-      empty.timestamp_ms = session_.loop().clock.wall_ms();
-      empty.partition = at.partition;
-      for (std::int64_t i = bases[at]; i < start; ++i)
-        if (present[at.partition].end-- <= 0)
-          if (const auto added = loader.add(empty); !added) return unexpected(added.error());
-    }
     std::size_t lost_letters = 0, count = 0;
     const auto queue = metadata::takes_results(topic.settings)
                            ? topics_.find(metadata::queue_of_results(topic.name))
@@ -210,7 +199,7 @@ class Restore {
       if (group.is_share && !offsets.contains({at.topic, 0}))
         if (const auto topic = topics_.find(at.topic); topic != topics_.end())
           for (std::int32_t number = 0; number < topic->second->partitions; ++number)
-            offsets[{at.topic, number}].offset = plan_.offsets.first({at.topic, number});
+            offsets[{at.topic, number}].offset = plan_.offsets.base({at.topic, number});
       offsets[at] = {plan_.offsets.translate(at, one.offset), one.metadata};
     }
     return offsets;
@@ -264,24 +253,19 @@ class Restore {
   }
 
   Outcome<void> restore_facts() {
-    if (!plan_.takes_facts && manifest_.has_job_details)
-      problems_.push_back(fmt::format(
-          "the outcomes, errors and ids of jobs, and the order of delayed ones, because they need feature level {}",
-          metadata::kLevelOfQueueState));
-    if (!plan_.takes_facts) return {};
-    kafka_client::Offsets next_reserved;
+    if (!plan_.is_kontiki && manifest_.has_job_details)
+      problems_.emplace_back(
+          "the outcomes, errors and ids of jobs, and the order of delayed ones, because only Kontiki takes them");
+    if (!plan_.is_kontiki) return {};
     return read_facts(plan_.reader, manifest_, [&](const kafka::SetFactsRequest& saved) -> Outcome<void> {
       if (kafka_client::is_batch_kind(saved.page.kind)) return {};
-      auto set = set_facts(session_, translated(saved, plan_.offsets));
-      if (!set || plan_.skips_offsets) return set;
-      return set_facts(session_,
-                       ids_without_jobs(saved, plan_.offsets, next_reserved[{saved.topic, saved.partition}]));
+      return set_facts(session_, translated(saved, plan_.offsets));
     });
   }
 
   // A partition takes only ids below its end, so these come after the gap behind the records.
   Outcome<void> restore_ids_in_gaps() {
-    if (!plan_.skips_offsets) return {};
+    if (!plan_.is_kontiki) return {};
     return read_facts(plan_.reader, manifest_, [&](const kafka::SetFactsRequest& saved) -> Outcome<void> {
       for (const kafka::SetFactsRequest& request : ids_in_gaps(saved, plan_.offsets))
         if (auto set = set_facts(session_, request); !set) return set;

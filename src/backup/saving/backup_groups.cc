@@ -3,7 +3,6 @@
 #include "kafka_client/jobs/share_records.h"
 #include "kafka_client/mirrors/copied_state.h"
 #include "kafka_client/mirrors/queue_state.h"
-#include "metadata/levels.h"
 #include "metadata/queues.h"
 
 #include <fmt/format.h>
@@ -73,10 +72,7 @@ class GroupSaver {
   }
 
   Outcome<void> read_ties() {
-    const auto is_served = session_.run(session_.client().has_level(metadata::kLevelOfQueueState),
-                                        "list the features of the cluster");
-    if (!is_served) return unexpected(is_served.error());
-    if (!*is_served) return {};
+    if (!asks_leaders_) return {};
     std::vector<std::string> names;
     for (const SavedTopic& topic : manifest_.topics) names.push_back(topic.name);
     auto ties = session_.run(kafka_client::describe_ties(session_.client(), names),
@@ -152,7 +148,7 @@ class GroupSaver {
 }  // namespace
 
 Outcome<void> save_groups(Session& session, Manifest& manifest, bool has_all_topics) {
-  const auto asks_leaders = session.run(session.client().has_own_apis(), "list the features of the cluster");
+  const auto asks_leaders = session.is_kontiki();
   if (!asks_leaders) return unexpected(asks_leaders.error());
   return GroupSaver(session, manifest, *asks_leaders).run(has_all_topics);
 }

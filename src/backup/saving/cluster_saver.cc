@@ -11,7 +11,6 @@
 #include "kafka_client/jobs/schedules.h"
 #include "kafka_client/quotas.h"
 #include "kafka_client/schemas/requests.h"
-#include "metadata/levels.h"
 #include "metadata/names.h"
 #include "metadata/settings/queue_rules.h"
 #include "metadata/settings/topic_configs.h"
@@ -35,7 +34,7 @@ Outcome<void> save_access(Session& session, Manifest& manifest) {
   return {};
 }
 
-// A backup goes on without the right that quotas take. An old cluster has no quotas to list.
+// A backup goes on without the right that quotas take. An old Kafka has no quotas to list.
 Outcome<void> save_quotas(std::FILE* err, Session& session, Manifest& manifest) {
   auto listed = session.wait(kafka_client::list_quotas(session.client()), "list the quotas");
   if (!listed) {
@@ -59,8 +58,7 @@ Outcome<void> save_quotas(std::FILE* err, Session& session, Manifest& manifest) 
 
 // A backup without --records goes on without the right to read the queues, which the values of schedules take.
 Outcome<void> save_schedules(Session& session, Manifest& manifest) {
-  const auto has_schedules = session.run(session.client().has_level(metadata::kLevelOfSchedules),
-                                         "list the features of the cluster");
+  const auto has_schedules = session.is_kontiki();
   if (!has_schedules) return unexpected(has_schedules.error());
   if (!*has_schedules) return {};
   const std::string all_queues;

@@ -8,7 +8,6 @@
 #include "cli/notice.h"
 #include "kafka/dead_letter.h"
 #include "kafka_client/jobs/share_records.h"
-#include "metadata/levels.h"
 #include "metadata/queues.h"
 #include "metadata/settings/queue_rules.h"
 #include "metadata/settings/topic_configs.h"
@@ -22,8 +21,6 @@
 
 namespace kontiki::backup {
 namespace {
-
-constexpr std::string_view kListingFeatures = "list the features of the cluster";
 
 // Retention deletes the oldest records of a busy topic all the time. So a backup owes only those that have used less than
 // half of it at the start. It owes all records of a partition whose leader does not tell.
@@ -104,7 +101,7 @@ Outcome<void> RecordSaver::save() {
 }
 
 Outcome<void> RecordSaver::add_savers() {
-  const auto lists_waiting = session_.run(session_.client().has_own_apis(), kListingFeatures);
+  const auto lists_waiting = session_.is_kontiki();
   if (!lists_waiting) return unexpected(lists_waiting.error());
   while (savers_.size() < job_.manifest.topics.size()) {
     SavedTopic& topic = savers_.emplace_back(job_, savers_.size()).topic();
@@ -148,17 +145,14 @@ void RecordSaver::note_unsaved_letters() {
 // These lists are older than all ends that the rounds look up. So a job that finishes meanwhile, or a message that becomes
 // due, is saved in its old place, in its new one, or in both.
 Outcome<void> RecordSaver::save_job_states() {
-  const auto lists_unfinished =
-      session_.run(session_.client().has_level(metadata::kLevelOfUnfinishedLists), kListingFeatures);
+  const auto lists_unfinished = session_.is_kontiki();
   if (!lists_unfinished) return unexpected(lists_unfinished.error());
   const auto with_jobs_aside =
       *lists_unfinished ? save_unfinished(session_, job_.writer, job_.manifest) : std::set<std::string>{};
   if (!with_jobs_aside) return unexpected(with_jobs_aside.error());
   for (TopicSaver& saver : savers_) {
     const SavedTopic& topic = saver.topic();
-    const bool has_jobs_aside =
-        *lists_unfinished ? with_jobs_aside->contains(topic.name) : metadata::is_queue(topic.settings);
-    if (!topic.has_only_waiting && !has_jobs_aside) continue;
+    if (!topic.has_only_waiting && !with_jobs_aside->contains(topic.name)) continue;
     if (auto listed = saver.list_waiting(); !listed) return listed;
   }
   for (const SavedGroup& group : job_.manifest.groups)
@@ -223,7 +217,7 @@ Outcome<void> RecordSaver::await_redrive(const TopicSaver& letters) {
   if (topic.value_of(metadata::kTakesDeadLetters) != "true" || !shared_.contains(topic.name) ||
       (!letters.has_missed() && std::ranges::none_of(topic.read, was_cut)))
     return {};
-  const auto is_served = session_.run(session_.client().has_own_apis(), kListingFeatures);
+  const auto is_served = session_.is_kontiki();
   if (!is_served) return unexpected(is_served.error());
   if (!*is_served) return {};
   const auto is_missing = [&](const auto& one) {
