@@ -43,7 +43,6 @@ View::Version version_in(broker::Broker& broker) {
 View view_in(const broker::ShardContext& shard, const View::Version& version) {
   View view{.version = version};
   if (version == View::Version{}) return view;
-  view.level = shard.cluster().level();
   view.size = shard.cluster().topics().size();
   for (const auto& [name, mirror] : shard.cluster().mirrors())
     if (needs_puller(mirror)) view.mirrors[mirror.id] = {name, mirror, {}};

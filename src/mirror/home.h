@@ -50,7 +50,6 @@ struct View {
   std::set<std::string> topics = {};  // all names
   std::size_t size = 0;               // the topics and partitions that a look reads
   std::map<std::string, MovedTopic> moved = {};
-  std::uint32_t level = 0;
 };
 using ViewRef = std::shared_ptr<const View>;
 

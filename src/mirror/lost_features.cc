@@ -1,7 +1,6 @@
 #include "mirror/lost_features.h"
 
 #include "kafka_client/settings.h"
-#include "metadata/levels.h"
 #include "metadata/settings/idle_settings.h"
 #include "metadata/settings/topic_configs.h"
 
@@ -11,14 +10,8 @@
 
 namespace kontiki::mirror {
 
-void warn_of_ignored_settings(const std::string& topic, const metadata::Configs& settings,
-                              std::uint32_t level, Checklist& into) {
-  std::vector<std::string> sentences = metadata::ignored_kafka_settings(settings);
-  const std::string_view codec = metadata::topic_config_value(settings, "compression.type");
-  if (codec != "producer" && level < metadata::kLevelOfCompression)
-    sentences.push_back(metadata::level_refusal(fmt::format("compression.type={} needs", codec),
-                                                metadata::kLevelOfCompression));
-  for (const std::string& sentence : sentences)
+void warn_of_ignored_settings(const std::string& topic, const metadata::Configs& settings, Checklist& into) {
+  for (const std::string& sentence : metadata::ignored_kafka_settings(settings))
     into.warns("topic", topic, fmt::format("In the copy '{}', {}.", topic, sentence));
 }
 

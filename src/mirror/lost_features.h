@@ -5,15 +5,13 @@
 #include "mirror/checklist.h"
 #include "mirror/keepers/group_survey.h"
 
-#include <cstdint>
 #include <string>
 #include <vector>
 
 namespace kontiki::mirror {
 
-// Names each setting of a copy that Kafka obeys and this cluster does not. `level` is the cluster's feature level. Pure.
-void warn_of_ignored_settings(const std::string& topic, const metadata::Configs& settings,
-                              std::uint32_t level, Checklist& into);
+// Names each setting of a copy that Kafka obeys and this cluster does not. Pure.
+void warn_of_ignored_settings(const std::string& topic, const metadata::Configs& settings, Checklist& into);
 // Warns of the settings that the source stores for its groups, and that have no effect here.
 Task<> warn_of_ignored_group_settings(Client& source, Checklist& into);
 // Names the source's groups that use group.protocol=streams. In the check of some topics, only those with offsets in them.

@@ -4,7 +4,6 @@
 #include "kafka/messages/describe_groups.h"
 #include "kafka/messages/list_offsets.h"
 #include "kafka_client/mirrors/copied_state.h"
-#include "metadata/levels.h"
 #include "metadata/move_targets.h"
 #include "metadata/queues.h"
 #include "metadata/settings/queue_rules.h"
@@ -41,8 +40,7 @@ class PromotionCheck {
     const kafka::MetadataResponse listing = co_await surveying;
     sort_topics(listing);
     check_targets();
-    for (const auto& [name, topic] : topics_)
-      warn_of_ignored_settings(name, topic.settings, view_->level, list_);
+    for (const auto& [name, topic] : topics_) warn_of_ignored_settings(name, topic.settings, list_);
     WriterWatch writers(work_, partitions_in(topics_));
     co_await writers.begin();
     co_await check_records(writers.ends());
@@ -181,9 +179,8 @@ class PromotionCheck {
   // A topic that this mirror has promoted is no part of the promotion. A topic of an earlier mirror may be expected in it.
   Task<> check_moved() {
     if (moved_.empty()) co_return;
-    Offsets cuts;
-    if (view_->level >= metadata::kLevelOfTeamMoves)
-      cuts = co_await kafka_client::known_offsets_at(work_.home.client(), moved_, kafka::kPromotionTimestamp);
+    const Offsets cuts =
+        co_await kafka_client::known_offsets_at(work_.home.client(), moved_, kafka::kPromotionTimestamp);
     const kafka_client::LogEnds ends = co_await kafka_client::known_ends(source_, moved_);
     std::map<std::string, std::int64_t> left;
     std::set<std::string> unknown;

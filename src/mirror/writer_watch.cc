@@ -2,7 +2,6 @@
 
 #include "base/check.h"
 #include "kafka_client/jobs/schedules.h"
-#include "metadata/levels.h"
 
 #include <fmt/format.h>
 
@@ -22,8 +21,7 @@ Task<Offsets> WriterWatch::scheduled_jobs() {
   constexpr std::int64_t kCronStepMs = 60'000;
   Client& source = work_.source.client();
   Offsets jobs;
-  const bool has_schedules = co_await source.has_level(metadata::kLevelOfSchedules);
-  if (!has_schedules) co_return jobs;
+  if (!co_await source.is_kontiki()) co_return jobs;
   const std::string all;
   std::vector<kafka_client::Schedule> schedules = co_await kafka_client::list_schedules(source, all);
   co_await kafka_client::add_schedule_times(source, schedules);

@@ -1,7 +1,6 @@
 #include "mirror/keepers/copied_job_batches.h"
 
 #include "kafka/messages/job_batches.h"
-#include "metadata/levels.h"
 #include "metadata/settings/queue_rules.h"
 
 #include <fmt/format.h>
@@ -19,14 +18,6 @@ Task<bool> knows_a_batch(Client& source, const TopicPartition& queue) {
   const std::string action = fmt::format("list the batches of the queue '{}' at the source", queue.topic);
   const auto listed = co_await source.ask_leader(queue, request, action, Wait(request.timeout_ms));
   co_return !listed.batches.empty();
-}
-
-Trouble batches_need_level() {
-  return {
-      states::kFailing,
-      fmt::format("The queue has batches, which need feature level {}. Upgrade all brokers of this cluster. "
-                  "The mirror then copies the queue by itself.",
-                  metadata::kLevelOfBatches)};
 }
 
 std::string late_members_text(const std::string& queue) {

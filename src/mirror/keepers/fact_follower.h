@@ -16,8 +16,7 @@ class FactFollower {
  public:
   using Send = std::function<Task<>(const kafka::FactPage&)>;
   // The copy has the records below `end`, and the finished jobs among them. Arguments outlive the Task.
-  Task<> round(Client& source, const TopicPartition& at, std::int64_t end, bool with_batches,
-               const Send& send);
+  Task<> round(Client& source, const TopicPartition& at, std::int64_t end, const Send& send);
 
  private:
   struct Sent {

@@ -77,7 +77,7 @@ Task<> GroupKeeper::commit_changes(const FollowedTopics& topics, const GroupSurv
     if (auto changed = offsets_to_commit(group.wanted, group.present, ends); !changed.empty())
       due.emplace_back(name, std::move(changed));
   const std::function<Task<>(std::size_t)> commit_one = [&](std::size_t i) {
-    return commit(due[i].first, due[i].second, survey.marks_offsets);
+    return commit(due[i].first, due[i].second);
   };
   co_await work_.current_view();  // a forced promotion may have ended the mirror meanwhile
   co_await run_each(due.size(), commit_one);
@@ -86,9 +86,8 @@ Task<> GroupKeeper::commit_changes(const FollowedTopics& topics, const GroupSurv
 }
 
 // The leader epoch stays -1. One of the source would stop a Java consumer here.
-Task<> GroupKeeper::commit(const std::string& group, const kafka_client::GroupOffsets& offsets,
-                           bool is_marked) {
-  const kafka_client::Member outsider{.is_mirror = is_marked};
+Task<> GroupKeeper::commit(const std::string& group, const kafka_client::GroupOffsets& offsets) {
+  const kafka_client::Member outsider{.is_mirror = true};
   const Task<> committing = at_home(kafka_client::commit(work_.home.client(), group, outsider, offsets));
   Outcome<> committed = co_await attempt(committing);
   if (committed) co_return;

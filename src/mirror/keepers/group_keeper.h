@@ -32,7 +32,7 @@ class GroupKeeper {
  private:
   void remember(const GroupSurvey& survey);
   Task<> commit_changes(const FollowedTopics& topics, const GroupSurvey& survey);
-  Task<> commit(const std::string& group, const kafka_client::GroupOffsets& offsets, bool is_marked);
+  Task<> commit(const std::string& group, const kafka_client::GroupOffsets& offsets);
   Task<> copy_settings_of(const std::string& group);
 
   Work& work_;

@@ -1,7 +1,6 @@
 #include "mirror/keepers/group_survey.h"
 
 #include "base/check.h"
-#include "metadata/levels.h"
 
 #include <fmt/format.h>
 
@@ -55,12 +54,11 @@ std::set<std::string> assigned_topics(const kafka_client::Group& group) {
   return names;
 }
 
-void note_local_group(const kafka_client::Group& local, bool marks_offsets, SurveyedGroup& into) {
+void note_local_group(const kafka_client::Group& local, SurveyedGroup& into) {
   into.is_share_here = local.is_share();
-  const bool takes_none = local.is_share() || (!marks_offsets && !local.members.empty());
   const std::set<std::string> assigned = assigned_topics(local);
   for (const auto& [at, one] : into.wanted)
-    if (takes_none || assigned.contains(at.topic)) into.held.insert(at.topic);
+    if (local.is_share() || assigned.contains(at.topic)) into.held.insert(at.topic);
 }
 
 void judge_group(const std::string& name, const SurveyedGroup& group, Checklist& into) {
@@ -124,8 +122,6 @@ Task<GroupSurvey> survey_groups(Work& work, const FollowedTopics& topics,
                                 const std::vector<kafka_client::Group>& groups) {
   GroupSurvey survey;
   if (groups.empty()) co_return survey;
-  const ViewRef view = co_await work.current_view();
-  survey.marks_offsets = view->level >= metadata::kLevelOfTeamMoves;
   GroupsOffsets theirs = co_await read_committed(work.source.client(), groups, survey);
   const auto is_followed = [&topics](const std::string& name) { return topics.contains(name); };
   for (const kafka_client::Group& group : groups) {
@@ -152,7 +148,7 @@ Task<GroupSurvey> survey_groups(Work& work, const FollowedTopics& topics,
   for (const kafka_client::Group& group : local) {
     SurveyedGroup& one = survey.groups.at(group.name);
     one.present = std::move(ours[group.name]);
-    note_local_group(group, survey.marks_offsets, one);
+    note_local_group(group, one);
   }
   for (const auto& [name, problem] : survey.failed) survey.groups.erase(name);
   survey.check_invariants(topics);

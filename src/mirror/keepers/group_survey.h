@@ -24,7 +24,6 @@ struct GroupSurvey {
   std::set<std::string> in_use = {};                 // all groups with members here
   std::set<std::string> hidden = {};                 // the source lists them, and refuses their offsets
   std::map<std::string, Problem> failed = {};
-  bool marks_offsets = false;  // the coordinators tell copied offsets from those of consumers
 
   void check_invariants(const FollowedTopics& topics) const;
 };

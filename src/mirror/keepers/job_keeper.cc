@@ -6,7 +6,6 @@
 #include "kafka/messages/delete_share_group_offsets.h"
 #include "kafka_client/jobs/queues.h"
 #include "kafka_client/jobs/share_records.h"
-#include "metadata/levels.h"
 #include "metadata/queues.h"
 #include "metadata/result_topics.h"
 #include "metadata/settings/group_configs.h"
@@ -92,9 +91,7 @@ Task<> JobKeeper::round(const FollowedTopics& topics, const std::vector<kafka_cl
   late_targets_.clear();
   are_redriven_late_ = false;
   Client& source = work_.source.client();
-  has_own_apis_ = co_await source.has_own_apis();
-  lists_unfinished_ = false;
-  if (has_own_apis_) lists_unfinished_ = co_await source.has_level(metadata::kLevelOfUnfinishedLists);
+  is_from_kontiki_ = co_await source.is_kontiki();
   if (is_last) copied_.clear();
   co_await read_ties();
   const std::vector<Reader> readers = co_await find_readers(topics, groups, is_last);
@@ -108,7 +105,7 @@ Task<> JobKeeper::round(const FollowedTopics& topics, const std::vector<kafka_cl
   for (const Spot& spot : spots) readers_.insert(spot.group);
   for (const auto& [name, topic] : topics) {
     if (metadata::is_queue(topic.settings)) readers_.insert(name);
-    if (!has_own_apis_ || !has_setting(topic, metadata::kDeliveryTopic)) continue;
+    if (!is_from_kontiki_ || !has_setting(topic, metadata::kDeliveryTopic)) continue;
     for (TopicPartition& at : partitions_in(name, topic))
       spots.push_back(
           {.at = std::move(at), .topic = &topic, .target = setting_of(topic, metadata::kDeliveryTopic)});
@@ -145,7 +142,7 @@ Task<> JobKeeper::round(const FollowedTopics& topics, const std::vector<kafka_cl
   std::erase_if(copied_, [this](const auto& one) { return one.second.round != round_; });
   for (auto& one : holds_) {
     if (readers_.contains(one.first)) continue;
-    if (!copies_facts_) one.second.clear();  // the ties need level 9
+    if (!is_from_kontiki_) one.second.clear();  // Kafka has no ties
     const Task<> forgetting = forget_deleted_group(work_, guard_, topics, ties_, one.first, one.second);
     Outcome<> forgotten = co_await attempt(forgetting);
     if (copied) copied = std::move(forgotten);
@@ -167,7 +164,7 @@ Task<std::vector<JobKeeper::Reader>> JobKeeper::find_readers(const FollowedTopic
                                                              bool is_last) {
   std::set<std::string> free_groups;
   std::vector<Reader> readers;
-  if (has_own_apis_) {
+  if (is_from_kontiki_) {
     const auto listing = kafka_client::groups_with_settings(work_.source.client());
     auto configured = co_await attempt(listing);
     if (configured || configured.error().code != Code::kForbidden)
@@ -180,7 +177,7 @@ Task<std::vector<JobKeeper::Reader>> JobKeeper::find_readers(const FollowedTopic
     const std::string own = kafka_client::own_share_group(topic.first, topic.second.settings);
     const bool is_listed = free_groups.erase(own) > 0;
     const bool is_likely = own == topic.first || has_setting(topic.second, metadata::kTakesDeadLetters);
-    if (is_listed || (has_own_apis_ && (is_likely || is_last))) readers.push_back({own, &topic});
+    if (is_listed || (is_from_kontiki_ && (is_likely || is_last))) readers.push_back({own, &topic});
   }
   for (const std::string& name : free_groups)
     if (!name.starts_with(kafka::kRedriveGroupPrefix)) readers.push_back({name});
@@ -190,7 +187,7 @@ Task<std::vector<JobKeeper::Reader>> JobKeeper::find_readers(const FollowedTopic
 Task<> JobKeeper::find_spots(const FollowedTopics& topics, const Reader& reader, std::vector<Spot>& into) {
   Client& source = work_.source.client();
   // The group of a queue that is not copied would cost a question for each partition of the mirror.
-  if (reader.only == nullptr && has_own_apis_) {
+  if (reader.only == nullptr && is_from_kontiki_) {
     const auto finding = kafka_client::find_queue(source, reader.group);
     const auto queue = co_await attempt(finding);
     if (queue) co_return;
@@ -199,7 +196,7 @@ Task<> JobKeeper::find_spots(const FollowedTopics& topics, const Reader& reader,
       reader.only == nullptr ? partitions_in(topics) : partitions_in(reader.only->first, reader.only->second);
   std::map<TopicPartition, Spot> begun;
   Outcome<> described;
-  if (has_own_apis_) {
+  if (is_from_kontiki_) {
     const kafka_client::ShareRecords all =
         co_await kafka_client::describe_share_records(source, reader.group, partitions, 0);
     for (const auto& [at, one] : all) {
@@ -242,7 +239,7 @@ Task<std::string> JobKeeper::letter_topic_of(const Reader& reader) {
     co_return reader.only->first == reader.group
         ? setting_of(reader.only->second, metadata::kQueueDeadLetters)
         : std::string();
-  if (!has_own_apis_) co_return std::string();
+  if (!is_from_kontiki_) co_return std::string();
   const auto reading =
       kafka_client::read_settings(work_.source.client(), kafka_client::SettingsOf::kGroup, reader.group);
   auto settings = co_await attempt(reading);
@@ -323,12 +320,11 @@ Task<bool> JobKeeper::copy_unfinished(Spot& spot, Copied& copied) {
   std::int64_t from = 0;
   for (bool has_more = true; has_more;) {
     kafka::ListUnfinishedResponse listed;
-    if (spot.start >= 0 && lists_unfinished_) {
+    if (spot.start >= 0 && is_from_kontiki_) {
       listed = co_await source.ask_leader(spot.at, request, action, Wait(request.timeout_ms));
     } else if (spot.start >= 0) {
       listed.runs.push_back({spot.start, spot.start});
       listed.end_offset = spot.start + 1;
-      listed.has_jobs_aside = has_own_apis_ && metadata::is_queue(spot.topic->settings);
     }
     listed.end_offset = std::max(listed.end_offset, request.from_offset);
     if (!aside && listed.has_jobs_aside) aside = co_await kafka_client::list_due_times(source, spot.at);
@@ -350,7 +346,7 @@ Task<bool> JobKeeper::copy_unfinished(Spot& spot, Copied& copied) {
       }
       if (is_within_copy) copied.pages.insert(digest);
     }
-    has_more = lists_unfinished_ && spot.start >= 0 && listed.end_offset > request.from_offset &&
+    has_more = is_from_kontiki_ && spot.start >= 0 && listed.end_offset > request.from_offset &&
                listed.end_offset < spot.copy_end;
     from = request.from_offset = listed.end_offset;
   }

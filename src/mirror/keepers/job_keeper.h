@@ -86,15 +86,10 @@ class JobKeeper {
   const FollowedTopics* topics_ = nullptr;    // while a round runs
   std::set<std::string> late_targets_;        // in this round
   std::set<std::string> shown_late_targets_;  // in the last one
-  bool has_own_apis_ = false;                 // the source
-  bool lists_unfinished_ = false;
+  bool is_from_kontiki_ = false;
   bool are_redriven_late_ = false;         // in this round
-  bool copies_facts_ = false;              // both clusters have level 9
-  kafka_client::TiesByTopic ties_;         // at the source; empty below level 9
+  kafka_client::TiesByTopic ties_;         // at the source; empty for Kafka
   std::vector<std::string> late_letters_;  // sentences, of the last round
-  // These say which clusters have the level of batches.
-  bool source_has_batches_ = false;
-  bool home_has_batches_ = false;
   std::uint64_t round_ = 0;
   std::set<std::string> readers_;
   std::map<std::string, std::map<std::string, TopicId>> holds_;  // by reader

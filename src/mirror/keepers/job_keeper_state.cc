@@ -1,6 +1,5 @@
 // JobKeeper: the facts and ties of queues, and the letters whose jobs are on their way back.
 #include "kafka/dead_letter.h"
-#include "metadata/levels.h"
 #include "metadata/queues.h"
 #include "metadata/settings/queue_rules.h"
 #include "mirror/keepers/copied_job_batches.h"
@@ -15,22 +14,14 @@ namespace kontiki::mirror {
 
 Task<> JobKeeper::read_ties() {
   ties_.clear();
-  copies_facts_ = source_has_batches_ = false;
-  if (!has_own_apis_) co_return;
-  const bool is_served = co_await work_.source.client().has_level(metadata::kLevelOfQueueState);
-  if (!is_served) co_return;
+  if (!is_from_kontiki_) co_return;
   std::vector<std::string> names;
   for (const auto& [name, topic] : *topics_) names.push_back(name);
   ties_ = co_await kafka_client::describe_ties(work_.source.client(), names);
-  const Task<bool> asking = at_home(work_.home.client().has_level(metadata::kLevelOfQueueState));
-  copies_facts_ = co_await asking;
-  source_has_batches_ = co_await work_.source.client().has_level(metadata::kLevelOfBatches);
-  const ViewRef view = co_await work_.current_view();
-  home_has_batches_ = view->level >= metadata::kLevelOfBatches;
 }
 
 Task<> JobKeeper::copy_lineages() {
-  if (!copies_facts_) co_return;
+  if (!is_from_kontiki_) co_return;
   const ViewRef view = co_await work_.current_view();
   std::vector<kafka::CopyJobsRequest> requests;
   for (const auto& [name, one] : view->mirrors.at(work_.id).copies)
@@ -47,7 +38,8 @@ Task<> JobKeeper::copy_lineages() {
 }
 
 Task<> JobKeeper::copy_facts(Spot& spot, Copied& copied) {
-  if (!copies_facts_ || spot.group != spot.at.topic || !metadata::is_queue(spot.topic->settings)) co_return;
+  if (!is_from_kontiki_ || spot.group != spot.at.topic || !metadata::is_queue(spot.topic->settings))
+    co_return;
   // The pages of this round may have finished jobs that have arrived since it began.
   const std::vector<TopicPartition> own(1, spot.at);
   const Task<Offsets> asking =
@@ -62,22 +54,16 @@ Task<> JobKeeper::copy_facts(Spot& spot, Copied& copied) {
     co_await sending;
   };
   co_await copied.facts.round(work_.source.client(), spot.at, kafka_client::offset_in(ends, spot.at),
-                              source_has_batches_ && home_has_batches_, pass_on);
+                              pass_on);
 }
 
 // The page is read already. A member that it finishes may have added further members, and its follower must wait for those.
 Task<> JobKeeper::await_members(Spot& spot) {
-  if (!source_has_batches_ || spot.group != spot.at.topic || !metadata::is_queue(spot.topic->settings))
+  if (!is_from_kontiki_ || spot.group != spot.at.topic || !metadata::is_queue(spot.topic->settings))
     co_return;
   bool has_batches = has_rule_of_batches(spot.topic->settings);
   if (!has_batches) has_batches = co_await knows_a_batch(work_.source.client(), spot.at);
   if (!has_batches) co_return;
-  if (!home_has_batches_) {
-    const Trouble trouble = batches_need_level();
-    const Task<> stopping = work_.stop_copy(spot.at.topic, spot.topic->source_id, trouble);
-    co_await stopping;
-    co_await refuse(Code::kConflict, trouble.reason);
-  }
   const std::vector<TopicPartition> own(1, spot.at);
   Offsets ends = co_await kafka_client::offsets_at(work_.source.client(), own, kafka_client::kEnd,
                                                    kafka_client::Isolation::kUncommitted);

@@ -10,7 +10,7 @@
 
 namespace kontiki::mirror {
 
-// A page of ListUnfinished that begins at `from`. The jobs that an older level has set `aside` count as finished there, but
+// A page of ListUnfinished that begins at `from`. The jobs that an older release has set `aside` count as finished there, but
 // they still wait. There is at least one request.
 std::vector<kafka::CopyJobsRequest> unfinished_pages(std::int64_t from,
                                                      const kafka::ListUnfinishedResponse& page,

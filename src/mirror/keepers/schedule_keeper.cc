@@ -1,7 +1,6 @@
 #include "mirror/keepers/schedule_keeper.h"
 
 #include "kafka_client/jobs/schedules.h"
-#include "metadata/levels.h"
 #include "metadata/queues.h"
 
 #include <fmt/format.h>
@@ -30,11 +29,8 @@ Task<ScheduleKeeper::Survey> ScheduleKeeper::survey(const FollowedTopics& topics
   Survey found;
   if (std::ranges::none_of(topics, [](const auto& one) { return metadata::is_queue(one.second.settings); }))
     co_return found;
-  const bool has_schedules = co_await work_.source.client().has_level(metadata::kLevelOfSchedules);
-  if (!has_schedules) co_return found;
+  if (!co_await work_.source.client().is_kontiki()) co_return found;
   const std::string all_queues;
-  const auto asking = at_home(work_.home.client().has_level(metadata::kLevelOfQueueState));
-  const bool takes_schedules = co_await asking;
   const auto listing = at_home(kafka_client::list_schedules(work_.home.client(), all_queues));
   const std::vector<kafka_client::Schedule> here = co_await listing;
   const std::vector<kafka_client::Schedule> there =
@@ -43,11 +39,7 @@ Task<ScheduleKeeper::Survey> ScheduleKeeper::survey(const FollowedTopics& topics
   for (const kafka::Schedule& one : there) {
     if (!topics.contains(one.queue)) continue;
     const auto namesake = found.present.find(one.name);
-    if (!takes_schedules)
-      found.left_out[one.name] =
-          left_out_text(one, fmt::format("That needs feature level {}: upgrade all brokers of this cluster.",
-                                         metadata::kLevelOfQueueState));
-    else if (!one.value)
+    if (!one.value)
       found.left_out[one.name] = left_out_text(one, "Let the mirror's user read that queue at the source.");
     else if (namesake != found.present.end() && !topics.contains(namesake->second.queue))
       found.left_out[one.name] = left_out_text(

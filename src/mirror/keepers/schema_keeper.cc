@@ -3,7 +3,6 @@
 #include "broker/broker.h"
 #include "broker/shard/shard_context.h"
 #include "kafka_client/schemas/requests.h"
-#include "metadata/levels.h"
 #include "metadata/schemas/id_checks.h"
 #include "metadata/schemas/registry.h"
 #include "mirror/keepers/companion.h"
@@ -112,8 +111,7 @@ class SchemaKeeper final : public Companion {
 
   Task<> copy_schemas(bool are_followed, bool is_last) {
     Client& source = work_.source.client();
-    const bool is_offered = co_await source.has_level(metadata::kLevelOfSchemas);
-    if (!is_offered) co_return;
+    if (!co_await source.is_kontiki()) co_return;
     const kafka_client::SchemaQuery query{.of = kafka_client::SchemaQuery::kRevision, .is_current = is_last};
     const kafka_client::SchemaSet now = co_await kafka_client::read_schemas(source, query);
     if (now.revision == 0 ||

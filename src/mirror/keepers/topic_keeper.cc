@@ -2,12 +2,10 @@
 
 #include "base/check.h"
 #include "kafka_client/mirrors/copied_state.h"
-#include "metadata/levels.h"
 #include "metadata/move_targets.h"
 #include "metadata/settings/key_partitioner.h"
 #include "metadata/settings/queue_rules.h"
 #include "metadata/settings/topic_configs.h"
-#include "mirror/keepers/copied_job_batches.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -81,14 +79,12 @@ Task<FollowedTopics> TopicKeeper::round() {
   const kafka::MetadataResponse listing = co_await surveying;
   offers_ = co_await offers_of(work_.source.client());
   const std::string& pinned = now.mirror.mirror.source_cluster_id;  // a recovery of the source changes its id
-  if (pinned.empty() || (pinned != *listing.cluster_id && view->level >= metadata::kLevelOfTeamMoves))
-    co_await pin_cluster(*listing.cluster_id);
+  if (pinned != *listing.cluster_id) co_await pin_cluster(*listing.cluster_id);
   sort_listed(now, listing);
   note_choice(now, listing);
   co_await ask_for_unlisted(now, listing);
   co_await stop_gone(now);
   co_await read_settings(now);
-  co_await stop_batches(now);
   co_await change_copies(now);
   note_troubles(std::move(now.troubles));
 
@@ -164,9 +160,9 @@ void TopicKeeper::sort_copy(Round& now, const Listed& listed, const CopyView& co
     if (stop != states::kMadeAnew) now.gone[name] = topic_made_anew();
     return;
   }
-  // Only an older list of the source, or a lower level of this cluster, can have stopped it.
-  const bool goes_on =
-      was_gone || (stop == batches_need_level().state && now.view->level >= metadata::kLevelOfBatches);
+  // Only an older list of the source can have stopped it as gone. An older release has stored kFailing for a queue with
+  // batches, which it could not copy.
+  const bool goes_on = was_gone || stop == states::kFailing;
   if (goes_on) now.lifts.push_back({.name = name, .source_topic_id = copy.copy.source_id, .stop = ""});
   if (goes_on || !copy.copy.has_ended()) now.wanted[name].listed = &listed;
 }
@@ -210,8 +206,8 @@ Task<> TopicKeeper::stop_gone(Round& now) {
     co_await check(answer.error_code, fmt::format("go on with the copy '{}'", answer.name),
                    answer.error_message);
     work_.journal.tell(fmt::format("copies topic {} again, since {}.", answer.name,
-                                   now.mirror.copies.at(answer.name).copy.stop == batches_need_level().state
-                                       ? "this cluster has the level of batches"
+                                   now.mirror.copies.at(answer.name).copy.stop == states::kFailing
+                                       ? "this cluster now takes batches"
                                        : "the source lists it with its old id"));
   }
 }
@@ -242,22 +238,6 @@ Task<> TopicKeeper::read_settings(Round& now) {
         now.troubles[wanted->first] = work_.source.trouble_of(read.error());
       }
     }
-  }
-}
-
-// A queue with batches gets no copy below their level, and a copy that exists stops.
-Task<> TopicKeeper::stop_batches(Round& now) {
-  if (now.view->level >= metadata::kLevelOfBatches) co_return;
-  for (auto& [name, wanted] : now.wanted) {
-    if (!wanted.settings || !has_rule_of_batches(*wanted.settings)) continue;
-    wanted.settings.reset();
-    const auto copy = now.mirror.copies.find(name);
-    if (copy == now.mirror.copies.end()) {
-      now.troubles[name] = batches_need_level();
-      continue;
-    }
-    const Task<> stopping = work_.stop_copy(name, copy->second.copy.source_id, batches_need_level());
-    co_await stopping;
   }
 }
 

@@ -75,7 +75,6 @@ class TopicKeeper {
   Task<> ask_for_unlisted(Round& now, const kafka::MetadataResponse& listing);
   Task<> stop_gone(Round& now);
   Task<> read_settings(Round& now);
-  Task<> stop_batches(Round& now);
   Task<> change_copies(Round& now);
   void note_missing_targets(const Round& now, const FollowedTopics& followed);
   void note_choice(const Round& now, const kafka::MetadataResponse& listing);

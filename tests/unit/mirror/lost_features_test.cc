@@ -2,7 +2,6 @@
 
 #include "mirror/lost_features.h"
 
-#include "metadata/levels.h"
 #include "metadata/settings/topic_configs.h"
 
 #include <gmock/gmock.h>
@@ -28,10 +27,9 @@ std::vector<std::string> warnings_in(const Checklist& list) {
   return all;
 }
 
-std::vector<std::string> warnings_of_copy(const metadata::Configs& settings,
-                                          std::uint32_t level = metadata::kLevelMax) {
+std::vector<std::string> warnings_of_copy(const metadata::Configs& settings) {
   Checklist list;
-  warn_of_ignored_settings("t", settings, level, list);
+  warn_of_ignored_settings("t", settings, list);
   return warnings_in(list);
 }
 
@@ -64,11 +62,8 @@ TEST(LostFeatures, EachValueThatOnlyKafkaObeysIsNamed) {
         ElementsAre(AllOf(HasSubstr("'t'"), HasSubstr(name), HasSubstr(value), HasSubstr("has no effect"))));
 }
 
-TEST(LostFeatures, CompressionIsNamedUntilTheClusterHasItsLevel) {
-  const metadata::Configs settings = {{"compression.type", "zstd"}};
-  EXPECT_THAT(warnings_of_copy(settings, metadata::kLevelOfCompression - 1),
-              ElementsAre(HasSubstr("compression.type=zstd needs feature level")));
-  EXPECT_THAT(warnings_of_copy(settings, metadata::kLevelOfCompression), IsEmpty());
+TEST(LostFeatures, CompressionGetsNoWarning) {
+  EXPECT_THAT(warnings_of_copy({{"compression.type", "zstd"}}), IsEmpty());
 }
 
 TEST(LostFeatures, AStreamsGroupIsNamedToTheTeamWhoseTopicsItReads) {
