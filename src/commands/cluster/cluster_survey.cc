@@ -144,7 +144,8 @@ void add_own_findings(std::int32_t id, const kafka::DescribeClusterResponse& des
   for (const HealthFinding& finding : described.findings)
     if (finding.broker_id == id) survey.own_findings.push_back(finding);
   if (described.reached_brokers >= 0) return;
-  for (const std::string& issuer : described.keyless_issuers)  // the only finding of an older release
+  // A user who may not describe the cluster gets no other finding.
+  for (const std::string& issuer : described.keyless_issuers)
     survey.own_findings.push_back(
         {std::string(name_of(FindingKind::kNoProviderKeys)), std::string(name_of(Severity::kDegraded)), id,
          "", -1, fmt::format("broker {} has no keys of the identity provider {}", id, issuer),
@@ -205,7 +206,7 @@ Outcome<Survey> survey_cluster(Session& session) {
   if (all.empty()) return unexpected(session.failure(kafka_client::unanswered(-1).error()));
   // The brokers need some seconds to find one of them slow. Its late answer shows that at once.
   const auto rank = [&](const auto& one) {
-    return std::tuple(reach_of(all, one.first), one.second.reached_brokers >= 0, -delays.at(one.first));
+    return std::tuple(reach_of(all, one.first), -delays.at(one.first));
   };
   survey.witness = std::ranges::max_element(all, {}, rank)->first;
   add_views(session, all, survey);
@@ -219,10 +220,7 @@ Outcome<Survey> survey_cluster(Session& session) {
   for (const auto& topic : moves->topics)
     for (const auto& move : topic.partitions) add_move(topic.name, move, survey);
   add_level(all.at(survey.witness), survey);
-  for (const auto& [id, described] : all) {
-    if (!survey.level) add_level(described, survey);  // during an upgrade only the new brokers name it
-    add_own_findings(id, described, survey);
-  }
+  for (const auto& [id, described] : all) add_own_findings(id, described, survey);
   return survey;
 }
 

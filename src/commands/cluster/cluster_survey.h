@@ -27,7 +27,7 @@ struct Survey {
   std::int32_t witness = -1;                          // one of those brokers
   std::vector<HealthFinding> own_findings = {};       // that brokers report of themselves
   std::map<std::int32_t, std::string> silences = {};  // why a broker has not answered this command
-  // The witness's judgement of the cluster. None before ask_verdict(), and from Kafka and older releases.
+  // The witness's judgement of the cluster. None before ask_verdict(), and from Kafka.
   std::optional<std::vector<HealthFinding>> verdict = {};
 };
 Outcome<Survey> survey_cluster(Session& session);

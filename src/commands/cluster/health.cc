@@ -62,7 +62,7 @@ bool has_finding_of(const std::vector<HealthFinding>& findings, std::string_view
                              [&](const auto& one) { return one.kind == kind && one.broker_id == broker; });
 }
 
-// Kafka and older releases give no verdict, so the command makes one from their metadata.
+// Kafka gives no verdict, so the command makes one from its metadata.
 std::vector<HealthFinding> verdict_by_metadata(const Survey& survey) {
   Affected behind, leaderless;
   for_each_log(survey, [&](const std::string& topic, const PartitionInfo& partition) {

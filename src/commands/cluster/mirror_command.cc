@@ -9,7 +9,6 @@
 #include "kafka/sourceless_mirror.h"
 #include "kafka_client/mirrors/mirror_checks.h"
 #include "kafka_client/mirrors/mirrors.h"
-#include "metadata/levels.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -135,10 +134,6 @@ Outcome<void> run_mirror_copy_access(Io& io, Session& session, const MirrorOptio
 Outcome<void> print_mirror_warnings(Io& io, Session& session, const MirrorOptions& options,
                                     std::string_view kind) {
   constexpr std::size_t kShownOfKindMax = 10;
-  const auto can_check =
-      session.run(session.client().has_level(metadata::kLevelOfTeamMoves), "check the mirror");
-  if (!can_check) return unexpected(can_check.error());
-  if (!*can_check) return {};
   const kafka_client::WantedPromotion wanted{options.name, options.only};
   const auto found =
       session.run(kafka_client::check_promotion(session.client(), wanted, false), "check the mirror");

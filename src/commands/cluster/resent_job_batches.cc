@@ -16,8 +16,9 @@ Outcome<std::optional<std::int64_t>> members_at_site(Session& site, const std::s
   const kafka_client::Queue queue{.name = name};
   const auto found = site.wait(kafka_client::find_batch(site.client(), queue, batch));
   if (found) return found->total();
-  // The second code means a feature level without batches.
-  if (found.error().code == coro::Code::kNotFound || found.error().code == coro::Code::kConflict)
+  // Kafka has no batches.
+  if (found.error().code == coro::Code::kNotFound ||
+      found.error().error == kafka::ErrorCode::kUnsupportedVersion)
     return std::nullopt;
   return unexpected(site.failure(found.error(), fmt::format("read the batches of queue '{}'", name)));
 }

@@ -6,7 +6,6 @@
 #include "kafka_client/mirrors/queue_state.h"
 #include "kafka_client/reader.h"
 #include "kafka_client/removal.h"
-#include "metadata/levels.h"
 #include "metadata/move_targets.h"
 
 #include <fmt/format.h>
@@ -32,10 +31,10 @@ struct SiteState {
 coro::Task<SiteState> read_site_state(kafka_client::Client& client, const std::vector<std::string>& topics) {
   SiteState state;
   const std::string all;
-  const bool has_ties = co_await client.has_level(metadata::kLevelOfQueueState);
-  if (has_ties) state.ties = co_await kafka_client::describe_ties(client, topics);
-  const bool has_schedules = co_await client.has_level(metadata::kLevelOfSchedules);
-  if (has_schedules) state.schedules = co_await kafka_client::list_schedules(client, all);
+  if (co_await client.is_kontiki()) {
+    state.ties = co_await kafka_client::describe_ties(client, topics);
+    state.schedules = co_await kafka_client::list_schedules(client, all);
+  }
   state.groups = co_await kafka_client::list_groups(client, all);
   for (const std::string& name : topics) {
     const auto read = co_await kafka_client::read_settings(client, kafka_client::SettingsOf::kTopic, name);
@@ -203,8 +202,7 @@ unexpected<Failure> failed_at_source(const Failure& failure) {
 Outcome<SiteComparison> compare_sites(Sites sites, const std::string& mirror,
                                       const kafka_client::MirrorChange& change) {
   kafka_client::Client& client = sites.here.client();
-  if (const auto offered = sites.here.run(kafka_client::require_team_moves(client, "replace topics"));
-      !offered)
+  if (const auto offered = sites.here.run(client.require_kontiki("replace topics")); !offered)
     return unexpected(offered.error());
   auto found = choose_replaced(sites, mirror, change);
   if (!found || found->replaced.empty()) return found;

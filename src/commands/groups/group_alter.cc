@@ -28,7 +28,7 @@ Outcome<void> alter_group(Io& io, Session& session, const GroupAlterOptions& opt
   if (changes.size() != options.set.size() + options.unset.size())
     return failed(ExitCode::kUsage, "a setting is given more than once");
   const kafka_client::SettingChanges named = changes;
-  // By the default of Kafka and of older brokers, a dead letter only points to its record, which retention may delete.
+  // By the default of Kafka, a dead letter only points to its record, which retention may delete.
   if (const auto topic = changes.find("errors.deadletterqueue.topic.name");
       topic != changes.end() && topic->second)
     changes.try_emplace("errors.deadletterqueue.copy.record.enable", "true");

@@ -227,8 +227,7 @@ Outcome<void> list_groups(Io& io, Session& session, const GroupOptions& options)
 
 coro::Task<> add_records(kafka_client::Client& client, DescribedGroup& group, std::int32_t ranges_max) {
   if (!group.info.is_share()) co_return;
-  const bool tells_records = co_await client.has_own_apis();
-  if (!tells_records) co_return;
+  if (!co_await client.is_kontiki()) co_return;
   group.subscription = co_await kafka_client::find_subscription(client, group.info.name);
   std::vector<TopicPartition> partitions;
   for (const GroupPosition& position : group.positions)

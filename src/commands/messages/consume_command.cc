@@ -258,6 +258,7 @@ int run_consume(Io& io, const ConsumeOptions& options) {
   const auto partitions = choose_partitions(*info, options.partitions);
   if (!partitions) return fail(io, partitions.error());
   TopicWatch watch((*client)->session(), options.topic);
+  if (auto checked = (*client)->session().check_not_too_old(); !checked) return fail(io, checked.error());
   const auto offsets = start_offsets(**client, options, *partitions);
   if (!offsets) return fail(io, offsets.error());
   catch_interrupts();

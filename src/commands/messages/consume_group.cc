@@ -53,6 +53,8 @@ class Member {
   Member& operator=(const Member&) = delete;
 
   Outcome<void> join(const TopicInfo& topic) {
+    // The watch has connected.
+    if (auto checked = client_.session().check_not_too_old(); !checked) return checked;
     if (options_.exit_at_end) {
       std::vector<std::int32_t> partitions;
       for (const PartitionInfo& partition : topic.partitions) partitions.push_back(partition.id);

@@ -4,7 +4,6 @@
 #include "cli/units.h"
 #include "kafka_client/jobs/job_ends.h"
 #include "kafka_client/jobs/job_json.h"
-#include "metadata/levels.h"
 
 #include <fmt/format.h>
 
@@ -31,11 +30,9 @@ coro::Task<kafka_client::QueueJob> look_at_job(kafka_client::Client& client, con
   co_return co_await kafka_client::find_job(client, queue, name);
 }
 
-// It waits for kAwaitJobMs at most, and not at all below level 11. True if the leader has shown the job's acceptance.
+// It waits for kAwaitJobMs at most. True if the leader has shown the job's acceptance.
 coro::Task<bool> await_job(kafka_client::Client& client, const std::string& topic,
                            kafka_client::JobPlace place) {
-  const bool is_offered = co_await client.has_level(metadata::kLevelOfJobWaits);
-  if (!is_offered) co_return false;
   kafka::AwaitJobsRequest request{.topic = topic, .partition = place.partition, .timeout_ms = kAwaitJobMs};
   request.offsets.push_back(place.offset);
   const auto waiting = kafka_client::await_jobs(client, std::move(request));

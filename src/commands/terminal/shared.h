@@ -46,9 +46,9 @@ using toolkit::append_formatted, toolkit::byte_rate_text, toolkit::catch_interru
     toolkit::number_text, toolkit::offsets_of_last, toolkit::open_input, toolkit::or_dash,
     toolkit::parse_json, toolkit::parse_time, toolkit::partitions_in, toolkit::print_json,
     toolkit::print_rows, toolkit::printable, toolkit::query_offsets, toolkit::query_offsets_at,
-    toolkit::read_client_config, toolkit::read_ranges, toolkit::refused, toolkit::require_queue_requests,
-    toolkit::require_share_groups, toolkit::set_client_config, toolkit::set_due_time,
-    toolkit::set_first_place, toolkit::take_time, toolkit::time_text, toolkit::to_json_line,
-    toolkit::unescaped, toolkit::view_of, toolkit::wall_clock_ms, toolkit::write_file;
+    toolkit::read_client_config, toolkit::read_ranges, toolkit::refused, toolkit::require_share_groups,
+    toolkit::set_client_config, toolkit::set_due_time, toolkit::set_first_place, toolkit::take_time,
+    toolkit::time_text, toolkit::to_json_line, toolkit::unescaped, toolkit::view_of, toolkit::wall_clock_ms,
+    toolkit::write_file;
 
 }  // namespace kontiki::commands

@@ -156,7 +156,8 @@ Outcome<void> cancel_delayed(Io& io, Session& session, const DelayedOptions& opt
 }
 
 Outcome<void> run_delayed(Io& io, Session& session, const DelayedOptions& options) {
-  if (auto offered = require_queue_requests(session); !offered) return offered;
+  if (auto offered = session.run(session.client().require_kontiki("list delayed messages")); !offered)
+    return offered;
   const auto partitions = log_ranges(session, options.topic, options.partitions);
   if (!partitions) return unexpected(partitions.error());
   const auto topic = session.topic(options.topic);

@@ -70,7 +70,7 @@ Outcome<std::size_t> messages_among(Session& session, const std::string& topic, 
 // How many of the messages may still wait for their due time, at most. A user who may not read the topic is told 0.
 Outcome<std::size_t> waiting_among(Session& session, const std::string& topic, const OffsetRanges& ranges) {
   const std::string what = fmt::format("count the waiting messages of topic '{}'", topic);
-  const auto is_offered = session.run(session.client().has_own_apis(), what);
+  const auto is_offered = session.is_kontiki();
   if (!is_offered) return unexpected(is_offered.error());
   std::size_t waiting = 0;
   for (const auto& [partition, range] : ranges) {

@@ -44,8 +44,7 @@ coro::Task<bool> BacklogEnd::is_reached(std::int64_t idle_us) {
 }
 
 coro::Task<> BacklogEnd::pass_long_delays(Backlog& backlog) {
-  const bool can_ask = co_await client_.has_own_apis();
-  if (!can_ask) co_return;
+  if (!co_await client_.is_kontiki()) co_return;
   std::vector<kafka_client::TopicPartition> partitions;
   for (const auto& one : backlog.ends) partitions.push_back(one.first);
   const kafka_client::ShareRecords found =
