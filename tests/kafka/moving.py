@@ -46,7 +46,7 @@ class Moving(BesideTest, CommandTest):
         self.assertEqual(self.ask("group describe readers")[0]["total_lag"], 2)
         self.do("group delete readers")
         self.fails("group describe readers", NOT_FOUND, "there is no such group")
-        self.fails("topic delayed many", REFUSED, "does not offer this command")
+        self.fails("topic delayed many", REFUSED, "this cluster is not Kontiki")
         self.assertEqual(self.ask("cluster")["reassignments"], [])
         self.do("topic delete many")
 
