@@ -17,7 +17,7 @@ constexpr std::int32_t kKeyChangeMs = 30'000;  // a broker tries so long to get 
 Task<kafka::AccessKeysResponse> ask_about_keys(Client& client, const kafka::AccessKeysRequest& request,
                                                std::string_view action) {
   // An older broker would close the connection.
-  const bool is_offered = co_await serves_jobs(client);
+  const bool is_offered = co_await client.is_kontiki();
   if (!is_offered)
     co_await check(kafka::ErrorCode::kUnsupportedVersion, action,
                    metadata::level_refusal("access keys need", metadata::kLevelOfQueues));

@@ -123,6 +123,7 @@ class Client {
   Task<bool> serves(kafka::ApiKey key);
   // Whether all brokers serve Kontiki's own requests about delays and dead letters. False for Kafka.
   Task<bool> has_own_apis();
+  Task<bool> is_kontiki() { return has_own_apis(); }
   Task<bool> has_level(std::uint32_t level);  // false for Kafka
 
   // Brokers are sorted by id, topics by name, and partitions by number.
