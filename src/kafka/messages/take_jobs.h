@@ -2,7 +2,7 @@
 // leader of the partitions. It takes the rights to read the group and the topic.
 //
 // Its verdicts are those of SettleJobs. Each partition rules on them before it gives records, and one commit serves both.
-// An answer without `results` has not carried them out: the request has an error, or the broker is older than 0.3.0.
+// An answer without `results` has not carried them out: the request has an error.
 //
 // GROUP_ID_NOT_FOUND: the group does not hold the topic, and may_begin is false.
 // UNKNOWN_SUBSCRIPTION_ID: the group is a subscription that was deleted.
@@ -32,7 +32,7 @@ struct TakeJobsRequest {
   // begin with member_id and '~'.
   static constexpr std::int8_t kTether = 2;
 
-  static constexpr std::size_t kMemberBytesMax = 120;  // brokers that lack level 9 take 64
+  static constexpr std::size_t kMemberBytesMax = 120;
   static constexpr std::int32_t kLockMsMax = 12 * 3600 * 1000;
 
   std::string group_id = {};

@@ -12,7 +12,7 @@ namespace kontiki::kafka_client {
 
 inline constexpr std::string_view kSettleAction = "settle the job";
 
-// The cluster is known to be at level 4, so a broker that refuses the version has yet to apply that.
+// A broker that refuses the version has yet to apply the feature level that the cluster has.
 inline Outcome<> check_jobs(const Client& client, const QueueName& queue, kafka::ErrorCode error,
                             std::string_view action) {
   if (error == kafka::ErrorCode::kUnknownSubscriptionId)

@@ -1,9 +1,8 @@
 // JobProtocol: the requests by which a take and its verdicts reach one leader. jobs.h and settle.h find the leaders, wait and
-// repeat for all three of them. Arguments outlive the Tasks.
+// repeat for both of them. Arguments outlive the Tasks.
 //
-//   own_requests()    TakeJobs and SettleJobs, from feature level 4 on
-//   short_sessions()  a share session for each request, for the HTTP API of a cluster below that level
-//   ShareSessions     the lasting sessions of one member, for a worker of Kafka or of such a cluster
+//   own_requests()  TakeJobs and SettleJobs
+//   ShareSessions   the lasting sessions of one member, for a worker of Kafka
 #pragma once
 
 #include "kafka/messages/take_jobs.h"
@@ -40,8 +39,6 @@ class JobProtocol {
   // False: Verdict::Kind::kGiveBack costs a try, or is refused.
   virtual bool gives_back() const { return false; }
 
-  // Comes before the first request of a take. It refuses a choice that the protocol cannot obey.
-  virtual Task<> prepare(Client&, const Wanted&) { co_return; }
   // `request` has a new member. ShareSessions uses its lasting one.
   virtual Task<Answer> take(Client& client, std::int32_t leader, const Wanted& wanted,
                             kafka::TakeJobsRequest request) = 0;
@@ -51,15 +48,9 @@ class JobProtocol {
   virtual Task<> close() { co_return; }
 };
 
-// Both have no state, and last as long as the process.
+// It has no state, and lasts as long as the process.
 JobProtocol& own_requests();
-JobProtocol& short_sessions();
-// The one of these two that has given the receipt.
-inline JobProtocol& protocol_of(const Receipt& receipt) {
-  return receipt.is_of_session ? short_sessions() : own_requests();
-}
 
 kafka::SettleJobsRequest::Verdict as_sent(const Verdict& one);
-kafka::TakeJobsResponse as_take_response(const kafka::ShareFetchResponse& response);
 
 }  // namespace kontiki::kafka_client

@@ -29,12 +29,13 @@ JobSource::JobSource(ClientRef client, Wanted wanted, OutageReport report)
 }
 
 Task<> JobSource::open(bool takes_by_session) {
-  auto step = [this] { return serves_jobs(*client_); };
+  auto step = [this] { return client_->is_kontiki(); };
   bool is_served = false;
   if (!takes_by_session) is_served = co_await client_->insist(step);
   if (!is_served && (wanted_.queues.size() > 1 || wanted_.lock_ms))
-    co_await refuse(Code::kTurnedOff,
-                    "Share sessions allow one queue and no choice of the lock. Upgrade every broker.");
+    co_await refuse(
+        Code::kTurnedOff,
+        "Kafka's share sessions allow one queue and no choice of the lock. Name one queue, and no lock time.");
   for (const Wanted::Queue& queue : wanted_.queues)
     co_await members_.emplace_back(*client_, queue.name, member_of(*wanted_.tether)).join();
   if (is_served) co_return;

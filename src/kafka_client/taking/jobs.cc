@@ -5,7 +5,6 @@
 #include "kafka_client/taking/jobs.h"
 
 #include "base/prng.h"
-#include "kafka/messages/api_versions.h"
 #include "kafka_client/jobs/new_group.h"
 #include "kafka_client/taking/job_errors.h"
 #include "kafka_client/taking/job_protocol.h"
@@ -15,7 +14,6 @@
 #include "kafka_client/taking/riding_verdicts.h"
 #include "kafka_client/taking/taken.h"
 #include "kafka_client/taking/tether.h"
-#include "metadata/levels.h"
 #include "metadata/types.h"
 #include "model/worker_name.h"
 
@@ -106,19 +104,7 @@ class Search {
   Outcome<Taken> best_ = unexpected(check(kafka::ErrorCode::kLeaderNotAvailable, "take jobs").error());
 };
 
-// A leader below this level gives jobs to a marked take also while the queue keeps results.
-constexpr std::uint32_t kLevelOfMarkedTakes = metadata::kLevelOfTopicDefaults;
-
 }  // namespace
-
-Task<bool> serves_jobs(Client& client) {
-  const kafka::ApiVersionsRequest request{"kontiki", "1"};
-  const auto response = co_await client.call(client.home(), request);
-  co_await check(response.error_code, "ask the broker for its features");
-  const auto is_own = [](const auto& feature) { return feature.name == kafka::kOwnApisFeature; };
-  co_return std::ranges::any_of(response.finalized_features, is_own) &&
-      response.finalized_features_epoch >= metadata::kLevelOfQueues;
-}
 
 unexpected<Problem> stopping() {
   return refuse(Code::kUnavailable, "This broker is stopping. Try again, or use another broker.");
@@ -146,8 +132,7 @@ class Takers::State {
     Settled settled;
     if (!verdicts.empty()) {
       // The verdicts go first if the take may fail, or would wait behind others.
-      bool takes =
-          protocol_for(wanted).can_watch() && !lock_while_idle(*client, wanted) && !is_level_check_due();
+      bool takes = protocol_for(wanted).can_watch() && !lock_while_idle(*client, wanted);
       for (std::size_t i = 1; takes && i < wanted.queues.size(); ++i) {
         const Task<TopicRef> finding = client->topic(wanted.queues[i].name.topic);
         const Outcome<TopicRef> found = co_await attempt(finding);
@@ -169,23 +154,11 @@ class Takers::State {
     co_await check_wanted(wanted);
     const std::int64_t deadline_us = until_us.value_or(loop_.now_us() + wanted.wait_ms * kMillisecondUs);
     // A queue behind one with a backlog would not be looked at.
-    for (std::size_t i = 0; i < wanted.queues.size() && (wanted.queues.size() > 1 || !is_served_); ++i) {
+    for (std::size_t i = 0; i < wanted.queues.size() && wanted.queues.size() > 1; ++i) {
       auto find = [&] { return client->topic(wanted.queues[i].name.topic); };
       co_await client->insist(find);
     }
-    if (wanted.protocol == nullptr && !is_served_) {
-      auto ask = [&] { return serves_jobs(*client); };
-      const bool is_served = co_await client->insist(ask);
-      is_served_ = is_served_ || is_served;
-    }
-    if (is_level_check_due()) {
-      const bool has_level = co_await client->has_level(kLevelOfMarkedTakes);
-      marks_takes_ = marks_takes_ || has_level;
-      next_level_check_us_ = loop_.now_us() + kSecondUs;
-    }
-    JobProtocol& protocol = protocol_for(wanted);
-    co_await protocol.prepare(*client, wanted);
-    if (!protocol.can_watch()) co_return co_await take_in_turns(client, wanted, deadline_us);
+    if (!protocol_for(wanted).can_watch()) co_return co_await take_in_turns(client, wanted, deadline_us);
 
     // A named worker also asks an idle queue, so that the leaders list it.
     const std::optional<std::int32_t> idle_lock_ms =
@@ -226,11 +199,8 @@ class Takers::State {
  private:
   using WatchKey = std::pair<const Client*, QueueName>;
 
-  bool is_level_check_due() const { return !marks_takes_ && loop_.now_us() >= next_level_check_us_; }
-
-  JobProtocol& protocol_for(const Wanted& wanted) const {
-    if (wanted.protocol != nullptr) return *wanted.protocol;
-    return is_served_ ? own_requests() : short_sessions();
+  static JobProtocol& protocol_for(const Wanted& wanted) {
+    return wanted.protocol != nullptr ? *wanted.protocol : own_requests();
   }
 
   // The first round of a take, or a settlement, or both.
@@ -374,7 +344,7 @@ class Takers::State {
       kafka::TakeJobsRequest sent = request;
       const std::string_view prefix = wanted.has_spare_try ? kSparedTakerPrefix : "http-";
       std::string taker = wanted.tether != nullptr ? wanted.tether->next_taker() : new_taker(prefix);
-      const bool is_marked = marks_takes_ && name.group == name.topic && !with_results_.contains(name.topic);
+      const bool is_marked = name.group == name.topic && !with_results_.contains(name.topic);
       // The mark takes the place of a random digit, because older brokers limit the length.
       if (is_marked && wanted.tether == nullptr) taker.pop_back();
       if (is_marked) taker += kNoResultsMark;
@@ -424,11 +394,7 @@ class Takers::State {
   const Loop& loop_;
   Prng prng_;
   bool is_stopped_ = false;
-  bool is_served_ = false;                  // a cluster's level never falls
   std::map<QueueName, std::size_t> turns_;  // bounded by kTurnsMax
-  // Whether the cluster has kLevelOfMarkedTakes. Until it has, a take asks again once in a second.
-  bool marks_takes_ = false;
-  std::int64_t next_level_check_us_ = 0;
   // The queues that kept results at their last take. It is emptied when it reaches kTurnsMax.
   std::set<std::string> with_results_;
   // A watch that runs keeps its client. Those that have ended go when a new one is made.

@@ -22,10 +22,6 @@
 
 namespace kontiki::kafka_client {
 
-// Whether the cluster has TakeJobs and SettleJobs (level 4). Without them, takes and verdicts use share sessions. Then they
-// can have no Tether and no times of their own, and reasons are lost.
-Task<bool> serves_jobs(Client& client);
-
 // All are of one queue.
 struct Jobs {
   std::size_t queue = 0;  // its place in Wanted::queues

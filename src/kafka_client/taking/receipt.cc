@@ -38,7 +38,7 @@ void Receipt::append_to(std::string& text) const {
   text += member;
   add(partition);
   add(offset);
-  if (!is_of_session) add(deliveries);
+  add(deliveries);
 }
 
 std::string Receipt::text() const {
@@ -57,8 +57,8 @@ std::optional<Receipt> Receipt::parse(std::string_view text) {
   const char* at = std::from_chars(text.data() + dot + 1, end, receipt.partition).ptr;
   if (at < end) at = std::from_chars(at + 1, end, receipt.offset).ptr;
   if (at < end) std::from_chars(at + 1, end, receipt.deliveries);
-  receipt.is_of_session = receipt.deliveries <= 0;
-  return receipt.offset >= 0 && receipt.text() == text ? std::optional(receipt) : std::nullopt;
+  return receipt.deliveries > 0 && receipt.offset >= 0 && receipt.text() == text ? std::optional(receipt)
+                                                                                 : std::nullopt;
 }
 
 std::string new_taker(std::string_view prefix) {

@@ -25,8 +25,7 @@ struct Receipt {
   std::int32_t partition = -1;
   std::int64_t offset = -1;
   std::int16_t deliveries = 0;  // this one included
-  // The take has used a share session, since the cluster was below level 4. Then the text has no deliveries, and the
-  // member may have no marks.
+  // The take has used a share session. Then the member has no marks, and the receipt has no text.
   bool is_of_session = false;
 
   // At most 160 letters, digits, '-', '~' and '.'.

@@ -32,7 +32,7 @@ void RidingVerdicts::board(const kafka::MetadataResponse::Topic& topic, std::int
   for (const Verdict& one : verdicts_) request.verdicts.push_back(as_sent(one));
 }
 
-// An older leader has skipped the verdicts, and sends no results.
+// A leader that refuses the take has skipped the verdicts, and sends no results.
 void RidingVerdicts::alight(const kafka::TakeJobsResponse& response) {
   if (ruled_ || settling_) return;
   const auto has_error = [](const auto& result) { return result.error_code != kafka::ErrorCode::kNone; };

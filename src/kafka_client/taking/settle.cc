@@ -25,7 +25,7 @@ class Settlement {
         client_(client),
         queue_(queue),
         verdicts_(verdicts),
-        protocol_(protocol) {}
+        protocol_(protocol != nullptr ? *protocol : own_requests()) {}
 
   Rulings outcomes;  // the first round sets each
 
@@ -46,7 +46,6 @@ class Settlement {
   using Places = std::vector<std::size_t>;
   struct LeaderCall {
     std::int32_t leader = -1;
-    JobProtocol* protocol = nullptr;
     JobProtocol::Verdicts verdicts = {};
   };
 
@@ -82,10 +81,8 @@ class Settlement {
         outcomes[place] = unexpected(leader.error());
         continue;
       }
-      JobProtocol* protocol = protocol_ != nullptr ? protocol_ : &protocol_of(verdict.receipt);
-      auto at = std::ranges::find_if(
-          calls, [&](const LeaderCall& one) { return one.leader == *leader && one.protocol == protocol; });
-      if (at == calls.end()) at = calls.insert(at, {*leader, protocol, {queue_, topic->topic_id}});
+      auto at = std::ranges::find(calls, *leader, &LeaderCall::leader);
+      if (at == calls.end()) at = calls.insert(at, {*leader, {queue_, topic->topic_id}});
       at->verdicts.open.push_back({&verdict, &outcomes[place]});
     }
     std::vector<Task<>> asking;
@@ -106,7 +103,7 @@ class Settlement {
   }
 
   Task<> ask_leader(const LeaderCall& call) {
-    const Task<> asking = call.protocol->settle(client_, call.leader, call.verdicts);
+    const Task<> asking = protocol_.settle(client_, call.leader, call.verdicts);
     const Outcome<> asked = co_await attempt(asking);
     if (asked) co_return;
     for (const JobProtocol::OpenVerdict& open : call.verdicts.open) *open.outcome = unexpected(asked.error());
@@ -115,7 +112,7 @@ class Settlement {
   Client& client_;
   const QueueName& queue_;
   const std::vector<Verdict>& verdicts_;
-  JobProtocol* const protocol_;
+  JobProtocol& protocol_;
   const std::int64_t began_us_ = client_.loop().now_us();
   bool is_first_round_ = true;
 };

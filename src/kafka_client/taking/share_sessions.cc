@@ -18,6 +18,14 @@ Task<> pass_outcome(Task<T> request, Setter<Outcome<T>> tell) {
   tell(std::move(outcome));
 }
 
+kafka::TakeJobsResponse as_take_response(const kafka::ShareFetchResponse& response) {
+  kafka::TakeJobsResponse taken{.lock_ms = response.acquisition_lock_timeout_ms};
+  for (const auto& answered : response.responses)
+    for (const auto& one : answered.partitions)
+      taken.partitions.push_back({one.partition_index, one.error_code, one.records, one.acquired_records});
+  return taken;
+}
+
 // Lets the next request of a session begin when it ends.
 struct SessionTurn {
   SessionTurn(std::size_t& users, Signal& its_freed) : counted(users), freed(its_freed) {}

@@ -31,7 +31,7 @@ struct Wanted {
   bool takes_several_of_a_key = false;       // of an ordered queue, in their order
   bool isolates_suspects = true;  // a job that has often failed comes with fewer others, the last time alone
   std::shared_ptr<Tether> tether = {};  // null: the locks last for their time
-  JobProtocol* protocol = nullptr;      // null: the best one without state that the cluster has
+  JobProtocol* protocol = nullptr;      // null: own_requests()
   RidingVerdicts* riding = nullptr;     // set by Takers
   std::string worker = {};              // see model/worker_name.h; not with a tether
   bool has_spare_try = false;           // see share/spare_try.h; not with a tether
