@@ -81,9 +81,7 @@ std::int64_t AgedJobs::left_ms(std::int64_t timestamp_ms) const {
 
 // The clock needs no vote, since it follows the majority already.
 bool AgedJobs::awaits_majority(std::int64_t timestamp_ms) const {
-  if (timestamp_ms < *agreed_before_ms_ || own_left_ms(timestamp_ms) >= 0 ||
-      shard_.cluster().level() < metadata::kLevelOfSharedStarts)
-    return false;
+  if (timestamp_ms < *agreed_before_ms_ || own_left_ms(timestamp_ms) >= 0) return false;
   const metadata::Topic* topic = shard_.cluster().topic(host_.name().topic);
   return topic == nullptr || !topic->configs.contains("retention.ms");
 }

@@ -13,7 +13,6 @@ constexpr std::int64_t kAwaitReleasesUs = 1'000'000;  // within another broker's
 
 void submit_holds(ShardContext& shard, metadata::CommandBody command, std::int64_t timeout_us,
                   HoldsDone done) {
-  if (shard.cluster().level() < metadata::kLevelOfHeldTopics) return done(kafka::ErrorCode::kNone);
   shard.submit(std::move(command), timeout_us, [done = std::move(done)](const SubmitResult& result) mutable {
     done(result ? kafka::ErrorCode::kNone : kafka::ErrorCode::kCoordinatorNotAvailable);
   });

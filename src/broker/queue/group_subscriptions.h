@@ -1,5 +1,4 @@
-// The topics that a share group holds, as administrative requests change them. Below metadata::kLevelOfHeldTopics
-// there are no holds, and these functions do nothing.
+// The topics that a share group holds, as administrative requests change them.
 #pragma once
 
 #include "kafka/error.h"

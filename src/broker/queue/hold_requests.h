@@ -24,7 +24,7 @@ class HoldRequests {
  public:
   enum class Outcome : std::uint8_t {
     kHeld,
-    kNotStored,  // the settings are known, but the cluster's level is too low for holds, or it has too many
+    kNotStored,  // the settings are known, but the cluster has too many holds
     kFailed,     // the metadata had no majority
   };
   using Done = std::move_only_function<void(Outcome)>;

@@ -237,14 +237,7 @@ std::optional<std::vector<partition::Command>> commands_for_facts(const partitio
 void set_facts(ShardContext& shard, PartitionHost& host, const FactPage& page, std::int64_t deadline_us,
                std::move_only_function<void(kafka::ErrorCode)> done) {
   using kafka::ErrorCode;
-  const bool is_of_batches = page.kind == kafka::kMemberFacts || page.kind == kafka::kFollowerFacts;
-  if (shard.cluster().level() < (is_of_batches ? metadata::kLevelOfBatches : metadata::kLevelOfQueueState))
-    return done(ErrorCode::kUnsupportedVersion);
-  // An older broker could not read the first adds of members.
-  std::optional<FactPage> older;
-  if (is_of_batches && shard.cluster().level() < metadata::kLevelOfOrderedResults)
-    for (JobFact& row : older.emplace(page).rows) row.moved_by = 0;
-  auto commands = commands_for_facts(host.partition(), host.name().topic, older ? *older : page);
+  auto commands = commands_for_facts(host.partition(), host.name().topic, page);
   if (commands && commands->size() == 1 && host.is_copy())
     if (auto* adopted = std::get_if<share::AdoptNotes>(&commands->front());
         adopted != nullptr && !shard.queues().memory().thin_out(host, *adopted))

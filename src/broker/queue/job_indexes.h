@@ -74,7 +74,7 @@ class JobIndexes {
   share::Pager& pager(const std::string& group) { return *readings_.at(group).pager; }
   share::Pager::Turn turn(const std::string& group, const std::set<Offset>& wanted);
   bool is_paging(const std::string& group);  // jobs may be ready when the pager has done its work
-  // True once for each index that parks: back-offs from an older level need their ends in the log.
+  // True once for each index that parks: the back-offs of early releases need their ends in the log.
   bool takes_over_back_offs(const std::string& group);
 
  private:

@@ -17,7 +17,7 @@ constexpr std::size_t kLookedAtBytes = 4u << 10;
 constexpr std::size_t kOlderReadyBytes = 256u << 10;  // for one call; the next call goes on
 constexpr std::size_t kShownKeyBytesMax = 128;
 
-// The jobs that a level below 7 has set aside.
+// The jobs that an early release has set aside.
 void count_set_aside(const PartitionHost& host, const share::Window& window, Offset read_end,
                      share::Backlog& backlog) {
   const partition::Moves& moves = host.partition().moves();

@@ -120,7 +120,7 @@ void JobMemory::upkeep(PartitionHost& host) {
   const bool had_errors = tries.histories().expire(host.log_start(), moves_letters ? 0 : since_ms);
   count(host);
   // An error often quotes its job, so it must leave the snapshot too. Only a further entry leads to a new snapshot.
-  if (had_errors && host.serves() && !host.is_copy() && shard_.cluster().level() >= metadata::kLevelOfTries)
+  if (had_errors && host.serves() && !host.is_copy())
     host.propose(share::AdoptNotes{.group = host.name().topic},
                  shard_.clock().monotonic_us() + kForgetTriesPatienceUs, [](kafka::ErrorCode) {});
 }

@@ -1,4 +1,4 @@
-// KnownTokensCall: asks the leader of a queue's partition which tokens it has, since metadata::kLevelOfGrownQueues. A gateway
+// KnownTokensCall: asks the leader of a queue's partition which tokens it has. A gateway
 // sends it after the queue has got more partitions or another partitioner. See docs/design/unique-jobs.md.
 #pragma once
 

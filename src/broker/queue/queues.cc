@@ -9,7 +9,6 @@
 #include "broker/replicas/partition_host.h"
 #include "broker/replicas/state_budget.h"
 #include "broker/shard/shard_context.h"
-#include "metadata/levels.h"
 
 #include <algorithm>
 #include <utility>
@@ -23,9 +22,7 @@ constexpr std::int64_t kForgetErrorsPatienceUs = 5'000'000;
 // command that fails.
 void forget_errors_of_deleted_jobs(ShardContext& shard, PartitionHost& host) {
   const share::JobNotes& notes = host.partition().job_notes();
-  if (!notes.next_with_error(Offset(0)) || !host.serves() || host.is_copy() ||
-      shard.cluster().level() < metadata::kLevelOfQueueState)
-    return;
+  if (!notes.next_with_error(Offset(0)) || !host.serves() || host.is_copy()) return;
   const share::Window* window = host.partition().share_groups().find(host.name().topic);
   const Offset start = host.log_start();
   const partition::RecentEnds::Since kept = host.retention_policy().kept_ends();
@@ -133,9 +130,8 @@ void Queues::changed(PartitionHost& host) {
   if (ShareHost* sharing = state.batches().due().empty() ? share_if_any(host) : share(host))
     sharing->changed();
   waits_->changed(host.id());
-  const bool has_jobs = host.queue_settings().delays_jobs() && !state.moves().keeps_jobs_in_place() &&
-                        host.serves() && mover(host).has_jobs_to_schedule();
-  const bool has_work = has_jobs || !host.queue_settings().delivery_topic.empty() ||
+  const bool is_new_queue = host.queue_settings().delays_jobs() && !state.moves().keeps_jobs_in_place();
+  const bool has_work = is_new_queue || !host.queue_settings().delivery_topic.empty() ||
                         !state.moves().plans().empty() || !state.moves().waiting().empty() ||
                         state.share_groups().archiving_records() > 0 || state.share_groups().has_results();
   if (has_work && host.serves()) mover(host);

@@ -63,8 +63,6 @@ void serve(ShardContext& at, ReadRecordsCall call, CallDone<ReadRecordsCall> don
 
 void read_records_anywhere(ShardContext& home, LogId partition, std::vector<Offset> offsets,
                            RecordDone done) {
-  const bool is_elsewhere = home.other_leader_of(partition).node != kNoNode;
-  if (is_elsewhere && home.cluster().level() < metadata::kLevelOfRecordLists) offsets.resize(1);
   ask_leader(home, ReadRecordsCall{partition, std::move(offsets)},
              [done = std::move(done)](CallResult<ReadRecordsCall> answer) mutable {
                if (!answer) return done(kafka::ErrorCode::kRequestTimedOut, {});

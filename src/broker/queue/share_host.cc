@@ -140,9 +140,9 @@ ShareDecision ShareHost::decide(const ShareRequest& request, ShareDone done) {
   const metadata::GroupSettings settings = base_.settings_of(request.group);
   share::Acknowledged said = rulings_.acknowledge(request, base_.rules_of(settings), answer);
   share::Change change{.group = request.group, .start = {}, .lock = {}, .parts = std::move(said.parts)};
-  if (!said.renewals.empty() && base_.shard().cluster().level() >= metadata::kLevelOfParkedJobs) {
+  if (!said.renewals.empty()) {
     change.lock = {request.member, settings.record_lock_duration_ms};
-    std::ranges::copy(share::renewed(*log_.window(request.group), std::exchange(said.renewals, {})),
+    std::ranges::copy(share::renewed(*log_.window(request.group), said.renewals),
                       std::back_inserter(change.parts));
   }
   locks_.take_on(change);
@@ -151,12 +151,8 @@ ShareDecision ShareHost::decide(const ShareRequest& request, ShareDone done) {
     starts_.begin_for_fetch(request.group, change, decided);
     if (log_.has_window(request.group)) acquirer_.acquire(request, settings, change, answer, decided);
   }
-  ShareLog::Renewal renewal{request.group, request.member, std::move(said.renewals),
-                            base_.now_ms() + settings.record_lock_duration_ms};
-  log_.settle(std::move(change), std::move(renewal),
-              [answer = std::move(answer), done = std::move(done)](ErrorCode error) mutable {
-                done(error, std::move(answer));
-              });
+  log_.settle(std::move(change), [answer = std::move(answer), done = std::move(done)](
+                                     ErrorCode error) mutable { done(error, std::move(answer)); });
   return decided;
 }
 
@@ -193,7 +189,7 @@ void ShareHost::refine(Offset job, share::Standing& standing) const {
     if (standing.end == share::JobNotes::End::kAccepted) standing.deliveries = -1;  // it has no note
     standing.end = share::JobNotes::End::kCancelled;
   }
-  // A level below 7 has set it aside.
+  // An early release has set it aside.
   if (base_.host().partition().moves().waiting_in(job, job + 1) > 0)
     standing = {.state = share::JobState::kWaiting, .why = share::Why::kDelay};
 }

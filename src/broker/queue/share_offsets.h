@@ -32,7 +32,7 @@ struct ShareOffsetsCall {
     kDescribe = 1,
     kBegin = 2,   // anew, at the partition's `start`
     kForget = 3,  // the group has never read there
-    // It needs level 12. `lag` has the ms since a subscription's last take, and NON_EMPTY_GROUP tells of locks.
+    // `lag` has the ms since a subscription's last take, and NON_EMPTY_GROUP tells of locks.
     kIdle = 4,
   };
   struct Partition {

@@ -61,8 +61,6 @@ UnfinishedJobs unfinished_page(PartitionHost& host, const std::string& group, Of
                                std::size_t runs_max, const ParkedRuns& parked,
                                const DoubtfulFollowers& followers, ShardContext& shard) {
   const std::int64_t wall_ms = shard.clock().wall_ms();
-  const bool marks_due = shard.cluster().level() >= metadata::kLevelOfJobsById;
-  const bool tells_ranks = shard.cluster().level() >= metadata::kLevelOfQueueState;
   static const share::Window kUntouched;
   const share::Window* window = host.share()->window(group);
   if (window == nullptr) window = &kUntouched;
@@ -84,17 +82,16 @@ UnfinishedJobs unfinished_page(PartitionHost& host, const std::string& group, Of
       run.due_ms = range.ends_ms != 0
                        ? range.ends_ms
                        : wall_ms + std::max<std::int64_t>(host.share()->locks().ends_in_ms(group, at), 0);
-    } else if (marks_due && part.state == share::State::kAvailable && part.deliveries == 0) {
+    } else if (part.state == share::State::kAvailable && part.deliveries == 0) {
       const Offset ranked = window->next_ranked(at);
       run.last = std::min(run.last, std::max(at, ranked - 1));
       if (ranked == at) run.due_ms = kDueAlready;
     }
-    if (tells_ranks && part.state != share::State::kParked && part.state != share::State::kFinished) {
+    if (part.state != share::State::kParked && part.state != share::State::kFinished) {
       const Offset ranked = window->next_ranked(at);
       run.last = std::min(run.last, std::max(at, ranked - 1));
       if (ranked == at) run.rank = window->rank_of(at);
     }
-    if (!tells_ranks) run.rank.reset();
     // A doubtful follower loses its tries, its back-off and its rank.
     if (part.state != share::State::kFinished && followers.limit(run.first, run.last))
       run = {run.first, run.last};
@@ -133,9 +130,8 @@ void list_unfinished(ShardContext& shard, LogId partition, std::string group, Of
     const auto wants = [first, end](const share::Page& page) {
       return page.summary.lowest < end && page.summary.highest >= first;
     };
-    const bool marks_due = shard.cluster().level() >= metadata::kLevelOfJobsById;
-    const auto visit = [first, end, parked, marks_due](const share::Page& page, const share::Row& row) {
-      const bool is_due = marks_due && row.deliveries == 0 && row.rank.is_given();
+    const auto visit = [first, end, parked](const share::Page& page, const share::Row& row) {
+      const bool is_due = row.deliveries == 0 && row.rank.is_given();
       if (row.offset >= first && row.offset < end)
         (*parked)[row.offset] = {row.offset, row.offset, row.deliveries,
                                  page.wait == share::Wait::kBackOff ? row.due_ms

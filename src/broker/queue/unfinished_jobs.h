@@ -24,7 +24,7 @@ struct UnfinishedRun {
   Offset last;
   std::int16_t deliveries = 0;
   std::int64_t due_ms = 0;               // since 1970, the end of a back-off; otherwise 0
-  std::optional<share::Rank> rank = {};  // the given one of a single job, from level 9 on
+  std::optional<share::Rank> rank = {};  // the given one of a single job
   friend bool operator==(const UnfinishedRun&, const UnfinishedRun&) = default;
 };
 

@@ -20,8 +20,7 @@ class CopiedQueueTest : public testing::Test {
   using End = share::JobNotes::End;
 
   void make(std::vector<kafka::CopyTopicsRequest::Config> settings = {}) {
-    ASSERT_TRUE(world.wait(
-        [&] { return world.broker(0).ready() && cluster().level() >= metadata::kLevelOfQueueState; }));
+    ASSERT_TRUE(world.wait([&] { return world.broker(0).ready(); }));
     const Uuid mirror = ask(kafka::MirrorsRequest{
                                 .action = kafka::MirrorsRequest::kCreate, .name = "old", .from = "old:9092"})
                             .mirrors.at(0)

@@ -5,13 +5,10 @@
 namespace kontiki::broker {
 namespace {
 
-class HandoverDelays : public QueuesTest {
- protected:
-  HandoverDelays() : QueuesTest(before_parking()) {}
-};
+using HandoverDelays = QueuesTest;
 
-TEST_F(HandoverDelays, AJobWithAFarDelayIsScheduledByTheNextLeader) {
-  set_topic("queue.enable", "true");
+TEST_F(HandoverDelays, ARecordWithAFarDelayIsScheduledByTheNextLeader) {
+  set_topic("delivery.topic", kOut);
   const std::size_t old = leader();
   PartitionHost& led = host();
   const Offset end = led.partition().high_watermark();

@@ -26,8 +26,6 @@ class HeldQueueTest : public ShareGroupsTest {
   static constexpr std::int64_t kBackoffS = 120;
 
   HeldQueueTest() : ShareGroupsTest({.nodes = 3, .small_wal = true}) {
-    EXPECT_TRUE(world.wait(
-        [&] { return world.broker(0).shard(0).cluster().level() >= metadata::kLevelOfHeldSegments; }));
     set("share.release.backoff.mode", "fixed");
     set("share.release.backoff.ms", std::to_string(kBackoffS * 1000));
     set("share.isolation.level", "read_committed");

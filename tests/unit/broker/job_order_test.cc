@@ -19,9 +19,8 @@ using testing::StartsWith;
 
 class JobOrderTest : public QueuesTest {
  protected:
-  JobOrderTest() = default;
-  explicit JobOrderTest(World::Options options) : QueuesTest(std::move(options)) {}
   static constexpr const char* kYear = "31536000000";
+  static constexpr std::int64_t kYearMs = 31'536'000'000;
 
   void make_queue() {
     set_topic("queue.enable", "true");
@@ -34,23 +33,21 @@ class JobOrderTest : public QueuesTest {
     return made;
   }
   share::Backlog backlog() { return host().share()->backlog("t"); }
-  // Sends 3 MB of jobs without a delay, and waits for two passes of retention. That keeps blocks of 64 offsets.
-  void send_many(bool accepts) {
+  // Sends 3 MB of records without a delay, and waits for two passes of retention. That keeps blocks of 64 offsets.
+  void send_many() {
     const std::string value(20'000, 'x');
-    for (int i = 0; i < 14; ++i) send(std::vector(10, NewRecord(now_ms(), std::nullopt, as_bytes(value))));
-    if (accepts) {
-      ShareClient a = member("many");
-      for (auto got = a.get(a.fetch(40)); !got.empty(); got = a.get(a.fetch(40)))
-        EXPECT_EQ(a.acknowledge(1, got.front().first, got.back().first), ErrorCode::kNone);
+    for (int batch = 0; batch < 14; ++batch) {
+      std::vector<NewRecord> records;
+      for (int i = 0; i < 10; ++i)
+        records.emplace_back(now_ms(), as_bytes(std::to_string(10 * batch + i)), as_bytes(value));
+      send(records);
     }
     run(600);
   }
 };
 
-class SetAsideTest : public JobOrderTest {
- protected:
-  SetAsideTest() : JobOrderTest(before_parking()) {}
-};
+// The queue has jobs that an early release has set aside.
+using SetAsideTest = JobOrderTest;
 
 TEST_F(JobOrderTest, AKeyWaitsThroughABackOffADeadLetterAndALeadersDeath) {
   use_dead_letters();
@@ -116,8 +113,10 @@ TEST_F(JobOrderTest, AClockThatIsAheadMakesAShortDelayNeitherEarlyNorEndless) {
 }
 
 TEST_F(SetAsideTest, ALongDelayIsSetAsideAndComesBackOnceForEachGroup) {
-  make_queue();
+  const std::int64_t due_ms = now_ms() + 100'000;
   send({job(std::nullopt, kDelay, "100000"), job("a")});
+  set_aside(0, 0, due_ms);
+  make_queue();
   ShareClient a = member("a");
   EXPECT_EQ(a.get(a.fetch(9, 2'000)), delivered(1, 1));
   EXPECT_EQ(a.acknowledge(1, 1, 1), ErrorCode::kNone);
@@ -140,61 +139,68 @@ TEST_F(SetAsideTest, ALongDelayIsSetAsideAndComesBackOnceForEachGroup) {
 }
 
 // The request comes before the schedule is proposed.
-TEST_F(SetAsideTest, AJobThatIsSetAsideStaysUnfinishedUntilItIsScheduled) {
-  make_queue();
+TEST_F(JobOrderTest, ALongDelayStaysUnfinishedWhileItsTopicBecomesAQueue) {
+  send({job("a", kDelay, kYear)});
   PartitionHost& at = host();
-  at.produce(batch_from(std::vector{job("a", kDelay, kYear)}), world.sim().now_us() + kSecond,
-             [](const ProduceResult&) {});
-  const Index of_batch = at.replica()->core().last_index();
+  kafka::IncrementalAlterConfigsRequest enable;
+  enable.resources.push_back({2, "t", {{"queue.enable", 0, "true"}}});
+  TestClient client = world.client(0);
+  client.send(enable, 1);
+  ASSERT_TRUE(world.wait([&] { return at.queue_settings().delays_jobs(); }));
+  ASSERT_FALSE(at.partition().moves().keeps_jobs_in_place());
   at.share()->serve({.group = "t", .member = "m", .records_max = 1, .bytes_max = 1024},
                     [](ErrorCode, const ShareAnswer&) {});
-  EXPECT_EQ(at.replica()->core().last_index(), of_batch) << "nothing finishes it";
   run(1);
-  EXPECT_EQ(at.share_start("t"), Offset(1));
-  EXPECT_EQ(at.partition().moves().waiting().size(), 1U);
+  EXPECT_TRUE(at.partition().moves().keeps_jobs_in_place());
+  EXPECT_EQ(at.share_start("t"), Offset(0));
 }
 
-TEST_F(SetAsideTest, OnlyAJobThatIsSetAsideIsCancelled) {
-  make_queue();
-  std::vector<NewRecord> jobs{job("a", kDelay, kYear), job("a", kDelay, "5000")};
+TEST_F(SetAsideTest, AJobThatIsSetAsideIsCancelled) {
+  std::vector<NewRecord> jobs{job("a", kDelay, kYear), job("a")};
   for (NewRecord& one : jobs) one.add({"x-opt-delivery-id", as_bytes("id")});
   send(jobs);
-  send({jobs.back()});
+  set_aside(0, 0, now_ms() + kYearMs);
+  make_queue();
   const auto answer = world.client(leader()).call(
       kafka::CancelDelayedRequest{.topic = "t", .id = Slice::copy_of(std::string_view("id"))}, 0);
   EXPECT_EQ(std::pair(answer.error_code, answer.cancelled), std::pair(ErrorCode::kNone, 1));
   EXPECT_EQ(backlog().delayed_elsewhere, 0);
 }
 
-TEST_F(SetAsideTest, AJobThatWaitsForAYearKeepsNoOtherRecord) {
+TEST_F(JobOrderTest, ACompactedTopicCarriesARecordThatWaitsForAYear) {
+  set_topic("cleanup.policy", "compact,delete");
   set_topic("delivery.topic", kOut);
   set_topic("retention.ms", "1000");
   send({job("a", kDelay, kYear)});
-  send_many(false);
+  send_many();
   EXPECT_GT(host().log_start(), Offset(100));
   EXPECT_EQ(host().partition().high_watermark(), Offset(142));
   EXPECT_EQ(host().partition().moves().waiting().size(), 1U);
   EXPECT_EQ(host(kOut).partition().high_watermark(), Offset(140));
 }
 
-TEST_F(SetAsideTest, AQueueCarriesItsWaitingJobsPastTheFinishedOnes) {
+TEST_F(SetAsideTest, OneCancellationFindsAJobThatIsSetAsideAndOneInItsPlace) {
+  NewRecord delayed = job(std::nullopt, kDelay, kYear);
+  delayed.add({"x-opt-delivery-id", as_bytes("id")});
+  send({delayed});
+  set_aside(0, 0, now_ms() + kYearMs);
   make_queue();
-  set_topic("retention.unfinished", "false");
-  set_topic("retention.ms", "60000");
-  send({job("a", kDelay, kYear)});
-  send_many(true);
-  EXPECT_GT(host().log_start(), Offset(100));
-  EXPECT_EQ(backlog().delayed_elsewhere, 1);
-  ShareClient a = member("a");
-  EXPECT_THAT(a.get(a.fetch()), IsEmpty());
+  send({delayed});
+  restart_all();
+  run(10);
+  EXPECT_EQ(host().partition().moves().waiting().size(), 1U);
+  const auto answer = world.client(leader()).call(
+      kafka::CancelDelayedRequest{.topic = "t", .id = Slice::copy_of(std::string_view("id"))}, 0);
+  EXPECT_EQ(std::pair(answer.error_code, answer.cancelled), std::pair(ErrorCode::kNone, 2));
 }
 
 TEST_F(SetAsideTest, NeitherAHotKeyNorManyWaitingJobsHoldUpTheJobBehindThem) {
-  make_queue();
-  set_topic("queue.ordered", "true");
   send(std::vector(21'000, job("hot")));
   send(std::vector(17'000, job("far", kDelay, kYear)));
   send({job("other")});
+  set_aside(21'000, 37'999, now_ms() + kYearMs);
+  make_queue();
+  set_topic("queue.ordered", "true");
   run(1);
   const share::Backlog counts = backlog();
   EXPECT_EQ(std::pair(counts.blocking_key, counts.blocking_jobs),

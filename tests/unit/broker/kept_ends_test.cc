@@ -115,20 +115,5 @@ TEST_F(KeptEndsTest, ALimitThatIsSetLaterCountsFromTheEnd) {
   EXPECT_FALSE(shows(0));
 }
 
-class KeptEndsBeforeTheirLevelTest : public KeptEndsTest {
- protected:
-  KeptEndsBeforeTheirLevelTest()
-      : KeptEndsTest(
-            {.nodes = 3, .small_wal = true, .old_brokers = 3, .old_level = metadata::kLevelOfJobEnds - 1}) {}
-};
-
-TEST_F(KeptEndsBeforeTheirLevelTest, ReleasedBrokersCanReadTheSnapshot) {
-  start_jobs(10'000);
-  accept(0, kJobs - 1);
-  run(10);
-  EXPECT_TRUE(shows(0));
-  EXPECT_LE(host().snapshot().text()[4], 10);
-}
-
 }  // namespace
 }  // namespace kontiki::broker

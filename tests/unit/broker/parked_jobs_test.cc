@@ -339,30 +339,5 @@ TEST_F(ParkedJobsTest, AnEmptyFollowerIsFilledFromHeldSegmentsAndLeadsEveryWaiti
   EXPECT_THAT(drain(), testing::SizeIs(90));
 }
 
-class ParkedJobsUpgradeTest : public ParkedJobsTest {
- protected:
-  ParkedJobsUpgradeTest() : ParkedJobsTest(with_small_budget(before_parking())) {}
-};
-
-TEST_F(ParkedJobsUpgradeTest, BackOffsAndDelaysOfLevel6AreTakenOver) {
-  back_off_every_second(40'000);
-  send({job(std::nullopt, 70'000, "set aside"), job(std::nullopt, 70'000, "x")});
-  run(1);
-  EXPECT_EQ(std::pair(parked(), host().partition().moves().waiting().size()),
-            std::pair(std::int64_t{0}, std::size_t{2}));
-  restart_all();
-  run(10);
-  send({job(std::nullopt, 62'000), job(std::nullopt, 62'000, "x")});
-  run(10);
-  EXPECT_GT(parked(), 80);
-  EXPECT_EQ(cancel("x"), 2);
-  EXPECT_THAT(counts(), testing::ElementsAre(0, 0, 100, 2));
-  restart_all();
-  run(25);
-  EXPECT_THAT(drain(2), testing::SizeIs(100));
-  run(30);
-  EXPECT_THAT(drain(), testing::ElementsAre(202, 204));
-}
-
 }  // namespace
 }  // namespace kontiki::broker

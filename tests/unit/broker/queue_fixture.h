@@ -14,11 +14,6 @@ class QueuesTest : public ShareGroupsTest {
   static constexpr const char* kTime = "x-opt-delivery-time";
   static constexpr const char* kDelay = "x-opt-delivery-delay";
 
-  // Its brokers offer level 6 until they start again.
-  static World::Options before_parking() {
-    return {.nodes = 3, .shards = 2, .seed = 1, .old_brokers = 3, .old_level = 6};
-  }
-
   explicit QueuesTest(World::Options options = {.nodes = 3, .shards = 2, .seed = 1})
       : ShareGroupsTest(std::move(options)) {
     create_out();
@@ -60,6 +55,15 @@ class QueuesTest : public ShareGroupsTest {
   }
   void send(const std::vector<NewRecord>& records) {
     EXPECT_EQ(try_send(batch_from(records)).error_code, kafka::ErrorCode::kNone);
+  }
+  // Stores what an early release stored for the jobs with long delays from `first` to `last`. No other job in the log has
+  // one. Call it before the topic becomes a queue.
+  void set_aside(std::int64_t first, std::int64_t last, std::int64_t due_ms) {
+    partition::ScheduleRecords schedule{.end = host().partition().high_watermark(), .records = {}};
+    for (std::int64_t job = first; job <= last; ++job) schedule.records.push_back({due_ms, Offset(job), 64});
+    EXPECT_TRUE(host().propose(schedule, world.sim().now_us() + 10 * kSecond,
+                               [](kafka::ErrorCode error) { EXPECT_EQ(error, kafka::ErrorCode::kNone); }));
+    EXPECT_TRUE(world.wait([&] { return host().partition().moves().scheduled_end() == schedule.end; }));
   }
   // The records of a topic, each as its value and headers.
   std::vector<std::string> moved(const char* topic = kOut) {

@@ -64,19 +64,6 @@ TEST_F(QueueRequestsTest, OtherClientsSeeNoKeysOfOurOwn) {
             1);
 }
 
-TEST(QueueLevelTest, NothingIsCancelledOrSentBackWhileAnOlderBrokerRuns) {
-  World world({.nodes = 3, .seed = 1, .old_brokers = 1});
-  world.create_topic("t", 1, 3);
-  ASSERT_TRUE(world.submit(1, metadata::RaiseLevel{metadata::kLevelOfShareGroups}));
-  world.sim().run_for(5 * kSecond);
-  EXPECT_EQ(
-      world.client(1).call(kafka::CancelDelayedRequest{.topic = "t", .id = {}, .offset = 0}, 0).error_code,
-      ErrorCode::kUnsupportedVersion);
-  EXPECT_EQ(
-      world.client(1).call(kafka::RedriveDeadLettersRequest{.topic = "t", .target_topic = ""}, 0).error_code,
-      ErrorCode::kUnsupportedVersion);
-}
-
 TEST_F(QueueRequestsTest, WaitingRecordsAreListedInPagesByDueTime) {
   set_topic("delivery.topic", kOut);
   const std::int64_t due_ms = now_ms() + 60'000;

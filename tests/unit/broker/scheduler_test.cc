@@ -242,11 +242,5 @@ TEST_F(SchedulerTest, ThousandsInTheSameMinuteGetOneJobEachAndThenRest) {
   EXPECT_EQ(world_->broker(0).shard(0).metrics().schedules.running, std::uint64_t{kCount});
 }
 
-TEST_F(SchedulerTest, AClusterWithAnOlderBrokerRefusesSchedules) {
-  World world({.nodes = 3, .old_brokers = 1, .old_level = metadata::kLevelOfSchedules - 1});
-  const Change request{std::string(Change::kCreate), {.name = "s", .queue = "q", .every_ms = 1'000}};
-  EXPECT_EQ(world.client(1).call(request, 0).error_code, kafka::ErrorCode::kUnsupportedVersion);
-}
-
 }  // namespace
 }  // namespace kontiki::broker

@@ -82,11 +82,7 @@ class ShareGroupsTest : public testing::Test {
  protected:
   explicit ShareGroupsTest(World::Options options = {.nodes = 3, .shards = 2, .seed = 1}) : world(options) {
     world.create_topic("t", 1, options.nodes);
-    EXPECT_TRUE(world.wait([&] {
-      for (std::size_t i = 0; i < world.size(); ++i)
-        if (world.broker(i).shard(0).cluster().level() < metadata::kLevelOfShareGroups) return false;
-      return true;
-    }));
+    EXPECT_TRUE(world.wait_ready());
     set("share.auto.offset.reset", "earliest");
     set("share.record.lock.duration.ms", "5000");
   }

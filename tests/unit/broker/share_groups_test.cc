@@ -245,28 +245,5 @@ TEST_F(ShareGroupsTest, MembersAreAssignedPartitionsAndTheGroupIsShownResetAndDe
   EXPECT_EQ(world.host(leader(), "t", 0)->partition().share_groups().find("g"), nullptr);
 }
 
-class UpgradeTest : public testing::Test {};
-
-TEST_F(UpgradeTest, ShareGroupsWaitForTheLastBrokerThatDoesNotKnowThem) {
-  World world({.nodes = 3, .seed = 1, .old_brokers = 1});
-  world.create_topic("t", 1, 3);
-  world.sim().run_for(10 * kSecond);
-  const auto offers = [&] {
-    kafka::ApiVersionsRequest request;
-    request.client_software_name = request.client_software_version = "test";
-    const auto response = world.client(0).call(request, 3);
-    return std::ranges::any_of(response.api_keys, [](const auto& api) { return api.api_key == 78; });
-  };
-  EXPECT_EQ(world.broker(0).shard(0).cluster().level(), 0u);
-  EXPECT_FALSE(offers());
-  kafka::IncrementalAlterConfigsRequest alter;
-  alter.resources.push_back({2, "t", {{"retention.unfinished", 0, "true"}}});
-  EXPECT_EQ(world.client(1).call(alter, 1).responses.at(0).error_code, ErrorCode::kInvalidConfig);
-  world.crash(0);
-  world.start(0);  // as the newer release
-  EXPECT_TRUE(world.wait([&] { return world.broker(0).shard(0).cluster().level() == metadata::kLevelMax; }));
-  EXPECT_TRUE(offers());
-}
-
 }  // namespace
 }  // namespace kontiki::broker

@@ -179,29 +179,6 @@ TEST_F(QueueInSegmentsTest, AReadStopsInALongRunOfCommands) {
   EXPECT_EQ(replica.read_from_offset(Offset(1), 1).value().at(0).header.base_offset, Offset(1));
 }
 
-class QueueWithOwnStartsTest : public ShareGroupsTest {
- protected:
-  QueueWithOwnStartsTest()
-      : ShareGroupsTest({.nodes = 3, .old_brokers = 3, .old_level = metadata::kLevelOfSharedStarts - 1}) {}
-  PartitionHost& host() { return *world.host(leader(), "t", 0); }
-};
-
-TEST_F(QueueWithOwnStartsTest, AnAcceptedRecordThatOnlyTheLeaderHasDeletedStaysFinished) {
-  set("share.record.lock.duration.ms", "600000");
-  const Slice batch = batch_of({"v"}, {}, world.node(0).clock().wall_ms());
-  ASSERT_EQ(only(world.client(leader()).call(produce_of("t", 0, batch), kProduceVersion)).error_code,
-            ErrorCode::kNone);
-  ShareClient a = member("a");
-  EXPECT_EQ(a.get(a.fetch()), delivered(0, 0));
-  PartitionHost& first = host();
-  first.replica()->set_retention({.time_ms = 1});
-  ASSERT_TRUE(world.wait([&] { return first.log_start() == Offset(1); }, 400 * kSecond));
-  EXPECT_EQ(a.acknowledge(1, 0, 0), ErrorCode::kNone);
-  world.crash(leader());
-  EXPECT_EQ(host().log_start(), Offset(0));
-  EXPECT_EQ(host().share_progress("g")->start, Offset(1));
-}
-
 TEST_F(QueuesTest, FinishedRecordsExpireSooner) {
   set_topic("retention.finished.ms", "1000");
   for (int i = 0; i < 10; ++i) send({record("v")});

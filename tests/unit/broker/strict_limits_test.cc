@@ -26,23 +26,5 @@ TEST_F(StrictLimitsTest, ALowerRateGivesNoBurstUnderANewLeader) {
   EXPECT_LE(b.get(b.fetch(500, 2'000)).size(), 1u);
 }
 
-struct LimitsAtLevel8Test : QueuesTest {
-  LimitsAtLevel8Test() : QueuesTest({.nodes = 3, .shards = 1, .seed = 1, .old_brokers = 3, .old_level = 8}) {}
-};
-
-TEST_F(LimitsAtLevel8Test, NothingNewIsStoredAndTheOldTimesOutliveTheUpgrade) {
-  set_topic("queue.enable", "true");
-  for (const char* rate : {"5/10s", "5/1s", "5/d"})
-    EXPECT_THAT(try_set(2, "t", "queue.rate", rate), testing::HasSubstr("level 9"));
-  set_topic("queue.key.rate", "1/h");
-  send(std::vector(2, record("v")));
-  ShareClient a = member("a");
-  EXPECT_EQ(a.get(a.fetch()), delivered(0, 0));
-  EXPECT_TRUE(host().partition().spent_keys().is_empty());
-  restart_all();
-  ShareClient b = member("b");
-  EXPECT_TRUE(b.get(b.fetch(9, 2'000)).empty());
-}
-
 }  // namespace
 }  // namespace kontiki::broker

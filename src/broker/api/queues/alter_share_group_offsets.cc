@@ -8,7 +8,6 @@
 #include "broker/queue/group_subscriptions.h"
 #include "broker/queue/share_offsets.h"
 #include "kafka/dead_letter.h"
-#include "metadata/levels.h"
 #include "metadata/mirrors.h"
 #include "metadata/queues.h"
 
@@ -82,8 +81,8 @@ bool has_no_start(const metadata::Cluster& cluster, const std::string& group) {
 // So begins the group of a worker that may not change settings. Unlike offsets, a repeated request moves nothing.
 void hold_from_oldest(ShardContext& shard, const std::string& group, const std::vector<TopicId>& topics,
                       HoldsDone done) {
-  if (shard.cluster().level() < metadata::kLevelOfGuardedSubscriptions || topics.empty() ||
-      shard.cluster().topic(topics.front())->is_copy() || !has_no_start(shard.cluster(), group))
+  if (topics.empty() || shard.cluster().topic(topics.front())->is_copy() ||
+      !has_no_start(shard.cluster(), group))
     return done(ErrorCode::kNone);
   // After this wait, the broker also knows a start that was just set through another one.
   await_releases(shard,

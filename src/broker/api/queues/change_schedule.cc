@@ -82,11 +82,6 @@ AdminResult<metadata::Schedule> new_schedule(ShardContext& shard, const CallerRe
                                              const kafka::Schedule& wanted, bool replaces) {
   using enum kafka::ErrorCode;
   if (auto mistake = mistake_in_schedule(wanted)) return refused(kInvalidRequest, std::move(*mistake));
-  if (shard.cluster().level() < metadata::kLevelOfScheduleRuns &&
-      (replaces || wanted.skips_unfinished || calendar::Cron::is_extended(wanted.cron)))
-    return refused(kUnsupportedVersion,
-                   metadata::level_refusal("replacing, skipping, and cron's L, # and ? need",
-                                           metadata::kLevelOfScheduleRuns));
   const std::int64_t now_ms = shard.clock().wall_ms();
   metadata::Schedule schedule{.name = wanted.name,
                               .cron = wanted.cron,
@@ -170,7 +165,7 @@ AdminResult<void> check_copy_of_schedule(const metadata::Cluster& cluster,
     const auto place = schedule == nullptr ? std::nullopt : cluster.partition(schedule->partition);
     if (!place) continue;
     const metadata::Topic& queue = *place->topic;
-    if (queue.is_copy() && (queue.id != copy_id || cluster.level() < metadata::kLevelOfQueueState))
+    if (queue.is_copy() && queue.id != copy_id)
       return refused(kafka::ErrorCode::kPolicyViolation, metadata::copy_refusal(queue.name));
     if (!queue.is_copy() && !copy_id.is_zero())
       return refused(kafka::ErrorCode::kPolicyViolation, "the queue is no copy any more");

@@ -180,8 +180,7 @@ void handle(const RequestContext& context, kafka::DescribeShareRecordsRequest re
   const metadata::Cluster& cluster = context.shard.cluster();
   const auto asked_group = std::make_shared<const std::string>(std::move(request.group_id));
   std::optional<Offset> open_from;
-  if (request.open_from >= 0 && cluster.level() >= metadata::kLevelOfQueues)
-    open_from = Offset(request.open_from);
+  if (request.open_from >= 0) open_from = Offset(request.open_from);
   const std::int64_t moves_wait_us =
       std::clamp<std::int64_t>(request.moves_wait_ms, 0, kMovesWaitMsMax) * 1000;
   for (const auto& topic : request.topics) {

@@ -157,7 +157,6 @@ std::map<std::int32_t, PartitionTask> plan_verdicts(ShardContext& shard, const m
   };
   if (!std::ranges::is_sorted(places, is_before)) std::ranges::sort(places, is_before);
 
-  const bool keeps_output = shard.cluster().level() >= metadata::kLevelOfWorkerOutput;
   std::map<std::int32_t, PartitionTask> tasks;
   std::shared_ptr<PartitionVerdicts> own;
   const SentVerdict* last = nullptr;
@@ -180,13 +179,9 @@ std::map<std::int32_t, PartitionTask> plan_verdicts(ShardContext& shard, const m
                                .is_whole_take = names_whole_take(one)});
     PartitionVerdicts::Command& command = own->commands.back();
     command.places.push_back(place);
-    if (!one.long_output.empty() && shard.cluster().level() >= metadata::kLevelOfTraces)
-      one.output = std::move(one.long_output);
-    if (command.verdicts.kind == share::VerdictKind::kGiveBack &&
-        shard.cluster().level() < metadata::kLevelOfTries)
-      one.reason.clear();
-    command.verdicts.records.push_back({Offset(one.offset), one.delivery_count, std::move(one.reason),
-                                        keeps_output ? std::move(one.output) : std::string()});
+    if (!one.long_output.empty()) one.output = std::move(one.long_output);
+    command.verdicts.records.push_back(
+        {Offset(one.offset), one.delivery_count, std::move(one.reason), std::move(one.output)});
     copy_texts(one, command.verdicts.records.back());
     command.result_bytes += command.verdicts.records.back().result.size();
     last = &one;

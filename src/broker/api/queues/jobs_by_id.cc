@@ -22,7 +22,6 @@ namespace {
 using kafka::ErrorCode;
 
 ErrorCode check_jobs_request(const ShardContext& at, const std::string& topic, bool needs_queue) {
-  if (at.cluster().level() < metadata::kLevelOfJobsById) return ErrorCode::kUnsupportedVersion;
   const metadata::Topic* found = at.cluster().topic(topic);
   if (found == nullptr) return ErrorCode::kUnknownTopicOrPartition;
   const bool is_fit =
@@ -94,8 +93,6 @@ void answer_steer_jobs(ShardContext& at, LogId partition, kafka::SteerJobsReques
   if (request.releases && request.cancels)
     return done(
         {.error_code = ErrorCode::kInvalidRequest, .error_message = "cancel or release, but not both"});
-  if (request.releases && at.cluster().level() < metadata::kLevelOfReleasedLocks)
-    return done({.error_code = ErrorCode::kUnsupportedVersion});
   JobQuery query{.group = request.topic,
                  .id = std::move(request.id),
                  .cursor = jobs_cursor(request.cursor),

@@ -15,9 +15,6 @@ namespace {
 void answer_unfinished(ShardContext& at, LogId partition, kafka::ListUnfinishedRequest request,
                        std::int64_t deadline_us,
                        std::move_only_function<void(kafka::ListUnfinishedResponse)> done) {
-  kafka::ListUnfinishedResponse refusal;
-  refusal.error_code = kafka::ErrorCode::kUnsupportedVersion;
-  if (at.cluster().level() < metadata::kLevelOfUnfinishedLists) return done(refusal);
   auto listed = [&at, partition, answer = std::move(done)](kafka::ErrorCode error,
                                                            const UnfinishedJobs& jobs) mutable {
     kafka::ListUnfinishedResponse response;

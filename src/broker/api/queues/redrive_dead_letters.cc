@@ -152,7 +152,7 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
     const metadata::Topic* queue = shard_.cluster().topic(first.facts.topic);
     if (queue == nullptr || first.content.empty() ||
         headers_after_redrive(first.facts, request_.target_topic) == LetterHeaders::kNone ||
-        !followers_.needs_answer(shard_, first.facts, only_record(first.content), *queue))
+        !followers_.needs_answer(first.facts, only_record(first.content), *queue))
       return false;
     std::vector<Offset> jobs;
     for (const Letter& letter : letters_)
@@ -226,8 +226,7 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
       bytes_ = RecordBatchView::kHeaderBytes;
     }
     // The letters of Connect and Spring go back as they came.
-    if (!stays_letter && !letter.facts.group.empty() && shard_.cluster().level() >= metadata::kLevelOfQueues)
-      mark_as_redriven(record, content, target->only_group);
+    if (!stays_letter && !letter.facts.group.empty()) mark_as_redriven(record, content, target->only_group);
     if (!stays_letter && target->queue.rules &&
         headers_after_redrive(letter.facts, request_.target_topic) != LetterHeaders::kNone)
       mark_as_returned(record, content,
@@ -472,8 +471,6 @@ void handle(const RequestContext& context, kafka::RedriveDeadLettersRequest requ
   } else if (std::string why = refusal_if_copy(context.shard.cluster(), request.topic); !why.empty()) {
     refusal.error_code = ErrorCode::kPolicyViolation;
     refusal.error_message = std::move(why);
-  } else if (!request.offsets.empty() && context.shard.cluster().level() < metadata::kLevelOfQueues) {
-    refusal.error_code = ErrorCode::kUnsupportedVersion;
   } else if (std::ranges::adjacent_find(request.offsets, std::greater_equal()) != request.offsets.end()) {
     refusal.error_code = ErrorCode::kInvalidRequest;
     refusal.error_message = "the offsets must rise";

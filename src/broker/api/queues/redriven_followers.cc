@@ -5,7 +5,6 @@
 #include "broker/replicas/log_walk.h"
 #include "broker/replicas/partition_host.h"
 #include "kafka/job_headers.h"
-#include "metadata/levels.h"
 #include "model/job_batch_headers.h"
 
 #include <fmt/format.h>
@@ -44,11 +43,9 @@ void serve(ShardContext& at, const FollowedJobBatchesCall& call, CallDone<Follow
   with_confirmed_lead(at, call.partition, std::move(look));
 }
 
-bool RedrivenFollowers::needs_answer(const ShardContext& shard, const kafka::DeadLetter& letter,
-                                     const RecordBatchView::Record& content,
+bool RedrivenFollowers::needs_answer(const kafka::DeadLetter& letter, const RecordBatchView::Record& content,
                                      const metadata::Topic& target) const {
-  return shard.cluster().level() >= metadata::kLevelOfOrderedResults && batch_followed_by(letter, content) &&
-         returns_to_its_queue(letter, target) &&
+  return batch_followed_by(letter, content) && returns_to_its_queue(letter, target) &&
          (queue_ != target.id || !followed_.contains(earlier_offset(letter, target)));
 }
 

@@ -18,7 +18,7 @@
 
 namespace kontiki::broker {
 
-// It asks a queue's leader which batches its jobs follow. It needs metadata::kLevelOfOrderedResults.
+// It asks a queue's leader which batches its jobs follow.
 struct FollowedJobBatchesCall {
   static constexpr PeerCall kKind = PeerCall::kFollowedBatches;
   struct Answer {
@@ -35,8 +35,8 @@ void serve(ShardContext& at, const FollowedJobBatchesCall& call, CallDone<Follow
 class RedrivenFollowers {
  public:
   // Whether the letter of this record can go to the queue `target` only after the answer to ask().
-  bool needs_answer(const ShardContext& shard, const kafka::DeadLetter& letter,
-                    const RecordBatchView::Record& content, const metadata::Topic& target) const;
+  bool needs_answer(const kafka::DeadLetter& letter, const RecordBatchView::Record& content,
+                    const metadata::Topic& target) const;
   // `jobs` are the offsets that the letters' jobs had in the queue. `done` runs once, with no names after a failure.
   static void ask(ShardContext& shard, const metadata::Topic& queue, std::vector<Offset> jobs,
                   std::move_only_function<void(Uuid, std::map<Offset, std::string>)> done);

@@ -61,7 +61,6 @@ namespace {
 void set_unfinished(ShardContext& at, LogId partition, kafka::SetUnfinishedRequest request, std::int64_t,
                     std::move_only_function<void(kafka::SetUnfinishedResponse)> done) {
   using kafka::ErrorCode;
-  if (at.cluster().level() < metadata::kLevelOfUnfinishedLists) return done({ErrorCode::kUnsupportedVersion});
   auto parts = parts_of_page(request, at.clock().wall_ms());
   if (!parts || request.group_id.empty()) return done({ErrorCode::kInvalidRequest});
   with_confirmed_lead(

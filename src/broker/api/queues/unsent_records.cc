@@ -13,7 +13,7 @@ namespace {
 void give_back_unsent(ShardContext& shard, const std::string& group, const std::string& member,
                       const SharePartition& partition, const std::vector<share::Part>& acquired) {
   const metadata::Topic* topic = shard.cluster().topic(partition.topic);
-  if (topic == nullptr || shard.cluster().level() < metadata::kLevelOfQueues) return;
+  if (topic == nullptr) return;
   share::Verdicts verdicts{.member = member, .kind = share::VerdictKind::kGiveBack, .keeps_place = true};
   for (const share::Part& part : acquired)
     for (Offset offset = part.first; offset <= part.last; offset = offset + 1)

@@ -38,7 +38,7 @@ void RecordMover::wake(std::int64_t delay_ms) {
 void RecordMover::step() {
   if (!host_.serves() || host_.replica()->is_busy() || host_.replica()->is_disk_behind())
     return wake(kRetryMs);
-  if (host_.is_copy()) return host_.queue_settings().delays_jobs() ? schedule_jobs() : void();
+  if (host_.is_copy()) return host_.queue_settings().delays_jobs() ? keep_jobs_in_place() : void();
   schedule();
   begin_due();
   begin_results();

@@ -45,8 +45,6 @@ class RecordMover : public std::enable_shared_from_this<RecordMover> {
   // Looks for work after so long at the latest, in a task of its own.
   void wake(std::int64_t delay_ms = 0);
   bool has_moves() const { return !moves_.empty(); }
-  // For a queue: passes the records that are known not to wait. True if a step has more to do.
-  bool has_jobs_to_schedule();
   // No waiting record begins to get a new offset while the result lives.
   std::shared_ptr<void> pause_carrying();
   bool is_carrying();
@@ -84,6 +82,7 @@ class RecordMover : public std::enable_shared_from_this<RecordMover> {
 
   // record_mover_plans.cc: the choice of records and targets.
   void schedule();
+  void keep_jobs_in_place();
   // False if the schedule ends within the batch. `bytes` counts what was looked at.
   bool add_to(partition::ScheduleRecords& schedule, const RecordBatchView& batch, std::size_t& bytes);
   // Reads on from schedule.end. False if nothing was read.
@@ -106,10 +105,6 @@ class RecordMover : public std::enable_shared_from_this<RecordMover> {
   // record_mover_results.cc: the results of a queue.
   void begin_results();
   std::optional<Target> free_results_target();
-
-  // record_mover_set_aside.cc: the long delays of a queue below level 7.
-  void add_jobs_to(partition::ScheduleRecords& schedule, const RecordBatchView& batch, std::size_t& bytes);
-  void schedule_jobs();
 
   // record_mover_carry.cc: records that wait for long move to the end of their own log.
   void begin_carry(std::int64_t now_ms);
@@ -144,13 +139,11 @@ class RecordMover : public std::enable_shared_from_this<RecordMover> {
   // At most partition::kOpenPlansMax. Invariant: no two have the same target, or the letters of the same group.
   std::list<Move> moves_;
   std::uint64_t last_number_;
-  Offset scheduled_end_;    // with what is proposed
-  Offset read_end_{0};      // of a queue: no job from scheduled_end_ up to here has to be scheduled
-  bool must_note_ = false;  // a command must say so, since some of those jobs were not read
-  bool has_ended_setting_aside_ = false;  // the command is proposed
-  Offset carry_below_{0};                 // the end of the current round; 0: there is none
-  std::int64_t carry_look_us_ = 0;        // monotonic
-  std::int64_t carry_again_us_ = 0;       // monotonic; until then a large round must free more
+  Offset scheduled_end_;               // with what is proposed
+  bool has_proposed_keeping_ = false;  // see keep_jobs_in_place()
+  Offset carry_below_{0};              // the end of the current round; 0: there is none
+  std::int64_t carry_look_us_ = 0;     // monotonic
+  std::int64_t carry_again_us_ = 0;    // monotonic; until then a large round must free more
   std::weak_ptr<void> carry_pause_;
   std::string last_group_;                        // whose dead letters began to move; groups take turns
   std::set<partition::WaitingRecord> cancelled_;  // by commands that are under way, which the replica bounds

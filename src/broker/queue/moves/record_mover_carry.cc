@@ -1,4 +1,4 @@
-// RecordMover: where segments cannot be held, as below level 7, a record that waits for long is carried to the end of its own log, so that retention can take the records
+// RecordMover: where segments cannot be held, as in a compacted topic, a record that waits for long is carried to the end of its own log, so that retention can take the records
 // behind it. A round carries all such records, the lowest offsets first. Their copies are scheduled like new records.
 
 #include "broker/queue/moves/record_mover.h"
@@ -65,9 +65,7 @@ bool RecordMover::is_worth_carrying(std::int64_t after_ms) {
 void RecordMover::begin_carry(std::int64_t now_ms) {
   const metadata::QueueSettings& topic = host_.queue_settings();
   const bool schedules_copies = topic.delays_jobs() || !topic.delivery_topic.empty();
-  if (!schedules_copies || shard_.cluster().level() < metadata::kLevelOfQueues || !carry_pause_.expired() ||
-      has_move_to(host_.id()))
-    return;
+  if (!schedules_copies || !carry_pause_.expired() || has_move_to(host_.id())) return;
   if (host_.retention_policy().holds_segments()) return;
   // The due clock may be behind. Records that are due by either clock stay.
   const std::int64_t after_ms = std::max(now_ms, shard_.dating_ms()) + kCarriedAheadMs;

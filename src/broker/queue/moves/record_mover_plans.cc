@@ -54,10 +54,17 @@ void RecordMover::schedule() {
   const bool is_under_way = state.moves().scheduled_end() < scheduled_end_;
   const bool is_full = std::ssize(state.moves().waiting()) >= partition::kWaitingRecordsMax;
   if (is_under_way) return;
-  if (host_.queue_settings().delays_jobs()) return schedule_jobs();
+  if (host_.queue_settings().delays_jobs()) return keep_jobs_in_place();
   if (host_.queue_settings().delivery_topic.empty() || is_full) return;
   partition::ScheduleRecords command{.end = std::max(scheduled_end_, host_.log_start()), .records = {}};
   if (read_on(command) && propose(command)) scheduled_end_ = command.end;
+}
+
+// Early releases set the jobs with long delays aside, as waiting records. This command ends that for the queue. The jobs
+// that were set aside before it are still copied to the queue's end when they are due.
+void RecordMover::keep_jobs_in_place() {
+  if (has_proposed_keeping_ || host_.partition().moves().keeps_jobs_in_place()) return;
+  has_proposed_keeping_ = propose(partition::KeepJobsInPlace{});
 }
 
 bool RecordMover::read_on(partition::ScheduleRecords& schedule) {
@@ -68,10 +75,7 @@ bool RecordMover::read_on(partition::ScheduleRecords& schedule) {
   const bool is_whole = std::ranges::all_of(stretch->batches, [&](const Entry& entry) {
     const RecordBatchView batch = *RecordBatchView::parse(entry.payload.bytes());
     if (batch.base_offset() >= end) return true;
-    if (bytes >= kStepBytes) return false;
-    if (!host_.queue_settings().delays_jobs()) return add_to(schedule, batch, bytes);
-    add_jobs_to(schedule, batch, bytes);
-    return schedule.end >= offset_behind(batch);
+    return bytes < kStepBytes && add_to(schedule, batch, bytes);
   });
   if (is_whole) schedule.end = std::min(stretch->end, end);
   if (schedule.end == from) wake(is_whole ? 0 : kLookMs);

@@ -71,7 +71,7 @@ void Scheduler::upkeep(PartitionHost& host) {
   if (!host.serves() || !host.partition().moves().has_arrivals()) return;
   const metadata::Cluster& cluster = shard_.cluster();
   const auto time_ms = times_.now_ms();
-  if (!time_ms || cluster.level() < metadata::kLevelOfSchedules) return;
+  if (!time_ms) return;
   // A schedule without a job skips the times up to the last forgotten one. So no such time may still wait for its job.
   partition::ForgetSchedules forget{.up_to_ms = *time_ms - shard_.options().node.clock_window_ms};
   if (const auto agenda = agendas_.find(host.id()); agenda != agendas_.end())

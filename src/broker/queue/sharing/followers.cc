@@ -146,7 +146,7 @@ void Followers::propose(Step step) {
   if (!step.dead.is_empty() && !log_.is_astray()) {
     ShareCommitted done = until_committed(step.dead);
     locks_.take_on(step.dead);
-    log_.settle(std::move(step.dead), {}, std::move(done));
+    log_.settle(std::move(step.dead), std::move(done));
   }
   if (!step.cancelled.is_empty() && !log_.is_astray()) {
     share::NoteJobs note = journal_.new_note();

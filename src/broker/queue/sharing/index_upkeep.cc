@@ -120,10 +120,9 @@ share::Backlog IndexUpkeep::backlog(const std::string& group) {
 }
 
 bool IndexUpkeep::knows_jobs(const std::string& group, Offset end) {
-  if (!host_.queue_settings().delays_jobs() || shard_.cluster().level() < metadata::kLevelOfParkedJobs)
-    return true;
+  if (!host_.queue_settings().delays_jobs()) return true;
   if (!host_.partition().moves().keeps_jobs_in_place()) {
-    shard_.queue_events().changed(host_);  // the level may have risen since the last entry
+    shard_.queue_events().changed(host_);  // the mover proposes the command
     return false;
   }
   if (indexes_.current(group, settings_of(group)) == nullptr) return true;

@@ -48,7 +48,6 @@ void JobAdmin::end_delay(share::Change& change, Offset job) const {
 }
 
 void JobAdmin::end_restored_delays(share::Change& change) const {
-  if (shard_.cluster().level() < metadata::kLevelOfJobsById) return;
   const share::JobIndex* jobs = log_.index(change.group);
   for (const share::Part& part : change.parts) {
     if (part.state == share::State::kAvailable && part.deliveries == 0)

@@ -121,7 +121,7 @@ void JobAdmin::set_jobs(const std::string& group, std::vector<share::Part> parts
   std::erase_if(change.ranks, [&](const auto& own) { return ranks.contains(own.offset); });
   change.ranks.insert(change.ranks.end(), given.begin(), given.end());
   locks_.take_on(change);
-  if (parked.empty()) return log_.settle(std::move(change), {}, std::move(done));
+  if (parked.empty()) return log_.settle(std::move(change), std::move(done));
   // The next round begins at the first parked job, so the memory never has to hold all jobs of the request.
   log_.propose_staged(std::move(change));
   std::erase_if(parts, [&](const share::Part& part) { return part.last < parked.front(); });

@@ -68,14 +68,12 @@ share::NoteJobs JobJournal::new_note() const {
 
 share::MayBeLost JobJournal::lost_tries_of(const std::string& group) {
   if (is_subscription(group)) return activity_of(group)->failures.may_be_lost();
-  const bool notes_errors = is_own(group) && shard_.cluster().level() >= metadata::kLevelOfJobsById &&
-                            !host_.replica()->awaits_cleaning();
+  const bool notes_errors = is_own(group) && !host_.replica()->awaits_cleaning();
   return notes_errors ? share::lost_by_notes(host_.partition().job_notes()) : nullptr;
 }
 
 // On a full disk the room goes to the verdicts. But a dropped job without a note would look accepted.
 void JobJournal::propose_note(const share::NoteJobs& note) {
-  if (shard_.cluster().level() < metadata::kLevelOfJobsById) return;
   if (note.dropped.empty() && host_.replica()->awaits_cleaning()) return;
   log_.propose(partition::encode(note), {});
   has_begun_notes_ = !log_.is_astray();
@@ -103,7 +101,7 @@ void JobJournal::announce(const share::Change& change) {
 
 // A topic becomes a queue only at the end of its restore.
 bool JobJournal::notes_unseen_ends(std::string_view group) const {
-  return group == host_.name().topic && shard_.cluster().level() >= metadata::kLevelOfQueueState;
+  return group == host_.name().topic;
 }
 
 void JobJournal::note_skipped(const std::string& group, Offset start) {
@@ -150,7 +148,7 @@ void JobJournal::note_verdicts(const std::string& group, const share::Verdicts& 
         ruled.rulings[i] = share::Ruling::kDoneButCancelled;
   if (!has_failed && verdicts.kind != kExtend) return;
   share::NoteJobs note = new_note();
-  std::size_t room = shard_.cluster().level() >= metadata::kLevelOfTraces ? kNotedTraceBytesMax : 0;
+  std::size_t room = kNotedTraceBytesMax;
   for (std::size_t i = 0; i < verdicts.records.size(); ++i) {
     const share::Verdicts::Record& record = verdicts.records[i];
     share::Ruling& ruling = ruled.rulings[i];

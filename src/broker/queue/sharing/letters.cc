@@ -29,17 +29,11 @@ bool Letters::propose_plan(const partition::MovePlan& plan) {
   return !log_.is_astray();
 }
 
-kafka::ErrorCode Letters::prepare_redrive(partition::MovePlan& plan) {
+kafka::ErrorCode Letters::prepare_redrive(const partition::MovePlan& plan) {
   const share::Window* window = log_.window(plan.group);
   const auto is_open = [&](const share::Part& part) { return share::is_open(window, part.first, part.last); };
   if (!log_.may_decide() || !std::ranges::all_of(plan.sent_back, is_open))
     return kafka::ErrorCode::kRequestTimedOut;
-  if (shard_.cluster().level() < metadata::kLevelOfQueues) {
-    const Offset start = std::max(window == nullptr ? Offset(0) : window->start(), host_.log_start());
-    if (start != plan.sent_back.front().first) return kafka::ErrorCode::kRequestTimedOut;
-    plan.group_start = std::exchange(plan.sent_back, {}).back().last + 1;
-    return kafka::ErrorCode::kNone;
-  }
   if (window == nullptr) log_.reset(plan.group, host_.log_start(), [](kafka::ErrorCode) {});
   if (log_.is_astray()) return kafka::ErrorCode::kRequestTimedOut;
   const std::int64_t gaps = share::gaps_made_by(*log_.window(plan.group), plan.sent_back);
@@ -48,7 +42,6 @@ kafka::ErrorCode Letters::prepare_redrive(partition::MovePlan& plan) {
 }
 
 void Letters::drop_letters(const partition::MovePlan& plan, ShareCommitted done) {
-  if (plan.sent_back.empty()) return log_.reset(plan.group, plan.group_start, std::move(done));
   if (!log_.may_decide()) return done(kafka::ErrorCode::kRequestTimedOut);
   log_.propose(plan.share_change(), std::move(done));
 }

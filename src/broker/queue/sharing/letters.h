@@ -19,10 +19,10 @@ class Letters : SharePart {
   // they are not there any more.
   bool propose_plan(const partition::MovePlan& plan);
 
-  // Before a plan with `sent_back` is proposed, or its letters are dropped. It gives the plan the form of the cluster's
-  // level. REQUEST_TIMED_OUT: a letter is not open any more, or nothing can be decided now. POLICY_VIOLATION: the window
+  // Before a plan with `sent_back` is proposed, or its letters are dropped.
+  // REQUEST_TIMED_OUT: a letter is not open any more, or nothing can be decided now. POLICY_VIOLATION: the window
   // has no room for further gaps.
-  kafka::ErrorCode prepare_redrive(partition::MovePlan& plan);
+  kafka::ErrorCode prepare_redrive(const partition::MovePlan& plan);
   void drop_letters(const partition::MovePlan& plan, ShareCommitted done);
   void reprieve(const std::string& group);  // see share::reprieve()
 

@@ -41,14 +41,11 @@ void Locks::take_on(share::Change& change) {
   };
   if (std::ranges::none_of(change.parts, is_new_lock)) journal_.announce(change);
   // A replica that applies the change again after a restart must know when the job has finished.
-  const bool dates_ends =
-      host_.queue_settings().rules && shard_.cluster().level() >= metadata::kLevelOfJobEnds;
-  const bool dates_tries = dates_ends && shard_.cluster().level() >= metadata::kLevelOfTries;
-  const auto has_end = [dates_ends, dates_tries](const share::Part& part) {
-    return dates_tries || part.state == share::State::kAcquired || part.state == share::State::kBackingOff ||
-           (dates_ends && part.state == share::State::kFinished);
+  const bool is_queue = host_.queue_settings().rules.has_value();
+  const auto needs_time = [is_queue](const share::Part& part) {
+    return is_queue || part.state == share::State::kAcquired || part.state == share::State::kBackingOff;
   };
-  if (shard_.cluster().level() >= metadata::kLevelOfParkedJobs && std::ranges::any_of(change.parts, has_end))
+  if (std::ranges::any_of(change.parts, needs_time))
     change.decided_ms = std::max<std::int64_t>(shard_.clock().wall_ms() + 1, 1);  // the clock is rounded down
   log_.stage(change);
 }

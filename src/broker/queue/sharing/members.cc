@@ -51,10 +51,8 @@ bool Members::hand_out(Waiting& waiting) {
   auto change = acquirer_.acquire_uncommitted(request, answer);
   if (!change) return false;
   *waiting.claim = true;
-  log_.settle(std::move(*change), {},
-              [answer = std::move(answer), done = std::move(waiting.done)](kafka::ErrorCode error) mutable {
-                done(error, std::move(answer));
-              });
+  log_.settle(std::move(*change), [answer = std::move(answer), done = std::move(waiting.done)](
+                                      kafka::ErrorCode error) mutable { done(error, std::move(answer)); });
   return true;
 }
 

@@ -52,12 +52,10 @@ share::Change QueueLimits::spend(share::Acquisition& acquisition, const std::str
   const Index entry = log_.reserve_index();
   const std::int64_t now = now_ms(), wall_ms = shard_.clock().wall_ms() + 1;
   std::vector<share::SpentUntil> spent;
-  const share::KeyHash mark =
-      shard_.cluster().level() >= metadata::kLevelOfSpentKeys ? share::kInSpentKeys : 0;
   const auto reserve = [&](share::RateLimit& limit, share::KeyHash key, std::int64_t count) {
     const std::int64_t full_in_ms = limit.reserve(key, count, entry, now);
     if (limit.is_slow())
-      spent.push_back({key == share::kWholeQueue ? key : key | mark,
+      spent.push_back({key == share::kWholeQueue ? key : key | share::kInSpentKeys,
                        std::clamp<std::int64_t>(wall_ms + full_in_ms, 0, share::kTimeMaxMs)});
   };
   if (rates->queue != nullptr) {

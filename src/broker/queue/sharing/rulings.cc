@@ -122,7 +122,7 @@ void Rulings::rule_now(const std::string& group, const share::Verdicts& verdicts
   else
     host_.replica()->confirm_lead(
         [answer](bool leads) { answer->step(leads ? ErrorCode::kNone : ErrorCode::kNotLeaderOrFollower); });
-  log_.settle(std::move(ruled.change), {}, [answer](ErrorCode error) { answer->step(error); });
+  log_.settle(std::move(ruled.change), [answer](ErrorCode error) { answer->step(error); });
 }
 
 }  // namespace kontiki::broker

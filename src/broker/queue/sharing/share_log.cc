@@ -100,15 +100,8 @@ void ShareLog::reset(const std::string& group, std::optional<Offset> start, Shar
   propose(std::move(change), std::move(done));
 }
 
-void ShareLog::settle(share::Change change, Renewal renewal, ShareCommitted done) {
-  if (!change.is_empty()) return append_change(std::move(change), std::move(renewal), std::move(done));
-  if (!renewal.ranges.empty())
-    return host_.replica()->confirm_lead(
-        [this, lead = lifetime(), renewal = std::move(renewal), done = std::move(done)](bool leads) mutable {
-          if (!leads || lead.expired()) return done(ErrorCode::kNotLeaderOrFollower);
-          renew(renewal);
-          done(ErrorCode::kNone);
-        });
+void ShareLog::settle(share::Change change, ShareCommitted done) {
+  if (!change.is_empty()) return append_change(std::move(change), std::move(done));
   if (proposed_.empty()) return done(ErrorCode::kNone);
   // An earlier change has the same effect, and is not committed yet. The answer waits for it.
   ShareCommitted& before = proposed_.back().done;
@@ -118,14 +111,9 @@ void ShareLog::settle(share::Change change, Renewal renewal, ShareCommitted done
   };
 }
 
-void ShareLog::renew(const Renewal& renewal) {
-  leader_.renew(renewal.group, renewal.member, renewal.ranges, renewal.until_ms);
-  events_.deadlines_changed();
-}
-
 void ShareLog::propose(share::Change change, ShareCommitted done) {
   stage(change);
-  append_change(std::move(change), {}, std::move(done));
+  append_change(std::move(change), std::move(done));
 }
 
 void ShareLog::propose(Slice command, std::span<const share::Change> changes, ShareCommitted done) {
@@ -142,13 +130,13 @@ void ShareLog::propose_deletion(Offset end) {
 
 bool ShareLog::propose_staged(share::Change change) {
   if (change.is_empty()) return false;
-  append_change(std::move(change), {}, nullptr);
+  append_change(std::move(change), nullptr);
   return true;
 }
 
-void ShareLog::append_change(share::Change staged, Renewal renewal, ShareCommitted done) {
+void ShareLog::append_change(share::Change staged, ShareCommitted done) {
   Slice command = partition::encode(staged);
-  append(std::move(command), {std::move(staged), std::move(renewal), std::move(done)});
+  append(std::move(command), {std::move(staged), std::move(done)});
 }
 
 void ShareLog::append(Slice command, Proposed proposed) {
@@ -184,7 +172,7 @@ bool ShareLog::applied(const EntryHeader& header) {
     const bool is_ours = done.index == header.index && done.term == header.term;
     if (is_ours) {
       leader_.applied(done.change, now_ms());
-      renew(done.renewal);
+      events_.deadlines_changed();
       note_dropped(shard_, host_.name(), done.change);
       share::JobIndex* index = leader_.index(done.change.group);
       has_news |= gives_back(done.change) || (index != nullptr && index->take_news());

@@ -34,12 +34,6 @@ class ShareLog {
     std::function<void()> keys_freed;  // their next jobs may be parked
     std::function<void()> made_anew;   // from the replicated state; see is_astray()
   };
-  struct Renewal {  // of locks that one member holds
-    std::string group;
-    std::string member;
-    std::vector<share::Acknowledged::Renewal> ranges;
-    std::int64_t until_ms = 0;
-  };
   // Runs once. False: this broker no longer leads, or too many wait.
   using Deferred = std::move_only_function<void(bool may_propose)>;
 
@@ -85,7 +79,7 @@ class ShareLog {
   void stage(const share::Change& change) { leader_.proposed(change, now_ms()); }
   bool propose_staged(share::Change change);  // false: it is empty
   // `done` runs when all that the answer rests on is committed, even if the staged change is empty.
-  void settle(share::Change change, Renewal renewal, ShareCommitted done);
+  void settle(share::Change change, ShareCommitted done);
   void when_committed(ShareCommitted done);  // all that is proposed now
 
   // The index of the next entry. A change with a page is checked to get the index that the page names.
@@ -100,16 +94,14 @@ class ShareLog {
  private:
   struct Proposed {
     share::Change change = {};
-    Renewal renewal = {};
     ShareCommitted done = nullptr;
     Index index{0};
     Term term{0};
   };
 
   std::int64_t now_ms() const;
-  void append_change(share::Change staged, Renewal renewal, ShareCommitted done);
+  void append_change(share::Change staged, ShareCommitted done);
   void append(Slice command, Proposed proposed);
-  void renew(const Renewal& renewal);
   void run_deferred();
   void retry();
 
