@@ -1,11 +1,11 @@
 // Fetches one page of a list of jobs, in a bounded number of requests.
-import { ApiError, get, queuePath, refusable } from "./api.js";
+import { ApiError, get, queuePath } from "./api.js";
 import { filterQuery } from "./job-filter.js";
 
 /** @import {Job, Jobs} from "#api" */
 /**
  * Where a page begins. `lane` counts the states of the list, and `searched` the jobs that earlier pages have looked at.
- * @typedef {{lane: number, cursor: string | null, searched: number, sort?: string}} Place
+ * @typedef {{lane: number, cursor: string | null, searched: number}} Place
  * @typedef {{jobs: Job[], searched: number, next: Place | null, refusal?: string}} JobPage
  */
 
@@ -18,20 +18,14 @@ const ALL_STATES = ["unfinished", "dead", "finished"];
  * @param {AbortSignal} signal @returns {Promise<JobPage>}
  */
 export async function fetchPage(queue, filter, from, signal) {
-  if (filter.state === "ready" && !filter.sort) {
-    const sorted = (/** @type {string} */ sort) => fetchPage(queue, { ...filter, sort }, from, signal);
-    if (from?.sort) return sorted(from.sort);
-    // A cluster below feature level 11 refuses to sort by priority.
-    const page = await refusable(sorted("priority"));
-    return page instanceof ApiError ? sorted("offset") : page;
-  }
+  const sort = filter.sort || (filter.state === "ready" ? "priority" : undefined);
   const states = filter.state === "any" ? ALL_STATES : [filter.state];
   let { lane = 0, cursor = null, searched = 0 } = from ?? {};
   /** @type {Job[]} */
   const jobs = [];
   let refusal;
   for (let request = 0; request < REQUESTS_MAX && lane < states.length && jobs.length < ROWS; request++) {
-    const query = filterQuery({ ...filter, state: states[lane], limit: ROWS - jobs.length, cursor });
+    const query = filterQuery({ ...filter, sort, state: states[lane], limit: ROWS - jobs.length, cursor });
     /** @type {Jobs} */
     const answer = await get(queuePath(queue, `/jobs?${query}`), {}, signal).catch((error) => {
       // Dead jobs need a right of their own.
@@ -44,5 +38,5 @@ export async function fetchPage(queue, filter, from, signal) {
     cursor = answer.cursor;
     if (cursor === null) lane++;
   }
-  return { jobs, searched, refusal, next: lane < states.length ? { lane, cursor, searched, sort: filter.sort } : null };
+  return { jobs, searched, refusal, next: lane < states.length ? { lane, cursor, searched } : null };
 }

@@ -82,7 +82,7 @@ export class Course {
     const lack =
       queue.ready === null
         ? "A partition has no leader, or you may not describe the queue's group."
-        : "A broker is down or runs an older version, so its tries are missing.";
+        : "A broker is down, so its tries are missing.";
     update(this.#totals, !history.is_complete && notice("warn", lack), history.total && totals(history.total));
     this.#drawCharts(history);
     update(this.#names, this.#nameSection(queue.name, history.names));

@@ -25,24 +25,6 @@ Task<std::vector<json::object>> reports_of(History& history, const ClusterSurvey
   co_return reports;
 }
 
-std::vector<broker::ReportedFinding> findings_in(const ClusterSurvey& survey,
-                                                 std::vector<json::object>& reports) {
-  std::vector<broker::ReportedFinding> found;
-  for (std::size_t i = 0; i < survey.brokers.size(); ++i) {
-    const NodeId id(survey.brokers[i].id);
-    const auto bytes = [&](const char* name) {
-      const json::value& value = reports[i][name];
-      return value.is_number() ? static_cast<std::uint64_t>(value.to_number<double>()) : 0;
-    };
-    const broker::DiskState disk{.total_bytes = bytes("disk_total_bytes"),
-                                 .free_bytes = bytes("disk_free_bytes")};
-    if (reports[i]["lacks_keys"] == true) found.push_back(broker::keys_finding(id, ""));
-    if (reports[i]["is_disk_full"] == true) continue;  // brokers tell that at every level
-    if (auto low = broker::disk_finding(id, disk)) found.push_back(std::move(*low));
-  }
-  return found;
-}
-
 bool has_finding(const ShownFindings& findings, FindingKind kind, std::int32_t broker) {
   return std::ranges::any_of(
       findings, [&](const auto& one) { return one.kind == name_of(kind) && one.broker_id == broker; });
@@ -79,8 +61,7 @@ json::value newest_backup_of(const ShownFindings& findings) {
 Task<Answer> show_cluster(Call& call, History& history) {
   const ClusterSurvey survey = co_await survey_cluster(call);
   auto reports = co_await reports_of(history, survey, INT64_MAX);
-  const auto judging = survey_health(call, findings_in(survey, reports));
-  const ShownFindings findings = co_await judging;
+  const ShownFindings findings = co_await survey_health(call);
   const bool sees_majority = !has_finding(findings, FindingKind::kNoMajority, call.client->home());
   json::array brokers;
   for (std::size_t i = 0; i < survey.brokers.size(); ++i) {

@@ -55,7 +55,6 @@ void History::begin(broker::Broker& broker) {
   services_.questions.serve("queue", [this](const json::value& question) { return report_queue(question); });
 }
 
-// An older broker names no span.
 Task<json::object> History::report_queue(const json::value& question) {
   std::string unknown;
   const JsonFields fields(question, unknown);
@@ -75,7 +74,6 @@ Task<History::Counters> History::read_counters() {
       sum.disk_total_bytes = space->total_bytes;
       sum.disk_free_bytes = space->usable_bytes;
     }
-    sum.is_disk_full = broker.disk_watch().room() != multiraft::DiskRoom::kEnough;
     add_counters(broker.shard(0), sum, std::move(set));
   });
 }
@@ -163,11 +161,7 @@ json::object History::answer(const json::value& question) const {
                                  {"failed", sample.failed},
                                  {"produce_p50_ms", milliseconds_json(sample.produce_p50_us)},
                                  {"produce_p99_ms", milliseconds_json(sample.produce_p99_us)}});
-  json::object report{{"version", services_.options.version},
-                      {"is_disk_full", counters_.is_disk_full},
-                      {"samples", std::move(all)}};
-  if (const auto& report_keys = services_.options.report_keys)
-    report["lacks_keys"] = std::ranges::count(report_keys(), std::size_t{0}, &sasl::KeysReport::keys) > 0;
+  json::object report{{"version", services_.options.version}, {"samples", std::move(all)}};
   if (counters_.disk_total_bytes) {
     report["disk_total_bytes"] = *counters_.disk_total_bytes;
     report["disk_free_bytes"] = counters_.disk_free_bytes;

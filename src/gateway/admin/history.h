@@ -2,7 +2,7 @@
 // the lag of the groups that it coordinates. Its QueueRecorder has a week of the queues. Other brokers ask for both by
 // PeerCall::kReport. Owned by the Gateway.
 //
-//   {"since_ms":N}  ->  {"version", "disk_total_bytes", "disk_free_bytes", "is_disk_full", "samples":[...]}
+//   {"since_ms":N}  ->  {"version", "disk_total_bytes", "disk_free_bytes", "samples":[...]}
 //   {"group":NAME}  ->  {"lags":[...]}
 //   {"queue":NAME, "span":NAME}  ->  {"jobs":[...], "periods":[...], "total"}
 //
@@ -36,14 +36,13 @@ class History {
     Histogram produce_times;
     std::optional<std::uint64_t> disk_total_bytes;
     std::uint64_t disk_free_bytes = 0;
-    bool is_disk_full = false;
   };
 
   explicit History(Services& services) : services_(services) {}
 
   void begin(broker::Broker& broker);  // once it is open
   Task<> stop() { return queues_.stop(); }
-  // The answer of any broker. None: it is down, or an older version.
+  // The answer of any broker. None: it is down, or does not answer.
   Task<std::optional<json::object>> ask(std::int32_t node, json::object question);
 
  private:

@@ -33,7 +33,7 @@ class QueueReports {
  public:
   explicit QueueReports(std::int32_t partitions) : partitions_(partitions) {}
 
-  // False if the report lacks a part, as that of an older version does.
+  // False if the report lacks a part.
   bool add(const json::value& report) {
     std::string error;
     const JsonFields fields(report, error);

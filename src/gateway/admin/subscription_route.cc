@@ -3,7 +3,6 @@
 #include "gateway/admin/handlers.h"
 #include "gateway/cluster/clients.h"
 #include "kafka_client/jobs/new_group.h"
-#include "metadata/levels.h"
 #include "metadata/names.h"
 #include "metadata/settings/group_configs.h"
 #include "metadata/subscriptions.h"
@@ -79,8 +78,7 @@ Outcome<> check_subscribed_topic(const kafka_client::QueueName& name, const Appl
 Task<> keep_unfinished_events(Client& client, const std::string& topic, bool only_checks) {
   SettingChanges changes;
   changes[std::string(metadata::kKeepsUnfinished)] = "true";
-  const bool can_end_hold = co_await client.has_level(metadata::kLevelOfGuardedSubscriptions);
-  if (can_end_hold) changes[std::string(metadata::kKeepsUnfinishedForNow)] = "true";
+  changes[std::string(metadata::kKeepsUnfinishedForNow)] = "true";
   const Task<> changing =
       kafka_client::change_settings(client, kafka_client::SettingsOf::kTopic, topic, changes, only_checks);
   Outcome<> changed = co_await attempt(changing);

@@ -141,14 +141,11 @@ Task<ClusterSurvey> survey_cluster(Call& call) {
       });
 }
 
-Task<ShownFindings> survey_health(Call& call, std::vector<broker::ReportedFinding> known) {
+Task<ShownFindings> survey_health(Call& call) {
   return call.services.broker.ask<ShownFindings>(
-      [identity = call.client->identity(), known = std::move(known)](broker::Broker& broker,
-                                                                     const Setter<ShownFindings>& set) {
+      [identity = call.client->identity()](broker::Broker& broker, const Setter<ShownFindings>& set) {
         broker::ShardBroker& shard = broker.shard(0);
-        broker::ask_health(shard, [&shard, identity, known, set](std::vector<broker::ReportedFinding> found) {
-          if (shard.cluster().level() < metadata::kLevelOfStatus)
-            for (const broker::ReportedFinding& one : known) broker::add_finding(found, one);
+        broker::ask_health(shard, [&shard, identity, set](std::vector<broker::ReportedFinding> found) {
           set(broker::shown_findings(
               broker::worst_first(found),
               broker::caller_of(shard, identity.user, identity.groups, identity.remote)));

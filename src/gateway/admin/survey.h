@@ -41,10 +41,9 @@ struct ClusterSurvey {
 };
 Task<ClusterSurvey> survey_cluster(Call& call);
 
-// The findings of `kontiki cluster health`. Brokers exchange them only from metadata::kLevelOfStatus on; below it, `known` has
-// what the gateways tell each other.
+// The findings of `kontiki cluster health`.
 using ShownFindings = std::vector<kafka::DescribeClusterResponse::Finding>;
-Task<ShownFindings> survey_health(Call& call, std::vector<broker::ReportedFinding> known);
+Task<ShownFindings> survey_health(Call& call);
 
 enum class TopicKind : std::uint8_t { kAny, kDeadLetters, kWaiting };
 struct TopicSurvey {

@@ -16,13 +16,8 @@ constexpr std::int64_t kKeysWaitUsMax = 10 * kSecondUs;
 
 // The reason for which the broker does not take a right token; empty if it does.
 Task<std::string> objection_to(LocalBroker& local, const sasl::Token& token) {
-  return local.ask<std::string>([user = token.user, has_groups = !token.groups.empty()](
-                                    broker::Broker& broker, const Setter<std::string>& set) {
+  return local.ask<std::string>([user = token.user](broker::Broker& broker, const Setter<std::string>& set) {
     if (broker.shard(0).given_users().contains(user)) return set(broker::reserved_user_reason(user));
-    // Older brokers close a relayed connection that has groups.
-    if (has_groups && broker.shard(0).cluster().level() < metadata::kLevelOfGroupPrincipals)
-      return set(fmt::format("a token with groups needs feature level {} over HTTP",
-                             metadata::kLevelOfGroupPrincipals));
     set(std::string());
   });
 }
@@ -45,7 +40,6 @@ Task<Login> check_bearer(const Call& call, std::string token) {
   if (checked) {
     login.user = checked->user;
     login.bearer = *checked;
-    if (!checked->groups.empty()) co_await services.broker.await_start();  // for the feature level
     reason = co_await objection_to(services.broker, *checked);
   } else {
     reason = checked.error().reason;

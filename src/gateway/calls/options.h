@@ -21,7 +21,6 @@ struct Options {
   std::vector<std::string> local_clients = {"localhost"};
   bool needs_login = false;
   sasl::CheckToken check_token = {};  // empty: no identity provider is set
-  sasl::ReportKeys report_keys = {};  // likewise
   broker::Audit audit = {};           // empty: there is no audit log
   coro::RunAside run_aside = {};      // empty: the loop itself reads the records of large bodies
   bool needs_tls = false;

@@ -34,29 +34,24 @@ Task<> Questions::answer_peer(std::string question, Done done) {
   });
 }
 
-Task<std::optional<std::string>> Questions::ask_peer(std::int32_t node, std::string question,
-                                                     std::uint32_t level) {
+Task<std::optional<std::string>> Questions::ask_peer(std::int32_t node, std::string question) {
   using Text = std::optional<std::string>;
-  return broker_.ask<Text>(
-      [node, level, question = std::move(question)](broker::Broker& broker, Setter<Text> set) {
-        if (broker.shard(0).cluster().level() < level ||
-            !std::ranges::binary_search(broker.shard(0).alive(), NodeId(node)))
-          return set(std::nullopt);
-        broker::ask_broker(broker.shard(0), NodeId(node), broker::ReportCall{question},
-                           [set = std::move(set)](broker::CallResult<broker::ReportCall> report) {
-                             set(report ? Text(std::move(*report)) : std::nullopt);
-                           });
-      });
+  return broker_.ask<Text>([node, question = std::move(question)](broker::Broker& broker, Setter<Text> set) {
+    if (!std::ranges::binary_search(broker.shard(0).alive(), NodeId(node))) return set(std::nullopt);
+    broker::ask_broker(broker.shard(0), NodeId(node), broker::ReportCall{question},
+                       [set = std::move(set)](broker::CallResult<broker::ReportCall> report) {
+                         set(report ? Text(std::move(*report)) : std::nullopt);
+                       });
+  });
 }
 
-Task<std::optional<json::object>> Questions::ask(std::int32_t node, json::object question,
-                                                 std::uint32_t level) {
+Task<std::optional<json::object>> Questions::ask(std::int32_t node, json::object question) {
   if (node == broker_.id()) {
     const Task<json::object> answering = answer(std::move(question));
     json::object answered = co_await answering;
     co_return answered;
   }
-  const auto text = co_await ask_peer(node, json_text(question), level);
+  const auto text = co_await ask_peer(node, json_text(question));
   auto parsed = records::parse_json(text.value_or(""));
   if (!parsed || !parsed->is_object()) co_return std::nullopt;
   co_return std::move(parsed->get_object());

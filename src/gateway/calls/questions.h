@@ -24,14 +24,14 @@ class Questions {
   // `handler` answers the questions that have this field. The empty name stands for all other questions.
   void serve(const std::string& field, Handler handler) { handlers_[field] = std::move(handler); }
   void begin();  // once the broker is open
-  // The answer of any broker. None: it is down or an older version, or the cluster is below the feature level.
-  Task<std::optional<json::object>> ask(std::int32_t node, json::object question, std::uint32_t level = 0);
+  // The answer of any broker. None: it is down, or does not answer.
+  Task<std::optional<json::object>> ask(std::int32_t node, json::object question);
 
  private:
   using Done = std::move_only_function<void(std::string)>;
   Task<json::object> answer(json::value question) const;
   Task<> answer_peer(std::string question, Done done);
-  Task<std::optional<std::string>> ask_peer(std::int32_t node, std::string question, std::uint32_t level);
+  Task<std::optional<std::string>> ask_peer(std::int32_t node, std::string question);
 
   const Loop& loop_;
   LocalBroker& broker_;

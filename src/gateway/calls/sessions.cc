@@ -90,8 +90,7 @@ std::vector<SessionName> Sessions::names_in(const http::Request& request) const 
 }
 
 Task<std::optional<json::object>> Sessions::ask_home(SessionName name, bool ends) {
-  return services_.questions.ask(name.home, {{"session", name.key}, {"end", ends}},
-                                 metadata::kLevelOfSharedSessions);
+  return services_.questions.ask(name.home, {{"session", name.key}, {"end", ends}});
 }
 
 Task<std::optional<Login>> Sessions::find(const http::Request& request) {
@@ -164,7 +163,7 @@ Task<bool> Sessions::is_common_token(std::string token) {
   if (!home || secret.size() != secret_.size()) co_return false;
   json::object question;
   question["token"] = token;
-  const auto asking = services_.questions.ask(*home, std::move(question), metadata::kLevelOfSharedSessions);
+  const auto asking = services_.questions.ask(*home, std::move(question));
   std::optional<json::object> told = co_await asking;
   co_return told && (*told)["is_known"] == json::value(true);
 }

@@ -19,7 +19,6 @@ struct AppliedTopic {
   std::size_t partitions = 0;
   metadata::Configs configs = {};
   std::optional<metadata::TopicSettings> settings = {};  // none: the broker does not know the topic yet
-  std::uint32_t level = 0;                               // of the cluster, if the topic is known
   bool has_grown = false;                                // see metadata::Cluster
   std::uint32_t partitioner_changes = 0;
 

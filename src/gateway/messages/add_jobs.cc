@@ -12,7 +12,6 @@
 #include "kafka_client/jobs/job_batch_fields.h"
 #include "kafka_client/jobs/job_batches.h"
 #include "kafka_client/jobs/queues.h"
-#include "metadata/levels.h"
 #include "metadata/settings/key_partitioner.h"
 #include "model/priority.h"
 #include "model/time_headers.h"
@@ -60,7 +59,6 @@ struct JobToAdd {
 };
 
 struct QueueToWrite : TopicToWrite {
-  bool takes_routed_tokens = false;
   bool may_have_grown = false;
   std::uint32_t partitioner_changes = 0;
   PartitionsOfTokens stored = {};  // those of this request, while a growth has not settled
@@ -190,10 +188,7 @@ std::optional<std::int64_t> partition_of_token(const JobToAdd& job, std::size_t 
   return kafka::partition_of_key(kafka::Partitioner::kMurmur2, as_bytes(job.token), partitions);
 }
 
-// Both forms have the same size, so the same jobs fit into max.message.bytes.
 void add_token(std::string_view token, const QueueToWrite& queue, NewRecord& record) {
-  static_assert(kafka::kRoutedTokenHeader.size() + sizeof(std::uint32_t) == kafka::kAddTokenHeader.size());
-  if (!queue.takes_routed_tokens) return record.add({kafka::kAddTokenHeader, as_bytes(token)});
   ByteWriter routed;
   routed.fixed(static_cast<std::uint32_t>(
       queue.stored.contains(token) ? 0 : queue.topic->partitions.size() + queue.partitioner_changes));
@@ -288,22 +283,14 @@ Task<QueueToWrite> queue_to_write(Client& client, const std::string& name, AddTa
   if (!applied.is_described_by(topic)) topic = co_await client.current_topic(name);
   if (!applied.settings || (needs_queue && !is_queue()) || !applied.is_described_by(topic))
     co_await refuse(Code::kUnavailable, fmt::format("The topic '{}' is being changed. Try again.", name));
-  if (!needs_queue && applied.level < metadata::kLevelOfEvents)
-    co_await refuse(Code::kConflict,
-                    metadata::level_refusal("Publishing events needs", metadata::kLevelOfEvents));
-  if (applied.level < metadata::kLevelOfAddTokens)
-    co_await refuse(Code::kConflict,
-                    metadata::level_refusal("Adding jobs by this route needs", metadata::kLevelOfAddTokens));
   // The jobs must take the route that their tokens name.
   const auto named = kafka::partitioner_named(metadata::key_partitioner_of(applied.configs));
   const auto cached = client.known_partitioner_of(*topic);
   if (cached && *cached != named.value_or(kafka::Partitioner::kMurmur2)) client.forget_topics();
   // The metadata notes only the growth of queues.
   const bool may_have_grown = is_queue() ? applied.has_grown : topic->partitions.size() > 1;
-  QueueToWrite found{{std::move(topic), std::move(applied.settings)},
-                     applied.level >= metadata::kLevelOfGrownQueues,
-                     may_have_grown,
-                     applied.partitioner_changes};
+  QueueToWrite found{
+      {std::move(topic), std::move(applied.settings)}, may_have_grown, applied.partitioner_changes};
   co_return found;
 }
 

@@ -7,14 +7,12 @@
 #include "gateway/messages/verdicts.h"
 #include "kafka_client/taking/jobs.h"
 #include "kafka_client/taking/taken.h"
-#include "metadata/levels.h"
 #include "model/worker_name.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <charconv>
-#include <memory>
 #include <set>
 
 namespace kontiki::gateway {
@@ -93,23 +91,8 @@ Task<Answer> hand_out(Call& call, kafka_client::Takers& takers, const kafka_clie
   co_return Answer::no_content();
 }
 
-// `level` remembers the highest level that the cluster is known to have.
-Task<> check_level(Call& call, std::string_view what_needs, std::uint32_t needed, std::uint32_t& level) {
-  if (level >= needed) co_return;
-  const bool is_offered = co_await call.client->has_level(needed);
-  if (!is_offered) co_await refuse(Code::kBadRequest, metadata::level_refusal(what_needs, needed));
-  level = std::max(level, needed);
-}
-
-Task<> check_worker_name(Call& call, const std::string& name, std::uint32_t& level) {
-  if (!is_worker_name(name))
-    co_await refuse(Code::kBadRequest, fmt::format("\"worker\" must be {}.", kWorkerNameForm));
-  if (level < metadata::kLevelOfWorkerNames)
-    co_await check_level(call, "The parameter \"worker\" needs", metadata::kLevelOfWorkerNames, level);
-}
-
 // Returns when the budget of answers has room for a take.
-Task<kafka_client::Wanted> wanted_by(Call& call, std::uint32_t& level) {
+Task<kafka_client::Wanted> wanted_by(Call& call) {
   kafka_client::Wanted wanted;
   if (call.arguments.empty()) {
     const std::string from = co_await call.required("from");
@@ -118,11 +101,10 @@ Task<kafka_client::Wanted> wanted_by(Call& call, std::uint32_t& level) {
     wanted.queues.push_back({{call.arguments[0], call.arguments[1]}});
   }
   const std::optional<std::string> worker = call.parameter("worker");
-  if (worker) co_await check_worker_name(call, *worker, level);
+  if (worker && !is_worker_name(*worker))
+    co_await refuse(Code::kBadRequest, fmt::format("\"worker\" must be {}.", kWorkerNameForm));
   wanted.worker = worker.value_or("");
   wanted.has_spare_try = co_await call.flag("spare");
-  if (wanted.has_spare_try && level < metadata::kLevelOfSpareTries)
-    co_await check_level(call, "The parameter \"spare\" needs", metadata::kLevelOfSpareTries, level);
   const std::int64_t jobs_max = co_await call.number("max", 1, 1, kReceiptsMax);
   const std::optional<std::int32_t> wait_ms = co_await duration_parameter(call, "wait", kTakeWaitMsMax);
   wanted.jobs_max = static_cast<std::int32_t>(jobs_max);
@@ -134,8 +116,8 @@ Task<kafka_client::Wanted> wanted_by(Call& call, std::uint32_t& level) {
   co_return wanted;
 }
 
-Task<Answer> take(Call& call, kafka_client::Takers& takers, std::uint32_t& level) {
-  const kafka_client::Wanted wanted = co_await wanted_by(call, level);
+Task<Answer> take(Call& call, kafka_client::Takers& takers) {
+  const kafka_client::Wanted wanted = co_await wanted_by(call);
   const Task<kafka_client::Taken> taking = takers.take_packed(call.client, wanted);
   kafka_client::Taken taken = co_await taking;
   const Task<Answer> answering = hand_out(call, takers, wanted.queues.front().name, taken, "");
@@ -155,21 +137,15 @@ Answer answer_with(const VerdictReport& report, const std::optional<Problem>& pr
   return answer;
 }
 
-bool has_progress(const std::vector<Verdict>& verdicts) {
-  return std::ranges::any_of(verdicts, [](const Verdict& one) { return one.progress.has_value(); });
+Outcome<> check_progress(const Call& call, const std::vector<Verdict>& verdicts) {
+  const auto has_progress = [](const Verdict& one) { return one.progress.has_value(); };
+  if (call.arguments[0] == call.arguments[1] || std::ranges::none_of(verdicts, has_progress)) return {};
+  return refuse(Code::kBadRequest, "Only the own group of a queue has progress. Leave the field out.");
 }
 
-// An older leader would skip the field.
-Task<> check_progress(Call& call, std::uint32_t& level) {
-  if (call.arguments[0] != call.arguments[1])
-    co_await refuse(Code::kBadRequest, "Only the own group of a queue has progress. Leave the field out.");
-  co_await check_level(call, "The field \"progress\" needs", metadata::kLevelOfResults, level);
-}
-
-Task<Answer> settle_receipts(Call& call, kafka_client::Takers& takers, Verdict::Kind kind,
-                             std::uint32_t& level) {
+Task<Answer> settle_receipts(Call& call, kafka_client::Takers& takers, Verdict::Kind kind) {
   const std::vector<Verdict> verdicts = co_await verdicts_of(call, kind);
-  if (has_progress(verdicts)) co_await check_progress(call, level);
+  co_await check_progress(call, verdicts);
   const kafka_client::QueueName queue{call.arguments[0], call.arguments[1]};
   const Task<kafka_client::Rulings> settling = takers.settle(call.client, queue, verdicts);
   const kafka_client::Rulings rulings = co_await settling;
@@ -178,10 +154,10 @@ Task<Answer> settle_receipts(Call& call, kafka_client::Takers& takers, Verdict::
 }
 
 // Messages that are locked must reach the worker, so an answer with messages has the status 200.
-Task<Answer> settle_and_take(Call& call, kafka_client::Takers& takers, std::uint32_t& level) {
+Task<Answer> settle_and_take(Call& call, kafka_client::Takers& takers) {
   const std::vector<Verdict> verdicts = co_await named_verdicts_of(call);
-  if (has_progress(verdicts)) co_await check_progress(call, level);
-  const kafka_client::Wanted wanted = co_await wanted_by(call, level);
+  co_await check_progress(call, verdicts);
+  const kafka_client::Wanted wanted = co_await wanted_by(call);
   const Task<kafka_client::Settled> settling =
       takers.settle_and_take(call.client, wanted.queues.front().name, verdicts, wanted);
   kafka_client::Settled settled = co_await settling;
@@ -197,17 +173,15 @@ Task<Answer> settle_and_take(Call& call, kafka_client::Takers& takers, std::uint
 }  // namespace
 
 void add_queue_routes(Routes& routes, kafka_client::Takers& takers) {
-  const auto level = std::make_shared<std::uint32_t>(0);
-  const auto taking = [&takers, level](Call& call) { return take(call, takers, *level); };
+  const auto taking = [&takers](Call& call) { return take(call, takers); };
   routes.add({"POST", "/queues/{}/{}/take", Effect::kMessages, "max wait lock worker spare", taking, true});
   routes.add({"POST", "/queues/take", Effect::kMessages, "from max wait lock worker spare", taking, true});
   routes.add({"POST", "/queues/{}/{}/next", Effect::kMessages,
               "max wait lock worker spare accept release give_back reject extend reason",
-              [&takers, level](Call& call) { return settle_and_take(call, takers, *level); }, true, false,
-              kVerdictFields});
+              [&takers](Call& call) { return settle_and_take(call, takers); }, true, false, kVerdictFields});
   const auto add = [&](std::string_view path, std::string_view parameters, Verdict::Kind kind) {
     routes.add({"POST", path, Effect::kMessages, parameters,
-                [&takers, kind, level](Call& call) { return settle_receipts(call, takers, kind, *level); }});
+                [&takers, kind](Call& call) { return settle_receipts(call, takers, kind); }});
   };
   add("/queues/{}/{}/accept", "receipt", Verdict::Kind::kAccept);
   add("/queues/{}/{}/release", "receipt wait reason", Verdict::Kind::kRelease);

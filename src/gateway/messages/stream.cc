@@ -50,7 +50,7 @@ struct Place {
                       times.from_ms, times.until_ms.value_or(-1));
   }
   // The line of an event that says where the stream goes on. The id names its first partition twice, at first with the mark of the
-  // topic in place of an offset. An older broker takes the later number.
+  // topic in place of an offset.
   std::string id_line() const {
     Offsets all = positions;
     if (ends)

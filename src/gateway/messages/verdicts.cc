@@ -94,9 +94,6 @@ Outcome<> add_verdict(std::vector<Verdict>& verdicts, const Verdict& like, const
   if (!receipt)
     return refuse(Code::kBadRequest,
                   fmt::format("{} is no receipt of a take.", short_text(json_text(text), 100)));
-  if (receipt->is_of_session && !like.reason.empty())
-    return refuse(Code::kBadRequest,
-                  "This message was taken before all brokers were upgraded, so give no reason.");
   verdicts.emplace_back(like).receipt = std::move(*receipt);
   return {};
 }

@@ -5,7 +5,6 @@
 #include "kafka_client/jobs/job_ends.h"
 #include "kafka_client/jobs/job_json.h"
 #include "kafka_client/jobs/job_tries.h"
-#include "metadata/levels.h"
 
 #include <fmt/format.h>
 
@@ -52,9 +51,6 @@ Task<kafka_client::Queue> queue_to_await(Client& client, const std::string& name
   const TopicRef topic = co_await client.topic(name);
   if (!applied.settings || !applied.settings->queue.rules)
     co_await refuse(Code::kUnavailable, fmt::format("The queue '{}' is being changed. Try again.", name));
-  if (applied.level < metadata::kLevelOfJobWaits)
-    co_await refuse(Code::kConflict,
-                    metadata::level_refusal("Waiting for jobs needs", metadata::kLevelOfJobWaits));
   kafka_client::Queue queue{name, static_cast<std::int32_t>(topic->partitions.size()),
                             *applied.settings->queue.rules};
   co_return queue;

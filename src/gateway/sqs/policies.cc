@@ -167,10 +167,7 @@ Outcome<> add_policy_attribute(std::string_view name, std::string_view value, co
   if (stored.size() > limits::kMetadataTextBytesMax || !is_xml_text(value))
     return wrong_value(name, value,
                        fmt::format("it must be text of at most {} bytes", limits::kMetadataTextBytesMax));
-  // Below their level, the brokers refuse the new settings that ask for something. The others are left out.
-  if (terms.stores_texts || is_unenforced) settings[std::string(row.setting)] = std::move(stored);
-  const auto sources = effects->find(std::string(metadata::kSqsRedriveSources));
-  if (!terms.stores_texts && sources != effects->end() && sources->second == metadata::kAllSources) return {};
+  settings[std::string(row.setting)] = std::move(stored);
   settings.merge(*effects);
   return {};
 }

@@ -33,9 +33,8 @@ std::string_view name_in_url(std::string_view url);
 // Of a queue or of an entry of a batch: 1 to 80 letters, digits, '-' and '_'.
 bool is_plain_name(std::string_view name);
 
-// The limits of the cluster and of this broker.
+// The choices of this broker's operator.
 struct Terms {
-  bool stores_texts = false;  // the cluster has kLevelOfSqsPolicies
   bool accepts_unenforced = false;
 };
 unexpected<Problem> wrong_value(std::string_view name, std::string_view value, std::string_view rule);

@@ -115,7 +115,7 @@ Task<json::object> create_queue(Request& request) {
   kafka_client::NewQueue wanted;
   wanted.name = request.text("QueueName");
   const bool is_fifo = wanted.name.ends_with(kFifoEnding);
-  const Terms terms = co_await terms_of(request);
+  const Terms terms = terms_of(request);
   const SettingChanges given = co_await settings_for(map_in(request.arguments, "Attributes"), is_fifo, terms);
   co_await check_new_name(wanted.name, given);
   request.call.change += " " + wanted.name;
@@ -214,7 +214,7 @@ Task<json::object> get_attributes(Request& request) {
 
 Task<json::object> set_attributes(Request& request) {
   const Queue queue = co_await queue_of(request);
-  const Terms terms = co_await terms_of(request);
+  const Terms terms = terms_of(request);
   const Queue seen = co_await as_shown(request.client(), queue);
   SettingChanges settings = co_await changes_to(queue, seen, request, terms);
   const auto target = settings.find(std::string(metadata::kQueueDeadLetters));

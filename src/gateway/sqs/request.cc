@@ -2,7 +2,6 @@
 
 #include "broker/api/hidden_topics.h"
 #include "broker/broker.h"
-#include "metadata/levels.h"
 #include "metadata/names.h"
 #include "metadata/settings/queue_configs.h"
 #include "metadata/settings/topic_configs.h"
@@ -28,12 +27,6 @@ Task<std::set<std::string>> stored_queues(LocalBroker& local, const std::string&
       if (rules && (target.empty() || rules->dead_letter_topic == target)) names.insert(name);
     }
     set(std::move(names));
-  });
-}
-
-Task<std::uint32_t> level_of_cluster(LocalBroker& local) {
-  return local.ask<std::uint32_t>([](broker::Broker& broker, const Setter<std::uint32_t>& set) {
-    set(broker.shard(0).cluster().level());
   });
 }
 
@@ -127,16 +120,12 @@ Task<kafka_client::JobCounts> count_messages(Client& client, const Queue& queue)
   co_return co_await kafka_client::count_jobs(client, counted);
 }
 
-Task<Terms> terms_of(const Request& request) {
-  const std::uint32_t level = co_await level_of_cluster(request.client().local_broker());
-  const Terms terms{.stores_texts = level >= metadata::kLevelOfSqsPolicies,
-                    .accepts_unenforced = request.call.services.options.sqs_accepts_unenforced};
-  co_return terms;
+Terms terms_of(const Request& request) {
+  return {.accepts_unenforced = request.call.services.options.sqs_accepts_unenforced};
 }
 
 Task<> edit_setting(Client& client, const std::string& queue_name, const std::string& setting,
                     const SettingEdit& edit) {
-  const std::uint32_t level = co_await level_of_cluster(client.local_broker());
   const std::int64_t deadline_us = client.loop().now_us() + kEditUsMax;
   // Each round has a winner, so the others get their turns.
   while (client.loop().now_us() < deadline_us) {
@@ -144,11 +133,6 @@ Task<> edit_setting(Client& client, const std::string& queue_name, const std::st
     const Queue queue = co_await finding;
     const std::string before(queue.setting(setting));
     const std::string after = co_await edit(queue);
-    if (level < metadata::kLevelOfExpectedConfigs) {
-      const SettingChanges changes{{setting, after}};
-      co_await kafka_client::change_settings(client, SettingsOf::kTopic, queue_name, changes);
-      co_return;
-    }
     const bool is_replaced =
         co_await kafka_client::replace_setting(client, queue_name, setting, before, after);
     if (is_replaced) co_return;

@@ -44,7 +44,7 @@ Task<Queue> as_shown(Client& client, const Queue& queue);
 // In their order. With `dead_letter_topic`, only the queues whose letters go there.
 Task<std::vector<std::string>> queue_names(Client& client, std::string dead_letter_topic);
 Task<kafka_client::JobCounts> count_messages(Client& client, const Queue& queue);
-Task<Terms> terms_of(const Request& request);
+Terms terms_of(const Request& request);
 
 // Gives a setting the value that `edit` derives from the queue. If another call changes the setting in between, at any
 // broker, then `edit` runs again with the new state.

@@ -35,7 +35,7 @@ struct Asked {
   std::string body() const { return answer.substr(answer.find("\r\n\r\n") + 4); }
 };
 
-// Three brokers, of which only the first has a gateway. So the others answer its questions as an older version does.
+// Three brokers, of which only the first has a gateway. So the others answer none of its questions.
 class GatewayTest : public ::testing::Test {
  protected:
   ~GatewayTest() override {
@@ -51,7 +51,6 @@ class GatewayTest : public ::testing::Test {
     options.seeds = {{"n0", 9093}, {"n1", 9093}, {"n2", 9093}};
     options.peer = options.seeds[id];
     options.coordinators = 2;
-    if (id == 2) options.known_level = last_brokers_level_;
     options.users = users_;
     options.acls = users_.has_value();
     auto made = broker::Broker::start(machine(id).clock(), machine(id).disk(), machine(id).network(),
@@ -66,7 +65,7 @@ class GatewayTest : public ::testing::Test {
     }
     Options options;
     options.needs_login = users_.has_value();
-    options.version = "1";
+    options.version = "1.10.2";
     sim::SimNode& first = machine(0);
     gateway_.emplace(first.executor(0), first.clock(), first.network(), options,
                      [](const http::Request&, const http::Exchange&) {});
@@ -128,7 +127,6 @@ class GatewayTest : public ::testing::Test {
   sim::SimNode& client_ = world_.add_node("localhost");
   std::optional<broker::GivenUsers> users_;
   std::string login_ = "admin:secret";
-  std::uint32_t last_brokers_level_ = metadata::kLevelMax;
   std::array<std::unique_ptr<broker::Broker>, 3> brokers_;
   std::optional<Gateway> gateway_;
   std::unique_ptr<http::Server> server_;

@@ -117,35 +117,6 @@ TEST_F(GatewayTest, ARoundOfPutTakeAndAcceptCostsTwoCommitsAtAnyBroker) {
   }
 }
 
-TEST_F(GatewayTest, WorkersGoOnThroughTheUpgradeToTakesWithoutASession) {
-  last_brokers_level_ = metadata::kLevelOfQueues - 1;
-  start();
-  const auto receipt_of = [&](const Asked& asked) {
-    finish(asked);
-    return std::string(
-        records::parse_json(asked.body()).value().at("messages").at(0).at("receipt").as_string());
-  };
-  const auto waiting = begin("POST /queues/t/w/take?wait=30s");
-  world_.run_for(2 * sim::kSecond);
-  ask("POST /topics/t", to_all_partitions(0));
-  const std::string first = receipt_of(*waiting), second = receipt_of(*begin("POST /queues/t/w/take"));
-  EXPECT_EQ(count(first, "."), 2u) << "an older broker takes it";
-  EXPECT_THAT(ask("POST /queues/t/w/take?lock=1m"), HasSubstr("503"));
-  EXPECT_THAT(ask("POST /queues/t/w/release?wait=1m&receipt=" + first), HasSubstr("400"));
-  EXPECT_THAT(ask("POST /queues/t/w/accept?receipt=" + first), HasSubstr(R"("done":1)"));
-
-  machine(2).crash();
-  brokers_[2].reset();
-  machine(2).start();
-  last_brokers_level_ = metadata::kLevelMax;
-  start_broker(2);
-  world_.run_for(10 * sim::kSecond);
-  const std::string third = receipt_of(*begin("POST /queues/t/w/take?lock=1m"));
-  EXPECT_THAT(ask("POST /queues/t/w/accept", fmt::format(R"({{"receipts":["{}","{}"]}})", second, third)),
-              HasSubstr(R"("done":2)"));
-  EXPECT_EQ(get("/api/group?name=w").at("lag_messages"), 0);
-}
-
 TEST_F(GatewayTest, AReceiptCountsOnlyForItsGroupAndItsTopic) {
   start();
   const std::string accept = "/accept?receipt=" + take_new_job();
@@ -163,16 +134,6 @@ TEST_F(GatewayTest, ARenewedLockLastsForTheChosenTime) {
   world_.run_for(4 * sim::kSecond);
   EXPECT_THAT(ask("POST /queues/t/w/take"), Not(HasSubstr("receipt")));
   EXPECT_THAT(ask("POST /queues/t/w/take?wait=10s"), HasSubstr(R"("delivery_count":2)"));
-}
-
-TEST_F(GatewayTest, ASessionRenewsALockOfThirtySeconds) {
-  last_brokers_level_ = metadata::kLevelOfQueues - 1;
-  start();
-  const std::string receipt = take_new_job();
-  world_.run_for(20 * sim::kSecond);
-  EXPECT_THAT(ask("POST /queues/t/w/extend?receipt=" + receipt), HasSubstr(R"("done":1)"));
-  world_.run_for(20 * sim::kSecond);
-  EXPECT_THAT(ask("POST /queues/t/w/take"), Not(HasSubstr("receipt")));
 }
 
 TEST_F(GatewayTest, AQueueHasASampleForEachMinute) {
