@@ -315,7 +315,6 @@ class Server {
         files.all - files.own - std::min(files.all - files.own, config_.limits.connections_max);
     gateway::Options options = gateway_options(config_, spare_files);
     options.check_token = access_.check_token;
-    options.report_keys = access_.report_keys;
     options.audit = access_.audit;
     options.run_aside = std::bind_front(&posix::Workers::add_revocable, &http_workers_);
     http_.emplace(executors_.size(), clock_);
