@@ -30,6 +30,7 @@ enum class Code : std::int32_t {
   kSubscribed = 40901,
   kConsumerExists = 40902,
   kConflict = 40903,
+  kOldBroker = 41201,
   kTooLarge = 41301,
   kWrongMediaType = 41501,
   kBadConsumerSetting = 42204,

@@ -27,6 +27,7 @@ namespace kontiki::http {
   S(406, kNotAcceptable, "Not Acceptable")                 \
   S(408, kRequestTimeout, "Request Timeout")               \
   S(409, kConflict, "Conflict")                            \
+  S(412, kPreconditionFailed, "Precondition Failed")       \
   S(413, kContentTooLarge, "Content Too Large")            \
   S(414, kUriTooLong, "URI Too Long")                      \
   S(415, kUnsupportedMediaType, "Unsupported Media Type")  \
