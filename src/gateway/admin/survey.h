@@ -3,7 +3,6 @@
 #pragma once
 
 #include "broker/cluster/health/group_lags.h"
-#include "broker/cluster/health/reported_finding.h"
 #include "gateway/calls/call.h"
 #include "kafka/messages/describe_cluster.h"
 #include "kafka_client/groups.h"

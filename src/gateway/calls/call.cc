@@ -3,6 +3,7 @@
 #include "base/log.h"
 #include "base/printable.h"
 #include "cli/suggestion.h"
+#include "gateway/calls/library_version.h"
 #include "kafka/field.h"
 #include "sasl/crypto.h"
 
@@ -165,6 +166,8 @@ Outcome<> Call::read_query(std::optional<std::string_view> known) {
     if (!name || !value) {
       outcome = refuse(Code::kBadRequest,
                        fmt::format("'{}' in the query has a wrong escape. Write % as %25.", part));
+    } else if (outcome && *name == kLibraryParameter) {
+      outcome = check_library_version(*value, services.options.version);
     } else if (outcome) {
       outcome = check_name("parameter", *name, known);
       if (known && parameter(*name).value_or(*value) != *value)

@@ -76,7 +76,7 @@ class Call {
   bool is_dry_run = false;             // then the log has no line
   json::value fields;                  // the body, if the route has `fields`
 
-  // `known`: the names that the route takes, with blanks between them; none: any.
+  // `known`: the names that the route takes, with blanks between them; none: any. Each route takes kLibraryParameter.
   Outcome<> read_query(std::optional<std::string_view> known);
   std::optional<std::string> parameter(std::string_view name) const;
   const std::map<std::string, std::string, std::less<>>& parameters() const { return parameters_; }

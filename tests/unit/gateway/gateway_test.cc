@@ -117,6 +117,23 @@ TEST_F(GatewayTest, ARoundOfPutTakeAndAcceptCostsTwoCommitsAtAnyBroker) {
   }
 }
 
+TEST_F(GatewayTest, ANewerLibraryIsRefusedBeforeAnythingIsWritten) {
+  start();
+  const auto publish = [&](const std::string& query) {
+    return ask("POST /topics/t/publish?library=" + query, R"({"jobs":[{"value":"event"}]})");
+  };
+  for (const char* newer : {"1.11.0", "2.0", "1.100.0-rc1&later=true"})
+    EXPECT_THAT(publish(newer), ::testing::AllOf(HasSubstr("412 Precondition Failed"), HasSubstr("41201")))
+        << newer;
+  EXPECT_THAT(publish("1.11.0"),
+              HasSubstr("has version 1.11.0, and the broker has 1.10.2. Upgrade the brokers first."));
+  for (const char* wrong : {"", "1", "1.", "1.x", "v1.2", "-1.2", "1.99999999999"})
+    EXPECT_THAT(publish(wrong), HasSubstr("must be a version such as 1.10.2")) << wrong;
+  EXPECT_THAT(ask("POST /queues/t/w/take"), Not(HasSubstr("receipt")));
+  for (const char* served : {"1.10.2", "1.10.9", "1.9.0", "0.99"})
+    EXPECT_THAT(publish(served), HasSubstr("200 OK")) << served;
+}
+
 TEST_F(GatewayTest, AReceiptCountsOnlyForItsGroupAndItsTopic) {
   start();
   const std::string accept = "/accept?receipt=" + take_new_job();
