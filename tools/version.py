@@ -11,7 +11,8 @@ from pathlib import Path
 NUMBER = r"\d+\.\d+\.\d+"
 # The text before each copy.
 COPIES = {
-    "clients/python/kontiki/__init__.py": r'^__version__ = "',
+    "clients/python/kontiki/_version.py": r'^__version__ = "',
+    "clients/typescript/src/version.ts": r'VERSION = "',
     "package.json": r'^  "version": "',
     "clients/typescript/package.json": r'^  "version": "',
     "clients/typescript/package-lock.json": r'"name": "kontiki",\s+"version": "',
