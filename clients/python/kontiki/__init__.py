@@ -31,9 +31,8 @@ from ._queue import Queue
 from ._tasks.app import App, Task
 from ._topic import Subscription, Topic
 from ._types import BatchInfo, JobInfo, JobTry, Place, Priority, QueueInfo, QueueRules, When
+from ._version import __version__ as __version__
 from ._worker import Worker
-
-__version__ = "0.8.0"
 
 __all__ = [
     "Aborted",

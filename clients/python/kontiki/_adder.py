@@ -30,15 +30,14 @@ PATIENCE_SECONDS_MAX = 100  # a broker knows a token for two minutes, so a later
 
 class Route(NamedTuple):
     path: str
-    since: str
     may_be_stored: str
     not_stored: str
 
 
-JOBS = Route("/queues/{}/add", "0.4.0",
+JOBS = Route("/queues/{}/add",
              "The jobs may be stored all the same, now or later. Only a unique id makes a new add safe.",
              "The jobs are not stored.")
-EVENTS = Route("/topics/{}/publish", "0.6.0", "The event may be stored all the same, now or later.",
+EVENTS = Route("/topics/{}/publish", "The event may be stored all the same, now or later.",
                "The event is not stored.")
 
 
@@ -85,7 +84,7 @@ class Lane:
     def __init__(self, transport: Transport, route: Route, queue: str) -> None:
         self._transport = transport
         self._queue = queue
-        self._path, self._since = route.path.format(queue), route.since
+        self._path = route.path.format(queue)
         self._patience = min(transport.timeout, PATIENCE_SECONDS_MAX)
         self._refusal = LastRefusal()
         self._lock = threading.Lock()
@@ -165,7 +164,7 @@ class Lane:
             failure.may_have_effect = False
             raise failure
         body = '{"jobs":[' + ",".join(job.json for call in calls for job in call.jobs) + "]}"
-        request = Request("POST", self._path, body.encode(), since=self._since, has_tokens=True)
+        request = Request("POST", self._path, body.encode(), has_tokens=True)
         places = self._transport.call(request, self._patience, calls[0].deadline, self._refusal)["jobs"]
         pairs = list(zip((job for call in calls for job in call.jobs), places, strict=True))
         added = iter([Added(place["partition"], place["offset"], job.id, place["is_repeat"],

@@ -59,4 +59,4 @@ def decoded_results(texts: dict[str, str | None], encoder: Encoder) -> dict[str,
 
 def _get(transport: Transport, queue: str, route: str, query: dict[str, str]) -> Any:
     path = f"/api/queues/{transport.prefix}{queue}/{route}?{urlencode(query, quote_via=quote)}"
-    return transport.call(Request("GET", path, since="0.6.0"))
+    return transport.call(Request("GET", path))

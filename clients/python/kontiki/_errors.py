@@ -8,6 +8,7 @@ NO_QUEUE = 40401
 NO_GROUP = 40405
 NOT_FOUND = 40406
 CONFLICT = 40903
+OLD_BROKER = 41201
 
 
 class KontikiError(Exception):
@@ -115,7 +116,7 @@ def with_sentence(error: Exception, sentence: str) -> str:
 
 def is_final(error: KontikiError) -> bool:
     """True if a worker gains nothing by repeating the request. A proxy without brokers may give 404, with no code."""
-    return error.code is not None if error.status == 404 else error.status in (400, 401, 403, 409)
+    return error.code is not None if error.status == 404 else error.status in (400, 401, 403, 409, 412)
 
 
 def in_worker_terms(error: KontikiError) -> KontikiError:

@@ -48,7 +48,7 @@ class Added(Place):
     is_repeat: bool
     """The queue has dropped the job for its `unique_id`. The place is that of the job which has the id."""
     follows_empty_batch: bool = False
-    """The batch `after` has no members in this queue, so the job does not wait. Brokers before 0.7.0 do not tell."""
+    """The batch `after` has no members in this queue, so the job does not wait."""
 
 
 class PackedJob(NamedTuple):

@@ -223,7 +223,7 @@ class Queue:
     def batch(self, name: str) -> BatchInfo | None:
         """Returns the counts of a batch's members, or None if the batch is unknown or forgotten."""
         path = f"{self._path}/batch?name={quote(_checks.batch_name('The name of a batch', name), safe='')}"
-        return cast(BatchInfo | None, self._transport.call_unless(Request("GET", path, since="0.6.0"), NOT_FOUND))
+        return cast(BatchInfo | None, self._transport.call_unless(Request("GET", path), NOT_FOUND))
 
     def batch_results(self, name: str) -> dict[str, Any]:
         """Returns the results of a batch's accepted members, like `Job.results`. It raises for an unknown batch."""
@@ -247,7 +247,7 @@ class Queue:
                  "why": why, "limit": PAGE_JOBS}
         while True:
             given = urlencode({name: value for name, value in query.items() if value is not None}, quote_via=quote)
-            page = self._transport.call(Request("GET", f"{self._path}/jobs?{given}", since="0.3.0"))
+            page = self._transport.call(Request("GET", f"{self._path}/jobs?{given}"))
             if page.get("is_complete") is False:
                 logging.getLogger("kontiki").warning("The list of the queue %r may be incomplete. %s", self.name,
                                                      LATE_LETTERS)
@@ -286,7 +286,7 @@ class Queue:
         """Ends the ready jobs, and returns their number. Running and waiting jobs stay."""
         count = 0
         body: dict[str, object] = {"where": {"state": "ready"}}
-        request = Request("POST", f"{self._path}/jobs/cancel-all", body, since="0.6.0", may_repeat=False)
+        request = Request("POST", f"{self._path}/jobs/cancel-all", body, may_repeat=False)
         while True:
             swept = self._transport.call(request)
             count += int(swept["count"])
@@ -307,7 +307,7 @@ class Queue:
         else:
             return False
         lost = threading.Event()
-        request = Request("POST", f"{self._path}/jobs/cancel", body, since="0.3.0", on_lost_answer=lost.set)
+        request = Request("POST", f"{self._path}/jobs/cancel", body, on_lost_answer=lost.set)
         answer = self._transport.call_unless(request, NOT_FOUND, CONFLICT)
         # The repeat finds nothing to cancel if the request before it has done that.
         if answer is None and lost.is_set():
@@ -366,11 +366,11 @@ class Queue:
             "every_ms": None if every is None else _checks.seconds_as_ms("every", every),
             "skip_unfinished": skip_unfinished,
         }
-        self._transport.call(Request("PUT", self._schedule_path(id), body, since="0.4.0"))
+        self._transport.call(Request("PUT", self._schedule_path(id), body))
 
     def unschedule(self, id: str) -> None:
         """Deletes a schedule of this queue. An unknown id is no error, but a schedule of another queue is."""
-        request = Request("GET", self._schedule_path(id), since="0.3.0")
+        request = Request("GET", self._schedule_path(id))
         schedule = self._transport.call_unless(request, NOT_FOUND)
         if schedule is None:
             return
@@ -428,20 +428,17 @@ class Queue:
 
     def _show(self, job: Place | str, timeout: float = math.inf, *, is_poll: bool = False) -> JobInfo:
         name = f"id={quote(job, safe='')}" if isinstance(job, str) else f"partition={job.partition}&offset={job.offset}"
-        request = Request("GET", f"{self._path}/job?{name}", since="0.3.0", is_poll=is_poll)
+        request = Request("GET", f"{self._path}/job?{name}", is_poll=is_poll)
         return self._decoded(self._transport.call(request, min(timeout, self._transport.timeout)))
 
     def _decoded(self, job: dict[str, Any]) -> JobInfo:
-        """Older brokers lack these fields."""
         for name in ("result", "progress"):
             job[name] = value_in(job.get(name), self._encoder)
         if job.get("name") is not None:
             # A cut value is no JSON, and a job with bad data must still show. Both lack the field.
             with suppress(Exception):
                 job["data"] = self._encoder.decode(json.loads(job["value"]).get("data"))
-        newer = ("priority", "result_error", "ended_ms", "started_ms", "run_ms", "history", "history_incomplete",
-                 "batch", "after", "when")
-        return cast(JobInfo, {**dict.fromkeys(newer), **job})
+        return cast(JobInfo, job)
 
     def _find(self, job: Place | str) -> JobInfo | None:
         try:

@@ -131,7 +131,7 @@ class Subscription:
         body = {rule: _checks.seconds_as_ms(rule, value) if isinstance(value, timedelta) else value
                 for rule, value in rules.items()}
         path = f"/api/topics/{self.topic._topic}/subscriptions/{self.name}"
-        self._transport.call(Request("PUT", path, body, since="0.6.0"))
+        self._transport.call(Request("PUT", path, body))
 
     def redrive(self, *, reason: str | None = None, error_contains: str | None = None, name: str | None = None) -> int:
         """Gives its dead letters to this subscription again, and returns their number. It filters as a queue does."""

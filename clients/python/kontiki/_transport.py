@@ -3,7 +3,6 @@ import json
 import logging
 import math
 import os
-import re
 import threading
 import time
 from collections.abc import Callable
@@ -13,10 +12,11 @@ from typing import Any, NamedTuple
 from ._address import Address
 from ._backoff import Backoff
 from ._connection import Response
-from ._errors import KontikiError, Unavailable, error_in, error_of, is_final
+from ._errors import BAD_REQUEST, OLD_BROKER, KontikiError, Unavailable, error_in, error_of, is_final
 from ._last_refusal import LastRefusal
 from ._login import Login
 from ._time import clock
+from ._version import __version__
 
 CALLS_MAX = 32  # under way; further ones wait
 POLLS_MAX = 16
@@ -25,7 +25,8 @@ SILENCE_SECONDS_FIRST = 1
 SLOW_LINK_BYTES_PER_SECOND = 100_000
 ATTEMPT_SECONDS_MAX = 60
 ATTEMPT_SHARE_MAX = 0.8  # of the timeout. A single address may be a load balancer, so it gets a second attempt
-NEWER_FIELD = re.compile(r'field "(headers|priority|priorities|results_ms|ttl|batch|after|when|batches)" is unknown')
+# Brokers compare the library's version with their own. Those up to 0.7 refuse the parameter.
+UNKNOWN_VERSION = 'The parameter "library" is unknown'
 ENCODER = json.JSONEncoder(separators=(",", ":"))
 
 
@@ -33,11 +34,16 @@ class Request(NamedTuple):
     method: str
     path: str
     body: object = None  # bytes are JSON already
-    since: str = "0.2.0"  # the first version of the broker that is sure to have the route
     has_tokens: bool = False
     may_repeat: bool = True  # also after it may have taken effect
     is_poll: bool = False
     on_lost_answer: Callable[[], object] | None = None
+
+    @property
+    def target(self) -> str:
+        """The version comes first, because a broker names only the first parameter that it refuses."""
+        path, _, query = self.path.partition("?")
+        return f"{path}?library={__version__}{query and '&'}{query}"
 
     @property
     def first_silence(self) -> float:
@@ -159,7 +165,7 @@ class Transport:
         encoded = body if isinstance(body, bytes) else ENCODER.encode(body).encode()
         for _ in range(2):  # the second time with a new token
             login = self._login.header()
-            sent = address.encode(request.method, request.path, encoded, login)
+            sent = address.encode(request.method, request.target, encoded, login)
             response = address.exchange(sent, min(clock() + silence, deadline), deadline)
             if isinstance(response, KontikiError):
                 return Answer({}, response)
@@ -181,13 +187,14 @@ def _read(address: Address, request: Request, response: Response) -> Answer:
         if status == 200:
             return Answer(fields)
         if status != 405 and isinstance(fields.get("error_code"), int) and "message" in fields:
-            if status == 400 and (newer := NEWER_FIELD.search(str(fields["message"]))):
-                since = "0.5.0" if newer[1] in ("headers", "priority", "priorities", "results_ms") else "0.6.0"
-                fields["message"] = f"This option needs Kontiki {since} or later. {fields['message']}"
+            if fields["error_code"] == BAD_REQUEST and str(fields["message"]).startswith(UNKNOWN_VERSION):
+                fields = {"error_code": OLD_BROKER, "message": f"The library has version {__version__}, and the broker "
+                                                               "has 0.7 or older. Upgrade the brokers first."}
             return Answer(fields, error_in(fields))
     route = f"{request.method} {request.path.partition('?')[0]}"
     if status in (404, 405):
-        message = f"{address.url} does not know {route}. This call needs Kontiki {request.since} or later."
+        message = (f"{address.url} does not know {route}. Check the URL. If its broker is older than this library, "
+                   f"which has version {__version__}, upgrade the brokers first.")
     else:
         message = f"{address.url} has answered {route} with status {status}, and without the JSON of Kontiki's API."
     return Answer({}, error_of(message, status))

@@ -9,7 +9,6 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import Any, TypeAlias
 
-from ._errors import KontikiError
 from ._time import clock
 from ._transport import Request, Transport
 from ._types import Place
@@ -125,7 +124,7 @@ class Watcher:
             fields, error = self._transport.attempt(request, SILENCE_SECONDS + self._transport.timeout, SILENCE_SECONDS)
         except Exception:
             return dict.fromkeys(offsets)
-        if error is not None and _needs_polls(error):
+        if error is not None and error.status == 429:  # a busy broker begins no wait
             self._polls_until = clock() + FALLBACK_SECONDS
         return dict.fromkeys(fields.get("look_up", offsets)) | {job["offset"]: job for job in fields.get("jobs", ())}
 
@@ -144,8 +143,3 @@ class Watchers:
         process = os.getpid()
         watcher = self._by_process.get(process) or self._by_process.setdefault(process, Watcher(self._transport))
         return watcher.listen(queue, place)
-
-
-def _needs_polls(error: KontikiError) -> bool:
-    """A broker before 0.6.0 lacks the route, a cluster below level 11 answers 409, and a busy broker 429."""
-    return error.code is None if error.status == 404 else error.status in (405, 409, 429)

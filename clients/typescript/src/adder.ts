@@ -18,14 +18,12 @@ const PATIENCE_MS_MAX = 100_000; // a broker knows a token for two minutes, so a
 
 const JOBS = {
     pathOf: (queue: string) => `/queues/${queue}/add`,
-    since: "0.4.0",
     mayBeStored: "The jobs may be stored all the same, now or later. Only a unique id makes a new add safe.",
     notStored: "The jobs are not stored.",
 };
 type Route = typeof JOBS;
 export const EVENTS: Route = {
     pathOf: (topic) => `/topics/${topic}/publish`,
-    since: "0.6.0",
     mayBeStored: "The event may be stored all the same, now or later.",
     notStored: "The event is not stored.",
 };
@@ -171,7 +169,6 @@ export class Adder {
             method: "POST",
             path: this.route.pathOf(queue),
             body: bodyOf(texts),
-            since: this.route.since,
             isIdempotent: true,
         };
         const answer = await this.transport.call<{

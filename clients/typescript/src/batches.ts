@@ -97,5 +97,5 @@ export function warnOfJoinedFlow(queue: string, batch: string): void {
 
 function requestOf(topic: string, route: string, name: string): Request {
     const query = `name=${encodeURIComponent(checkBatchName("The name of a batch", name))}`;
-    return { method: "GET", path: `/api/queues/${topic}/${route}?${query}`, since: "0.6.0" };
+    return { method: "GET", path: `/api/queues/${topic}/${route}?${query}` };
 }

@@ -7,7 +7,7 @@ export async function cancelReady(caller: Caller, topic: string): Promise<number
     let cursor: string | null = null;
     do {
         const body = { where: { state: "ready" }, cursor };
-        const request: Request = { method: "POST", path, body, since: "0.6.0", isSentOnce: true };
+        const request: Request = { method: "POST", path, body, isSentOnce: true };
         const swept: { count: number; cursor: string | null } = await caller.call(request);
         count += swept.count;
         cursor = swept.cursor;

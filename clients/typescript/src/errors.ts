@@ -7,6 +7,7 @@ export const NO_QUEUE = 40401;
 export const NO_GROUP = 40405;
 export const NOT_FOUND = 40406;
 export const CONFLICT = 40903;
+export const OLD_BROKER = 41201;
 
 interface Details {
     status?: number;
@@ -85,7 +86,7 @@ export function errorIn(problem: Problem): KontikiError {
 
 /** True if a worker gains nothing by repeating the request. A proxy without brokers may give 404, with no code. */
 export function isFinal(error: KontikiError): boolean {
-    return error.status === 404 ? error.code !== undefined : [400, 401, 403, 409].includes(error.status ?? 0);
+    return error.status === 404 ? error.code !== undefined : [400, 401, 403, 409, 412].includes(error.status ?? 0);
 }
 
 /** True if a broker or a proxy has refused the content or the size of a request. */

@@ -75,7 +75,7 @@ export function isPlace(job: Place | string): job is Place {
 export function cancellationOf(topic: string, job: Place | string): Request {
     const body =
         typeof job === "string" ? { ids: [job] } : { jobs: [{ partition: job.partition, offset: job.offset }] };
-    return { method: "POST", path: `/api/queues/${topic}/jobs/cancel`, body, since: "0.3.0" };
+    return { method: "POST", path: `/api/queues/${topic}/jobs/cancel`, body };
 }
 
 export function lookupOf(queue: string, job: Place | string): Request {
@@ -83,29 +83,16 @@ export function lookupOf(queue: string, job: Place | string): Request {
         typeof job === "string"
             ? `id=${encodeURIComponent(checkText("The id of a job", job))}`
             : `partition=${job.partition}&offset=${job.offset}`;
-    return { method: "GET", path: `/api/queues/${queue}/job?${query}`, since: "0.3.0" };
+    return { method: "GET", path: `/api/queues/${queue}/job?${query}` };
 }
 
-/** Older brokers lack these fields. */
 export function decoded(job: JobInfo): JobInfo {
-    const { progress, result, result_error = null, priority = null } = job;
-    const { started_ms = null, run_ms = null, history = null, history_incomplete = null } = job;
-    const { batch = null, after = null, when = null } = job;
     const value = job.name ? parseObject(job.value ?? "") : undefined;
     return {
         ...job,
         ...(value && { data: value.data }),
-        progress: decode(progress),
-        result: decode(result),
-        result_error,
-        priority,
-        started_ms,
-        run_ms,
-        history,
-        history_incomplete,
-        batch,
-        after,
-        when,
+        progress: decode(job.progress),
+        result: decode(job.result),
     };
 }
 
@@ -118,7 +105,7 @@ export async function* pagesOf(
     let path = `/api/queues/${topic}/jobs?limit=${PAGE_JOBS}${parameter("state", state)}`;
     for (const name of FILTERS) if (filter[name] !== undefined) path += parameter(name, filter[name]);
     for (let cursor = ""; ;) {
-        const request: Request = { method: "GET", path: path + cursor, since: "0.3.0" };
+        const request: Request = { method: "GET", path: path + cursor };
         const page = await caller.call<{ jobs: JobInfo[]; cursor: string | null; is_complete?: false }>(request);
         if (page.is_complete === false) {
             STDERR.warn(`The list of the queue "${topic}" may be incomplete. ${LATE_LETTERS}`);

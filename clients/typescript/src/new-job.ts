@@ -79,7 +79,7 @@ export interface Added<Result = unknown> extends Awaitable<Result> {
     id: string;
     /** The queue has dropped the job for its `uniqueId`. The place is that of the job which has the id. */
     isRepeat: boolean;
-    /** The batch `after` has no members in this queue, so the job does not wait. Brokers before 0.7.0 do not tell. */
+    /** The batch `after` has no members in this queue, so the job does not wait. */
     followsEmptyBatch?: true;
 }
 

@@ -30,11 +30,11 @@ export async function putSchedule(
     if ((cron === undefined) === (everyMs === undefined)) throw new TypeError("Give either cron or everyMs.");
     const every_ms = everyMs === undefined ? undefined : checkDuration("everyMs", everyMs);
     const body = { queue: topic, value, cron, zone, every_ms, skip_unfinished: skipUnfinished };
-    await caller.call({ method: "PUT", path: pathOf(caller, id), body, since: "0.4.0" });
+    await caller.call({ method: "PUT", path: pathOf(caller, id), body });
 }
 
 export async function deleteSchedule(caller: Caller, topic: string, id: string): Promise<void> {
-    const request: Request = { method: "GET", path: pathOf(caller, id), since: "0.3.0" };
+    const request: Request = { method: "GET", path: pathOf(caller, id) };
     const schedule = await callUnless<{ queue: string }>(caller, request, NOT_FOUND);
     if (!schedule) return;
     if (schedule.queue !== topic) {

@@ -144,7 +144,7 @@ export class Subscription {
         const rules = inSnakeCase<SubscriptionRules>(given);
         const body = checkOptions(rules, ["start", "tries", "backoff_ms", "backoff_max_ms", "lock_ms", "ordered"]);
         const path = `/api/topics/${this.source.prefix}${this.source.topic}/subscriptions/${this.name}`;
-        await this.#publisher.caller.call({ method: "PUT", path, body, since: "0.6.0" });
+        await this.#publisher.caller.call({ method: "PUT", path, body });
     }
 
     /** Gives its dead letters, or those that match, to this subscription again. Gives their number. */

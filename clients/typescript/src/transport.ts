@@ -1,7 +1,17 @@
 // Requests to a cluster: the choice of the broker, the login, JSON and repeats.
 import { Backoff, type Failure } from "./backoff.js";
 import { nowMs, sleep, timerMsUntil } from "./clock.js";
-import { errorIn, errorOf, isFinal, KontikiError, reworded, Unavailable, withSentence } from "./errors.js";
+import {
+    BAD_REQUEST,
+    errorIn,
+    errorOf,
+    isFinal,
+    KontikiError,
+    OLD_BROKER,
+    reworded,
+    Unavailable,
+    withSentence,
+} from "./errors.js";
 import { Address } from "./http/address.js";
 import type { Incoming } from "./http/answer-reader.js";
 import type { Certificates } from "./http/certificates.js";
@@ -10,6 +20,7 @@ import { LastRefusal } from "./last-refusal.js";
 import { STDERR } from "./logger.js";
 import { Login, type Credentials } from "./login.js";
 import { Semaphore } from "./semaphore.js";
+import { VERSION } from "./version.js";
 
 const CALLS_MAX = 32; // under way at once, which bounds a client's connections
 const POLLS_MAX = 16;
@@ -18,8 +29,8 @@ const FIRST_BYTE_MS = 1000;
 const SLOW_LINK_BYTES_PER_MS = 100;
 const ATTEMPT_MS_MAX = 60_000;
 const ATTEMPT_SHARE_MAX = 0.8; // of the timeout. A single address may be a load balancer, so it gets a second attempt
-const NEWER_FIELD = /field "(headers|priority|priorities|results_ms|ttl|batch|batches|after)" is unknown/;
-const FIELDS_OF_0_6 = ["ttl", "batch", "batches", "after"];
+// Brokers compare the library's version with their own. Those up to 0.7 refuse the parameter.
+const UNKNOWN_VERSION = 'The parameter "library" is unknown';
 
 export interface Settings extends Credentials {
     urls: string[];
@@ -33,8 +44,6 @@ export interface Request {
     path: string;
     /** A string is JSON already. */
     body?: object | string;
-    /** The first version of the broker that is sure to have the route, if that is later than 0.2.0. */
-    since?: string;
     /** A repeat gets the same answer, also while the first request is under way. Every GET counts as such. */
     isIdempotent?: boolean;
     /** A repeat could do harm, so the call ends once a request may have been sent. */
@@ -166,7 +175,8 @@ export class Transport {
         firstByteMs: number,
         mayRenew = true,
     ): Promise<Incoming> {
-        const { method, path, body } = request;
+        const { method, body } = request;
+        const path = withVersion(request.path);
         const json = typeof body === "object" ? JSON.stringify(body) : body;
         const login = await this.#login.header(deadline);
         const incoming = await address.exchange({ method, path, login, json }, deadline, firstByteMs);
@@ -185,6 +195,11 @@ export async function callUnless<Fields>(caller: Caller, request: Request, ...co
     }
 }
 
+/** The version comes first, because a broker names only the first parameter that it refuses. */
+function withVersion(path: string): string {
+    return path.includes("?") ? path.replace("?", `?library=${VERSION}&`) : `${path}?library=${VERSION}`;
+}
+
 /** The first attempt of a call gives a silent connection up early, unless that could change the call's result. */
 function firstByteMsOf({ method, isIdempotent, body }: Request): number {
     if (method !== "GET" && !isIdempotent) return Infinity;
@@ -196,20 +211,17 @@ function read<Fields>(address: Address, request: Request, { status, text, retryA
     if (fields && status === 200) return { fields: fields as Fields };
     const { error_code, message } = fields ?? {};
     if (status !== 405 && typeof error_code === "number" && typeof message === "string") {
-        const newer = status === 400 && NEWER_FIELD.exec(message)?.[1];
-        const hint = newer
-            ? ` This field needs Kontiki ${FIELDS_OF_0_6.includes(newer) ? "0.6.0" : "0.5.0"} or later.`
-            : "";
-        return {
-            fields: fields as Partial<Fields>,
-            error: errorIn({ error_code, message: message + hint }),
-            retryAfterMs,
-        };
+        if (error_code === BAD_REQUEST && message.startsWith(UNKNOWN_VERSION)) {
+            const versions = `The library has version ${VERSION}, and the broker has 0.7 or older.`;
+            return { error: errorIn({ error_code: OLD_BROKER, message: `${versions} Upgrade the brokers first.` }) };
+        }
+        return { fields: fields as Partial<Fields>, error: errorIn({ error_code, message }), retryAfterMs };
     }
     const route = `${request.method} ${request.path.split("?")[0]}`;
     const problem =
         status === 404 || status === 405
-            ? `does not know ${route}. This call needs Kontiki ${request.since ?? "0.2.0"} or later.`
+            ? `does not know ${route}. Check the URL. If its broker is older than this library, ` +
+              `which has version ${VERSION}, upgrade the brokers first.`
             : `has answered ${route} with status ${status}, and without the JSON of Kontiki's API.`;
     return { error: errorOf(`${address.url} ${problem}`, status), retryAfterMs };
 }

@@ -85,9 +85,8 @@ export interface Message extends Place {
 export interface TakenMessage extends Message {
     delivery_count: number;
     receipt: string;
-    /** Since Kontiki 0.5.0. */
     is_last_try?: boolean;
-    /** Since Kontiki 0.6.0. Only a last try that follows another try has it. */
+    /** Only a last try that follows another try has it. */
     is_suspect?: boolean;
     priority?: Priority;
     batch?: string;

@@ -1,7 +1,6 @@
 import { randomUUID } from "node:crypto";
 
 import { nowMs, setImmediate } from "./clock.js";
-import type { KontikiError } from "./errors.js";
 import type { Request, Transport } from "./transport.js";
 import type { JobInfo, Place } from "./types.js";
 
@@ -105,7 +104,8 @@ export class Watcher {
             )
             .catch(() => undefined);
         watch.requests -= 1;
-        if (answer?.error && needsPolls(answer.error)) this.#pollsUntil = nowMs() + FALLBACK_MS;
+        // A busy broker begins no wait.
+        if (answer?.error?.status === 429) this.#pollsUntil = nowMs() + FALLBACK_MS;
         for (const job of answer?.fields?.jobs ?? []) tell(watch, job.offset, job);
         for (const offset of answer?.fields?.look_up ?? offsets) tell(watch, offset);
         if (watch.asked === offsets) watch.asked = undefined;
@@ -118,9 +118,4 @@ function tell(watch: Watch, offset: number, job?: JobInfo): void {
     const listeners = watch.listeners.get(offset) ?? [];
     watch.listeners.delete(offset);
     for (const listener of listeners) listener(job);
-}
-
-/** A broker before 0.6.0 lacks the route, a cluster below level 11 answers 409, and a busy broker 429. */
-function needsPolls({ status, code }: KontikiError): boolean {
-    return status === 404 ? code === undefined : [405, 409, 429].includes(status ?? 0);
 }

@@ -3,6 +3,7 @@ import asyncio
 import math
 from dataclasses import dataclass
 from functools import partial
+from typing import Literal
 
 from .._errors import CallAborted, KontikiError, LockLost, Unavailable, WorkerStuck, is_final
 from .._job import abort
@@ -21,9 +22,9 @@ from .routes import BATCH_MAX, Reply, Routes
 from .runner import Outcome, Runner, Threads
 from .settler import TIMEOUT_SECONDS_FIRST, TIMEOUT_SECONDS_MAX, Settler
 from .stop import Stop
-from .suspects import Step, Suspects
+from .suspects import Suspects
 from .unknown_names import UnknownNames
-from .verdict import GIVE_BACK, Verdict
+from .verdict import GIVE_BACK, KEEP_PLACE, Verdict
 from .watchdog import Watchdog
 
 # Renewals and verdicts are repeated at this pace, because a new leader gives an overdue lock only one second.
@@ -66,7 +67,7 @@ class Dispatcher:
             self._runner = Children(options.processes, lambda: options.concurrency, handlers, self._reporter, stop)
         self._renewer = Renewer(self._requests, routes, self._reporter, self._on_lost)
         self._settler = Settler(self._requests, routes, self._reporter, self._on_settled)
-        self._suspects = Suspects(self._requests, routes, self._reporter)
+        self._suspects = Suspects()
         self._unknown_names = UnknownNames(self._reporter, options.unknown_name_wait)
         self._watchdog = Watchdog(handlers, self._runner, self._reporter, stop)
         self._prefetch = Prefetch()
@@ -137,7 +138,7 @@ class Dispatcher:
 
     @property
     def _may_refill(self) -> bool:
-        return not (self._stop.has_begun or self._free < 0 or self._suspects.limits_takes or WORKERS.is_draining)
+        return not (self._stop.has_begun or self._free < 0 or WORKERS.is_draining)
 
     def _work(self) -> None:
         tick_at = clock()
@@ -165,7 +166,7 @@ class Dispatcher:
             self._watch_handlers(now)
             self._suspects.tick(WORKERS.busy_since, now)
             for lease in self._prefetch.tick(self._options.concurrency, now):
-                self._settler.add(lease, lease.put_back)
+                self._settler.add(lease, KEEP_PLACE)
             self._settler.tick(may_take=self._may_refill)
             if now >= self._check_at:
                 self._check_at = math.inf
@@ -204,9 +205,7 @@ class Dispatcher:
         with WORKERS.deciding:
             if WORKERS.is_draining and (not self.is_draining or WORKERS.jobs_at_risk):
                 return
-            if self._suspects.limits_takes and self.jobs_at_risk:
-                return
-            self._reserved = 1 if self._suspects.limits_takes else min(self._free, BATCH_MAX)
+            self._reserved = 1 if self.is_draining else min(self._free, BATCH_MAX)
             self._suspects.on_take(clock())
         # A job that ends during the take may have added another one.
         ends_burst = self._options.burst and not self._leases
@@ -228,21 +227,18 @@ class Dispatcher:
             self._take_at = self._repeat_at(reply.error)
 
     def _hold(self, taken: list[Lease]) -> None:
-        for lease in taken:
-            tries = self._routes.tries[lease.job.queue] or math.inf
-            lease.is_last_try = lease.message.get("is_last_try", lease.job.attempt >= tries)
         self._leases.update(taken)
         self._waiting += taken
 
     def _admit(self, lease: Lease, now: float) -> bool:
         """Starts the job, holds it for a slot, or gives it a verdict. Returns False if it must wait."""
         assert not lease.is_running and not lease.is_decided
-        step: Step = "start"
+        step: Literal["start", "wait"] | Verdict = "start"
         if self._stop.has_begun or lease.is_lost:
-            step = lease.put_back
+            step = KEEP_PLACE
         elif lease.is_prefetched and has_expired(lease.message):
             # The broker ends the job by its own clock. If it disagrees, a take for a free slot brings the job again.
-            step = lease.put_back
+            step = KEEP_PLACE
         elif lease.job.name not in self._handlers:
             step = self._unknown_names.verdict_for(lease, now)
         elif lease.lock_used(now) > LOCK_USED_MAX:
@@ -251,8 +247,9 @@ class Dispatcher:
             if (self._options.processes or self._options.prefetch) and self._prefetch.hold(lease, now):
                 lease.is_prefetched = True
                 return True
-            step = lease.put_back
-        elif self._shares_process and lease.is_last_try and lease.job.attempt > 1:
+            step = KEEP_PLACE
+        elif lease.is_suspect and self._shares_process:
+            self._reporter.write(partial(self._journal.suspect, lease))
             with WORKERS.deciding:
                 step = self._suspects.judge(lease, WORKERS.busy_since, now, is_alone=WORKERS.jobs_at_risk == 1,
                                             has_rival=WORKERS.runs_suspect)

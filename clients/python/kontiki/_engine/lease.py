@@ -6,7 +6,7 @@ from typing import Any
 from .._job import Job
 from .._time import clock
 from .stop import Stop
-from .verdict import GIVE_BACK, KEEP_PLACE, Verdict
+from .verdict import Verdict
 
 
 @dataclass(eq=False, slots=True)
@@ -24,7 +24,7 @@ class Lease:
     is_prefetched: bool = False
 
     is_last_try: bool = False  # of the queue
-    is_suspect: bool | None = None  # see Suspects
+    is_suspect: bool = False  # see Suspects
 
     is_running: bool = False  # a runner has it
     started_at: float = math.inf  # when the runner got it
@@ -42,16 +42,6 @@ class Lease:
     @property
     def receipt(self) -> str:
         return str(self.message["receipt"])
-
-    @property
-    def can_keep_place(self) -> bool:
-        """A give-back can keep the job's place since version 0.5.0, which also brought this field."""
-        return "is_last_try" in self.message
-
-    @property
-    def put_back(self) -> Verdict:
-        """For a job that has not started."""
-        return KEEP_PLACE if self.can_keep_place else GIVE_BACK
 
     def lock_used(self, now: float) -> float:
         """From 1 on, the lock may have ended."""

@@ -20,7 +20,7 @@ ENTRY_BYTES = 200  # a receipt, and the names of its fields
 TAKE_WAIT_SECONDS = 2
 LOCK_MS_MIN = 1000  # a queue of SQS can have less, which is too short to renew
 LOCK_MS_USUAL = 30_000
-OLD_BROKER_SECONDS = 60  # then a refused field is tried again
+NO_PROGRESS_SECONDS = 60  # after a refusal; then progress is sent again
 
 Item = TypeVar("Item")
 
@@ -54,14 +54,12 @@ class Routes:
         """With the group of a subscription, its topic is the one queue."""
         self.group = group
         self.names = [queue.partition(":")[0] for queue in queues]
-        self.tries: dict[str, int | None] = {}  # by queue
         self.backoff = transport.new_backoff()  # of takes
         self._transport = transport
         self._read_results = partial(read_followed, transport)
         self._prefix = transport.prefix
         self._from = ",".join(self._prefix + queue for queue in queues)
-        self._optional = {"worker": worker, "spare": "true"}  # parameters of takes, since 0.4.0 and 0.5.0
-        self._refused_until = dict.fromkeys(self._optional, 0.0)
+        self._taker = f"&worker={worker}&spare=true"
         self._no_progress_until = 0.0
         self._lock = ""  # a parameter, unless the queue's own lock serves
         self._take_timeout = 5.0
@@ -69,7 +67,6 @@ class Routes:
     def check_queues(self, timeout: float) -> KontikiError | None:
         """A take alone would also work on a plain topic."""
         if self.group is not None:
-            self.tries[self.names[0]] = None
             error = self._transport.attempt(Request("GET", f"/api/group?name={self.group}&limit=1"), timeout).error
             if error is not None and error.code == NO_GROUP:
                 error.args = (f"The subscription '{self.group}' does not exist. Call its ensure() first.",)
@@ -80,24 +77,10 @@ class Routes:
             if error is not None:
                 return error
             locks_ms.append(queue["lock_ms"])
-            self.tries[name] = queue["tries"]
         if min(locks_ms) < LOCK_MS_MIN:
             self._lock = f"&lock={LOCK_MS_USUAL}ms"
         self._take_timeout = min(max(min(locks_ms) / 3000, 5), 30)
         return None
-
-    def is_suspect(self, lease: Lease, timeout: float) -> bool:
-        """True also if the last error is unknown."""
-        if "is_suspect" in lease.message:
-            return bool(lease.message["is_suspect"])
-        # No broker shows the last error of an event.
-        if self.group is not None:
-            return False
-        # Brokers before 0.6.0 lack the field, and tell it only in the text of the last error.
-        job = lease.job
-        path = f"/api/queues/{self._prefix}{job.queue}/job?partition={job.partition}&offset={job.offset}"
-        last_error: str | None = self._transport.attempt(Request("GET", path), timeout).fields.get("last_error")
-        return last_error is None or last_error.endswith("without a verdict")
 
     def take(self, count: int) -> Reply:
         route = f"take?from={self._from}&" if self.group is None else f"{self._from}/{self.group}/take?"
@@ -135,7 +118,7 @@ class Routes:
         return self._send(action, [lease for lease, _ in verdicts], body, timeout)
 
     def extend(self, leases: list[Lease], timeout: float) -> Reply:
-        """The leases are of one queue, and have the same length of lock. Older brokers refuse progress."""
+        """The leases are of one queue, and have the same length of lock. A refused progress costs no lock."""
         action = f"extend?lock={leases[0].lock_ms}ms"
         refusal = None
         if clock() >= self._no_progress_until and any(lease.sent_progress for lease in leases):
@@ -143,31 +126,18 @@ class Routes:
             reply = self._send(action, leases, {"receipts": entries}, timeout)
             if reply.error is None or reply.error.status not in (400, 413):
                 return reply
-            self._no_progress_until = clock() + OLD_BROKER_SECONDS
-            need = "It needs Kontiki 0.5.0 at feature level 10." if self.group is None else "An event has none."
-            refusal = KontikiError(f"Progress does not show. {need} {reply.error}")
+            self._no_progress_until = clock() + NO_PROGRESS_SECONDS
+            refusal = KontikiError(f"Progress does not show. {reply.error}")
         return self._send(action, leases, {"receipts": [one.receipt for one in leases]}, timeout)._replace(note=refusal)
 
     def _send(self, action: str, leases: list[Lease], body: object, timeout: float) -> Reply:
         return _reply(clock(), self._post(f"{self._path_of(leases[0])}/{action}", body, timeout), leases)
 
     def _take(self, path: str, body: object, timeout: float, sent: list[Lease]) -> Reply:
-        reply = _reply(clock(), self._post_take(path, body, timeout), sent)
+        reply = _reply(clock(), self._post(path + self._taker, body, timeout), sent)
         for lease in reply.taken:
             lease.job._members.read = self._read_results
         return reply
-
-    def _post_take(self, path: str, body: object, timeout: float) -> Answer:
-        """Leaves out the parameters that an older broker refuses."""
-        names = [name for name, until in self._refused_until.items() if clock() >= until]
-        while True:
-            answer = self._post(path + "".join(f"&{name}={self._optional[name]}" for name in names), body, timeout)
-            refusal = str(answer.error) if answer.error is not None and answer.error.status == 400 else ""
-            refused = [name for name in names if f'"{name}"' in refusal]
-            if not refused:
-                return answer
-            names.remove(refused[0])
-            self._refused_until[refused[0]] = clock() + OLD_BROKER_SECONDS
 
     def _post(self, path: str, body: object, timeout: float) -> Answer:
         answer = self._transport.attempt(Request("POST", path, body), timeout)
@@ -188,7 +158,8 @@ def _entry(lease: Lease, fields: dict[str, object]) -> object:
 def _reply(sent_at: float, answer: Answer, sent: list[Lease]) -> Reply:
     """A lock counts from the request, because the answer may have waited for a frozen process."""
     fields, error = answer
-    taken = [Lease(job_in(one), one, fields["lock_ms"], sent_at, fields.get("keeps_results", False))
+    taken = [Lease(job_in(one), one, fields["lock_ms"], sent_at, fields.get("keeps_results", False),
+                   is_last_try=one["is_last_try"], is_suspect=one.get("is_suspect", False))
              for one in fields.get("messages", ())]
     if error is not None and "failed" not in fields:
         return Reply(taken, {lease.receipt: error for lease in sent}, error)

@@ -6,13 +6,12 @@ from functools import partial
 from typing import NamedTuple
 
 from .._errors import KontikiError, is_final
-from .._time import clock
 from .._transport import SLOW_LINK_BYTES_PER_SECOND
 from .lease import Lease
 from .loop import Pool
 from .reporter import Reporter
-from .routes import OLD_BROKER_SECONDS, Reply, Routes, batches
-from .verdict import GIVE_BACK, OLD_WAIT_MS_MAX, WAIT_MS_MAX, Verdict, without_result
+from .routes import Reply, Routes, batches
+from .verdict import WAIT_MS_MAX, Verdict, without_result
 
 REQUESTS_USUAL = 2
 TIMEOUT_SECONDS_FIRST = 2.0
@@ -43,16 +42,15 @@ class Settler:
     _new: list[Entry] = field(default_factory=list)
     _failed: list[Entry] = field(default_factory=list)
     _requests: int = 0
-    _plain_snoozes_until: float = 0
 
     def add(self, lease: Lease, verdict: Verdict) -> None:
         """Only the first verdict of a lease counts."""
         if not lease.is_decided:
             lease.is_decided = True
-            if verdict.kind == "give_back" and clock() < self._plain_snoozes_until:
-                verdict = verdict._replace(reason=None)
             if (verdict.wait_ms or 0) > WAIT_MS_MAX:
-                verdict = self._shortened(lease, verdict, WAIT_MS_MAX, "24 days. For more, add a job with a delay.")
+                verdict = verdict._replace(wait_ms=WAIT_MS_MAX)
+                self.reporter.report(KontikiError("The job comes again earlier than asked. Its wait is cut to 24 days. "
+                                                  "For more, add a job with a delay."), lease)
             self._new.append(Entry(lease, verdict))
 
     def flush(self, *, may_take: bool) -> None:
@@ -95,8 +93,8 @@ class Settler:
         settled = []
         for lease, verdict, timeout, _ in entries:
             error = reply.refused.get(lease.receipt)
-            if error is not None and error.status in (400, 413):  # by a proxy's bound, or by an older broker
-                if simpler := verdict if len(entries) > 1 else self._simplified(lease, verdict, error):
+            if error is not None and error.status in (400, 413):  # such as by a proxy's bound
+                if simpler := verdict if len(entries) > 1 else self._without_result(lease, verdict, error):
                     self._failed.append(Entry(lease, simpler, goes_alone=True))
                     continue
             if error is not None and not is_final(error):
@@ -110,19 +108,9 @@ class Settler:
             settled.append(lease)
         self.on_reply(settled, reply.taken)
 
-    def _shortened(self, lease: Lease, verdict: Verdict, wait_ms: int, bound: str) -> Verdict:
-        self.reporter.report(KontikiError(f"The job comes again earlier than asked. Its wait is cut to {bound}"), lease)
-        return verdict._replace(wait_ms=wait_ms)
-
-    def _simplified(self, lease: Lease, verdict: Verdict, refusal: KontikiError) -> Verdict | None:
-        if refusal.status == 400 and (verdict.wait_ms or 0) > OLD_WAIT_MS_MAX:
-            return self._shortened(lease, verdict, OLD_WAIT_MS_MAX, "12 hours. A longer one needs Kontiki 0.7.0.")
-        # Brokers before 0.6.0 refuse the reason of a snooze.
-        if verdict.kind == "give_back" and verdict.reason:
-            self._plain_snoozes_until = clock() + OLD_BROKER_SECONDS
-            return verdict._replace(reason=None)
+    def _without_result(self, lease: Lease, verdict: Verdict, refusal: KontikiError) -> Verdict | None:
         if verdict.result is None:
-            return GIVE_BACK if verdict.keep_place else None
+            return None
         verdict = without_result(str(refusal))
         self.reporter.report(KontikiError(str(verdict.result_error), refusal.status, refusal.code), lease)
         return verdict

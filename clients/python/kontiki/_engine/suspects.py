@@ -5,19 +5,14 @@ beside the job that did. So it runs alone. For that the process drains: it lets 
 The suspect is alone only at its start, because it may be long, or may wait for another job.
 """
 from dataclasses import dataclass, field
-from functools import partial
 from typing import Literal
 
 from .._time import between
 from .._types import Place
 from .._waiting import is_awaited
 from .lease import Lease
-from .loop import Pool
-from .reporter import Reporter
-from .routes import Routes
-from .verdict import Verdict, snooze
+from .verdict import KEEP_PLACE, Verdict, snooze
 
-ASKING_SECONDS = 2
 SINGLE_TAKES = 3  # a queue hands out old and fresh jobs in turns
 REMEMBERED_MAX = 1000  # then the oldest is forgotten
 BUSY_REASON = "The job must run alone after a crash, and this worker is busy."
@@ -25,29 +20,18 @@ DRAIN_SECONDS_FIRST = 5
 DRAIN_SECONDS_MAX = 60
 DRAIN_GROWTH = 0.25  # for each second that the suspect has waited
 
-Step = Literal["start", "wait"] | Verdict
-
 
 @dataclass
 class Suspects:
-    pool: Pool
-    routes: Routes
-    reporter: Reporter
-    _asking: set[Lease] = field(default_factory=set)
     _single_takes: int = 0
-    _chosen: Lease | None = None  # runs alone, or waits for that
+    _chosen: Lease | None = None  # runs alone
     _first_seen_at: dict[tuple[str, int, int], float] = field(default_factory=dict)  # of those that were given back
     _drain_began_at: float = 0
     _drain_seconds: float = 0
 
     @property
-    def limits_takes(self) -> bool:
-        """If so, the worker takes one job, and only while it has none."""
-        return bool(self._asking or self._single_takes)
-
-    @property
     def is_draining(self) -> bool:
-        """If so, the other workers of the process take no job."""
+        """If so, the worker takes one job, and only while the process has none. The other workers take no job."""
         return self._single_takes > 0
 
     def on_take(self, now: float) -> None:
@@ -68,53 +52,33 @@ class Suspects:
             self._single_takes = 0
 
     def judge(self, lease: Lease, busy_since: float, now: float, *, is_alone: bool,
-              has_rival: bool = False) -> Step:
-        """For a last try that is not the first. A rival is another suspect that runs in this process."""
-        if lease.is_suspect is None:
-            if lease not in self._asking:
-                self._asking.add(lease)
-                self.pool.spawn(partial(self.routes.is_suspect, lease, ASKING_SECONDS), partial(self._on_told, lease))
-            return "wait"
-        if not lease.is_suspect:
-            return "start"
+              has_rival: bool = False) -> Literal["start"] | Verdict:
+        """A rival is another suspect that runs in this process."""
         if is_alone:
             self._chosen = lease
             self._drain(DRAIN_SECONDS_FIRST, now)
             return "start"
-        if lease is self._chosen and self._single_takes:
-            return "wait"
-        waited = self._note(lease, now)
-        seconds = min(DRAIN_SECONDS_FIRST + DRAIN_GROWTH * (waited or 0), DRAIN_SECONDS_MAX)
-        if has_rival or lease is self._chosen or now >= busy_since + seconds:
+        seconds = min(DRAIN_SECONDS_FIRST + DRAIN_GROWTH * self._waited(lease, now), DRAIN_SECONDS_MAX)
+        if has_rival or now >= busy_since + seconds:
             # A running job may be waiting for this one, and then no drain can succeed.
             if is_awaited(lease.job.queue, Place(lease.job.partition, lease.job.offset)):
                 return "start"
             return snooze((DRAIN_SECONDS_FIRST if has_rival else seconds) * between(1, 2), BUSY_REASON)
         if self._chosen is None or self._chosen.is_decided or self._chosen.is_stuck:
             self._drain(seconds, now)
-            # A crash would also cost a waiting job its try. But an older broker puts a job that is given back behind
-            # the backlog, so it might never find the worker idle. There it waits when it comes again.
-            if waited is not None and not lease.can_keep_place:
-                self._chosen = lease
-                return "wait"
-        return lease.put_back
+        # A crash would also cost a waiting job its try.
+        return KEEP_PLACE
 
     def _drain(self, seconds: float, now: float) -> None:
         self._single_takes = SINGLE_TAKES
         self._drain_began_at, self._drain_seconds = now, seconds
 
-    def _note(self, lease: Lease, now: float) -> float | None:
-        """Returns the time since the suspect first came, or None for a new one."""
+    def _waited(self, lease: Lease, now: float) -> float:
+        """Returns the time since the suspect first came."""
         place = lease.job.queue, lease.job.partition, lease.job.offset
         if place in self._first_seen_at:
             return now - self._first_seen_at[place]
         self._first_seen_at[place] = now
         if len(self._first_seen_at) > REMEMBERED_MAX:
             del self._first_seen_at[next(iter(self._first_seen_at))]
-        return None
-
-    def _on_told(self, lease: Lease, is_suspect: bool) -> None:
-        self._asking.remove(lease)
-        lease.is_suspect = is_suspect
-        if lease.is_suspect:
-            self.reporter.write(partial(self.reporter.journal.suspect, lease))
+        return 0

@@ -1,10 +1,7 @@
 """A worker's answer for one try of a job, within the broker's bounds."""
 from typing import Literal, NamedTuple
 
-HOUR_MS = 3_600_000
-WAIT_MS_MAX = 24 * 24 * HOUR_MS
-# Brokers before 0.7.0 refuse a longer wait.
-OLD_WAIT_MS_MAX = 12 * HOUR_MS
+WAIT_MS_MAX = 24 * 86_400_000
 REASON_BYTES_MAX = 4096
 REASON_HEAD_BYTES = 1024
 REASON_TAIL_BYTES = 3000
@@ -28,7 +25,7 @@ class Verdict(NamedTuple):
 
     @property
     def own_fields(self) -> dict[str, object]:
-        """The fields that the receipts of a request cannot share. Brokers before 0.5.0 refuse them."""
+        """The fields that the receipts of a request cannot share."""
         fields = ("result", self.result), ("result_error", self.result_error), ("keep_place", self.keep_place)
         return {name: value for name, value in fields if value}
 
@@ -72,9 +69,5 @@ def _milliseconds(seconds: float) -> int:
 def _cut(reason: str) -> str:
     text = reason.encode(errors="replace")
     if len(text) > REASON_BYTES_MAX:  # a trace ends with the place of the error
-        text = (text[:REASON_HEAD_BYTES] + b"\n...\n" + text[-REASON_TAIL_BYTES:]).decode(errors="ignore").encode()
-    if len(text) > REASON_HEAD_BYTES:
-        # Brokers up to 0.3.3 refuse the whole request if a character spans this place. Blanks move it behind.
-        head = text[:REASON_HEAD_BYTES].decode(errors="ignore").encode()
-        text = head.ljust(REASON_HEAD_BYTES) + text[len(head):]
-    return text[:REASON_BYTES_MAX].decode(errors="ignore")
+        text = text[:REASON_HEAD_BYTES] + b"\n...\n" + text[-REASON_TAIL_BYTES:]
+    return text.decode(errors="ignore")

@@ -183,7 +183,7 @@ def _schedules_of(queue: Queue) -> list[str]:
     names: list[str] = []
     while True:
         path = f"/api/schedules?queue={queue._topic}&skip={len(names)}"
-        page = queue._transport.call(Request("GET", path, since="0.3.0"))
+        page = queue._transport.call(Request("GET", path))
         names += [schedule["name"] for schedule in page["schedules"]]
         if len(names) >= page["total"] or not page["schedules"]:
             return names
@@ -191,7 +191,7 @@ def _schedules_of(queue: Queue) -> list[str]:
 
 @contextmanager
 def _warning(consequence: str) -> Iterator[None]:
-    """For a rule that the application has not asked for. An old broker or a missing permission may prevent it."""
+    """For a rule that the application has not asked for. A missing permission or another rule may prevent it."""
     try:
         yield
     except KontikiError as error:

@@ -1,6 +1,6 @@
 """The options of a task, and the form of its jobs."""
 import inspect
-import sys
+from annotationlib import Format
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
@@ -33,10 +33,6 @@ class TaskSpec:
 
 def signature_of(function: Callable[..., Any]) -> inspect.Signature:
     """It evaluates no annotation, because one may name a class that is defined later, or only for a type checker."""
-    # The tests of `make test` also import this with Debian's older Python.
-    if sys.version_info < (3, 14):
-        return inspect.signature(function, follow_wrapped=False)
-    from annotationlib import Format
     return inspect.signature(function, follow_wrapped=False, annotation_format=Format.STRING)
 
 

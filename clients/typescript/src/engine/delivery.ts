@@ -13,7 +13,7 @@ export const PROGRESS_BYTES_MAX = 1024;
 export interface Delivery extends Pick<Job, "id" | "key" | "queue" | "partition" | "offset" | "attempt"> {
     value: string | null;
     isBase64: boolean;
-    /** By the queue's rules. For brokers before 0.5.0, the Admission sets it. */
+    /** By the queue's rules. */
     isLastTry?: boolean;
     isSuspect?: boolean;
     addedAtMs: number;

@@ -16,7 +16,7 @@ import { Reporter } from "./reporter.js";
 import type { Routes } from "./routes.js";
 import { Settler, TIMEOUT_MS_FIRST, TIMEOUT_MS_MAX } from "./settler.js";
 import { Slots } from "./slots.js";
-import { GIVE_BACK, type Verdict } from "./verdict.js";
+import { GIVE_BACK, KEEP_PLACE, type Verdict } from "./verdict.js";
 import { Watchdog } from "./watchdog.js";
 
 // Failed renewals and verdicts are repeated at this pace, because a new leader gives an overdue lock only one second.
@@ -57,8 +57,7 @@ export class Dispatcher {
         this.#prefetch = new Prefetch(plan);
         this.#held = new Holdings(this.#slots);
         this.#reporter = new Reporter(post);
-        const judge = (lease: Lease) => isolation.judge(this, lease, nowMs());
-        this.#admission = new Admission(routes, judge, this.#onExamined.bind(this));
+        this.#admission = new Admission((suspect) => this.#judge(suspect));
         this.#renewer = new Renewer(routes, this.#reporter, this.#onRenewed.bind(this), this.#onLost.bind(this));
         this.#watchdog = new Watchdog(plan, this.#slots, loop, this.#reporter, post);
         this.#settler = new Settler(routes, this.#reporter, (settled, taken) => this.#onSettled(settled, taken));
@@ -80,7 +79,7 @@ export class Dispatcher {
     async start(): Promise<void> {
         this.#tick();
         for (let timeoutMs = TIMEOUT_MS_FIRST; ; timeoutMs = Math.min(2 * timeoutMs, TIMEOUT_MS_MAX)) {
-            const failure = await this.#admission.checkQueues(timeoutMs);
+            const failure = await this.routes.checkQueues(timeoutMs);
             if (!failure) break;
             if (!(failure.error instanceof Unavailable)) return this.#fail(failure.error);
             await sleep(this.#pauseMsAfter(failure));
@@ -152,7 +151,7 @@ export class Dispatcher {
         this.#isStopping = true;
         // The Runner may be blocked, so these verdicts do not wait for it.
         for (const [slot, lease] of this.#held.bySlot) {
-            if (this.#slots.at(slot).withdraw()) this.#settler.add(lease, lease.putBack);
+            if (this.#slots.at(slot).withdraw()) this.#settler.add(lease, KEEP_PLACE);
         }
         this.#graceEndsAt = Math.min(this.#graceEndsAt, graceEndsAt);
         this.#stepSoon();
@@ -204,15 +203,15 @@ export class Dispatcher {
     #onTaken(taken: Taken[]): void {
         const now = nowMs();
         const leases = taken.map((one) => this.#held.add(one));
-        if (this.#isStopping) for (const lease of leases) this.#settler.add(lease, lease.putBack);
+        if (this.#isStopping) for (const lease of leases) this.#settler.add(lease, KEEP_PLACE);
         else this.#handOver(leases.filter((lease) => this.#admission.admit(lease, now)));
         if (!this.#admission.isEmpty) this.#renewer.tick(leases, now);
         this.#stepSoon();
     }
 
-    #onExamined(suspect?: Delivery): void {
-        if (suspect) this.post({ type: "isolating", delivery: suspect });
-        this.#stepSoon();
+    #judge(suspect: Lease): "start" | Verdict {
+        this.post({ type: "isolating", delivery: suspect.delivery });
+        return this.isolation.judge(this, suspect, nowMs());
     }
 
     #releaseAdmitted(): void {
@@ -232,7 +231,7 @@ export class Dispatcher {
             if (!lease.delivery.isPrefetched || this.#prefetch.admits(lease, others)) {
                 jobs.push([this.#held.place(lease), lease.delivery]);
             } else {
-                this.#settler.add(lease, lease.putBack);
+                this.#settler.add(lease, KEEP_PLACE);
             }
         }
         if (jobs.length > 0) this.post({ type: "start", jobs });

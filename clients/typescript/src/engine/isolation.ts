@@ -5,7 +5,6 @@ import { KEEP_PLACE, snooze, type Verdict } from "./verdict.js";
 
 const SINGLE_TAKES = 3; // a suspect that was given back may come behind other jobs
 const GIVEN_BACK_MAX = 1000; // then the oldest is forgotten
-const GIVE_BACK_WAIT_MS = 1;
 const BUSY_REASON = "The job must run alone after a crash, and this worker is busy.";
 const DRAIN_MS_FIRST = 5000;
 const DRAIN_MS_MAX = 60_000;
@@ -31,7 +30,7 @@ export class Isolation {
     /** The suspects that were given back, and for which this process waits. */
     readonly #awaited = new Set<string>();
     readonly #started = new Set<Lease>();
-    #chosen?: Lease; // runs alone, or waits for that
+    #chosen?: Lease; // runs alone
     #drain = { beganAt: 0, limitMs: 0 };
 
     constructor(private readonly members: Set<Member>) {}
@@ -40,11 +39,8 @@ export class Isolation {
         return this.#singleTakes.size > 0;
     }
 
-    /**
-     * A crash would cost a waiting suspect its try, so it is given back, and keeps its place. An older broker puts it
-     * behind the backlog, where it would never come alone. So there it waits when it comes again, unless another one does.
-     */
-    judge(member: Member, suspect: Lease, now: number): "start" | "wait" | Verdict {
+    /** A crash would cost a waiting suspect its try, so it is given back, and keeps its place. */
+    judge(member: Member, suspect: Lease, now: number): "start" | Verdict {
         if (this.#jobsAtRisk() === 1) {
             this.#singleTakes.set(member, SINGLE_TAKES);
             this.#drain = { beganAt: now, limitMs: DRAIN_MS_FIRST };
@@ -52,11 +48,9 @@ export class Isolation {
             this.#started.add(suspect);
             return "start";
         }
-        if (suspect === this.#chosen && this.isActive) return "wait";
-        const waitedMs = this.#note(suspect, now);
-        const limitMs = Math.min(DRAIN_MS_FIRST + DRAIN_GROWTH * (waitedMs ?? 0), DRAIN_MS_MAX);
+        const limitMs = Math.min(DRAIN_MS_FIRST + DRAIN_GROWTH * this.#waitedMs(suspect, now), DRAIN_MS_MAX);
         const hasRival = [...this.#started].some((lease) => lease.slot !== undefined && !lease.isStuck(now));
-        if (hasRival || suspect === this.#chosen || now >= this.#busySince() + limitMs) {
+        if (hasRival || now >= this.#busySince() + limitMs) {
             // A running job may be waiting for this one, and then no drain can succeed.
             if (!this.#awaited.delete(placeOf(suspect.delivery))) {
                 return snooze(jittered(hasRival ? DRAIN_MS_FIRST : limitMs, 1, 2), BUSY_REASON);
@@ -67,10 +61,8 @@ export class Isolation {
         this.#singleTakes.set(member, SINGLE_TAKES);
         if (!this.#chosen || this.#chosen.isDecided || this.#chosen.isStuck(now)) {
             this.#drain = { beganAt: now, limitMs };
-            if (waitedMs !== undefined && !suspect.canKeepPlace) this.#chosen = suspect;
         }
-        if (suspect.canKeepPlace) return KEEP_PLACE;
-        return suspect === this.#chosen ? "wait" : snooze(GIVE_BACK_WAIT_MS);
+        return KEEP_PLACE;
     }
 
     /** The Runner says this after each delivery of a suspect, so it counts at the next one. */
@@ -109,14 +101,14 @@ export class Isolation {
         this.#singleTakes.delete(member);
     }
 
-    /** Returns the time since the suspect first came, or nothing for a new one. */
-    #note({ delivery }: Lease, now: number): number | undefined {
+    /** Returns the time since the suspect first came. */
+    #waitedMs({ delivery }: Lease, now: number): number {
         const place = placeOf(delivery);
         const seenAt = this.#firstSeenAt.get(place);
         if (seenAt !== undefined) return now - seenAt;
         const [oldest = ""] = this.#firstSeenAt.set(place, now).keys();
         if (this.#firstSeenAt.size > GIVEN_BACK_MAX) this.#firstSeenAt.delete(oldest);
-        return undefined;
+        return 0;
     }
 
     #busySince(): number {

@@ -1,5 +1,5 @@
 import type { Delivery } from "./delivery.js";
-import { GIVE_BACK, KEEP_PLACE, type Verdict } from "./verdict.js";
+import type { Verdict } from "./verdict.js";
 
 /** What a take brings for one job. */
 export interface Taken {
@@ -20,8 +20,6 @@ export class Lease implements Taken {
     readonly delivery: Delivery;
     readonly receipt: string;
     readonly lockMs: number;
-    /** Brokers before 0.5.0 put a job that is given back behind the backlog. */
-    readonly canKeepPlace: boolean;
     renewedAt: number;
     isRenewing = false;
     isLost = false;
@@ -50,13 +48,7 @@ export class Lease implements Taken {
         this.delivery = taken.delivery;
         this.receipt = taken.receipt;
         this.lockMs = taken.lockMs;
-        this.canKeepPlace = taken.delivery.isLastTry !== undefined;
         this.renewedAt = taken.renewedAt;
-    }
-
-    /** The verdict for a job that has not started. */
-    get putBack(): Verdict {
-        return this.canKeepPlace ? KEEP_PLACE : GIVE_BACK;
     }
 
     isStuck(now: number): boolean {

@@ -36,9 +36,7 @@ export class Renewer {
             lease.sentProgress = lease.progress;
         }
         const reply = await this.routes.extend(leases, Math.min(leases[0].lockMs / 6, TIMEOUT_MS_MAX), (error) => {
-            const isOld = error.status === 400 && !this.routes.group;
-            const need = isOld ? "It needs Kontiki 0.5.0 at feature level 10." : error.message;
-            this.reporter.report(new KontikiError(`The progress of jobs is not shown. ${need}`, error));
+            this.reporter.report(new KontikiError(`The progress of jobs is not shown. ${error.message}`, error));
         });
         for (const lease of leases) {
             lease.isRenewing = false;

@@ -1,10 +1,10 @@
+import type { Failure } from "../backoff.js";
 import { nowMs } from "../clock.js";
 import { errorIn, isAboutBody, KontikiError, NO_GROUP, type Problem } from "../errors.js";
-import { lookupOf } from "../job-lookup.js";
 import type { Answer, Transport } from "../transport.js";
-import type { JobInfo, QueueInfo, TakenMessage } from "../types.js";
+import type { QueueInfo, TakenMessage } from "../types.js";
 import type { Batch } from "./batches.js";
-import { deliveryOf, type Delivery } from "./delivery.js";
+import { deliveryOf } from "./delivery.js";
 import type { Lease, Taken } from "./lease.js";
 import type { Verdict } from "./verdict.js";
 
@@ -12,7 +12,7 @@ import type { Verdict } from "./verdict.js";
 const TAKE_WAIT_MS = 2000;
 const LOCK_MS_MIN = 1000; // a queue of SQS can have less, which is too short to renew
 const LOCK_MS_USUAL = 30_000;
-export const FALLBACK_MS = 60_000; // then a field that a broker has refused is sent again
+const NO_PROGRESS_MS = 60_000; // after a refusal; then progress is sent again
 
 export interface Decision {
     lease: Taken;
@@ -42,7 +42,6 @@ interface Fields {
 export class Routes {
     #lock = ""; // a parameter, unless the queue's own lock serves
     #takeTimeoutMs = 5000;
-    readonly #refusedUntil = { worker: 0, spare: 0 }; // parameters of takes, since 0.4.0 and 0.5.0
     #withoutProgressUntil = 0;
 
     constructor(
@@ -52,20 +51,24 @@ export class Routes {
         readonly group?: string,
     ) {}
 
-    /** Fits the takes to the shortest lock of the queues. */
-    useLock(lockMs: number): void {
+    /** A take alone would also work on a plain topic. It also fits the takes to the shortest lock of the queues. */
+    async checkQueues(timeoutMs: number): Promise<Failure | undefined> {
+        let lockMs = Infinity;
+        for (const queue of this.queues) {
+            const answer = await this.#describe(queue.replace(/:.*/, ""), timeoutMs);
+            if (answer.error) return answer;
+            lockMs = Math.min(lockMs, answer.fields.lock_ms);
+        }
         if (lockMs < LOCK_MS_MIN) this.#lock = `&lock=${LOCK_MS_USUAL}ms`;
         this.#takeTimeoutMs = Math.min(Math.max(lockMs / 3, 5000), 30_000);
+        return undefined;
     }
 
-    async describe(
-        queue: string,
-        timeoutMs: number,
-    ): Promise<Answer<Pick<QueueInfo, "tries" | "lock_ms" | "followers">>> {
+    async #describe(queue: string, timeoutMs: number): Promise<Answer<Pick<QueueInfo, "lock_ms" | "followers">>> {
         if (this.group) {
             const path = `/api/group?name=${this.group}&limit=1`;
             const answer = await this.transport.attempt<object>({ method: "GET", path }, timeoutMs);
-            if (!answer.error) return { fields: { tries: null, lock_ms: LOCK_MS_USUAL, followers: 0 } };
+            if (!answer.error) return { fields: { lock_ms: LOCK_MS_USUAL, followers: 0 } };
             if (answer.error.code !== NO_GROUP) return answer;
             const message = `The subscription '${this.group}' does not exist. Call its ensure() first.`;
             return { error: new KontikiError(message, answer.error) };
@@ -74,10 +77,6 @@ export class Routes {
             { method: "GET", path: `/api/queues/${this.transport.prefix}${queue}` },
             timeoutMs,
         );
-    }
-
-    show(delivery: Delivery, timeoutMs: number): Promise<Answer<JobInfo>> {
-        return this.transport.attempt(lookupOf(this.transport.prefix + delivery.queue, delivery), timeoutMs);
     }
 
     take(count: number): Promise<Reply> {
@@ -92,7 +91,7 @@ export class Routes {
         const reply = await this.take(count);
         if (reply.taken.length > 0 || reply.error || this.group) return reply;
         for (const queue of this.queues) {
-            const answer = await this.describe(queue, this.#takeTimeoutMs);
+            const answer = await this.#describe(queue, this.#takeTimeoutMs);
             if (answer.error || answer.fields.followers) return this.take(count);
         }
         return reply;
@@ -128,7 +127,7 @@ export class Routes {
             const receipts = leases.map(({ receipt, progress }) => ({ receipt, progress }));
             const reply = await this.#post(path, { receipts }, timeoutMs);
             if (!reply.error || !isAboutBody(reply.error)) return reply;
-            this.#withoutProgressUntil = nowMs() + FALLBACK_MS;
+            this.#withoutProgressUntil = nowMs() + NO_PROGRESS_MS;
             onNoProgress(reply.error);
         }
         return this.#post(path, { receipts: leases.map((lease) => lease.receipt) }, timeoutMs);
@@ -139,19 +138,8 @@ export class Routes {
         return `/queues/${topic}/${this.group ?? topic}`;
     }
 
-    /** Leaves out the parameters that an older broker refuses. */
-    async #postTake(path: string, body: object | undefined, timeoutMs: number): Promise<Reply> {
-        const values = { worker: this.worker, spare: true };
-        const now = nowMs();
-        for (;;) {
-            const names = (["worker", "spare"] as const).filter((name) => now >= this.#refusedUntil[name]);
-            const query = names.map((name) => `&${name}=${values[name]}`).join("");
-            const reply = await this.#post(path + query, body, timeoutMs);
-            const { error } = reply;
-            const refused = error?.status === 400 && names.find((name) => error.message.includes(`"${name}"`));
-            if (!refused) return reply;
-            this.#refusedUntil[refused] = nowMs() + FALLBACK_MS;
-        }
+    #postTake(path: string, body: object | undefined, timeoutMs: number): Promise<Reply> {
+        return this.#post(`${path}&worker=${this.worker}&spare=true`, body, timeoutMs);
     }
 
     async #post(path: string, body: object | undefined, timeoutMs: number): Promise<Reply> {

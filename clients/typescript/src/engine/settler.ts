@@ -1,20 +1,10 @@
 import { isAboutBody, isFinal, KontikiError } from "../errors.js";
-import { nowMs } from "../clock.js";
 import { ResultLost } from "../worker-errors.js";
 import { batchesBy } from "./batches.js";
 import type { Lease, Taken } from "./lease.js";
 import type { Reporter } from "./reporter.js";
-import { FALLBACK_MS, type Decision, type Reply, type Routes } from "./routes.js";
-import {
-    ACCEPT,
-    acceptWithoutResult,
-    duration,
-    GIVE_BACK,
-    OLD_WAIT_MS_MAX,
-    WAIT_MS_MAX,
-    waitMsOf,
-    type Verdict,
-} from "./verdict.js";
+import type { Decision, Reply, Routes } from "./routes.js";
+import { ACCEPT, acceptWithoutResult, duration, WAIT_MS_MAX, waitMsOf, type Verdict } from "./verdict.js";
 
 const REQUESTS_USUAL = 2;
 export const TIMEOUT_MS_FIRST = 2000;
@@ -34,7 +24,6 @@ export class Settler {
     readonly #new: Entry[] = [];
     readonly #failed: Entry[] = [];
     #requests = 0;
-    #plainSnoozesUntil = 0;
 
     constructor(
         private readonly routes: Routes,
@@ -46,11 +35,10 @@ export class Settler {
     add(lease: Lease, verdict: Verdict): void {
         if (lease.isDecided) return;
         lease.isDecided = true;
-        if (verdict.kind === "give_back" && nowMs() < this.#plainSnoozesUntil) {
-            verdict = { ...verdict, reason: undefined };
-        }
         if (waitMsOf(verdict) > WAIT_MS_MAX) {
-            verdict = this.#shortened(lease, verdict, WAIT_MS_MAX, "24 days. For more, add a job with a delay.");
+            verdict = { ...verdict, wait: duration(WAIT_MS_MAX) };
+            const problem = "The job comes again earlier than asked. Its wait is cut to 24 days.";
+            this.reporter.report(new KontikiError(`${problem} For more, add a job with a delay.`), lease);
         }
         this.#new.push({ lease, verdict, timeoutMs: TIMEOUT_MS_FIRST });
     }
@@ -93,15 +81,6 @@ export class Settler {
             const error = reply.refusalOf(lease);
             if (isAboutBody(error) && entries.length > 1) {
                 this.#failed.push({ ...entry, needsOwnRequest: true });
-            } else if (error?.status === 400 && waitMsOf(verdict) > OLD_WAIT_MS_MAX) {
-                const bound = "12 hours. A longer one needs Kontiki 0.7.0.";
-                this.#failed.push({ ...entry, verdict: this.#shortened(lease, verdict, OLD_WAIT_MS_MAX, bound) });
-            } else if (isAboutBody(error) && verdict.kind === "give_back" && verdict.reason) {
-                // Brokers before 0.6.0 refuse the reason of a snooze.
-                this.#plainSnoozesUntil = nowMs() + FALLBACK_MS;
-                this.#failed.push({ ...entry, verdict: { ...verdict, reason: undefined } });
-            } else if (isAboutBody(error) && verdict.keep_place) {
-                this.#failed.push({ ...entry, verdict: GIVE_BACK });
             } else if (error && isAboutBody(error) && (verdict.result ?? verdict.result_error)) {
                 this.#failed.push({ ...entry, verdict: this.#withoutResult(entry, error) });
             } else if (error && !isFinal(error)) {
@@ -114,12 +93,6 @@ export class Settler {
             }
         }
         this.onReply(settled, reply.taken);
-    }
-
-    #shortened(lease: Lease, verdict: Verdict, waitMs: number, bound: string): Verdict {
-        const problem = `The job comes again earlier than asked. Its wait is cut to ${bound}`;
-        this.reporter.report(new KontikiError(problem), lease);
-        return { ...verdict, wait: duration(waitMs) };
     }
 
     /** A refused result must not make its job run again. */

@@ -2,8 +2,6 @@
 
 export const RESULT_BYTES_MAX = 256 * 1024;
 export const WAIT_MS_MAX = 24 * 86_400_000;
-/** Brokers before 0.7.0 refuse a longer wait. */
-export const OLD_WAIT_MS_MAX = 12 * 3_600_000;
 const REASON_BYTES_MAX = 4096;
 const REASON_HEAD_BYTES = 1024;
 const LINE_BYTES_MAX = 200;
@@ -64,10 +62,7 @@ export function duration(ms: number): string {
     return `${Math.round(Math.min(ms, WAIT_MS_MAX + 1))}ms`;
 }
 
-/** Brokers up to 0.3.3 refuse the whole request if a character spans the end of the head. Blanks move it behind. */
 function cut(reason: string): string {
-    const bytes = Buffer.alloc(REASON_BYTES_MAX, " ");
-    const head = new TextEncoder().encodeInto(reason, bytes.subarray(0, REASON_HEAD_BYTES));
-    const tailBytes = bytes.write(reason.slice(head.read), REASON_HEAD_BYTES);
-    return bytes.toString("utf8", 0, tailBytes > 0 ? REASON_HEAD_BYTES + tailBytes : head.written);
+    const bytes = Buffer.alloc(REASON_BYTES_MAX);
+    return bytes.toString("utf8", 0, bytes.write(reason));
 }
