@@ -3,7 +3,6 @@
 #pragma once
 
 #include "broker/cluster/health/group_lags.h"
-#include "broker/cluster/health/reported_finding.h"
 #include "gateway/calls/call.h"
 #include "kafka/messages/describe_cluster.h"
 #include "kafka_client/groups.h"
@@ -41,10 +40,9 @@ struct ClusterSurvey {
 };
 Task<ClusterSurvey> survey_cluster(Call& call);
 
-// The findings of `kontiki cluster health`. Brokers exchange them only from metadata::kLevelOfStatus on; below it, `known` has
-// what the gateways tell each other.
+// The findings of `kontiki cluster health`.
 using ShownFindings = std::vector<kafka::DescribeClusterResponse::Finding>;
-Task<ShownFindings> survey_health(Call& call, std::vector<broker::ReportedFinding> known);
+Task<ShownFindings> survey_health(Call& call);
 
 enum class TopicKind : std::uint8_t { kAny, kDeadLetters, kWaiting };
 struct TopicSurvey {

@@ -117,33 +117,21 @@ TEST_F(GatewayTest, ARoundOfPutTakeAndAcceptCostsTwoCommitsAtAnyBroker) {
   }
 }
 
-TEST_F(GatewayTest, WorkersGoOnThroughTheUpgradeToTakesWithoutASession) {
-  last_brokers_level_ = metadata::kLevelOfQueues - 1;
+TEST_F(GatewayTest, ANewerLibraryIsRefusedBeforeAnythingIsWritten) {
   start();
-  const auto receipt_of = [&](const Asked& asked) {
-    finish(asked);
-    return std::string(
-        records::parse_json(asked.body()).value().at("messages").at(0).at("receipt").as_string());
+  const auto publish = [&](const std::string& query) {
+    return ask("POST /topics/t/publish?library=" + query, R"({"jobs":[{"value":"event"}]})");
   };
-  const auto waiting = begin("POST /queues/t/w/take?wait=30s");
-  world_.run_for(2 * sim::kSecond);
-  ask("POST /topics/t", to_all_partitions(0));
-  const std::string first = receipt_of(*waiting), second = receipt_of(*begin("POST /queues/t/w/take"));
-  EXPECT_EQ(count(first, "."), 2u) << "an older broker takes it";
-  EXPECT_THAT(ask("POST /queues/t/w/take?lock=1m"), HasSubstr("503"));
-  EXPECT_THAT(ask("POST /queues/t/w/release?wait=1m&receipt=" + first), HasSubstr("400"));
-  EXPECT_THAT(ask("POST /queues/t/w/accept?receipt=" + first), HasSubstr(R"("done":1)"));
-
-  machine(2).crash();
-  brokers_[2].reset();
-  machine(2).start();
-  last_brokers_level_ = metadata::kLevelMax;
-  start_broker(2);
-  world_.run_for(10 * sim::kSecond);
-  const std::string third = receipt_of(*begin("POST /queues/t/w/take?lock=1m"));
-  EXPECT_THAT(ask("POST /queues/t/w/accept", fmt::format(R"({{"receipts":["{}","{}"]}})", second, third)),
-              HasSubstr(R"("done":2)"));
-  EXPECT_EQ(get("/api/group?name=w").at("lag_messages"), 0);
+  for (const char* newer : {"1.11.0", "2.0", "1.100.0-rc1&later=true"})
+    EXPECT_THAT(publish(newer), ::testing::AllOf(HasSubstr("412 Precondition Failed"), HasSubstr("41201")))
+        << newer;
+  EXPECT_THAT(publish("1.11.0"),
+              HasSubstr("has version 1.11.0, and the broker has 1.10.2. Upgrade the brokers first."));
+  for (const char* wrong : {"", "1", "1.", "1.x", "v1.2", "-1.2", "1.99999999999"})
+    EXPECT_THAT(publish(wrong), HasSubstr("must be a version such as 1.10.2")) << wrong;
+  EXPECT_THAT(ask("POST /queues/t/w/take"), Not(HasSubstr("receipt")));
+  for (const char* served : {"1.10.2", "1.10.9", "1.9.0", "0.99"})
+    EXPECT_THAT(publish(served), HasSubstr("200 OK")) << served;
 }
 
 TEST_F(GatewayTest, AReceiptCountsOnlyForItsGroupAndItsTopic) {
@@ -163,16 +151,6 @@ TEST_F(GatewayTest, ARenewedLockLastsForTheChosenTime) {
   world_.run_for(4 * sim::kSecond);
   EXPECT_THAT(ask("POST /queues/t/w/take"), Not(HasSubstr("receipt")));
   EXPECT_THAT(ask("POST /queues/t/w/take?wait=10s"), HasSubstr(R"("delivery_count":2)"));
-}
-
-TEST_F(GatewayTest, ASessionRenewsALockOfThirtySeconds) {
-  last_brokers_level_ = metadata::kLevelOfQueues - 1;
-  start();
-  const std::string receipt = take_new_job();
-  world_.run_for(20 * sim::kSecond);
-  EXPECT_THAT(ask("POST /queues/t/w/extend?receipt=" + receipt), HasSubstr(R"("done":1)"));
-  world_.run_for(20 * sim::kSecond);
-  EXPECT_THAT(ask("POST /queues/t/w/take"), Not(HasSubstr("receipt")));
 }
 
 TEST_F(GatewayTest, AQueueHasASampleForEachMinute) {
