@@ -11,7 +11,7 @@ from _kubernetes import CHART, KubernetesTest
 from _cluster import HANG_SECONDS, KONTIKI, wait_until
 
 ZONE = "topology.kubernetes.io/zone"
-RELEASED = "c83893a"
+RELEASED = "44df9351"
 OUTSIDE = "external.addresses={a:30001,a:30002,a:30003}"
 REFUSALS = {
     OUTSIDE: "external.allowWithoutLogins",

@@ -12,7 +12,7 @@ REASSIGN = "org.apache.kafka.tools.reassign.ReassignPartitionsCommand"
 class KafkaTools(DeployTest):
     def setUp(self):
         super().setUp()
-        self.cluster(1, 2, options=("--share-groups", "true"))
+        self.cluster(1, 2)
 
     def tool(self, name, *words):
         return run("java", "-XX:TieredStopAtLevel=1", "-cp", kafka_classes(), name,

@@ -42,13 +42,7 @@ class FlowTest(MirrorTest):
     def new_site(self, count=3, options=()):
         first = len(self.brokers) + 1
         self.go_to(self.cluster(*range(first, first + count), options=(*SMALL, *options)))
-        if "--feature-level" in options:
-            self.wait_for_queues(self.nodes)
         return self.nodes
-
-    def await_level(self, level):
-        self.eventually(f"all brokers have level {level}", lambda: all(
-            Http(one).metric("kontiki_feature_level") >= level for one in self.nodes))
 
     def start(self, rules=RULES, count=3, options=()):
         self.new_site(count, options)

@@ -20,7 +20,7 @@ class Backup(CommandTest):
         (self.saved / "cluster.json").write_text(json.dumps(manifest))
 
     def test_groups_go_on_at_the_same_message(self):
-        self.use(self.one_broker("--share-groups", "true"))
+        self.use(self.one_broker())
         self.do("topic create t -p 2 --set retention.ms=30d --set message.timestamp.type=LogAppendTime")
         self.do("produce t -p 0 -H a=b", stdin="trimmed\na\n")
         self.begin_transaction("x", "t", "aborted").abort_transaction()
@@ -33,7 +33,7 @@ class Backup(CommandTest):
         records, settings = self.records("t"), self.settings("t")
         self.assertEqual(len(records), 4)
         self.back_up_and_lose_cluster()
-        self.use(self.one_broker("--share-groups", "true"))
+        self.use(self.one_broker())
         self.do(f"restore {self.saved}")
         self.assertEqual((self.records("t"), self.settings("t")), (records, settings))
         self.assertEqual([self.offsets(one) for one in ("early", "middle")], [[3, 0], [5, 1]])

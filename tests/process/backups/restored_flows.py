@@ -3,7 +3,6 @@ import json
 import signal
 import unittest
 
-from _commands import REFUSED
 from _flow_site import FlowTest, follower, members
 from _gaps import GAP, SKIP_OFFSETS, skip_offsets
 from _gate import PRODUCE, GateTest
@@ -113,21 +112,14 @@ class Restored(FlowTest):
         self.do("queue job run q join")
         self.work("join")
 
-    def test_a_cluster_without_batches_refuses_them_also_after_the_end_of_the_rule(self):
+    def test_batches_are_saved_also_after_the_end_of_the_rule(self):
         self.start(count=1)
         self.do("queue create plain")
-        with_rule = self.save("with-rule")
         self.add(members("1", "a"), follower("join", "1"))
         self.do("topic alter q --unset queue.batches")
         without_rule = self.save("without-rule")
         self.do(f"backup {self.home}/plain --records --topic plain")
         self.assertLess(json.loads((self.home / "plain" / "cluster.json").read_text())["version"], 6)
-        self.new_site(1, ("--feature-level", "10"))
-        self.await_level(10)
-        for saved in with_rule, without_rule:
-            self.fails(f"restore {saved}", REFUSED, "queue 'q' has batches, which need a Kontiki of feature level 11")
-            self.assertEqual(self.ask("topic list"), [])
-        self.do(f"restore {without_rule} --topic plain")
 
         self.restore(without_rule)
         jobs = self.take_until("a")

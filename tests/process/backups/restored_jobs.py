@@ -3,14 +3,14 @@ import json
 import unittest
 
 from _cluster import wait_until
-from _commands import DAMAGED, REFUSED, CommandTest
+from _commands import DAMAGED, CommandTest
 from _http import Http
 from _jobs import JobCalls
 
 
 class RestoredJobs(JobCalls, CommandTest):
-    def start(self, *options):
-        self.broker, = self.use(self.one_broker(*options))
+    def start(self):
+        self.broker, = self.use(self.one_broker())
         self.http = Http(self.broker)
 
     def back_up(self):
@@ -59,15 +59,14 @@ class RestoredJobs(JobCalls, CommandTest):
         wait_until("the counts are those of the backup", lambda: self.counts() == [count // 4, 0, count // 4, 0])
         self.assertEqual(sorted(int(job["value"]) for job in self.take(count // 4)), list(range(3, count, 4)))
 
-    def test_a_damaged_file_or_a_lower_level_restores_nothing(self):
+    def test_a_damaged_file_restores_nothing(self):
         self.start()
         self.do("queue create jobs")
         self.do("produce jobs", stdin="locked\naccepted\n")
         self.settle("accept", self.take(2)[1:])
         self.back_up()
 
-        self.start("--feature-level", "6")
-        self.fails(f"restore {self.home}/backup", REFUSED, "feature level 7")
+        self.start()
         pages = self.home / "backup/unfinished.jsonl"
         pages.write_text(pages.read_text().replace('"end":2', '"end":1'))
         self.fails(f"restore {self.home}/backup", DAMAGED, "unfinished.jsonl is damaged")

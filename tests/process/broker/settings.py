@@ -13,7 +13,6 @@ from kafka import KafkaAdminClient, admin
 from _cluster import HANG_SECONDS, ProcessTest, wait_until
 
 FOR_BROKER, FOR_ALL, STATIC = 2, 3, 4  # sources of a value
-STORES = ("--share-groups", "true")
 
 
 class Settings(ProcessTest):
@@ -42,7 +41,7 @@ class Settings(ProcessTest):
         return answer.resources[0][0]
 
     def test_the_environment_wins_over_the_cluster_and_that_over_the_file(self):
-        broker, = self.make_brokers(1, options=("--config", self.write("num.partitions: 2\nrack: left"), *STORES))
+        broker, = self.make_brokers(1, options=("--config", self.write("num.partitions: 2\nrack: left")))
         broker.run_in = ["env", "KONTIKI_MAX_CONNECTIONS=77", "KONTIKI_PORT=1"]
         broker.start()
         broker.wait_ready()
@@ -79,13 +78,8 @@ class Settings(ProcessTest):
         self.wait_in_step(brokers, "t", 2)
         self.assertEqual([3 in one["replicas"] for one in self.describe(brokers, "t")], [True] * 6)
 
-    def test_a_cluster_below_the_level_stores_nothing(self):
-        self.one_broker("--share-groups", "false")
-        self.assertEqual(self.store_for_all({"num.partitions": "3"}), 42)
-        self.assertEqual(self.store_for_all({}), 0)
-
     def test_topics_follow_the_defaults_unless_they_have_their_own(self):
-        broker = self.one_broker(*STORES)
+        broker = self.one_broker()
         self.create_topic([broker], "own", retention_ms=-1)
         self.kontiki("produce", "t", "-b", broker.kafka, stdin="x" * 200)
         self.store({"log.retention.ms": "1", "message.max.bytes": "100"})
@@ -111,7 +105,7 @@ class Settings(ProcessTest):
             wait_until("one is refused", lambda: "kontiki_connections_refused_total 0" not in broker.get("/metrics")[1])
 
     def test_a_throttle_holds_a_move_back_until_it_is_removed(self):
-        brokers = self.cluster(1, 2, options=STORES)
+        brokers = self.cluster(1, 2)
 
         def move(topic, node_id):
             self.kontiki("topic", "reassign", topic, "--partition", "0", "--replicas", str(node_id),

@@ -2,7 +2,7 @@
 import unittest
 
 from _cluster import HANG_SECONDS, wait_until
-from _commands import CommandTest
+from _commands import USAGE, CommandTest
 
 
 class FeatureLevels(CommandTest):
@@ -12,7 +12,8 @@ class FeatureLevels(CommandTest):
 
     def test_the_broker_that_holds_the_level_back_is_named_until_its_flag_goes(self):
         brokers = self.use(*self.make_brokers(1, 2, 3))
-        brokers[1].options = ["--feature-level", "2"]
+        first, holder, third = brokers
+        holder.options = ["--feature-level", "12"]
         for broker in brokers:
             broker.start()
         for broker in brokers:
@@ -20,39 +21,40 @@ class FeatureLevels(CommandTest):
         held = 'kontiki_feature_level_held_back{broker="2"} 1'
         for broker in brokers:
             wait_until("the metrics name broker 2", lambda one=broker: held in one.get("/metrics")[1])
-            self.assertIn("\nkontiki_feature_level 2\n", broker.get("/metrics")[1])
-            wait_until("the log names it", lambda one=broker: "broker 2 offers only level 2" in one.log_text())
-        wait_until("health names it", lambda: self.level() == (2, [{"broker": 2, "offered_level": 2}]))
-        self.assertRegex(self.do("cluster health --wait"), r"feature level 2\n.*broker 2 offers only level 2")
-        self.assertNotEqual(self.attempt("queue create jobs")[0], 0)
-
-        brokers[1].stop()
-        brokers[1].options = []
-        brokers[1].start()
-        for broker in (brokers[0], brokers[2]):
-            wait_until("the level rises", lambda one=broker: "Feature level" in one.log_text())
-        wait_until("nobody holds it back", lambda: self.level()[1] == [])
+            self.assertIn("\nkontiki_feature_level 12\n", broker.get("/metrics")[1])
+            wait_until("the log names it", lambda one=broker: "broker 2 offers only level 12" in one.log_text())
+        wait_until("health names it", lambda: self.level() == (12, [{"broker": 2, "offered_level": 12}]))
+        self.assertRegex(self.do("cluster health --wait"), r"feature level 12\n.*broker 2 offers only level 12")
         self.do("queue create jobs")
 
-    def test_share_groups_false_says_that_it_leaves_them_on(self):
+        holder.stop()
+        holder.options = []
+        wait_until("the broker counts as silent", lambda: all(
+            "broker 2 does not answer" in broker.log_text() for broker in (first, third)))
+        self.assertIn("\nkontiki_feature_level 12\n", first.get("/metrics")[1])
+        holder.start()
+        self.assertEqual(self.level(), (13, []))
+        for broker in (first, third):
+            wait_until("the log names the level", lambda one=broker: "Feature level 13 is active" in one.log_text())
+
+    def test_the_flag_says_that_it_lowers_no_level(self):
         broker, = self.use(self.one_broker())
         self.do("produce voyages", stdin="paddle\n")
         broker.stop()
-        broker.options = ["--share-groups", "false"]
+        broker.options = ["--feature-level", "12"]
         broker.start()
         broker.wait_ready()
-        warning = "--share-groups false (--feature-level 0) turns nothing off"
-        wait_until("the warning", lambda: warning in broker.log_text())
-        self.assertEqual(self.do("consume voyages --share crew --exit-at-end").strip(), "paddle")
+        wait_until("the warning", lambda: "--feature-level 12 turns nothing off" in broker.log_text())
+        self.assertEqual(self.level(), (13, []))
+        self.assertEqual(self.values("voyages"), ["paddle"])
 
-    def test_contradictions_and_unknown_levels_are_refused(self):
-        cases = (("--share-groups false --feature-level 3", "contradicts"),
-                 ("--share-groups true --feature-level 0", "contradicts"), ("--feature-level 99", "--feature-level"))
-        for node, (flags, text) in enumerate(cases, 1):
+    def test_other_levels_are_refused_before_anything_is_written(self):
+        for node, flags in enumerate(("--feature-level 11", "--feature-level 14", "--share-groups false"), 1):
             broker, = self.make_brokers(node, options=flags.split())
             broker.start()
-            self.assertEqual(broker.process.wait(HANG_SECONDS), 2)
-            self.assertIn(text, broker.log_text())
+            self.assertEqual(broker.process.wait(HANG_SECONDS), USAGE)
+            self.assertIn(flags.split()[0], broker.log_text())
+            self.assertEqual(broker.files(), [])
 
 
 if __name__ == "__main__":

@@ -14,13 +14,13 @@ class NewCluster(CommandTest):
 
     def test_a_cluster_begins_with_a_broker_that_holds_the_level_back(self):
         brokers = self.use(*self.make_brokers(1, 2, 3))
-        brokers[1].options = ["--share-groups", "false"]
+        brokers[1].options = ["--feature-level", "12"]
         for broker in brokers:
             broker.start()
         brokers[0].wait_ready()
         self.do("topic create voyages")
         self.assertEqual(self.ask("topic describe voyages")[0]["replication_factor"], 3)
-        self.assertIn("feature level 1", self.attempt("consume voyages --share crew -e")[2])
+        self.assertEqual(self.ask("cluster health --wait")["feature_level"], 12)
 
     def test_an_only_seed_that_founds_again_is_not_ready_beside_its_former_cluster(self):
         seed, = self.make_brokers(1)

@@ -135,24 +135,6 @@ class RightsTakenAway(CommandTest):
 
 
 class ThreeBrokers(CommandTest):
-    def test_a_refusal_names_the_level_and_health_waits_until_it_has_risen(self):
-        brokers = self.use(*self.make_brokers(1, 2, 3))
-        brokers[2].options = ["--feature-level", "3"]
-        for broker in brokers:
-            broker.start()
-        self.do("cluster health --wait")
-        self.fails("queue create jobs", REFUSED, "needs feature level 4")
-        self.fails("quota set --user a --produce 1MB", REFUSED, "need feature level 5")
-        self.fails("client list", REFUSED, "needs feature level 5")
-        brokers[2].stop()
-        brokers[2].options = []
-        wait_until("the broker counts as silent", lambda: all(
-            "broker 3 does not answer" in broker.log_text() for broker in brokers[:2]))
-        brokers[2].start()
-        health = self.ask("cluster health --wait")
-        self.assertEqual((health["feature_level"], health["level_held_back_by"]), (12, []))
-        wait_until("the log names each level", lambda: "Feature level 4 is active" in brokers[0].log_text())
-
     def test_health_tells_of_the_leaders_that_were_elected_while_it_waited(self):
         brokers = self.use(*self.cluster(1, 2, 3))
         self.do("topic create t -p 6")

@@ -7,7 +7,6 @@ from _commands import USAGE, CommandTest
 from _http import Http
 
 PUBLISH, BILLING = "/topics/orders/publish", "/api/topics/orders/subscriptions/billing"
-CANCEL_READY = "POST", "/api/queues/q/jobs/cancel-all", {"where": {"state": "ready"}}
 
 
 def events(count, **fields):
@@ -15,8 +14,8 @@ def events(count, **fields):
 
 
 class HttpEvents(CommandTest):
-    def start(self, *options):
-        self.broker, = self.use(self.one_broker(*options))
+    def start(self):
+        self.broker, = self.use(self.one_broker())
         self.http = Http(self.broker)
         self.do("topic create orders --partitions 2")
         self.do("queue create q --lock 1h")
@@ -104,11 +103,6 @@ class HttpEvents(CommandTest):
             cancelled = self.ask("queue job cancel-all q --state ready")["count"]
         self.assertEqual(cancelled + sum(taker.result() for taker in takers), 1999)
         self.assertEqual(self.ask("queue job count q --state waiting")["count"], 1)
-
-    def test_level_10_refuses_what_older_leaders_would_ignore(self):
-        self.start("--feature-level", "10")
-        self.answers(409, "level 11", "POST", PUBLISH, events(1))
-        self.assertIn("level 11", self.http.ask(*CANCEL_READY)[1]["message"])
 
 
 if __name__ == "__main__":

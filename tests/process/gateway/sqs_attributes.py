@@ -138,17 +138,6 @@ class Attributes(QueuesTest):
         self.assertCountEqual(at_once(clients, [("StartMessageMoveTask", task)] * 6),
                               [None] + ["UnsupportedOperation"] * 5)
 
-    def test_a_cluster_below_the_level_of_policies_stores_none(self):
-        self.broker = self.one_broker("--feature-level", "6", *SWITCH)
-        self.sqs = JsonSqs(self.broker.http)
-        wait_until("queues are on", lambda: not refusal_of(self.sqs, "CreateQueue", QueueName="letters"), HANG_SECONDS)
-        self.create("jobs", RedrivePolicy=redrive_to("letters"), RedriveAllowPolicy='{"redrivePermission":"allowAll"}')
-        self.sqs("TagQueue", QueueUrl="jobs", Tags={"a": "b"})
-        self.assertEqual(self.sqs("ListQueueTags", QueueUrl="jobs")["Tags"], {"a": "b"})
-        self.assertNotIn("sqs.redrive", " ".join(json.loads(self.do("topic describe jobs --json")[1])[0]["settings"]))
-        for name, value in (*UNENFORCED.items(), ("RedriveAllowPolicy", allowing())):
-            self.assertIn("feature level 7", str(self.change("jobs", **{name: value})))
-
 
 if __name__ == "__main__":
     main_in_own_network()

@@ -141,18 +141,6 @@ class MirrorTeams(MirrorTest):
         self.do(f"mirror create old --from {door}")
         self.fails("mirror promote old", REFUSED, f"advertises its broker 1 at {target.kafka}")
 
-    def test_a_cluster_of_level_8_refuses_the_new_flags_and_promotes(self):
-        self.start_source()
-        self.start_target(options=("--feature-level", "8"))
-        with self.source():
-            self.do("produce orders", stdin="one\n")
-            self.do("group reset-offsets readers -t orders --to-latest")
-        self.create_mirror()
-        for line in ("check old", "copy-access old", "promote old --topics orders", "alter old --exclude x"):
-            self.fails(f"mirror {line}", REFUSED, "level 9")
-        self.assertEqual(self.ask("mirror promote old")["topics"][0]["promoted_at_offsets"], [None])
-        self.assertEqual(self.committed("readers"), [1])
-
 
 if __name__ == "__main__":
     unittest.main()

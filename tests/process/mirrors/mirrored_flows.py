@@ -1,16 +1,15 @@
 """After a promotion no follower starts early, and the counts, results and redrives of batches work."""
 import unittest
 
-from _commands import DEGRADED, REFUSED
 from _flow_site import FlowTest, follower, members
 
 
 class Mirrored(FlowTest):
-    def start_mirror(self, count=3, options=()):
+    def start_mirror(self, count=3):
         """The commands then go to the source."""
         self.old = self.nodes
         self.source_at = self.at
-        self.new = self.new_site(count, options)
+        self.new = self.new_site(count)
         self.eventually("the cluster offers mirrors", lambda: self.attempt("mirror list")[0] == 0)
         self.create_mirror()
         self.go_to(self.old)
@@ -67,32 +66,6 @@ class Mirrored(FlowTest):
         self.do("mirror promote old --force")
         self.await_counts("1", unfinished=1)
         self.work("parent", "join")
-
-    def test_a_cluster_without_batches_stops_the_copy_until_its_upgrade(self):
-        self.start(count=1)
-        self.do("queue create later")
-        self.add(members("1", "a"), follower("join", "1"))
-        self.start_mirror(1, ("--feature-level", "10"))
-        self.go_to(self.new)
-        self.await_copy("later")
-        with self.source():
-            self.do("queue alter later --batches")
-        for name in "q", "later":
-            self.assertIn("need feature level 11", self.await_topic(name, "failing")["reason"])
-        self.assertFalse(self.ranges("q"))
-        self.fails("mirror check old", DEGRADED, "need feature level 11")
-        self.fails("mirror promote old", REFUSED, "need feature level 11")
-
-        broker, = self.new
-        broker.stop()
-        broker.options = broker.options[:-2]
-        broker.start()
-        broker.wait_ready()
-        for name in "q", "later":
-            self.await_topic(name, "copying")
-        self.do("mirror promote old")
-        self.assertEqual(self.settings("later")["queue.batches"], "true")
-        self.work("a", "join")
 
 
 if __name__ == "__main__":

@@ -8,7 +8,7 @@ from confluent_kafka import Producer
 from confluent_kafka.admin import AdminClient, NewTopic
 
 from _cluster import HANG_SECONDS
-from _commands import REFUSED, CommandTest
+from _commands import CommandTest
 
 PAGE = (Path(__file__).resolve().parents[3] / "docs/learn/from-kafka.md").read_text()
 INT, LONG = str(2**31 - 1), str(2**63 - 1)
@@ -79,11 +79,6 @@ class MovingIn(CommandTest):
             producer.list_topics(f"other-{broker.node_id}", HANG_SECONDS)
         self.assertEqual(self.do("topic list --names").split(), ["large", "other-1", "other-2", "other-3"])
         self.assertEqual(self.create(brokers[1], {"tiered": FOR_EVER}), [])
-
-    def test_values_that_a_released_broker_cannot_read_wait_for_their_level(self):
-        self.use(self.one_broker("--feature-level", "6"))
-        for setting in "cleanup.policy=", f"max.message.bytes={INT}":
-            self.fails(f"topic create t -c {setting}", REFUSED, "feature level 7")
 
 
 if __name__ == "__main__":

@@ -118,15 +118,6 @@ class QueueState(MirrorTest):
         self.do("produce jobs --id new", stdin="new")
         self.assertEqual((self.values("jobs"), self.ask("queue describe jobs")["ready"]), (["new"], 1))
 
-    def test_a_lower_level_names_the_state_that_it_leaves_out(self):
-        with self.source():
-            self.do("queue create jobs --unique-for 12h")
-            self.do("produce jobs --id one", stdin="one")
-            self.do(f"backup {self.home}/backup --records")
-        self.start_target(options=("--feature-level", "8"))
-        self.fails(f"restore {self.home}/backup", REFUSED, "ids of jobs")
-        self.assertEqual(self.values("jobs"), ["one"])
-
     def test_a_skipped_job_is_not_accepted(self):
         with self.source():
             self.do("queue create jobs")

@@ -134,23 +134,6 @@ class Operations(FlowTest):
                 self.job(name)["state"] != "locked" or self.attempt(f"queue job release q {name}")[0] == 0))
         self.finish_filled(batches)
 
-    def test_the_rule_works_after_the_last_broker_of_a_rolling_upgrade(self):
-        self.new_site(options=("--feature-level", "10"))
-        self.await_level(10)
-        self.do("queue create q --results 1h --lock 1h")
-        for broker in self.nodes:
-            self.fails("queue alter q --batches", REFUSED, "feature level 11")
-            self.assertEqual(self.patiently("POST", "/queues/q/add", {"jobs": follower("early", "1")})[0], 400)
-            broker.stop()
-            broker.options = broker.options[:-2]
-            broker.start()
-            broker.wait_ready()
-            self.wait_in_step(self.nodes, "q", 3)
-        self.await_level(11)
-        self.do("queue alter q --batches")
-        self.add(flow())
-        self.work("a b c", "join", "last")
-
 
 if __name__ == "__main__":
     unittest.main()

@@ -18,8 +18,8 @@ CROWD = int(os.environ.get("KONTIKI_DELAYED_JOBS", 20_000))
 
 
 class Incidents(CommandTest):
-    def start(self, rules="", *options):
-        self.broker, = self.use(self.one_broker(*options))
+    def start(self, rules=""):
+        self.broker, = self.use(self.one_broker())
         self.http = Http(self.broker)
         self.do(f"queue create q --backoff 1h --lock 1h {rules}")
 
@@ -168,22 +168,6 @@ class Incidents(CommandTest):
                      "schedule create s --replace --queue q --every 1d --value b"):
             self.fails(line, REFUSED, "lacks the permission")
         self.assertEqual(self.ask("queue job count q --why delay")["count"], 1)
-
-    def test_level_8_refuses_all_of_it(self):
-        self.start("", "--feature-level", "8")
-        body = {"queue": "q", "value": "a", "cron": "0 0 1 1 *"}
-        self.http.post("/api/schedules", {**body, "name": "s", "zone": "utc"})
-        for request in (("GET", f"{JOBS}?key=a"), ("POST", f"{JOBS}/cancel-all", {"where": {"key": "a"}}),
-                        ("POST", "/queues/q/q/take?worker=w"), ("POST", "/api/schedules/s/run"),
-                        ("PUT", "/api/schedules/s", body),
-                        ("POST", "/api/schedules", {**body, "name": "t", "cron": "0 0 L * *"}),
-                        ("POST", "/api/schedules", {**body, "name": "t", "skip_unfinished": True})):
-            self.assertIn("level 9", self.http.ask(*request)[1]["message"], request)
-        self.do("produce q", stdin="a\n")
-        receipt = self.http.post("/queues/q/q/take?wait=30s")["messages"][0]["receipt"]
-        self.http.post("/queues/q/q/release", {"receipts": [receipt], "reason": TRACE})
-        job = self.ask("queue job show q --offset 0")
-        self.assertEqual((job["last_error"], job["trace"]), (ERROR, None))
 
 
 if __name__ == "__main__":

@@ -5,7 +5,7 @@ import unittest
 from confluent_kafka import Producer
 
 from _cluster import HANG_SECONDS
-from _commands import REFUSED, USAGE, CommandTest
+from _commands import USAGE, CommandTest
 from _http import Http, v2_type
 
 LETTERS = "/api/topics/dlq.jobs/dead-letters"
@@ -84,18 +84,6 @@ class LettersAndIds(CommandTest):
         ranges = [{"partition": 0, "first": 2, "last": 99}]
         self.assertEqual(self.http.post(LETTERS + "/drop", {"ranges": ranges})["count"], 1)
         self.assertEqual(json.loads(self.do("dlq show dlq.jobs --json"))["value"], "1")
-
-    def test_below_level_4_letters_go_only_in_order(self):
-        broker, = self.use(self.one_broker("--offsets.topic.num.partitions", "1", "--feature-level", "3"))
-        self.wait_for_queues([broker])
-        self.do("topic create t")
-        headers = [{"name": f"__dlq.errors.{name}", "value": text} for name, text in (("topic", "t"), ("group", "g"))]
-        self.send("dlq", *({"value": value, "headers": headers} for value in "abc"))
-        for flags in "--offset 1", "--reason timeout":
-            self.fails(f"dlq drop dlq {flags}", REFUSED, "needs feature level 4")
-        self.assertEqual(self.ask("dlq drop dlq --offset 0")["messages"], 1)
-        self.assertEqual([self.ask("dlq redrive dlq")["messages"] for _ in range(2)], [2, 0])
-        self.assertEqual([(one["value"], one["headers"]) for one in self.records("t")], [("b", []), ("c", [])])
 
 
 if __name__ == "__main__":

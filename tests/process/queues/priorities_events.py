@@ -1,25 +1,13 @@
-"""A deep queue with priorities keeps its order through the events of a cluster's life.
-
-With RELEASED=PROGRAM the rolling upgrade begins at that program, which has feature level 9.
-"""
+"""A deep queue with priorities keeps its order through the events of a cluster's life."""
 import os
-import subprocess
-import sys
 import unittest
 
-from _cluster import BROKER, HANG_SECONDS, free_ports
+from _cluster import free_ports
 from _http import Http
 from _levels import DEEP, ONE_SHARD, LevelTest, values
-from _libraries import ROOT
 from _slow_link import SlowLink
 
 DISK_BYTES = 512 << 20
-RELEASED_WORKER = """
-import kontiki, sys
-worker = kontiki.Worker(kontiki.Client([sys.argv[1]]), ["jobs"], concurrency=1)
-worker.handle("say", lambda job: print(job.data) or job.data == "low" and worker.stop())
-worker.run()
-"""
 
 
 class PrioritiesEvents(LevelTest):
@@ -150,29 +138,12 @@ class PrioritiesEvents(LevelTest):
         self.assertTrue(sorted(self.work(len(rest) - 20), key=int) == rest[20:], "each job comes once")
         self.await_counts(ready=0, waiting=0, locked=0)
 
-    def test_a_released_worker(self):
-        self.start()
-        packed = subprocess.check_output(["git", "-C", ROOT, "archive", "ad3dc72:clients/python", "kontiki"])
-        subprocess.run(["tar", "-x", "-C", self.folder], input=packed, check=True)
-        for level in ("low", "normal", "high"):
-            self.add(f'{{"name": "say", "data": "{level}"}}', level, headers={"tenant": "ada"})
-        said = subprocess.check_output([sys.executable, "-B", "-c", RELEASED_WORKER, f"http://{self.http.address}"],
-                                       cwd=self.folder, text=True, timeout=HANG_SECONDS)
-        self.assertEqual(said.split(), ["high", "normal", "low"])
-
-    def test_a_rolling_upgrade_and_a_restart(self):
-        brokers = self.make_brokers(1, 2, 3, options=(*ONE_SHARD, "--feature-level", "9"))
-        for broker in brokers:
-            broker.binary = os.environ.get("RELEASED", BROKER)
-        self.start("", self.launch(*brokers))
+    def test_a_late_rule_and_a_restart(self):
+        self.start("")
+        brokers = self.nodes
         self.do("produce jobs", stdin="1\n2\n3\nold\n")
-        for broker in brokers:
-            self.refuses("queue alter jobs --priorities", "queue.priorities")
-            self.expect([str(broker.node_id)])
-            broker.stop()
-            broker.binary, broker.options = BROKER, list(ONE_SHARD)
-            self.launch(broker)
-        self.eventually("the rule is taken", lambda: self.attempt("queue alter jobs --priorities")[0] == 0)
+        self.expect(["1", "2", "3"])
+        self.do("queue alter jobs --priorities")
         wanted = self.fill()
         wanted.insert(DEEP // 4, "old")
         self.await_counts(ready=DEEP + 1)

@@ -7,7 +7,7 @@ from _commands import NOT_DELIVERED, NOT_FOUND, REFUSED, USAGE, CommandTest
 
 class QueueTest(CommandTest):
     def start(self, *node_ids):
-        return self.use(*self.cluster(*node_ids, options=("--share-groups", "true")))
+        return self.use(*self.cluster(*node_ids))
 
 
 class Workers(QueueTest):
@@ -108,13 +108,6 @@ class DeadLetters(QueueTest):
         self.assertEqual(self.values("t"), [str(i) for i in range(300)])
         self.do("group reset-offsets kontiki-dlq.dlq -t dlq --to-offset 299")
         self.assertEqual(self.ask("dlq list dlq")[0]["messages"], 1)
-
-    def test_a_cluster_without_share_groups_is_named(self):
-        self.use(self.one_broker("--share-groups", "false"))
-        self.send("dlq", letter("a", "__connect.errors.", topic="t"))
-        self.assertEqual(len(self.ask("dlq list dlq")), 1)
-        for line in "dlq redrive dlq", "consume dlq --share g", "topic delayed dlq":
-            self.fails(line, REFUSED, "feature level")
 
 
 def delayed(value, due_ms):

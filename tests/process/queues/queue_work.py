@@ -159,16 +159,6 @@ class Groups(WorkTest):
         self.do("topic create dlq.g -c errors.deadletterqueue.group.enable=true")
         self.finish(worker)
 
-    def test_a_cluster_of_the_level_before_is_served_by_sessions(self):
-        self.use(self.one_broker("--feature-level", "3"))
-        wait_until("share groups are on", lambda: self.attempt("consume none --share g")[0] == NOT_FOUND)
-        self.do("group alter g --set share.record.lock.duration.ms=2s")
-        self.begin_transaction("x", "t", "sleep 3; echo slow", "exit 65").commit_transaction()
-        self.do("produce t", stdin="echo quick\n")
-        self.assertEqual(self.do("consume t --share g -e -j 2 --exec sh"), "quick\nslow\n")
-        self.assertEqual(self.values("dlq.g"), ["exit", "65"])
-        self.assertEqual(len(self.records("t --share h")), 3)
-
 
 if __name__ == "__main__":
     unittest.main()

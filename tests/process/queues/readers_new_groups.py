@@ -9,9 +9,9 @@ OLD = [f"old-{number}" for number in range(12)]
 
 
 class ReadersNewGroups(CommandTest):
-    def start(self, *options, node_ids=(1,)):
+    def start(self, node_ids=(1,)):
         (self.home / "users").write_text("admin:secret\n")
-        options = "--users", str(self.home / "users"), "--acls", "true", *options
+        options = "--users", str(self.home / "users"), "--acls", "true"
         for broker in self.use(*self.make_brokers(*node_ids, options=options)):
             broker.start()
         for broker in self.brokers:
@@ -74,10 +74,6 @@ class ReadersNewGroups(CommandTest):
         self.log_in("worker", "secret")
         self.assertEqual(self.values("orders --share g --from end"), [])
         self.assertEqual(self.drain()[0], [])
-
-    def test_below_level_12_the_take_says_that_it_skips_the_backlog(self):
-        self.start("--feature-level", "11")
-        self.assertIn("skips the messages", self.assert_starts_at_the_end())
 
 
 if __name__ == "__main__":

@@ -3,7 +3,6 @@ import os
 import unittest
 from unittest import mock
 
-from _commands import REFUSED
 from _http import Http
 from _metrics import series
 from _results import LARGEST, WORK, ResultTest
@@ -147,37 +146,6 @@ class ResultOutages(ResultTest):
         self.assertLess(series(self.brokers, "kontiki_result_index_bytes")[""], 512 << 10)
         self.assert_results("newest")
         self.assertIsNotNone(self.job("oldest")["result_error"])
-
-    def test_the_rule_and_progress_wait_for_the_last_upgraded_broker(self):
-        """RELEASED names the binary of a release. Without it, this version stands in for one."""
-        released = os.environ.get("RELEASED")
-        brokers = self.use(*self.make_brokers(1, 2, 3, options=("--feature-level", "9")))
-        for broker in brokers:
-            broker.binary = released or self.binary
-            broker.start()
-        for broker in brokers:
-            broker.wait_ready()
-        self.http = Http(brokers[0])
-        self.eventually("the queue is made", lambda: self.attempt("queue create q --unique-until finished")[0] == 0)
-        self.add("held", "1", "2", "old worker")
-        held = self.take()
-        for broker in brokers:
-            broker.stop()
-            broker.binary, broker.options = self.binary, []
-            broker.start()
-            broker.wait_ready()
-            if broker is brokers[-1]:
-                break
-            self.fails("queue alter q --results 1h", REFUSED, "queue.results.ms")
-            self.assertEqual(self.verdict("extend", held["held"], progress="1"), 400)
-            self.assertEqual(self.verdict("extend", held["held"], lock="10m"), 200)
-            self.accept(self.take())
-        self.eventually("the rule is taken", lambda: self.attempt("queue alter q --results 1h")[0] == 0)
-        self.assertEqual(self.verdict("extend", held["held"], progress="1"), 200)
-        self.accept(held)
-        with mock.patch("_cluster.KONTIKI", released or self.binary):
-            self.do("queue work q -e --exec cat")
-        self.assertEqual(self.stored(2), [("held", "HELD"), ("old worker", None)])
 
 
 if __name__ == "__main__":

@@ -10,9 +10,8 @@ TAKES_LETTERS = "-c errors.deadletterqueue.group.enable=true"
 
 
 class WholeLetters(CommandTest):
-    def start(self, *options):
-        self.broker, = self.use(self.one_broker("--offsets.topic.num.partitions", "1", *options))
-        self.wait_for_queues([self.broker])
+    def start(self):
+        self.broker, = self.use(self.one_broker("--offsets.topic.num.partitions", "1"))
         self.http = Http(self.broker)
 
     def settle(self, verdict, topic, group=None, **fields):
@@ -208,14 +207,6 @@ class WholeLetters(CommandTest):
         self.assertEqual({one["value"]: (self.headers(one)["reason"], self.headers(one).get("output"))
                           for one in self.letters("dlq.jobs", len(table))}, table)
         self.assertIn("  output:\n    Error: declined\n    Node.js\n", self.do("dlq show dlq.jobs"))
-
-    def test_below_level_7_a_letter_has_only_its_reason(self):
-        self.start("--feature-level", "6")
-        self.do("queue create jobs")
-        self.do("produce jobs", stdin="a\n")
-        self.do("queue work jobs -e --exec", "echo first >&2; echo last >&2; exit 65")
-        headers = self.headers(self.letters("dlq.jobs", 1)[0])
-        self.assertEqual((headers["reason"], "output" in headers), ("last", False))
 
     def test_the_console_gets_delayed_queues_all_origins_and_texts_anywhere(self):
         self.start()

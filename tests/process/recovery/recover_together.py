@@ -115,7 +115,7 @@ class RecoverTogether(ProcessTest):
 
     def test_an_abandoned_broker_needs_an_empty_folder(self):
         brokers = survivor, *others = self.filled_cluster(1)
-        self.health_with(brokers, "healthy", "feature level 12")
+        self.health_with(brokers, "healthy", "feature level 13")
         self.stop(brokers)
         self.kontiki("recover", "--data", str(survivor.data), "--abandon", "--yes")
         survivor.start()

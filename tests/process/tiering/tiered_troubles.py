@@ -5,7 +5,7 @@ import unittest
 from _bucket import KEY, SECRET
 from _cluster import HANG_SECONDS
 from _commands import REFUSED
-from _tiers import SMALL, STORAGE_ERROR, TIER, TIERED, WITH_BUCKET, TierTest, away
+from _tiers import STORAGE_ERROR, TIER, TIERED, WITH_BUCKET, TierTest, away
 
 
 class Troubles(TierTest):
@@ -136,23 +136,6 @@ class Troubles(TierTest):
         self.begin(options=())
         self.fails(f"topic create t {TIERED}", REFUSED, "--bucket")
         self.assertNotIn("kontiki_tier", self.nodes[0].get("/metrics")[1])
-
-    def test_tiering_waits_for_the_feature_level(self):
-        self.nodes = self.use(*self.make_brokers(1, 2, 3, options=(*SMALL, *WITH_BUCKET)))
-        late = self.nodes[2]
-        late.options += ["--feature-level", "10"]
-        self.launch(*self.nodes)
-        self.wait_for_queues(self.nodes)
-        self.do("topic create t -p 1 -r 3")
-        self.write(300)
-        self.fails(f"topic alter t {TIERED}", REFUSED, "level 11")
-        self.fails(f"restore --bucket {TIER}", REFUSED, "level 11")
-        late.stop()
-        del late.options[-2:]
-        self.launch(late)
-        self.eventually("the topic is tiered", lambda: self.attempt(f"topic alter t {TIERED}")[0] == 0)
-        self.await_upload()
-        self.assertEqual((self.offsets_of(self.objects()[0])[0], self.offsets_of(self.objects()[-1])[1]), (0, 300))
 
 
 if __name__ == "__main__":

@@ -69,12 +69,6 @@ class KeyPartitioner(CommandTest):
         self.do("topic alter per-writer --set key.partitioner=murmur2")
         wait_until("the rule is set", lambda: self.rule("per-writer")["value"] == "murmur2")
 
-    def test_a_cluster_that_may_hold_older_brokers_stores_no_rule(self):
-        self.use(self.one_broker("--share-groups", "false"))
-        self.do("topic create t")
-        self.assertEqual(self.rule("t")["value"], "per-writer")
-        self.fails("topic alter t --set key.partitioner=murmur2", REFUSED, "needs feature level 3")
-
     def test_a_restore_keeps_the_rule_also_of_an_older_backup(self):
         self.start()
         rules = {"murmur2": "murmur2", "crc32": "crc32", "per-writer": "per-writer", "old": "murmur2"}

@@ -169,21 +169,6 @@ class ObeyedSettings(MirrorTest):
             self.assertNotEqual(code, 0, name)
             self.assertIn(f"{name} must be", error)
 
-    def test_compression_begins_with_its_feature_level(self):
-        self.start("--feature-level", "10")
-        self.do("topic create held -c compression.type=zstd")
-        self.feed("held")
-        self.assertIn("feature level 11", Tool(self.broker).change(BROKER, "", [("compression.type", SET, "zstd")]))
-        self.broker.stop()
-        self.broker.options = []
-        self.broker.start()
-        self.broker.wait_ready()
-        self.eventually("the level rises",
-                        lambda: Tool(self.broker).change(BROKER, "", [("compression.type", SET, "gzip")]) is None)
-        self.feed("held")
-        self.await_codecs("held", "uncompressed", "zstd")
-        self.assertEqual(self.read("held"), LINES * 2)
-
     def test_a_restore_compresses_the_messages_that_it_loads(self):
         self.start()
         self.do("topic create saved -c compression.type=zstd")

@@ -83,16 +83,6 @@ class AllSettings(CommandTest):
         self.do("queue create chosen --tries 5")
         self.assertEqual(self.tool.stored(TOPIC, "chosen")["queue.tries"], "5")
 
-    def test_beside_released_brokers(self):
-        self.start("--feature-level", "6")
-        self.do("queue create jobs --ordered -p 2")
-        JsonSqs(self.broker.http)("CreateQueue", QueueName="of-sqs")
-        self.round_trip("plain", "jobs", "dlq.jobs", "of-sqs")
-
-    def test_at_the_first_level(self):
-        self.start("--feature-level", "0")
-        self.round_trip("plain")
-
 
 class HiddenNames(CommandTest):
     def setUp(self):
