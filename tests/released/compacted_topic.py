@@ -1,4 +1,4 @@
-"""Writes a compacted topic, and waits until the broker has compacted it. write_results.py uses it."""
+"""Writes a compacted topic, and waits until the broker has compacted it. write_results.py and write_cluster.py use it."""
 import socket
 import struct
 import time
@@ -96,11 +96,11 @@ class Table:
         return stored(self.brokers, self.broker, "read_uncommitted") == self.records()
 
 
-def begin_table(brokers, broker):
-    """Creates the topic, with a deleted key that may vanish at once."""
-    brokers.create_topic([broker], TOPIC, cleanup_policy="compact", segment_ms=1000, min_cleanable_dirty_ratio=0,
-                         delete_retention_ms=0)
-    table = Table(brokers, broker)
+def begin_table(brokers, nodes):
+    """Creates the topic on all these brokers, with a deleted key that may vanish at once."""
+    brokers.create_topic(nodes, TOPIC, replication_factor=len(nodes), cleanup_policy="compact", segment_ms=1000,
+                         min_cleanable_dirty_ratio=0, delete_retention_ms=0)
+    table = Table(brokers, brokers.leader_of(nodes, TOPIC))
     table.put("vanished", "old")
     table.put("first", "stays")
     table.put("vanished", None)

@@ -1,16 +1,15 @@
 #!/usr/bin/env python3
-"""Three brokers of a release with queues get this version, one after the other, while jobs are sent and done.
+"""Three brokers of the release before get this version, one after the other, while jobs are sent and done.
 
-    RELEASED=build/released/ca227f1/kontiki KONTIKI=build/release/kontiki python3 -B tests/released/upgrade_queues.py
+    RELEASED=build/released/44df9351/kontiki KONTIKI=build/release/kontiki python3 -B tests/released/upgrade_queues.py
 """
 import itertools
-import subprocess
 import threading
 import unittest
+from unittest import mock
 
-from upgrade import RELEASED
+from upgrade import HELD, RELEASED, ReleasedCluster
 from _cluster import HANG_SECONDS, KONTIKI, wait_until
-from _commands import CommandTest
 from _http import Http
 
 KEYS = "abcdefgh"
@@ -19,16 +18,11 @@ ROUNDS_MAX = 10_000
 WORK = 'job=$(cat); echo "$job" >>done; test "${job#?}" != 0 || exit 65'
 
 
-class UpgradeQueues(CommandTest):
+class UpgradeQueues(ReleasedCluster):
+    topic = "jobs"
+
     def setUp(self):
         super().setUp()
-        self.all = self.use(*self.make_brokers(1, 2, 3))
-        for broker in self.all:
-            broker.binary = RELEASED
-            broker.start()
-        for broker in self.all:
-            broker.wait_ready()
-        self.wait_for_brokers(self.all, 3)
         self.rounds = 0
         self.has_ended = threading.Event()
 
@@ -45,33 +39,60 @@ class UpgradeQueues(CommandTest):
         last = f"{KEYS[-1]}{self.rounds + 1}"
         wait_until("a new job is done", lambda: last in self.done(), HANG_SECONDS)
 
-    def replace_all(self):
-        for broker in self.all:
-            self.wait_for_work()
-            broker.stop()
-            broker.binary = KONTIKI
-            broker.start()
-            broker.wait_ready()
-            self.wait_in_step(self.all, "jobs", 3, seconds=HANG_SECONDS)
-        health = self.ask("cluster health --wait")
-        self.assertEqual(health["level_held_back_by"], [])
-        self.wait_for_work()
+    def take(self, broker, worker):
+        """Locks one job of the queue `held`."""
+        job, = Http(broker).post(f"/queues/held/held/take?wait=20s&lock=1h&worker={worker}")["messages"]
+        return job
 
-    def assert_restored_follower_waits(self):
-        self.do(f"restore {self.home / 'saved'} --topic jobs --as copy")
-        self.assertEqual(self.do("consume copy --share copy -e").split(), ["part", "other"])
-        self.do("queue job run-all copy --why batch --yes")
-        self.assertEqual(self.do("consume copy --share copy -n 1").split(), ["join"])
+    def settle(self, broker, verdict, job):
+        self.assertEqual(Http(broker).post(f"/queues/held/held/{verdict}", {"receipts": [job["receipt"]]})["done"], 1)
+
+    def test_locks_outlast_the_rise_of_the_level(self):
+        """Each broker takes a job between the steps, and extends the locks of the others."""
+        self.topic = "held"
+        self.do("queue create held --partitions 1 --results 1h")
+        self.do("produce held", stdin="job\n" * 12)
+        locked = {}
+
+        def take_at_each_broker():
+            for broker in self.all:
+                for job in locked.values():
+                    self.settle(broker, "extend", job)
+                worker = f"worker-{len(locked)}"
+                locked[worker] = self.take(broker, worker)
+        for broker in self.all:
+            take_at_each_broker()
+            self.assert_old_level()
+            self.replace(broker, KONTIKI)
+        self.await_new_level()
+        take_at_each_broker()
+        self.assertEqual([(job["offset"], job["delivery_count"]) for job in locked.values()],
+                         [(offset, 1) for offset in range(12)])
+        self.replace(self.leader_of(self.all, "held"), KONTIKI)  # the next leader reads the locks from its log
+        self.assertEqual(Http(self.all[0]).post("/queues/held/held/take?wait=1s")["messages"], [])
+        for (worker, job), broker in zip(locked.items(), itertools.cycle(self.all)):
+            self.assertEqual(self.ask(f"queue job show held --offset {job['offset']}")["worker"], worker)
+            self.settle(broker, "accept", job)
+        self.assertEqual(self.offsets("held"), [12])
+
+    def test_the_release_reads_the_locks_of_a_cluster_that_has_held_its_level(self):
+        self.topic = "held"
+        self.do("queue create held --partitions 1")
+        self.do("produce held", stdin="job\n")
+        for broker in self.all:
+            self.replace(broker, KONTIKI, HELD)
+        job = self.take(self.all[0], "early")
+        for broker in self.all:
+            self.replace(broker, RELEASED)
+        self.assertEqual(self.ask("queue job show held --offset 0")["worker"], "early")
+        self.settle(self.all[1], "accept", job)
 
     def test_next_settles_and_takes_at_a_leader_of_the_release(self):
         self.do("queue create jobs --ordered")
         self.do("produce jobs --key-delimiter :", stdin="k:a\nk:b\nk:c\n")
         leader = self.leader_of(self.all, "jobs")
         new = next(broker for broker in self.all if broker is not leader)
-        new.stop()
-        new.binary = KONTIKI
-        new.start()
-        new.wait_ready()
+        self.replace(new, KONTIKI)
         receipt = ""
         for value in "abc":
             answer = Http(new).post(f"/queues/jobs/jobs/next?wait=20s&accept={receipt}")
@@ -79,37 +100,19 @@ class UpgradeQueues(CommandTest):
             self.assertEqual((job["value"], answer["done"], answer["failed"]), (value, int(bool(receipt)), []))
             receipt = job["receipt"]
 
-    def test_batches_work_after_the_last_broker(self):
-        self.do("queue create jobs")
-        version = subprocess.check_output([RELEASED, "--version"], text=True).split()[1]
-        has_batches = tuple(map(int, version.split("."))) >= (0, 6, 0)
-        for broker in self.all:
-            self.assertEqual(self.attempt("queue alter jobs --batches")[0] == 0, has_batches)
-            broker.stop()
-            broker.binary = KONTIKI
-            broker.start()
-            broker.wait_ready()
-            self.wait_in_step(self.all, "jobs", 3, seconds=HANG_SECONDS)
-        wait_until("the rule is taken", lambda: self.attempt("queue alter jobs --batches")[0] == 0, HANG_SECONDS)
+    def test_the_commands_of_the_release_work_after_the_upgrade(self):
+        self.do("queue create jobs --batches")
         self.do("produce jobs --batch parts", stdin="part\n")
         self.do("produce jobs --after parts", stdin="join\n")
         self.do("produce jobs", stdin="other\n")
-        # A release before 0.6.0 cannot carry batches, so its backup fails if it saves the states of jobs.
-        # Its worker obeys them.
-        at = ("-b", self.addresses(self.all))
-        backup = subprocess.run([RELEASED, "backup", self.home / "saved", "--records", *at], capture_output=True,
-                                timeout=HANG_SECONDS, check=False)
-        if has_batches:
-            self.assertEqual(backup.returncode, 0, backup.stderr)
-        elif version == "0.1.0":
-            self.assertEqual(backup.returncode, 0)
-            self.assert_restored_follower_waits()
-        else:
-            self.assertIn(b"UNSUPPORTED_VERSION", backup.stderr)
-            self.assertNotEqual(backup.returncode, 0)
-        work = subprocess.run([RELEASED, "consume", "jobs", "--share", "jobs", "-n", "3", *at], capture_output=True,
-                              text=True, timeout=HANG_SECONDS, check=True)
-        self.assertEqual(work.stdout.split(), ["part", "other", "join"])
+        for broker in self.all:
+            self.replace(broker, KONTIKI)
+        self.await_new_level()
+        with mock.patch("_cluster.KONTIKI", RELEASED):
+            self.do(f"backup {self.home / 'saved'} --records")
+            self.assertEqual(self.do("consume jobs --share jobs -n 3").split(), ["part", "other", "join"])
+        self.do(f"restore {self.home / 'saved'} --topic jobs --as copy")
+        self.assertEqual(self.do("consume copy --share copy -n 3").split(), ["part", "other", "join"])
 
     def test_each_job_is_done_in_order_and_letters_ids_and_delays_stay(self):
         self.do("queue create jobs --ordered --partitions 3 --lock 5s --backoff 1ms --tries 100")
@@ -119,7 +122,13 @@ class UpgradeQueues(CommandTest):
         self.spawn("queue work jobs --exec", WORK)
         with self.background(self.send_jobs):
             try:
-                self.replace_all()
+                for binary, options in (KONTIKI, HELD), (RELEASED, ()), (KONTIKI, ()):
+                    for broker in self.all:
+                        self.wait_for_work()
+                        self.assert_old_level()
+                        self.replace(broker, binary, options)
+                self.await_new_level()
+                self.wait_for_work()
             finally:
                 self.has_ended.set()
         wait_until("all jobs are done", lambda: len(set(self.done())) == self.rounds * len(KEYS), HANG_SECONDS)

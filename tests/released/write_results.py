@@ -76,7 +76,7 @@ def main():
     brokers = Brokers()
     try:
         broker = brokers.one_broker("--shards", "1")
-        table = begin_table(brokers, broker)
+        table = begin_table(brokers, [broker])
         for queue in QUEUES:
             fill_queue(brokers, broker, queue)
         run(brokers, broker, f"queue create running {RULES} --lock 5s")

@@ -18,8 +18,10 @@ from write_results import show  # noqa: E402
 
 
 class ReleasedFlows(TierTest):
+    release = "898ab7b0"
+
     def open(self, data):
-        with tarfile.open(RELEASED / "flows/898ab7b0.tar.xz") as packed:
+        with tarfile.open(RELEASED / "flows" / f"{self.release}.tar.xz") as packed:
             packed.extractall(self.folder)
         objects = self.home / "bucket"
         self.bucket.objects = {str(one.relative_to(objects)): one.read_bytes()
@@ -92,6 +94,10 @@ class ReleasedFlows(TierTest):
         self.open("empty")
         self.do(f"restore --bucket {TIER}")
         self.tiered_topic_goes_on(UPLOADED)
+
+
+class ReleasedFlowsOfLevel12(ReleasedFlows):
+    release = "44df9351"
 
 
 if __name__ == "__main__":

@@ -91,8 +91,12 @@ class ReleasedLimitsOfLevel10(ReleasedLimits):
     release = "3eab2f77"
 
 
-class NewestReleasedLimits(ReleasedLimits):
+class ReleasedLimitsOfLevel11(ReleasedLimits):
     release = "898ab7b0"
+
+
+class ReleasedLimitsOfLevel12(ReleasedLimits):
+    release = "44df9351"
 
 
 if __name__ == "__main__":
