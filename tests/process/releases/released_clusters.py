@@ -63,7 +63,7 @@ class Frozen(Groups, Jobs):
     def await_replicas(self, count):
         """Until each partition has a leader that runs, and so many replicas in step."""
         running = {one.node_id for one in self.nodes}
-        names = [topic["name"] for topic in self.look_up(self.nodes, "topic", "list")]
+        names = [topic["topic"] for topic in self.look_up(self.nodes, "topic", "list")]
         wait_until(f"each partition has {count} replicas in step", lambda: all(
             one["leader"] in running and len(running.intersection(one["in_step"])) >= count
             for topic in self.look_up(self.nodes, "topic", "describe", *names) for one in topic["partitions"]),
