@@ -54,14 +54,14 @@ void Coordinator::delete_group(RequestToken token, const std::string& name, std:
       error = Error::kNonEmptyGroup;
   }
   if (error != Error::kNone) {
-    answer(name, token, ErrorAnswer{error});
+    commands_.answer(name, token, ErrorAnswer{error});
     return settle(name);
   }
   group->state = State::kDead;
   group->promised.clear();
   std::vector<Answer> answers;
   answers.push_back({token, ErrorAnswer{}});
-  propose(name, DeleteGroup{name}, std::move(answers));
+  commands_.propose(name, DeleteGroup{name}, std::move(answers));
 }
 
 }  // namespace kontiki::group

@@ -63,7 +63,7 @@ bool subscribes_alike(const Consumer& a, const Consumer& b) {
 void Coordinator::heartbeat(RequestToken token, const ConsumerRequest& request, std::int64_t now_ms) {
   const std::string& name = request.group;
   const auto refuse = [&](Error error) {
-    answer(name, token, ConsumerAnswer{.error = error, .member_id = request.member_id});
+    commands_.answer(name, token, ConsumerAnswer{.error = error, .member_id = request.member_id});
     settle(name);
   };
   if (const Error error = check_capacity(); error != Error::kNone) return refuse(error);
@@ -76,7 +76,8 @@ void Coordinator::heartbeat(RequestToken token, const ConsumerRequest& request, 
   if (!group->members.empty()) {
     // The sender's session has ended, and the group has become a classic one since.
     if (!joins) return refuse(Error::kUnknownMemberId);
-    if (auto refusal = upgrade(request, *group, now_ms)) return answer(name, token, std::move(*refusal));
+    if (auto refusal = upgrade(request, *group, now_ms))
+      return commands_.answer(name, token, std::move(*refusal));
   }
   if (lacks_topics(*group)) return refuse(Error::kCoordinatorLoadInProgress);
   const auto known = consumer_of(*group, request);
@@ -95,7 +96,7 @@ void Coordinator::heartbeat(RequestToken token, const ConsumerRequest& request, 
     group->consumers.find(*known)->second.revoke_by_ms = kNever;
     propose_change(name, *group, {.changed = {*known}}, now_ms);
   }
-  answer(name, token, ConsumerAnswer{.member_id = request.member_id, .epoch = request.epoch});
+  commands_.answer(name, token, ConsumerAnswer{.member_id = request.member_id, .epoch = request.epoch});
   settle(name);
 }
 
@@ -189,7 +190,7 @@ void Coordinator::conclude(const std::string& name, LiveGroup& group, Changes ch
     propose_change(name, group, std::move(changes), now_ms);
     settle(name);
   }
-  answer(name, reply.token, std::move(reply.body));
+  commands_.answer(name, reply.token, std::move(reply.body));
 }
 
 bool Coordinator::has_room(const LiveGroup& group, std::size_t bytes, std::size_t before) const {
@@ -249,11 +250,11 @@ void Coordinator::propose_change(const std::string& name, LiveGroup& group, Chan
   for (const std::string& id : changes.changed)
     command.changed.emplace(id, group.consumers.find(id)->second.consumer);
   if (group.is_share())
-    propose(name, ChangeShareMembers{std::move(command)});
+    commands_.propose(name, ChangeShareMembers{std::move(command)});
   else if (has_classic(command.changed))
-    propose(name, ChangeMixedConsumers{std::move(command)});
+    commands_.propose(name, ChangeMixedConsumers{std::move(command)});
   else
-    propose(name, command);
+    commands_.propose(name, command);
 }
 
 Error Coordinator::check_epoch(std::string_view name, std::string_view member_id, std::int32_t epoch) const {

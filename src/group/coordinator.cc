@@ -1,25 +1,9 @@
-// Coordinator: its leadership, the commands under way, and time.
+// Coordinator: its leadership, its live groups, and time.
 #include "group/coordinator.h"
-
-#include "base/check.h"
 
 #include <algorithm>
 
 namespace kontiki::group {
-namespace {
-
-// The same answer as a refusal.
-template <typename T>
-T refused(const T&, Error error) {
-  T body;
-  body.error = error;
-  return body;
-}
-ListAnswer refused(const ListAnswer& answer, Error error) {
-  return {.error = error, .parts = std::vector<Error>(answer.parts.size(), error)};
-}
-
-}  // namespace
 
 // ---- the lead -------------------------------------------------------------------------------------------
 
@@ -32,10 +16,7 @@ void Coordinator::become_leader(Term term, std::int64_t now_ms) {
 
 void Coordinator::start_serving(std::int64_t now_ms) {
   serving_ = true;
-  // The time of the next look for expired offsets outlasts a lead.
-  next_expiry_ms_ =
-      std::min(std::max(next_expiry_ms_, now_ms + 1), now_ms + config_.retention_check_interval_ms);
-  if (lets_offsets_linger()) next_eviction_ms_ = now_ms + 1;
+  expiry_.begin_lead(now_ms);
   for (const auto& [name, group] : groups_.all()) {
     if (group.state == State::kEmpty) continue;
     LiveGroup& live = live_.emplace(name, LiveGroup::of(group)).first->second;
@@ -67,18 +48,9 @@ void Coordinator::step_down() {
   constexpr Error kError = Error::kNotCoordinator;
   if (serving_) earlier_.clear();
   for (const auto& [name, group] : live_) earlier_.note(name, group);
-  for (InFlight& command : in_flight_)
-    for (Answer& answer : command.answers) {
-      std::visit([&](auto& body) { body = refused(body, kError); }, answer.body);
-      answers_.push_back(std::move(answer));
-    }
-  in_flight_.clear();
-  in_flight_bytes_ = 0;
-  newest_.clear();
-  ending_.clear();
-  proposals_.clear();
-  start_questions_.clear();
-  losses_.clear();
+  commands_.refuse_all(kError);
+  keeper_.end_lead();
+  expiry_.end_lead();
   for (auto& [name, group] : live_)
     for (auto& [id, live] : group.members) answer_waiting(name, live, kError);
   live_.clear();
@@ -93,29 +65,19 @@ void Coordinator::applied(const Entry& entry, std::int64_t now_ms) {
   if (entry.header.term > *leader_term_) return step_down();
   if (entry.header.kind == EntryKind::kTermStart && !serving_) start_serving(now_ms);
   if (entry.header.kind != EntryKind::kCommand || !serving_) return;
-  CHECK(!in_flight_.empty() && in_flight_.front().payload == entry.payload,
-        "a leader's commands are applied in the order in which it proposed them");
-  InFlight command = std::move(in_flight_.front());
-  in_flight_.pop_front();
-  in_flight_bytes_ -= command.payload.size();
-  const std::uint64_t number = first_in_flight_++;
-  if (command.ending) ending_.erase(ending_.find(*command.ending));
-  for (Answer& answer : command.answers) answers_.push_back(std::move(answer));
+  const CommandQueue::Applied command = commands_.applied(entry.payload);
+  keeper_.applied(command.number);
   if (!command.group) return;
   const std::string& name = *command.group;
-  const auto newest = newest_.find(name);
-  const bool was_newest = newest->second == number;
-  if (was_newest) newest_.erase(newest);
   const auto live = live_.find(name);
   if (live == live_.end()) return;
-  live->second.uncommitted_offsets -= command.offsets;
-  if (live->second.state == State::kDead && was_newest)
+  if (live->second.state == State::kDead && !commands_.has_command_about(name))
     forget(live);
   else if (live->second.is_empty())
     settle(name);
 }
 
-// ---- groups and commands --------------------------------------------------------------------------------
+// ---- live groups ----------------------------------------------------------------------------------------
 
 Error Coordinator::check_serving() const {
   if (serving_) return Error::kNone;
@@ -124,14 +86,12 @@ Error Coordinator::check_serving() const {
 
 Error Coordinator::check_capacity() const {
   if (const Error error = check_serving(); error != Error::kNone) return error;
-  const bool is_full =
-      in_flight_.size() >= limits::kGroupCommandsMax || in_flight_bytes_ >= limits::kGroupCommandBytesMax;
-  return is_full ? Error::kCoordinatorNotAvailable : Error::kNone;
+  return commands_.is_full() ? Error::kCoordinatorNotAvailable : Error::kNone;
 }
 
 // Members count twice here, as they do in memory: live, and as they are replicated.
 std::size_t Coordinator::room_for_members() const {
-  const std::size_t bytes = groups_.bytes() + live_bytes_ + in_flight_bytes_;
+  const std::size_t bytes = groups_.bytes() + live_bytes_ + commands_.bytes();
   const std::size_t most = limits::kCoordinatorBytesMax + limits::kCoordinatorReserveBytes;
   return most - std::min(most, bytes);
 }
@@ -154,30 +114,7 @@ LiveGroup* Coordinator::find_or_create(const std::string& group) {
   return &live_[group];
 }
 
-void Coordinator::answer(const std::string& group, RequestToken token, Body body) {
-  const auto newest = newest_.find(group);
-  auto& queue = newest == newest_.end() ? answers_ : in_flight_[newest->second - first_in_flight_].answers;
-  queue.push_back({token, std::move(body)});
-}
-
-void Coordinator::propose(const std::optional<std::string>& group, const Command& command,
-                          std::vector<Answer> answers) {
-  InFlight& added = in_flight_.emplace_back();
-  added.group = group;
-  added.payload = encode(command);
-  in_flight_bytes_ += added.payload.size();
-  added.answers = std::move(answers);
-  if (const auto* commit = std::get_if<CommitOffsets>(&command)) added.offsets = commit->offsets.size();
-  if (const auto* stage = std::get_if<StageOffsets>(&command)) added.offsets = stage->offsets.size();
-  const auto* told = std::get_if<TellTransaction>(&command);
-  if (told != nullptr && !told->event.is_begin() &&
-      groups_.transactions().judge(told->event) == Participation::Verdict::kNew)
-    ending_.insert(added.ending.emplace(told->event.producer, told->event.epoch));
-  proposals_.push_back(added.payload);
-  if (group) newest_[*group] = first_in_flight_ + in_flight_.size() - 1;
-}
-
-void Coordinator::forget(Live::iterator it) {
+void Coordinator::forget(LiveGroups::iterator it) {
   timers_.erase({it->second.wake_ms, it->first});
   live_bytes_ -= it->second.counted_bytes;
   live_.erase(it);
@@ -187,7 +124,8 @@ void Coordinator::settle(const std::string& name) {
   const auto it = live_.find(name);
   if (it == live_.end()) return;
   LiveGroup& group = it->second;
-  if (group.state == State::kEmpty && group.promised.empty() && !newest_.contains(name)) return forget(it);
+  if (group.state == State::kEmpty && group.promised.empty() && !commands_.has_command_about(name))
+    return forget(it);
   live_bytes_ -= group.counted_bytes;
   group.counted_bytes = name.size() + group.bytes();
   live_bytes_ += group.counted_bytes;
@@ -202,7 +140,7 @@ void Coordinator::settle(const std::string& name) {
 
 std::int64_t Coordinator::next_deadline_ms() const {
   if (!serving_) return kNever;
-  return std::min(expiry_deadline_ms(), timers_.empty() ? kNever : timers_.begin()->first);
+  return std::min(expiry_.deadline_ms(live_bytes_), timers_.empty() ? kNever : timers_.begin()->first);
 }
 
 void Coordinator::tick(std::int64_t now_ms) {
@@ -215,7 +153,11 @@ void Coordinator::tick(std::int64_t now_ms) {
     group.wake_ms = kNever;
     settle(name);
   }
-  if (expiry_deadline_ms() <= now_ms) expire_offsets(now_ms);
+  expiry_.tick(now_ms, now_ms + wall_ahead_.expiring_ms, live_bytes_);
+}
+
+void Coordinator::learn_starts(const std::map<TopicPartition, Offset>& starts, std::int64_t now_ms) {
+  if (serving_) expiry_.learn_starts(starts, now_ms + wall_ahead_.expiring_ms);
 }
 
 void Coordinator::wake(const std::string& name, LiveGroup& group, std::int64_t now_ms) {

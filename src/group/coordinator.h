@@ -8,6 +8,8 @@
 // Every decision becomes a command. The live state is the one after all commands that were proposed; an
 // answer that rests on a command waits until it is applied, and so does every later answer about the same
 // group. So no client gets an answer that a change of coordinators could take back.
+// The CommandQueue keeps that order. This class decides about members. The OffsetKeeper and the OffsetExpiry
+// decide about offsets.
 //
 // The host's part, before any call set_wall_ahead(), and after it:
 //   for (Slice& command : coordinator.take_proposals()) propose it, in order
@@ -25,14 +27,17 @@
 #include "base/settled_clock.h"
 #include "group/assignor.h"
 #include "group/command.h"
+#include "group/command_queue.h"
+#include "group/config.h"
 #include "group/earlier_deadlines.h"
 #include "group/groups.h"
 #include "group/live_group.h"
+#include "group/offset_expiry.h"
+#include "group/offset_keeper.h"
 #include "group/requests.h"
 #include "model/entry.h"
 
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <optional>
 #include <set>
@@ -43,29 +48,6 @@
 #include <vector>
 
 namespace kontiki::group {
-
-// By the names and defaults of Kafka's settings.
-struct Config {
-  std::int32_t session_timeout_min_ms = 6'000;            // group.min.session.timeout.ms
-  std::int32_t session_timeout_max_ms = 1'800'000;        // group.max.session.timeout.ms
-  std::size_t group_size_max = limits::kGroupMembersMax;  // group.max.size
-  std::int64_t initial_rebalance_delay_ms = 3'000;        // group.initial.rebalance.delay.ms
-  std::int64_t newcomer_timeout_ms = 300'000;  // that a new member may spend in its first join phase
-  std::size_t offset_metadata_bytes_max = limits::kGroupOffsetMetadataBytesMax;  // offset.metadata.max.bytes
-  std::int64_t offsets_retention_ms = 604'800'000;                               // offsets.retention.minutes
-  std::int64_t retention_check_interval_ms = 600'000;  // offsets.retention.check.interval.ms
-  // If this is longer than offsets_retention_ms, an offset *lingers* up to this age. It goes earlier if its partition's start
-  // has passed it, or if the coordinator needs the room.
-  std::int64_t lingering_ms = 0;
-};
-
-// The coordinator has decided to delete offsets of a group that nobody uses.
-struct OffsetLoss {
-  enum class Reason : std::uint8_t { kUnused, kUnusedLong, kPassed, kNoRoom };
-  std::string group;
-  std::size_t offsets = 0;
-  Reason reason = Reason::kUnused;
-};
 
 class Coordinator {
  public:
@@ -124,28 +106,18 @@ class Coordinator {
   void learn_starts(const std::map<TopicPartition, Offset>& starts, std::int64_t now_ms);
 
   // ---- effects ----
-  std::vector<Slice> take_proposals() { return std::exchange(proposals_, {}); }
-  std::vector<Answer> take_answers() { return std::exchange(answers_, {}); }
-  std::set<TopicPartition> take_start_questions() { return std::exchange(start_questions_, {}); }
-  std::vector<OffsetLoss> take_losses() { return std::exchange(losses_, {}); }
+  std::vector<Slice> take_proposals() { return commands_.take_proposals(); }
+  std::vector<Answer> take_answers() { return commands_.take_answers(); }
+  std::set<TopicPartition> take_start_questions() { return expiry_.take_start_questions(); }
+  std::vector<OffsetLoss> take_losses() { return expiry_.take_losses(); }
 
  private:
-  using Live = std::map<std::string, LiveGroup, std::less<>>;
-  using Body = decltype(Answer::body);
-  using Ending = std::pair<ProducerId, std::int16_t>;  // with the epoch that ends it
-  struct Changes {                                     // to consumers, by their ids
+  struct Changes {  // to consumers, by their ids
     std::set<std::string> changed = {};
     std::set<std::string> gone = {};
   };
-  struct InFlight {
-    std::optional<std::string> group;  // none: of all
-    Slice payload;
-    std::vector<Answer> answers;
-    std::size_t offsets = 0;       // that it commits
-    std::optional<Ending> ending;  // whose transaction it ends
-  };
 
-  // ---- coordinator.cc: the lead, the commands on their way, time ----
+  // ---- coordinator.cc: the lead, the live groups, time ----
   Error check_serving() const;
   Error check_capacity() const;  // and that too many commands are not on their way
   // How many bytes may still be added, by newcomers and commits or by members that are in.
@@ -157,23 +129,10 @@ class Coordinator {
   bool lacks_topics(const LiveGroup& group) const { return topics_.version() < group.topics_version; }
   LiveGroup* find(const std::string& group);
   LiveGroup* find_or_create(const std::string& group);  // null: there are too many
-  void answer(const std::string& group, RequestToken token, Body body);
-  void propose(const std::optional<std::string>& group, const Command& command,
-               std::vector<Answer> answers = {});
   void wake(const std::string& name, LiveGroup& group, std::int64_t now_ms);
   // After each call: timers, and groups that need no live part any more.
   void settle(const std::string& name);
-  void forget(Live::iterator it);
-
-  // ---- expiry.cc: offsets that nobody uses ----
-  bool lets_offsets_linger() const { return config_.lingering_ms > config_.offsets_retention_ms; }
-  std::int64_t expiry_deadline_ms() const;
-  bool is_quiet(const std::string& name, const Group& group) const;
-  void expire_offsets(std::int64_t now_ms);
-  std::size_t expire(const std::string& name, const Group& group, std::int64_t wall_ms,
-                     OffsetLoss::Reason reason);
-  void make_room(std::vector<const Groups::Map::value_type*> lingering, std::int64_t wall_ms);
-  void ask_for_starts(const std::vector<const Groups::Map::value_type*>& lingering, std::int64_t wall_ms);
+  void forget(LiveGroups::iterator it);
 
   // ---- rebalance.cc: the join phase, from either side ----
   void prepare_rebalance(const std::string& name, LiveGroup& group, std::int64_t now_ms);
@@ -236,7 +195,6 @@ class Coordinator {
 
   // ---- offsets.cc ----
   Error check_commit(const LiveGroup* group, const CommitRequest& request) const;
-  Error check_transaction(const CommitRequest::Transaction& transaction) const;
 
   const Groups& groups_;
   const TopicDirectory& topics_;
@@ -246,29 +204,16 @@ class Coordinator {
   WallAhead wall_ahead_;
   Term newest_term_;  // that was led
   EarlierDeadlines earlier_;
-  std::int64_t next_expiry_ms_ = kNever;
-  // It counts only while room is short.
-  std::int64_t next_eviction_ms_ = kNever;
-  // The next questions for starts begin behind it.
-  std::optional<TopicPartition> asked_to_;
   // The rest is empty while not serving.
   std::optional<Term> leader_term_;
   bool serving_ = false;
-  Live live_;                   // groups with members, promises or commands on their way
+  LiveGroups live_;             // groups with members, promises or commands on their way
   std::size_t live_bytes_ = 0;  // of them, as of the last settle()
   std::set<std::pair<std::int64_t, std::string>> timers_;  // (wake_ms, group)
-  std::deque<InFlight>
-      in_flight_;  // proposed or to be, in the order of the log; bounded by check_capacity() and the groups
-  std::size_t in_flight_bytes_ = 0;                           // of their payloads
-  std::uint64_t first_in_flight_ = 0;                         // number of its front
-  std::map<std::string, std::uint64_t, std::less<>> newest_;  // group -> number of its newest in flight
-  std::multiset<Ending> ending_;                              // of in_flight_
-  std::vector<Slice> proposals_;
-  std::vector<Answer> answers_;
-  // These are the questions of one round.
-  std::set<TopicPartition> start_questions_;
-  // Each proposal adds at most one.
-  std::vector<OffsetLoss> losses_;
+  CommandQueue commands_;
+
+  OffsetKeeper keeper_{groups_, topics_, config_, commands_};
+  OffsetExpiry expiry_{groups_, live_, config_, commands_};
 };
 
 }  // namespace kontiki::group

@@ -45,7 +45,7 @@ Error Coordinator::check_join(const JoinRequest& request) const {
 
 void Coordinator::join(RequestToken token, const JoinRequest& request, std::int64_t now_ms) {
   const auto refuse = [&](Error error) {
-    answer(request.group, token, JoinAnswer{.error = error, .member_id = request.member_id});
+    commands_.answer(request.group, token, JoinAnswer{.error = error, .member_id = request.member_id});
   };
   if (const Error error = check_join(request); error != Error::kNone) return refuse(error);
   const bool is_newcomer = request.member_id.empty();
@@ -101,8 +101,8 @@ std::string Coordinator::member_of(const LiveGroup& group, const JoinRequest& re
 // Nor may the others wait for it: its client will not come again.
 void Coordinator::turn_away(RequestToken token, const JoinRequest& request, LiveGroup& group,
                             std::int64_t now_ms) {
-  answer(request.group, token,
-         JoinAnswer{.error = Error::kGroupMaxSizeReached, .member_id = request.member_id});
+  commands_.answer(request.group, token,
+                   JoinAnswer{.error = Error::kGroupMaxSizeReached, .member_id = request.member_id});
   group.promised.erase(request.member_id);
   const std::string member = member_of(group, request);
   const bool is_awaited = group.state == State::kPreparingRebalance &&
@@ -138,7 +138,8 @@ std::string Coordinator::new_member_id(const JoinRequest& request) {
 void Coordinator::promise(RequestToken token, const JoinRequest& request, LiveGroup& group,
                           const std::string& member_id, std::int64_t now_ms) {
   group.promised[member_id] = now_ms + request.session_timeout_ms;
-  answer(request.group, token, JoinAnswer{.error = Error::kMemberIdRequired, .member_id = member_id});
+  commands_.answer(request.group, token,
+                   JoinAnswer{.error = Error::kMemberIdRequired, .member_id = member_id});
 }
 
 void Coordinator::add_member(RequestToken token, const JoinRequest& request, LiveGroup& group,
@@ -179,7 +180,7 @@ void Coordinator::join_again(RequestToken token, const JoinRequest& request, Liv
   if (!request.instance_id && group.promised.contains(request.member_id))
     return add_member(token, request, group, request.member_id, now_ms);
   if (const Error error = group.check(request.member_id, request.instance_id); error != Error::kNone)
-    return answer(request.group, token, JoinAnswer{.error = error, .member_id = request.member_id});
+    return commands_.answer(request.group, token, JoinAnswer{.error = error, .member_id = request.member_id});
   LiveMember& live = *group.find(request.member_id);
   const bool is_same = live.member.protocols == request.protocols;
   // The leader asks when it wants another assignment; but while one is awaited, it only missed our answer.
@@ -187,7 +188,7 @@ void Coordinator::join_again(RequestToken token, const JoinRequest& request, Liv
   if (group.state == State::kPreparingRebalance || !is_same || wants_assignment)
     return rebalance_with(token, request, group, live, now_ms);
   live.touch(now_ms);
-  answer(request.group, token, group.join_answer(live.member));
+  commands_.answer(request.group, token, group.join_answer(live.member));
 }
 
 // A static member came back, as another process that knows only its instance id. Whoever still uses the old
@@ -221,7 +222,7 @@ void Coordinator::join_in_place_of(RequestToken token, const JoinRequest& reques
   }
   std::vector<Answer> answers;
   answers.push_back({token, std::move(body)});
-  propose(request.group, ReplaceMember{request.group, old_id, replaced.member}, std::move(answers));
+  commands_.propose(request.group, ReplaceMember{request.group, old_id, replaced.member}, std::move(answers));
 }
 
 }  // namespace kontiki::group

@@ -51,7 +51,6 @@ struct LiveGroup {
   std::map<std::string, LiveConsumer, std::less<>> consumers;  // Invariant: there are none, or no members.
   std::map<std::string, std::string, std::less<>> instances;   // instance id -> member id
   std::map<std::string, std::int64_t, std::less<>> promised;   // ids given, not joined with yet -> deadline
-  std::size_t uncommitted_offsets = 0;                         // in commands on their way
 
   // PreparingRebalance.
   bool is_initial = false;           // the group was Empty: waits for others to come, not for its members
@@ -95,5 +94,6 @@ struct LiveGroup {
   JoinAnswer join_answer(const Member& member) const;
   SyncAnswer sync_answer(const Member& member) const;
 };
+using LiveGroups = std::map<std::string, LiveGroup, std::less<>>;  // by name
 
 }  // namespace kontiki::group

@@ -32,7 +32,7 @@ Error check_sync(const LiveGroup* group, const SyncRequest& request, std::size_t
 
 void Coordinator::sync(RequestToken token, const SyncRequest& request, std::int64_t now_ms) {
   const std::string& name = request.caller.group;
-  const auto refuse = [&](Error error) { answer(name, token, SyncAnswer{.error = error}); };
+  const auto refuse = [&](Error error) { commands_.answer(name, token, SyncAnswer{.error = error}); };
   // As Kafka says it while a coordinator begins: Java's consumer joins again, and ends at any other error
   // here.
   if (const Error error = check_serving(); error != Error::kNone)
@@ -40,7 +40,7 @@ void Coordinator::sync(RequestToken token, const SyncRequest& request, std::int6
   if (name.empty()) return refuse(Error::kInvalidGroupId);
   LiveGroup* group = find(name);
   if (group != nullptr && group->has_consumers())
-    return answer(name, token, sync_consumer(request, *group, now_ms));
+    return commands_.answer(name, token, sync_consumer(request, *group, now_ms));
   if (const Error error = check_sync(group, request, room_for_members()); error != Error::kNone) {
     refuse(error);
     return settle(name);
@@ -48,7 +48,7 @@ void Coordinator::sync(RequestToken token, const SyncRequest& request, std::int6
   LiveMember& caller = *group->find(request.caller.member_id);
   caller.owes_sync = false;
   caller.touch(now_ms);
-  if (group->state == State::kStable) return answer(name, token, group->sync_answer(caller.member));
+  if (group->state == State::kStable) return commands_.answer(name, token, group->sync_answer(caller.member));
   answer_waiting(name, caller, Error::kRebalanceInProgress);  // a request that its client gave up
   caller.sync = token;
   if (group->leader == request.caller.member_id) assign(name, *group, request, now_ms);
@@ -71,19 +71,19 @@ void Coordinator::assign(const std::string& name, LiveGroup& group, const SyncRe
     live.sync.reset();
     live.touch(now_ms);
   }
-  propose(name, command, std::move(answers));
+  commands_.propose(name, command, std::move(answers));
 }
 
 void Coordinator::heartbeat(RequestToken token, const Caller& caller, std::int64_t now_ms) {
   Error error = check_serving();
   // A moment later it knows whether the member is one.
   if (error == Error::kCoordinatorLoadInProgress)
-    return answer(caller.group, token, ErrorAnswer{Error::kNone});
+    return commands_.answer(caller.group, token, ErrorAnswer{Error::kNone});
   if (error == Error::kNone && caller.group.empty()) error = Error::kInvalidGroupId;
   if (error == Error::kNone) {
     LiveGroup* group = find(caller.group);
     if (group != nullptr && group->has_consumers())
-      return answer(caller.group, token, ErrorAnswer{classic_heartbeat(caller, *group, now_ms)});
+      return commands_.answer(caller.group, token, ErrorAnswer{classic_heartbeat(caller, *group, now_ms)});
     error = check_caller(group, caller);
     if (error == Error::kNone) {
       LiveMember& live = *group->find(caller.member_id);
@@ -91,7 +91,7 @@ void Coordinator::heartbeat(RequestToken token, const Caller& caller, std::int64
       if (group->state == State::kPreparingRebalance) error = Error::kRebalanceInProgress;
     }
   }
-  answer(caller.group, token, ErrorAnswer{error});
+  commands_.answer(caller.group, token, ErrorAnswer{error});
   // Deadlines only moved away, which is found when the old one is reached: no walk over members here.
   if (error == Error::kUnknownMemberId) settle(caller.group);
 }
@@ -117,13 +117,13 @@ void Coordinator::leave(RequestToken token, const LeaveRequest& request, std::in
   LiveGroup* group = body.error == Error::kNone ? find(request.group) : nullptr;
   if (body.error == Error::kNone && group == nullptr) {
     body.parts.assign(request.leavers.size(), Error::kUnknownMemberId);
-    return answer(request.group, token, std::move(body));
+    return commands_.answer(request.group, token, std::move(body));
   }
   if (group != nullptr && group->state == State::kDead) body.error = Error::kCoordinatorNotAvailable;
   if (group != nullptr && lacks_topics(*group)) body.error = Error::kCoordinatorLoadInProgress;
   if (body.error != Error::kNone) {
     body.parts.assign(request.leavers.size(), body.error);
-    return answer(request.group, token, std::move(body));
+    return commands_.answer(request.group, token, std::move(body));
   }
   const bool has_consumers = group->has_consumers();
   std::set<std::string> gone;
@@ -140,7 +140,7 @@ void Coordinator::leave(RequestToken token, const LeaveRequest& request, std::in
     members_removed(request.group, *group, now_ms);
   else
     maybe_complete_join(request.group, *group, now_ms);
-  answer(request.group, token, std::move(body));
+  commands_.answer(request.group, token, std::move(body));
   settle(request.group);
 }
 

@@ -156,8 +156,9 @@ bool Coordinator::downgrade(const std::string& name, LiveGroup& group, std::int6
   group.topics_version = 0;
   group.leader = group.members.begin()->first;
   group.protocol_name = group.selected_protocol();
-  propose(name, BecomeClassic{{name, group.generation, now_ms + wall_ahead_.dating_ms, group.protocol_type,
-                               group.protocol_name, group.leader, group.replicated_members()}});
+  commands_.propose(
+      name, BecomeClassic{{name, group.generation, now_ms + wall_ahead_.dating_ms, group.protocol_type,
+                           group.protocol_name, group.leader, group.replicated_members()}});
   // Also if every partition has its reader: only a member that has led a rebalance looks for new partitions.
   prepare_rebalance(name, group, now_ms);
   return true;

@@ -5,8 +5,8 @@
 
 namespace kontiki::group {
 void Coordinator::answer_waiting(const std::string& name, LiveMember& live, Error error) {
-  if (live.join) answer(name, *live.join, JoinAnswer{.error = error, .member_id = live.member.id});
-  if (live.sync) answer(name, *live.sync, SyncAnswer{.error = error});
+  if (live.join) commands_.answer(name, *live.join, JoinAnswer{.error = error, .member_id = live.member.id});
+  if (live.sync) commands_.answer(name, *live.sync, SyncAnswer{.error = error});
   live.join.reset();
   live.sync.reset();
 }
@@ -33,7 +33,7 @@ void Coordinator::members_removed(const std::string& name, LiveGroup& group, std
 void Coordinator::prepare_rebalance(const std::string& name, LiveGroup& group, std::int64_t now_ms) {
   for (auto& [id, live] : group.members) {
     if (live.sync) {
-      answer(name, *live.sync, SyncAnswer{.error = Error::kRebalanceInProgress});
+      commands_.answer(name, *live.sync, SyncAnswer{.error = Error::kRebalanceInProgress});
       live.sync.reset();
       live.touch(now_ms);
     }
@@ -105,7 +105,7 @@ void Coordinator::complete_join(const std::string& name, LiveGroup& group, std::
     live.is_new = false;
     live.owes_sync = true;
   }
-  propose(name, command, std::move(answers));
+  commands_.propose(name, command, std::move(answers));
 }
 
 }  // namespace kontiki::group

@@ -19,10 +19,8 @@ Error check_fields(const ShareRequest& request) {
 }
 
 // Of a group that another kind of member uses, or whose offsets somebody may want back.
-bool is_others(const LiveGroup& group, const Group* replicated) {
-  if (group.is_share()) return false;
-  const bool has_offsets = replicated != nullptr && !replicated->offsets.empty();
-  return !group.is_empty() || !group.promised.empty() || group.uncommitted_offsets > 0 || has_offsets;
+bool is_others(const LiveGroup& group, bool has_offsets) {
+  return !group.is_share() && (!group.is_empty() || !group.promised.empty() || has_offsets);
 }
 
 }  // namespace
@@ -30,7 +28,7 @@ bool is_others(const LiveGroup& group, const Group* replicated) {
 void Coordinator::share_heartbeat(RequestToken token, const ShareRequest& request, std::int64_t now_ms) {
   const std::string& name = request.group;
   const auto refuse = [&](Error error) {
-    answer(name, token, ConsumerAnswer{.error = error, .member_id = request.member_id});
+    commands_.answer(name, token, ConsumerAnswer{.error = error, .member_id = request.member_id});
     settle(name);
   };
   if (const Error error = check_capacity(); error != Error::kNone) return refuse(error);
@@ -39,7 +37,7 @@ void Coordinator::share_heartbeat(RequestToken token, const ShareRequest& reques
   LiveGroup* group = joins ? find_or_create(name) : find(name);
   if (group == nullptr) return refuse(joins ? Error::kGroupMaxSizeReached : Error::kGroupIdNotFound);
   if (group->state == State::kDead) return refuse(Error::kCoordinatorNotAvailable);
-  if (is_others(*group, groups_.find(name)) || (!joins && !group->is_share()))
+  if (is_others(*group, keeper_.has_offsets(name)) || (!joins && !group->is_share()))
     return refuse(Error::kGroupIdNotFound);
   if (lacks_topics(*group)) return refuse(Error::kCoordinatorLoadInProgress);
   const auto known = group->consumers.find(request.member_id);
@@ -47,7 +45,7 @@ void Coordinator::share_heartbeat(RequestToken token, const ShareRequest& reques
   if (is_new && !joins) return refuse(Error::kUnknownMemberId);
   if (request.epoch == kLeaveEpoch) {
     remove_consumers(name, *group, {request.member_id}, now_ms);
-    answer(name, token, ConsumerAnswer{.member_id = request.member_id, .epoch = request.epoch});
+    commands_.answer(name, token, ConsumerAnswer{.member_id = request.member_id, .epoch = request.epoch});
     return settle(name);
   }
   // The epoch before is good, too: the answer with the new one may have been lost.
@@ -61,7 +59,7 @@ void Coordinator::share_heartbeat(RequestToken token, const ShareRequest& reques
 void Coordinator::free_share_group(RequestToken token, const std::string& name, bool creates,
                                    std::int64_t now_ms) {
   const auto refuse = [&](Error error) {
-    answer(name, token, ErrorAnswer{error});
+    commands_.answer(name, token, ErrorAnswer{error});
     settle(name);
   };
   if (const Error error = check_capacity(); error != Error::kNone) return refuse(error);
@@ -69,14 +67,14 @@ void Coordinator::free_share_group(RequestToken token, const std::string& name, 
   LiveGroup* group = creates ? find_or_create(name) : find(name);
   if (group == nullptr) return refuse(creates ? Error::kGroupMaxSizeReached : Error::kGroupIdNotFound);
   if (group->state == State::kDead) return refuse(Error::kCoordinatorNotAvailable);
-  if (is_others(*group, groups_.find(name)) || (!creates && !group->is_share()))
+  if (is_others(*group, keeper_.has_offsets(name)) || (!creates && !group->is_share()))
     return refuse(Error::kGroupIdNotFound);
   if (!group->is_empty()) return refuse(Error::kNonEmptyGroup);
   if (group->is_share()) return refuse(Error::kNone);
   group->protocol_type = kShareProtocolType;
   group->begin_generation();
   propose_change(name, *group, {}, now_ms);
-  answer(name, token, ErrorAnswer{});
+  commands_.answer(name, token, ErrorAnswer{});
   settle(name);
 }
 

@@ -1,5 +1,7 @@
-// Coordinator: the offsets that nobody uses. See docs/design/consumer-groups.md.
-#include "group/coordinator.h"
+#include "group/offset_expiry.h"
+
+#include "base/check.h"
+#include "base/limits.h"
 
 #include <algorithm>
 #include <iterator>
@@ -22,23 +24,35 @@ std::int64_t last_use_ms(const Group& group) {
 
 }  // namespace
 
-std::int64_t Coordinator::expiry_deadline_ms() const {
+void OffsetExpiry::begin_lead(std::int64_t now_ms) {
+  CHECK(start_questions_.empty() && losses_.empty(), "nothing is left of an earlier lead");
+  next_expiry_ms_ =
+      std::min(std::max(next_expiry_ms_, now_ms + 1), now_ms + config_.retention_check_interval_ms);
+  if (lets_offsets_linger()) next_eviction_ms_ = now_ms + 1;
+}
+
+void OffsetExpiry::end_lead() {
+  start_questions_.clear();
+  losses_.clear();
+}
+
+std::int64_t OffsetExpiry::deadline_ms(std::size_t live_bytes) const {
   const bool lacks_room = groups_.all().size() + live_.size() > kLingeringGroupsMax ||
-                          groups_.bytes() + live_bytes_ > kLingeringBytesMax;
+                          groups_.bytes() + live_bytes > kLingeringBytesMax;
   return lacks_room ? std::min(next_expiry_ms_, next_eviction_ms_) : next_expiry_ms_;
 }
 
 // The applied state of such a group is its newest one.
-bool Coordinator::is_quiet(const std::string& name, const Group& group) const {
+bool OffsetExpiry::is_quiet(const std::string& name, const Group& group) const {
   const auto live = live_.find(name);
-  return (live == live_.end() || live->second.state == group.state) && !newest_.contains(name);
+  return (live == live_.end() || live->second.state == group.state) && !commands_.has_command_about(name);
 }
 
-void Coordinator::expire_offsets(std::int64_t now_ms) {
+void OffsetExpiry::tick(std::int64_t now_ms, std::int64_t wall_ms, std::size_t live_bytes) {
+  if (deadline_ms(live_bytes) > now_ms) return;
   const bool is_regular = next_expiry_ms_ <= now_ms;
   if (is_regular) next_expiry_ms_ = now_ms + config_.retention_check_interval_ms;
-  const std::int64_t wall_ms = now_ms + wall_ahead_.expiring_ms;
-  std::vector<const Groups::Map::value_type*> lingering;
+  std::vector<const NamedGroup*> lingering;
   std::size_t left = limits::kExpiriesAtOnce;
   for (const auto& entry : groups_.all()) {
     const auto& [name, group] = entry;
@@ -61,27 +75,29 @@ void Coordinator::expire_offsets(std::int64_t now_ms) {
   const bool may_free_more = lets_offsets_linger() && (left == 0 || !lingering.empty());
   next_eviction_ms_ = may_free_more ? now_ms + kEvictionPauseMs : kNever;
   if (is_regular) ask_for_starts(lingering, wall_ms);
-  make_room(std::move(lingering), wall_ms);
+  make_room(lingering, wall_ms, live_bytes);
 }
 
 // Returns the bytes of the offsets that go.
-std::size_t Coordinator::expire(const std::string& name, const Group& group, std::int64_t wall_ms,
-                                OffsetLoss::Reason reason) {
+std::size_t OffsetExpiry::expire(const std::string& name, const Group& group, std::int64_t wall_ms,
+                                 OffsetLoss::Reason reason) {
+  CHECK(is_quiet(name, group), "offsets expire only by the newest state of their group");
   const std::int64_t retention_ms =
       reason == OffsetLoss::Reason::kUnusedLong ? config_.lingering_ms : config_.offsets_retention_ms;
   const auto due = groups_.expired(group, wall_ms, retention_ms);
   if (!due.empty()) losses_.push_back({name, due.size(), reason});
-  propose(name, Expire{name, wall_ms, retention_ms});
+  commands_.propose(name, Expire{name, wall_ms, retention_ms});
   std::size_t bytes = 0;
   for (const auto* offset : due) bytes += bytes_of(offset->first, offset->second);
   return bytes;
 }
 
 // The oldest go first. Groups that have a command on its way may be going already, so they do not count.
-void Coordinator::make_room(std::vector<const Groups::Map::value_type*> lingering, std::int64_t wall_ms) {
+void OffsetExpiry::make_room(const std::vector<const NamedGroup*>& lingering, std::int64_t wall_ms,
+                             std::size_t live_bytes) {
   std::size_t count = groups_.all().size() + live_.size();
-  std::size_t bytes = groups_.bytes() + live_bytes_;
-  for (const auto& [name, number] : newest_)
+  std::size_t bytes = groups_.bytes() + live_bytes;
+  for (const std::string& name : commands_.groups())
     if (const Group* group = groups_.find(name); group != nullptr && !live_.contains(name)) {
       --count;
       bytes -= group->bytes();
@@ -102,8 +118,7 @@ void Coordinator::make_room(std::vector<const Groups::Map::value_type*> lingerin
 }
 
 // The rounds take turns, so that every partition is asked in the end.
-void Coordinator::ask_for_starts(const std::vector<const Groups::Map::value_type*>& lingering,
-                                 std::int64_t wall_ms) {
+void OffsetExpiry::ask_for_starts(const std::vector<const NamedGroup*>& lingering, std::int64_t wall_ms) {
   start_questions_.clear();
   for (const auto* entry : lingering)
     for (const auto* offset : groups_.expired(entry->second, wall_ms, config_.offsets_retention_ms)) {
@@ -116,9 +131,8 @@ void Coordinator::ask_for_starts(const std::vector<const Groups::Map::value_type
   if (start_questions_.size() == kStartQuestionsMax) asked_to_ = *start_questions_.rbegin();
 }
 
-void Coordinator::learn_starts(const std::map<TopicPartition, Offset>& starts, std::int64_t now_ms) {
-  if (!serving_ || starts.empty()) return;
-  const std::int64_t wall_ms = now_ms + wall_ahead_.expiring_ms;
+void OffsetExpiry::learn_starts(const std::map<TopicPartition, Offset>& starts, std::int64_t wall_ms) {
+  if (starts.empty()) return;
   std::size_t left = limits::kExpiriesAtOnce;
   for (const auto& [name, group] : groups_.all()) {
     if (!is_quiet(name, group)) continue;
@@ -130,7 +144,7 @@ void Coordinator::learn_starts(const std::map<TopicPartition, Offset>& starts, s
     // The end of a transaction may be on its way, and commit new offsets just before this command.
     if (command.partitions.empty() || !groups_.staged(name).empty()) continue;
     losses_.push_back({name, command.partitions.size(), OffsetLoss::Reason::kPassed});
-    propose(name, command);
+    commands_.propose(name, command);
     if (--left == 0) break;
   }
 }
