@@ -19,7 +19,7 @@ struct Rules {
   std::int32_t consumer_session_timeout_ms = 45'000;
   std::int32_t share_session_timeout_ms = 45'000;
   std::size_t share_size_max = 200;
-  // By group.consumer.migration.policy, once every replica can read the commands.
+  // By group.consumer.migration.policy.
   bool may_upgrade = false;
   bool may_downgrade = false;
 };

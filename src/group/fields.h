@@ -18,7 +18,7 @@ inline bool is_tidy(const Partitions& partitions) {
 }
 
 struct GroupFields {
-  bool with_classic = false;  // Consumer::classic, which releases before feature level 5 cannot read
+  bool with_classic = false;  // whether Consumer::classic is stored
   std::optional<Index> sent_after =
       {};  // Committed::sent is stored as 0 unless it is above this. None: it is left out
 

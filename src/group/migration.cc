@@ -100,7 +100,7 @@ std::optional<ConsumerAnswer> Coordinator::upgrade(const ConsumerRequest& reques
         .error = Error::kGroupIdNotFound,
         .reason =
             "The members of this group use group.protocol=classic. Stop them all first, or let the group change "
-            "its protocol: that needs feature level 5, and group.consumer.migration.policy must allow upgrades.",
+            "its protocol: group.consumer.migration.policy must allow upgrades.",
         .is_upgrade_forbidden = true};
   auto converts = convert_members(group, topics_);
   if (!converts) {
