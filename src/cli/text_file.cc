@@ -1,5 +1,6 @@
 #include "cli/text_file.h"
 
+#include <boost/endian/arithmetic.hpp>
 #include <boost/locale/encoding_utf.hpp>
 #include <fmt/format.h>
 
@@ -8,20 +9,22 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <optional>
 #include <string_view>
 #include <system_error>
 
 namespace kontiki::cli {
 namespace {
 
-std::string from_utf16(std::string_view bytes, bool is_big_endian) {
-  std::u16string text;
-  for (std::size_t i = 0; i + 1 < bytes.size(); i += 2) {
-    const auto first = static_cast<unsigned char>(bytes[i]),
-               second = static_cast<unsigned char>(bytes[i + 1]);
-    text += static_cast<char16_t>(is_big_endian ? first << 8 | second : second << 8 | first);
-  }
-  return boost::locale::conv::utf_to_utf<char>(text);
+// `Unit` has the byte order of the text, and needs no alignment. iconv would need modules that the image lacks.
+template <class Unit>
+std::optional<std::string> from_utf16(std::string_view bytes) try {
+  if (bytes.size() % sizeof(Unit) != 0) return std::nullopt;
+  const auto* units = reinterpret_cast<const Unit*>(bytes.data());
+  return boost::locale::conv::utf_to_utf<char>(units, units + bytes.size() / sizeof(Unit),
+                                               boost::locale::conv::stop);
+} catch (const boost::locale::conv::conversion_error&) {
+  return std::nullopt;
 }
 
 std::string with_plain_line_ends(const std::string& text) {
@@ -46,14 +49,15 @@ Result<std::string, std::string> read_text(const std::string& path, std::string_
   std::ifstream file(path, std::ios::binary);
   if (!file)
     return unexpected(fmt::format("cannot read {}; does the file exist, and may this user read it?", what));
-  std::string bytes{std::istreambuf_iterator<char>(file), {}};
-  if (bytes.starts_with("\xff\xfe"))
-    bytes = from_utf16(std::string_view(bytes).substr(2), false);
-  else if (bytes.starts_with("\xfe\xff"))
-    bytes = from_utf16(std::string_view(bytes).substr(2), true);
-  else if (bytes.starts_with("\xef\xbb\xbf"))
-    bytes.erase(0, 3);
-  return with_plain_line_ends(bytes);
+  std::optional<std::string> text(std::in_place, std::istreambuf_iterator<char>(file),
+                                  std::istreambuf_iterator<char>());
+  if (text->starts_with("\xff\xfe"))
+    text = from_utf16<boost::endian::little_uint16_t>(*text);
+  else if (text->starts_with("\xfe\xff"))
+    text = from_utf16<boost::endian::big_uint16_t>(*text);
+  if (!text) return unexpected(fmt::format("is damaged or incomplete UTF-16; save {} again as UTF-8", what));
+  if (text->starts_with("\xef\xbb\xbf")) text->erase(0, 3);
+  return with_plain_line_ends(*text);
 }
 
 Result<std::string, std::string> path_of(const std::string& text) {

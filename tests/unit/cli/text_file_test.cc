@@ -46,6 +46,18 @@ TEST_F(TextFile, IsTheSameFromEveryEditor) {
   EXPECT_EQ(read(""), "");
 }
 
+TEST_F(TextFile, InUtf16IsReadWholeOrNotAtAll) {
+  EXPECT_EQ(read("\xff\xfe\x3d\xd8\x00\xde"sv), "\xf0\x9f\x98\x80");
+  EXPECT_EQ(read("\xfe\xff\xd8\x3d\xde\x00"sv), "\xf0\x9f\x98\x80");
+  EXPECT_EQ(read("\xff\xfe"), "");
+  for (const std::string_view damaged :
+       {"\xff\xfex\0y"sv, "\xff\xfex\0\x3d\xd8"sv, "\xfe\xff\xd8\x3d\0x"sv, "\xfe\xff\xde\x00"sv}) {
+    EXPECT_EQ(read(damaged), "an error");
+    EXPECT_EQ(read_text(folder_ / "file", "the users").error_or(""),
+              "is damaged or incomplete UTF-16; save the users again as UTF-8");
+  }
+}
+
 TEST_F(TextFile, ThatCannotBeReadIsTold) {
   EXPECT_THAT(read_text(folder_, "the users").error(), HasSubstr("is a folder, not the users"));
   EXPECT_THAT(read_text(folder_ / "none", "the users").error(),
