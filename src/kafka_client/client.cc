@@ -64,14 +64,18 @@ bool Client::change_home() {
   return true;
 }
 
+std::int64_t retry_pause_us(std::int64_t since_us, std::int64_t now_us) {
+  // The jitter keeps clients that have lost a broker together from coming back together.
+  Prng prng(static_cast<std::uint64_t>(now_us));
+  const auto longest_us = 150 * kMillisecondUs + static_cast<std::int64_t>(prng.below(50 * kMillisecondUs));
+  return std::clamp((now_us - since_us) / 2, 5 * kMillisecondUs, longest_us);
+}
+
 Task<> Client::before_next_try(const Problem& problem, std::int64_t since_us,
                                std::optional<std::int64_t> patience_us) {
   const std::int64_t spent_us = loop().now_us() - since_us;
   if (!problem.passes() || spent_us >= patience_us.value_or(patience_us_)) co_await unexpected(problem);
-  // The jitter keeps clients that have lost a broker together from coming back together.
-  Prng prng(static_cast<std::uint64_t>(loop().now_us()));
-  const auto longest_us = 150 * kMillisecondUs + static_cast<std::int64_t>(prng.below(50 * kMillisecondUs));
-  co_await loop().pause(std::clamp(spent_us / 2, 5 * kMillisecondUs, longest_us));
+  co_await loop().pause(retry_pause_us(since_us, loop().now_us()));
   forget_topics();
   // A broker that is cut off answers with errors that pass. Another broker may know better.
   if (loop().now_us() - std::max(since_us, home_since_us_) >= kHomeUs) change_home();

@@ -186,6 +186,9 @@ class Client {
 };
 using ClientRef = std::shared_ptr<Client>;
 
+// The pause before the next try of something that has failed since `since_us`.
+std::int64_t retry_pause_us(std::int64_t since_us, std::int64_t now_us);
+
 std::vector<TopicPartition> partitions_of(const kafka::MetadataResponse::Topic& topic);
 Outcome<TopicPartition> partition_in(const kafka::MetadataResponse::Topic& topic, std::int64_t number);
 
