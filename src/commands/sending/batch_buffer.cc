@@ -1,6 +1,7 @@
 #include "commands/sending/batch_buffer.h"
 
 #include "base/limits.h"
+#include "commands/sending/sender.h"
 #include "model/batch_format.h"
 
 #include <algorithm>
@@ -45,12 +46,12 @@ BatchBuffer::BatchBuffer(const env::Clock& clock, std::int64_t linger_us, std::f
 
 std::int32_t BatchBuffer::partition_in_turn(std::int64_t now_us, std::size_t bytes) {
   turn_bytes_ += bytes;
-  if (now_us - turn_since_us_ >= kPartitionTurnUs || turn_bytes_ > kPackedBytesMax) {
-    ++turn_;
+  if (!partition_of_turn_ || now_us - turn_since_us_ >= kPartitionTurnUs || turn_bytes_ > kPackedBytesMax) {
+    partition_of_turn_ = kafka_client::partition_in_turn(*topic_, ++turn_);
     turn_since_us_ = now_us;
     turn_bytes_ = bytes;
   }
-  return spread_[turn_ % spread_.size()];
+  return *partition_of_turn_;
 }
 
 std::size_t BatchBuffer::add(const records::RecordView& record) {
@@ -135,9 +136,9 @@ void BatchBuffer::report(std::vector<SettledBatch> outcomes, const StreamConditi
   reported_.notify_one();
 }
 
-void BatchBuffer::spread_over(std::vector<std::int32_t> partitions) {
+void BatchBuffer::spread_over(kafka_client::TopicRef topic) {
   const std::lock_guard lock(mutex_);
-  if (!partitions.empty()) spread_ = std::move(partitions);
+  topic_ = std::move(topic);
 }
 
 }  // namespace kontiki::commands

@@ -3,8 +3,8 @@
 // Owned by the Sender, which bounds the records that have no outcome yet.
 #pragma once
 
-#include "commands/sending/batch.h"
 #include "env/clock.h"
+#include "kafka_client/produce/producer.h"
 #include "records/record_view.h"
 
 #include <atomic>
@@ -13,11 +13,14 @@
 #include <deque>
 #include <functional>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 namespace kontiki::commands {
+
+using kafka_client::PackedBatch, kafka_client::SettledBatch;
 
 struct StreamCondition {
   bool is_broken = false;  // no later record can succeed
@@ -30,7 +33,7 @@ class BatchBuffer {
  public:
   // `wake` runs on the command's thread when the stream has to call take().
   BatchBuffer(const env::Clock& clock, std::int64_t linger_us, std::function<void()> wake,
-              std::size_t batch_bytes_max = kPackedBytesMax);
+              std::size_t batch_bytes_max);
 
   // ---- the command's thread
   // Returns the record's content_bytes.
@@ -48,8 +51,8 @@ class BatchBuffer {
   // Takes the oldest batch of each wanted partition, if that is full or has lingered.
   Taken take(const std::function<bool(std::int32_t partition)>& is_wanted);
   void report(std::vector<SettledBatch> outcomes, const StreamCondition& condition);
-  // Records without a partition go to these in turn. An empty list changes nothing.
-  void spread_over(std::vector<std::int32_t> partitions);
+  // Records without a partition go to its partitions in turn. The first call comes before add().
+  void spread_over(kafka_client::TopicRef topic);
 
  private:
   struct Partition {
@@ -69,8 +72,9 @@ class BatchBuffer {
   std::deque<Partition> partitions_;  // by number
   bool is_watched_ = false;           // the stream will call take() within the linger time
   bool is_flushed_ = false;           // since the last add()
-  std::vector<std::int32_t> spread_ = {0};
-  std::size_t turn_;  // in spread_
+  kafka_client::TopicRef topic_;
+  std::size_t turn_;
+  std::optional<std::int32_t> partition_of_turn_;
   std::int64_t turn_since_us_ = 0;
   std::size_t turn_bytes_ = 0;
   std::vector<SettledBatch> outcomes_;

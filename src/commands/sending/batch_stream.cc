@@ -1,8 +1,6 @@
 #include "commands/sending/batch_stream.h"
 
 #include "base/check.h"
-#include "kafka/compression.h"
-#include "kafka/messages/init_producer_id.h"
 
 #include <fmt/format.h>
 
@@ -12,8 +10,6 @@
 namespace kontiki::commands {
 namespace {
 
-constexpr std::int64_t kRoutePauseUsMin = 20 * coro::kMillisecondUs;
-constexpr std::int64_t kRoutePauseUsMax = 500 * coro::kMillisecondUs;
 constexpr std::int64_t kLeadersLifetimeUs = 30 * coro::kSecondUs;
 
 // Kafka may give the reason only with the record that has caused the refusal.
@@ -30,7 +26,8 @@ std::string silent_broker_text(std::int32_t node) {
 
 }  // namespace
 
-BatchStream::BatchStream(Session& session, BatchBuffer& buffer, const TopicInfo& topic, SendOptions options)
+BatchStream::BatchStream(Session& session, BatchBuffer& buffer, const kafka_client::TopicRef& topic,
+                         SendOptions options)
     : session_(session),
       buffer_(buffer),
       options_(std::move(options)),
@@ -76,22 +73,20 @@ coro::Task<> BatchStream::follow_leaders() {
         has_stuck_route() ? client.topic_or_new(options_.topic) : client.topic(options_.topic);
     const auto topic = co_await attempt(finding);
     lookup_failure_ = topic ? "" : failure_of(topic.error()).message;
-    if (topic) set_leaders(info_of(**topic));
+    if (topic) set_leaders(*topic);
   }
 }
 
-void BatchStream::set_leaders(const TopicInfo& topic) {
-  std::vector<std::int32_t> led;
-  for (const PartitionInfo& partition : topic.partitions) {
+void BatchStream::set_leaders(const kafka_client::TopicRef& topic) {
+  for (const PartitionInfo& partition : info_of(*topic).partitions) {
     Route& route = routes_[partition.id];
     // The new leader has not been asked for the batches that wait, so it must not be blamed for their timeout.
     if (route.leader != partition.leader && route.leader >= 0 && !route.window.is_empty() &&
         route.failure.empty() && producer_)
       route.failure = silent_broker_text(route.leader);
     if (std::exchange(route.leader, partition.leader) != partition.leader) route.paused_until_us = 0;
-    if (partition.leader >= 0) led.push_back(partition.id);
   }
-  buffer_.spread_over(std::move(led));
+  buffer_.spread_over(topic);
   changed_.notify();
 }
 
@@ -109,11 +104,10 @@ bool BatchStream::ensure_producer(const Route& route) {
 coro::Task<> BatchStream::fetch_producer() {
   kafka_client::Client& client = session_.client();
   auto step = [&]() -> coro::Task<ProducerStamp> {
-    const kafka::InitProducerIdRequest request;
-    const auto response = co_await client.ask_any(request);
-    producer_failure_ = kafka::to_string(response.error_code);
-    co_await coro::check(response.error_code, "get a producer id");
-    co_return ProducerStamp{ProducerId(response.producer_id), response.producer_epoch, 0};
+    auto asked = co_await attempt(kafka_client::ask_for_producer(client, options_.topic));
+    if (!asked && !kafka_client::is_unanswered(asked.error()))
+      producer_failure_ = kafka::to_string(asked.error().error);
+    co_return co_await std::move(asked);
   };
   producer_failure_ = "no broker has answered";
   co_await client.loop().pause(0);  // advance() ends first, so that it notices the result
@@ -192,7 +186,6 @@ bool BatchStream::give_up_late_batches() {
       outcomes_.push_back(fatal_ ? route.window.give_up(fatal_->error, failure_of(*fatal_).message)
                                  : route.window.give_up(kafka::ErrorCode::kRequestTimedOut,
                                                         reason_for_timeout(partition, route)));
-      outcomes_.back().has_timed_out = !fatal_;
     }
   }
   return outcomes_.size() > before;
@@ -223,7 +216,7 @@ bool BatchStream::send_batches() {
     ProducePipe& pipe = pipe_to(route.leader);
     if (!ensure_producer(route) || !pipe.has_room()) continue;
     route.sent_to = route.leader;
-    pipe.add(partition, kafka::compressed(route.window.send(*producer_), codec_));
+    pipe.add(partition, route.window.send(*producer_, codec_).next().batch);
     has_sent = true;
   }
   for (auto& [node, pipe] : pipes_) pipe.flush();
@@ -244,11 +237,11 @@ void BatchStream::answered(const kafka::ProduceResponse::Partition& answer) {
   if (auto settled = route.window.answered(answer.error_code, reason)) {
     if (settled->error == kafka::ErrorCode::kNone) accepting_.insert(route.sent_to);
     outcomes_.push_back(std::move(*settled));
-    route.pause_us = 0;
+    route.failing_since_us.reset();
     route.failure.clear();
   } else if (answer.error_code == kafka::ErrorCode::kNetworkException) {
     pause_route(route, route.failure);  // an earlier refusal says more
-  } else if (BatchWindow::passes(answer.error_code)) {
+  } else if (kafka_client::BatchWindow::passes(answer.error_code)) {
     pause_route(route, fmt::format("the last refusal was {}{}{}", kafka::to_string(answer.error_code),
                                    reason.empty() ? "" : ": ", reason));
   }
@@ -258,8 +251,8 @@ void BatchStream::pause_route(Route& route, std::string failure) const {
   route.failure = std::move(failure);
   const std::int64_t now_us = session_.loop().now_us();
   if (route.paused_until_us > now_us) return;  // the batches in flight fail together
-  route.pause_us = std::clamp(2 * route.pause_us, kRoutePauseUsMin, kRoutePauseUsMax);
-  route.paused_until_us = now_us + route.pause_us;
+  if (!route.failing_since_us) route.failing_since_us = now_us;
+  route.paused_until_us = now_us + kafka_client::retry_pause_us(*route.failing_since_us, now_us);
 }
 
 }  // namespace kontiki::commands

@@ -3,7 +3,6 @@
 #pragma once
 
 #include "commands/sending/batch_buffer.h"
-#include "commands/sending/batch_window.h"
 #include "commands/sending/produce_pipe.h"
 #include "commands/sending/sender.h"
 #include "commands/terminal/shared.h"
@@ -20,7 +19,8 @@ namespace kontiki::commands {
 
 class BatchStream {
  public:
-  BatchStream(Session& session, BatchBuffer& buffer, const TopicInfo& topic, SendOptions options);
+  BatchStream(Session& session, BatchBuffer& buffer, const kafka_client::TopicRef& topic,
+              SendOptions options);
 
   // Blocks until the stop is requested. Only once.
   void run(const std::stop_token& stop);
@@ -29,22 +29,22 @@ class BatchStream {
 
  private:
   struct Route {
-    BatchWindow window;
+    kafka_client::BatchWindow window;
     std::int32_t leader = -1;
-    std::int32_t sent_to = -1;  // the broker that has the batches in flight
-    std::int64_t pause_us = 0;  // grows with the failures in a row
+    std::int32_t sent_to = -1;                     // the broker that has the batches in flight
+    std::optional<std::int64_t> failing_since_us;  // the first of the failures in a row
     std::int64_t paused_until_us = 0;
     std::string failure;  // the latest of these
     std::int64_t advanced_us =
         0;  // when its leader last accepted a batch of any partition, while this one had no failure
 
-    bool is_stuck() const { return !window.is_empty() && (leader < 0 || pause_us > 0); }
+    bool is_stuck() const { return !window.is_empty() && (leader < 0 || failing_since_us); }
   };
 
   coro::Task<> send_until(const std::stop_token& stop);
   coro::Task<> follow_leaders();
   coro::Task<> fetch_producer();
-  void set_leaders(const TopicInfo& topic);
+  void set_leaders(const kafka_client::TopicRef& topic);
   bool has_stuck_route() const;
 
   // Does all that is possible now, and returns the time for the next call.

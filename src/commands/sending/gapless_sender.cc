@@ -1,11 +1,9 @@
 #include "commands/sending/gapless_sender.h"
 
-#include "commands/sending/batch.h"
 #include "kafka_client/produce/producer.h"
 
 #include <algorithm>
 #include <utility>
-#include <vector>
 
 namespace kontiki::commands {
 namespace {
@@ -14,6 +12,12 @@ using kafka_client::Producer;
 
 // A record has its length, its attributes and two deltas before its content.
 constexpr std::size_t kKeptFrameBytes = 10;
+
+struct Kept {
+  Producer producer;
+  std::size_t count = 0;
+  std::size_t bytes = 0;  // at most kPackedBytesMax, unless there is only one record
+};
 
 class GaplessSender final : public Sender {
  public:
@@ -29,31 +33,21 @@ class GaplessSender final : public Sender {
 
   Session& session() override { return *session_; }
   bool is_broken() const override { return failure_ != RD_KAFKA_RESP_ERR_NO_ERROR; }
-  void drop_kept() override {
-    kept_.clear();
-    kept_bytes_ = 0;
-  }
+  void drop_kept() override { kept_.reset(); }
 
   void send_kept() override {
-    std::vector<NewRecord> records = std::exchange(kept_, {});
-    kept_bytes_ = 0;
-    for (std::size_t i = 0; i < records.size(); ++i) count_queued(0);
-    if (records.empty()) return;
-    if (is_broken()) return count_outcome({.messages = records.size()}, failure_, "");
-    Producer producer(session_->client(), to_, 0);
-    producer.set_options(options_);
-    for (NewRecord& record : records) {
-      const auto added = producer.add(0, 0, std::nullopt, std::nullopt);
-      if (!added) return fail(records.size(), added.error());
-      **added = std::move(record);
-    }
-    const auto outcomes = session_->wait(producer.send(session_->client()));
-    if (!outcomes) return fail(records.size(), outcomes.error());
+    const std::unique_ptr<Kept> kept = std::move(kept_);
+    if (kept == nullptr) return;
+    for (std::size_t i = 0; i < kept->count; ++i) count_queued(0);
+    if (is_broken()) return count_outcome({.messages = kept->count}, failure_, "");
+    kept->producer.set_options(options_);
+    const auto outcomes = session_->wait(kept->producer.send(session_->client()));
+    if (!outcomes) return fail(kept->count, outcomes.error());
     const auto stored = static_cast<std::size_t>(
         std::ranges::count_if(*outcomes, [](const auto& one) { return one.has_value(); }));
     count_outcome({.messages = stored}, RD_KAFKA_RESP_ERR_NO_ERROR, "");
     if (const auto cause = kafka_client::cause_of_failure(*outcomes))
-      fail(records.size() - stored, (*outcomes)[*cause].error());
+      fail(kept->count - stored, (*outcomes)[*cause].error());
   }
 
  private:
@@ -63,9 +57,11 @@ class GaplessSender final : public Sender {
                    record.key.transform(as_bytes), record.value.transform(as_bytes));
     for (const auto& [name, value] : record.headers) copy.add({name, value.transform(as_bytes)});
     const std::size_t bytes = copy.written_size() + kKeptFrameBytes;
-    if (kept_bytes_ + bytes > kPackedBytesMax) send_kept();
-    kept_.push_back(std::move(copy));
-    kept_bytes_ += bytes;
+    if (kept_ != nullptr && kept_->bytes + bytes > kPackedBytesMax) send_kept();
+    if (kept_ == nullptr) kept_ = std::make_unique<Kept>(Producer(session_->client(), to_, 0));
+    *kept_->producer.add(std::nullopt, 0, std::nullopt, std::nullopt).value() = std::move(copy);
+    ++kept_->count;
+    kept_->bytes += bytes;
   }
 
   void fail(std::size_t messages, const coro::Problem& problem) {
@@ -86,9 +82,7 @@ class GaplessSender final : public Sender {
   const kafka_client::TopicRef to_;
   Producer::Options options_;
   std::int32_t throttle_ms_ = 0;
-  // They have at most kPackedBytesMax, unless there is only one.
-  std::vector<NewRecord> kept_;
-  std::size_t kept_bytes_ = 0;
+  std::unique_ptr<Kept> kept_;
   rd_kafka_resp_err_t failure_ = RD_KAFKA_RESP_ERR_NO_ERROR;
 };
 

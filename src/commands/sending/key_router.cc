@@ -27,7 +27,7 @@ coro::Task<> KeyRouter::read_rule() {
   if (is_overruled_) co_return;
   const auto reading = session_.client().key_rule_of(topic_.name);
   auto rule = co_await attempt(reading);
-  // Only a cluster without the setting refuses a writer: Kafka, or an older Kontiki.
+  // Only Kafka refuses a writer, and it lacks the setting.
   const kafka::ErrorCode error = rule ? kafka::ErrorCode::kNone : rule.error().error;
   if (error == kafka::ErrorCode::kTopicAuthorizationFailed || error == kafka::ErrorCode::kUnsupportedVersion)
     co_return;

@@ -32,9 +32,9 @@ std::size_t batch_bytes_max(Session& session, const SendOptions& options) {
 class OwnSender final : public Sender {
  public:
   // The second thread takes `connected` over. `spare` serves the command's thread.
-  OwnSender(std::unique_ptr<Session> connected, std::unique_ptr<Session> spare, const TopicInfo& to,
-            const SendOptions& options, std::FILE* err)
-      : Sender(to, options, err),
+  OwnSender(std::unique_ptr<Session> connected, std::unique_ptr<Session> spare,
+            const kafka_client::TopicRef& to, const SendOptions& options, std::FILE* err)
+      : Sender(info_of(*to), options, err),
         connected_(std::move(connected)),
         spare_(std::move(spare)),
         brokers_(connected_->dialer().brokers()),
@@ -53,8 +53,9 @@ class OwnSender final : public Sender {
 
   void poll(std::chrono::milliseconds patience) override {
     for (const SettledBatch& batch : buffer_.take_outcomes(patience, condition_)) {
-      const auto error = batch.has_timed_out ? RD_KAFKA_RESP_ERR__MSG_TIMED_OUT
-                                             : static_cast<rd_kafka_resp_err_t>(batch.error);
+      const auto error = batch.error == kafka::ErrorCode::kRequestTimedOut
+                             ? RD_KAFKA_RESP_ERR__MSG_TIMED_OUT
+                             : static_cast<rd_kafka_resp_err_t>(batch.error);
       count_outcome({batch.messages, batch.content_bytes}, error, batch.reason);
     }
   }
@@ -77,22 +78,16 @@ class OwnSender final : public Sender {
   std::jthread sending_;
 };
 
-// A topic that was created a moment ago may still be unknown to the broker that answers.
-coro::Task<kafka_client::TopicRef> await_topic_to_write(kafka_client::Client& client,
-                                                        const std::string& name) {
-  const std::int64_t until_us = client.loop().now_us() + kReachUs;
-  while (true) {
-    const auto finding = client.topic_or_new(name);
-    auto topic = co_await attempt(finding);
-    if (topic || topic.error().code != coro::Code::kNoTopic || client.loop().now_us() >= until_us)
-      co_return co_await std::move(topic);
-    co_await client.loop().pause(100 * coro::kMillisecondUs);
-  }
-}
-
-Outcome<TopicInfo> topic_to_write(Session& session, const std::string& name) {
-  const auto topic = session.wait(await_topic_to_write(session.client(), name));
-  if (topic) return info_of(**topic);
+Outcome<kafka_client::TopicRef> topic_to_write(Session& session, const std::string& name) {
+  auto step = [&]() -> coro::Task<kafka_client::TopicRef> {
+    auto found = co_await attempt(session.client().topic_or_new(name));
+    // A topic that was created a moment ago may still be unknown to the broker that answers. So this error passes.
+    if (!found && found.error().code == coro::Code::kNoTopic)
+      found.error().error = kafka::ErrorCode::kUnknownTopicOrPartition;
+    co_return co_await std::move(found);
+  };
+  const auto topic = session.wait(session.client().insist(step, kReachUs));
+  if (topic) return *topic;
   if (topic.error().code == coro::Code::kNoTopic) return unexpected(session.unknown_topic(name));
   Failure failure = session.without_metadata(topic.error(), fmt::format("use topic '{}'", name));
   if (!metadata::is_valid_topic_name(name))

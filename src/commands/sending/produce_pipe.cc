@@ -1,7 +1,5 @@
 #include "commands/sending/produce_pipe.h"
 
-#include "commands/sending/batch.h"
-
 #include <algorithm>
 #include <utility>
 

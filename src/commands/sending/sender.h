@@ -16,6 +16,9 @@
 
 namespace kontiki::commands {
 
+// Below the default of max.message.bytes, also if compression makes it larger. A larger message is a batch of its own.
+inline constexpr std::size_t kPackedBytesMax = 1'000'000;
+
 struct SendOptions {
   std::string brokers = {};
   std::string topic = {};

@@ -37,9 +37,16 @@ std::vector<Slice> OutgoingBatch::split_by_time() {
   ProducerStamp stamp = producer_;
   for (const std::vector<NewRecord>& run : runs) {
     batches.push_back(kafka::compressed(batch_from(run, stamp), codec_));
-    stamp.base_sequence = static_cast<std::int32_t>((stamp.base_sequence + std::ssize(run)) & INT32_MAX);
+    stamp = stamp_behind(stamp, run.size());
   }
   return batches;
+}
+
+ProducerStamp stamp_behind(ProducerStamp stamp, std::size_t records) {
+  if (stamp.id != kNoProducer)
+    stamp.base_sequence =
+        static_cast<std::int32_t>((static_cast<std::size_t>(stamp.base_sequence) + records) & INT32_MAX);
+  return stamp;
 }
 
 std::vector<Slice> joined_in(const Slice& memory, std::vector<Slice> frame) {

@@ -21,9 +21,9 @@ class OutgoingBatch {
     Slice memory = {};  // if not empty, it holds the batch, and its other bytes are free
   };
 
-  // `records` outlives it, and is not finished yet.
-  OutgoingBatch(RecordBatchBuilder& records, ProducerStamp producer, Codec codec)
-      : records_(records), producer_(producer), codec_(codec) {}
+  // `records` outlives it. `is_first`: no attempt has finished them yet.
+  OutgoingBatch(RecordBatchBuilder& records, ProducerStamp producer, Codec codec, bool is_first = true)
+      : records_(records), producer_(producer), codec_(codec), is_first_(is_first) {}
 
   Attempt next();
   // In place of next(): a new batch for each run of records with the same timestamp.
@@ -33,8 +33,11 @@ class OutgoingBatch {
   RecordBatchBuilder& records_;
   const ProducerStamp producer_;
   const Codec codec_;
-  bool is_first_ = true;
+  bool is_first_;
 };
+
+// The stamp of the batch that follows so many records.
+ProducerStamp stamp_behind(ProducerStamp stamp, std::size_t records);
 
 // If one piece of `frame` lies in `memory`, it writes the others around that one, and returns the frame as one piece. It
 // returns `frame` as it is if they do not fit.

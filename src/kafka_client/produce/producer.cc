@@ -9,7 +9,8 @@
 
 #include <algorithm>
 #include <deque>
-#include <iterator>
+#include <ranges>
+#include <span>
 #include <utility>
 
 namespace kontiki::kafka_client {
@@ -37,17 +38,9 @@ Task<ProducerState> take_producer(Client& client, const kafka::MetadataResponse:
     const auto known = producer.topics.find(*topic.name);
     if (known == producer.topics.end() || known->second == topic.topic_id) co_return producer;
   }
-  auto step = [&]() -> Task<ProducerState> {
-    const kafka::InitProducerIdRequest request;
-    const auto response = co_await client.call(client.home(), request);
-    // This refusal means that the user may write to no topic.
-    const bool lacks_right = response.error_code == kafka::ErrorCode::kClusterAuthorizationFailed;
-    co_await client.check_needing(
-        lacks_right ? kafka::ErrorCode::kTopicAuthorizationFailed : response.error_code,
-        fmt::format("write to the topic '{}'", *topic.name), Need(AclOperation::kWrite, *topic.name));
-    co_return ProducerState{response.producer_id, response.producer_epoch, {}};
-  };
-  co_return co_await client.insist(step);
+  auto step = [&] { return ask_for_producer(client, *topic.name); };
+  const ProducerStamp fresh = co_await client.insist(step);
+  co_return ProducerState{fresh.id.value, fresh.epoch, {}};
 }
 
 Producer::Written written_at(std::size_t place, const Produced& answer, std::int64_t timestamp_ms) {
@@ -88,14 +81,31 @@ Outcome<Producer::Written> refusal_of_record(
 
 }  // namespace
 
-Producer::Producer(const Client& client, TopicRef topic, std::size_t turn)
-    : topic_(std::move(topic)), partitioner_(client.known_partitioner_of(*topic_)) {
-  const auto& partitions = topic_->partitions;
-  for (std::size_t i = 0; i < partitions.size(); ++i) {
-    unkeyed_partition_ = static_cast<std::int32_t>((turn + i) % partitions.size());
-    if (partitions[unkeyed_partition_].leader_id >= 0) break;
-  }
+Task<ProducerStamp> ask_for_producer(Client& client, const std::string& topic) {
+  const kafka::InitProducerIdRequest request;
+  const auto response = co_await client.ask_any(request);
+  // This refusal means that the user may write to no topic.
+  const bool lacks_right = response.error_code == kafka::ErrorCode::kClusterAuthorizationFailed;
+  co_await client.check_needing(
+      lacks_right ? kafka::ErrorCode::kTopicAuthorizationFailed : response.error_code,
+      fmt::format("write to the topic '{}'", topic), Need(AclOperation::kWrite, topic));
+  co_return ProducerStamp{ProducerId(response.producer_id), response.producer_epoch, 0};
 }
+
+std::int32_t partition_in_turn(const kafka::MetadataResponse::Topic& topic, std::size_t turn) {
+  const auto& all = topic.partitions;
+  if (all.empty()) return 0;
+  const auto& own = all[turn % all.size()];
+  auto led = all | std::views::filter([](const auto& one) { return one.leader_id >= 0; });
+  if (own.leader_id >= 0 || led.empty()) return own.partition_index;
+  const auto round = static_cast<std::ptrdiff_t>(turn / all.size());
+  return std::ranges::next(led.begin(), round % std::ranges::distance(led))->partition_index;
+}
+
+Producer::Producer(const Client& client, TopicRef topic, std::size_t turn)
+    : topic_(std::move(topic)),
+      unkeyed_partition_(partition_in_turn(*topic_, turn)),
+      partitioner_(client.known_partitioner_of(*topic_)) {}
 
 Outcome<NewRecord*> Producer::add(std::optional<std::int64_t> partition, std::int64_t timestamp_ms,
                                   std::optional<std::string_view> key,
@@ -148,7 +158,7 @@ Producer::Part& Producer::part_for(std::int32_t partition, const Bytes* key, std
                                    std::size_t bytes) {
   const std::size_t partitions = topic_->partitions.size();
   Part& part = parts_[key != nullptr ? kafka::partition_of_key(*partitioner_, *key, partitions) : partition];
-  if (part.batches.empty() ||
+  if (part.batches.empty() || (options_.splits_by_time && part.batches.back().count() == kSplitRecordsMax) ||
       part.batches.back().bytes_with(timestamp_ms, bytes) > options_.batch_bytes_max) {
     const std::size_t shares = key != nullptr || parts_.size() > 1 ? partitions : 1;
     part.batches.push_back(
@@ -207,41 +217,40 @@ bool Producer::is_in_trouble(const Client& client, std::int64_t at_us) {
   return trouble().since_us && at_us - trouble().latest_us < patience_us(client) / 2;
 }
 
-Task<Produced> Producer::send_batch(Client& client, Delivery& delivery, OutgoingBatch& batch) {
+// It also succeeds if the window sends the records again at once: in halves, or in a new epoch.
+Task<> Producer::send_batch(Client& client, Delivery& delivery, BatchWindow& window) {
   const TopicPartition to{*topic_->name, delivery.partition};
   delivery.leader = co_await client.leader_of(to);
   const std::int64_t now_us = client.loop().now_us();
   const bool is_late =
       is_in_trouble(client, now_us) && now_us - trouble().since_us.value_or(now_us) >= patience_us(client);
   if (is_late && trouble().slow_leaders.contains(delivery.leader)) co_await unanswered(delivery.leader);
-  const bool was_open = std::exchange(delivery.may_be_written, true);
-  const Produced answer = co_await call_within_quota(client, delivery, batch);
-  if (answer.error_code == kafka::ErrorCode::kNone) co_return answer;
-  delivery.bad_records = answer.record_errors;
+  OutgoingBatch batch = window.send(window.next(), options_.codec);
+  Outcome<Produced> answer = co_await attempt(call_within_quota(client, delivery, batch));
+  const kafka::ErrorCode error = answer ? answer->error_code : kafka::ErrorCode::kNetworkException;
+  delivery.settled = window.answered(error, "");
+  delivery.answer = co_await std::move(answer);
+  if (delivery.settled ? delivery.settled->error == kafka::ErrorCode::kNone : !BatchWindow::passes(error))
+    co_return;
   if (is_over_quota_) {
-    delivery.may_be_written = false;
     auto denial = refuse(Code::kTooMany,
                          "This client is above its quota (producer_byte_rate), so this request has "
                          "written nothing. Repeat the request later.");
     denial.error().retry_after_s = std::max((denied_ms_ + 999) / 1000, 1);
     co_await std::move(denial);
   }
-  auto refusal =
-      check(answer.error_code, fmt::format("write to partition {} of the topic '{}'", to.partition, to.topic),
-            answer.error_message);
-  if (!refusal.error().passes() && refusal.error().code != Code::kKafka) delivery.may_be_written = was_open;
-  co_await std::move(refusal);
-  co_return Produced();
+  co_await check(error, fmt::format("write to partition {} of the topic '{}'", to.partition, to.topic),
+                 delivery.answer.error_message);
 }
 
 // As Client::insist(), but the patience counts from the first failure of any batch.
-Task<Produced> Producer::deliver(Client& client, Delivery& delivery, OutgoingBatch& batch) {
-  while (true) {
+Task<> Producer::deliver(Client& client, Delivery& delivery, BatchWindow& window) {
+  while (!delivery.settled) {
     delivery.leader = -1;
     delivery.tried_us = client.loop().now_us();
-    const Task<Produced> sending = send_batch(client, delivery, batch);
-    Outcome<Produced> outcome = co_await attempt(sending);
-    if (outcome || !outcome.error().passes()) co_return co_await std::move(outcome);
+    const Outcome<> outcome = co_await attempt(send_batch(client, delivery, window));
+    if (outcome) continue;
+    if (!outcome.error().passes()) co_await unexpected(outcome.error());
     if (!is_in_trouble(client, delivery.tried_us)) trouble() = Trouble{.since_us = delivery.tried_us};
     trouble().latest_us = client.loop().now_us();
     if (delivery.leader >= 0 && trouble().latest_us - delivery.tried_us >= kSlowFailureUs)
@@ -251,47 +260,31 @@ Task<Produced> Producer::deliver(Client& client, Delivery& delivery, OutgoingBat
   }
 }
 
-// False: the producer's sequence for the partition is not known any more.
+// False: the producer's sequence for the partition is not known any more, or belongs to another epoch.
 Task<bool> Producer::send_part(Client& client, ProducerState& producer, std::int32_t partition, Part& part) {
   std::int32_t& sequence = producer.sequences[{topic_->topic_id, partition}];
-  std::vector<RecordBatchBuilder>& unsent = part.batches;
-  std::ranges::reverse(unsent);  // the next one is the last
-  std::size_t count_max = options_.splits_by_time ? kSplitRecordsMax : part.records.size();
-  for (std::size_t first = 0; first < part.records.size();) {
-    if (unsent.back().count() > count_max) {
-      std::vector<RecordBatchBuilder> smaller = unsent.back().split(count_max);
-      unsent.pop_back();
-      std::move(smaller.rbegin(), smaller.rend(), std::back_inserter(unsent));
-    }
-    std::size_t count = unsent.back().count();
-    OutgoingBatch batch(unsent.back(), {ProducerId(producer.id), producer.epoch, sequence}, options_.codec);
+  const bool keeps_epoch = options_.leaves_no_gap || options_.splits_by_time || options_.restores_redrives;
+  BatchWindow window({ProducerId(producer.id), producer.epoch, sequence}, keeps_epoch);
+  for (RecordBatchBuilder& records : part.batches) window.add({std::move(records)});
+  for (std::span<const Packed> rest = part.records; !rest.empty();) {
     Delivery delivery{.partition = partition};
-    const Task<Produced> sending = deliver(client, delivery, batch);
-    const Outcome<Produced> written = co_await attempt(sending);
-    if (!written && delivery.may_be_written) {
-      for (; first < part.records.size(); ++first)
-        outcomes_[part.records[first].place] = refuse(Code::kUnavailable, written.error().message);
+    const Outcome<> written = co_await attempt(deliver(client, delivery, window));
+    const SettledBatch batch =
+        delivery.settled ? *delivery.settled : window.give_up(kafka::ErrorCode::kRequestTimedOut, "");
+    if (!written && batch.may_be_written) {
+      for (const Packed& record : rest)
+        outcomes_[record.place] = refuse(Code::kUnavailable, written.error().message);
       co_return false;
     }
-    if (!written && written.error().code == Code::kTooLarge && count > 1) {
-      count_max = count / 2;
-      continue;
-    }
-    if (!written && options_.leaves_no_gap) count = part.records.size() - first;
-    for (std::size_t i = 0; i < count; ++i) {
-      const Packed& record = part.records[first + i];
-      Outcome<Written>& outcome = outcomes_[record.place];
-      if (written)
-        outcome = written_at(i, *written, record.timestamp_ms);
-      else
-        outcome = refusal_of_record(written.error(), delivery.bad_records, i);
-    }
-    if (written)
-      sequence = static_cast<std::int32_t>((static_cast<std::size_t>(sequence) + count) & INT32_MAX);
-    first += count;
-    unsent.pop_back();
+    const std::size_t count = !written && options_.leaves_no_gap ? rest.size() : batch.messages;
+    for (std::size_t i = 0; i < count; ++i)
+      outcomes_[rest[i].place] = written
+                                     ? written_at(i, delivery.answer, rest[i].timestamp_ms)
+                                     : refusal_of_record(written.error(), delivery.answer.record_errors, i);
+    rest = rest.subspan(count);
   }
-  co_return true;
+  sequence = window.next().base_sequence;
+  co_return window.next().epoch == producer.epoch;
 }
 
 Task<std::vector<Outcome<Producer::Written>>> Producer::send(Client& client) {

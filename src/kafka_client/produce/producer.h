@@ -4,7 +4,7 @@
 #include "base/limits.h"
 #include "kafka/messages/produce.h"
 #include "kafka_client/client.h"
-#include "kafka_client/produce/outgoing_batch.h"
+#include "kafka_client/produce/batch_window.h"
 #include "model/record_batch_builder.h"
 
 #include <cstdint>
@@ -14,6 +14,11 @@
 #include <vector>
 
 namespace kontiki::kafka_client {
+
+// One request for a new idempotent producer, which will write to `topic`.
+Task<ProducerStamp> ask_for_producer(Client& client, const std::string& topic);
+// The partition for records without a key. The turns go evenly to the partitions that have a leader, if any has one.
+std::int32_t partition_in_turn(const kafka::MetadataResponse::Topic& topic, std::size_t turn);
 
 // Records for one topic, in order.
 class Producer {
@@ -87,14 +92,13 @@ class Producer {
   Task<bool> send_part(Client& client, ProducerState& producer, std::int32_t partition, Part& part);
   struct Delivery {
     std::int32_t partition = 0;
-    std::int32_t leader = -1;   // of the latest try
-    std::int64_t tried_us = 0;  // when that began, without its waits for a quota
-    bool may_be_written = false;
-    std::vector<kafka::ProduceResponse::RecordError> bad_records = {};  // that the latest answer names
+    std::int32_t leader = -1;                       // of the latest try
+    std::int64_t tried_us = 0;                      // when that began, without its waits for a quota
+    kafka::ProduceResponse::Partition answer = {};  // the latest
+    std::optional<SettledBatch> settled = {};
   };
-  Task<kafka::ProduceResponse::Partition> deliver(Client& client, Delivery& delivery, OutgoingBatch& batch);
-  Task<kafka::ProduceResponse::Partition> send_batch(Client& client, Delivery& delivery,
-                                                     OutgoingBatch& batch);
+  Task<> deliver(Client& client, Delivery& delivery, BatchWindow& window);
+  Task<> send_batch(Client& client, Delivery& delivery, BatchWindow& window);
   Task<kafka::ProduceResponse::Partition> call_within_quota(Client& client, Delivery& delivery,
                                                             OutgoingBatch& batch);
   Trouble& trouble() { return options_.trouble != nullptr ? *options_.trouble : own_trouble_; }
@@ -105,7 +109,7 @@ class Producer {
 
   const TopicRef topic_;
   Options options_ = {};
-  std::int32_t unkeyed_partition_ = 0;
+  const std::int32_t unkeyed_partition_;
   std::optional<kafka::Partitioner> partitioner_;  // none: send() asks for it if a key needs it
   bool lacks_partitioner_ = false;
   // The newest record, whose headers may follow. Without the partitioner, all records from the first key on.

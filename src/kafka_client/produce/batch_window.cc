@@ -1,24 +1,20 @@
-#include "commands/sending/batch_window.h"
+#include "kafka_client/produce/batch_window.h"
 
 #include "base/check.h"
+#include "coro/problem.h"
+#include "model/marked_batch.h"
 
 #include <algorithm>
 #include <utility>
 
-namespace kontiki::commands {
-namespace {
-
-ProducerStamp stamp_behind(ProducerStamp stamp, const RecordBatchBuilder& records) {
-  if (stamp.id != kNoProducer)
-    stamp.base_sequence = static_cast<std::int32_t>(
-        (static_cast<std::size_t>(stamp.base_sequence) + records.count()) & INT32_MAX);
-  return stamp;
-}
-
-}  // namespace
+namespace kontiki::kafka_client {
 
 bool BatchWindow::passes(kafka::ErrorCode error) {
-  return kafka::is_retriable(error) && error != kafka::ErrorCode::kCorruptMessage;
+  return error != kafka::ErrorCode::kNone && coro::check(error, "write").error().passes();
+}
+
+bool BatchWindow::has_used_up(ProducerId producer) const {
+  return needs_epoch_ && next_.id == producer && next_.epoch + 1 >= kEpochOfRestoredRedrives;
 }
 
 bool BatchWindow::can_send() const {
@@ -27,14 +23,14 @@ bool BatchWindow::can_send() const {
   return in_flight_ < (goes_alone ? 1 : kInFlightMax);
 }
 
-Slice BatchWindow::send(ProducerStamp producer) {
+OutgoingBatch BatchWindow::send(ProducerStamp producer, Codec codec) {
   CHECK(can_send() && !has_used_up(producer.id));
   if (needs_epoch_ && std::ranges::none_of(batches_, &Batch::may_be_written)) begin_epoch(producer);
   while (batches_[in_flight_].packed.records.bytes() > bytes_max_ && batches_[in_flight_].can_split())
     halve(in_flight_);
   Batch& batch = batches_[in_flight_++];
-  if (!batch.stamp) batch.stamp = std::exchange(next_, stamp_behind(next_, batch.packed.records));
-  return batch.packed.records.finish(*batch.stamp);
+  if (!batch.stamp) batch.stamp = std::exchange(next_, stamp_behind(next_, batch.packed.records.count()));
+  return {batch.packed.records, *batch.stamp, codec, !std::exchange(batch.was_sent, true)};
 }
 
 void BatchWindow::begin_epoch(ProducerStamp producer) {
@@ -43,7 +39,11 @@ void BatchWindow::begin_epoch(ProducerStamp producer) {
   is_flowing_ = false;
   if (producer.id == kNoProducer) return;
   if (producer.id == next_.id) producer.epoch = static_cast<std::int16_t>(next_.epoch + 1);
-  next_ = {producer.id, producer.epoch, 0};
+  number_from({producer.id, producer.epoch, 0});
+}
+
+void BatchWindow::number_from(ProducerStamp next) {
+  next_ = next;
   for (Batch& batch : batches_) batch.stamp.reset();
 }
 
@@ -55,7 +55,7 @@ void BatchWindow::halve(std::size_t place) {
   Batch second{{std::move(halves[1]), packed.content_bytes / 2, packed.first_us, packed.last_us}};
   packed.records = std::move(halves[0]);
   packed.content_bytes -= second.packed.content_bytes;
-  if (first.stamp) second.stamp = stamp_behind(*first.stamp, packed.records);
+  if (first.stamp) second.stamp = stamp_behind(*first.stamp, packed.records.count());
   batches_.insert(batches_.begin() + static_cast<std::ptrdiff_t>(place) + 1, std::move(second));
 }
 
@@ -76,7 +76,9 @@ std::optional<SettledBatch> BatchWindow::answered(kafka::ErrorCode error, const 
 // Returns false if the answer is final.
 bool BatchWindow::prepare_retry(Batch& batch, kafka::ErrorCode error) {
   using enum kafka::ErrorCode;
-  if (error == kMessageTooLarge || error == kRecordListTooLarge) {
+  if (error == kNone) return false;
+  const coro::Problem problem = coro::check(error, "write").error();
+  if (problem.code == coro::Code::kTooLarge) {
     // Without sequences, a later batch in flight would pass the halves.
     if (!batch.can_split() || (!is_idempotent() && in_flight_ > 0)) return false;
     bytes_max_ = std::min(bytes_max_, batch.packed.records.bytes() * 3 / 4);
@@ -84,13 +86,16 @@ bool BatchWindow::prepare_retry(Batch& batch, kafka::ErrorCode error) {
   }
   if (error == kOutOfOrderSequenceNumber || error == kUnknownProducerId) {
     if (failed_ > 0) return true;  // it only lacks the batch before it
-    if (batch.stamp.value_or(ProducerStamp()).base_sequence <= 0) return false;
-    needs_epoch_ = true;
-    for (Batch& unwritten : batches_) unwritten.may_be_written = false;
-    return true;
+    if (!keeps_epoch_ && batch.stamp.value_or(ProducerStamp()).base_sequence > 0) {
+      needs_epoch_ = true;
+      for (Batch& unwritten : batches_) unwritten.may_be_written = false;
+      return true;
+    }
   }
-  batch.may_be_written |= passes(error);
-  return passes(error);
+  // Only a known refusal proves that the broker has not written the batch.
+  if (error != kThrottlingQuotaExceeded)
+    batch.may_be_written |= problem.passes() || problem.code == coro::Code::kKafka;
+  return problem.passes();
 }
 
 SettledBatch BatchWindow::give_up(kafka::ErrorCode error, const std::string& reason) {
@@ -103,10 +108,16 @@ SettledBatch BatchWindow::settle(std::size_t place, kafka::ErrorCode error, cons
   SettledBatch settled{.messages = batch->packed.records.count(),
                        .content_bytes = batch->packed.content_bytes,
                        .error = error,
+                       .may_be_written = batch->may_be_written,
                        .reason = reason};
-  needs_epoch_ |= error != kafka::ErrorCode::kNone && batch->stamp.has_value();
+  if (error != kafka::ErrorCode::kNone && batch->stamp) {
+    if (place == 0 && in_flight_ == 0 && std::ranges::none_of(batches_, &Batch::may_be_written))
+      number_from(*batch->stamp);
+    else
+      needs_epoch_ = true;
+  }
   batches_.erase(batch);
   return settled;
 }
 
-}  // namespace kontiki::commands
+}  // namespace kontiki::kafka_client
