@@ -9,8 +9,9 @@ namespace {
 
 constexpr std::uint8_t kCommandVersion = 1;
 
-// The second forms of three commands.
+// The second forms of four commands.
 constexpr std::uint8_t kPlanRedrive = 8;
+constexpr std::uint8_t kChangeWithTaker = 13;
 constexpr std::uint8_t kMoreUniqueJobs = 21;
 constexpr std::uint8_t kPromoteCopyWithCut = 49;
 
@@ -28,6 +29,7 @@ using Kinds = CommandKinds<Command,                                    //
                            KindRow<10, KeepJobsInPlace>,               //
                            KindRow<11, CancelJobs>,                    //
                            KindRow<12, ExpireRecords>,                 //
+                           KindRow<kChangeWithTaker, share::Change>,   //
                            KindRow<20, UniqueJobs>,                    //
                            KindRow<kMoreUniqueJobs, UniqueJobs>,       //
                            KindRow<22, IdPage>,                        //
@@ -46,6 +48,8 @@ using Kinds = CommandKinds<Command,                                    //
                            KindRow<81, ReplaceObjects>>;
 
 std::uint8_t kind_of_command(const Command& command) {
+  if (const auto* change = std::get_if<share::Change>(&command); change && change->lock.stated_taker)
+    return kChangeWithTaker;
   if (const auto* plan = std::get_if<MovePlan>(&command); plan && plan->is_redrive()) return kPlanRedrive;
   if (const auto* jobs = std::get_if<UniqueJobs>(&command); jobs && jobs->has_more()) return kMoreUniqueJobs;
   if (const auto* copy = std::get_if<PromoteCopy>(&command); copy && copy->notes_cut)
@@ -85,7 +89,11 @@ struct CommandFields {
     io.by(self.event, write_event, read_event);
     io.require(self.event.is_begin());
   }
-  void fields(auto& io, Is<share::Change> auto& self) const { io.by(self, share::write, share::read); }
+  void fields(auto& io, Is<share::Change> auto& self) const {
+    io.by(self, share::write, share::read);
+    if (kind == kChangeWithTaker) io.present(self.lock.stated_taker);
+  }
+  void fields(auto& io, Is<Taker> auto& self) const { io.by(self, share::write, share::read); }
   void fields(auto& io, Is<ScheduleRecords> auto& self) const { io.by(self, write, read); }
   void fields(auto& io, Is<MovePlan> auto& self) const {
     if (kind != kPlanRedrive) return plan_fields<PlanForm::kShort>(io, self);

@@ -29,6 +29,8 @@ constexpr std::uint16_t kTriesVersion = 14;
 constexpr std::uint16_t kBatchesVersion = 15;
 // The version 16 is that of Tier, which wraps any other.
 constexpr std::uint16_t kFirstAddsVersion = 17;
+// It has the number and the state of one of the versions above, and then the takers of the locks.
+constexpr std::uint16_t kTakersVersion = 18;
 
 share::Form form_of_groups(std::uint16_t version) {
   return version >= kParkedJobsVersion ? share::Form::kLong : share::Form::kShort;
@@ -73,7 +75,9 @@ Slice Partition::snapshot(const RecentEnds* ends, const TryLog* tries) const {
                                 : !share_groups_->is_empty()  ? kShareGroupsVersion
                                 : !transactions_->is_empty()  ? kTransactionsVersion
                                                               : kPlainVersion;
-  ByteWriter out = begin_saved_state(kMagic, version);
+  const bool has_takers = share_groups_->has_stated_takers();
+  ByteWriter out = begin_saved_state(kMagic, has_takers ? kTakersVersion : version);
+  if (has_takers) out.fixed(version);
   write_fields(out, PlainFields{}, applied_, started_term_, high_watermark_, log_start_, epochs_, producers_);
   if (version >= kTransactionsVersion) transactions_->write(out);
   if (version >= kShareGroupsVersion) share_groups_->write(out, form_of_groups(version));
@@ -89,6 +93,7 @@ Slice Partition::snapshot(const RecentEnds* ends, const TryLog* tries) const {
   if (version >= kJobEndsVersion) ends->write(out);
   if (has_tries) tries->write(out);
   if (has_batches) batches().write(out);
+  if (has_takers) share_groups_->write_takers(out);
   return tier().around(end_saved_state(std::move(out)));
 }
 
@@ -96,7 +101,7 @@ Result<void, RestoreError> Partition::restore(Bytes snapshot, RecentEnds* ends, 
   Tier saved_tier;
   const auto inside = saved_tier.take_from(snapshot);
   if (!inside) return unexpected(inside.error());
-  auto saved = open_saved_state(*inside, kMagic, kFirstAddsVersion);
+  auto saved = open_saved_state(*inside, kMagic, kTakersVersion);
   if (!saved) return unexpected(saved.error());
   Partition restored(config_);
   RecentEnds restored_ends;
@@ -113,6 +118,9 @@ Result<void, RestoreError> Partition::restore(Bytes snapshot, RecentEnds* ends, 
 }
 
 bool Partition::read_state(ByteReader& in, std::uint16_t version, RecentEnds& ends, TryLog& tries) {
+  const bool has_takers = version == kTakersVersion;
+  if (has_takers) version = in.fixed<std::uint16_t>();
+  if (has_takers && (version < kShareGroupsVersion || version > kFirstAddsVersion)) return false;
   if (!read_fields(in, PlainFields{}, applied_, started_term_, high_watermark_, log_start_, epochs_,
                    producers_))
     return false;
@@ -134,6 +142,7 @@ bool Partition::read_state(ByteReader& in, std::uint16_t version, RecentEnds& en
   if (version >= kBatchesVersion &&
       !rare_.edit().batches.edit().applied.read(in, version >= kFirstAddsVersion))
     return false;
+  if (has_takers && !share_groups_.edit().read_takers(in)) return false;
   if (!in.at_end()) return false;
   if (log_start_ < Offset(0) || log_start_ > high_watermark_) return false;
   const bool has_epochs = !epochs_.starts().empty();

@@ -44,7 +44,7 @@ class Acknowledging {
     for (Offset at = first; at <= last;) {
       const auto& [start, range] = *window_.find(at);
       const Offset to = std::min(range.last, last);
-      if (range.state != State::kAcquired || *range.member != member_)
+      if (range.state != State::kAcquired || range.holder->member != member_)
         return Refused{AcknowledgeError::kInvalidRecordState,
                        fmt::format("Offsets {} to {} are not acquired by this member, or not any more.",
                                    at.value, to.value)};
@@ -187,17 +187,14 @@ Part released(Offset first, Offset last, std::int16_t deliveries, const Settings
 
 std::vector<Part> give_up(const Window& window, std::string_view member, const Settings& settings) {
   std::vector<Part> parts;
-  const auto release = [&](const Window::Held& held) {
+  for (const auto& [id, held] : window.held()) {
+    const Taker& taker = held.holder->taker;
+    if (id != member && (taker.kind != Taker::Kind::kTethered || taker.name != member)) continue;
     for (const Offset first : held.ranges) {
       const Window::Range& range = window.ranges().at(first);
       append(parts, released(first, range.last, range.deliveries, settings));
     }
-  };
-  if (const Window::Held* held = window.held_by(member)) release(*held);
-  const std::string takes = std::string(member) + kTakeSeparator;
-  for (auto at = window.held().lower_bound(takes); at != window.held().end() && at->first.starts_with(takes);
-       ++at)
-    release(at->second);
+  }
   return parts;
 }
 

@@ -73,9 +73,7 @@ Part accepted(Offset first, Offset last, std::int16_t deliveries, const Settings
 bool is_last_try(std::int16_t deliveries, const Settings& settings);
 // These records back off or are available again, or they are archived after their last try.
 Part released(Offset first, Offset last, std::int16_t deliveries, const Settings& settings);
-// The takes of a member without a session have ids of their own: the member's, this character, and anything.
-inline constexpr char kTakeSeparator = '~';
-// All that the member and its takes hold is released.
+// Releases all that the member holds, and all that the takes hold whose tether it is.
 std::vector<Part> give_up(const Window& window, std::string_view member, const Settings& settings);
 // Likewise, what is held by locks that have ended by `now_ms`. Records whose back-off has ended become available.
 std::vector<Part> expire(const Window& window, std::int64_t now_ms, const Settings& settings);

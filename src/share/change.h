@@ -49,6 +49,7 @@ struct Change {
 
 void write(ByteWriter& out, const std::vector<Part>& parts);
 bool read(ByteReader& in, std::vector<Part>& parts);
+// Both leave out the lock's stated taker. The command that has one adds it.
 void write(ByteWriter& out, const Change& change);
 bool read(ByteReader& in, Change& change);  // false on bytes that write() does not make
 

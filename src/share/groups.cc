@@ -158,6 +158,20 @@ bool Groups::read_spent(ByteReader& in) {
   return true;
 }
 
+bool Groups::has_stated_takers() const {
+  return std::ranges::any_of(windows_, [](const auto& one) { return one.second.has_stated_takers(); });
+}
+
+void Groups::write_takers(ByteWriter& out) const {
+  for (const auto& [group, window] : windows_) window.write_takers(out);
+}
+
+bool Groups::read_takers(ByteReader& in) {
+  for (auto& [group, window] : windows_)
+    if (!window.read_takers(in)) return false;
+  return true;
+}
+
 bool Groups::read(ByteReader& in, Form form) {
   *this = Groups();
   const std::size_t groups = in.count(4 + 8 + 4 + 4);

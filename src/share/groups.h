@@ -61,6 +61,9 @@ class Groups {
   bool has_spent() const;
   void write_spent(ByteWriter& out) const;
   bool read_spent(ByteReader& in);
+  bool has_stated_takers() const;  // see Window
+  void write_takers(ByteWriter& out) const;
+  bool read_takers(ByteReader& in);
   friend bool operator==(const Groups& a, const Groups& b) { return a.windows_ == b.windows_; }
 
  private:

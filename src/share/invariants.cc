@@ -40,7 +40,7 @@ std::string Window::broken_invariant() const {
   for (const auto& [first, range] : ranges_) {
     if (first != derived.end() || range.last < first) return broken_at(first, "begins a range out of place");
     if (before != nullptr && is_alike(*before, range)) return broken_at(first, "splits a range in two");
-    if (range.state == State::kParked || (range.state == State::kAcquired) != (range.member != nullptr))
+    if (range.state == State::kParked || (range.state == State::kAcquired) != (range.holder != nullptr))
       return broken_at(first, "begins a range with a wrong state or member");
     if (range.state == State::kFinished) parked_jobs += parked_.offsets().count_in(first, range.last);
     before = &derived.insert(derived.ranges_.end(), first, range)->second;

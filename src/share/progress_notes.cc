@@ -34,7 +34,7 @@ std::optional<std::string_view> ProgressNotes::find(LogId partition, const Windo
   if (at == places_.end() || window.part_from(job).state != State::kAcquired) return std::nullopt;
   const Note& note = *at->second;
   const Window::Range& lock = window.find(job)->second;
-  if (*lock.member != note.member || lock.deliveries != note.deliveries) return std::nullopt;
+  if (lock.holder->member != note.member || lock.deliveries != note.deliveries) return std::nullopt;
   return note.text;
 }
 

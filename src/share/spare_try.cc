@@ -1,13 +1,12 @@
 #include "share/spare_try.h"
 
-#include "model/worker_name.h"
 #include "share/acknowledgement.h"
 
 namespace kontiki::share {
 namespace {
 
 bool may_get_spare_try(const Window::Range& lock, const Settings& settings) {
-  return lock.member->starts_with(kSparedTakerPrefix) && lock.deliveries > 1 &&
+  return lock.holder->taker.has_spare_try && lock.deliveries > 1 &&
          lock.deliveries == settings.delivery_count_limit;
 }
 

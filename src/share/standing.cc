@@ -1,6 +1,5 @@
 #include "share/standing.h"
 
-#include "model/worker_name.h"
 #include "share/acknowledgement.h"
 #include "share/parking/pager.h"
 #include "share/worker_output.h"
@@ -141,10 +140,6 @@ void add_finished(const JobView& view, Offset first, Offset last, std::size_t co
 
 }  // namespace
 
-std::string_view worker_of(std::string_view member) {
-  return member.substr(0, member.find(kTakeSeparator));
-}
-
 Standing standing_of(const JobView& view, Offset job) {
   const Part part = view.window.part_from(job);
   Standing standing{.deliveries = part.deliveries, .error = std::string(view.notes.error_of(job))};
@@ -156,8 +151,8 @@ Standing standing_of(const JobView& view, Offset job) {
   } else if (part.state == State::kAcquired) {
     const Window::Range& range = view.window.find(job)->second;
     standing.state = JobState::kLocked;
-    standing.worker = worker_name_in(*range.member);
-    if (standing.worker.empty()) standing.worker = worker_of(*range.member);
+    const Holder& holder = *range.holder;
+    standing.worker = holder.taker.name.empty() ? holder.member : holder.taker.name;
     standing.lock_ends_ms = wall_end_of(range, view.now);
   } else if (part.has_result()) {
     standing = {.state = JobState::kFinished, .deliveries = part.deliveries, .end = JobNotes::End::kAccepted};

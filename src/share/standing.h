@@ -63,7 +63,4 @@ std::vector<Offset> last_finished(const JobView& view, Offset below, std::size_t
 // The first offset from this one on that is not finished. It may be parked, or lie beyond the window.
 Offset next_unfinished(const Window& window, Offset from);
 
-// The member's id without the number of its take.
-std::string_view worker_of(std::string_view member);
-
 }  // namespace kontiki::share

@@ -24,8 +24,9 @@ Ruling ruling_on(const Groups& groups, const std::string& group, const Verdicts&
   const Window::Range& range = found->second;
   if (range.state == State::kFinished || range.state == State::kArchiving) return Ruling::kClosed;
   if (range.state == State::kAcquired)
-    return *range.member == verdicts.member && range.deliveries == record.deliveries ? Ruling::kDone
-                                                                                     : Ruling::kOvertaken;
+    return range.holder->member == verdicts.member && range.deliveries == record.deliveries
+               ? Ruling::kDone
+               : Ruling::kOvertaken;
   if (range.deliveries == record.deliveries) return Ruling::kDoneLate;
   return range.deliveries > record.deliveries ? Ruling::kOvertaken : Ruling::kClosed;
 }
@@ -94,9 +95,10 @@ Ruled rule(const Groups& groups, const std::string& group, const Verdicts& verdi
     if (is_new) append_with_output(parts, part_after(verdicts, record, settings), record.output, waiting);
   }
   if (ruled.change.is_empty()) return ruled;
-  ruled.change.lock = verdicts.kind == VerdictKind::kExtend
-                          ? Lock{verdicts.member, verdicts.ms.value_or(settings.record_lock_duration_ms)}
-                          : signature_of(verdicts.member, verdicts.kind);
+  ruled.change.lock =
+      verdicts.kind == VerdictKind::kExtend
+          ? Lock::of(verdicts.member, verdicts.taker, verdicts.ms.value_or(settings.record_lock_duration_ms))
+          : signature_of(verdicts.member, verdicts.kind);
   return ruled;
 }
 

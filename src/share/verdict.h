@@ -33,6 +33,7 @@ struct Verdicts {
   std::optional<std::int32_t> ms = {};  // the new lock, or the wait; none: as the settings say
   std::vector<Record> records = {};     // their offsets do not fall
   bool keeps_place = false;             // records that are given back do not go behind the others
+  Taker taker = {};                     // of the take, whose lock may have ended
 };
 
 enum class Ruling : std::int8_t {  // the numbers of SettleJobs

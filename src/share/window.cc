@@ -142,12 +142,12 @@ void Window::put(const Part& part, const Lock& lock, std::int64_t decided_ms) {
               .deliveries = part.deliveries,
               .cause = part.state == State::kArchiving ? part.cause : Cause::kNone,
               .lock_ms = part.wait_ms,
-              .member = {},
+              .holder = {},
               .own_reason = part.state == State::kArchiving ? shared_reason(part.reason) : nullptr};
   if (part.state == State::kAcquired) {
     const auto held = held_.find(lock.member);
-    range.member =
-        held == held_.end() ? std::make_shared<const std::string>(lock.member) : held->second.member;
+    range.holder =
+        held == held_.end() ? std::make_shared<const Holder>(lock.member, lock.taker()) : held->second.holder;
     range.lock_ms = lock.ms;
   }
   const bool has_end = part.state == State::kAcquired || part.state == State::kBackingOff;
@@ -160,7 +160,7 @@ void Window::park(const NewPage& page) {
   parked_.add(page, start_);
   for (const auto& [first, last] : offsets_of(page.rows))
     if (last >= start_)
-      place(std::max(first, start_), {.last = last, .state = State::kFinished, .member = {}});
+      place(std::max(first, start_), {.last = last, .state = State::kFinished, .holder = {}});
   drop_finished();
 }
 
@@ -176,7 +176,7 @@ void Window::note_plain(const PlainRun& run) {
 
 void Window::place(Offset first, Range range) {
   if (const Offset next = end(); next < first)
-    merge_around(insert(ranges_.end(), next, {.last = first - 1, .member = {}}));
+    merge_around(insert(ranges_.end(), next, {.last = first - 1, .holder = {}}));
   if (range.state == State::kFinished && !ranks_.empty())
     ranks_.erase(ranks_.lower_bound(first), ranks_.upper_bound(range.last));
   // One search serves all steps, because mixed priorities give each job a range of its own.
@@ -242,7 +242,7 @@ void Window::shorten_locks(std::int64_t now_ms, std::int64_t wall_ms) {
 
 bool Window::is_alike(const Range& a, const Range& b) {
   return a.state == b.state && a.deliveries == b.deliveries && a.lock_ms == b.lock_ms && a.cause == b.cause &&
-         a.member == b.member && a.ends_ms == b.ends_ms && a.until_ms == b.until_ms &&
+         a.holder == b.holder && a.ends_ms == b.ends_ms && a.until_ms == b.until_ms &&
          a.reason() == b.reason();
 }
 
@@ -312,7 +312,7 @@ void Window::count(const Range& range, std::int64_t records) {
       finished_ += records;
       break;
     case State::kAcquired:
-      held_.find(*range.member)->second.records += records;
+      held_.find(range.holder->member)->second.records += records;
       acquired_ += records;
       break;
     case State::kArchiving:
@@ -333,8 +333,8 @@ void Window::note(At at) {
   const auto& [first, range] = *at;
   if (range.state == State::kAvailable) available_.emplace_hint(available_.end(), first);
   if (range.state == State::kAcquired) {
-    Held& held = held_[*range.member];
-    held.member = range.member;
+    Held& held = held_[range.holder->member];
+    held.holder = range.holder;
     held.ranges.emplace_hint(held.ranges.end(), first);
   }
   if (range.state == State::kArchiving) {
@@ -354,7 +354,7 @@ void Window::unnote(At at) {
   count(range, -(range.last - first + 1));
   if (range.state == State::kAvailable) available_.erase(first);
   if (range.state == State::kAcquired) {
-    const auto held = held_.find(*range.member);
+    const auto held = held_.find(range.holder->member);
     held->second.ranges.erase(first);
     if (held->second.ranges.empty()) held_.erase(held);
   }

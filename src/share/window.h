@@ -9,6 +9,7 @@
 #include "base/bytes_io.h"
 #include "model/ids.h"
 #include "share/extremes.h"
+#include "share/lock.h"
 #include "share/parking/parked.h"
 #include "share/spent.h"
 
@@ -71,13 +72,6 @@ struct Part {
 void append(std::vector<Part>& parts, const Part& part);
 std::int64_t records_in(const std::vector<Part>& parts);
 
-// Who acquires, and for how long.
-struct Lock {
-  std::string member;
-  std::int32_t ms = 0;
-  friend bool operator==(const Lock&, const Lock&) = default;
-};
-
 // No job from `first` to `last` has a ttl or has to wait for a time, so the next leader need not read them.
 struct PlainRun {
   Offset first;
@@ -96,9 +90,9 @@ class Window {
     State state = State::kAvailable;
     std::int16_t deliveries = 0;
     Cause cause = Cause::kNone;
-    std::int32_t lock_ms = 0;                   // how long its lock or its back-off lasts; otherwise 0
-    std::shared_ptr<const std::string> member;  // null unless it is acquired
-    std::int64_t ends_ms = 0;                   // since 1970, of that lock or back-off; 0: not known
+    std::int32_t lock_ms = 0;              // how long its lock or its back-off lasts; otherwise 0
+    std::shared_ptr<const Holder> holder;  // null unless it is acquired
+    std::int64_t ends_ms = 0;              // since 1970, of that lock or back-off; 0: not known
     // The leader's own, by its steady clock: then the lock or the back-off ends. Not part of the state.
     std::int64_t until_ms = kNoDeadline;
     std::shared_ptr<const std::string> own_reason =
@@ -112,7 +106,7 @@ class Window {
   using Ranges = std::map<Offset, Range>;  // by their first offset
   // What one member has acquired.
   struct Held {
-    std::shared_ptr<const std::string> member;
+    std::shared_ptr<const Holder> holder;
     std::set<Offset> ranges;
     std::int64_t records = 0;
   };
@@ -183,6 +177,10 @@ class Window {
   void write(ByteWriter& out, Form form) const;
   bool read(ByteReader& in,
             Form form);  // false, and an unspecified value, on bytes that write() does not make
+  // write() and read() leave the takers to the member ids. These two follow them if that is not enough.
+  bool has_stated_takers() const;
+  void write_takers(ByteWriter& out) const;
+  bool read_takers(ByteReader& in);
   friend bool operator==(const Window& a, const Window& b);  // without what is the leader's own
 
   // Names the first invariant that does not hold; empty if all do. See invariants.cc.

@@ -1,5 +1,6 @@
 // Window: what of it is the replicated state, and its bytes. Format: docs/format/partition-snapshot.md.
 
+#include "model/member_id.h"
 #include "share/window.h"
 
 #include <algorithm>
@@ -22,7 +23,7 @@ bool operator==(const Window& a, const Window& b) {
     const Window::Range& left = one.second;
     const Window::Range& right = other.second;
     const bool is_held_alike =
-        left.member == right.member || (left.member && right.member && *left.member == *right.member);
+        left.holder == right.holder || (left.holder && right.holder && *left.holder == *right.holder);
     return one.first == other.first && left.last == right.last && left.state == right.state &&
            left.deliveries == right.deliveries && left.lock_ms == right.lock_ms &&
            left.ends_ms == right.ends_ms && left.cause == right.cause && left.reason() == right.reason() &&
@@ -43,9 +44,9 @@ Form Window::shortest_form() const {
 void Window::write(ByteWriter& out, Form form) const {
   out.fixed(start_.value);
   out.fixed(static_cast<std::uint32_t>(held_.size()));
-  std::unordered_map<const std::string*, std::uint32_t> numbers(held_.size());  // ranges share the names
+  std::unordered_map<const Holder*, std::uint32_t> numbers(held_.size());  // ranges share the holders
   for (const auto& [member, held] : held_) {
-    numbers.emplace(held.member.get(), static_cast<std::uint32_t>(numbers.size()));
+    numbers.emplace(held.holder.get(), static_cast<std::uint32_t>(numbers.size()));
     out.text(member);
   }
   out.fixed(static_cast<std::uint32_t>(ranges_.size()));
@@ -56,7 +57,7 @@ void Window::write(ByteWriter& out, Form form) const {
     if (range.state == State::kArchiving) write_cause(out, range.cause, range.reason());
     if (range.state == State::kBackingOff) out.fixed(range.lock_ms);
     if (range.state == State::kAcquired) {
-      out.fixed(numbers.at(range.member.get()));
+      out.fixed(numbers.at(range.holder.get()));
       out.fixed(range.lock_ms);
     }
     if (form == Form::kLong && has_end(range.state)) out.fixed(range.ends_ms);
@@ -88,6 +89,24 @@ bool Window::read(ByteReader& in, Form form) {
   return among_finished == parked.count() && part_from(start_).state != State::kFinished;
 }
 
+bool Window::has_stated_takers() const {
+  return !std::ranges::all_of(held_, [](const auto& one) { return one.second.holder->is_encoded_in_id(); });
+}
+
+void Window::write_takers(ByteWriter& out) const {
+  for (const auto& [member, held] : held_) share::write(out, held.holder->taker);
+}
+
+bool Window::read_takers(ByteReader& in) {
+  for (auto& [member, held] : held_) {
+    Taker taker;
+    if (!share::read(in, taker)) return false;
+    held.holder = std::make_shared<const Holder>(member, std::move(taker));
+    for (const Offset first : held.ranges) ranges_.at(first).holder = held.holder;
+  }
+  return true;
+}
+
 bool Window::read_waiting(ByteReader& in) {
   if (!parked_.read(in) || !share::read(in, last_rank_)) return false;
   for (std::size_t left = in.count(8 + 8 + 4); left > 0; --left) {
@@ -109,10 +128,11 @@ bool Window::read_waiting(ByteReader& in) {
 }
 
 bool Window::read_ranges(ByteReader& in, Form form) {
-  std::vector<std::shared_ptr<const std::string>> members(in.count(4));
-  for (auto& member : members) {
-    member = std::make_shared<const std::string>(in.text());
-    if (&member != members.data() && *member <= **(&member - 1)) return false;
+  std::vector<std::shared_ptr<const Holder>> members(in.count(4));
+  for (auto& holder : members) {
+    const std::string member = in.text();
+    holder = std::make_shared<const Holder>(member, decode_member_id(member).taker);
+    if (&holder != members.data() && member <= (*(&holder - 1))->member) return false;
   }
   const std::size_t ranges = in.count(kRangeBytesMin);
   for (std::size_t i = 0; i < ranges && in.ok(); ++i) {
@@ -129,7 +149,7 @@ bool Window::read_ranges(ByteReader& in, Form form) {
     if (range.state == State::kAcquired) {
       const auto number = in.fixed<std::uint32_t>();
       if (number >= members.size()) return false;
-      range.member = members[number];
+      range.holder = members[number];
       range.lock_ms = in.fixed<std::int32_t>();
     }
     if (form == Form::kLong && has_end(range.state)) range.ends_ms = read_time(in);

@@ -200,15 +200,15 @@ ShareDecision ShareHost::take(const ShareRequest& request, ShareDone done) {
     done(ErrorCode::kUnknownSubscriptionId, {});
     return {};
   }
-  journal_.note_asked(request.group, request.member);
+  journal_.note_asked(request.group, request.member, request.taker);
   // A take comes without records_max if other partitions have served it, or if the shard has no memory for its answer.
   if (request.only_looks || request.records_max <= 0) {
     const bool is_ready = request.is_first && acquirer_.has_jobs(request.group);
     done(ErrorCode::kNone, {.has_jobs = is_ready});
     return {.records = is_ready && request.only_looks ? 1 : 0};
   }
-  // The take ends at once, as a watch that has found a job does. Its sender repeats it without the mark.
-  if (base_.is_early_take(request.group, request.member)) {
+  // The take ends at once, as a watch that has found a job does. Its sender repeats it, and expects results.
+  if (base_.is_early_take(request.group, request.taker)) {
     done(ErrorCode::kNone, {.has_jobs = true});
     return {.records = 1};
   }

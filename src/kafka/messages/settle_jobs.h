@@ -16,6 +16,23 @@
 
 namespace kontiki::kafka {
 
+// The Taker of a take (model/taker.h). It needs feature level 13. A request without one has it in its member id.
+struct SentTaker {
+  std::int8_t kind = 0;  // 0: there is none, and no other field is set. 1: of HTTP. 2: tethered
+  bool has_spare_try = false;
+  bool expects_no_results = false;
+  std::string name = {};  // kind 1: the worker's, or empty. Kind 2: the member id of the tether
+
+  friend bool operator==(const SentTaker&, const SentTaker&) = default;
+  template <class V>
+  void fields(V& v) {
+    v("kind", kind);
+    v("has_spare_try", has_spare_try);
+    v("expects_no_results", expects_no_results);
+    v("name", name);
+  }
+};
+
 struct SettleJobsRequest {
   static constexpr std::size_t kVerdictsMax = 10'000;
   static constexpr std::size_t kReasonBytesMax = 1024;
@@ -23,7 +40,7 @@ struct SettleJobsRequest {
   static constexpr std::size_t kLongOutputBytesMax = 16u << 10;
   static constexpr std::size_t kResultBytesMax = 256u << 10;
   static constexpr std::size_t kProgressBytesMax = 1024;
-  // The log stores the wait of a release in 31 bits. Brokers before 0.7.0 take only 12 hours.
+  // The log stores the wait of a release in 31 bits.
   static constexpr std::int32_t kWaitMsMax = 24 * 86'400'000;
   // The offset of a verdict of kind 5 for all records that its member holds in the partition.
   static constexpr std::int64_t kWholeTake = -1;
@@ -36,13 +53,14 @@ struct SettleJobsRequest {
     std::int8_t kind = 1;      // 1 accept, 2 release, 3 reject, 4 extend, 5 release at no cost of a try
     std::int32_t ms = -1;      // the new lock, or the wait of a release; -1: as the group or the queue says
     std::string reason = {};   // for a dead letter
-    std::string output = {};   // likewise: the end of the worker's; dropped below feature level 7
+    std::string output = {};   // likewise: the end of the worker's
     bool keeps_place = false;  // kind 5: the record does not go behind the other ready ones
-    std::string long_output = {};  // takes the place of `output` from feature level 9 on
-    // The next three need level 10. A queue without queue.results.ms drops the first two.
+    std::string long_output = {};  // takes the place of `output`
+    // A queue without queue.results.ms drops the next two.
     std::optional<Slice> result = {};    // kind 1
     std::string result_error = {};       // kind 1: why there is no result
     std::optional<Slice> progress = {};  // kind 4
+    SentTaker taker = {};                // that of the take
 
     friend bool operator==(const Verdict&, const Verdict&) = default;
     template <class V>
@@ -60,6 +78,7 @@ struct SettleJobsRequest {
       v.tagged("result", result, 3, since(0));
       v.tagged("result_error", result_error, 4, since(0));
       v.tagged("progress", progress, 5, since(0));
+      v.tagged("taker", taker, 6, since(0));
     }
   };
 
@@ -79,6 +98,7 @@ struct SettleJobsRequest {
 struct SettleJobsResponse {
   struct Result {
     // INVALID_RECORD_STATE: the group does not renew locks. INVALID_REQUEST: a field of the verdict is out of bounds.
+    // UNSUPPORTED_VERSION: it has a taker, and this broker is below feature level 13.
     ErrorCode error_code = ErrorCode::kNone;
     // Without an error: 0 done; 1 done after the lock had ended; 2 done before; 3 not done, since another take has got
     // the record; 4 not done, since the delivery has ended in another way.

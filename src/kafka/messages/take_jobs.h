@@ -6,6 +6,7 @@
 //
 // GROUP_ID_NOT_FOUND: the group does not hold the topic, and may_begin is false.
 // UNKNOWN_SUBSCRIPTION_ID: the group is a subscription that was deleted.
+// UNSUPPORTED_VERSION: the request has a taker, and this broker is below feature level 13.
 #pragma once
 
 #include "base/uuid.h"
@@ -28,8 +29,8 @@ struct TakeJobsRequest {
   // The values of `action`.
   static constexpr std::int8_t kTake = 0;
   static constexpr std::int8_t kWatch = 1;  // acquires nothing, and answers once a take would get something
-  // Acquires nothing. When the client closes this connection, the partitions release all that the members hold whose ids
-  // begin with member_id and '~'.
+  // Acquires nothing. When the client closes this connection, the partitions release all that the takes hold
+  // whose taker is tethered to member_id.
   static constexpr std::int8_t kTether = 2;
 
   static constexpr std::size_t kMemberBytesMax = 120;
@@ -48,6 +49,7 @@ struct TakeJobsRequest {
   bool several_of_a_key = false;     // of an ordered queue
   bool isolates_suspects = true;     // jobs that have often failed come with fewer others
   std::vector<SettleJobsRequest::Verdict> verdicts = {};  // not with kTether
+  SentTaker taker = {};
 
   friend bool operator==(const TakeJobsRequest&, const TakeJobsRequest&) = default;
   template <class V>
@@ -65,6 +67,7 @@ struct TakeJobsRequest {
     v("several_of_a_key", several_of_a_key);
     v("isolates_suspects", isolates_suspects);
     v.tagged("verdicts", verdicts, 0, since(0));
+    v.tagged("taker", taker, 1, since(0));
   }
 };
 
@@ -101,6 +104,7 @@ struct TakeJobsResponse {
   std::int32_t tries = 0;  // -1: unlimited; 0: the broker does not tell
   bool has_priorities = false;
   bool keeps_results = false;  // of the jobs that this group accepts
+  bool reads_takers = false;   // the cluster has feature level 13, so the next request may have a taker
 
   friend bool operator==(const TakeJobsResponse&, const TakeJobsResponse&) = default;
   template <class V>
@@ -113,6 +117,7 @@ struct TakeJobsResponse {
     v.tagged("keeps_results", keeps_results, 1, since(0));
     v.tagged("tries", tries, 2, since(0));
     v.tagged("has_priorities", has_priorities, 3, since(0));
+    v.tagged("reads_takers", reads_takers, 4, since(0));
   }
 };
 

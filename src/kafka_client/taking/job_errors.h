@@ -12,16 +12,19 @@ namespace kontiki::kafka_client {
 
 inline constexpr std::string_view kSettleAction = "settle the job";
 
-// A broker that refuses the version has yet to apply the feature level that the cluster has.
+// A broker that refuses the version has yet to apply the feature level that the cluster has. That passes.
+inline kafka::ErrorCode with_level_awaited(kafka::ErrorCode error) {
+  return error == kafka::ErrorCode::kUnsupportedVersion ? kafka::ErrorCode::kLeaderNotAvailable : error;
+}
+
 inline Outcome<> check_jobs(const Client& client, const QueueName& queue, kafka::ErrorCode error,
                             std::string_view action) {
   if (error == kafka::ErrorCode::kUnknownSubscriptionId)
     return refuse(Code::kNoGroup,
                   "The subscription '" + queue.group +
                       "' was deleted. Only its ensure() or its PUT request creates it again.");
-  return client.check_needing(
-      error == kafka::ErrorCode::kUnsupportedVersion ? kafka::ErrorCode::kLeaderNotAvailable : error, action,
-      Need(AclOperation::kRead, queue.topic, queue.group));
+  return client.check_needing(with_level_awaited(error), action,
+                              Need(AclOperation::kRead, queue.topic, queue.group));
 }
 
 // POLICY_VIOLATION: the group may lock no more jobs in a partition.

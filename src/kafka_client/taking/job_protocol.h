@@ -18,7 +18,7 @@ struct Wanted;
 class JobProtocol {
  public:
   struct Answer {
-    Receipt take = {};  // has the member of the jobs' receipts
+    Receipt take = {};  // what the jobs' receipts share
     kafka::TakeJobsResponse response = {};
   };
   struct OpenVerdict {
@@ -39,8 +39,8 @@ class JobProtocol {
   // False: Verdict::Kind::kGiveBack costs a try, or is refused.
   virtual bool gives_back() const { return false; }
 
-  // `request` has a new member. ShareSessions uses its lasting one.
-  virtual Task<Answer> take(Client& client, std::int32_t leader, const Wanted& wanted,
+  // `request` is that of `take`, which has a new member. ShareSessions uses its lasting one.
+  virtual Task<Answer> take(Client& client, std::int32_t leader, const Wanted& wanted, const Receipt& take,
                             kafka::TakeJobsRequest request) = 0;
   // Asks once, and sets the outcome of each verdict. If the Task fails, its Problem is the outcome of all.
   virtual Task<> settle(Client& client, std::int32_t leader, const Verdicts& verdicts) = 0;

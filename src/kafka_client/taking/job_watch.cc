@@ -3,7 +3,6 @@
 #include "kafka_client/jobs/new_group.h"
 #include "kafka_client/taking/job_errors.h"
 #include "metadata/subscriptions.h"
-#include "model/worker_name.h"
 
 #include <fmt/format.h>
 
@@ -143,6 +142,7 @@ Task<> JobWatch::watch_at(Client& client, std::int32_t leader, const kafka::Take
 Task<> JobWatch::show_workers_at(Client& client, std::int32_t leader, kafka::TakeJobsRequest request) {
   request.max_wait_ms = 0;
   bool may_be_queue = name_.group == name_.topic;
+  bool reads_takers = false;
   while (true) {
     co_await client.loop().pause(metadata::kSubscriberAsksMs * kMillisecondUs);
     std::set<std::string> workers;
@@ -155,11 +155,15 @@ Task<> JobWatch::show_workers_at(Client& client, std::int32_t leader, kafka::Tak
       may_be_queue = !rules;
     }
     for (const std::string& worker : workers) {
-      request.member_id = with_worker_name("http-", worker);
+      const Receipt take =
+          new_take({}, {.taker = {.kind = Taker::Kind::kHttp, .name = worker}}, reads_takers);
+      request.member_id = take.member;
+      request.taker = take.sent_taker();
       const auto asking = client.call(leader, request);
       const auto answer = co_await attempt(asking);
       // The watch at this leader has the same failure, and deals with it.
       if (!answer) break;
+      reads_takers = answer->reads_takers;
     }
   }
 }

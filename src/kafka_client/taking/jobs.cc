@@ -15,7 +15,6 @@
 #include "kafka_client/taking/taken.h"
 #include "kafka_client/taking/tether.h"
 #include "metadata/types.h"
-#include "model/worker_name.h"
 
 #include <fmt/format.h>
 
@@ -48,6 +47,14 @@ Outcome<> check_wanted(const Wanted& wanted) {
   if (wanted.lock_ms && (*wanted.lock_ms < 0 || *wanted.lock_ms > kLockMsMax))
     return refuse(Code::kBadRequest, "A lock lasts 12 hours at most.");
   return {};
+}
+
+Taker taker_for(const Wanted& wanted, bool expects_no_results) {
+  if (wanted.tether == nullptr)
+    return {Taker::Kind::kHttp, wanted.has_spare_try, expects_no_results, wanted.worker};
+  return {.kind = Taker::Kind::kTethered,
+          .expects_no_results = expects_no_results,
+          .name = wanted.tether->member()};
 }
 
 // The leader has answered with GROUP_ID_NOT_FOUND.
@@ -342,20 +349,19 @@ class Takers::State {
       if (is_stopped_) co_await stopping();
       JobProtocol& protocol = protocol_for(wanted);
       kafka::TakeJobsRequest sent = request;
-      const std::string_view prefix = wanted.has_spare_try ? kSparedTakerPrefix : "http-";
-      std::string taker = wanted.tether != nullptr ? wanted.tether->next_taker() : new_taker(prefix);
-      const bool is_marked = name.group == name.topic && !with_results_.contains(name.topic);
-      // The mark takes the place of a random digit, because older brokers limit the length.
-      if (is_marked && wanted.tether == nullptr) taker.pop_back();
-      if (is_marked) taker += kNoResultsMark;
-      sent.member_id = marked(taker, name.group, topic.topic_id);
-      sent.member_id = with_worker_name(std::move(sent.member_id), wanted.worker);
+      const bool expects_no_results = name.group == name.topic && !with_results_.contains(name.topic);
+      const Receipt take = new_take(
+          wanted.tether != nullptr ? wanted.tether->next_take_digits() : random_take_digits(),
+          {taker_for(wanted, expects_no_results), marks_of(name.group, topic.topic_id)}, reads_takers_);
+      sent.member_id = take.member;
+      sent.taker = take.sent_taker();
       if (wanted.riding != nullptr) wanted.riding->board(topic, leader, sent);
       std::optional<LostTakes::Open> open;
-      if (protocol.gives_back()) open.emplace(lost_, client, name, sent);
-      const Task<JobProtocol::Answer> asking = protocol.take(*client, leader, wanted, std::move(sent));
+      if (protocol.gives_back()) open.emplace(lost_, client, name, take, sent.partitions);
+      const Task<JobProtocol::Answer> asking = protocol.take(*client, leader, wanted, take, std::move(sent));
       const JobProtocol::Answer answer = co_await asking;
       const kafka::TakeJobsResponse& response = answer.response;
+      reads_takers_ = response.reads_takers;
       if (open) open->answered(response);
       if (wanted.riding != nullptr) wanted.riding->alight(response);
       if (response.error_code == kafka::ErrorCode::kGroupIdNotFound && !request.may_begin) {
@@ -368,8 +374,9 @@ class Takers::State {
         continue;
       }
       note_results(name, response);
-      // The leader gives no job to a marked take while the queue keeps results.
-      if (is_marked && response.keeps_results && response.has_jobs && response.partitions.empty()) continue;
+      // The leader gives no job to such a take while the queue keeps results.
+      if (expects_no_results && response.keeps_results && response.has_jobs && response.partitions.empty())
+        continue;
       Taken taken(queue, name, protocol, answer);
       if (taken.has_more()) co_return taken;
       const bool had_gaps = taken.has_leftovers();
@@ -394,6 +401,7 @@ class Takers::State {
   const Loop& loop_;
   Prng prng_;
   bool is_stopped_ = false;
+  bool reads_takers_ = false;               // as the last answer of a leader has said
   std::map<QueueName, std::size_t> turns_;  // bounded by kTurnsMax
   // The queues that kept results at their last take. It is emptied when it reaches kTurnsMax.
   std::set<std::string> with_results_;

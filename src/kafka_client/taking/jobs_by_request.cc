@@ -19,7 +19,7 @@ Outcome<Ruling> ruling_in(const kafka::SettleJobsResponse::Result& result) {
   std::optional<std::string> reason;
   if (result.error_code == kafka::ErrorCode::kInvalidRecordState)
     reason = "this share group does not renew locks (share.renew.acknowledge.enable=false)";
-  return unexpected(check(result.error_code, kSettleAction, reason).error());
+  return unexpected(check(with_level_awaited(result.error_code), kSettleAction, reason).error());
 }
 
 class OwnRequests final : public JobProtocol {
@@ -27,11 +27,10 @@ class OwnRequests final : public JobProtocol {
   bool can_watch() const override { return true; }
   bool gives_back() const override { return true; }
 
-  Task<Answer> take(Client& client, std::int32_t leader, const Wanted& wanted,
+  Task<Answer> take(Client& client, std::int32_t leader, const Wanted& wanted, const Receipt& take,
                     kafka::TakeJobsRequest request) override {
     if (wanted.tether != nullptr) co_await wanted.tether->tie(leader, request);
-    Answer answer;
-    answer.take.member = request.member_id;
+    Answer answer{.take = take};
     answer.response = co_await client.call(leader, request, Wait(request.max_wait_ms));
     co_return answer;
   }
@@ -65,7 +64,8 @@ kafka::SettleJobsRequest::Verdict as_sent(const Verdict& one) {
               : std::string(),
           one.result,
           short_text(one.result_error, kafka::SettleJobsRequest::kReasonBytesMax),
-          one.progress};
+          one.progress,
+          one.receipt.sent_taker()};
 }
 
 JobProtocol& own_requests() {

@@ -19,20 +19,20 @@ void note_left_locked(const QueueName& queue, std::string_view why) {
 
 }  // namespace
 
-LostTakes::Open::Open(LostTakes& owner, ClientRef client, QueueName queue,
-                      const kafka::TakeJobsRequest& request)
+LostTakes::Open::Open(LostTakes& owner, ClientRef client, QueueName queue, Receipt take,
+                      std::vector<std::int32_t> partitions)
     : owner_(owner),
       client_(std::move(client)),
       queue_(std::move(queue)),
-      member_(request.member_id),
-      unanswered_(request.partitions) {}
+      take_(std::move(take)),
+      unanswered_(std::move(partitions)) {}
 
 LostTakes::Open::~Open() {
   if (unanswered_.empty()) return;
   std::vector<Receipt> receipts;
   receipts.reserve(unanswered_.size());
   for (const std::int32_t partition : unanswered_)
-    receipts.push_back({member_, partition, kafka::SettleJobsRequest::kWholeTake});
+    receipts.push_back(take_.for_job(partition, kafka::SettleJobsRequest::kWholeTake, 0));
   owner_.add(client_, queue_, std::move(receipts));
 }
 
@@ -53,7 +53,7 @@ void UnsentJobs::end(bool is_sent) {
   std::vector<Receipt> receipts;
   receipts.reserve(locked.jobs.size());
   for (const Taken::Locked::One& job : locked.jobs)
-    receipts.push_back({locked.member, job.partition, job.offset, job.deliveries});
+    receipts.push_back(locked.take.for_job(job.partition, job.offset, job.deliveries));
   (*owner)->add(client, *locked.queue, std::move(receipts));
 }
 

@@ -28,7 +28,8 @@ class LostTakes {
   // A request under way. The take is lost in each partition that has not answered when this ends.
   class Open {
    public:
-    Open(LostTakes& owner, ClientRef client, QueueName queue, const kafka::TakeJobsRequest& request);
+    Open(LostTakes& owner, ClientRef client, QueueName queue, Receipt take,
+         std::vector<std::int32_t> partitions);
     ~Open();
     Open(const Open&) = delete;
     Open& operator=(const Open&) = delete;
@@ -38,7 +39,7 @@ class LostTakes {
     LostTakes& owner_;
     const ClientRef client_;
     const QueueName queue_;
-    const std::string member_;
+    const Receipt take_;
     std::vector<std::int32_t> unanswered_;
   };
 

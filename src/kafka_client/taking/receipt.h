@@ -2,7 +2,9 @@
 #pragma once
 
 #include "base/uuid.h"
+#include "kafka/messages/settle_jobs.h"
 #include "kafka_client/client.h"
+#include "model/member_id.h"
 
 #include <cstdint>
 #include <optional>
@@ -19,14 +21,18 @@ struct QueueName {
 };
 
 struct Receipt {
-  // The take's id as a member of the share group. It has marks of the group and of the topic's id, and then
-  // perhaps the worker's name.
-  std::string member = {};
+  std::string member = {};  // the take's id in the share group
   std::int32_t partition = -1;
   std::int64_t offset = -1;
   std::int16_t deliveries = 0;  // this one included
-  // The take has used a share session. Then the member has no marks, and the receipt has no text.
+  // The take has used a share session. Then the receipt has no fields and no text.
   bool is_of_session = false;
+  std::optional<TakeFields> stated_fields = {};  // none: the member id encodes them
+
+  std::optional<QueueMarks> marks() const;
+  kafka::SentTaker sent_taker() const;  // for the take and its verdicts
+  // Of a receipt that names only its take.
+  Receipt for_job(std::int32_t its_partition, std::int64_t its_offset, std::int16_t its_deliveries) const;
 
   // At most 160 letters, digits, '-', '~' and '.'.
   std::string text() const;
@@ -35,10 +41,10 @@ struct Receipt {
   friend auto operator<=>(const Receipt&, const Receipt&) = default;
 };
 
-// `prefix` and 12 random digits.
-std::string new_taker(std::string_view prefix);
-// The member of a take: the taker with the marks.
-std::string marked(std::string_view taker, const std::string& group, const Uuid& topic_id);
+std::string random_take_digits();  // twelve
+QueueMarks marks_of(const std::string& group, const Uuid& topic_id);
+// What all receipts of a new take share. `states_fields`: the cluster has feature level 13.
+Receipt new_take(std::string_view digits, TakeFields fields, bool states_fields);
 // Fails with kConflict if the receipt is of another group or topic, or of an earlier topic of this name.
 Task<> require_own(Client& client, const QueueName& queue, const Receipt& receipt);
 

@@ -2,7 +2,6 @@
 
 #include "kafka_client/taking/job_errors.h"
 #include "kafka_client/taking/job_protocol.h"
-#include "model/worker_name.h"
 
 #include <algorithm>
 #include <utility>
@@ -10,11 +9,10 @@
 namespace kontiki::kafka_client {
 
 bool RidingVerdicts::may_ride(const kafka::MetadataResponse::Topic& topic, std::int32_t leader) const {
-  const std::string marks = marked("", queue_.group, topic.topic_id);
+  const QueueMarks marks = marks_of(queue_.group, topic.topic_id);
   return std::ranges::all_of(verdicts_, [&](const Verdict& one) {
     const Receipt& receipt = one.receipt;
-    const bool has_marks = receipt.member.ends_with(with_worker_name(marks, worker_name_in(receipt.member)));
-    return !receipt.is_of_session && has_marks && receipt.partition >= 0 &&
+    return !receipt.is_of_session && receipt.marks() == marks && receipt.partition >= 0 &&
            receipt.partition < std::ssize(topic.partitions) &&
            topic.partitions[static_cast<std::size_t>(receipt.partition)].leader_id == leader;
   });

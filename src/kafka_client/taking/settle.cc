@@ -7,7 +7,7 @@
 
 #include <algorithm>
 #include <map>
-#include <string_view>
+#include <optional>
 #include <utility>
 
 namespace kontiki::kafka_client {
@@ -58,12 +58,12 @@ class Settlement {
 
   Task<> ask_all() {
     co_await client_.topic(queue_.topic);
-    std::map<std::pair<std::string_view, bool>, Places> by_take;
+    std::map<std::pair<std::optional<QueueMarks>, bool>, Places> by_marks;
     for (std::size_t place = 0; place < outcomes.size(); ++place)
       if (is_open(place))
-        by_take[{verdicts_[place].receipt.member, verdicts_[place].receipt.is_of_session}].push_back(place);
+        by_marks[{verdicts_[place].receipt.marks(), verdicts_[place].receipt.is_of_session}].push_back(place);
     Places own;
-    for (const auto& take : by_take) {
+    for (const auto& take : by_marks) {
       const Task<> checking = require_own(client_, queue_, verdicts_[take.second.front()].receipt);
       const Outcome<> checked = co_await attempt(checking);
       if (checked) own.insert(own.end(), take.second.begin(), take.second.end());

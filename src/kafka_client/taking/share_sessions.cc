@@ -94,7 +94,7 @@ Task<kafka::ShareFetchResponse> ShareSessions::fetch(std::int32_t node, std::set
   return send(node, std::move(request), wait_ms);
 }
 
-Task<JobProtocol::Answer> ShareSessions::take(Client&, std::int32_t leader, const Wanted&,
+Task<JobProtocol::Answer> ShareSessions::take(Client&, std::int32_t leader, const Wanted&, const Receipt&,
                                               kafka::TakeJobsRequest request) {
   Answer answer{.take = {.member = member_.id(), .is_of_session = true}};
   std::set<std::int32_t> partitions;

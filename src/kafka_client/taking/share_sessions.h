@@ -21,7 +21,7 @@ class ShareSessions final : public JobProtocol {
   ShareSessions(Client& client, const ShareMember& member) : client_(client), member_(member) {}
 
   // It takes only from the partitions that are assigned to the member.
-  Task<Answer> take(Client& client, std::int32_t leader, const Wanted& wanted,
+  Task<Answer> take(Client& client, std::int32_t leader, const Wanted& wanted, const Receipt& take,
                     kafka::TakeJobsRequest request) override;
   // The verdicts of one partition share their outcome.
   Task<> settle(Client& client, std::int32_t leader, const Verdicts& verdicts) override;

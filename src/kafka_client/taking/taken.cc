@@ -53,12 +53,12 @@ Taken::Taken(std::size_t queue, QueueName name, JobProtocol& protocol, const Job
 }
 
 Receipt Taken::receipt_of(const Part& part, std::int64_t offset, std::int16_t deliveries) const {
-  return {take_.member, part.partition, offset, deliveries, take_.is_of_session};
+  return take_.for_job(part.partition, offset, deliveries);
 }
 
 Taken::Locked Taken::locked() const {
   if (!has_more() || !protocol_->gives_back()) return {};
-  Locked all{name_, take_.member};
+  Locked all{name_, take_};
   for (const Part& part : parts_)
     for (const auto& [offset, deliveries] : part.open)
       all.jobs.push_back({offset, part.partition, deliveries});

@@ -38,7 +38,7 @@ class Taken {
       std::int16_t deliveries = 0;
     };
     std::shared_ptr<const QueueName> queue = {};
-    std::string member = {};
+    Receipt take = {};
     std::vector<One> jobs = {};
   };
   Locked locked() const;

@@ -17,8 +17,8 @@ const std::string& member_of(const Tether& tether) {
   return tether.member();
 }
 
-std::string Tether::next_taker() {
-  return fmt::format("{}~{:x}", member_, ++takes_);
+std::string Tether::next_take_digits() {
+  return fmt::format("{:x}", ++takes_);
 }
 
 Task<> Tether::tie(std::int32_t leader, const kafka::TakeJobsRequest& take) {
@@ -35,6 +35,7 @@ Task<> Tether::tie(std::int32_t leader, const kafka::TakeJobsRequest& take) {
   kafka::TakeJobsRequest request = take;
   request.action = kafka::TakeJobsRequest::kTether;
   request.member_id = member_;
+  request.taker = {};
   request.may_begin = true;
   request.verdicts.clear();
   Future<Outcome<>> told(client_->loop().executor);

@@ -22,7 +22,7 @@ class Tether {
   explicit Tether(ClientRef client) : client_(std::move(client)), tied_(client_->loop()) {}
 
   const std::string& member() const { return member_; }
-  std::string next_taker();
+  std::string next_take_digits();
   // Before the request `take` goes to `leader`.
   Task<> tie(std::int32_t leader, const kafka::TakeJobsRequest& take);
 
@@ -37,7 +37,7 @@ class Tether {
   Task<kafka::TakeJobsResponse> call(Line& line, std::int32_t leader, const kafka::TakeJobsRequest& request);
 
   const ClientRef client_;
-  const std::string member_ = new_taker("work-");
+  const std::string member_ = std::string(kTetherIdPrefix) + random_take_digits();
   std::uint64_t takes_ = 0;
   Signal tied_;
   std::map<std::int32_t, Line> lines_;  // by broker

@@ -1,6 +1,5 @@
 #include "partition/tries/try_log.h"
 
-#include "model/worker_name.h"
 #include "partition/tries/try_fields.h"
 #include "share/standing.h"
 #include "share/worker_output.h"
@@ -17,9 +16,10 @@ namespace kontiki::partition {
 namespace {
 
 // An HTTP take without a name has a random member id, which names no worker.
-std::string worker_of_try(std::string_view member) {
-  std::string name =
-      member.starts_with("http-") ? worker_name_in(member) : std::string(share::worker_of(member));
+std::string worker_of_try(const share::Lock& lock) {
+  Taker taker = lock.taker();
+  std::string name = std::move(taker.name);
+  if (taker.kind == Taker::Kind::kMember) name = lock.member;
   if (name.size() > kTryWorkerBytesMax) name.resize(kTryWorkerBytesMax);
   return name;
 }
@@ -124,9 +124,8 @@ void TryLog::begin_tries(const Step& step, const share::Part& part) {
     if (is_counted || (part.deliveries == INT16_MAX && before.state != share::State::kAcquired)) {
       auto at = isolate(first, last);
       while (at != running_.end() && at->first <= last) at = running_.erase(at);
-      JobTry begun{.attempt = part.deliveries,
-                   .started_ms = step.ms(),
-                   .worker = worker_of_try(step.change.lock.member)};
+      JobTry begun{
+          .attempt = part.deliveries, .started_ms = step.ms(), .worker = worker_of_try(step.change.lock)};
       running_.emplace_hint(at, first, Running{last, std::move(begun)});
     } else if (before.state != share::State::kAcquired) {
       resume_lost_tries(first, last);

@@ -1,4 +1,4 @@
-// A take whose member id says that it expects no results.
+// A take that expects no results. Its taker says so, or its member id.
 
 #include "kafka/messages/list_jobs.h"
 #include "kafka/messages/take_jobs.h"
@@ -19,20 +19,24 @@ class EarlyTakesTest : public QueuesTest {
     EXPECT_TRUE(world.wait_leader("results.t", 0));
   }
   Uuid queue_id() { return world.broker(0).shard(0).cluster().topic("t")->id; }
-  kafka::TakeJobsResponse take_as(const char* member) {
+  kafka::TakeJobsResponse take_as(const char* member, const kafka::SentTaker& taker = {}) {
     const kafka::TakeJobsRequest request{.group_id = "t",
                                          .topic_id = queue_id(),
                                          .partitions = {0},
                                          .member_id = member,
                                          .max_wait_ms = 500,
                                          .max_records = 2,
-                                         .lock_ms = 600'000};
+                                         .lock_ms = 600'000,
+                                         .taker = taker};
     return world.client(leader()).call(request, 0);
   }
   // Accepts the job, and returns the error that is stored in place of its result.
-  std::string error_after_accepting(std::int64_t job, const char* member, std::optional<Slice> result = {}) {
+  std::string error_after_accepting(std::int64_t job, const char* member, std::optional<Slice> result = {},
+                                    const kafka::SentTaker& taker = {}) {
     const kafka::SettleJobsRequest accept{
-        "t", queue_id(), {{.offset = job, .delivery_count = 1, .member_id = member, .result = result}}};
+        "t",
+        queue_id(),
+        {{.offset = job, .delivery_count = 1, .member_id = member, .result = result, .taker = taker}}};
     EXPECT_EQ(world.client(leader()).call(accept, 0).results.at(0).error_code, kafka::ErrorCode::kNone);
     run(2);
     const kafka::ListJobsRequest request{
@@ -59,6 +63,18 @@ TEST_F(EarlyTakesTest, AQueueWithResultsSendsAMarkedTakeBack) {
   EXPECT_TRUE(refused.keeps_results);
   ASSERT_FALSE(take_as(kPlain).partitions.empty());
   EXPECT_EQ(error_after_accepting(0, kPlain), "");
+}
+
+TEST_F(EarlyTakesTest, ATakerCountsInPlaceOfTheMemberId) {
+  const kafka::SentTaker early{.kind = 1, .expects_no_results = true};
+  const auto refused = take_as(kPlain, early);
+  EXPECT_TRUE(refused.partitions.empty() && refused.has_jobs && refused.reads_takers);
+  EXPECT_EQ(take_as(kPlain, {.kind = 3}).error_code, kafka::ErrorCode::kInvalidRequest);
+  EXPECT_EQ(take_as(kPlain, {.kind = 1, .name = "a b"}).error_code, kafka::ErrorCode::kInvalidRequest);
+  ASSERT_FALSE(take_as(kMarked, {.kind = 1}).partitions.empty());
+  EXPECT_EQ(error_after_accepting(0, kMarked, {}, {.kind = 1}), "");
+  EXPECT_EQ(error_after_accepting(1, kMarked, {}, early),
+            "The job had started before its queue kept results.");
 }
 
 }  // namespace

@@ -1,6 +1,5 @@
 #include "kafka_client/taking/riding_verdicts.h"
 
-#include "model/worker_name.h"
 #include "sim/simulation.h"
 
 #include <gtest/gtest.h>
@@ -36,7 +35,11 @@ class RidingVerdictsTest : public ::testing::Test {
     topic_.partitions.resize(2);
     topic_.partitions[0].leader_id = 1;
     topic_.partitions[1].leader_id = 2;
-    verdicts_.push_back({{marked("http-1", "q", topic_.topic_id), 0, 7, 1}});
+    verdicts_.push_back({receipt_of("", false)});
+  }
+  Receipt receipt_of(const char* worker, bool states_fields) const {
+    const TakeFields fields{{.kind = Taker::Kind::kHttp, .name = worker}, marks_of("q", topic_.topic_id)};
+    return new_take("1", fields, states_fields).for_job(0, 7, 1);
   }
   bool boards() {
     kafka::TakeJobsRequest request{.group_id = "q"};
@@ -64,7 +67,7 @@ TEST_F(RidingVerdictsTest, TheAnswerToTheTakeHasTheRulings) {
   EXPECT_EQ(dials_, 0);
 }
 
-TEST_F(RidingVerdictsTest, VerdictsThatAnOlderLeaderHasSkippedAreSentAgain) {
+TEST_F(RidingVerdictsTest, VerdictsThatALeaderHasSkippedAreSentAgain) {
   ASSERT_TRUE(boards());
   riding_.alight({});
   EXPECT_EQ(dials_, 1);
@@ -88,8 +91,7 @@ TEST_F(RidingVerdictsTest, AVerdictForAnotherLeaderLeavesBesideTheTake) {
 }
 
 TEST_F(RidingVerdictsTest, TheVerdictOfANamedWorkerRides) {
-  std::string& member = verdicts_.front().receipt.member;
-  member = with_worker_name(member, "mail-1.example:7");
+  verdicts_ = {{receipt_of("mail-1.example:7", false)}, {receipt_of("mail-1.example:7", true)}};
   EXPECT_TRUE(boards());
 }
 

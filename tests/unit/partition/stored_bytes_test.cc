@@ -8,6 +8,12 @@ share::Change change_of_parts(std::vector<share::Part> parts) {
   return {"g", share::Change::Kind::kParts, {}, {"m", 30}, std::move(parts)};
 }
 
+share::Change change_with_taker() {
+  share::Change change = change_of_parts({{Offset(9), Offset(9), share::State::kAcquired, 2}});
+  change.lock = share::Lock::of("n", {Taker::Kind::kHttp, true, false, "w"}, 30);
+  return change;
+}
+
 // No two fields of a command have the same value, so that a change of their order shows.
 TEST(PartitionStoredBytes, CommandsAreThoseOfReleasedVersions) {
   using share::State;
@@ -45,6 +51,7 @@ TEST(PartitionStoredBytes, CommandsAreThoseOfReleasedVersions) {
       PromoteCopy{},
       share::NoteJobs{
           "g", Offset(1), {{Offset(2), Offset(3), "why"}}, {finished}, 4, 5, {Offset(6)}, {change}},
+      change_with_taker(),
   };
   support::PinnedBytes pins;
   for (const Command& command : commands) pins.add_command(command, decode);
@@ -88,6 +95,7 @@ TEST(PartitionStoredBytes, SnapshotsAreThoseOfReleasedVersions) {
             {FollowSource{Offset(1), 4},
              share::NoteJobs{
                  "g", Offset(1), {{Offset(2), Offset(3), "why"}}, {}, 4, 5, {Offset(6), Offset(7)}, {ends}}});
+  pin_after(18, {change_with_taker()});
   pins.check("partition-snapshots.hex");
 }
 

@@ -115,7 +115,7 @@ class Script {
       if (range.state == State::kAvailable) out += fmt::format("({})", range.deliveries);
       if (range.state == State::kFinished) out += " finished";
       if (range.state != State::kAcquired) continue;
-      out += fmt::format("({}) {}", range.deliveries, *range.member);
+      out += fmt::format("({}) {}", range.deliveries, range.holder->member);
       if (range.until_ms != kNoDeadline) out += fmt::format(" until {}", range.until_ms);
     }
     const std::size_t changes = world_.log.size() - world_.applied;

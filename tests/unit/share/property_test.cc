@@ -23,7 +23,7 @@ Records records_of(const Window& window) {
   for (std::int64_t at = 0; at < window.start().value; ++at) records[at] = {.state = State::kFinished};
   for (const auto& [first, range] : window.ranges())
     for (Offset at = first; at <= range.last; ++at)
-      records[at.value] = {range.state, range.deliveries, range.member ? *range.member : ""};
+      records[at.value] = {range.state, range.deliveries, range.holder ? range.holder->member : ""};
   return records;
 }
 

@@ -23,6 +23,12 @@ namespace {
 using kafka::ErrorCode;
 using ShareRecords = kafka::DescribeShareRecordsResponse;
 
+// The member of the group is the tether, and not its take.
+std::string shown_member(const share::Holder* holder) {
+  if (holder == nullptr) return "";
+  return holder->taker.kind == Taker::Kind::kTethered ? holder->taker.name : holder->member;
+}
+
 constexpr std::size_t kDescribedRangesMax = 262'144;  // in one answer
 constexpr std::int64_t kAwaitCountsUs = 2'000'000;    // then jobs that the leader has not read count as ready
 constexpr std::int64_t kMovesWaitMsMax = 30'000;
@@ -64,10 +70,9 @@ void describe_window(PartitionHost& host, const std::string& group, std::size_t 
                                                 : shown.released) += range.last - first + 1;
     shown.has_more = shown.ranges.size() == ranges_max;
     if (!shown.has_more)
-      shown.ranges.push_back(
-          {first.value, range.last.value, static_cast<std::int8_t>(range.state), range.deliveries,
-           range.member == nullptr ? "" : range.member->substr(0, range.member->find(share::kTakeSeparator)),
-           host.share()->locks().ends_in_ms(group, first)});
+      shown.ranges.push_back({first.value, range.last.value, static_cast<std::int8_t>(range.state),
+                              range.deliveries, shown_member(range.holder.get()),
+                              host.share()->locks().ends_in_ms(group, first)});
   }
 }
 

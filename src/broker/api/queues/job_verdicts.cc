@@ -1,6 +1,7 @@
 #include "broker/api/queues/job_verdicts.h"
 
 #include "broker/api/queues/job_request.h"
+#include "broker/api/queues/takers.h"
 #include "broker/queue/share_host.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
@@ -73,7 +74,8 @@ void copy_texts(const SentVerdict& verdict, share::Verdicts::Record& record) {
   record.result = verdict.result ? verdict.result->text() : std::string_view(verdict.result_error);
 }
 
-ErrorCode check_verdict(const metadata::Topic& topic, const SentVerdict& verdict) {
+ErrorCode check_verdict(const metadata::Cluster& cluster, const metadata::Topic& topic,
+                        const SentVerdict& verdict) {
   if (verdict.partition_index < 0 || verdict.partition_index >= std::ssize(topic.partitions))
     return ErrorCode::kUnknownTopicOrPartition;
   const bool names_delivery =
@@ -85,7 +87,8 @@ ErrorCode check_verdict(const metadata::Topic& topic, const SentVerdict& verdict
                         verdict.reason.size() <= kafka::SettleJobsRequest::kReasonBytesMax &&
                         verdict.output.size() <= kafka::SettleJobsRequest::kOutputBytesMax &&
                         verdict.long_output.size() <= kafka::SettleJobsRequest::kLongOutputBytesMax;
-  return is_sound && has_sound_texts(verdict) ? ErrorCode::kNone : ErrorCode::kInvalidRequest;
+  return is_sound && has_sound_texts(verdict) ? check_taker(cluster, verdict.taker)
+                                              : ErrorCode::kInvalidRequest;
 }
 
 auto command_key(const SentVerdict& verdict) {
@@ -147,7 +150,7 @@ std::map<std::int32_t, PartitionTask> plan_verdicts(ShardContext& shard, const m
   all->done = std::move(done);
   std::vector<std::size_t> places;
   for (std::size_t i = 0; i < verdicts.size(); ++i) {
-    all->results.push_back({check_verdict(topic, verdicts[i])});
+    all->results.push_back({check_verdict(shard.cluster(), topic, verdicts[i])});
     if (all->results.back().error_code == ErrorCode::kNone) places.push_back(i);
   }
   const auto is_before = [&](std::size_t one, std::size_t other) {
@@ -175,7 +178,8 @@ std::map<std::int32_t, PartitionTask> plan_verdicts(ShardContext& shard, const m
       own->commands.push_back({.verdicts = {.member = one.member_id,
                                             .kind = static_cast<share::VerdictKind>(one.kind),
                                             .ms = job_time(one.ms),
-                                            .keeps_place = one.keeps_place},
+                                            .keeps_place = one.keeps_place,
+                                            .taker = taker_of(one.member_id, one.taker)},
                                .is_whole_take = names_whole_take(one)});
     PartitionVerdicts::Command& command = own->commands.back();
     command.places.push_back(place);

@@ -1,5 +1,6 @@
 #include "broker/api/queues/share_call.h"
 
+#include "broker/api/queues/takers.h"
 #include "broker/api/run_table.h"
 #include "broker/queue/batch_cutter.h"
 #include "broker/shard/live_settings.h"
@@ -118,6 +119,7 @@ void run_share(const RequestContext& context, ShareCall call, ShareRun::Options 
     if (caller != nullptr) refuse_forbidden(*caller, places);
     options.request.group = call.group;
     options.request.member = call.member;
+    options.request.taker = taker_of_consumer(shard.cluster(), call.member);
     options.request.session = turn.session.number;
     if (!is_wanted()) options.request.records_max = 0;  // its acknowledgements still count
     auto then = [&shard, lock_ms, member = std::pair(call.group, call.member), session = turn.session,

@@ -7,6 +7,7 @@
 #include "broker/api/queues/job_verdicts.h"
 #include "broker/api/queues/share_call.h"
 #include "broker/api/queues/share_sessions.h"
+#include "broker/api/queues/takers.h"
 #include "broker/api/queues/unsent_records.h"
 #include "broker/api/run_table.h"
 #include "broker/replicas/partition_host.h"
@@ -37,6 +38,7 @@ ErrorCode check_take(const metadata::Cluster& cluster, const TakeJobsRequest& re
       request.partitions.size() <= ShareSessions::kPartitionsMax &&
       std::set(request.partitions.begin(), request.partitions.end()).size() == request.partitions.size();
   if (!is_sound) return ErrorCode::kInvalidRequest;
+  if (const ErrorCode error = check_taker(cluster, request.taker); error != ErrorCode::kNone) return error;
   if (metadata::is_deleted_subscription(cluster, (*topic)->name, request.group_id))
     return ErrorCode::kUnknownSubscriptionId;
   const bool may_take =
@@ -53,7 +55,7 @@ ErrorCode tether(const RequestContext& context, const TakeJobsRequest& request) 
 }
 
 TakeJobsResponse answer_to_take(ShardContext& shard, std::int32_t lock_ms, std::vector<SharePlace> places) {
-  TakeJobsResponse response{.lock_ms = lock_ms};
+  TakeJobsResponse response{.lock_ms = lock_ms, .reads_takers = stores_takers(shard.cluster())};
   for (SharePlace& place : places) {
     response.has_jobs |= place.answer.has_jobs;
     if (place.error == ErrorCode::kNone && place.answer.is_over_limit)
@@ -127,7 +129,7 @@ void handle(const RequestContext& context, TakeJobsRequest request, Respond<Take
   if (error == ErrorCode::kNone && is_tether) error = tether(context, request);
   if (error != ErrorCode::kNone || is_tether) {
     shard.count_error(error);
-    TakeJobsResponse refusal{.error_code = error};
+    TakeJobsResponse refusal{.error_code = error, .reads_takers = stores_takers(shard.cluster())};
     // The entry tells the worker that it is about to create a deleted group again.
     if (error == ErrorCode::kGroupIdNotFound && shard.cluster().is_deleted_group(request.group_id))
       refusal.partitions.push_back({.partition_index = -1, .error_code = ErrorCode::kUnknownSubscriptionId});
@@ -141,6 +143,7 @@ void handle(const RequestContext& context, TakeJobsRequest request, Respond<Take
   ShareRun::Options options{
       .request = {.group = request.group_id,
                   .member = request.member_id,
+                  .taker = taker_of(request.member_id, request.taker),
                   .records_max = request.max_records,
                   .bytes_max = is_watch ? 1
                                         : std::min(static_cast<std::size_t>(request.max_bytes),

@@ -98,7 +98,8 @@ share::Acquisition Acquirer::acquisition_for(const ShareRequest& request,
   const share::NextJobs next = next_jobs(request.group, end);
   return {log_.live(),
           request.group,
-          {request.member, request.lock_ms.value_or(settings.record_lock_duration_ms)},
+          share::Lock::of(request.member, request.taker,
+                          request.lock_ms.value_or(settings.record_lock_duration_ms)),
           rules_of(settings),
           next.must_wait || settings.is_paused || host_.replica()->awaits_cleaning()
               ? 0
@@ -262,7 +263,7 @@ void Acquirer::note_delivered(const metadata::GroupSettings& settings, ShareAnsw
 }
 
 std::optional<share::Change> Acquirer::acquire_uncommitted(const ShareRequest& request, ShareAnswer& answer) {
-  if (is_early_take(request.group, request.member)) return std::nullopt;
+  if (is_early_take(request.group, request.taker)) return std::nullopt;
   const Offset end = host_.partition().log_end_offset();
   const share::JobIndex* index = log_.index(request.group);
   if (!log_.may_decide() || (index != nullptr && index->end() >= end && index->ready() == 0))

@@ -5,7 +5,6 @@
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
 #include "metadata/subscriptions.h"
-#include "model/worker_name.h"
 #include "share/spare_try.h"
 #include "share/standing.h"
 #include "share/worker_output.h"
@@ -29,10 +28,9 @@ void add_failure(share::NoteJobs& note, Offset first, Offset last, std::string t
     note.failures.push_back({first, last, std::move(text)});
 }
 
-std::string worker_behind(std::string_view member) {
-  std::string name = worker_name_in(member);
-  if (name.empty()) name = member.starts_with("http-") ? "http" : share::worker_of(member);
-  return name;
+std::string worker_behind(std::string_view member, const Taker& taker) {
+  if (!taker.name.empty()) return taker.name;
+  return std::string(taker.kind == Taker::Kind::kHttp ? "http" : member);
 }
 
 }  // namespace
@@ -185,7 +183,7 @@ void JobJournal::note_lost_locks(const std::string& group, const std::vector<sha
 }
 
 // A waiting watch has no member. It may outlast the takes that wait behind it, so it does not keep a group in use.
-void JobJournal::note_asked(const std::string& group, std::string_view member) {
+void JobJournal::note_asked(const std::string& group, std::string_view member, const Taker& taker) {
   Activity* activity = activity_of(group);
   // Of a plain share group only the workers are kept.
   if (activity == nullptr && !member.empty() && host_.subscriptions().contains(group)) {
@@ -194,10 +192,10 @@ void JobJournal::note_asked(const std::string& group, std::string_view member) {
   }
   if (activity == nullptr) return;
   activity->stats.asked(now_ms());
-  std::string name = worker_name_in(member);
+  std::string name = taker.kind == Taker::Kind::kHttp ? taker.name : std::string();
   if (activity != &own_ && !member.empty()) {
     activity->taken_ms = now_ms();
-    name = worker_behind(member);
+    name = worker_behind(member, taker);
   }
   if (!name.empty()) activity->stats.asked_by(std::move(name), now_ms());
 }
@@ -220,7 +218,8 @@ std::map<std::string, std::int64_t> JobJournal::workers_of(std::string_view grou
   if (const Activity* activity = known_activity_of(group))
     for (const std::string& name : activity->stats.workers_since(now_ms() - span_ms)) workers[name] = 0;
   if (const share::Window* known = log_.window(group))
-    for (const auto& [member, held] : known->held()) workers[worker_behind(member)] += held.records;
+    for (const auto& [member, held] : known->held())
+      workers[worker_behind(member, held.holder->taker)] += held.records;
   while (workers.size() > JobStats::kWorkersMax) workers.erase(std::prev(workers.end()));
   return workers;
 }

@@ -45,7 +45,7 @@ class JobJournal : SharePart {
   void note_verdicts(const std::string& group, const share::Verdicts& verdicts, share::Ruled& ruled);
   void note_lost_locks(const std::string& group, const std::vector<share::Part>& parts,
                        std::string_view event);
-  void note_asked(const std::string& group, std::string_view member = {});
+  void note_asked(const std::string& group, std::string_view member = {}, const Taker& taker = {});
   void time_tries(const std::string& group, ShareAnswer& answer);
 
   // Both mark the outcomes of jobs as unknown.

@@ -18,7 +18,7 @@ constexpr std::int64_t kLockOfRefusedResultMs = 15'000;
 std::optional<share::Verdicts> JobReports::with_missed_results(const std::string& group,
                                                                const share::Verdicts& verdicts) const {
   const auto is_null = [](const auto& record) { return record.result_kind == share::ResultKind::kNull; };
-  if (verdicts.kind != share::VerdictKind::kAccept || !is_early_take(group, verdicts.member) ||
+  if (verdicts.kind != share::VerdictKind::kAccept || !is_early_take(group, verdicts.taker) ||
       std::ranges::none_of(verdicts.records, is_null))
     return std::nullopt;
   share::Verdicts marked = verdicts;

@@ -3,7 +3,6 @@
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/live_settings.h"
 #include "broker/shard/shard_context.h"
-#include "model/worker_name.h"
 
 #include <limits>
 
@@ -49,8 +48,8 @@ bool SharePart::keeps_results(const std::string& group) const {
   return host_.queue_settings().keeps_results() && group == host_.name().topic;
 }
 
-bool SharePart::is_early_take(const std::string& group, const std::string& member) const {
-  return keeps_results(group) && expects_no_results(member);
+bool SharePart::is_early_take(const std::string& group, const Taker& taker) const {
+  return keeps_results(group) && taker.expects_no_results;
 }
 
 bool SharePart::awaits_results(const std::string& group) const {

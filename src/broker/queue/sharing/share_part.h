@@ -22,8 +22,8 @@ class SharePart {
   metadata::GroupSettings settings_of(const std::string& group) const;
   share::Settings rules_of(const metadata::GroupSettings& settings);
   bool keeps_results(const std::string& group) const;
-  // Whether the group keeps results, and the member id says that its take expected none.
-  bool is_early_take(const std::string& group, const std::string& member) const;
+  // Whether the group keeps results, and the take expected none.
+  bool is_early_take(const std::string& group, const Taker& taker) const;
   bool awaits_results(
       const std::string& group) const;  // so many wait for their move that no job is handed out
   // Behind the committed records that may be handed out.

@@ -4,6 +4,7 @@
 #include "base/slice.h"
 #include "broker/log/read_place.h"
 #include "kafka/error.h"
+#include "model/taker.h"
 #include "share/acknowledgement.h"
 #include "share/verdict.h"
 
@@ -23,6 +24,7 @@ struct ShareRequest {
 
   std::string group = {};
   std::string member = {};
+  Taker taker = {};
   std::int64_t session = kNoSession;  // its number; that of a later session is larger
   std::vector<share::Acknowledgement> acknowledgements = {};
   bool renews = false;           // some of them may
