@@ -31,7 +31,7 @@ from ._queue import Queue
 from ._tasks.app import App, Task
 from ._topic import Subscription, Topic
 from ._types import BatchInfo, JobInfo, JobTry, Place, Priority, QueueInfo, QueueRules, When
-from ._version import __version__ as __version__
+from ._version import __version__
 from ._worker import Worker
 
 __all__ = [
@@ -72,5 +72,6 @@ __all__ = [
     "When",
     "Worker",
     "WorkerStuck",
+    "__version__",
     "current_job",
 ]
