@@ -2,7 +2,7 @@
 import json
 import time
 
-from .proxy import CUT_ANSWER, OLD_BROKER
+from .proxy import CUT_ANSWER
 from .scene import has, same, until
 
 
@@ -89,16 +89,3 @@ def a_worker_has_a_name(scene):
         worker = scene.worker(**options)
         shown = scene.job(worker.awaits("start")["id"], state="locked")["worker"]
         assert options.get("name", f":{worker.process.pid}") in shown, shown
-
-
-def an_older_broker_serves_workers_and_names_the_version(scene):
-    scene.create()
-    scene.add(first=None, second=None)
-    proxy = scene.proxy()
-    proxy.fate = lambda path: OLD_BROKER
-    call = scene.caller([proxy.url]).call
-    for answer in (call("add", "job", 1), call("schedule", "id", "job", 1, every=60)):
-        assert "needs Kontiki 0.4.0" in answer["message"], answer
-    worker = scene.worker([proxy.url])
-    scene.counts()
-    same(worker.events("error", status=400), [])

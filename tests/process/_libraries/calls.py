@@ -9,7 +9,7 @@ from .scene import has, same, until
 
 def ensure_alters_only_its_rules(scene):
     proxy = scene.proxy()
-    proxy.fate = lambda path: CUT_ANSWER if path == "/api/queues" and len(proxy.requests) == 1 else None
+    proxy.fate = lambda path: CUT_ANSWER if path.startswith("/api/queues?") and len(proxy.requests) == 1 else None
     call = scene.caller([proxy.url]).call
     has(call("describe", queue="misspelled"), kind="KontikiError", status=404)
     proxy.requests.clear()
@@ -87,10 +87,11 @@ def every_form_of_an_answer_is_read(scene):
         has(call("describe"), value={"a": "ü"})
 
 
-def a_missing_route_names_its_version(scene):
+def a_missing_route_names_the_url_and_the_upgrade(scene):
     call = scene.caller([f"{scene.urls[0]}/no-such-prefix/"]).call
     for method in ("get", "cancel", "unschedule"):
-        assert "needs Kontiki 0.3.0" in call(method, "id")["message"]
+        message = call(method, "id")["message"]
+        assert "Check the URL" in message and "upgrade the brokers first" in message, message
 
 
 def mistakes_are_refused_at_once(scene):

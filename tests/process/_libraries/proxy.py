@@ -1,6 +1,7 @@
 """Stands between a library and a real broker. It records the requests, and disturbs them on demand."""
 import contextlib
 import http.server
+import re
 import threading
 import time
 from collections import namedtuple
@@ -8,13 +9,10 @@ from collections import namedtuple
 from _http import Http
 
 Seen = namedtuple("Seen", "time path body fate")
-SILENCE, CUT_ANSWER, OLD_BROKER = "silence", "cut answer", "old broker"
-OLD_ANSWERS = {  # of version 0.3.3, by a part of the request's line
-    "/add ": (404, b"Not found"),
-    "PUT /api/schedules/": (405, b'{"error_code":40501,"message":"This path takes GET, DELETE."}'),
-    "&worker=": (400, rb'{"error_code":40001,"message":"The parameter \"worker\" is unknown."}'),
-    "&spare=": (400, rb'{"error_code":40001,"message":"The parameter \"spare\" is unknown."}'),
-}
+SILENCE, CUT_ANSWER = "silence", "cut answer"
+OLD_BROKER = "old broker"  # it answers as 0.7.0 does
+LATER_LIBRARY = "later library"  # the broker gets the version 99.0.0 in place of the library's
+UNKNOWN_PARAMETER = b'{"error_code":40001,"message":"The parameter \\"%s\\" is unknown. This request takes: none."}'
 
 
 class Proxy(http.server.ThreadingHTTPServer):
@@ -56,13 +54,13 @@ class Handler(http.server.BaseHTTPRequestHandler):
                 self.wfile.write(fate[first:first + 3])
                 time.sleep(0.002)
             return
-        old = [answer for part, answer in OLD_ANSWERS.items() if fate == OLD_BROKER and part in self.requestline]
         status, text = fate, b"<html>refused</html>"
-        if old:
-            status, text = old[0]
-        elif fate in (None, CUT_ANSWER, OLD_BROKER):
+        path = re.sub("library=[^&]*", "library=99.0.0", self.path) if fate == LATER_LIBRARY else self.path
+        if fate == OLD_BROKER:
+            status, text = 400, UNKNOWN_PARAMETER % re.search(r"\?(\w+)", path)[1].encode()
+        elif fate in (None, CUT_ANSWER, LATER_LIBRARY):
             media_type = self.headers.get("Content-Type", "application/json")
-            with self.server.broker.open(self.command, self.path, body, Content_Type=media_type) as answer:
+            with self.server.broker.open(self.command, path, body, Content_Type=media_type) as answer:
                 status, text = answer.status, answer.read()
         self.send_response(status)
         if any(route in self.path for route in ("/extend", "/accept")):  # a lock cannot wait

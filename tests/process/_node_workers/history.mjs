@@ -1,6 +1,6 @@
 // The lines of errors, and the tries of a job. library_history.py expects the same lines of Python.
 import { FakeClient } from "../../../clients/typescript/dist/testing.js";
-import { assert, kontiki, proxied, queue, RULES, until, work } from "./rig.mjs";
+import { assert, kontiki, queue, RULES, until, work } from "./rig.mjs";
 
 class BankError extends Error {}
 
@@ -29,15 +29,6 @@ export async function aJobShowsItsSnoozeAndItsError() {
         await assert.rejects(queue.wait(added), { reason: line });
         assert.deepEqual(story(await queue.get(added.id)), ["snoozed not yet", `failed ${line}`]);
     }
-    await worker.end();
-}
-
-export async function anOlderBrokerGetsTheSnoozeWithoutItsReason() {
-    await queue.ensure(RULES);
-    const by = await proxied((_, body) => body.includes('"reason"') && 400);
-    const worker = work(() => Promise.reject(new kontiki.Snooze(3_600_000, "not yet")), { by });
-    const { id } = await queue.add("job");
-    await until(async () => story(await queue.get(id)).includes("snoozed null"));
     await worker.end();
 }
 

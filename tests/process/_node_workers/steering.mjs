@@ -43,7 +43,7 @@ export async function aRefusedProgressCostsNoLock() {
     const worker = work((job) => (job.progress(1), sleep(8000)), { by, onError: (error) => errors.push(error) });
     await queue.wait(await queue.add("job"));
     await worker.end();
-    assert.equal(errors.filter(({ message }) => message.includes("feature level 10")).length, 1);
+    assert.equal(errors.filter(({ message }) => message.includes("progress of jobs is not shown")).length, 1);
 }
 
 export async function hooksWrapAddsAndRunsAndHideNoFailure() {

@@ -30,10 +30,8 @@ function fate(lease, busySince, now) {
 export async function theLimitOfADrainGrowsUpToAMinute() {
     assert.deepEqual(fate(deliver(), -6, 0), ["later", false]);
     for (const [began, limit] of [[20, 10], [120, 35], [9000, 60]]) {
-        const lease = deliver();
-        assert.deepEqual(fate(lease, began, began), ["wait", true]);
-        assert.deepEqual(fate(lease, began, began + limit - 1), ["wait", true]);
-        assert.deepEqual(fate(lease, began + 2, began + limit), ["later", false]);
+        assert.deepEqual(fate(deliver(), began, began), ["back", true]);
+        assert.deepEqual([drains(began, began + limit - 1), drains(began + 2, began + limit)], [true, false]);
     }
 }
 

@@ -1,13 +1,13 @@
 // The waits that a handler asks for. library_asked.py expects the same of Python.
-import { assert, kontiki, proxied, queue, RULES, until, work } from "./rig.mjs";
+import { assert, kontiki, queue, RULES, until, work } from "./rig.mjs";
 
 const HOUR_MS = 3_600_000;
 
-async function outcomeOf(error, options = {}) {
+async function outcomeOf(error) {
     await queue.ensure(RULES);
     const errors = [];
     const onError = (one) => one instanceof kontiki.KontikiError && errors.push(one.message);
-    const worker = work(() => Promise.reject(error), { ...options, onError });
+    const worker = work(() => Promise.reject(error), { onError });
     const { id } = await queue.add("job");
     await until(async () => (await queue.get(id)).due_ms !== null);
     await worker.end();
@@ -23,8 +23,4 @@ export async function aCutWaitIsReported() {
     const [longest, bound] = await outcomeOf(new kontiki.Snooze(Infinity));
     assert.equal(longest, 576);
     assert.match(bound, /cut to 24 days/);
-    const by = await proxied((path, body) => `${path}${body}`.includes(`${72 * HOUR_MS}ms`) && 400);
-    const [hours, oldBound] = await outcomeOf(new kontiki.Retry(72 * HOUR_MS), { by });
-    assert.equal(hours, 12);
-    assert.match(oldBound, /cut to 12 hours/);
 }

@@ -13,7 +13,8 @@ from _certificates import Certificates
 from _cluster import HANG_SECONDS, ProcessTest
 from _http import Http
 from _libraries import WITH_PYTHON_LIBRARY, compile_typescript
-from _libraries import adding, calls, crashes, events, jobs, neighbours, options, outages, prefetching, refusals
+from _libraries import (adding, calls, crashes, events, jobs, neighbours, options, outages, prefetching, refusals,
+                        versions)
 from _libraries.scene import LANGUAGES, play, until
 from _provider import Provider
 
@@ -61,7 +62,8 @@ SITUATIONS = {
     adding.concurrent_adds_share_requests_but_no_mistake: SHARED,
     adding.a_schedule_is_declared_at_each_start: SHARED,
     adding.a_worker_has_a_name: SHARED,
-    adding.an_older_broker_serves_workers_and_names_the_version: SHARED,
+    versions.an_older_broker_refuses_each_call_once_and_stores_nothing: SHARED,
+    versions.an_older_broker_ends_a_worker_at_its_start_or_later: SHARED,
     options.a_prefix_parts_two_sites: SHARED,
     options.a_job_has_its_own_tries_timeout_and_backoff: SHARED,
     options.a_job_expires: SHARED,
@@ -80,7 +82,7 @@ SITUATIONS = {
     calls.wait_tells_how_a_job_has_ended: SHARED,
     calls.unschedule_keeps_to_its_queue: SHARED,
     calls.calls_try_each_address_until_their_timeout: SHARED,
-    calls.a_missing_route_names_its_version: SHARED,
+    calls.a_missing_route_names_the_url_and_the_upgrade: SHARED,
     calls.mistakes_are_refused_at_once: SHARED,
     events.the_acls_of_a_prefix_confine_a_site: SECURED,
     calls.passwords_work_over_tls: SECURED,

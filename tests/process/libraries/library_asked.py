@@ -5,7 +5,6 @@ import time
 import unittest
 
 from _cluster import HANG_SECONDS, wait_until
-from _libraries.proxy import Proxy
 from _libraries.python import kontiki
 from _node_workers import NodeTest
 
@@ -21,13 +20,11 @@ class LibraryAsked(NodeTest):
 
     def test_the_waits_of_python(self):
         self.serve()
-        proxy = self.enterContext(Proxy(self.brokers[0]))
-        self.addCleanup(proxy.shutdown)
-        client, errors = kontiki.Client([proxy.url]), []
+        client, errors = kontiki.Client([self.url]), []
         queue = client.queue("q")
         queue.ensure()
         raised = {"retry": kontiki.Retry(72 * HOUR), "snooze": kontiki.Snooze(576 * HOUR), "fail": ValueError(),
-                  "endless": kontiki.Snooze(math.inf), "old": kontiki.Retry(100 * HOUR)}
+                  "endless": kontiki.Snooze(math.inf)}
 
         def handler(job):
             raise raised[job.data]
@@ -46,11 +43,6 @@ class LibraryAsked(NodeTest):
         self.run_worker(worker)
         self.assertEqual([outcome_of(name) for name in ("retry", "snooze", "fail", "endless")], [72, 576, 48, 576])
         is_reported("cut to 24 days")
-        # A broker before 0.7.0 refuses the wait.
-        refusals = [400]
-        proxy.fate = lambda path: refusals.pop() if refusals and ("/next" in path or "/release" in path) else None
-        self.assertEqual(outcome_of("old"), 12)
-        is_reported("cut to 12 hours")
 
     def test_the_waits_of_typescript(self):
         self.serve()

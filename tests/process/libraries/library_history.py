@@ -6,7 +6,6 @@ import threading
 import unittest
 
 from _cluster import HANG_SECONDS, KONTIKI, wait_until
-from _libraries.proxy import Proxy
 from _libraries.python import kontiki
 from _node_workers import NodeTest
 from kontiki.testing import FakeClient
@@ -36,9 +35,7 @@ def story(job):
 class LibraryHistory(NodeTest):
     def work(self):
         self.serve()
-        self.proxy = self.enterContext(Proxy(self.brokers[0]))
-        self.addCleanup(self.proxy.shutdown)
-        client = kontiki.Client([self.proxy.url])
+        client = kontiki.Client([self.url])
         client.queue("q").ensure(tries=1)
         worker = kontiki.Worker(client, "q", on_error=lambda *_: None)
         worker.handle("fail", fail)
@@ -57,13 +54,6 @@ class LibraryHistory(NodeTest):
         added = queue.add("newer")
         snoozed = "snoozed", "This worker has no handler for the name 'newer'."
         wait_until("the job is snoozed", lambda: snoozed in story(queue.get(added.id)), HANG_SECONDS)
-
-    def test_python_snoozes_without_a_reason_after_a_refusal(self):
-        queue = self.work()
-        refusals = [400]
-        self.proxy.fate = lambda path: refusals.pop() if refusals and ("/next" in path or "/give" in path) else None
-        added = queue.add("newer")
-        wait_until("the job is snoozed", lambda: ("snoozed", None) in story(queue.get(added.id)), HANG_SECONDS)
 
     def test_the_fake_of_python(self):
         client = FakeClient()

@@ -45,7 +45,7 @@ class LibraryWaits(NodeTest):
 
 class PythonRules(unittest.TestCase):
     def setUp(self):
-        self.suspects, self.job = Suspects(None, None, None), Mock()
+        self.suspects, self.job = Suspects(), Mock()
 
     def deliver(self):
         return Lease(self.job, {}, 0, 0, is_suspect=True)
@@ -57,15 +57,16 @@ class PythonRules(unittest.TestCase):
             self.assertEqual(step.kind, "give_back")
             lease.is_decided = True
             step = "later" if step.wait else "back"
-        return step, self.suspects.limits_takes
+        return step, self.suspects.is_draining
 
     def test_the_limit_of_a_drain_grows_up_to_a_minute(self):
         self.assertEqual(self.fate(self.deliver(), -6, 0), ("later", False))
         for began, limit in ((20, 10), (120, 35), (9000, 60)):
-            lease = self.deliver()
-            self.assertEqual(self.fate(lease, began, began), ("wait", True))
-            self.assertEqual(self.fate(lease, began, began + limit - 1), ("wait", True))
-            self.assertEqual(self.fate(lease, began + 2, began + limit), ("later", False))
+            self.assertEqual(self.fate(self.deliver(), began, began), ("back", True))
+            self.suspects.tick(began, began + limit - 1)
+            self.assertTrue(self.suspects.is_draining)
+            self.suspects.tick(began + 2, began + limit)
+            self.assertFalse(self.suspects.is_draining)
 
     def test_a_running_suspect_is_alone_for_a_while_and_the_single_takes_after_it_end(self):
         lease = self.deliver()
@@ -76,7 +77,7 @@ class PythonRules(unittest.TestCase):
             for is_running, busy_since, now, limits in steps:
                 lease.is_running = is_running
                 self.suspects.tick(busy_since, now)
-                self.assertEqual(self.suspects.limits_takes, limits)
+                self.assertEqual(self.suspects.is_draining, limits)
 
     def test_pauses_spread_over_their_range(self):
         backoffs, error = [Backoff(1) for _ in range(200)], Unavailable("busy", 429)

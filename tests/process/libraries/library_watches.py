@@ -84,10 +84,10 @@ class LibraryWatches(NodeTest):
             self.assertEqual([request.path for request in proxy.seen("/job?") if request.time < early], [])
             self.assertGreater(max(len(json.loads(request.body)["offsets"]) for request in proxy.seen("/wait")), 100)
 
-        self.create("old", 2, results_ms=3_600_000)
-        callers = self.callers("old", 2, brokers[0], fate=lambda path: 404 if "/wait" in path else None)
+        self.create("busy", 2, results_ms=3_600_000)
+        callers = self.callers("busy", 2, brokers[0], fate=lambda path: 429 if "/wait" in path else None)
         until("both poll", lambda: all(len(proxy.seen("/job?")) > len(proxy.seen("/wait")) + 6 for _, proxy in callers))
-        self.finish("old", callers, [0, 1])
+        self.finish("busy", callers, [0, 1])
 
         self.create("outage", 20, results_ms=3_600_000)
         leader = self.leader_of(brokers, "outage")

@@ -215,15 +215,13 @@ class WithBroker(PythonTest):
         self.assertEqual(printer.wait(orders.wait(flow.jobs[1].id, HANG_SECONDS), HANG_SECONDS), "INVOICE FOR POSTER")
 
 
-class BelowTheLevel(PythonTest):
-    def cluster(self, *ids):
-        return super().cluster(*ids, options=["--feature-level", "10"])
-
-    def test_tasks_work_and_a_flow_names_the_level(self):
+class WithoutBatches(PythonTest):
+    def test_tasks_work_and_a_flow_says_why_the_queue_refuses_it(self):
         app, f, _ = app_of(self.library)
+        self.library.queue(f.queue.name).ensure(partitions=2)
         with self.assertNoLogs("kontiki"):
             app.declare()
-        self.assertRaisesRegex(kontiki.KontikiError, "No job is stored.*level 11", app.add_flow, [f.job(1)])
+        self.assertRaisesRegex(kontiki.KontikiError, "No job is stored.*setting batches", app.add_flow, [f.job(1)])
         self.assertEqual(f.add(1).offset, 0)
 
 
