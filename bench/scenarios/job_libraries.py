@@ -99,8 +99,9 @@ def python_turn(pool: str, server: str, jobs: int, tally: Path) -> tuple[float, 
         return time.monotonic(), busy_seconds()
     tally.touch()
     log = tally.with_suffix(".log")
+    python = "python3" if pool.startswith("kontiki") else sys.executable  # Celery is Debian's
     with log.open("w") as output:
-        worker = subprocess.Popen([sys.executable, "-B", "-P", str(ROOT / "bench/library_worker.py"), pool, server,
+        worker = subprocess.Popen([python, "-B", "-P", str(ROOT / "bench/library_worker.py"), pool, server,
                                    tally.name.replace(":", "-"), str(jobs), str(tally)], stdout=output, stderr=output,
                                   preexec_fn=die_with_parent, start_new_session=True)
     try:

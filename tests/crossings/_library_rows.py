@@ -1,4 +1,4 @@
-"""The rows that the Python library drives: subscriptions and flows. Their workers run on threads of the test."""
+"""The rows that the Python library drives: subscriptions and flows. Their handlers run on threads of the test."""
 import json
 import threading
 from collections import defaultdict, deque
@@ -7,7 +7,7 @@ from contextlib import contextmanager
 
 from _clients import Refused, java_key
 from _cluster import HANG_SECONDS, wait_until
-from _libraries.python import kontiki
+from _libraries.remote import Raised, library
 from _way import POLL_SECONDS, Way, values_of
 
 SLOTS = 8
@@ -37,15 +37,17 @@ class Library(Way):
 
     @staticmethod
     def client(user, patient=True):
-        return kontiki.Client([f"http://{broker.http}" for broker in user.brokers], user.name, user.name,
-                              timeout=HANG_SECONDS if patient else 15)
+        return library().Client([f"http://{broker.http}" for broker in user.brokers], user.name, user.name,
+                                timeout=HANG_SECONDS if patient else 15)
 
     @contextmanager
     def calling(self, user, patient=True):
         try:
             with self.client(user, patient) as client:
                 yield client
-        except kontiki.KontikiError as error:
+        except Raised as error:
+            if not error.is_a(library().KontikiError):
+                raise
             raise Refused(str(error)) from error
 
     def source(self, client):
@@ -61,7 +63,8 @@ class Library(Way):
             super().write(records, patient)
         except Refused as refused:
             # The library repeats a call until its timeout. Its error says if the last attempt may still be stored.
-            if getattr(refused.__cause__, "may_have_effect", False):
+            cause = refused.__cause__
+            if isinstance(cause, Raised) and cause.is_a(library().Unavailable) and cause.error.may_have_effect:
                 self.excuse(values_of(records))
             raise
 
@@ -73,7 +76,7 @@ class Library(Way):
             self.is_held.set()
             self.may_go.wait()
             if self.is_stopping:
-                raise kontiki.Snooze(0)
+                raise Raised(library().Snooze(0))
         if job.data in self.failing:
             self.failed.append(job.data)
             raise ConnectionError("as the test wants")
@@ -93,8 +96,8 @@ class Library(Way):
             with client:
                 worker.run()
         client = self.client(self.user)
-        self.worker = worker = kontiki.Worker(client, self.source(client), slots, HANG_SECONDS, self.note_error,
-                                              signals=False)
+        self.worker = worker = library().Worker(client, self.source(client), slots, HANG_SECONDS, self.note_error,
+                                                signals=False)
         worker.handle("*", self.handle)
         pool = ThreadPoolExecutor(1)
         self.running = pool.submit(run)
@@ -243,7 +246,7 @@ class Flow(Library):
             if members == self.members_of.get(follower):
                 client.queue(topic).add_flow([jobs[:-1], jobs[-1]], {"name": "undo", "data": "undo-" + follower})
             else:
-                client.queue(topic).add_many({**job, **dict([self.link_of(one)])} for job, one in zip(jobs, records))
+                client.queue(topic).add_many([{**job, **dict([self.link_of(one)])} for job, one in zip(jobs, records)])
 
     def work(self, job):
         if job.data in self.members_of:

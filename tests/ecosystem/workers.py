@@ -7,10 +7,10 @@ from _programs import ROOT, STEP_SECONDS, OnKafka, ProgramTest, java, version
 from downloads import go_program, java_program
 from kafka import class_path
 
-sys.path += [str(ROOT / "clients/python"), str(ROOT / "tests/clients")]
+sys.path.append(str(ROOT / "tests/clients"))
 import _pypi  # noqa: E402
-import kontiki  # noqa: E402
 import recipes  # noqa: E402
+from _libraries.python import kontiki  # noqa: E402
 
 LONG = 12  # seconds of a job that outlasts two locks
 

@@ -1,6 +1,12 @@
-"""The Python library of this tree, for tests that call it themselves, and the manual's programs for it."""
+"""The Python library of this tree, for tests that call it themselves, and the manual's programs for it.
+
+Debian's Python is too old for the library. So a script that imports this module starts again with `python3`.
+One that needs Debian's clients uses remote.py.
+"""
 import importlib
+import os
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -10,6 +16,9 @@ from _cluster import HANG_SECONDS, ProcessTest, die_with_parent
 
 from . import ROOT, WITH_PYTHON_LIBRARY
 from .scene import until
+
+if not os.path.samefile(sys.executable, shutil.which("python3")) and sys.version_info < (3, 15):
+    os.execvp("python3", ["python3", *sys.orig_argv[1:]])
 
 sys.path.insert(0, WITH_PYTHON_LIBRARY["PYTHONPATH"])
 kontiki = importlib.import_module("kontiki")

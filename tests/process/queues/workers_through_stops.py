@@ -2,7 +2,6 @@
 import json
 import re
 import subprocess
-import sys
 import unittest
 from pathlib import Path
 
@@ -97,7 +96,7 @@ class WorkersThroughStops(JobCalls, CommandTest):
         self.outlasts_a_restart(loop, "bash", "-c")
 
     def test_the_python_worker_of_the_manual_outlasts_a_restart(self):
-        self.outlasts_a_restart((ROOT / "examples/workers/worker.py").read_text(), sys.executable, "-c")
+        self.outlasts_a_restart((ROOT / "examples/workers/worker.py").read_text(), "python3", "-c")
 
     def test_the_node_worker_of_the_manual_outlasts_a_restart(self):
         link_typescript(self.home)

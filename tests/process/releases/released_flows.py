@@ -7,7 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from _cluster import HANG_SECONDS
-from _libraries.python import kontiki
+from _libraries.remote import library
 from _tiers import TIER, WITH_BUCKET, TierTest
 
 RELEASED = Path(__file__).resolve().parents[2] / "released"
@@ -27,7 +27,7 @@ class ReleasedFlows(TierTest):
         self.nodes = list(self.use(*self.make_brokers(1, options=WITH_BUCKET)))
         self.nodes[0].data = self.home / data
         self.launch(*self.nodes)
-        self.library = self.enterContext(kontiki.Client(f"http://{self.nodes[0].http}", timeout=HANG_SECONDS))
+        self.library = self.enterContext(library().Client(f"http://{self.nodes[0].http}", timeout=HANG_SECONDS))
 
     def work(self, source, count, is_over=lambda: True):
         """Runs so many jobs. Returns the data of each, with the results that it has got."""
@@ -35,7 +35,7 @@ class ReleasedFlows(TierTest):
             done.append((job.data, *(job.results().values() if job.after else ())))
             return job.data.lower()
         done = []
-        worker = kontiki.Worker(self.library, source, signals=False)
+        worker = library().Worker(self.library, source, signals=False)
         worker.handle("step", handle)
         with ThreadPoolExecutor(1) as pool:
             running = pool.submit(worker.run)
