@@ -88,12 +88,7 @@ export function lookupOf(queue: string, job: Place | string): Request {
 
 export function decoded(job: JobInfo): JobInfo {
     const value = job.name ? parseObject(job.value ?? "") : undefined;
-    return {
-        ...job,
-        ...(value && { data: value.data }),
-        progress: decode(job.progress),
-        result: decode(job.result),
-    };
+    return { ...job, ...(value && { data: value.data }), progress: decode(job.progress), result: decode(job.result) };
 }
 
 export async function* pagesOf(

@@ -1,6 +1,6 @@
 // The lines of errors, and the tries of a job. library_history.py expects the same lines of Python.
 import { FakeClient } from "../../../clients/typescript/dist/testing.js";
-import { assert, kontiki, queue, RULES, until, work } from "./rig.mjs";
+import { assert, kontiki, queue, RULES, work } from "./rig.mjs";
 
 class BankError extends Error {}
 
