@@ -55,7 +55,6 @@ struct ListJobsRequest {
   std::int64_t cursor_ms = 0;             // of the previous answer
 
   // Only ready jobs with this priority_number(); -1: any.
-  static constexpr std::uint32_t kLevelOfPriority = 11;
   std::int8_t priority = -1;
 
   // Only the members of this batch, or else its followers. They come by rising offset.
