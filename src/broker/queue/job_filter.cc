@@ -6,6 +6,7 @@
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
 #include "kafka/job_headers.h"
+#include "model/error_line.h"
 #include "model/message_runs.h"
 
 #include <algorithm>
