@@ -83,7 +83,11 @@ TEST(ErrorFolding, TheFilterOfARowTakesExactlyItsLetters) {
     for (const std::string& reason : reasons) counts.add(reason, 1);
     for (const ErrorCounts::Row& row : counts.most_frequent()) {
       const auto taken_by = [&reasons](const LetterChoice& choice) {
-        return std::ranges::count_if(reasons, [&](const auto& one) { return choice.takes({.reason = one}); });
+        return std::ranges::count_if(reasons, [&choice](const std::string& reason) {
+          kafka::DeadLetter letter;
+          letter.reason = reason;
+          return choice.takes(letter);
+        });
       };
       if (by == ErrorCounts::By::kError)
         EXPECT_EQ(taken_by({.reason = row.text}), row.count) << row.text;
