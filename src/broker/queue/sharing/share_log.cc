@@ -185,7 +185,7 @@ bool ShareLog::applied(const EntryHeader& header) {
 }
 
 void ShareLog::when_committed(ShareCommitted done) {
-  is_astray_ ? done(kafka::ErrorCode::kNotLeaderOrFollower) : settle({}, {}, std::move(done));
+  is_astray_ ? done(kafka::ErrorCode::kNotLeaderOrFollower) : settle({}, std::move(done));
 }
 
 }  // namespace kontiki::broker
