@@ -71,6 +71,8 @@ if(KONTIKI_WERROR OR "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MA
 endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   target_compile_options(kontiki_flags INTERFACE -Wduplicated-cond -Wlogical-op)
+  # GCC 16 gives this warning for the empty format objects of base/fields.h.
+  target_compile_options(kontiki_flags INTERFACE -Wno-maybe-uninitialized)
   # GCC takes a file of a batch for a header, which must not use unnamed namespaces.
   target_compile_options(kontiki_flags INTERFACE -Wno-subobject-linkage)
   # GCC collects its garbage only above 1 GB (the value is in KiB). That saves 7 % of its time.

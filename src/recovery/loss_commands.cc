@@ -35,8 +35,7 @@ std::vector<Offset> jobs_with_ids_in(const partition::Partition& state, const Of
 
 }  // namespace
 
-std::vector<partition::Command> loss_commands(const PartitionCopy& copy, const Forced& forced,
-                                              const Plan& plan) {
+std::vector<partition::Command> loss_commands(const PartitionCopy& copy, const Forced& forced) {
   std::vector<partition::Command> commands;
   partition::NoteGaps noted;
   partition::CancelRecords cancel;  // which frees the ids of its records

@@ -10,7 +10,6 @@
 
 namespace kontiki::recovery {
 
-std::vector<partition::Command> loss_commands(const PartitionCopy& copy, const Forced& forced,
-                                              const Plan& plan);
+std::vector<partition::Command> loss_commands(const PartitionCopy& copy, const Forced& forced);
 
 }  // namespace kontiki::recovery

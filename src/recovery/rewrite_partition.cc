@@ -194,7 +194,7 @@ Outcome<storage::FoundLog> rewrite_partition(LogSource source, const Plan& plan,
   if (!finished) return unexpected(finished.error());
   for (const share::Change& change : *finished)
     add_entry(last, EntryKind::kCommand, partition::encode(change), append);
-  for (const partition::Command& command : loss_commands(*copy, forced, plan))
+  for (const partition::Command& command : loss_commands(*copy, forced))
     add_entry(last, EntryKind::kCommand, partition::encode(command), append);
   // The coordinators of a local plan are on other brokers, and may have told the ends already.
   const bool lacks_coordinators =
