@@ -13,6 +13,7 @@ KEYS = "abcde"
 SINGLE_WRITES = 3000
 IDEMPOTENT_WRITES = 50
 PRODUCE, INIT_PRODUCER_ID = 0, 22
+NOT_LEADER = 6
 NO_PRODUCER = (-1, -1)
 CENTURY_MS = 100 * 365 * 86_400_000
 
@@ -69,8 +70,19 @@ class Table:
     def records(self):
         return sorted(self.newest.values())
 
+    def next_leader(self):
+        leader = self.brokers.leader_of([one for one in self.brokers.brokers if one.process], TOPIC)
+        if leader is self.broker:
+            return None
+        self.broker = leader
+        return leader
+
     def put(self, key, value, *stamp):
         error, offset = self.wire.send(key, value, *stamp)
+        if error == NOT_LEADER:  # a cluster returns leadership to the preferred replica
+            self.wire.close()
+            self.wire = Wire(wait_until("another broker leads", self.next_leader, HANG_SECONDS))
+            error, offset = self.wire.send(key, value, *stamp)
         assert error == 0, error
         self.newest[key] = [offset, key, value]
         return offset

@@ -32,9 +32,9 @@ class Cluster(NamedTuple):
     options: tuple = ()
 
 
-CLUSTERS = {"1b495fe": Cluster(2, has_fourth=True), "ca227f1": Cluster(6), "c83893a": Cluster(8, has_fourth=True),
-            "898ab7b0-level10": Cluster(10, options=("--feature-level", "10")), "898ab7b0": Cluster(11),
-            "44df9351": Cluster(12)}
+CLUSTERS = {"1b495fe": Cluster(2, has_fourth=True), "ca227f1": Cluster(6), "c83893a": Cluster(8),
+            "898ab7b0-level10": Cluster(10, options=("--feature-level", "10")),
+            "898ab7b0": Cluster(11, has_fourth=True), "44df9351": Cluster(12)}
 LEVEL_OF_QUEUES, LEVEL_OF_SET_ASIDE_JOBS, LEVEL_OF_OLD_COMPACTION = 4, 6, 10
 SET_ASIDE = [f"aside-{number}" for number in range(5)]
 SET_ASIDE_MS = 120_000  # a queue of level 6 sets a job aside that waits for more than a minute

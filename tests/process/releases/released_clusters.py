@@ -190,7 +190,7 @@ class Level10(Frozen, CommandTest):
         held = self.ledger["table"]
         self.assertEqual(stored(self, self.broker), held["records"])
         table = Table(self, self.leader_of(self.nodes, TABLE), held["records"])
-        self.addCleanup(table.wire.close)
+        self.addCleanup(lambda: table.wire.close())
         self.assertEqual(table.put("middle", "replaced"), held["end"])
         table.put("paid", None)
         table.put("e", "back")
