@@ -99,9 +99,8 @@ def page(served, results):
     lines += [row([str(key), names.get(key, "?"), span(low, high)]) for key, low, high in sorted(served)]
     lines += ["", "Versions 0 to 2 of Produce are listed and refused, as in Kafka: without them librdkafka up to 2.11.0 does not",
               "compress.", "",
-              "While a cluster is [upgraded](../run/upgrading.md#feature-levels), its brokers keep to the versions of the older release.",
               "`kafka-features.sh describe` shows `group.version`, `share.version`, `transaction.version` and",
-              "`kontiki.queue.version`. They follow the feature level, and that tool cannot change them.", "",
+              "`kontiki.queue.version`. That tool cannot change them.", "",
               "Fetch 13, Produce 13, OffsetCommit 10 and OffsetFetch 10 name topics by id. A broker answers UNKNOWN_TOPIC_ID only",
               "when its metadata is up to date. If a topic is deleted and recreated, a group with `group.protocol=consumer` reads",
               "all of the new one, some records perhaps twice. Classic consumers of Java, franz-go and librdkafka keep their old",
