@@ -9,16 +9,22 @@ import os
 import sys
 import unittest
 from pathlib import Path
+from unittest import mock
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "process"))
 
 from _cluster import HANG_SECONDS, KONTIKI, wait_until  # noqa: E402  (its folder has to be known first)
-from _commands import REFUSED, CommandTest  # noqa: E402
+from _commands import NOT_FOUND, REFUSED, CommandTest  # noqa: E402
 from _http import Http  # noqa: E402
 
 RELEASED = os.environ.get("RELEASED", "build/released/44df9351/kontiki")
 RELEASED_VERSION, RELEASED_LEVEL, LEVEL = "0.7.0", 12, 13
 HELD = ("--feature-level", str(RELEASED_LEVEL))
+
+
+def released_commands():
+    """In this block, the tests run the commands of the release."""
+    return mock.patch("_cluster.KONTIKI", RELEASED)
 
 
 class ReleasedCluster(CommandTest):
@@ -29,7 +35,8 @@ class ReleasedCluster(CommandTest):
     def setUp(self):
         super().setUp()
         self.binary = RELEASED
-        self.all = self.use(*self.cluster(1, 2, 3, options=self.options))
+        with released_commands():
+            self.all = self.use(*self.cluster(1, 2, 3, options=self.options))
         self.binary = KONTIKI
 
     def replace(self, broker, binary, options=()):
@@ -112,11 +119,11 @@ class TooOld(ReleasedCluster):
 
     def test_commands_name_the_upgrade_and_write_nothing(self):
         saved = self.home / "saved"
-        self.fails(f"backup {saved} --records", REFUSED, RELEASED_VERSION)
+        self.fails(f"backup {saved} --records", REFUSED, "Upgrade all brokers")
         self.assertEqual(list(saved.glob("*")), [])
         self.use(*self.cluster(4))
-        self.fails(f"mirror create old --from {self.addresses(self.all)}", REFUSED, RELEASED_VERSION)
-        self.assertEqual(self.ask("mirror status"), [])
+        self.fails(f"mirror create old --from {self.addresses(self.all)}", REFUSED, "Upgrade all brokers")
+        self.fails("mirror status old", NOT_FOUND, "old")
 
 
 if __name__ == "__main__":

@@ -6,9 +6,8 @@
 import itertools
 import threading
 import unittest
-from unittest import mock
 
-from upgrade import HELD, RELEASED, ReleasedCluster
+from upgrade import HELD, RELEASED, ReleasedCluster, released_commands
 from _cluster import HANG_SECONDS, KONTIKI, wait_until
 from _http import Http
 
@@ -108,7 +107,7 @@ class UpgradeQueues(ReleasedCluster):
         for broker in self.all:
             self.replace(broker, KONTIKI)
         self.await_new_level()
-        with mock.patch("_cluster.KONTIKI", RELEASED):
+        with released_commands():
             self.do(f"backup {self.home / 'saved'} --records")
             self.assertEqual(self.do("consume jobs --share jobs -n 3").split(), ["part", "other", "join"])
         self.do(f"restore {self.home / 'saved'} --topic jobs --as copy")

@@ -44,7 +44,7 @@ class FeatureLevels(CommandTest):
         broker.options = ["--feature-level", "12"]
         broker.start()
         broker.wait_ready()
-        wait_until("the warning", lambda: "--feature-level 12 turns nothing off" in broker.log_text())
+        wait_until("the warning", lambda: "--feature-level 12 has no effect" in broker.log_text())
         self.assertEqual(self.level(), (13, []))
         self.assertEqual(self.values("voyages"), ["paddle"])
 
