@@ -1,4 +1,4 @@
-"""Writes a compacted topic, and waits until the broker has compacted it. write_results.py and write_cluster.py use it."""
+"""Writes a compacted topic, and waits until the broker has compacted it."""
 import socket
 import struct
 import time
