@@ -47,7 +47,7 @@ Task<> JobSource::leave() {
   std::vector<Task<>> leaving;
   leaving.push_back(wanted_.protocol->close());
   for (ShareMember& member : members_) leaving.push_back(member.leave());
-  for (const Task<>& one : leaving) co_await attempt(one);
+  for (const Task<>& one : leaving) (void)co_await attempt(one);
 }
 
 Task<> JobSource::close() {

@@ -52,8 +52,7 @@ class ShareSessions final : public JobProtocol {
   Client& client_;
   const ShareMember& member_;
   std::map<std::int32_t, Session> sessions_;  // by broker
-  std::int32_t asked_last_ = -1;
-  std::list<Task<>> requests_;  // each ends with its answer, or when that is late
+  std::list<Task<>> requests_;                // each ends with its answer, or when that is late
 };
 
 }  // namespace kontiki::kafka_client
