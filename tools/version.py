@@ -62,8 +62,8 @@ def problems(root: Path) -> list[str]:
     major, minor, _ = map(int, version.split("."))
     if major == 0 and minor != middle:
         found.append(f"src/cli/version.h has {version}, but feature level {level} needs the middle part {middle}")
-    if f"\n| {version} | {level} |" not in (root / "docs/run/upgrading.md").read_text():
-        found.append(f"docs/run/upgrading.md has no row for version {version} with level {level}; add it to the table")
+    if f"\n## {version}\n" not in (root / "CHANGELOG.md").read_text():
+        found.append(f"CHANGELOG.md has no section for version {version}; add it")
     return found
 
 

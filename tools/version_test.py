@@ -12,7 +12,7 @@ ROOT = Path(__file__).resolve().parent.parent
 class Version(unittest.TestCase):
     def setUp(self):
         self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        for name in (*version.COPIES, "src/cli/version.h", "src/metadata/levels.h", "docs/run/upgrading.md"):
+        for name in (*version.COPIES, "src/cli/version.h", "src/metadata/levels.h", "CHANGELOG.md"):
             (self.root / name).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(ROOT / name, self.root / name)
 
@@ -28,12 +28,12 @@ class Version(unittest.TestCase):
             file.write_text(text)
         self.assertIn(f"\nappVersion: {old}9\n", (self.root / "packaging/chart/Chart.yaml").read_text())
         problem, = version.problems(self.root)
-        self.assertIn("docs/run/upgrading.md has no row", problem)
+        self.assertIn("CHANGELOG.md has no section", problem)
 
     def test_version_1_needs_no_new_level(self):
         old = version.version_of(self.root)
         self.replace("src/cli/version.h", old, "1.0.0")
-        self.replace("docs/run/upgrading.md", f"| {old} |", "| 1.0.0 |")
+        self.replace("CHANGELOG.md", f"## {old}", "## 1.0.0")
         for file, text in version.renewed(self.root).items():
             file.write_text(text)
         self.assertEqual(version.problems(self.root), [])

@@ -95,7 +95,8 @@ export async function aHandlerHasItsOwnBackoffAndKnowsItsLastTry() {
     }
     const { id } = await queue.add("broken");
     await until(async () => (await queue.get(id)).due_ms > Date.now() + HOUR / 3);
-    assert.deepEqual([await list("retrying", { error: "no" }), await list("retrying", { error: "x&y" })], [[3], []]);
+    assert.deepEqual(await list("retrying", { error: "Error: no" }), [3]);
+    assert.deepEqual(await list("retrying", { error: "x&y" }), []);
     assert.match(errors.join(), /backoffMs has failed.*'soon'/);
     worker.stop();
     await running;

@@ -96,7 +96,7 @@ class PythonTasks(PythonTest):
                 id = queue.add("job", wait).id
                 seconds = until("it waits", lambda: queue.get(id)["due_ms"]) / 1000 - time.time()
                 self.assertEqual((round(seconds / 3600), seconds > 100), (hours, True))
-        self.assertEqual([job["id"] for job in queue.jobs("retrying", error="'nonsense' (KeyError)")], [id])
+        self.assertEqual([job["id"] for job in queue.jobs("retrying", error="KeyError: 'nonsense'")], [id])
 
     def test_the_concurrency_changes_during_a_run(self):
         queue, permits, started = self.queue(), threading.Semaphore(0), []

@@ -1,5 +1,6 @@
 """A job shows its tries, also after failures of brokers, and a broker remembers them within one budget."""
 import json
+import re
 import unittest
 from contextlib import suppress
 from urllib.parse import quote
@@ -43,7 +44,8 @@ class JobHistory(CommandTest):
 
         def has_tries(path):
             with suppress(FileNotFoundError):
-                return path.stat().st_size < 100_000 and b"KPSP\x0e" in path.read_bytes()
+                # Version 14 has the tries. With a lock's taker, its number stands behind version 18.
+                return path.stat().st_size < 100_000 and re.search(rb"KPSP(\x12\x00)?\x0e", path.read_bytes())
         wait_until("a snapshot has the tries", lambda: any(map(has_tries, broker.files())), HANG_SECONDS, every=0.2)
         broker.stop()
         broker.start()
