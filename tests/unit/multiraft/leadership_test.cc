@@ -9,8 +9,7 @@
 namespace kontiki::multiraft::test {
 namespace {
 
-// Nobody follows a replica for ever that has stopped because its data is damaged.
-TEST(Leadership, ALeaderThatFindsDamageIsReplaced) {
+TEST(Leadership, ALeaderThatFindsDamageStillFillsItsFollower) {
   World world(21);
   world.base_options.storage.wal_file_bytes = 16 << 10;
   world.base_options.storage.wal_bytes_max = 32 << 10;
@@ -33,16 +32,9 @@ TEST(Leadership, ALeaderThatFindsDamageIsReplaced) {
   for (std::uint64_t at = 200; at < 5000; at += 500)
     ASSERT_TRUE(world.machine_of(leader).disk().flip_bit(segment, at, 3));
   world.restart(away);
-  ASSERT_TRUE(world.simulation.run_until(
-      [&] {
-        const int now = world.leader(kLog);
-        return now != 0 && now != leader;
-      },
-      10'000'000));
-  const int next = world.leader(kLog);
-  ASSERT_TRUE(world.propose(next, kLog, "after"));
-  EXPECT_TRUE(world.simulation.run_until(
-      [&] { return world.host(next).machines.at(kLog)->count == sent + 1; }, 10'000'000));
+  EXPECT_TRUE(world.simulation.run_until([&] { return world.host(away).machines.at(kLog)->count == sent; },
+                                         10'000'000));
+  EXPECT_EQ(world.leader(kLog), leader);
 }
 
 // A node that was slow for a moment has not forgotten what it leads, and will not announce it again.

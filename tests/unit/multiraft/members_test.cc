@@ -368,14 +368,18 @@ TEST(Members, ADamagedReplicaHearsOfAllChangesAgain) {
   auto& disk = moves.world.machine_of(victim).disk();
   for (const std::string& path : disk.files())
     if (path.ends_with(".seg")) disk.flip_bit(path, disk.contents(path)->size() / 2, 3);
+  // The others have another version of the entry, so only a refill helps.
+  moves.world.change_copies = [](int, CopiesAnswer& answer) {
+    answer.compacts = true;
+    for (Entry& entry : answer.entries) entry.payload = Slice::copy_of("another version");
+  };
   Replica& replica = *moves.member(victim);
   for (Offset at{0}; at < replica.next_offset();) {
     const auto read = replica.read_from_offset(at, 1);
     if (!read) break;
     at = read->back().header.next_offset();
   }
-  moves.world.simulation.run_for(1'000);
-  ASSERT_TRUE(replica.core().in_doubt());
+  ASSERT_TRUE(moves.world.simulation.run_until([&] { return replica.core().in_doubt(); }, 60'000'000));
   EXPECT_TRUE(moves.world.simulation.run_until([&] { return !replica.core().in_doubt(); }, 10'000'000));
   moves.expect_moved();
 }

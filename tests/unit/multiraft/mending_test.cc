@@ -165,6 +165,18 @@ TEST_F(MendingOfReplicas, AnotherVersionOfACompactedEntryMeansARefill) {
   expect_whole();
 }
 
+TEST_F(MendingOfReplicas, ALeaderThatNeedsARefillHandsItsLeadOver) {
+  const int leader = world.wait_for_leader(kLog);
+  world.change_copies = [](int, CopiesAnswer& answer) {
+    answer.compacts = true;
+    for (Entry& entry : answer.entries) entry.payload = Slice::copy_of("another version");
+  };
+  flip(leader, 20);
+  EXPECT_TRUE(run_seconds(40));
+  EXPECT_NE(world.leader(kLog), leader);
+  expect_whole();
+}
+
 // The refill would need the entry of which only the refilled replica has a sound copy.
 TEST_F(MendingOfReplicas, NoReplicaIsRefilledBeforeAnotherOneHasProvedToBeWhole) {
   const int victim = follower();

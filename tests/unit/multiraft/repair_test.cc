@@ -136,45 +136,7 @@ TEST_F(Repair, WhoCannotBeMissedStaysWithWhatItHasUntilTheOthersAreWhole) {
   world.simulation.run_for(15'000'000);
   EXPECT_FALSE(world.host(leader).replicas.at(kLog)->core().in_doubt());
   expect_whole();
-  EXPECT_NE(world.leader(kLog), leader) << "which could not fill it";
-  // It does not stay as it is.
-  world.simulation.run_for(90'000'000);
-  expect_whole();
   EXPECT_TRUE(can_read_all(leader));
-}
-
-// It could be elected, since nothing is missing in its log, and would keep everyone waiting.
-TEST(RepairOfTwo, WhoCannotApplyAnEntryLeavesTheLeadToTheOther) {
-  World world(32, {7, 11});
-  world.base_options.storage.wal_file_bytes = 8u << 10;
-  world.base_options.storage.wal_bytes_max = 16u << 10;
-  world.start_all({kLog});
-  const int whole = world.wait_for_leader(kLog);
-  const int victim = whole == 7 ? 11 : 7;
-  for (std::uint64_t i = 1; i <= 100; ++i) {
-    ASSERT_TRUE(world.propose(whole, kLog, std::string(300, 'x')));
-    ASSERT_TRUE(world.wait_for_count(kLog, i));
-  }
-  world.simulation.run_for(3'000'000);
-  for (int id : {7, 11}) world.crash(id);
-  auto& disk = world.machine_of(victim).disk();
-  for (const std::string& path : disk.files())
-    if (path.ends_with(".seg")) {
-      ASSERT_TRUE(disk.flip_bit(path, disk.contents(path)->size() / 2, 3));
-    }
-  for (int id : {victim, whole}) world.restart(id);
-  Replica* unfit = world.host(victim).replicas.at(kLog);
-  for (int i = 0; i < 100 && !unfit->is_leader(); ++i) {
-    unfit->campaign();
-    world.simulation.run_for(20'000);
-  }
-  ASSERT_TRUE(unfit->is_leader());
-  EXPECT_TRUE(world.simulation.run_until([&] { return world.leader(kLog) == whole; }, 3'000'000));
-  // Nor does it take the lead when it is offered.
-  world.host(whole).replicas.at(kLog)->transfer_leader(NodeId(victim));
-  world.simulation.run_for(1'000'000);
-  EXPECT_EQ(world.leader(kLog), whole);
-  EXPECT_TRUE(world.propose(whole, kLog, "after"));
 }
 
 // The state is in memory: nobody has to be repaired for that.
