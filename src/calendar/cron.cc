@@ -190,12 +190,6 @@ Result<void, std::string> Cron::add(std::size_t field, std::string_view part) {
   return {};
 }
 
-bool Cron::is_extended(std::string_view text) {
-  const auto cron = parse(text);
-  return cron && (cron->has_last_day_ || cron->last_weekdays_ != 0 || cron->counted_weekdays_ != 0 ||
-                  text.contains('?'));
-}
-
 // Each date falls on each weekday in some year.
 bool Cron::has_any_day() const {
   for (unsigned month = 1; month <= kDaysOfMonthsMax.size(); ++month) {

@@ -25,8 +25,6 @@ class Cron {
   // The first matching minute that begins later than `after`. Every expression has one within forty years.
   LocalSeconds next(LocalSeconds after) const;
   bool has_every_hour() const;
-  // Whether a valid expression has `L`, `#` or `?`.
-  static bool is_extended(std::string_view text);
 
   friend bool operator==(const Cron&, const Cron&) = default;
 

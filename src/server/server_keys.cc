@@ -1,7 +1,6 @@
 #include "server/server_keys.h"
 
 #include "base/limits.h"
-#include "metadata/levels.h"
 #include "server/key_types.h"
 #include "server/local_clients.h"
 

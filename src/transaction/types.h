@@ -89,8 +89,8 @@ struct AddRequest {
   // How the participants get the beginning.
   enum class Way : std::uint8_t {
     kBeforeAnswer,  // the answer waits until they have logged it
-    kInAnswer,  // each asks for it at its first batch, so that one flush serves both
-    kCheck,     // as kInAnswer, but adds nothing: kInvalidTxnState unless all take part already
+    kInAnswer,      // each asks for it at its first batch, so that one flush serves both
+    kCheck,         // as kInAnswer, but adds nothing: kInvalidTxnState unless all take part already
   };
   std::string id;
   ProducerId producer = kNoProducer;

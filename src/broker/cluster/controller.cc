@@ -4,7 +4,7 @@
 #include "broker/cluster/clocks/clock_watch.h"
 #include "broker/cluster/cluster_node.h"
 #include "broker/cluster/folder_age.h"
-#include "broker/cluster/level_keeper.h"
+#include "broker/cluster/level_call.h"
 #include "broker/cluster/placement/metadata_members.h"
 #include "broker/replicas/usable_state.h"
 #include "metadata/seeds.h"
@@ -110,8 +110,8 @@ void Controller::send(const Uuid& token, Waiting& waiting) {
   const NodeId leader = this->leader();
   if (leader == kNoNode || leader == broker_.options().node_id) return;
   waiting.send_us = lost_us;
-  broker_.level_keeper().check_leader(
-      leader, [this, leader, token, command = waiting.command](bool has_answered) {
+  check_level_of_leader(
+      broker_.shard(0), leader, [this, leader, token, command = waiting.command](bool has_answered) {
         if (!has_answered || stopped_) return sent(token, false);
         ask_broker(broker_.shard(0), leader, ProposeCall{command},
                    [this, token](const CallResult<ProposeCall>& taken) { sent(token, taken.has_value()); });

@@ -1,14 +1,12 @@
 #include "broker/cluster/level_keeper.h"
 
-#include "base/check.h"
 #include "base/log.h"
 #include "broker/cluster/cluster_node.h"
 #include "broker/cluster/controller.h"
+#include "broker/cluster/level_call.h"
 #include "broker/cluster/links/silences.h"
 #include "broker/cluster/placement/metadata_members.h"
 #include "broker/shard/shard_context.h"
-
-#include <fmt/format.h>
 
 #include <algorithm>
 #include <set>
@@ -21,17 +19,6 @@ namespace {
 constexpr std::int64_t kLookEveryUs = 1'000'000;
 constexpr std::int64_t kLookWhileClientsWaitUs = 10'000;
 constexpr std::int64_t kRaiseTimeoutUs = 5'000'000;
-
-[[noreturn]] void refuse(NodeId broker, std::uint32_t offered) {
-  fatal(
-      Reason::kDataMismatch,
-      fmt::format(
-          "Broker {} offers only feature level {}, and this version cannot run beside a broker below level {}. "
-          "Either stop all brokers, and then start each with this version. Or upgrade each broker to {} first, "
-          "without --feature-level, which needs no downtime. This broker has served nothing, and its old "
-          "version still opens its data folder.",
-          broker.value, offered, metadata::kLevelMin, metadata::kReleaseBefore));
-}
 
 }  // namespace
 
@@ -74,25 +61,7 @@ void LevelKeeper::ask_all(bool may_raise) {
   open_ = nodes.size();
   // Also those that do not answer: they come back with whatever version they have.
   for (const NodeId id : nodes)
-    ask(id, [this, id](std::optional<std::uint32_t> level) { answered(id, level); });
-}
-
-void LevelKeeper::check_leader(NodeId leader, std::move_only_function<void(bool has_answered)> done) {
-  if (!is_below_min()) return done(true);
-  ask(leader,
-      [done = std::move(done)](std::optional<std::uint32_t> level) mutable { done(level.has_value()); });
-}
-
-void LevelKeeper::ask(NodeId broker, std::move_only_function<void(std::optional<std::uint32_t>)> done) {
-  auto answered = [this, broker, done = std::move(done)](const CallResult<LevelCall>& answer) mutable {
-    if (!answer && answer.error() == CallStatus::kNoAnswer) return done(std::nullopt);
-    // The first release does not understand the call.
-    const std::uint32_t level = answer.value_or(0);
-    if (level < metadata::kLevelMin && is_below_min() && broker != broker_.options().node_id)
-      refuse(broker, level);
-    done(level);
-  };
-  ask_broker(broker_.shard(0), broker, LevelCall{}, std::move(answered));
+    ask_level(shard, id, [this, id](std::optional<std::uint32_t> level) { answered(id, level); });
 }
 
 void LevelKeeper::answered(NodeId broker, std::optional<std::uint32_t> level) {
@@ -176,10 +145,6 @@ bool LevelKeeper::are_all_registered() const {
   const std::vector<NodeId>& voters = shard.quorum().voters;
   return !voters.empty() && std::ranges::all_of(voters, is_registered) &&
          (!is_cluster_new() || std::ranges::all_of(broker_.node().alive(), is_registered));
-}
-
-void serve(ShardContext& at, LevelCall, CallDone<LevelCall> done) {
-  done(at.options().known_level);
 }
 
 }  // namespace kontiki::broker

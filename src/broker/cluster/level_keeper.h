@@ -3,18 +3,16 @@
 // (metadata::RaiseLevel). A broker that is gone does not count. Owned by the Broker, used on shard 0.
 //
 // It keeps the one gate for older releases. No shard opens below metadata::kLevelMin (Controller::open_shards()). Below
-// that level, this broker ends if a peer offers less, and the leader raises the level to kLevelMin without silent brokers.
+// that level, this broker ends if a peer offers less (level_call.h), and the leader raises the level to kLevelMin without silent brokers.
 //
 // It also gives a new cluster its id, after the founders have registered and the level is raised. No broker
 // serves a client before the id, so the first answer has all brokers and all features.
 #pragma once
 
-#include "broker/cluster/peer_call.h"
 #include "metadata/levels.h"
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -35,16 +33,11 @@ class LevelKeeper {
   void nodes_changed();
   // The brokers that hold the level back, by their last answers. Empty at this program's highest level.
   std::vector<metadata::LevelHolder> holders() const;
-  // Comes before each command for the metadata's leader, so that this broker ends before it has changed an older cluster.
-  // `done` may run at once.
-  void check_leader(NodeId leader, std::move_only_function<void(bool has_answered)> done);
 
  private:
   void look_later();
   void look();
   void ask_all(bool may_raise);
-  // `done` gets nothing if the broker does not answer.
-  void ask(NodeId broker, std::move_only_function<void(std::optional<std::uint32_t>)> done);
   void answered(NodeId broker, std::optional<std::uint32_t> level);
   void log_level();
   void log_holders();
@@ -66,12 +59,5 @@ class LevelKeeper {
   std::optional<std::uint32_t> seen_level_;                // at the last look since the registration
   std::string logged_holders_;
 };
-
-// Asks for the highest level that a broker offers.
-struct LevelCall : NoFields {
-  static constexpr PeerCall kKind = PeerCall::kLevel;
-  using Answer = std::uint32_t;
-};
-void serve(ShardContext& at, LevelCall call, CallDone<LevelCall> done);
 
 }  // namespace kontiki::broker

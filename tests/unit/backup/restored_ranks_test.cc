@@ -10,7 +10,6 @@ TEST(RestoredRanks, PlacesInOneGapKeepTheirOrder) {
   std::vector<SavedTopic> topics(1);
   topics[0].name = "t";
   RestoredOffsets offsets(topics);
-  offsets.reserve({"t", 0}, 100);
   for (const std::int64_t offset : {10, 11, 12, 50}) offsets.add({"t", 0, offset, 0, {}, "job", {}});
   constexpr std::int64_t kLast = kafka::UnfinishedRun::kLastTurn;
   kafka::SetUnfinishedRequest page{
@@ -23,7 +22,7 @@ TEST(RestoredRanks, PlacesInOneGapKeepTheirOrder) {
   ranks.translate(page);
   std::vector<std::pair<std::int64_t, std::int64_t>> found;
   for (const kafka::UnfinishedRun& run : page.runs) found.emplace_back(run.rank_offset, run.rank_turn);
-  EXPECT_EQ(found, (decltype(found){{103, 8}, {103, 7}, {104, 0}, {103, kLast}}));
+  EXPECT_EQ(found, (decltype(found){{3, 8}, {3, 7}, {4, 0}, {3, kLast}}));
 }
 
 }  // namespace

@@ -205,8 +205,8 @@ TEST_F(SetAsideTest, NeitherAHotKeyNorManyWaitingJobsHoldUpTheJobBehindThem) {
   const share::Backlog counts = backlog();
   EXPECT_EQ(std::pair(counts.blocking_key, counts.blocking_jobs),
             std::pair(std::string("hot"), std::int64_t{20'999}));
-  EXPECT_EQ(std::pair(counts.delayed_elsewhere, counts.no_jobs),
-            std::pair(std::int64_t{17'000}, std::int64_t{17'000}));
+  EXPECT_EQ(std::pair(counts.delayed_elsewhere, counts.delayed),
+            std::pair(std::int64_t{17'000}, std::int64_t{0}));
   ShareClient a = member("a");
   EXPECT_EQ(a.get(a.fetch(9, 1'000)), delivered(0, 0));
   EXPECT_EQ(a.get(a.fetch(9, 1'000)), delivered(38'000, 38'000));

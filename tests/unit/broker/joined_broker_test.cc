@@ -315,6 +315,7 @@ TEST(JoinedBroker, IsRemovedWhenItHasNothingAndMayComeAgain) {
   EXPECT_EQ(unregister(world, 3), ErrorCode::kNone);
   EXPECT_EQ(unregister(world, 3), ErrorCode::kBrokerIdNotRegistered);
   ASSERT_TRUE(world.wait([&] { return learners(world) == std::vector{World::node_id(4)}; }));
+  world.node(3).disk().wipe();
   world.start(3);
   ASSERT_TRUE(world.wait_ready());
   EXPECT_THAT(learners(world), ElementsAre(World::node_id(3), World::node_id(4)));
@@ -340,6 +341,7 @@ TEST(JoinedBroker, LeavesItsVoteToAnotherOneWhenItIsRemoved) {
   EXPECT_TRUE(wait_for_votes(world, {kSeed, five, fortytwo}));
   ASSERT_TRUE(remove(1));
   EXPECT_TRUE(wait_for_votes(world, {kSeed}));
+  world.node(2).disk().wipe();
   world.start(2);
   EXPECT_TRUE(wait_for_votes(world, {kSeed, five, eleven}));
 }

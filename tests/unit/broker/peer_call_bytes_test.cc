@@ -12,7 +12,7 @@
 #include "broker/cluster/health/disk_watch.h"
 #include "broker/cluster/health/health.h"
 #include "broker/cluster/health/status_call.h"
-#include "broker/cluster/level_keeper.h"
+#include "broker/cluster/level_call.h"
 #include "broker/cluster/links/roll_call.h"
 #include "broker/cluster/log_start_call.h"
 #include "broker/cluster/orphaned_transactions.h"

@@ -105,7 +105,7 @@ TEST_F(TierInventory, ACopyDeletesNoObject) {
   std::size_t removals = 0;
   bucket().on_removal([&](const std::string&) { ++removals; });
   trim(100);
-  run(30);
+  run(20);  // After 30 s the lead may return to the preferred broker, which has to look first.
   EXPECT_TRUE(finds("while it runs with --accept-old-copy"));
   delete_topic();
   run(30);

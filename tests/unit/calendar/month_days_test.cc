@@ -25,9 +25,7 @@ TEST(MonthDaysTest, CountsFromBothEndsOfAMonth) {
         utc.text_at(first * 1000).substr(0, 10) + " " + utc.text_at(cron.next(first) * 1000).substr(0, 10),
         expected)
         << days;
-    EXPECT_TRUE(Cron::is_extended(text));
   }
-  EXPECT_FALSE(Cron::is_extended("0 0 * jul *") || Cron::is_extended("@daily"));
   for (const char* days :
        {"* * L", "* * 1#0", "* * 1#6", "* * #1", "* * 1-2#1", "* ? *", "L-1 * *", "*/31 * 1#2", "*/31 * 1L"})
     EXPECT_FALSE(Cron::parse(std::string("0 0 ") + days)) << days;

@@ -120,7 +120,7 @@ TEST_F(GatewayTest, ARoundOfPutTakeAndAcceptCostsTwoCommitsAtAnyBroker) {
 TEST_F(GatewayTest, ANewerLibraryIsRefusedBeforeAnythingIsWritten) {
   start();
   const auto publish = [&](const std::string& query) {
-    return ask("POST /topics/t/publish?library=" + query, R"({"jobs":[{"value":"event"}]})");
+    return ask("POST /topics/t/publish?library=" + query, R"({"jobs":[{"value":"event","token":"one"}]})");
   };
   for (const char* newer : {"1.11.0", "2.0", "1.100.0-rc1&later=true"})
     EXPECT_THAT(publish(newer), ::testing::AllOf(HasSubstr("412 Precondition Failed"), HasSubstr("41201")))
