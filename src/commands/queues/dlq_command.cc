@@ -154,7 +154,7 @@ Outcome<void> list_letters(Io& io, Session& session, const DlqOptions& options) 
   Table table({"messages", "from topic", "reason"});
   json::array all;
   for (const ErrorCounts::Row& row : rows) {
-    table.add({std::to_string(row.count), or_dash(row.origin), or_dash(row.text)});
+    table.add({std::to_string(row.count), or_dash(row.origin), printable(or_dash(row.text))});
     all.push_back({{"messages", row.count}, {"topic", row.origin}, {"reason", row.text}});
   }
   print_rows(io.out, options.json, all, table, "no dead letters");
@@ -308,7 +308,7 @@ DlqOptions& add_dlq_flags(Syntax command) {
   };
   command.on_value("--reason TEXT",
                    kRun == move_letters ? Syntax::Take(take_some_reason) : Syntax::Take(take_reason),
-                   "only letters whose reason contains this text");
+                   "only letters whose reason contains this text, or is listed as it");
   add_text_filter_flags(command, options.text);
   if (kRun == list_letters)
     command.boolean("--grouped", options.is_grouped,

@@ -2,6 +2,7 @@
 
 #include "kafka/messages/describe_share_records.h"
 #include "kafka_client/jobs/earlier_moves.h"
+#include "kafka_client/jobs/error_pattern.h"
 #include "kafka_client/jobs/new_group.h"
 #include "kafka_client/offsets.h"
 #include "kafka_client/reader.h"
@@ -60,7 +61,7 @@ std::vector<LetterRange> within_logs(std::vector<LetterRange> ranges, const std:
 }  // namespace
 
 bool LetterChoice::takes(const kafka::DeadLetter& letter) const {
-  return (letter.reason.contains(words) || letter.cause.contains(words)) &&
+  return (letter.reason.contains(words) || is_listed_as(error_pattern(letter.reason), words)) &&
          (!reason || letter.reason == *reason) && (!origin || letter.topic == *origin) &&
          text.takes_error(letter.reason);
 }

@@ -32,7 +32,7 @@ struct LetterRange {
 
 struct LetterChoice {
   std::vector<LetterRange> ranges = {};    // empty: all partitions
-  std::string words = {};                  // that the reason or the cause contains
+  std::string words = {};                  // that the reason contains, or its row in a list
   std::optional<std::string> reason = {};  // the whole reason
   std::optional<std::string> origin = {};  // the topic
   bool takes_jobs = false;  // also the records of a queue that are no letters, as a move task of SQS does

@@ -76,6 +76,10 @@ std::string job_name_in(std::string_view value) {
   return name.is_string() ? std::string(name.get_string()) : "";
 }
 
+bool is_listed_as(const std::string& pattern, const std::string& row) {
+  return pattern == row || printable(pattern) == row || matches_folded(row, pattern);
+}
+
 bool TextFilter::takes_value(std::string_view value) const {
   if (name && job_name_in(value) != *name) return false;
   if (!value_contains || value.contains(*value_contains)) return true;
@@ -102,8 +106,7 @@ bool TextFilter::takes_error(std::string_view error) const {
   if (error_contains && !error.contains(*error_contains)) return false;
   if (!error_like) return true;
   const std::string own = error_pattern(error);
-  return own == *error_like || printable(own) == *error_like || matches_folded(*error_like, own) ||
-         is_example_of(*error_like, own);
+  return is_listed_as(own, *error_like) || is_example_of(*error_like, own);
 }
 
 // An empty variable in a script must not choose all jobs.

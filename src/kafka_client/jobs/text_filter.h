@@ -17,6 +17,9 @@ namespace kontiki::kafka_client {
 // In the first case the start of the value is enough.
 std::string job_name_in(std::string_view value);
 
+// Whether a list of errors counts those with this error_pattern() in the row with that text.
+bool is_listed_as(const std::string& pattern, const std::string& row);
+
 struct TextFilter {
   std::optional<std::string> name = {};
   std::optional<std::string> error_contains = {};

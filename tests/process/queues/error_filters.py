@@ -102,6 +102,20 @@ class ErrorFilters(CommandTest):
             self.assertEqual({row["pattern"]: row["count"] for row in rows}, counts)
             self.assertEqual(self.http.post(f"{LETTERS}/drop", {field: reason})["count"], counts.pop(reason))
 
+    def test_the_command_takes_only_the_reasons_that_its_list_shows(self):
+        """Each letter also has the cause "delivery limit reached", which the list does not show."""
+        reasons = ["rate limit exceeded", "disk full", "no order 4711", "no order 4712", "ERROR\tmain.go"]
+        self.start("--tries 1")
+        self.do("produce q", stdin="v\n" * len(reasons))
+        while reasons:
+            for job in self.take():
+                self.http.post("/queues/q/q/release", {"receipts": [job["receipt"]], "reason": reasons.pop()})
+        rows = [line.split(maxsplit=2) for line in self.do("dlq list q").splitlines()[1:]]
+        self.assertEqual(sorted(int(count) for count, *_ in rows), [1, 1, 1, 2])
+        for count, _, reason in [*rows, (1, "q", "limit")]:
+            dropped = json.loads(self.do("dlq drop q --dry-run --json --reason", reason))
+            self.assertEqual(dropped["messages"], int(count), reason)
+
     def test_the_cancellation_of_an_error_takes_only_its_jobs(self):
         counts = self.play_similar_reasons("release")
         for field, reason in zip(("error", "error_like", "error"), counts):
