@@ -73,12 +73,13 @@ Task<std::optional<std::uint32_t>> ask_kontiki_level(Link& link) {
 }
 
 Trouble too_old(const env::Address& address, std::uint32_t level) {
-  return {Trouble::Kind::kTooOld,
-          fmt::format(
-              "The cluster at {} has feature level {}, and this version of Kontiki needs level {} or higher. "
-              "Upgrade all brokers of that cluster, and start them without --feature-level. Or use the "
-              "commands of its own version.",
-              address.text(), level, metadata::kLevelMin)};
+  return {
+      Trouble::Kind::kTooOld,
+      fmt::format(
+          "The cluster at {} has feature level {}, and this version of Kontiki needs level {} or higher. "
+          "Upgrade all brokers of that cluster: stop them all and start them with this version, or upgrade them one by "
+          "one to {}, without --feature-level. Until then, use the commands of its own version.",
+          address.text(), level, metadata::kLevelMin, metadata::kReleaseBefore)};
 }
 
 }  // namespace

@@ -57,7 +57,7 @@ class Recipes(ProcessTest):
         self.assertEqual(sorted(worker.communicate()[0].split()), JOBS)
 
     def test_python(self):
-        self.does_each_job_once(sys.executable, self.write("python", "worker.py"))
+        self.does_each_job_once("python3", self.write("python", "worker.py"))
 
     def test_command(self):
         self.does_each_job_once(KONTIKI, *shlex.split(self.write("sh", "worker.sh").read_text())[1:])

@@ -206,7 +206,16 @@ bool Admission::is_abandoned_by(const Roster& other, RosterSource source) const 
 }
 
 void Admission::consider(const Hello& hello) {
-  if (roster_ == nullptr || hello.roster == nullptr || hello.cluster_id != roster_->cluster_id) return;
+  if (roster_ == nullptr || hello.cluster_id != roster_->cluster_id) return;
+  if (hello.roster == nullptr) {
+    // A broker of this version takes the roster from the refusal, and returns with it. One of 0.1.0 cannot read it.
+    const std::string advice = fmt::format(
+        "Broker {} does not know the cluster's brokers yet. If it stays out, its version is too old for this cluster: "
+        "start it with this version.",
+        hello.node.value);
+    if (std::exchange(last_warning_, advice) != advice) log(LogLevel::kInfo, "{}", advice);
+    return;
+  }
   const Roster::Member who{hello.slot, hello.node, hello.address, hello.incarnation};
   // With another slot its roster is older than this one, which the refusal has brought to it.
   if (who.broker < NodeId(0) || who.slot != roster_->slot_for(who.broker, who.address)) return;
