@@ -9,7 +9,9 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <memory>
 #include <optional>
+#include <span>
 #include <string_view>
 #include <system_error>
 
@@ -20,8 +22,8 @@ namespace {
 template <class Unit>
 std::optional<std::string> from_utf16(std::string_view bytes) try {
   if (bytes.size() % sizeof(Unit) != 0) return std::nullopt;
-  const auto* units = reinterpret_cast<const Unit*>(bytes.data());
-  return boost::locale::conv::utf_to_utf<char>(units, units + bytes.size() / sizeof(Unit),
+  const std::span units(reinterpret_cast<const Unit*>(bytes.data()), bytes.size() / sizeof(Unit));
+  return boost::locale::conv::utf_to_utf<char>(units.data(), std::to_address(units.end()),
                                                boost::locale::conv::stop);
 } catch (const boost::locale::conv::conversion_error&) {
   return std::nullopt;

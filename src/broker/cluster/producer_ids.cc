@@ -33,7 +33,7 @@ ProducerId ProducerIds::next() {
 void ProducerIds::refill() {
   if (asking_) return;
   asking_ = true;
-  ask_([this](SubmitResult result) { refilled(std::move(result)); });
+  ask_([this](const SubmitResult& result) { refilled(result); });
 }
 
 void ProducerIds::refilled(SubmitResult result) {
