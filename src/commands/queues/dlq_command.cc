@@ -154,7 +154,7 @@ Outcome<void> list_letters(Io& io, Session& session, const DlqOptions& options) 
   Table table({"messages", "from topic", "reason"});
   json::array all;
   for (const ErrorCounts::Row& row : rows) {
-    table.add({std::to_string(row.count), or_dash(row.origin), printable(or_dash(row.text))});
+    table.add({std::to_string(row.count), or_dash(row.origin), or_dash(printable(row.text))});
     all.push_back({{"messages", row.count}, {"topic", row.origin}, {"reason", row.text}});
   }
   print_rows(io.out, options.json, all, table, "no dead letters");
