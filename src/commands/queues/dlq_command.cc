@@ -1,4 +1,5 @@
 // `kontiki dlq`: looks at dead letters, sends them back, or drops them.
+#include "base/printable.h"
 #include "cli/notice.h"
 #include "commands/common/client_commands.h"
 #include "commands/common/common_flags.h"
@@ -154,7 +155,7 @@ Outcome<void> list_letters(Io& io, Session& session, const DlqOptions& options) 
   Table table({"messages", "from topic", "reason"});
   json::array all;
   for (const ErrorCounts::Row& row : rows) {
-    table.add({std::to_string(row.count), or_dash(row.origin), or_dash(printable(row.text))});
+    table.add({std::to_string(row.count), or_dash(row.origin), or_dash(kontiki::printable(row.text))});
     all.push_back({{"messages", row.count}, {"topic", row.origin}, {"reason", row.text}});
   }
   print_rows(io.out, options.json, all, table, "no dead letters");
