@@ -1,4 +1,4 @@
-// Cluster: the events that a topic remembers since level 10. They are changes of its partitioner, and a forced promotion.
+// Cluster: the events that a topic remembers. They are changes of its partitioner, and a forced promotion.
 #include "metadata/cluster.h"
 #include "metadata/fields.h"
 #include "metadata/queues.h"

@@ -34,7 +34,7 @@ struct DeleteRecords {
 };
 
 // Retention raises the log start to `offset`, but not past a record that has yet to be moved. The unique ids of the records
-// stay. It needs level 12.
+// stay.
 struct ExpireRecords {
   Offset offset;
   // The start also passes no record that a share group has not finished.
@@ -53,14 +53,13 @@ struct BeginTransaction {
   friend bool operator==(const BeginTransaction&, const BeginTransaction&) = default;
 };
 
-// These offsets before it have no messages. It needs level 9.
+// These offsets before it have no messages.
 struct NoteGaps {
   OffsetGaps gaps;
   friend bool operator==(const NoteGaps&, const NoteGaps&) = default;
 };
 
 // share::Change and the commands after it are proposed only once all brokers know share groups.
-// CancelRecords and the plan of a redrive need level 2, KeepJobsInPlace and CancelJobs level 7, the commands of copies and schedules level 8.
 using Command =
     std::variant<DeleteRecords, ExpireProducers, BeginTransaction, share::Change, ScheduleRecords, MovePlan,
                  EndMove, CancelRecords, UniqueJobs, KeepJobsInPlace, CancelJobs, FollowSource, PromoteCopy,

@@ -18,7 +18,7 @@ struct FollowSource {
 
 // No mirrored batch stands behind it, and no producer's batch before it.
 struct PromoteCopy {
-  bool notes_cut = false;  // from level 9 on
+  bool notes_cut = false;  // false in the entries of early releases
   friend bool operator==(const PromoteCopy&, const PromoteCopy&) = default;
 };
 

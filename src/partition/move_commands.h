@@ -44,7 +44,7 @@ struct MovePlan {
   Slice batch = {};
   Offset group_start{0};  // behind the last of them; the group's window begins anew there
   std::vector<share::Part> sent_back =
-      {};  // from level 4 on, in place of that: they are finished in the window
+      {};  // in place of that, which only early releases wrote: they are finished in the window
 
   bool is_delay() const { return !due.empty(); }
   bool is_redrive() const { return !batch.empty(); }
@@ -85,7 +85,7 @@ struct CancelJobs {
 // Each read() is false on bytes that its write() does not make.
 void write(ByteWriter& out, const ScheduleRecords& schedule);
 bool read(ByteReader& in, ScheduleRecords& schedule);
-// The long form has the fields of a redrive. Only brokers of level 2 read it.
+// The long form has the fields of a redrive.
 enum class PlanForm : std::uint8_t { kShort, kLong };
 void write(ByteWriter& out, const MovePlan& plan, PlanForm form);
 bool read(ByteReader& in, MovePlan& plan, PlanForm form);

@@ -61,7 +61,7 @@ class Moves {
   std::optional<Offset> next_cancelled_job(Offset from) const { return cancelled_jobs_.next(from); }
   void apply(const KeepJobsInPlace&) { keeps_jobs_in_place_ = true; }
   void apply(const CancelJobs& jobs);
-  // This part is saved apart from the rest, since it needs level 7.
+  // This part is saved apart from the rest, since older snapshots lack it.
   bool has_jobs_state() const { return keeps_jobs_in_place_ || !cancelled_jobs_.empty(); }
   void write_jobs(ByteWriter& out) const;
   bool read_jobs(ByteReader& in);

@@ -212,7 +212,7 @@ class Partition {
 
   // ---- snapshot ----
   // The applied state, with a version and a CRC. Format: docs/format/partition-snapshot.md.
-  // The replica's own `ends` are saved with it, which needs level 10. Its `tries` need level 11.
+  // The replica's own `ends` and `tries` are saved with it.
   Slice snapshot(const RecentEnds* ends = nullptr, const TryLog* tries = nullptr) const;
   // Replaces the applied state and steps down. On an error nothing is changed.
   Result<void, RestoreError> restore(Bytes snapshot, RecentEnds* ends = nullptr, TryLog* tries = nullptr);

@@ -18,7 +18,7 @@ ProducerStamp schedule_stamp(Index schedule, std::int64_t planned_ms);
 // Of a job that an operator has asked for. `run` counts those of the schedule, from 1.
 ProducerStamp schedule_run_stamp(Index schedule, std::uint64_t run);
 
-// A command of level 9. The planned times up to this one get no job, because the schedule's last job was unfinished.
+// A command. The planned times up to this one get no job, because the schedule's last job was unfinished.
 struct SkipTime {
   Index schedule = {};
   std::int64_t planned_ms = 0;
@@ -31,7 +31,7 @@ bool is_scheduled_job(const RecordBatchView& batch);
 // Ids mean nothing in another cluster, so a mirrored job counts for this id, which no schedule has.
 Index copied_schedule_id(std::string_view name);
 bool is_copied_schedule_id(Index schedule);
-// Requires is_scheduled_job(), and level 9.
+// Requires is_scheduled_job().
 ProducerStamp copied_schedule_stamp(const RecordBatchView& job);
 
 // The command. These schedules are deleted, so the partition forgets those whose last time is not after `up_to_ms`.

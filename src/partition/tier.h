@@ -23,13 +23,13 @@ struct ObjectRow {
   friend bool operator==(const ObjectRow&, const ObjectRow&) = default;
 };
 
-// The bucket has this object. The command is ignored unless the object follows the newest one. It needs level 11.
+// The bucket has this object. The command is ignored unless the object follows the newest one.
 struct AddObject {
   ObjectRow row;
   friend bool operator==(const AddObject&, const AddObject&) = default;
 };
 
-// The leader has listed the bucket in a new era. Only the first such command of an era counts. It needs level 11.
+// The leader has listed the bucket in a new era. Only the first such command of an era counts.
 struct ReplaceObjects {
   std::vector<ObjectRow> rows;
   // The last object counts up to here.

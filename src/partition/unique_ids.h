@@ -58,14 +58,13 @@ struct KeptId {
   friend bool operator==(const KeptId&, const KeptId&) = default;
 };
 
-// A command: what the leader has made of one batch of a producer. It needs level 4.
+// A command: what the leader has made of one batch of a producer.
 struct UniqueJobs {
   struct Id {
     IdHash hash = {};
     std::int32_t place = 0;  // of its record in the stored batch
     friend bool operator==(const Id&, const Id&) = default;
   };
-  // These need level 9.
   struct More {
     IdRule rule = IdRule::kForTime;  // of `ids`
     std::string group = {};          // the queue's own, if the rule is_until()

@@ -15,7 +15,7 @@
 namespace kontiki::partition {
 
 // All ids and tokens of the jobs from `from` to before `to`, for a backup or a mirror. As a command it replaces those
-// that the partition has there, and needs level 9.
+// that the partition has there.
 struct IdPage {
   Offset from{0};
   Offset to{0};

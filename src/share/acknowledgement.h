@@ -63,7 +63,7 @@ std::vector<Part> renewed(const Window& window, std::span<const Acknowledged::Re
 std::vector<Part> undated_back_offs(const Window& window, std::int64_t now_ms);
 
 // These records are never delivered again: they become dead letters if the group has those. A letter gets
-// the worker's `reason` as UTF-8, cut to kReasonBytesMax. A reason needs level 4.
+// the worker's `reason` as UTF-8, cut to kReasonBytesMax.
 Part archived(Offset first, Offset last, std::int16_t deliveries, Cause cause, const Settings& settings,
               std::string_view reason = {});
 // These records are finished, or wait for the move of their result if the group keeps results.

@@ -28,7 +28,6 @@ struct Change {
   Lock lock;                // of the parts that are acquired; otherwise empty, or a signature_of()
   std::vector<Part> parts;  // in this order: what is released may be acquired again
 
-  // All further fields need level 7.
   struct Ranked {
     Offset offset;
     Rank rank;
@@ -39,7 +38,7 @@ struct Change {
   std::vector<Ranked> ranks = {};     // after the parts
   std::optional<NewPage> page = {};   // its jobs are parked
   std::optional<PlainRun> plain = {};
-  std::vector<SpentUntil> spent = {};  // by its acquisitions; needs level 8
+  std::vector<SpentUntil> spent = {};  // by its acquisitions
 
   bool is_empty() const {
     return kind == Kind::kParts && parts.empty() && !edit && ranks.empty() && !page && !plain;

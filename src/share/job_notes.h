@@ -22,12 +22,12 @@
 
 namespace kontiki::share {
 
-// A command of the partition's log. It needs level 8.
+// A command of the partition's log.
 struct NoteJobs {
   struct Failure {
     Offset first;
     Offset last;
-    std::string text = {};  // not empty. From level 9 on it may have a trace: see with_output()
+    std::string text = {};  // not empty. It may have a trace: see with_output()
     friend bool operator==(const Failure&, const Failure&) = default;
   };
   std::string group = {};  // the queue's own
@@ -124,7 +124,7 @@ class JobNotes {
   std::size_t line_bytes_ = 0;      // Derived.
 };
 
-// A command of the partition's log, about jobs that no worker of this cluster has ended. It needs level 9.
+// A command of the partition's log, about jobs that no worker of this cluster has ended.
 struct AdoptNotes {
   std::string group = {};                 // the queue's own
   std::vector<Change> changes = {};       // they finish jobs that nobody holds, and leave no notes

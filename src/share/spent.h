@@ -1,5 +1,5 @@
 // Spent: when the buckets of a group's slow rates are full again. A new leader goes on from these times. A plain value;
-// part of Window. It needs level 8. From level 9 on, SpentKeys has the times of keys. See docs/design/limits.md.
+// part of Window. SpentKeys has the times of keys. See docs/design/limits.md.
 #pragma once
 
 #include "base/bytes_io.h"
@@ -17,7 +17,7 @@ namespace kontiki::share {
 
 inline constexpr KeyHash kWholeQueue = 0;               // in place of a key
 inline constexpr std::int64_t kClocksDifferMs = 2'000;  // between two leaders, at most
-// Added to a key: its time is for SpentKeys. It needs level 9.
+// Added to a key: its time is for SpentKeys.
 inline constexpr KeyHash kInSpentKeys = KeyHash{1} << 63;
 
 struct SpentUntil {

@@ -1,5 +1,5 @@
 // SpentKeys: for each share group, when the bucket of each key of a slow rate is full again, in ms since 1970. A plain
-// value; part of partition::Partition. It lies beside the windows, since the leader copies those. It needs level 9.
+// value; part of partition::Partition. It lies beside the windows, since the leader copies those.
 #pragma once
 
 #include "base/bytes_io.h"

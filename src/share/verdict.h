@@ -23,7 +23,7 @@ struct Verdicts {
     Offset offset;
     std::int16_t deliveries = 0;                 // as the take has told them
     std::string reason = {};                     // for a dead letter, or of a snooze
-    std::string output = {};                     // likewise; it needs level 7
+    std::string output = {};                     // likewise
     ResultKind result_kind = ResultKind::kNull;  // of an acceptance
     std::string result = {};
     std::optional<std::string> progress = {};  // of an extension
@@ -37,7 +37,7 @@ struct Verdicts {
 };
 
 enum class Ruling : std::int8_t {  // the numbers of SettleJobs
-  // The acceptance is done, but the job was cancelled before. Older brokers take each ruling below kOvertaken as done.
+  // The acceptance is done, but the job was cancelled before.
   kDoneButCancelled = -1,
   kDone = 0,
   kDoneLate = 1,   // the lock had ended

@@ -43,10 +43,9 @@ enum class Cause : std::uint8_t {  // never renumber
   kRejected = 1,
   kDeliveryLimit = 2,
   kExpired = 3,
-  kAccepted = 4,  // it gets a result, and no dead letter. Needs level 10; see worker_result.h
+  kAccepted = 4,  // it gets a result, and no dead letter. See worker_result.h
 };
 inline constexpr std::size_t kReasonBytesMax = 200;  // of a worker's own words
-// A cause with a reason needs level 4.
 void write_cause(ByteWriter& out, Cause cause, std::string_view reason);
 bool read_cause(ByteReader& in, Cause& cause,
                 std::string& reason);  // false on bytes that write_cause() does not make
@@ -60,8 +59,8 @@ struct Part {
   Cause cause =
       Cause::kNone;          // kArchiving; the leader also notes it for a dropped record, which is kFinished
   std::int32_t wait_ms = 0;  // kBackingOff only
-  std::string reason = {};   // the worker's, if it is archiving; from level 11 on also of a snooze
-  // A worker has accepted these finished jobs. Only a queue with batches says so, which needs level 11.
+  std::string reason = {};   // the worker's, if it is archiving; also of a snooze
+  // A worker has accepted these finished jobs. Only a queue with batches says so.
   bool is_accepted = false;
 
   bool has_result() const { return cause == Cause::kAccepted; }
@@ -80,7 +79,7 @@ struct PlainRun {
   friend bool operator==(const PlainRun&, const PlainRun&) = default;
 };
 
-// The long form of a saved window has the ends of locks, parked jobs, ranks and plain runs. It needs level 7.
+// The long form of a saved window has the ends of locks, parked jobs, ranks and plain runs.
 enum class Form : std::uint8_t { kShort, kLong };
 
 class Window {

@@ -1,5 +1,5 @@
 // The end of a worker's output travels to its dead letter inside Part::reason: behind the reason, and a byte that UTF-8
-// does not have. That needs level 7. Pure.
+// does not have. Pure.
 #pragma once
 
 #include <cstddef>

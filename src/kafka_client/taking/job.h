@@ -48,7 +48,7 @@ struct Verdict {
 
 // What the leader made of a verdict.
 enum class Ruling : std::int8_t {
-  // The acceptance is done, but the job was cancelled before. Older brokers take each ruling below kOvertaken as done.
+  // The acceptance is done, but the job was cancelled before.
   kDoneButCancelled = -1,
   kDone = 0,
   kDoneLate = 1,   // the lock had ended, and nobody had got the job since

@@ -1,4 +1,4 @@
-// The commands of a partition's log for batches. All need level 11. Values.
+// The commands of a partition's log for batches. Values.
 // Design: docs/design/batches.md. Encoding: docs/format/partition-snapshot.md.
 #pragma once
 
@@ -33,7 +33,7 @@ struct JoinJobBatches {
   std::vector<Jobs> jobs = {};
   // The source of a mirror's copy had no record for some of their offsets. It may have deleted members there.
   bool lacks_records = false;
-  // It needs level 12. Members that return then note their first adds, and names can begin anew.
+  // Members that return then note their first adds, and names can begin anew.
   bool has_level12_rules = false;
   // The records have the first jobs of these flows. Each begins anew if it has ended. It needs the field above.
   std::vector<std::string> begun_flows = {};
@@ -69,7 +69,6 @@ struct ForgetJobBatches {
   // This time is never ahead.
   std::int64_t due_ms = 0;
   bool lacks_memory = false;
-  // It needs level 12.
   std::optional<Needs> needs = {};
   friend bool operator==(const ForgetJobBatches&, const ForgetJobBatches&) = default;
 };

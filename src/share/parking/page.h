@@ -112,7 +112,7 @@ struct NewPage {
   Index index;  // of its entry in the log; not encoded
   Wait wait = Wait::kReady;
   std::vector<Row> rows = {};             // by key, then by rank
-  Priority priority = Priority::kNormal;  // of all rows; any other needs feature level 10
+  Priority priority = Priority::kNormal;  // of all rows
   friend bool operator==(const NewPage&, const NewPage&) = default;
 };
 std::vector<OffsetSet::Run> offsets_of(std::span<const Row> rows);  // rising

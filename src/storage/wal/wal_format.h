@@ -17,7 +17,7 @@
 namespace kontiki::storage {
 
 inline constexpr std::uint32_t kWalVersion = 3;         // version 2 knows nothing of files that are kept
-inline constexpr std::uint32_t kWalVersionOfNotes = 4;  // has kTouched and kCommit; needs feature level 7
+inline constexpr std::uint32_t kWalVersionOfNotes = 4;  // has kTouched and kCommit
 inline bool is_known_wal(std::uint32_t version) {
   return version >= 2 && version <= kWalVersionOfNotes;
 }
