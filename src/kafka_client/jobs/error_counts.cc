@@ -57,7 +57,8 @@ void ErrorCounts::add(const std::string& error, std::int64_t count, const std::s
   Row& row = rows_[key];
   CHECK(rows_.size() <= kRowsMax, "the counts of errors are bounded");
   if (row.count == 0) row = {.origin = origin, .text = error, .first_error = error};
-  if (error != row.first_error) row.text = key.second;
+  // A filter would read such an error as a folded pattern, and so take the errors of other rows.
+  if (error != row.first_error || error.contains(kAnyErrorText)) row.text = key.second;
   row.count += count;
   if (row.place.empty()) row.place = place;
   if (example && row.examples.size() < kExamplesMax) row.examples.push_back(*example);

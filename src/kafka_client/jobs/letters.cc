@@ -1,5 +1,6 @@
 #include "kafka_client/jobs/letters.h"
 
+#include "base/printable.h"
 #include "kafka/messages/describe_share_records.h"
 #include "kafka_client/jobs/earlier_moves.h"
 #include "kafka_client/jobs/error_pattern.h"
@@ -61,7 +62,8 @@ std::vector<LetterRange> within_logs(std::vector<LetterRange> ranges, const std:
 }  // namespace
 
 bool LetterChoice::takes(const kafka::DeadLetter& letter) const {
-  return (letter.reason.contains(words) || is_listed_as(error_pattern(letter.reason), words)) &&
+  return (letter.reason.contains(words) || printable(letter.reason) == words ||
+          is_listed_as(error_pattern(letter.reason), words)) &&
          (!reason || letter.reason == *reason) && (!origin || letter.topic == *origin) &&
          text.takes_error(letter.reason);
 }

@@ -106,7 +106,7 @@ bool TextFilter::takes_error(std::string_view error) const {
   if (error_contains && !error.contains(*error_contains)) return false;
   if (!error_like) return true;
   const std::string own = error_pattern(error);
-  return is_listed_as(own, *error_like) || is_example_of(*error_like, own);
+  return printable(error) == *error_like || is_listed_as(own, *error_like) || is_example_of(*error_like, own);
 }
 
 // An empty variable in a script must not choose all jobs.

@@ -104,17 +104,19 @@ class ErrorFilters(CommandTest):
 
     def test_the_command_takes_only_the_reasons_that_its_list_shows(self):
         """Each letter also has the cause "delivery limit reached", which the list does not show."""
-        reasons = ["rate limit exceeded", "disk full", "no order 4711", "no order 4712", "ERROR\tmain.go"]
+        reasons = ["rate limit exceeded", "disk full", "no order 4711", "no order 4712", "ERROR\tmain.go:12",
+                   "\x1b[31mred\x1b[0m", "cannot use <...> here", "cannot use that here"]
         self.start("--tries 1")
         self.do("produce q", stdin="v\n" * len(reasons))
         while reasons:
             for job in self.take():
                 self.http.post("/queues/q/q/release", {"receipts": [job["receipt"]], "reason": reasons.pop()})
         rows = [line.split(maxsplit=2) for line in self.do("dlq list q").splitlines()[1:]]
-        self.assertEqual(sorted(int(count) for count, *_ in rows), [1, 1, 1, 2])
-        for count, _, reason in [*rows, (1, "q", "limit")]:
-            dropped = json.loads(self.do("dlq drop q --dry-run --json --reason", reason))
-            self.assertEqual(dropped["messages"], int(count), reason)
+        self.assertEqual(sorted(int(count) for count, *_ in rows), [1, 1, 1, 1, 1, 1, 2])
+        choices = [(flag, reason, int(count)) for count, _, reason in rows for flag in ("--reason", "--error-like")]
+        for flag, reason, count in [*choices, ("--reason", "limit", 1)]:
+            dropped = json.loads(self.do("dlq drop q --dry-run --json", flag, reason))
+            self.assertEqual(dropped["messages"], count, f"{flag} {reason}")
 
     def test_the_cancellation_of_an_error_takes_only_its_jobs(self):
         counts = self.play_similar_reasons("release")
