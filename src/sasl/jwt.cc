@@ -117,18 +117,18 @@ Checked check_audience(const boost::json::object& claims, const TokenRules& rule
 Checked check_times(const boost::json::object& claims, const TokenRules& rules, std::int64_t wall_ms,
                     Token& into) {
   const auto expires_ms = time_ms_in(claims, "exp");
-  const auto issued_ms = time_ms_in(claims, "iat");
-  const auto begins_ms = claims.contains("nbf") ? time_ms_in(claims, "nbf") : issued_ms;
-  if (!expires_ms || !issued_ms || !begins_ms)
-    return bad_token("the token has no number in the claim \"{}\"", !expires_ms  ? "exp"
-                                                                    : !issued_ms ? "iat"
-                                                                                 : "nbf");
+  if (!expires_ms) return bad_token("the token has no number in the claim \"exp\"");
+  for (const std::string_view name : {"iat", "nbf"}) {  // RFC 7519 makes both optional
+    if (claims.contains(name) && !time_ms_in(claims, name))
+      return bad_token("the token has no number in the claim \"{}\"", name);
+  }
+  const std::int64_t begins_ms = time_ms_in(claims, claims.contains("nbf") ? "nbf" : "iat").value_or(wall_ms);
   into.expires_ms = *expires_ms;
   into.accepted_until_ms = *expires_ms + rules.skew_ms;
   if (wall_ms >= into.accepted_until_ms)
     return bad_token("the token expired {} s ago by the broker's clock", (wall_ms - *expires_ms) / 1000);
-  if (*begins_ms > wall_ms + rules.skew_ms)
-    return bad_token("the token is valid only in {} s by the broker's clock", (*begins_ms - wall_ms) / 1000);
+  if (begins_ms > wall_ms + rules.skew_ms)
+    return bad_token("the token is valid only in {} s by the broker's clock", (begins_ms - wall_ms) / 1000);
   return {};
 }
 

@@ -74,8 +74,15 @@ TEST_F(JwtTest, TheTimesCountWithTheSkew) {
   EXPECT_THAT(verdict_with(R"({"nbf":1031})"), HasSubstr("valid only in 31 s"));
   EXPECT_THAT(verdict_with(R"({"iat":1031})"), HasSubstr("valid only in 31 s"));
   EXPECT_THAT(verdict_with(R"({"exp":"1060"})"), HasSubstr(R"(claim "exp")"));
-  EXPECT_THAT(verdict_with(R"({"iat":null})"), HasSubstr(R"(claim "iat")"));
+  EXPECT_THAT(verdict_with(R"({"iat":"now"})"), HasSubstr(R"(claim "iat")"));
   EXPECT_THAT(verdict_with(R"({"nbf":"soon"})"), HasSubstr(R"(claim "nbf")"));
+}
+
+TEST_F(JwtTest, OnlyTheEndIsRequiredOfTheTimes) {
+  EXPECT_EQ(verdict_with(R"({"iat":null})"), "accepted");
+  EXPECT_THAT(verdict_with(R"({"iat":null,"nbf":1031})"), HasSubstr("valid only in 31 s"));
+  EXPECT_THAT(verdict_with(R"({"iat":null,"exp":970})"), HasSubstr("expired"));
+  EXPECT_THAT(verdict_with(R"({"exp":null})"), HasSubstr(R"(claim "exp")"));
 }
 
 TEST_F(JwtTest, TheKeyDecidesTheAlgorithm) {
