@@ -3,7 +3,17 @@
 #include "metadata/cluster.h"
 #include "metadata/queues.h"
 
+#include <algorithm>
+
 namespace kontiki::metadata {
+namespace {
+
+// Each declaration of a subscription stores the mode of its back-off, and no take does.
+bool was_declared(const Cluster& cluster, const std::string& group) {
+  return cluster.configs_of_group(group).contains("share.release.backoff.mode");
+}
+
+}  // namespace
 
 bool names_subscription(const Topic& topic, std::string_view group) {
   return is_subscription_name(group, topic.name) && !is_queue(topic.configs);
@@ -15,11 +25,19 @@ std::string letter_topic_of_group(const Cluster& cluster, std::string_view group
   return stored == configs.end() ? "" : stored->second;
 }
 
-// Each declaration of a subscription stores the mode of its back-off, and no take does.
+bool has_subscription(const Cluster& cluster, const Topic& topic, const std::string& group) {
+  return names_subscription(topic, group) && cluster.subscriptions_of(topic.id).contains(group) &&
+         was_declared(cluster, group);
+}
+
+bool has_subscriptions(const Cluster& cluster, const Topic& topic) {
+  return std::ranges::any_of(cluster.subscriptions_of(topic.id),
+                             [&](const auto& hold) { return has_subscription(cluster, topic, hold.first); });
+}
+
 bool is_deleted_subscription(const Cluster& cluster, std::string_view topic, const std::string& group) {
   return is_subscription_name(group, topic) && cluster.is_deleted_group(group) &&
-         cluster.configs_of_group(group).contains("share.release.backoff.mode") &&
-         queue_named(cluster, topic) == nullptr;
+         was_declared(cluster, group) && queue_named(cluster, topic) == nullptr;
 }
 
 }  // namespace kontiki::metadata

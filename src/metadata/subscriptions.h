@@ -33,6 +33,9 @@ inline bool is_subscription_name(std::string_view group, std::string_view topic)
 bool names_subscription(const Topic& topic, std::string_view group);
 // The result is empty if the group keeps no dead letters.
 std::string letter_topic_of_group(const Cluster& cluster, std::string_view group);
+// The group was declared as a subscription of this topic, and reads it.
+bool has_subscription(const Cluster& cluster, const Topic& topic, const std::string& group);
+bool has_subscriptions(const Cluster& cluster, const Topic& topic);
 // A group that only its takes have made does not count, because a further take may make it again.
 bool is_deleted_subscription(const Cluster& cluster, std::string_view topic, const std::string& group);
 

@@ -1,5 +1,6 @@
 #include "broker/admin/queue_plan.h"
 
+#include "broker/admin/subscription_needs.h"
 #include "kafka/dead_letter.h"
 #include "kafka/partitioner.h"
 #include "metadata/move_targets.h"
@@ -71,6 +72,8 @@ AdminResult<metadata::CommandBody> QueuePlanner::create(metadata::CreateTopic& t
                                            options_.group_defaults))
     return refused(ErrorCode::kInvalidConfig, std::move(*message));
   if (!metadata::is_queue(topic.configs)) return checked(topic);
+  if (const auto named = check_no_subscription_named(cluster_, topic.name); !named)
+    return unexpected(named.error());
   metadata::complete_queue(topic.name, topic.configs);
   metadata::complete_new_queue_topic(topic.configs);
   metadata::MakeQueue command{.created = {topic}, .holds = {{topic.name, topic.id}}};
@@ -91,7 +94,13 @@ AdminResult<metadata::CommandBody> QueuePlanner::change(metadata::SetTopicConfig
   if (metadata::queue_with_results_in(cluster_, topic.name) != nullptr)
     if (auto message = metadata::check_results_topic(topic.name, after))
       return refused(ErrorCode::kInvalidConfig, std::move(*message));
+  if (const auto met = check_needs_of_subscriptions(cluster_, topic, after, options_.default_cleanup_policy);
+      !met)
+    return unexpected(met.error());
   if (!metadata::is_queue(after)) return checked(std::move(command));
+  if (const auto named = check_no_subscription_named(cluster_, topic.name);
+      !named && !metadata::is_queue(topic.configs))
+    return unexpected(named.error());
   if (const auto placed = check_places_of_schedules(cluster_, topic, after); !placed)
     return unexpected(placed.error());
   // That group would never go on in a queue, and so keep every job.

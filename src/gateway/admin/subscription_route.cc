@@ -109,6 +109,8 @@ Task<Answer> put_subscription(Call& call) {
   co_await kafka_client::declare_subscription(client, name, start, settings);
   // The deletion of another subscription may have removed the setting meanwhile.
   const AppliedTopic held = co_await applied_topic(client, name.topic);
+  // The brokers refuse such changes only from now on.
+  if (held.settings) co_await check_subscribed_topic(name, held, namesake);
   if (held.settings && !held.settings->queue.keeps_unfinished)
     co_await keep_unfinished_events(client, name.topic, false);
   co_return Answer(json::object{{"group", name.group}});

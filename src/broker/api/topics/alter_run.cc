@@ -1,5 +1,6 @@
 #include "broker/api/topics/alter_run.h"
 
+#include "broker/admin/subscription_needs.h"
 #include "broker/admin/tiering_plan.h"
 #include "broker/api/hidden_topics.h"
 #include "broker/api/topics/sender.h"
@@ -87,6 +88,8 @@ PlannedCommand plan_for_broker(const ShardContext& shard, const std::string& nam
   auto command = plan_broker_change(shard.cluster(), shard.options(), name, changes);
   if (!command) return unexpected(command.error());
   if (command->set.empty() && command->remove.empty()) return std::nullopt;
+  if (const auto met = check_defaults_for_subscriptions(shard.cluster(), command->set); !met)
+    return unexpected(met.error());
   return checked(shard.cluster(), std::move(*command));
 }
 
