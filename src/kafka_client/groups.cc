@@ -1,5 +1,6 @@
 #include "kafka_client/groups.h"
 
+#include "kafka/dead_letter.h"
 #include "kafka/messages/consumer_group_describe.h"
 #include "kafka/messages/consumer_protocol.h"
 #include "kafka/messages/delete_groups.h"
@@ -187,6 +188,14 @@ Task<> delete_group(Client& client, const std::string& name) {
     if (result.error_code == kafka::ErrorCode::kNonEmptyGroup) {
       const std::optional<std::string> reason =
           "it has members, or workers that take its messages or hold their locks; stop them first";
+      co_await check(result.error_code, action, reason);
+    }
+    if (result.error_code == kafka::ErrorCode::kGroupSubscribedToTopic &&
+        name.starts_with(kafka::kRedriveGroupPrefix)) {
+      const std::optional<std::string> reason = fmt::format(
+          "it remembers which dead letters of '{1}' are done, so it stays as long as that topic; to bring all letters "
+          "back, run `kontiki group reset-offsets {0} -t {1} --to-earliest`",
+          name, name.substr(kafka::kRedriveGroupPrefix.size()));
       co_await check(result.error_code, action, reason);
     }
     co_await client.check_needing(result.error_code, action, Need(AclOperation::kDelete, "", name));

@@ -5,6 +5,7 @@
 #include "kafka/messages/create_partitions.h"
 #include "kafka/messages/create_topics.h"
 #include "kafka/messages/delete_groups.h"
+#include "kafka/messages/delete_share_group_offsets.h"
 #include "kafka/messages/describe_configs.h"
 #include "kafka/messages/join_group.h"
 #include "login.h"
@@ -180,6 +181,39 @@ TEST_F(QueueMakingTest, TheGroupOfAQueueIsNeitherDeletedNorTakenNorToldOtherRule
   EXPECT_EQ(client->call(join, 5).error_code, ErrorCode::kInconsistentGroupProtocol);
   EXPECT_THAT(alter("t", "share.delivery.count.limit", "3", 32), HasSubstr("queue.tries"));
   EXPECT_EQ(alter("t", "share.auto.offset.reset", "earliest", 32), "");
+}
+
+TEST_F(QueueMakingTest, TheGroupThatRemembersLettersStaysAsLongAsTheirTopic) {
+  ASSERT_EQ(create("t"), "");
+  const kafka::DeleteGroupsRequest deletion{{"kontiki-dlq.dlq.t"}};
+  EXPECT_EQ(client->call(deletion, 2).results.at(0).error_code, ErrorCode::kGroupSubscribedToTopic);
+  kafka::DeleteShareGroupOffsetsRequest forgetting;
+  forgetting.group_id = "kontiki-dlq.dlq.t";
+  forgetting.topics.push_back({"dlq.t"});
+  EXPECT_EQ(client->call(forgetting, 0).error_code, ErrorCode::kGroupSubscribedToTopic);
+  submit(metadata::DeleteTopic{cluster().topic("dlq.t")->id});
+  EXPECT_NE(client->call(deletion, 2).results.at(0).error_code, ErrorCode::kGroupSubscribedToTopic);
+}
+
+TEST_F(QueueMakingTest, WhatASubscriptionRefusesAtItsStartIsRefusedLaterToo) {
+  ASSERT_EQ(create("t", {{"queue.enable", "false"}, {"retention.unfinished", "true"}}, 1), "");
+  ASSERT_EQ(create("t.later", {{"queue.enable", "false"}}), "");
+  for (const char* group : {"t.billing", "t.later"}) {
+    ASSERT_EQ(alter(group, "share.release.backoff.mode", "exponential", 32), "");
+    submit(metadata::HoldTopic{group, cluster().topic("t")->id, 0});
+  }
+  for (const char* policy : {"compact", "compact,delete"})
+    EXPECT_THAT(alter("t", "cleanup.policy", policy), HasSubstr("Compaction would delete"));
+  EXPECT_THAT(alter("", "log.cleanup.policy", "compact", 4), HasSubstr("A topic with subscriptions"));
+  EXPECT_THAT(alter("t", "retention.unfinished", "false"), HasSubstr("retention would delete"));
+  EXPECT_THAT(alter("t", "retention.unfinished", std::nullopt), HasSubstr("retention would delete"));
+  EXPECT_THAT(alter("t", "queue.enable", "true"), HasSubstr("would replace theirs"));
+  EXPECT_THAT(create("t.billing"), HasSubstr("A subscription uses the group"));
+  EXPECT_THAT(alter("t.later", "queue.enable", "true"), HasSubstr("A subscription uses the group"));
+  EXPECT_EQ(alter("t", "retention.ms", "60000"), "");
+
+  for (const char* group : {"t.billing", "t.later"}) submit(metadata::ReleaseTopics{group, {}});
+  EXPECT_EQ(alter("t", "cleanup.policy", "compact"), "");
 }
 
 TEST_F(QueueMakingTest, APausedQueueGivesNoJobsAndResumingWakesItsWorkers) {

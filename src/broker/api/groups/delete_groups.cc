@@ -5,6 +5,7 @@
 #include "broker/api/coordinators.h"
 #include "broker/api/handlers.h"
 #include "broker/api/pending_response.h"
+#include "broker/api/queues/letter_kind.h"
 #include "broker/queue/group_subscriptions.h"
 #include "broker/queue/share_offsets.h"
 #include "metadata/queues.h"
@@ -78,8 +79,9 @@ void handle(const RequestContext& context, kafka::DeleteGroupsRequest request,
   for (const auto& name : names) run->response.results.push_back({name, kafka::ErrorCode::kNone});
   std::size_t place = 0;
   for (const auto& name : names) {
-    // The group of a queue knows which jobs are finished. It goes with the queue.
-    if (metadata::queue_named(context.shard.cluster(), name) != nullptr) {
+    // The group of a queue knows which jobs are finished. It goes with the queue, as that of letters goes with their topic.
+    if (metadata::queue_named(context.shard.cluster(), name) != nullptr ||
+        remembers_letters(context.shard.cluster(), name)) {
       run->response.results[place++].error_code = kafka::ErrorCode::kGroupSubscribedToTopic;
       continue;
     }

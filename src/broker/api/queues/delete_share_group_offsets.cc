@@ -4,8 +4,10 @@
 
 #include "broker/api/coordinators.h"
 #include "broker/api/handlers.h"
+#include "broker/api/queues/letter_kind.h"
 #include "broker/queue/group_subscriptions.h"
 #include "broker/queue/share_offsets.h"
+#include "kafka/dead_letter.h"
 #include "metadata/queues.h"
 
 #include <algorithm>
@@ -85,6 +87,17 @@ void handle(const RequestContext& context, DeleteShareGroupOffsetsRequest reques
   if (metadata::queue_named(shard.cluster(), group) != nullptr &&
       std::ranges::count(request.topics, group, &DeleteShareGroupOffsetsRequest::Topic::topic_name) > 0)
     return respond(refuse_to_forget(ErrorCode::kGroupSubscribedToTopic));
+  // The group of a copy follows that of the mirror's source.
+  const auto is_its_topic = [&](const auto& one) {
+    const metadata::Topic* topic = shard.cluster().topic(one.topic_name);
+    return topic != nullptr && !topic->is_copy() && kafka::redrive_group(topic->name) == group;
+  };
+  if (remembers_letters(shard.cluster(), group) && std::ranges::any_of(request.topics, is_its_topic)) {
+    DeleteShareGroupOffsetsResponse refusal = refuse_to_forget(ErrorCode::kGroupSubscribedToTopic);
+    refusal.error_message =
+        "This group remembers which dead letters are done. Move its offsets to bring letters back.";
+    return respond(refusal);
+  }
   ask_coordinator(shard, group, FreeShareGroupAsk{group, false},
                   [&shard, request = std::move(request),
                    respond = std::move(respond)](group::ErrorAnswer answer) mutable {

@@ -46,4 +46,10 @@ bool only_keeps_letters(const metadata::Cluster& cluster, std::string_view name)
           gets_letters_of_a_queue(cluster, name));
 }
 
+bool remembers_letters(const metadata::Cluster& cluster, std::string_view group) {
+  if (!group.starts_with(kafka::kRedriveGroupPrefix)) return false;
+  const metadata::Topic* topic = cluster.topic(group.substr(kafka::kRedriveGroupPrefix.size()));
+  return topic != nullptr && !metadata::is_queue(topic->configs);
+}
+
 }  // namespace kontiki::broker

@@ -21,5 +21,7 @@ Result<LetterKind, std::string> letter_kind(const metadata::Cluster& cluster, co
 
 // Whether the topic takes dead letters and is no queue. A letter that is sent there stays a letter.
 bool only_keeps_letters(const metadata::Cluster& cluster, std::string_view name);
+// The group is the only record of which letters of an existing topic were sent back or dropped.
+bool remembers_letters(const metadata::Cluster& cluster, std::string_view group);
 
 }  // namespace kontiki::broker
