@@ -4,6 +4,9 @@
 #include "base/utf8.h"
 #include "cli/notice.h"
 #include "kafka_client/reader.h"
+#include "kafka_client/settings.h"
+
+#include <fmt/format.h>
 
 #include <string>
 #include <utility>
@@ -21,20 +24,24 @@ struct StoredKey {
   std::int32_t partition = 0;
 };
 
-// Returns the first keys with a value in some partitions.
+// Returns the first keys with a value in some partitions. It returns none if the topic is known not to be compacted,
+// because a null value deletes nothing there.
 coro::Task<std::vector<StoredKey>> sample_keys(kafka_client::Client& client, const std::string& name) {
+  std::vector<StoredKey> keys;
+  const auto reading = kafka_client::read_settings(client, kafka_client::SettingsOf::kTopic, name);
+  const auto settings = co_await attempt(reading);
+  if (settings && !kafka_client::values_of(*settings)["cleanup.policy"].contains("compact")) co_return keys;
   const kafka_client::TopicRef topic = co_await client.topic(name);
   std::vector<kafka_client::TopicPartition> partitions = kafka_client::partitions_of(*topic);
   if (partitions.size() > kSampledPartitionsMax) partitions.resize(kSampledPartitionsMax);
   const kafka_client::Offsets starts =
       co_await kafka_client::offsets_at(client, partitions, kafka_client::kBeginning);
-  std::vector<StoredKey> keys;
   for (const kafka_client::TopicPartition& one : partitions) {
     const records::FetchedRecords fetched =
         co_await kafka_client::fetch_once(client, one, kafka_client::offset_in(starts, one));
     const std::size_t before = keys.size();
     for (const RecordView& record : fetched.records)
-      if (record.key && record.value && keys.size() - before < kSampledKeysMax)
+      if (record.key && !record.key->empty() && record.value && keys.size() - before < kSampledKeysMax)
         keys.push_back({std::string(*record.key), one.partition});
   }
   co_return keys;
@@ -62,23 +69,27 @@ Outcome<void> SplitKeys::check_placed(const RecordView& record) {
 
 Outcome<void> SplitKeys::check_deletion() {
   if (!has_choice_ || std::exchange(has_looked_at_topic_, true)) return {};
-  const auto keys = session_.run(sample_keys(session_.client(), topic_), "read the topic");
+  const auto keys = session_.wait(sample_keys(session_.client(), topic_));
   if (!keys) {
-    cli::print_notice(io_.err,
-                      "kontiki: warning: deletions may miss keys that other writers have placed: {}\n",
-                      keys.error().message);
-    return {};
+    const bool is_forbidden = keys.error().code == coro::Code::kForbidden;
+    if (is_forbidden && router_.is_overruled()) return {};
+    Failure failure = session_.failure(keys.error(), "check that deletions reach their keys");
+    if (is_forbidden)
+      failure.message +=
+          "; a deletion without that permission needs the writers' partitioner in the client file, or its \"partition\"";
+    return unexpected(std::move(failure));
   }
   for (const auto& [key, partition] : *keys) {
     const auto by_key = router_.partition_of(key);
     if (!by_key) return unexpected(by_key.error());
     if (*by_key < 0 || *by_key == partition) continue;
-    cli::print_notice(
-        io_.err,
-        "kontiki: warning: deletions may miss their keys: '{}' is in partition {}, but its deletion would go "
-        "to partition {}; name each key's \"partition\", or set key.partitioner to that of the writers\n",
-        quoted_key(key), partition, *by_key);
-    break;
+    return failed(
+        ExitCode::kRefused,
+        fmt::format(
+            "deletions would miss their keys: '{0}' is in partition {1}, but its deletion would go to "
+            "partition {2}; name each key's \"partition\", or set the writers' partitioner, for librdkafka "
+            "with `kontiki topic alter {3} --set key.partitioner=crc32`",
+            quoted_key(key), partition, *by_key, topic_));
   }
   return {};
 }

@@ -1,5 +1,6 @@
-// SplitKeys: warns if `kontiki produce` sends a key to another partition than the key's other messages have.
-// Each warning comes once. Owned by the command. The Session and the KeyRouter outlive it.
+// SplitKeys: notices if `kontiki produce` sends a key to another partition than the key's other messages have.
+// It warns once of a partition that the input names, and refuses a deletion that would miss.
+// Owned by the command. The Session and the KeyRouter outlive it.
 #pragma once
 
 #include "commands/sending/key_router.h"

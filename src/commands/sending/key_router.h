@@ -18,6 +18,8 @@ class KeyRouter {
   // A partitioner in the client file wins over the topic's. Without both, librdkafka's default counts. -1 leaves the choice
   // to the Sender. The first call asks the cluster. Later calls notice new partitions and a new rule within half a minute.
   Outcome<std::int32_t> partition_of(std::string_view key);
+  // The client file names a partitioner.
+  bool is_overruled() const { return is_overruled_; }
 
  private:
   coro::Task<> read_rule();

@@ -1,5 +1,6 @@
 #include "commands/sending/library_sender.h"
 
+#include "commands/sending/missing_topic.h"
 #include "commands/sending/stall_brake.h"
 #include "commands/terminal/shared.h"
 
@@ -127,8 +128,11 @@ Outcome<std::unique_ptr<Sender>> connect_library_sender(const SendOptions& optio
   auto client = Client::connect(RD_KAFKA_PRODUCER, options.brokers, settings, &LibrarySender::on_report,
                                 std::move(prepare));
   if (!client) return unexpected(client.error());
+  const auto is_missing = check_missing_topic((*client)->session(), options.topic);
+  if (!is_missing) return unexpected(is_missing.error());
   const auto topic = (*client)->topic(options.topic);
   if (!topic) return unexpected(topic.error());
+  if (*is_missing) announce_new_topic(err, options.topic);
   return std::make_unique<LibrarySender>(std::move(*client), *topic, options, brake.get(), key, err);
 }
 

@@ -2,6 +2,7 @@
 
 #include "commands/sending/batch_buffer.h"
 #include "commands/sending/batch_stream.h"
+#include "commands/sending/missing_topic.h"
 #include "kafka_client/settings.h"
 #include "metadata/names.h"
 #include "posix/side_thread.h"
@@ -100,8 +101,11 @@ Outcome<kafka_client::TopicRef> topic_to_write(Session& session, const std::stri
 Outcome<std::unique_ptr<Sender>> connect_own_sender(const SendOptions& options, std::FILE* err) {
   auto connected = Session::connect(options.brokers, err);
   if (!connected) return unexpected(connected.error());
+  const auto is_missing = check_missing_topic(**connected, options.topic);
+  if (!is_missing) return unexpected(is_missing.error());
   const auto topic = topic_to_write(**connected, options.topic);
   if (!topic) return unexpected(topic.error());
+  if (*is_missing) announce_new_topic(err, options.topic);
   auto spare = Session::open(options.brokers, err);
   if (!spare) return unexpected(spare.error());
   return std::make_unique<OwnSender>(std::move(*connected), std::move(*spare), *topic, options, err);

@@ -1,5 +1,7 @@
 #include "gateway/cluster/clients.h"
 
+#include "kafka_client/jobs/misspelled_queue.h"
+
 #include <fmt/format.h>
 
 #include <utility>
@@ -63,12 +65,20 @@ Task<AppliedTopic> applied_topic(Client& client, const std::string& name) {
   return client.applied_topics().find(name);
 }
 
+Task<TopicRef> found_or_created_topic(Client& client, const std::string& name) {
+  const Task<TopicRef> finding = client.topic(name);
+  const Outcome<TopicRef> found = co_await attempt(finding);
+  if (found) co_return *found;
+  if (found.error().code == Code::kNoTopic) co_await kafka_client::refuse_misspelled_queue(client, name);
+  co_return co_await client.topic_or_new(name);
+}
+
 Task<TopicToWrite> topic_to_write(Client& client, const std::string& name) {
-  TopicRef topic = co_await client.topic_or_new(name);
+  TopicRef topic = co_await found_or_created_topic(client, name);
   AppliedTopic applied = co_await applied_topic(client, name);
   if (!applied.is_described_by(topic)) {
     client.forget_topics();
-    topic = co_await client.topic_or_new(name);
+    topic = co_await found_or_created_topic(client, name);
     applied = co_await applied_topic(client, name);
   }
   TopicToWrite found{std::move(topic), std::move(applied.settings)};

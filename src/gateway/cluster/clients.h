@@ -44,6 +44,8 @@ struct TopicToWrite {
 // It creates the topic where the broker does so on first use. A client remembers a topic for a moment, so it asks again if this
 // broker knows of other partitions, of a newer topic of this name, or of none.
 Task<TopicToWrite> topic_to_write(Client& client, const std::string& name);
+// It creates no topic whose name is a slip for that of a queue.
+Task<TopicRef> found_or_created_topic(Client& client, const std::string& name);
 
 // All clients of a gateway. A client that is not used for a minute goes, with its connections.
 class Clients {

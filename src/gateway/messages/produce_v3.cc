@@ -2,6 +2,7 @@
 // for each, in their order. The records that have arrived together are written together.
 #include "cli/times.h"
 #include "gateway/calls/json_spans.h"
+#include "gateway/cluster/clients.h"
 #include "gateway/messages/delay.h"
 #include "gateway/messages/embedded.h"
 #include "gateway/messages/handlers.h"
@@ -162,7 +163,7 @@ Task<> write_v3_body(Call& call, std::size_t& turn, std::string& reports) {
 }
 
 Task<Answer> produce_v3(Call& call, std::size_t& turn) {
-  co_await call.client->topic_or_new(call.arguments[1]);
+  co_await found_or_created_topic(*call.client, call.arguments[1]);
   std::string reports;
   const Task<> writing = write_v3_body(call, turn, reports);
   Outcome<> written = co_await attempt(writing);
