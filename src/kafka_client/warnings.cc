@@ -29,50 +29,24 @@ Task<bool> is_known_topic(Client& client, const std::string& name) {
   co_return found.has_value();
 }
 
-Task<std::string> warning_of_contents(Client& client, const std::string& topic, TopicChange change) {
-  const bool is_queue = co_await is_known_queue(client, topic);
-  if (is_queue && change == TopicChange::kTrim)
-    co_return fmt::format("{} is a queue. The unfinished jobs among these messages are deleted, too.", topic);
-  if (is_queue)
-    co_return fmt::format(
-        "{} is a queue. Its unfinished jobs are deleted, and its group and dead letters stay. "
-        "`kontiki queue delete` checks the jobs, and deletes all three parts.",
-        topic);
-  const auto reading = read_settings(client, client.home(), SettingsOf::kTopic, topic);
-  const auto settings = co_await attempt(reading);
-  if (!settings || values_of(*settings)[std::string(metadata::kTakesDeadLetters)] != "true") co_return "";
-  co_return fmt::format(
-      "{0} is a dead-letter topic. Letters that nobody has sent back or dropped are deleted, too. "
-      "`kontiki dlq list {0}` counts them.",
-      topic);
-}
-
 }  // namespace
 
-Task<std::string> topic_warning(Client& client, const std::string& topic, TopicChange change) {
-  std::string contents = co_await warning_of_contents(client, topic, change);
-  if (change != TopicChange::kDelete) co_return contents;
-  const std::string schedules = co_await schedules_warning(client, topic);
+Task<std::string> topic_deletion_warning(Client& client, const std::string& topic) {
+  std::string text = co_await schedules_warning(client, topic);
   const Task<std::string> asking = recopy_warning(client, topic);
   const Outcome<std::string> recopy = co_await attempt(asking);
-  append_sentence(contents, schedules);
-  if (recopy) append_sentence(contents, *recopy);
-  co_return contents;
+  if (recopy) append_sentence(text, *recopy);
+  co_return text;
 }
 
 Task<std::string> group_warning(Client& client, const std::string& group, GroupChange change) {
   if (group.starts_with(kafka::kRedriveGroupPrefix)) {
     const std::string topic = group.substr(kafka::kRedriveGroupPrefix.size());
     const bool exists = co_await is_known_topic(client, topic);
-    if (!exists) co_return "";
-    if (change == GroupChange::kMove)
-      co_return fmt::format(
-          "{} remembers which dead letters of topic '{}' are done. A move forward drops letters, and a move "
-          "back lets them be sent again.",
-          group, topic);
+    if (!exists || change == GroupChange::kDelete) co_return "";
     co_return fmt::format(
-        "without the group {}, all dead letters of topic '{}' that were sent back or dropped wait again, and "
-        "the next `kontiki dlq redrive` sends them a second time",
+        "{} remembers which dead letters of topic '{}' are done. A move forward drops letters, and a move "
+        "back lets them be sent again.",
         group, topic);
   }
   // The brokers refuse to delete the group of a queue.

@@ -10,8 +10,8 @@
 
 namespace kontiki::kafka_client {
 
-enum class TopicChange : std::uint8_t { kDelete, kTrim };
-Task<std::string> topic_warning(Client& client, const std::string& topic, TopicChange change);
+// Before the topic is deleted: its schedules go too, or a mirror copies it again.
+Task<std::string> topic_deletion_warning(Client& client, const std::string& topic);
 
 enum class GroupChange : std::uint8_t { kDelete, kMove };
 Task<std::string> group_warning(Client& client, const std::string& group, GroupChange change);

@@ -8,6 +8,7 @@
 #include "commands/common/reassignments.h"
 #include "commands/common/warn.h"
 #include "commands/topics/topic_alter.h"
+#include "kafka_client/jobs/unfinished_work.h"
 #include "kafka_client/offsets.h"
 #include "kafka_client/settings.h"
 #include "kafka_client/tier_figures.h"
@@ -191,9 +192,14 @@ Outcome<void> run_topic_create(Io& io, Session& session, const TopicOptions& opt
 }
 
 Outcome<void> run_topic_delete(Io& io, Session& session, const TopicOptions& options) {
+  // A refusal leaves all topics, since they may be the parts of one queue.
+  for (const std::string& name : options.names) {
+    if (options.is_forced) break;
+    if (auto spared = session.run(kafka_client::refuse_loss_by_deletion(session.client(), name)); !spared)
+      return spared;
+  }
   for (const std::string& name : options.names)
-    print_warning(io, session.wait(kafka_client::topic_warning(session.client(), name,
-                                                               kafka_client::TopicChange::kDelete)));
+    print_warning(io, session.wait(kafka_client::topic_deletion_warning(session.client(), name)));
   Outcome<void> outcome = confirm(io, fmt::format("delete topic {}", fmt::join(options.names, ", ")));
   if (!outcome) return outcome;
   for (const std::string& name : options.names) {
@@ -261,9 +267,10 @@ void add_topic_commands(Syntax kontiki) {
 
   const Syntax remove =
       topic.command("delete", "Delete topics and all their messages", "kontiki topic delete orders");
-  remove.texts("TOPIC", runs_connected(remove, run_topic_delete).names, "names of topics")
-      .greedy()
-      .required();
+  auto& removing = runs_connected(remove, run_topic_delete);
+  remove.texts("TOPIC", removing.names, "names of topics").greedy().required();
+  remove.boolean("--force", removing.is_forced,
+                 "also delete unfinished jobs and events, and open dead letters");
   add_yes_flag(remove);
 
   add_alter_command(topic);

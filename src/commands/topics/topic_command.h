@@ -17,6 +17,7 @@ struct TopicOptions {
   bool names_only = false;
   bool with_sizes = false;  // in JSON
   TopicToCreate created = {};
+  bool is_forced = false;
 };
 
 Outcome<void> list_topics(Io& io, Session& session, const TopicOptions& options);

@@ -1,9 +1,9 @@
 // `kontiki topic trim`: deletes the oldest messages of a topic.
 #include "commands/common/client_commands.h"
 #include "commands/common/common_flags.h"
-#include "commands/common/warn.h"
 #include "commands/terminal/shared.h"
 #include "kafka/messages/list_delayed.h"
+#include "kafka_client/jobs/unfinished_work.h"
 
 #include <fmt/format.h>
 
@@ -23,6 +23,7 @@ struct TrimOptions {
   std::optional<std::int64_t> before_ms;
   std::int64_t before_offset = -1;
   bool all = false;
+  bool is_forced = false;
   bool dry_run = false;
   bool json = false;
 };
@@ -85,11 +86,14 @@ Outcome<std::size_t> waiting_among(Session& session, const std::string& topic, c
   return waiting;
 }
 
-Outcome<void> delete_ranges(Session& session, const std::string& topic, const OffsetRanges& ranges,
-                            const std::string& what) {
+kafka_client::Offsets ends_of_trim(const std::string& topic, const OffsetRanges& ranges) {
   kafka_client::Offsets ends;
   for (const auto& [partition, range] : ranges)
     if (range.begin < range.end) ends[{topic, partition}] = range.end;
+  return ends;
+}
+
+Outcome<void> delete_before(Session& session, const kafka_client::Offsets& ends, const std::string& what) {
   const auto deleted = session.wait(kafka_client::delete_records(session.client(), ends, what), what);
   if (deleted) return {};
   return unexpected(session.failure(deleted.error(), what));
@@ -111,12 +115,14 @@ Outcome<void> run_trim(Io& io, Session& session, const TrimOptions& options) {
   const auto waiting = waiting_among(session, options.topic, *ranges);
   if (!waiting) return unexpected(waiting.error());
   if (*waiting > 0) messages += fmt::format(", up to {} of them not yet due", *waiting);
-  if (total > 0)
-    print_warning(io, session.wait(kafka_client::topic_warning(session.client(), options.topic,
-                                                               kafka_client::TopicChange::kTrim)));
+  const kafka_client::Offsets ends = ends_of_trim(options.topic, *ranges);
+  if (!ends.empty() && !options.is_forced)
+    if (auto spared = session.run(kafka_client::refuse_loss_by_trim(session.client(), options.topic, ends));
+        !spared)
+      return spared;
   if (!options.dry_run) {
     if (auto confirmed = confirm(io, "delete " + messages); !confirmed) return confirmed;
-    if (auto done = delete_ranges(session, options.topic, *ranges, "delete " + messages); !done) return done;
+    if (auto done = delete_before(session, ends, "delete " + messages); !done) return done;
   }
   if (options.json) {
     print_json(io.out, {{"topic", options.topic},
@@ -145,6 +151,8 @@ void add_trim_command(Syntax topic) {
                  fmt::format("those before the first message of this time: {}", kTimeForms));
   which.number("--before-offset N", options.before_offset, 0, Syntax::kLongMax, "those before this offset");
   which.boolean("--all", options.all, "all of them; the topic and its settings stay");
+  command.boolean("--force", options.is_forced,
+                  "also delete unfinished jobs and events, and open dead letters");
   command.boolean("--dry-run", options.dry_run, "show the result and delete nothing");
   add_yes_flag(command);
   command.json(options.json);

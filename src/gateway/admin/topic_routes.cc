@@ -6,6 +6,7 @@
 #include "gateway/admin/survey.h"
 #include "gateway/admin/warned.h"
 #include "kafka_client/jobs/key_order.h"
+#include "kafka_client/jobs/unfinished_work.h"
 #include "kafka_client/offsets.h"
 #include "kafka_client/removal.h"
 #include "kafka_client/settings.h"
@@ -161,8 +162,9 @@ Task<Answer> make_topic(Call& call) {
 }
 
 Task<Answer> remove_topic(Call& call) {
-  const std::string warning = co_await kafka_client::topic_warning(*call.client, call.arguments[0],
-                                                                   kafka_client::TopicChange::kDelete);
+  const bool is_forced = co_await call.flag("force");
+  if (!is_forced) co_await kafka_client::refuse_loss_by_deletion(*call.client, call.arguments[0]);
+  const std::string warning = co_await kafka_client::topic_deletion_warning(*call.client, call.arguments[0]);
   co_await delete_topic(*call.client, call.arguments[0]);
   co_return Answer(warned(json::object(), warning));
 }
@@ -234,7 +236,7 @@ void add_topic_routes(Routes& routes) {
   routes.add({"GET", "/api/topics", Effect::kReads, "filter skip limit sort kind", list_topics});
   routes.add({"POST", "/api/topics", Effect::kChanges, "", make_topic});
   routes.add({"GET", "/api/topics/{}", Effect::kReads, "skip limit", show_topic});
-  routes.add({"DELETE", "/api/topics/{}", Effect::kChanges, "", remove_topic});
+  routes.add({"DELETE", "/api/topics/{}", Effect::kChanges, "force", remove_topic});
   routes.add({"GET", "/api/topics/{}/settings", Effect::kReads, "", show_settings});
   routes.add({"PATCH", "/api/topics/{}/settings", Effect::kChanges, "", alter_settings});
 }

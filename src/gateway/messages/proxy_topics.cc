@@ -2,6 +2,7 @@
 #include "gateway/messages/embedded.h"
 #include "gateway/messages/handlers.h"
 #include "gateway/messages/proxy_routes.h"
+#include "kafka_client/jobs/unfinished_work.h"
 #include "kafka_client/offsets.h"
 #include "kafka_client/settings.h"
 
@@ -147,6 +148,8 @@ Task<Answer> v3_create_topic(Call& call) {
 }
 
 Task<Answer> v3_delete_topic(Call& call) {
+  const bool is_forced = co_await call.flag("force");
+  if (!is_forced) co_await kafka_client::refuse_loss_by_deletion(*call.client, call.arguments[1]);
   co_await delete_topic(*call.client, call.arguments[1]);
   co_return Answer::no_content();
 }

@@ -48,7 +48,7 @@ Task<std::string> guard_key_order(Client& client, const std::string& topic, cons
       topic,
       jobs < 0 ? std::string("may have unfinished jobs, which cannot be counted")
                : fmt::format("has {} unfinished job{}", jobs, jobs == 1 ? "" : "s"));
-  if (jobs > 0 && risk == metadata::OrderRisk::kOtherRule)
+  if (risk == metadata::OrderRisk::kOtherRule)
     co_await refuse(Code::kConflict, facts + " Change the partitioner when the jobs are finished or purged.");
   co_return facts;
 }

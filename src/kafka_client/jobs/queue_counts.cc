@@ -4,6 +4,7 @@
 #include "kafka_client/jobs/earlier_moves.h"
 #include "kafka_client/jobs/queues.h"
 #include "kafka_client/jobs/share_records.h"
+#include "kafka_client/jobs/unfinished_work.h"
 #include "kafka_client/mirrors/queue_state.h"
 #include "kafka_client/removal.h"
 #include "metadata/result_topics.h"
@@ -24,7 +25,6 @@ constexpr std::size_t kCountedAtOnce = 8;  // queues; each takes a connection
 constexpr std::int64_t kNewLeadersUs = 2 * kSecondUs;
 // A count waits only briefly for dead letters, because it is often asked for when something is stuck.
 constexpr MoveWait kCountedMoves{.us = kSecondUs};
-constexpr std::string_view kForceAdvice = "To delete them too, add --force, or ?force=true over HTTP.";
 
 // Of all partitions of the topic. It asks each leader once.
 Task<std::vector<PartitionCounts>> counts_in(Client& client, const std::string& name,
