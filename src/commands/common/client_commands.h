@@ -20,6 +20,7 @@ void add_consume_command(Syntax kontiki);
 void add_group_commands(Syntax kontiki);
 void add_lag_command(Syntax group);
 void add_group_alter_command(Syntax group);
+void add_group_create_command(Syntax group);
 void add_queue_commands(Syntax kontiki);
 void add_dlq_commands(Syntax kontiki);
 void add_schedule_commands(Syntax kontiki);

@@ -263,8 +263,7 @@ Outcome<void> describe_groups(Io& io, Session& session, const GroupOptions& opti
   return {};
 }
 
-// The group of a redrive is the only record of which letters are done.
-Outcome<void> warn_of_returning_letters(Io& io, Session& session, const std::string& group) {
+Outcome<void> ask_after_warning(Io& io, Session& session, const std::string& group) {
   const auto warning =
       session.wait(kafka_client::group_warning(session.client(), group, kafka_client::GroupChange::kDelete));
   if (!print_warning(io, warning) || !may_ask(io)) return {};
@@ -274,7 +273,7 @@ Outcome<void> warn_of_returning_letters(Io& io, Session& session, const std::str
 
 Outcome<void> delete_groups(Io& io, Session& session, const GroupOptions& options) {
   for (const std::string& name : options.names)
-    if (auto warned = warn_of_returning_letters(io, session, name); !warned) return warned;
+    if (auto warned = ask_after_warning(io, session, name); !warned) return warned;
   Outcome<void> outcome = confirm(io, fmt::format("delete group {}", fmt::join(options.names, ", ")));
   if (!outcome) return outcome;
   for (const std::string& name : options.names) {
@@ -314,6 +313,7 @@ void add_group_commands(Syntax kontiki) {
   add_yes_flag(remove);
 
   add_lag_command(group);
+  add_group_create_command(group);
   add_group_alter_command(group);
   add_reset_offsets_command(group);
 }

@@ -307,6 +307,12 @@ void add_consume_command(Syntax kontiki) {
               "run this shell command with each message as its input; exit code 0 accepts, 65 rejects, others release")
           .needs(share);
   add_job_flags(command, exec, options.work);
+  command
+      .boolean(
+          "--at-most-once", options.allows_pipe,
+          "let --share write to a pipe: a message is finished once it is written, even if nobody reads it")
+      .needs(share)
+      .excludes(exec);
   command.number("-n,--count N", options.count, 1, Syntax::kLongMax, "stop after this many messages");
   command.boolean("-e,--exit-at-end", options.exit_at_end,
                   "stop after the messages that exist when the command starts");

@@ -32,6 +32,7 @@ struct ConsumeOptions {
   bool exit_at_end = false;
   std::string format = "%s\\n";
   bool json = false;
+  bool allows_pipe = false;  // with a share group
 };
 
 }  // namespace kontiki::commands

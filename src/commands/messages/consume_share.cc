@@ -12,9 +12,16 @@
 #include <algorithm>
 #include <optional>
 #include <string>
+#include <sys/stat.h>
 
 namespace kontiki::commands {
 namespace {
+
+// The kernel takes the bytes, whether the other end ever reads them or not.
+bool is_pipe_or_socket(std::FILE* file) {
+  struct stat status{};
+  return ::fstat(fileno(file), &status) == 0 && (S_ISFIFO(status.st_mode) || S_ISSOCK(status.st_mode));
+}
 
 coro::Task<bool> has_read_topic(kafka_client::Client& client, const kafka_client::QueueName& queue) {
   const auto positions = co_await kafka_client::offsets_of_group(client, queue.group, true);
@@ -62,7 +69,8 @@ coro::Task<> prepare_share_group(std::FILE* err, kafka_client::Client& client,
                         queue.topic);
     co_return;
   }
-  if (existing) {
+  // A take that was refused leaves a group that has read nothing.
+  if (existing && (!existing->offsets.empty() || !existing->members.empty())) {
     if (start) co_await start_further_topic(client, queue, *start);
     co_return;
   }
@@ -71,7 +79,6 @@ coro::Task<> prepare_share_group(std::FILE* err, kafka_client::Client& client,
   cli::print_notice(err, "kontiki: share group '{}' is new and starts at: {}\n", queue.group, made.start);
   if (!made.dead_letter_topic.empty())
     cli::print_notice(err, "kontiki: its dead letters go to '{}'\n", made.dead_letter_topic);
-  for (const std::string& warning : made.warnings) cli::print_notice(err, "kontiki: {}\n", warning);
 }
 
 Outcome<void> consume_shared(Io& io, Session& session, const ConsumeOptions& options) {
@@ -98,6 +105,11 @@ int run_consume_shared(Io& io, const ConsumeOptions& options) {
         io,
         {ExitCode::kUsage,
          "with --share, --from must be beginning or end; use `kontiki group reset-offsets` for other positions"});
+  if (options.work.exec.empty() && !options.allows_pipe && is_pipe_or_socket(io.out))
+    return fail(io,
+                {ExitCode::kUsage,
+                 "--share into a pipe would finish messages that nobody has read; use --exec COMMAND, which "
+                 "finishes each one after its work, or add --at-most-once to accept that loss"});
   return run_in_session(
       io, [&](Session& session) { return consume_shared(io, session, options); }, options.brokers);
 }

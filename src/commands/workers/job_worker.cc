@@ -1,6 +1,5 @@
 #include "commands/workers/job_worker.h"
 
-#include "cli/notice.h"
 #include "cli/units.h"
 #include "commands/records/message_decoder.h"
 #include "commands/records/message_writer.h"
@@ -20,7 +19,6 @@
 #include <list>
 #include <optional>
 #include <sys/resource.h>
-#include <sys/stat.h>
 #include <utility>
 
 namespace kontiki::commands {
@@ -46,11 +44,6 @@ Outcome<void> make_room_for(std::int32_t commands) {
   if (::setrlimit(RLIMIT_NOFILE, &limit) == 0) return {};
   return failed(ExitCode::kUsage,
                 fmt::format("--jobs {} needs {} open files; raise `ulimit -n`", commands, needed));
-}
-
-bool is_pipe(std::FILE* file) {
-  struct stat status{};
-  return ::fstat(fileno(file), &status) == 0 && S_ISFIFO(status.st_mode);
 }
 
 class JobWorker {
@@ -417,10 +410,6 @@ Outcome<void> work_on_queues(Io& io, Session& session, std::vector<kafka_client:
       wanted.lock_ms = metadata::QueueRules().lock_ms;
   }
   if (auto made = make_room_for(options.jobs); !made) return made;
-  if (options.exec.empty() && is_pipe(io.out))
-    cli::print_notice(
-        io.err,
-        "kontiki: a message is accepted once it is in the pipe, read or not; --exec accepts it after the work\n");
   JobWorker worker(io, session.shared_client(), wanted, options, std::move(rules));
   const Outcome<void> done = session.run(worker.run());
   if (!options.exec.empty() && stop_signals() > 1) end_by_stop_signal();

@@ -8,7 +8,6 @@
 #include "metadata/settings/topic_configs.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>
@@ -21,6 +20,7 @@ namespace {
 constexpr std::string_view kShareStart = "share.auto.offset.reset";
 constexpr std::string_view kShareIsolation = "share.isolation.level";
 constexpr std::string_view kCopiesRecords = "errors.deadletterqueue.copy.record.enable";
+constexpr std::string_view kWithoutLetters = "needs dead letters, or it drops a message after the last try";
 constexpr std::size_t kLetterGroupBytesMax = 200;
 // Without a back-off, a short outage would use up the tries of all events.
 constexpr std::array<std::pair<std::string_view, std::string_view>, 3> kSubscriptionDefaults{
@@ -123,6 +123,42 @@ Task<bool> hold_from_oldest(Client& client, const QueueName& name) {
   co_return true;
 }
 
+Task<> begin_in_each_partition(Client& client, const QueueName& name, std::string_view kind,
+                               std::int64_t begun) {
+  const TopicRef topic = co_await client.topic(name.topic);
+  if (begun >= std::ssize(topic->partitions)) co_return;
+  if (begun == 0) co_await hold_topic_for(client, name, kind);
+  const std::string action = fmt::format("begin the {} '{}' in each partition", kind, name.group);
+  auto step = [&]() -> Task<> {
+    const std::int64_t count = co_await count_begun_partitions(client, name);
+    if (count < std::ssize(topic->partitions)) co_await check(kafka::ErrorCode::kRequestTimedOut, action);
+  };
+  co_await client.insist(step);
+}
+
+// The coordinator then lists the group, and refuses a name that another kind of group has. The result is false if the
+// group has members.
+Task<bool> claim_share_group(Client& client, const std::string& group) {
+  const GroupOffsets none;
+  const Task<> making = set_share_offsets(client, group, none);
+  const auto made = co_await attempt(making);
+  if (!made && made.error().error != kafka::ErrorCode::kNonEmptyGroup) co_await unexpected(made.error());
+  co_return made.has_value();
+}
+
+// An outage stays as it is, so that the caller tries again.
+Outcome<> refuse_new_group(const QueueName& queue, const Problem& problem, std::string_view harm) {
+  if (problem.passes()) return unexpected(problem);
+  const std::string advice =
+      problem.code == Code::kForbidden
+          ? fmt::format("Let an administrator run `kontiki group create {} --topic {}`.", queue.group,
+                        queue.topic)
+          : fmt::format("Name another topic, or none, with `kontiki group alter {} --set {}=NAME`.",
+                        queue.group, metadata::kDeadLetterTopic);
+  return refuse(problem.code, fmt::format("The new share group '{}' {}. {} {}", queue.group, harm,
+                                          problem.message, advice));
+}
+
 }  // namespace
 
 Task<NewGroup> set_up_group(Client& client, const QueueName& queue, std::optional<std::string> start) {
@@ -131,16 +167,7 @@ Task<NewGroup> set_up_group(Client& client, const QueueName& queue, std::optiona
   const auto reading = client.insist(step);
   const auto stored = co_await attempt(reading);
   if (!stored && stored.error().code != Code::kForbidden) co_await unexpected(stored.error());
-  if (!stored) {
-    made.start_refusal = stored.error();
-    co_return made;
-  }
-  // An outage ends the whole, so that the next attempt finds a group that is still new.
-  const auto warn = [&](const Problem& problem, std::string_view effect) -> Outcome<> {
-    if (problem.passes()) return unexpected(problem);
-    made.warnings.push_back(fmt::format("share group '{}' {}. {}", queue.group, effect, problem.message));
-    return {};
-  };
+  if (!stored) co_await refuse_new_group(queue, stored.error(), kWithoutLetters);
 
   made.start = value_named(*stored, kShareStart);
   const std::string wanted = start.value_or(is_unset(*stored, kShareStart) ? "earliest" : made.start);
@@ -151,64 +178,65 @@ Task<NewGroup> set_up_group(Client& client, const QueueName& queue, std::optiona
     if (started) made.start = wanted;
     if (!started) made.start_refusal = started.error();
   }
-  if (is_unset(*stored, kShareIsolation)) {
-    const Task<> isolating = change_one(client, queue.group, kShareIsolation, "read_committed");
-    const auto isolated = co_await attempt(isolating);
-    if (!isolated) co_await warn(isolated.error(), "also gets the messages of aborted transactions");
-  }
   made.dead_letter_topic = value_named(*stored, metadata::kDeadLetterTopic);
   if (is_unset(*stored, metadata::kDeadLetterTopic) && made.dead_letter_topic.empty()) {
     const std::string name = letter_topic_for(queue);
     const Task<> giving = give_dead_letters(client, queue.group, name, is_unset(*stored, kCopiesRecords));
     const auto given = co_await attempt(giving);
-    if (given) made.dead_letter_topic = name;
-    if (!given) co_await warn(given.error(), "has no dead letters, so it drops a message after the last try");
+    if (!given) co_await refuse_new_group(queue, given.error(), kWithoutLetters);
+    made.dead_letter_topic = name;
+  }
+  if (is_unset(*stored, kShareIsolation)) {
+    const Task<> isolating = change_one(client, queue.group, kShareIsolation, "read_committed");
+    const auto isolated = co_await attempt(isolating);
+    if (!isolated && isolated.error().code != Code::kForbidden) co_await unexpected(isolated.error());
+    if (!isolated)
+      co_await refuse_new_group(queue, isolated.error(), "would get the messages of aborted transactions");
   }
   co_return made;
 }
 
-Task<std::string> prepare_group(Client& client, const QueueName& queue) {
+Task<> prepare_group(Client& client, const QueueName& queue) {
   const Task<GroupOffsets> asking = offsets_of_group(client, queue.group, true);
   const auto begun = co_await attempt(asking);
   if (!begun && begun.error().code != Code::kNoGroup) co_await unexpected(begun.error());
-  // The coordinator then lists the group, and refuses a name that another kind of group has.
-  const GroupOffsets none;
-  const Task<> making = set_share_offsets(client, queue.group, none);
-  const auto made = co_await attempt(making);
-  if (!made && made.error().error != kafka::ErrorCode::kNonEmptyGroup) co_await unexpected(made.error());
+  const bool is_free = co_await claim_share_group(client, queue.group);
   const auto is_of_topic = [&queue](const auto& one) { return one.first.topic == queue.topic; };
-  if (!made || (begun && std::ranges::any_of(*begun, is_of_topic))) co_return "";
+  if (!is_free || (begun && std::ranges::any_of(*begun, is_of_topic))) co_return;
   const auto rules = co_await rules_of_topic(client, queue.topic);
-  if (rules) co_return "";
+  if (rules) co_return;
   // A group that has begun its other topics at the oldest record does so here too.
   if (begun && !begun->empty()) {
     co_await hold_from_oldest(client, queue);
-    co_return "";
+    co_return;
   }
-  NewGroup group = co_await set_up_group(client, queue, std::nullopt);
-  bool may_start = false;
-  if (group.start_refusal) may_start = co_await hold_from_oldest(client, queue);
-  if (may_start) {
-    if (group.start.empty())
-      co_return fmt::format(
-          "The new share group '{}' has no dead letters, and also gets the messages of aborted transactions, unless "
-          "its settings say otherwise. {}",
-          queue.group, group.start_refusal->message);
-  } else if (group.start_refusal) {
-    group.warnings.insert(
-        group.warnings.begin(),
-        fmt::format(
-            "The new share group '{0}' skips the messages that the topic '{1}' has already, and has no dead "
-            "letters, unless its settings say otherwise. {2} To read those messages: `kontiki group "
-            "reset-offsets {0} -t {1} --to-earliest`.",
-            queue.group, queue.topic, group.start_refusal->message));
-  }
-  co_return fmt::format("{}", fmt::join(group.warnings, " "));
+  const NewGroup group = co_await set_up_group(client, queue, std::nullopt);
+  if (!group.start_refusal) co_return;
+  const bool may_start = co_await hold_from_oldest(client, queue);
+  if (!may_start)
+    co_await refuse_new_group(queue, *group.start_refusal, "would skip the messages that its topic has");
+}
+
+Task<NewGroup> declare_group(Client& client, const QueueName& queue) {
+  co_await client.require_kontiki("create a share group");
+  co_await client.current_topic(queue.topic);
+  const auto rules = co_await rules_of_topic(client, queue.topic);
+  if (rules)
+    co_await refuse(
+        Code::kConflict,
+        fmt::format("'{}' is a queue. Its groups follow its settings, and their first take creates them.",
+                    queue.topic));
+  co_await claim_share_group(client, queue.group);
+  const std::int64_t begun = co_await count_begun_partitions(client, queue);
+  const NewGroup made = co_await set_up_group(client, queue, std::nullopt);
+  if (made.start_refusal) co_await unexpected(*made.start_refusal);
+  co_await begin_in_each_partition(client, queue, "share group", begun);
+  co_return made;
 }
 
 Task<> declare_subscription(Client& client, const QueueName& name, const std::string& start,
                             SettingChanges wanted) {
-  const TopicRef topic = co_await client.current_topic(name.topic);
+  co_await client.current_topic(name.topic);
   const std::int64_t begun = co_await count_begun_partitions(client, name);
   const std::vector<Setting> stored = co_await read_settings(client, SettingsOf::kGroup, name.group);
   if (begun == 0) wanted[std::string(kShareStart)] = start;
@@ -221,14 +249,7 @@ Task<> declare_subscription(Client& client, const QueueName& name, const std::st
   const std::string letters = letter_topic_for(name);
   if (is_unset(stored, metadata::kDeadLetterTopic))
     co_await give_dead_letters(client, name.group, letters, is_unset(stored, kCopiesRecords));
-  if (begun >= std::ssize(topic->partitions)) co_return;
-  if (begun == 0) co_await hold_topic_for(client, name, "subscription");
-  const std::string action = fmt::format("begin the subscription '{}' in each partition", name.group);
-  auto step = [&]() -> Task<> {
-    const std::int64_t count = co_await count_begun_partitions(client, name);
-    if (count < std::ssize(topic->partitions)) co_await check(kafka::ErrorCode::kRequestTimedOut, action);
-  };
-  co_await client.insist(step);
+  co_await begin_in_each_partition(client, name, "subscription", begun);
 }
 
 Task<std::string> start_of_group(Client& client, const std::string& group) {

@@ -9,26 +9,27 @@
 
 #include <optional>
 #include <string>
-#include <vector>
 
 namespace kontiki::kafka_client {
 
 struct NewGroup {
-  std::string start = {};              // its share.auto.offset.reset; empty if the user may not read it
-  std::string dead_letter_topic = {};  // empty: none
+  std::string start = {};                     // its share.auto.offset.reset
+  std::string dead_letter_topic = {};         // empty: none
   std::optional<Problem> start_refusal = {};  // the group does not start where it should
-  std::vector<std::string> warnings = {};     // a sentence for each other setting that was refused
 };
 
 // Call it before the group's first take. Settings that the name already has stay, unless `start` is given. Without
-// either, the group starts at "earliest". It returns once all brokers know the settings.
+// either, the group starts at "earliest". It returns once all brokers know the settings. It fails if the group would
+// lack dead letters or get aborted messages, or if the user may not read its settings.
 Task<NewGroup> set_up_group(Client& client, const QueueName& queue, std::optional<std::string> start);
 
 // The same for a worker that is no member. It also creates the group, and does nothing to one that has begun to read. A
-// group of a queue needs no settings. The result has a sentence for each setting that was refused.
-Task<std::string> prepare_group(Client& client, const QueueName& queue);
+// group of a queue needs no settings.
+Task<> prepare_group(Client& client, const QueueName& queue);
+// Creates the group for workers that may not do so. It returns once the group has its place in each partition.
+Task<NewGroup> declare_group(Client& client, const QueueName& queue);
 
-// Gives a subscription the `wanted` settings, and dead letters. Unlike set_up_group(), it fails at each refusal. It changes
+// Gives a subscription the `wanted` settings, and dead letters. It fails at each refusal. It changes
 // nothing that is right already, and returns once the group has its place in each partition. `start` is the
 // share.auto.offset.reset of a new group.
 Task<> declare_subscription(Client& client, const QueueName& name, const std::string& start,

@@ -365,9 +365,8 @@ class Takers::State {
       if (open) open->answered(response);
       if (wanted.riding != nullptr) wanted.riding->alight(response);
       if (response.error_code == kafka::ErrorCode::kGroupIdNotFound && !request.may_begin) {
-        std::string warning = co_await prepare_group(*client, name);
-        if (const std::string again = warning_of_deleted_group(name, response); !again.empty())
-          warning.insert(0, warning.empty() ? again : again + " ");
+        co_await prepare_group(*client, name);
+        std::string warning = warning_of_deleted_group(name, response);
         if (warnings_.size() >= kTurnsMax) warnings_.clear();
         if (!warning.empty()) warnings_[{client.get(), name}] = std::move(warning);
         request.may_begin = true;
