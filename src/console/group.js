@@ -4,7 +4,7 @@ import { Chart } from "./chart.js";
 import { h, replace, update } from "./dom.js";
 import { TIME_UNITS, UNKNOWN, count, duration, plural, rounded } from "./format.js";
 import { ask, openDialog } from "./forms.js";
-import { GROUP_TYPES, REDRIVE_PREFIX, queueStatsOf, stateBadge, workerCount } from "./groups.js";
+import { GROUP_TYPES, queueStatsOf, stateBadge, workerCount } from "./groups.js";
 import { pagedList } from "./list.js";
 import { routes } from "./page.js";
 import { workerSection } from "./queue-figures.js";
@@ -167,18 +167,6 @@ function deleteGroup({ name, subscription }) {
           h("strong", {}, "This is a subscription. "),
           "If its service starts again, it creates a new one, which by default runs all stored events again.",
           !!subscription.dead && ` Until then, a redrive keeps its ${plural(subscription.dead, "dead letter")}.`,
-        ),
-      name.startsWith(REDRIVE_PREFIX) &&
-        notice(
-          "warn",
-          h(
-            "strong",
-            {},
-            "All dead letters of ",
-            named(name.slice(REDRIVE_PREFIX.length)),
-            " will count as not handled again. ",
-          ),
-          "This group records which letters were redriven or dropped. A second redrive repeats their jobs.",
         ),
     ],
     action: "Delete",

@@ -1,8 +1,8 @@
 // The settings of a topic, and the dialogs that change one or delete the topic.
-import { get, send, topicPath } from "./api.js";
+import { get, send, topicPath, withQuery } from "./api.js";
 import { h, update } from "./dom.js";
 import { SIZE_UNITS, TIME_UNITS, count, plural } from "./format.js";
-import { ask, field, fieldRow, input, select } from "./forms.js";
+import { ask, checkbox, field, fieldRow, input, select } from "./forms.js";
 import { actions, changeButton, notice, section, table } from "./widgets.js";
 
 /** @import {Setting, Settings, SettingsEffect, Warned} from "#api" */
@@ -104,18 +104,24 @@ function changeSetting(topic, setting, toDefault, done) {
 
 /** @param {string} topic */
 function deleteTopic(topic) {
+  const box = "Also delete unfinished jobs and dead letters";
   ask({
     title: `Delete ${topic}`,
     fields: [
       h("p", {}, "This deletes the topic and all its messages. It cannot be undone."),
       field("Type the name of the topic", input("name", { required: true })),
+      checkbox("force", box),
     ],
     action: "Delete",
     destroys: true,
-    change: async ({ name }) => {
+    change: async ({ name, force }) => {
       if (name !== topic) throw new Error(`The name differs. Type ${topic} to delete this topic.`);
+      const path = withQuery(topicPath(topic), { force: force && true });
       /** @type {Warned} */
-      const { warning = "" } = await send("DELETE", topicPath(topic));
+      const { warning = "" } = await send("DELETE", path).catch((error) => {
+        error.message = error.message.replace(/add --force.*/, `tick "${box}".`);
+        throw error;
+      });
       return `The topic ${topic} is deleted. ${warning}`;
     },
     done: () => location.assign("#/topics"),

@@ -138,7 +138,8 @@ TEST_F(GatewayTest, AReceiptCountsOnlyForItsGroupAndItsTopic) {
   start();
   const std::string accept = "/accept?receipt=" + take_new_job();
   EXPECT_THAT(ask("POST /queues/t/other" + accept), HasSubstr("not of the group 'other'"));
-  ASSERT_THAT(ask("DELETE /api/topics/t"), HasSubstr("200 OK"));
+  EXPECT_THAT(ask("DELETE /api/topics/t"), HasSubstr("has unfinished work"));
+  ASSERT_THAT(ask("DELETE /api/topics/t?force=true"), HasSubstr("200 OK"));
   ASSERT_THAT(ask("POST /api/topics", R"({"name":"t","partitions":3})"), HasSubstr("200 OK"));
   take_new_job();
   EXPECT_THAT(ask("POST /queues/t/w" + accept), HasSubstr("deleted and created again"));

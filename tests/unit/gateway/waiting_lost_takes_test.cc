@@ -96,13 +96,13 @@ TEST_F(WaitingLostTakesTest, ARevokedRightLeavesTheJobLockedAndIsLogged) {
 }
 
 TEST_F(WaitingLostTakesTest, ADeletedTopicEndsTheWait) {
-  succeed("DELETE /api/topics/" + queue_);
+  succeed("DELETE /api/topics/" + queue_ + "?force=true");
   world_.run_for(15 * sim::kSecond);
   EXPECT_TRUE(stops_at_once());
 }
 
 TEST_F(WaitingLostTakesTest, ATopicThatIsMadeAnewKeepsItsLocks) {
-  succeed("DELETE /api/topics/" + queue_);
+  succeed("DELETE /api/topics/" + queue_ + "?force=true");
   succeed("POST /api/topics",
           fmt::format(R"({{"name":"{}","partitions":1,"replication_factor":1}})", queue_));
   put("new");
