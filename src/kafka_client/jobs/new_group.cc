@@ -167,7 +167,11 @@ Task<NewGroup> set_up_group(Client& client, const QueueName& queue, std::optiona
   const auto reading = client.insist(step);
   const auto stored = co_await attempt(reading);
   if (!stored && stored.error().code != Code::kForbidden) co_await unexpected(stored.error());
-  if (!stored) co_await refuse_new_group(queue, stored.error(), kWithoutLetters);
+  if (!stored) {
+    made.is_complete = false;
+    made.start_refusal = refuse_new_group(queue, stored.error(), kWithoutLetters).error();
+    co_return made;
+  }
 
   made.start = value_named(*stored, kShareStart);
   const std::string wanted = start.value_or(is_unset(*stored, kShareStart) ? "earliest" : made.start);
@@ -177,6 +181,7 @@ Task<NewGroup> set_up_group(Client& client, const QueueName& queue, std::optiona
     if (!started && started.error().code != Code::kForbidden) co_await unexpected(started.error());
     if (started) made.start = wanted;
     if (!started) made.start_refusal = started.error();
+    if (!started) made.is_complete = false;
   }
   made.dead_letter_topic = value_named(*stored, metadata::kDeadLetterTopic);
   if (is_unset(*stored, metadata::kDeadLetterTopic) && made.dead_letter_topic.empty()) {
@@ -190,8 +195,9 @@ Task<NewGroup> set_up_group(Client& client, const QueueName& queue, std::optiona
     const Task<> isolating = change_one(client, queue.group, kShareIsolation, "read_committed");
     const auto isolated = co_await attempt(isolating);
     if (!isolated && isolated.error().code != Code::kForbidden) co_await unexpected(isolated.error());
-    if (!isolated)
-      co_await refuse_new_group(queue, isolated.error(), "would get the messages of aborted transactions");
+    const bool is_kontiki = co_await client.is_kontiki();
+    if (!isolated && !is_kontiki) co_await unexpected(isolated.error());
+    if (!isolated) made.is_complete = false;
   }
   co_return made;
 }
@@ -211,10 +217,13 @@ Task<> prepare_group(Client& client, const QueueName& queue) {
     co_return;
   }
   const NewGroup group = co_await set_up_group(client, queue, std::nullopt);
-  if (!group.start_refusal) co_return;
-  const bool may_start = co_await hold_from_oldest(client, queue);
-  if (!may_start)
-    co_await refuse_new_group(queue, *group.start_refusal, "would skip the messages that its topic has");
+  if (group.is_complete) co_return;
+  // The brokers check and complete the settings that this user may not read or change.
+  const Task<bool> holding = hold_from_oldest(client, queue);
+  const Outcome<bool> held = co_await attempt(holding);
+  if (!held && held.error().code != Code::kForbidden) co_await unexpected(held.error());
+  if (!held.value_or(false) && group.start_refusal) co_await unexpected(*group.start_refusal);
+  if (!held) co_await unexpected(held.error());
 }
 
 Task<NewGroup> declare_group(Client& client, const QueueName& queue) {

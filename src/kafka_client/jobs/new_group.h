@@ -16,11 +16,12 @@ struct NewGroup {
   std::string start = {};                     // its share.auto.offset.reset
   std::string dead_letter_topic = {};         // empty: none
   std::optional<Problem> start_refusal = {};  // the group does not start where it should
+  bool is_complete = true;                    // false: the user may not read or change a setting
 };
 
 // Call it before the group's first take. Settings that the name already has stay, unless `start` is given. Without
-// either, the group starts at "earliest". It returns once all brokers know the settings. It fails if the group would
-// lack dead letters or get aborted messages, or if the user may not read its settings.
+// either, the group starts at "earliest". It returns once all brokers know the settings, and fails if it finds that
+// the group would lack dead letters.
 Task<NewGroup> set_up_group(Client& client, const QueueName& queue, std::optional<std::string> start);
 
 // The same for a worker that is no member. It also creates the group, and does nothing to one that has begun to read. A

@@ -2,11 +2,13 @@
 
 #include "broker/queue/share_host.h"
 #include "broker/replicas/partition_host.h"
+#include "kafka/messages/alter_share_group_offsets.h"
 #include "kafka/messages/create_partitions.h"
 #include "kafka/messages/create_topics.h"
 #include "kafka/messages/delete_groups.h"
 #include "kafka/messages/delete_share_group_offsets.h"
 #include "kafka/messages/describe_configs.h"
+#include "kafka/messages/find_coordinator.h"
 #include "kafka/messages/join_group.h"
 #include "login.h"
 #include "share_fixture.h"
@@ -214,6 +216,32 @@ TEST_F(QueueMakingTest, WhatASubscriptionRefusesAtItsStartIsRefusedLaterToo) {
 
   for (const char* group : {"t.billing", "t.later"}) submit(metadata::ReleaseTopics{group, {}});
   EXPECT_EQ(alter("t", "cleanup.policy", "compact"), "");
+}
+
+TEST_F(QueueMakingTest, AReaderBeginsANewGroupOnlyIfItHasDeadLetters) {
+  ASSERT_EQ(create("t", {{"queue.enable", "false"}}), "");
+  allow(AclOperation::kRead, "t");
+  submit(metadata::ChangeAcls{{{.principal = "User:alice",
+                                .resource = metadata::AclResource::kGroup,
+                                .name = "g",
+                                .operation = AclOperation::kRead}},
+                              {}});
+  log_in_as("alice");
+  kafka::AlterShareGroupOffsetsRequest request;
+  request.group_id = "g";
+  request.topics.emplace_back().topic_name = "t";
+  EXPECT_EQ(client->call(request, 0).error_code, ErrorCode::kGroupAuthorizationFailed);
+  EXPECT_FALSE(cluster().holds_any_topic("g"));
+
+  submit(metadata::SetGroupConfigs{"g", {{"errors.deadletterqueue.topic.name", "dlq.g"}}, {}});
+  kafka::FindCoordinatorRequest finding;
+  finding.key = "g";
+  client->call(finding, 2);
+  world.sim().run_for(5 * kSecond);
+  EXPECT_EQ(client->call(request, 0).error_code, ErrorCode::kNone);
+  EXPECT_TRUE(cluster().holds_any_topic("g"));
+  EXPECT_THAT(cluster().configs_of_group("g"),
+              IsSupersetOf(Configs{{"share.isolation.level", "read_committed"}}));
 }
 
 TEST_F(QueueMakingTest, APausedQueueGivesNoJobsAndResumingWakesItsWorkers) {

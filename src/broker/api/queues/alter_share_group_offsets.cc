@@ -5,11 +5,13 @@
 
 #include "broker/api/coordinators.h"
 #include "broker/api/handlers.h"
+#include "broker/api/permissions.h"
 #include "broker/queue/group_subscriptions.h"
 #include "broker/queue/share_offsets.h"
 #include "kafka/dead_letter.h"
 #include "metadata/mirrors.h"
 #include "metadata/queues.h"
+#include "metadata/settings/group_configs.h"
 
 #include <algorithm>
 #include <map>
@@ -95,19 +97,8 @@ void hold_from_oldest(ShardContext& shard, const std::string& group, const std::
                  });
 }
 
-}  // namespace
-
-void handle(const RequestContext& context, AlterShareGroupOffsetsRequest request,
-            Respond<AlterShareGroupOffsetsResponse> respond) {
-  ShardContext& shard = context.shard;
-  // A puller names no partitions: it only makes the group.
-  for (const AlterShareGroupOffsetsRequest::Topic& topic : request.topics) {
-    const metadata::Topic* known = shard.cluster().topic(topic.topic_name);
-    if (known == nullptr || !known->is_copy() || topic.partitions.empty()) continue;
-    AlterShareGroupOffsetsResponse refusal = refuse_to_alter(ErrorCode::kPolicyViolation);
-    refusal.error_message = metadata::copy_refusal(topic.topic_name);
-    return respond(refusal);
-  }
+void alter_share_offsets(ShardContext& shard, AlterShareGroupOffsetsRequest request,
+                         Respond<AlterShareGroupOffsetsResponse> respond) {
   const std::string group = request.group_id;
   ask_coordinator(
       shard, group, FreeShareGroupAsk{group, true},
@@ -143,6 +134,58 @@ void handle(const RequestContext& context, AlterShareGroupOffsetsRequest request
                             then(ErrorCode::kNone, offsets);
                           });
       });
+}
+
+// A worker that may not change the settings of its new group cannot prepare it. The group begins only if somebody
+// has chosen its dead-letter topic, and it then skips aborted records unless its settings say otherwise.
+void hold_for_reader(ShardContext& shard, AlterShareGroupOffsetsRequest asked,
+                     Respond<AlterShareGroupOffsetsResponse> answer) {
+  await_releases(
+      shard, [&shard, request = std::move(asked), respond = std::move(answer)](ErrorCode error) mutable {
+        if (error != ErrorCode::kNone) return respond(refuse_to_alter(error));
+        const metadata::Cluster& cluster = shard.cluster();
+        const metadata::Topic* topic = cluster.topic(request.topics.front().topic_name);
+        if (topic == nullptr || topic->is_copy() || metadata::is_queue(topic->configs) ||
+            cluster.holds_any_topic(request.group_id))
+          return alter_share_offsets(shard, std::move(request), std::move(respond));
+        const metadata::Configs& configs = cluster.configs_of_group(request.group_id);
+        if (!configs.contains(std::string(metadata::kDeadLetterTopic))) {
+          AlterShareGroupOffsetsResponse refusal = refuse_to_alter(ErrorCode::kGroupAuthorizationFailed);
+          refusal.error_message = "The group has no dead-letter topic, and this user may not give it one.";
+          return respond(refusal);
+        }
+        if (configs.contains("share.isolation.level"))
+          return alter_share_offsets(shard, std::move(request), std::move(respond));
+        const metadata::SetGroupConfigs isolation{
+            .group = request.group_id, .set = {{"share.isolation.level", "read_committed"}}, .remove = {}};
+        shard.submit(isolation, kHoldFromOldestUs,
+                     [&shard, wanted = std::move(request),
+                      then = std::move(respond)](const SubmitResult& result) mutable {
+                       if (!result) return then(refuse_to_alter(ErrorCode::kCoordinatorNotAvailable));
+                       alter_share_offsets(shard, std::move(wanted), std::move(then));
+                     });
+      });
+}
+
+}  // namespace
+
+void handle(const RequestContext& context, AlterShareGroupOffsetsRequest request,
+            Respond<AlterShareGroupOffsetsResponse> respond) {
+  ShardContext& shard = context.shard;
+  // A puller names no partitions: it only makes the group.
+  for (const AlterShareGroupOffsetsRequest::Topic& topic : request.topics) {
+    const metadata::Topic* known = shard.cluster().topic(topic.topic_name);
+    if (known == nullptr || !known->is_copy() || topic.partitions.empty()) continue;
+    AlterShareGroupOffsetsResponse refusal = refuse_to_alter(ErrorCode::kPolicyViolation);
+    refusal.error_message = metadata::copy_refusal(topic.topic_name);
+    return respond(refusal);
+  }
+  const bool only_holds = request.topics.size() == 1 && request.topics.front().partitions.empty();
+  if (only_holds && context.caller != nullptr &&
+      !context.caller->may(metadata::AclOperation::kAlterConfigs, metadata::AclResource::kGroup,
+                           request.group_id))
+    return hold_for_reader(shard, std::move(request), std::move(respond));
+  alter_share_offsets(shard, std::move(request), std::move(respond));
 }
 
 }  // namespace kontiki::broker
