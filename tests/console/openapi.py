@@ -242,7 +242,7 @@ class OpenApi(ConsoleTest):
         self.call("POST /queues/{topic}/{group}/reject", receipt=take(), **queue)
 
     def groups(self):
-        worker = self.spawn("consume jobs --share readers -f %o\\n")
+        worker = self.spawn("consume jobs --at-most-once --share readers -f %o\\n")
         self.assertEqual(worker.stdout.readline(), "0\n")
         self.assertTrue(self.filled("members", "GET /api/group", name="readers", skip=0, limit=1)[0]["partitions"])
         self.filled("clients", "GET /api/clients", filter="kontiki", sort="-connections", skip=0, limit=5)

@@ -38,7 +38,7 @@ async function picture({ page }, name) {
 describe("the console", () => {
   after(() => browser.close());
 
-  it("counts what is open, and warns of a reset and of deleting the group of dead letters", () =>
+  it("counts what is open, and warns of a reset, and keeps the group of dead letters", () =>
     as("admin", "secret", async (tab) => {
       await tab.sees("1 internal");
       await picture(tab, "counts");
@@ -52,8 +52,23 @@ describe("the console", () => {
       await picture(tab, "reset");
       await tab.go("consumers/group?name=kontiki-dlq.dlq.jobs");
       await tab.press("Delete group");
-      await tab.sees("All dead letters of dlq.jobs will count as not handled again.");
+      await tab.press("Delete");
+      await tab.sees("it remembers which dead letters of 'dlq.jobs' are done");
       await picture(tab, "delete-group");
+    }));
+
+  it("deletes a topic with unfinished jobs only with a tick", () =>
+    as("admin", "secret", async (tab) => {
+      await kontiki("queue create bills");
+      await produce("bills", [{ value: "unpaid" }]);
+      await tab.go("topics/bills/settings");
+      await tab.press("Delete topic");
+      await tab.fill({ "Type the name of the topic": "bills" });
+      await tab.press("Delete");
+      await tab.sees("unfinished jobs: 1");
+      await tab.page.getByLabel("Also delete unfinished jobs and dead letters").check();
+      await tab.press("Delete");
+      await tab.sees("The topic bills is deleted.");
     }));
 
   it("offers no change to a user who may only look", () =>

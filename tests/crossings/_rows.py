@@ -76,7 +76,7 @@ class ShareSession(Commands):
     writer = staticmethod(by_librdkafka)
     fetches_by_name = keeps_order = False
     is_queue = True
-    flags = "--share {}"
+    flags = "--at-most-once --share {}"
     variables = ("KONTIKI_SHARE_SESSIONS=1",)
 
     def fail(self, records):
@@ -444,7 +444,7 @@ class Backup(Way):
         self.user.do(f"backup {folder} --records --topic {self.topic} --only-named")
         self.spare.do(f"restore {folder} --replication-factor 1")
         restored = Counter(self.spare.values(self.topic))
-        self.spare.do(f"topic delete {self.topic}")
+        self.spare.do(f"topic delete --force {self.topic}")
         return list((restored - self.got).elements())
 
     def is_settled(self):

@@ -37,7 +37,7 @@ class Topic(Column):
     def cell(self, way):
         way.create()
         way.pass_on("before")
-        self.admin.do(f"topic delete {way.topic}")
+        self.admin.do(f"topic delete --force {way.topic}")
         way.notice_deletion()
         self.assertTrue(way.refusal_of(lambda: self.admin.do(f"produce {way.topic} -t 1000", "lost")))
         way.create_topic(way.topic)
@@ -59,7 +59,7 @@ class Letters(Column):
         way.create()
         way.pass_on("before")
         topic = f"dlq.{way.group}"
-        is_refused = way.refusal_of(lambda: self.admin.do(f"topic delete {topic}"))
+        is_refused = way.refusal_of(lambda: self.admin.do(f"topic delete --force {topic}"))
         # A key of an ordered subscription waits for its letter, so each key has only one failure.
         letters = way.fail(way.records("failed", 4))
         if not is_refused and way.refusal_of(way.open_letters):

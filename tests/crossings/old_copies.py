@@ -94,7 +94,7 @@ class Rehearsal(OldCopies):
         way.begin(way.records("night"))
         way.stop()
         yield self.the_rehearsal_begins
-        User([self.rehearsed], self.folder).do(f"topic delete {way.topic}")
+        User([self.rehearsed], self.folder).do(f"topic delete --force {way.topic}")
         yield self.the_rehearsal_ends
         own = "backups/" if isinstance(way, Backup) else f"tier/{way.topic}."
         had = {name for name in self.before if name.startswith(own)}

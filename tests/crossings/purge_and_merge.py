@@ -19,7 +19,8 @@ class Purge(Column):
         self.admin.do(f"backup {self.backup_of(way)} --records --topic {way.topic}")
 
     def purge(self, way):
-        self.admin.do(f"queue purge {way.topic}" if way.is_named_queue else f"topic trim {way.topic} --before now")
+        self.admin.do(f"queue purge {way.topic}" if way.is_named_queue
+                      else f"topic trim --force {way.topic} --before now")
 
     def paste(self, way, heading):
         """Runs the first command below the heading that changes something."""

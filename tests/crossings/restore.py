@@ -20,7 +20,7 @@ class Restore(Column):
     def cell(self, way):
         way.create()
         way.pass_on("trimmed")
-        self.admin.do(f"topic trim {way.topic} --before now")
+        self.admin.do(f"topic trim --force {way.topic} --before now")
         way.pass_on("before", 2)
         way.stop()
         way.begin(way.records("during", 20))

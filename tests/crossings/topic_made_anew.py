@@ -13,7 +13,7 @@ class TopicMadeAnew(Column):
 
     def make_anew(self, way, label, count):
         """The new topic gets more messages than the old one had, so old offsets exist in it."""
-        self.admin.do(f"topic delete {way.topic}")
+        self.admin.do(f"topic delete --force {way.topic}")
         way.create_topic(way.topic)
         way.write(way.records(label, count))
 

@@ -251,7 +251,7 @@ class Brokers:
     def wait_for_queues(self, brokers):
         """Until each broker offers share groups, which it does once all have told that they know them."""
         for broker in brokers:
-            words = ("consume", "no-such-topic", "--share", "none", "-b", broker.kafka)
+            words = ("consume", "no-such-topic", "--at-most-once", "--share", "none", "-b", broker.kafka)
             wait_until("share groups are on", lambda: self.try_kontiki(*words)[0] == NOT_FOUND)
 
     @staticmethod

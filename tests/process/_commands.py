@@ -64,12 +64,17 @@ class CommandTest(ProcessTest):
     def send(self, topic_and_flags, *records):
         self.do(f"produce {topic_and_flags} --input json", stdin="".join(json.dumps(one) + "\n" for one in records))
 
+    def read_to_end(self, topic_and_flags):
+        """The test reads all of the pipe, so a share group loses nothing in it."""
+        is_piped = "--share" in topic_and_flags and "--exec" not in topic_and_flags
+        return self.do(f"consume {topic_and_flags} -e", *["--at-most-once"] * is_piped)
+
     def values(self, topic_and_flags):
-        return self.do(f"consume {topic_and_flags} -e").split()
+        return self.read_to_end(topic_and_flags).split()
 
     def records(self, topic_and_flags):
         """Sorted by partition, without topic and offset."""
-        found = [json.loads(line) for line in self.do(f"consume {topic_and_flags} -e --json").splitlines()]
+        found = [json.loads(line) for line in self.read_to_end(f"{topic_and_flags} --json").splitlines()]
         for one in found:
             del one["topic"], one["offset"]
         return sorted(found, key=lambda one: one["partition"])

@@ -111,7 +111,8 @@ class UpgradeQueues(ReleasedCluster):
             self.do(f"backup {self.home / 'saved'} --records")
             self.assertEqual(self.do("consume jobs --share jobs -n 3").split(), ["part", "other", "join"])
         self.do(f"restore {self.home / 'saved'} --topic jobs --as copy")
-        self.assertEqual(self.do("consume copy --share copy -n 3").split(), ["part", "other", "join"])
+        self.assertEqual(self.do("consume copy --at-most-once --share copy -n 3").split(),
+                         ["part", "other", "join"])
 
     def test_each_job_is_done_in_order_and_letters_ids_and_delays_stay(self):
         self.do("queue create jobs --ordered --partitions 3 --lock 5s --backoff 1ms --tries 100")

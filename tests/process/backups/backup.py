@@ -29,7 +29,7 @@ class Backup(CommandTest):
         self.do("group reset-offsets early -t t --to-earliest")
         self.do("topic trim t -p 0 --before-offset 1")
         self.do("group reset-offsets middle -t t --to-offset 5")
-        self.do("consume t --share workers -e")
+        self.do("consume t --at-most-once --share workers -e")
         records, settings = self.records("t"), self.settings("t")
         self.assertEqual(len(records), 4)
         self.back_up_and_lose_cluster()

@@ -16,7 +16,7 @@ class Backups(BucketTest):
         self.start()
         self.do("queue create jobs")
         self.do("produce jobs", stdin="done\nopen\n")
-        self.do("consume jobs --share jobs -n 1")
+        self.do("consume jobs --at-most-once --share jobs -n 1")
 
     def back_up(self):
         return self.ask(f"backup {PLACE} --records")["backup"]

@@ -56,10 +56,10 @@ class Ledger(GateTest, BucketTest):
         if not jobs:
             return
         letters = self.letters.get(queue, 0)
-        self.do(f"topic trim {queue} --before-offset {jobs[-1]['offset'] + 1} --yes")
+        self.do(f"topic trim --force {queue} --before-offset {jobs[-1]['offset'] + 1} --yes")
         if letters and self.random.random() < 0.4:
             self.do(f"dlq redrive dlq.{queue}")
-            self.do(f"topic trim dlq.{queue} --before-offset {letters} --yes")
+            self.do(f"topic trim --force dlq.{queue} --before-offset {letters} --yes")
 
     def hold(self, key: int, _: bytes) -> None:
         if self.holds < HOLDS and self.random.random() < (0.7 if key == FETCH else 0.04):

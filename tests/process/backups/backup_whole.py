@@ -62,7 +62,7 @@ class Whole(GateTest):
         def work() -> None:
             self.do("topic alter jobs -p 2")
             self.do("produce jobs -p 1", stdin="child\n")
-            self.do("topic trim jobs -p 0 --before-offset 1 --yes")
+            self.do("topic trim --force jobs -p 0 --before-offset 1 --yes")
         self.do("queue create jobs")
         self.do("produce jobs", stdin="parent\n")
         self.back_up(at_first_fetch(work))
@@ -72,7 +72,7 @@ class Whole(GateTest):
     def test_a_queue_without_its_letters_lacks_only_jobs_that_failed(self) -> None:
         def work(code: int, end: int) -> None:
             self.do("consume jobs --share jobs -n 1 --exec", f"exit {code}")
-            self.do(f"topic trim jobs --before-offset {end} --yes")
+            self.do(f"topic trim --force jobs --before-offset {end} --yes")
         self.do("queue create jobs")
         self.do("produce jobs", stdin="bad\ngood\n")
         self.back_up(at_first_fetch(lambda: work(65, 1)), "-t jobs --only-named", ("dead_letters", "jobs"))
@@ -84,7 +84,7 @@ class Whole(GateTest):
         def overtake(key: int, _: bytes) -> None:
             if key == FETCH:
                 self.do("produce jobs", stdin="next\n")
-                self.do(f"topic trim jobs --before-offset {next(ends)} --yes")
+                self.do(f"topic trim --force jobs --before-offset {next(ends)} --yes")
         self.do("queue create jobs")
         self.do("produce jobs", stdin="first\n")
         self.back_up(overtake, lacks=("too_slow", "jobs"))
@@ -154,7 +154,7 @@ class Redrives(CommandTest):
             self.spawn(f"dlq redrive {letters} --to target")
             wait_until("the letter has left", lambda: self.attempt(f"dlq show {letters} --json")[:2] == (0, ""))
         self.do(f"backup {self.home}/whole --records -t failed -t dlq.failed -t dlq.b")
-        self.do("topic trim dlq.b --before-offset 1 --yes")
+        self.do("topic trim --force dlq.b --before-offset 1 --yes")
         self.fails(f"backup {self.home}/part --records -t dlq.b --wait 0", NOT_DELIVERED, "has not delivered yet")
         self.use(*self.cluster(4))
         self.do(f"restore {self.home}/whole -r 1")

@@ -79,7 +79,7 @@ class RestoreAs(GateTest):
     def test_groups_and_a_saved_topic_of_the_new_name_stay_out(self):
         for topic in "events", "other":
             self.do(f"produce {topic}", stdin=f"{topic}-1\n{topic}-2\n")
-        self.do("consume events --share readers -n 1")
+        self.do("consume events --at-most-once --share readers -n 1")
         self.do(f"backup {self.saved} --records")
         self.do("topic delete other")
         self.assertEqual(self.ask(f"restore {self.saved} -t events --as other")["groups"], 0)
@@ -105,7 +105,7 @@ class RestoreAs(GateTest):
         self.do("queue create dlq.jobs")
         self.do("queue create jobs")
         self.do("produce dlq.jobs", stdin="done\nopen\n")
-        self.do("consume dlq.jobs --share dlq.jobs -n 1")
+        self.do("consume dlq.jobs --at-most-once --share dlq.jobs -n 1")
         self.do(f"backup {self.saved} --records")
         self.do(f"restore {self.saved} -t jobs --as old")
         self.fail_one("dlq.old", "dlq.dlq.old")

@@ -62,7 +62,7 @@ class Restored(FlowTest):
     def test_members_whose_records_are_gone(self):
         self.start(count=1)
         batches = self.fill()
-        self.do(f"topic trim q --before-offset {self.offsets_of_flow['b']} --yes")
+        self.do(f"topic trim --force q --before-offset {self.offsets_of_flow['b']} --yes")
         kept = self.save("kept")
         skip_offsets(self.nodes, "q")
         self.take()

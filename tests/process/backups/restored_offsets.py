@@ -19,7 +19,7 @@ class RestoredOffsets(CommandTest):
             self.do(f"{line} --partitions 1")
         for topic, start in ("trimmed", 2), ("emptied", 4):
             self.do(f"produce {topic}", stdin="a\nb\nc\nd\n")
-            self.do(f"topic trim {topic} --before-offset {start} --yes")
+            self.do(f"topic trim --force {topic} --before-offset {start} --yes")
         producer = Producer({"bootstrap.servers": old.kafka, "transactional.id": "payer", "log_level": 0})
         producer.init_transactions(60)
         for value in "abc":

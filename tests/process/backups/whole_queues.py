@@ -93,7 +93,7 @@ class Identity(QueueTest):
         self.do("queue create jobs --unique-for 12h --results 1d")
         self.finish("a")
         self.do("produce jobs", stdin="without an id\n")
-        self.do("consume jobs --share jobs -n 1")
+        self.do("consume jobs --at-most-once --share jobs -n 1")
         self.finish(*names[1:])
         offsets = {name: self.add(name) for name in names}
         self.do(f"backup {self.saved} --records")

@@ -64,7 +64,7 @@ class SameNumbers(CommandTest):
         self.do("topic create t -p 3 -r 1")
         for partition in range(3):
             self.do(f"produce t -p {partition}", stdin="x\n" * 10)
-        self.do("consume t --share workers -n 4")
+        self.do("consume t --at-most-once --share workers -n 4")
         self.expect_lag("workers", 26)
         brokers[1].stop()
         brokers[1].start()
@@ -77,7 +77,7 @@ class SameNumbers(CommandTest):
             self.do(f"produce {topic}", stdin="x\n" * 5)
         for topic in "deleted", "own", "promoted":
             self.assertEqual(series(self.brokers, "kontiki_topic_produced_messages_total")['topic="(others)"'], 10)
-            self.do(f"topic delete {topic}")
+            self.do(f"topic delete --force {topic}")
         self.assertEqual(series(self.brokers, "kontiki_topic_produced_messages_total"), {'topic="(others)"': 10})
 
     def test_queues_count_what_is_open(self):
@@ -125,7 +125,7 @@ class SameNumbers(CommandTest):
         self.expect_preview("t", {"retention.bytes": "0"}, 10)
         self.expect_preview("t", {"cleanup.policy": "compact"}, 0, 10)
         self.expect_preview("t", {"max.message.bytes": "1000"}, None, None)
-        self.do("consume t --share workers -n 3")
+        self.do("consume t --at-most-once --share workers -n 3")
         self.expect_preview("t", {"retention.finished.ms": "1h"}, 3)
         self.assertIn("up to 3 messages",
                       self.attempt("topic alter t --set retention.unfinished=true --set retention.ms=1h")[2])

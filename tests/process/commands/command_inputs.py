@@ -5,7 +5,7 @@ import unittest
 from pathlib import Path
 
 from _cluster import HANG_SECONDS, KONTIKI, wait_until
-from _commands import DAMAGED, NOT_DELIVERED, USAGE, CommandTest
+from _commands import DAMAGED, NOT_DELIVERED, REFUSED, USAGE, CommandTest
 
 
 class Files(CommandTest):
@@ -74,7 +74,7 @@ class Commands(CommandTest):
         self.log_in("bob", "word")
         for flags in "", "--no-idempotent":
             self.fails(f"produce t {flags}", NOT_DELIVERED, "lacks the permission", stdin="x\n" * 3)
-        for line in ("consume t -e", "consume t -e -g g", "consume t -e --share g", "dlq list t",
+        for line in ("consume t -e", "consume t -e -g g", "consume t -e --at-most-once --share g", "dlq list t",
                      "topic trim t --before now"):
             code, _, err = self.attempt(line)
             self.assertNotEqual(code, 0, line)
@@ -89,11 +89,14 @@ class Commands(CommandTest):
         self.assertEqual(self.offsets("g"), [1])
         self.fails("group reset-offsets g -t t:0,1 --shift-by -1", USAGE, "nothing to shift")
 
-    def test_deleting_the_position_of_a_redrive_warns(self):
+    def test_deleting_the_position_of_a_redrive_waits_for_its_topic(self):
         self.use(self.one_broker())
         self.do("produce letters", stdin="a\n")
         self.do("dlq drop letters")
-        self.fails("group delete kontiki-dlq.letters", 0, "all dead letters of topic 'letters' that were")
+        self.fails("group delete kontiki-dlq.letters", REFUSED, "reset-offsets kontiki-dlq.letters -t letters")
+        self.assertEqual(self.ask("dlq drop letters")["messages"], 0)
+        self.do("topic delete letters")
+        self.do("group delete kontiki-dlq.letters")
 
 
 if __name__ == "__main__":

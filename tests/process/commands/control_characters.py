@@ -90,7 +90,7 @@ class ControlCharacters(CommandTest):
         for line in "topic describe", "topic create", "queue describe", "queue", "user delete":
             self.shows(line, TEXT)
         self.do("produce t", stdin="a\n")
-        self.shows("consume t -e --share", TEXT)
+        self.shows("consume t -e --at-most-once --share", TEXT)
 
     def test_consume_is_exact_only_in_a_pipe_and_as_json(self):
         self.send("t", {"key": TEXT, "value": f"{TEXT}\n\té", "headers": [{"name": TEXT, "value": TEXT}]})

@@ -22,7 +22,7 @@ class JsonOnTerminal(CommandTest):
     def test_messages_and_lists(self):
         self.use(self.one_broker())
         self.send("t", {"value": TEXT})
-        self.do("consume t -e --share", TEXT)
+        self.do("consume t -e --at-most-once --share", TEXT)
         for line, field in ("consume t -e --json", "value"), ("group list --json", "group"):
             with self.subTest(line):
                 shown = self.line_on_terminal(line)

@@ -4,7 +4,7 @@ import time
 import unittest
 
 from _cluster import wait_until
-from _commands import USAGE, CommandTest
+from _commands import REFUSED, USAGE, CommandTest
 from _http import Http
 
 KEYS = [f"key-{number}" for number in range(20)]
@@ -35,7 +35,11 @@ class WarnedCommands(CommandTest):
         self.send("own", *({"key": key, "value": "v"} for key in KEYS))
         self.kcat(self.broker, "-P", "-t", "foreign", "-K:", stdin="".join(f"{key}:v\n" for key in KEYS).encode())
         self.assertEqual(self.warning("produce own --input json", stdin=deletions), "")
-        self.assertEqual(self.warning("produce foreign --input json", stdin=deletions).count("may miss their keys"), 1)
+        self.fails("produce foreign --input json", REFUSED, "key.partitioner=crc32", stdin=deletions)
+        self.assertEqual(len(self.records("foreign")), len(KEYS))
+        self.do("topic alter foreign --set key.partitioner=crc32")
+        self.do("produce foreign --input json", stdin=deletions)
+        self.assertEqual(len({(one["key"], one["partition"]) for one in self.records("foreign")}), len(KEYS))
 
     def test_a_copy_into_more_partitions(self):
         self.serve()

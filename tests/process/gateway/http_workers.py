@@ -88,7 +88,7 @@ class Workers(ProcessTest):
             joined = list(pool.map(self.http.post, ["/queues/jobs/jobs/take?wait=1s"] * 20))
             self.assertEqual(joined, [{"messages": [], "lock_ms": 30000}] * 20)
             self.assertLess(asked() - before, 20)
-            self.http.must("DELETE", "/api/topics/jobs")
+            self.http.must("DELETE", "/api/topics/jobs?force=true")
             self.assertEqual(Counter(one.result()[0] for one in waiting), {200: 24, 404: 1})
 
     def test_a_waiting_take_follows_the_leader(self):

@@ -50,7 +50,7 @@ class HeldMessages(FlowTest):
         self.add(flow("twice-"))
         self.go_to(self.main)
         self.add(members("part-1", "gone"))
-        self.do("topic trim q --before-offset 1 --yes")
+        self.do("topic trim --force q --before-offset 1 --yes")
         self.add(members("open-1", "open-0"), flow("whole-"), flow("twice-"))
         self.add(members("part-1", "part-a"), flow("part-")[3:])
         self.assertEqual(self.replace()["q"][0], 17)

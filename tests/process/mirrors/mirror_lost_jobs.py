@@ -22,7 +22,7 @@ class LostJobs(MirrorTest):
         with self.source():
             for name in ("unfinished", "finished"):
                 self.do(f"produce {name}", stdin=lines("lost", 3))
-            self.do("consume finished --share finished -n 3")
+            self.do("consume finished --at-most-once --share finished -n 3")
         for name in QUEUES:
             self.await_copy(name)
         self.eventually("the copy has the verdicts",
@@ -39,7 +39,7 @@ class LostJobs(MirrorTest):
         for name in ("finished", "idle"):
             self.await_copy(name)
         self.do("mirror promote old --topics unfinished --force")
-        self.assertEqual(self.do("consume unfinished --share unfinished -n 3"), lines("lost", 3))
+        self.assertEqual(self.do("consume unfinished --at-most-once --share unfinished -n 3"), lines("lost", 3))
 
 
 if __name__ == "__main__":

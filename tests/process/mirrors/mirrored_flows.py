@@ -31,7 +31,7 @@ class Mirrored(FlowTest):
     def test_a_forced_promotion_of_a_copy_that_never_had_the_first_members(self):
         self.start(count=1)
         batches = self.fill()
-        self.do(f"topic trim q --before-offset {self.offsets_of_flow['b']} --yes")
+        self.do(f"topic trim --force q --before-offset {self.offsets_of_flow['b']} --yes")
         self.start_mirror()
         self.await_batches(batches)
         self.await_letters(3)

@@ -127,13 +127,13 @@ class SecondSite(SecondSiteTest):
         self.do("mirror promote old")
         spare = self.at[1]
         with self.source():
-            self.do("topic delete orders dlq.orders")
+            self.do("topic delete --force orders dlq.orders")
             self.do(f"mirror create back --from {spare}")
             self.do("mirror promote back")
             self.do(f"backup {self.home}/backup --records")
             self.do("dlq redrive dlq.orders")
             self.eventually("the job is back", lambda: self.values("orders") == ["order"] * 2)
-        self.do("topic delete orders dlq.orders")
+        self.do("topic delete --force orders dlq.orders")
         self.do(f"restore {self.home}/backup")
         self.do("dlq redrive dlq.orders")
         self.eventually("the restored job is back", lambda: self.values("orders") == ["order"] * 2)

@@ -28,7 +28,7 @@ class SiteReturn(SecondSiteTest):
         with self.source():
             self.do("group reset-offsets readers -t log0 --to-offset 2")
         self.do("group reset-offsets readers -t log0 --to-offset 1")
-        self.assertEqual(self.do("consume jobs0 --share jobs0 -n 1"), "both\n")
+        self.assertEqual(self.do("consume jobs0 --at-most-once --share jobs0 -n 1"), "both\n")
         # The second site has had this message, so it must not come again.
         self.do("topic trim log1 --before-offset 1 --yes")
 

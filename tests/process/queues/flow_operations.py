@@ -51,7 +51,7 @@ class Operations(FlowTest):
         self.reject(jobs, "b")
         self.await_letters(2)
         # The letters outlast their queue.
-        self.do("topic delete made_anew")
+        self.do("topic delete --force made_anew")
         self.do(f"queue create made_anew {RULES}")
         self.assertEqual(self.batches(), [])
         self.add(members("1", "x", "y"), follower("new-join", "1"))

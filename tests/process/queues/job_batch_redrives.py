@@ -51,7 +51,7 @@ class JobBatchRedrives(FlowTest):
         self.fail_b()
         self.redrive(3)
         self.work("b", "join", "last")
-        self.do(f"topic trim q --before-offset {self.job('last')['offset']} --yes")
+        self.do(f"topic trim --force q --before-offset {self.job('last')['offset']} --yes")
         self.source_at = self.at
         self.new_site(1)
         self.create_mirror()

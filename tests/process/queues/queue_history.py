@@ -110,7 +110,7 @@ class QueueHistory(JobCalls, CommandTest):
         self.use_secured_broker()
         self.do("queue create jobs")
         self.add([named("secret")])
-        self.do("consume jobs --share jobs -n 1")
+        self.do("consume jobs --at-most-once --share jobs -n 1")
         self.do("user add bob", stdin="builder\n")
         self.do("acl allow bob describe --topic jobs --group jobs")
         self.http = Http(self.brokers[0], login="bob:builder")

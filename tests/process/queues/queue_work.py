@@ -124,29 +124,28 @@ class Groups(WorkTest):
                          {"committed"})
         self.assertEqual((self.values("dlq.g"), self.reasons("dlq.g")), (["committed"], ["away"]))
 
-    def test_a_user_without_the_rights_for_that_is_told(self):
+    def test_a_user_without_the_rights_for_that_is_refused(self):
         self.use_secured_broker()
         self.do("produce t", stdin="a\n")
         self.do("group alter g --set share.auto.offset.reset=earliest")
         self.do("user add bob", stdin="builder\n")
         self.do("acl allow bob read describe-configs --topic t --group g")
         self.log_in("bob", "builder")
-        code, out, err = self.attempt("consume t --share g -e --exec cat")
-        self.assertEqual((code, out), (0, "a\n"), err)
-        self.assertIn("aborted transactions", err)
-        self.assertIn("has no dead letters", err)
+        self.fails("consume t --share g -e --exec cat", REFUSED, "kontiki group create g --topic t")
+        self.log_in("admin", "secret")
+        self.do("group create g --topic t")
+        self.log_in("bob", "builder")
+        self.assertEqual(self.do("consume t --share g -e --exec cat"), "a\n")
 
     def test_from_holds_for_a_further_topic_or_is_refused(self):
         self.start(1)
         for topic in "mail", "sms", "fax":
             self.do(f"produce {topic}", stdin="old\n")
         self.assertEqual(self.values("mail --share g --from end"), [])
-        code, out, err = self.attempt("consume sms --share g --from beginning -e")
-        self.assertEqual((code, out), (0, "old\n"))
-        self.assertIn("once it is in the pipe", err)
-        self.spawn("consume mail --share g")
+        self.assertEqual(self.values("sms --share g --from beginning"), ["old"])
+        self.spawn("consume mail --at-most-once --share g")
         wait_until("the group has a member", lambda: self.ask("group describe g")[0]["members"])
-        self.fails("consume fax --share g --from beginning -e", REFUSED, "--from cannot move it")
+        self.fails("consume fax --at-most-once --share g --from beginning -e", REFUSED, "--from cannot move it")
 
     def test_a_missing_dead_letter_topic_is_named(self):
         self.start(1)

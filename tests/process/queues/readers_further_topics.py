@@ -15,6 +15,8 @@ class ReadersFurtherTopics(CommandTest):
         self.do("acl allow worker read --topic orders --topic refunds --topic jobs --group g --group jobs")
         for topic in "orders", "refunds":
             self.fill(topic)
+        self.do("topic create dlq.g -c errors.deadletterqueue.group.enable=true")
+        self.do("group alter g --set errors.deadletterqueue.topic.name=dlq.g")
         self.worker = Http(self.brokers[0], "worker:secret")
 
     def fill(self, topic):

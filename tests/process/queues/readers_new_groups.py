@@ -22,6 +22,8 @@ class ReadersNewGroups(CommandTest):
             self.do(f"topic create {topic} -p 3")
             self.do(f"produce {topic} -K :", stdin="".join(f"{value}:{value}\n" for value in OLD))
         self.do("acl allow worker read --topic orders --topic refunds --group g")
+        self.do("topic create dlq.g -c errors.deadletterqueue.group.enable=true")
+        self.do("group alter g --set errors.deadletterqueue.topic.name=dlq.g")
         self.workers = [Http(broker, "worker:secret") for broker in self.brokers]
 
     def drain(self, topic="orders", worker=0):
@@ -45,17 +47,14 @@ class ReadersNewGroups(CommandTest):
         with ThreadPoolExecutor(3) as pool:
             values, warnings = zip(*pool.map(lambda worker: self.drain(worker=worker), range(3)))
         self.assertCountEqual(sum(values, []), OLD)
-        self.assertIn("has no dead letters", "".join(warnings))
-        self.assertNotIn("skips", "".join(warnings))
+        self.assertEqual("".join(warnings), "")
         self.log_in("worker", "secret")
         self.fails("group alter g --set share.auto.offset.reset=earliest", REFUSED, "permission")
 
-    def test_a_worker_that_may_read_the_settings_is_told_what_they_lack(self):
+    def test_a_worker_that_may_read_the_settings_starts_at_the_oldest_message_too(self):
         self.start()
         self.do("acl allow worker describe-configs --group g")
-        values, warnings = self.drain()
-        self.assertCountEqual(values, OLD)
-        self.assertRegex(warnings, "aborted transactions.*has no dead letters")
+        self.assertCountEqual(self.drain()[0], OLD)
 
     def test_a_start_that_somebody_has_set_stays(self):
         self.start()
@@ -64,7 +63,7 @@ class ReadersNewGroups(CommandTest):
 
     def test_an_existing_group_stays_as_it_is(self):
         self.start()
-        self.do("consume orders --share g --from end -e")
+        self.do("consume orders --at-most-once --share g --from end -e")
         self.assert_starts_at_the_end()
         self.assert_starts_at_the_end("refunds")
 

@@ -43,7 +43,7 @@ class ResultCopies(ResultTest, GateTest):
         def work():
             self.accept(self.take(2))
             self.stored(2)
-            self.do("topic trim q --before-offset 1 --yes")
+            self.do("topic trim --force q --before-offset 1 --yes")
         code, _, err = self.gated(f"backup {self.home / 'saved'} --records", at_first_fetch(work))
         self.assertEqual(code, 0, err)
         self.restore()

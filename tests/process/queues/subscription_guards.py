@@ -228,15 +228,17 @@ class Rights(CommandTest):
         self.do("user add worker", stdin="secret\n")
         self.admin, self.worker = (Http(self.brokers[0], f"{user}:secret") for user in ("admin", "worker"))
 
-    def test_a_take_says_what_its_new_group_lacks(self):
+    def test_a_reader_gets_a_message_only_from_a_group_with_dead_letters(self):
         self.do("produce orders", stdin="old\n")
         self.do("acl allow worker read --topic orders --group packers")
-        answer = self.worker.post("/queues/orders/packers/take?wait=20s")
-        self.assertEqual([one["value"] for one in answer["messages"]], ["old"])
-        for said in answer["warning"], self.brokers[0].log_text():
-            self.assertIn("has no dead letters", said)
-            self.assertNotIn("skips the messages", said)
-        self.assertNotIn("warning", self.worker.post("/queues/orders/packers/take"))
+        for _ in range(2):
+            status, answer = self.worker.ask("POST", "/queues/orders/packers/take?wait=20s")
+            self.assertEqual(status, 403, answer)
+            self.assertIn("kontiki group create packers --topic orders", answer["message"])
+        self.assertIn("dlq.packers", self.do("group create packers --topic orders"))
+        taken, = self.worker.post("/queues/orders/packers/take?wait=20s")["messages"]
+        self.worker.post("/queues/orders/packers/reject", {"receipts": [taken["receipt"]]})
+        wait_until("the letter has arrived", lambda: self.values("dlq.packers") == ["old"])
 
     def test_a_reader_may_only_confirm_a_schedule(self):
         self.do("queue create mail")

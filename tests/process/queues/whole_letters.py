@@ -96,26 +96,11 @@ class WholeLetters(CommandTest):
         self.assertEqual(self.http.ask("DELETE", "/api/group?name=jobs")[0], 409)
         self.assertEqual((self.ready("jobs"), len(self.letters("dlq.jobs", 1))), (1, 1))
 
-        for line, warning in (("group reset-offsets jobs -t jobs --to-latest", "finishes jobs that no worker has done"),
-                              ("group reset-offsets kontiki-dlq.dlq.jobs -t dlq.jobs --to-latest", "drops letters"),
-                              ("group delete kontiki-dlq.dlq.jobs", "wait again"),
-                              ("topic trim jobs --all", "jobs is a queue"),
-                              ("topic trim dlq.jobs --all", "dlq.jobs is a dead-letter topic"),
-                              ("topic delete jobs", "jobs is a queue"),
-                              ("topic delete dlq.jobs", "dlq.jobs is a dead-letter topic")):
-            with self.subTest(line=line):
-                if "kontiki-dlq" in line:
-                    self.do("dlq drop dlq.jobs")  # makes the group
-                self.fails(line, 0, warning)
+        for group, topic in ("jobs", "jobs"), ("kontiki-dlq.dlq.jobs", "dlq.jobs"):
+            self.fails(f"group reset-offsets {group} -t {topic} --to-latest", 0, "A move forward")
+        rewound = self.http.must("POST", "/api/group/rewind?name=mail", {"topic": "mail", "to": "end"})
+        self.assertIn("finishes jobs", rewound["warning"])
         self.assertEqual([self.attempt(f"topic {line} plain")[2] for line in ("trim --all", "delete")], ["", ""])
-        self.do("dlq drop dlq.mail")
-        for method, path, body, warning in (
-                ("POST", "/api/group/rewind?name=mail", {"topic": "mail", "to": "end"}, "finishes jobs"),
-                ("DELETE", "/api/group?name=kontiki-dlq.dlq.mail", None, "wait again"),
-                ("DELETE", "/api/topics/mail", None, "mail is a queue"),
-                ("DELETE", "/api/topics/dlq.mail", None, "dlq.mail is a dead-letter topic")):
-            with self.subTest(path=path):
-                self.assertIn(warning, self.http.must(method, path, body)["warning"])
 
     def test_a_new_queue_tells_of_the_letters_of_an_earlier_topic(self):
         self.start()
@@ -128,11 +113,11 @@ class WholeLetters(CommandTest):
                 (lambda: self.http.post("/api/queues", {"name": "jobs"})["warning"], "already has dead letters (1)"),
                 (lambda: self.do("topic create jobs -c queue.enable=true") and self.broker.log_text(),
                  "The new queue jobs takes over the topic dlq.jobs")):
-            self.do("topic delete jobs")
+            self.do("topic delete --force jobs")
             self.assertIn(warning, create())
         self.assertIn("origin: an earlier topic of that name", self.do("dlq show dlq.jobs"))
         self.do("dlq drop dlq.jobs")
-        self.do("topic delete jobs")
+        self.do("topic delete --force jobs")
         self.assertEqual(self.attempt("queue create jobs")[2], "")
 
     def test_a_letter_is_a_copy_if_its_topic_has_a_rule_that_removes_records(self):
@@ -181,7 +166,7 @@ class WholeLetters(CommandTest):
                 self.assertEqual(self.headers(second)["topic"], "dlq.first")
                 if kind != "connect":
                     self.assertIn(f"failed first in: {topic}", self.do("dlq show dlq.second"))
-                self.do("topic trim dlq.first --all")
+                self.do("topic trim --force dlq.first --all")
                 self.do("dlq redrive dlq.second")
                 self.assertEqual(self.headers(self.settle("accept", "dlq.first", "retry")),
                                  {**self.headers(first), "__dlq.redrives": "1", "__dlq.redrive.group": "retry"})

@@ -95,7 +95,7 @@ class Recover(ProcessTest):
         self.create_topic(everyone, "t", replication_factor=3)
         self.do(everyone, "queue create jobs -p 1")
         self.do(everyone, "produce jobs", stdin="done\nwaits\n")
-        self.assertEqual(self.do(everyone, "consume jobs --share jobs -n 1"), "done\n")
+        self.assertEqual(self.do(everyone, "consume jobs --at-most-once --share jobs -n 1"), "done\n")
         self.send(self.producer(everyone), "t", "read")
         self.read_to(everyone, "t", "read", "readers")
         payer = self.producer(everyone, **{"transactional.id": "payer", "transaction.timeout.ms": 600_000})
@@ -128,7 +128,8 @@ class Recover(ProcessTest):
         self.send(payer, "t", "paid")
         payer.commit_transaction(HANG_SECONDS)
         self.do(alone, "produce jobs", stdin="new\n")
-        self.assertEqual(sorted(self.do(alone, "consume jobs --share jobs -n 2").split()), ["new", "waits"])
+        self.assertEqual(sorted(self.do(alone, "consume jobs --at-most-once --share jobs -n 2").split()),
+                         ["new", "waits"])
         wait_until("no job is left", lambda: self.look_up(alone, "queue", "list")[0]["ready"] == 0)
 
         others[0].start()

@@ -41,7 +41,7 @@ class DecodedMessages(CommandTest):
                   {"value_base64": framed(self.register("j", "{}", "JSON")["id"], b"[1,\n2]")}, {"value": None})
         self.http.must("DELETE", "/subjects/t-value")
         texts = ['{"text":"a"}', '{"text":"ü"}', "[1,2]"]
-        for flags in ("", "--group g --from beginning", "--share s"):
+        for flags in ("", "--group g --from beginning", "--at-most-once --share s"):
             self.assertEqual(self.do(f"consume t -n 4 --decode -f %k%s; {flags}"), f"42{';'.join(texts)};;")
         self.do("consume t -n 3 --decode --share x --exec", f"cat >>{self.home}/input")
         self.assertEqual((self.home / "input").read_text().split(), texts)

@@ -78,8 +78,8 @@ class HiddenTopics(CommandTest):
                      "acl allow alice all --topic open* --group *"):
             self.do(line)
         self.do("user add alice", stdin="wonderland\n")
-        self.spawn("consume secret --share share")
-        self.spawn("consume secret-jobs --share secret-jobs")
+        self.spawn("consume secret --at-most-once --share share")
+        self.spawn("consume secret-jobs --at-most-once --share secret-jobs")
         consumer = self.admin.post("/consumers/modern", {}, Content_Type="application/vnd.kafka.v2+json")["instance_id"]
         self.admin.post(f"/consumers/modern/instances/{consumer}/subscription", {"topics": ["secret", "open"]},
                         Content_Type=v2_type("json"))

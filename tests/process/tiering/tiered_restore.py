@@ -62,7 +62,7 @@ class Restores(TierTest):
     def test_the_backup_gives_settings_groups_and_the_messages_behind_the_objects(self):
         self.do("consume t -g readers --from beginning -n 500")
         self.do("group alter workers --set share.auto.offset.reset=earliest")
-        self.do("consume t --share workers -n 1190")
+        self.do("consume t --at-most-once --share workers -n 1190")
         self.do("produce plain", stdin="local\n")
         self.stop_uploads()
         self.write(30)

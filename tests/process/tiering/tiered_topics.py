@@ -30,7 +30,7 @@ class TieredTopics(TierTest):
         found = Http(broker).get("/api/topics/t/messages?from=beginning&value=early-77")["messages"]
         self.assertEqual([one["offset"] for one in found], [77])
         self.do("group alter workers --set share.auto.offset.reset=earliest")
-        shared = self.do(f"consume t --share workers -n {len(self.ledger)}")
+        shared = self.do(f"consume t --at-most-once --share workers -n {len(self.ledger)}")
         self.assert_same(sorted(shared.split()), sorted(self.ledger))
 
         self.lose_cluster()

@@ -30,7 +30,7 @@ class TopicLinks(CommandTest):
                     self.do(link)
                     self.fails(f"topic alter {target} --set {fault}", REFUSED, f'"{source}" sends its')
                     self.assertIn(source, Tool(broker).replace(TOPIC, target, dict([fault.split("=")])))
-                    self.do(f"topic delete {target}")
+                    self.do(f"topic delete --force {target}")
                     self.assertIn(f'sends its {"delayed records" if kind == "delay" else "dead letters"} to "{target}"',
                                   broker.log_text())
                     if TAKES not in fault:
@@ -45,7 +45,7 @@ class TopicLinks(CommandTest):
         self.use(self.one_broker())
         self.do("queue create b")
         self.do("queue create a -c queue.dead.letters=b")
-        self.do("topic delete b")
+        self.do("topic delete --force b")
         self.fails("queue create b -c queue.dead.letters=a", REFUSED, "would come back")
 
     def test_the_refusal_names_only_a_source_that_the_user_may_describe(self):

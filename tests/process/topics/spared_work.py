@@ -1,0 +1,82 @@
+"""No command or route loses unfinished work by default: it refuses, and says how to go on."""
+import subprocess
+import unittest
+
+from _cluster import KONTIKI, wait_until
+from _commands import NOT_FOUND, REFUSED, USAGE, CommandTest
+from _http import Http
+
+
+class SparedWork(CommandTest):
+    def setUp(self):
+        super().setUp()
+        broker, = self.use(self.one_broker())
+        self.http = Http(broker)
+        self.do("queue create invoices")
+        self.do("produce invoices", stdin="a\nb\nc\n")
+
+    def ready(self):
+        return self.ask("queue describe invoices")["ready"]
+
+    def test_each_deletion_of_unfinished_work_needs_force(self):
+        self.do("queue work invoices -n 1 --exec", "exit 65")
+        wait_until("the letter has arrived", lambda: self.values("dlq.invoices") == ["a"])
+        for topic in "orders", "plain":
+            self.do(f"produce {topic}", stdin="placed\n")
+        self.http.must("PUT", "/api/topics/orders/subscriptions/billing", {})
+        self.do("topic create later -c delivery.topic=plain")
+        self.do("produce later --delay 1h", stdin="reminder\n")
+        cluster = self.http.get("/v3/clusters")["data"][0]["cluster_id"]
+        losses = {"invoices": "unfinished jobs: 2", "dlq.invoices": "open dead letters: 1",
+                  "orders": "group 'orders.billing': 1", "later": "not yet delivered: 1"}
+        for topic, loss in losses.items():
+            with self.subTest(topic=topic):
+                self.fails(f"topic delete plain {topic}", REFUSED, loss)
+                self.fails(f"topic trim {topic} --all", REFUSED, loss)
+                for path in f"/api/topics/{topic}", f"/v3/clusters/{cluster}/topics/{topic}":
+                    status, answer = self.http.ask("DELETE", path)
+                    self.assertEqual(status, 409, answer)
+                    self.assertIn(loss, answer["message"])
+        self.do("topic trim invoices --before-offset 1")
+        self.assertEqual((self.ready(), self.values("plain")), (2, ["placed"]))
+
+        self.do("dlq drop dlq.invoices")
+        self.do("topic trim invoices --all --force")
+        self.do("topic delete invoices dlq.invoices plain")
+        self.do("topic delete later --force")
+        self.http.must("DELETE", "/api/topics/orders?force=true")
+        self.assertEqual(self.do("topic list --names").split(), ["dlq.orders.billing"])
+
+    def test_the_topic_of_a_subscription_keeps_its_events(self):
+        self.do("topic create orders")
+        self.http.must("PUT", "/api/topics/orders/subscriptions/billing", {})
+        for line in ("topic alter orders --set cleanup.policy=compact", "topic alter orders -u retention.unfinished",
+                     "queue create orders --adopt", "queue create orders.billing"):
+            with self.subTest(line=line):
+                self.fails(line, REFUSED, "subscription")
+        self.do("group delete orders.billing")
+        self.do("topic alter orders --set cleanup.policy=compact")
+
+    def test_a_misspelled_queue_becomes_no_topic(self):
+        (self.home / "librdkafka").write_text("batch.size=1000\n")
+        for flags in "", f"-F {self.home}/librdkafka":
+            self.fails(f"produce invoice {flags}", NOT_FOUND, "the queue 'invoices'", stdin="job\n")
+        status, answer = self.http.ask("POST", "/api/topics/invoice/messages", {"value": "job"})
+        self.assertEqual(status, 404, answer)
+        self.assertNotIn("invoice", self.do("topic list --names").split())
+        self.fails("produce invoices-2", 0, "created the ordinary topic 'invoices-2'", stdin="job\n")
+        self.do("topic create invoice")
+        self.assertEqual(self.attempt("produce invoice", stdin="meant\n"), (0, "", ""))
+
+    def test_a_pipe_finishes_jobs_only_if_asked(self):
+        self.fails("consume invoices --share invoices -e", USAGE, "--at-most-once")
+        self.assertEqual(self.ready(), 3)
+        self.assertEqual(self.do("consume invoices --share invoices -n 1 --at-most-once"), "a\n")
+        with (self.home / "jobs").open("w") as file:
+            subprocess.run([KONTIKI, "consume", "invoices", "--share", "invoices", "-e", *self.at], stdout=file,
+                           check=True, timeout=60)
+        self.assertEqual(((self.home / "jobs").read_text(), self.ready()), ("b\nc\n", 0))
+
+
+if __name__ == "__main__":
+    unittest.main()
