@@ -35,6 +35,11 @@ bool is_step_of(std::string_view flow, std::string_view batch) {
          batch.find_first_not_of("0123456789", flow.size() + 1) == std::string_view::npos;
 }
 
+std::string_view flow_of_step(std::string_view batch) {
+  const std::string_view flow = batch.substr(0, batch.rfind('/'));
+  return is_step_of(flow, batch) ? flow : std::string_view();
+}
+
 JobBatchFields JobBatchFields::of(const RecordBatchView::Record& record) {
   JobBatchFields fields;
   for_each_header(record, [&fields](const RecordHeader& header) {
@@ -42,6 +47,7 @@ JobBatchFields JobBatchFields::of(const RecordBatchView::Record& record) {
     if (header.name == kBatchHeader) fields.batch = value;
     if (header.name == kAfterHeader) fields.after = value;
     if (header.name == kWhenHeader) fields.when = value;
+    if (header.name == kMayBeEmptyHeader) fields.may_be_empty = value == "true";
   });
   return fields;
 }

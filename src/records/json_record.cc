@@ -18,7 +18,7 @@ namespace {
 
 const std::vector<std::string> kRecordFields{
     "topic",        "partition", "offset",    "timestamp_ms", "key",   "key_base64", "value",
-    "value_base64", "headers",   "unique_id", "batch",        "after", "when"};
+    "value_base64", "headers",   "unique_id", "batch",        "after", "when",       "may_be_empty"};
 
 void put(json::object& into, std::string_view name, const std::optional<std::string_view>& bytes) {
   if (!bytes) {
@@ -119,14 +119,15 @@ Result<RecordView, std::string> JsonRecord::parse(std::string_view line) {
     record.headers.emplace_back(header, fields.text(field));
     names_batch_ = true;
   }
+  if (fields.flag("may_be_empty")) record.headers.emplace_back(kMayBeEmptyHeader, "true");
   if (fields.has("unique_id")) record.headers.emplace_back(kafka::kUniqueIdHeader, fields.text("unique_id"));
   if (!error.empty()) return unexpected(error);
   return record;
 }
 
 bool JsonRecord::has_all_fields() const {
-  // These are key_base64, value_base64, unique_id, batch, after and when.
-  constexpr std::size_t kAlternatives = 6;
+  // These are key_base64, value_base64, unique_id, batch, after, when and may_be_empty.
+  constexpr std::size_t kAlternatives = 7;
   return parsed_.is_object() && parsed_.get_object().size() == kRecordFields.size() - kAlternatives;
 }
 

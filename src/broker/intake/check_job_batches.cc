@@ -1,8 +1,12 @@
-// A queue takes members and followers only with its setting, and while it has room for them.
+// A queue takes members and followers only with its setting, and while it has room for them. It refuses a follower that
+// would run too early, too late or never.
 
+#include "base/printable.h"
 #include "broker/intake/checks.h"
 #include "broker/intake/joining_jobs.h"
+#include "broker/intake/named_flows.h"
 #include "kafka/job_headers.h"
+#include "partition/job_batches/follower_circles.h"
 #include "partition/record_times.h"
 
 #include <fmt/format.h>
@@ -11,6 +15,7 @@
 #include <functional>
 #include <set>
 #include <utility>
+#include <vector>
 
 namespace kontiki::broker::intake {
 namespace {
@@ -53,25 +58,77 @@ std::string_view batch_of_original(Offset job, const partition::JoinJobBatches& 
   return member ? std::string_view(state.batches().all().at(member->batch).name) : std::string_view();
 }
 
-// The name of a flow is no batch, so such a follower would run at once. `joined` has the batches of the earlier records.
-bool follows_name_of_flow(std::string_view after, const std::set<std::string, std::less<>>& joined,
-                          const partition::Partition& state) {
-  if (joined.contains(after) || state.pending_joins().has_members_of(after)) return false;
-  const auto batch = state.batches().find(after);
-  if (batch && state.batches().members().tally_of(*batch).runs > 0) return false;
-  const std::string first_step = std::string(after) + "/1";
-  return joined.contains(first_step) || state.pending_joins().has_members_of(first_step) ||
-         !state.batches().steps_of(after).empty();
+// A follower that a producer adds. A redrive or a merge has not brought it back.
+struct NewFollower {
+  std::int32_t place;
+  Offset job;
+  JobBatchFields fields;
+  bool has_key;
+  bool is_added_again;
+};
+
+// The batches of the members in the arriving records.
+using JoinedBatches = std::set<std::string_view, std::less<>>;
+
+bool has_any_member(std::string_view name, const JoinedBatches& joined, const partition::Partition& state) {
+  if (joined.contains(name) || state.pending_joins().has_members_of(name)) return true;
+  const auto batch = state.batches().find(name);
+  return batch && state.batches().members().tally_of(*batch).runs > 0;
 }
 
-// All steps of the earlier run have ended, but its `on_failure` is not decided yet. That takes a moment.
-bool is_about_to_end(const std::string& flow, const JobBatches& known) {
-  bool is_due = false;
-  for (const partition::JobBatchNumber step : known.steps_of(flow)) {
-    if (known.members().tally_of(step).open > 0) return false;
-    is_due |= known.due().contains(step);
+std::optional<std::string> mistake_of_follower(const NewFollower& follower, const JoinedBatches& joined,
+                                               const Arrival& arrival) {
+  if (follower.has_key && arrival.queue.rules->is_ordered && !follower.is_added_again)
+    return std::string(kMistakeOfKeyedFollower);
+  const std::string_view after = *follower.fields.after;
+  const partition::Partition& state = arrival.partition;
+  if (has_any_member(after, joined, state)) return std::nullopt;
+  if (has_any_member(std::string(after) + "/1", joined, state) || !state.batches().steps_of(after).empty())
+    return "after names a flow, so the job would run at once: name the flow's last step, such as NAME/2";
+  if (follower.fields.may_be_empty) return std::nullopt;
+  return fmt::format(
+      "the batch '{}' has no members in this queue, so the job would run at once: check the name and add the "
+      "members first, or allow it with may_be_empty",
+      printable(after));
+}
+
+bool awaits_failure_of(std::string_view name, const partition::Partition& state) {
+  for (const partition::JoinJobBatches::Jobs* jobs : state.pending_joins().followers_of(std::string(name)))
+    if (jobs->when == When::kFailed) return true;
+  const auto batch = state.batches().find(name);
+  if (!batch) return false;
+  const partition::JobRuns& followers = state.batches().followers();
+  for (auto run = followers.next_waiting_of(*batch, Offset(0)); run;
+       run = followers.next_waiting_of(*batch, run->last + 1))
+    if (run->state.when == When::kFailed) return true;
+  return false;
+}
+
+std::optional<Refusal> refusal_of_followers(const std::vector<NewFollower>& followers,
+                                            const JoinedBatches& joined,
+                                            const partition::JoinJobBatches& join, const Arrival& arrival) {
+  if (followers.empty()) return std::nullopt;
+  const partition::Partition& state = arrival.partition;
+  const auto closing = partition::job_that_closes_circle(state.batches(), state.pending_joins(), join);
+  BadRecords bad;
+  for (const NewFollower& follower : followers) {
+    if (auto mistake = mistake_of_follower(follower, joined, arrival))
+      bad.add(follower.place, ErrorCode::kInvalidRecord, std::move(mistake));
+    else if (follower.job == closing)
+      bad.add(
+          follower.place, ErrorCode::kInvalidRecord,
+          fmt::format("the batch '{}' waits for this job's batch '{}', so both would wait for ever: follow "
+                      "another batch",
+                      printable(*follower.fields.after), printable(follower.fields.batch.value_or(""))));
+    else if (follower.is_added_again && awaits_failure_of(*follower.fields.after, state))
+      bad.add(follower.place, ErrorCode::kDuplicateResource, "the on_failure job of this flow still waits");
   }
-  return is_due;
+  return std::move(bad).refusal();
+}
+
+bool is_returning_job(const OpenBatch::Record& record, const JobBatchFields& fields) {
+  const auto mark = kafka::last_header(record, kReturnedHeader);
+  return mark && fields.offset_in_mark(as_text(mark->value.value_or(Bytes())));
 }
 
 std::optional<Refusal> refusal_for_room(const partition::JoinJobBatches& join, const Arrival& arrival) {
@@ -106,7 +163,9 @@ std::optional<Refusal> check_job_batches(const OpenBatch& batch, const Arrival& 
   if (!is_moved && !facts.has_batch_headers) return std::nullopt;
   const Offset base = arrival.partition.log_end_offset();
   JoiningJobs joining(std::string(arrival.topic), base, arrival.now_ms, is_moved);
-  std::set<std::string, std::less<>> joined;
+  JoinedBatches joined;
+  std::vector<NewFollower> followers;
+  NamedFlows flows;
   const ProducedRecords none;
   const ProducedRecords& answers = facts.unique ? facts.unique->records : none;
   BadRecords bad;
@@ -125,24 +184,21 @@ std::optional<Refusal> check_job_batches(const OpenBatch& batch, const Arrival& 
         batch_of_original(Offset(answer->offset), joining.command(), arrival.partition) != *fields.batch)
       mistake =
           "a job outside of this batch has the same unique id, so a follower would not wait for it: use another id";
-    if (!mistake && is_stored && !is_moved && fields.after && !kafka::last_header(record, kReturnedHeader) &&
-        follows_name_of_flow(*fields.after, joined, arrival.partition))
-      mistake = "after names a flow, so the job would run at once: name the flow's last step, such as NAME/2";
-    if (fields.batch && !joined.contains(*fields.batch)) joined.emplace(*fields.batch);
-    if (!is_stored && fields.batch && Offset(answer->offset) < base) joining.note_repeat_in(*fields.batch);
-    if (mistake)
-      bad.add(record.offset_delta, ErrorCode::kInvalidRecord, std::move(mistake));
-    else if (is_stored)
-      joining.add(next - 1, fields, record);
+    if (mistake) return bad.add(record.offset_delta, ErrorCode::kInvalidRecord, std::move(mistake));
+    if (is_stored) joining.add(next - 1, fields, record);
+    if (is_moved) return;
+    if (fields.batch) joined.insert(*fields.batch);
+    flows.note(record, fields, is_stored ? next - 1 : Offset(answer->offset), is_stored ? next - 1 : next);
+    if (is_stored && fields.after && !is_returning_job(record, fields))
+      followers.push_back({record.offset_delta, next - 1, fields, record.key.has_value(),
+                           kafka::last_header(record, kAddedAgainHeader).has_value()});
   });
   if (!bad.is_empty()) return std::move(bad).refusal();
   if (joining.command().jobs.empty()) return std::nullopt;
+  if (auto refusal = flows.refusal(arrival.partition)) return refusal;
+  if (auto refusal = refusal_of_followers(followers, joined, joining.command(), arrival)) return refusal;
   if (auto refusal = is_moved ? std::nullopt : refusal_for_room(joining.command(), arrival)) return refusal;
-  partition::JoinJobBatches join = std::move(joining).take();
-  for (const std::string& flow : join.begun_flows)
-    if (!is_moved && is_about_to_end(flow, arrival.partition.batches()))
-      return Refusal{ErrorCode::kNotEnoughReplicas, "the earlier run of this flow is just ending: try again"};
-  facts.joins = std::move(join);
+  facts.joins = std::move(joining).take();
   return std::nullopt;
 }
 

@@ -8,6 +8,13 @@
 
 namespace kontiki::broker::intake {
 
+std::string_view flow_begun_by(const RecordBatchView::Record& record, const JobBatchFields& fields) {
+  const auto begins = kafka::last_header(record, kBeginsFlowHeader);
+  if (!begins || kafka::last_header(record, kReturnedHeader)) return {};
+  const std::string_view flow = as_text(begins->value.value_or(Bytes()));
+  return is_step_of(flow, fields.batch.value_or("")) ? flow : std::string_view();
+}
+
 JoiningJobs::JoiningJobs(std::string queue, Offset base, std::int64_t now_ms, bool is_moved)
     : command_{.group = std::move(queue),
                .at_ms = std::clamp<std::int64_t>(now_ms, 0, share::kTimeMaxMs),
@@ -29,9 +36,7 @@ void JoiningJobs::add(Offset job, const JobBatchFields& fields, const RecordBatc
   const Offset earlier = marked ? std::min(*marked, share::kOffsetMax) : kNoOffset;
   const std::string_view batch = fields.batch.value_or(""), after = fields.after.value_or("");
   const When when = fields.when.and_then(parse_when).value_or(When::kAccepted);
-  const auto begins = mark ? std::nullopt : kafka::last_header(record, kBeginsFlowHeader);
-  if (const std::string_view flow = begins ? as_text(begins->value.value_or(Bytes())) : std::string_view();
-      !flow.empty() && is_step_of(flow, batch))
+  if (const std::string_view flow = flow_begun_by(record, fields); !flow.empty())
     command_.begun_flows.emplace_back(flow);
   if (!command_.jobs.empty()) {
     partition::JoinJobBatches::Jobs& row = command_.jobs.back();
@@ -43,14 +48,6 @@ void JoiningJobs::add(Offset job, const JobBatchFields& fields, const RecordBatc
     }
   }
   command_.jobs.push_back({job, job, std::string(batch), std::string(after), when, earlier});
-}
-
-partition::JoinJobBatches JoiningJobs::take() && {
-  std::erase_if(command_.begun_flows, [this](const std::string& flow) {
-    const auto batch = with_repeats_.lower_bound(flow + "/0");
-    return batch != with_repeats_.end() && is_step_of(flow, *batch);
-  });
-  return std::move(command_);
 }
 
 }  // namespace kontiki::broker::intake

@@ -5,11 +5,14 @@
 #include "partition/job_batches/job_batch_commands.h"
 
 #include <cstdint>
-#include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 
 namespace kontiki::broker::intake {
+
+// The flow whose first job this record is. It is empty for any other record, and for a job that returns.
+std::string_view flow_begun_by(const RecordBatchView::Record& record, const JobBatchFields& fields);
 
 class JoiningJobs {
  public:
@@ -20,16 +23,13 @@ class JoiningJobs {
   JobBatchFields fields_of(const RecordBatchView::Record& record) const;
   // The offsets rise. It passes over a job with wrong fields, so that such a follower waits for an operator.
   void add(Offset job, const JobBatchFields& fields, const RecordBatchView::Record& record);
-  // A member of this batch is dropped as the repeat of an earlier job. So its flow goes on, and does not begin anew.
-  void note_repeat_in(std::string_view batch) { with_repeats_.emplace(batch); }
 
   const partition::JoinJobBatches& command() const { return command_; }
-  partition::JoinJobBatches take() &&;
+  partition::JoinJobBatches take() && { return std::move(command_); }
 
  private:
   partition::JoinJobBatches command_;
   const bool is_moved_;
-  std::set<std::string> with_repeats_;
 };
 
 }  // namespace kontiki::broker::intake

@@ -60,7 +60,6 @@ class LineParser {
     if (mistake)
       return failed(ExitCode::kUsage, fmt::format("line {} of the input is wrong: {}", lines_, *mistake));
     idle_.check_headers(*record);
-    if (has_batches_) followed_.note(*record);
     has_key_ |= record->key.has_value();
     return std::move(*record);
   }
@@ -68,7 +67,6 @@ class LineParser {
   // The same input comes again. Its warnings do not.
   void rewind() { lines_ = 0; }
   bool has_batches() const { return has_batches_; }
-  const FollowedJobBatches& followed() const { return followed_; }
 
   void print_warnings(bool drops_repeats) const {
     if (lines_ > 0 && !has_key_ && !options_.key_delimiter.empty())
@@ -120,7 +118,6 @@ class LineParser {
   bool is_json_;
   bool detects_;  // until the format is chosen or the warning is printed
   IdleInputs idle_;
-  FollowedJobBatches followed_;
   records::JsonRecord json_;
   std::uint64_t lines_ = 0;
   bool has_key_ = false;
@@ -254,7 +251,6 @@ Outcome<void> produce_input(Io& io, const ProduceOptions& options) {
   if (!read) sender.drop_kept();
   auto flushed = sender.flush();
   parser.print_warnings(*drops_repeats);
-  if (read && flushed) parser.followed().warn_of_empty_ones(io, sender.session(), options.topic);
   if (options.json) {
     json::object reasons;
     for (const auto& [error, of_error] : sender.failures_by_error())

@@ -1,8 +1,6 @@
 #include "commands/messages/produce_job_batches.h"
 
-#include "cli/notice.h"
 #include "kafka_client/jobs/job_batch_fields.h"
-#include "kafka_client/jobs/job_batches.h"
 #include "kafka_client/jobs/queues.h"
 #include "model/time_headers.h"
 
@@ -36,6 +34,10 @@ void add_batch_flags(const cli::Syntax& command, ProduceOptions& options) {
       .on_value("--when OUTCOME", take(kWhenHeader),
                 "run it if all members were accepted (default), if one has failed, or however they ended")
       .one_of({"accepted", "failed", "ended"});
+  command.on_switch(
+      "--may-be-empty",
+      [&options](bool is_on) { options.headers.emplace_back(kMayBeEmptyHeader, is_on ? "true" : "false"); },
+      "accept --after for a batch without members, so that the job runs at once");
 }
 
 Outcome<bool> goes_to_batches(Io& io, const ProduceOptions& options) {
@@ -75,22 +77,6 @@ std::optional<std::string> mistake_in_batch_fields(const RecordView& record) {
 std::string lacks_batches_text(const std::string& topic) {
   return fmt::format("need a queue with batches, and '{0}' is none; see `kontiki queue alter {0} --batches`",
                      topic);
-}
-
-void FollowedJobBatches::note(const RecordView& record) {
-  const auto after = kafka_client::batch_fields_in(record.headers).after;
-  if (after && names_.size() < kNamesMax) names_.emplace(*after);
-}
-
-void FollowedJobBatches::warn_of_empty_ones(Io& io, Session& session, const std::string& queue) const {
-  if (names_.empty()) return;
-  const auto empty = session.wait(kafka_client::empty_batches(session.client(), queue, names_));
-  if (!empty)
-    return cli::print_notice(io.err,
-                             "kontiki: warning: cannot check that the followed batches have members: {}\n",
-                             session.failure(empty.error()).message);
-  for (const std::string& name : *empty)
-    cli::print_notice(io.err, "kontiki: warning: {}\n", kafka_client::empty_batch_warning(queue, name));
 }
 
 }  // namespace kontiki::commands

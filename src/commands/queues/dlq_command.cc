@@ -242,6 +242,8 @@ Outcome<void> move_letters(Io& io, Session& session, const DlqOptions& options) 
     print_warning(io, session.wait(kafka_client::redrive_warning(session.client(), options.topic)));
   catch_interrupts();
   auto moved = move_at_rate(session, options, letters);
+  const bool has_reached_count = letters.moved() >= options.count;
+  if (auto continued = session.run(letters.continue_flows(how)); moved) moved = std::move(continued);
   warn_of_lost_letters(io, letters, options.topic);
   const char* verb = how.drops ? (how.is_dry_run ? "would drop" : "dropped")
                                : (how.is_dry_run ? "would send back" : "sent back");
@@ -250,10 +252,7 @@ Outcome<void> move_letters(Io& io, Session& session, const DlqOptions& options) 
                {{"topic", options.topic}, {"dry_run", how.is_dry_run}, {"messages", letters.moved()}});
   else
     fmt::print(io.out, "{} {}\n", verb, count_of(static_cast<std::size_t>(letters.moved()), "dead letter"));
-  const std::string left_out = letters.flows().left_out_text(options.topic);
-  if (!how.drops && how.target.empty() && !left_out.empty())
-    cli::print_notice(io.err, "kontiki: {}\n", left_out);
-  const bool is_late = letters.has_late_letters() && letters.moved() < options.count;
+  const bool is_late = letters.has_late_letters() && !has_reached_count;
   if (letters.flows().kept() > 0) {
     if (moved && !is_late) return failed(ExitCode::kRefused, letters.flows().kept_text());
     cli::print_notice(io.err, "kontiki: {}\n", letters.flows().kept_text());

@@ -156,10 +156,17 @@ Task<Answer> finish_dead_letters(Call& call, bool drops) {
     warning = co_await kafka_client::twins_warning(*call.client, call.arguments[0], choice);
   co_await letters.open();
   const std::int64_t deadline_us = call.services.loop.now_us() + kLettersUs;
+  Outcome<> moved;
   do {
-    co_await letters.move(how);
+    const Task<> moving = letters.move(how);
+    moved = co_await attempt(moving);
     if (letters.moved() > 0) call.change = fmt::format("{} letters", letters.moved());
-  } while (!letters.is_over() && call.services.loop.now_us() <= deadline_us);
+  } while (moved && !letters.is_over() && call.services.loop.now_us() <= deadline_us);
+  const Task<> continuing = letters.continue_flows(how);
+  Outcome<> continued = co_await attempt(continuing);
+  if (letters.moved() > 0) call.change = fmt::format("{} letters", letters.moved());
+  co_await std::move(moved);
+  co_await std::move(continued);
   // A client repeats the request with the rest, and must not do so for ever.
   if (letters.has_late_letters() && letters.is_over() && letters.moved() == 0)
     co_await refuse(Code::kUnavailable, fmt::format("The {} is incomplete: {}.", drops ? "drop" : "redrive",
@@ -172,7 +179,6 @@ Task<Answer> finish_dead_letters(Call& call, bool drops) {
     warning += (warning.empty() || text.empty() ? "" : " ") + text;
   };
   warn(letters.flows().kept_text());
-  if (!drops && how.target.empty()) warn(letters.flows().left_out_text(call.arguments[0]));
   json::array rest;
   for (const kafka_client::LetterRange& range : letters.rest())
     rest.push_back(

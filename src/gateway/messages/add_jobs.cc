@@ -10,7 +10,6 @@
 #include "kafka/job_headers.h"
 #include "kafka/partitioner.h"
 #include "kafka_client/jobs/job_batch_fields.h"
-#include "kafka_client/jobs/job_batches.h"
 #include "kafka_client/jobs/queues.h"
 #include "metadata/settings/key_partitioner.h"
 #include "model/priority.h"
@@ -23,8 +22,6 @@
 #include <algorithm>
 #include <array>
 #include <iterator>
-#include <map>
-#include <set>
 #include <span>
 #include <utility>
 
@@ -38,10 +35,10 @@ constexpr std::size_t kJobIdBytesMax = 1024;  // an id has to fit into the URL t
 constexpr std::size_t kJobHeadersMax = 64;
 constexpr std::size_t kJobHeaderNameBytesMax = 255;
 constexpr std::size_t kJobHeadersBytesMax = 16u << 10;  // all names and values
-constexpr std::array<std::string_view, 1> kAddFields = {"jobs"};
-constexpr std::array<std::string_view, 12> kAddedJobFields = {"value", "key",   "id",       "unique_id",
-                                                              "delay", "token", "priority", "headers",
-                                                              "ttl",   "batch", "after",    "when"};
+constexpr std::array<std::string_view, 2> kAddFields = {"jobs", "dry_run"};
+constexpr auto kAddedJobFields =
+    std::to_array<std::string_view>({"value", "key", "id", "unique_id", "delay", "token", "priority",
+                                     "headers", "ttl", "batch", "after", "when", "may_be_empty"});
 
 enum class AddTarget : std::uint8_t { kQueue, kAnyTopic };
 
@@ -62,30 +59,6 @@ struct QueueToWrite : TopicToWrite {
   bool may_have_grown = false;
   std::uint32_t partitioner_changes = 0;
   PartitionsOfTokens stored = {};  // those of this request, while a growth has not settled
-};
-
-// These are the followers of one request whose batches have no member in it.
-struct LoneFollowers {
-  void note(const JobBatchFields& job, std::size_t place) {
-    if (job.batch && !joined.contains(*job.batch)) joined.emplace(*job.batch);
-    if (job.after && !joined.contains(*job.after)) batches.emplace(place, *job.after);
-  }
-  std::set<std::string, std::less<>> joined = {};
-  // The key is the follower's place in the request.
-  std::map<std::size_t, std::string> batches = {};
-};
-
-// These are the first jobs of the flows with a name in one request.
-struct NamedFlows {
-  void note(const JobToAdd& job, std::size_t place) {
-    if (!job.batches.batch) return;
-    for (const RecordHeader& header : job.headers)
-      if (header.name == kBeginsFlowHeader &&
-          is_step_of(as_text(header.value.value_or(Bytes())), *job.batches.batch))
-        first_steps.emplace(place, *job.batches.batch);
-  }
-  // The key is the job's place in the request.
-  std::map<std::size_t, std::string> first_steps = {};
 };
 
 JsonFields only_fields(const json::value& value, std::span<const std::string_view> known,
@@ -168,6 +141,7 @@ JobToAdd job_to_add(const json::value& value, std::string& error) {
   if (fields.has("batch")) job.batches.batch = fields.text("batch");
   if (fields.has("after")) job.batches.after = fields.text("after");
   if (fields.has("when")) job.batches.when = fields.text("when");
+  job.batches.may_be_empty = fields.flag("may_be_empty") && job.batches.after;
   if (error.empty() && !job.batches.is_empty())
     error = job.batches.mistake(!job.delay.ms.empty()).value_or("");
   return job;
@@ -204,6 +178,9 @@ Outcome<> pack_job(const JobToAdd& job, std::size_t place, const QueueToWrite& q
   if (!job.batches.is_empty())
     if (const auto objection = objection_to_batch_fields(*queue.settings))
       return refuse(Code::kBadRequest, fmt::format("Job {} {}.", place, *objection));
+  // The queue would refuse this job only after it has stored the record batches before it.
+  if (job.key && job.batches.after && queue.settings->queue.rules->is_ordered)
+    return refuse(Code::kBadRequest, fmt::format("Job {} is refused: {}.", place, kMistakeOfKeyedFollower));
   if (!job.unique_id.empty())
     if (auto unique = check_is_unique(queue.settings); !unique) return unique;
   if (job.priority && !queue.settings->queue.rules->has_priorities)
@@ -233,7 +210,8 @@ Outcome<> pack_job(const JobToAdd& job, std::size_t place, const QueueToWrite& q
 }
 
 // Call::json_body() would refuse long values.
-Outcome<> visit_jobs_to_add(std::string_view body, const QueueToWrite& queue, const auto& visit) {
+Outcome<> visit_jobs_to_add(std::string_view body, const QueueToWrite& queue, bool& is_dry_run,
+                            const auto& visit) {
   const auto& rules = queue.settings->queue.rules;
   const std::size_t jobs_max = rules && rules->has_batches ? kAddedJobsOfFlowsMax : kAddedJobsMax;
   json::monotonic_resource memory(2 * body.size());
@@ -241,6 +219,7 @@ Outcome<> visit_jobs_to_add(std::string_view body, const QueueToWrite& queue, co
   if (!parsed) return check_body(parsed.error());
   std::string error;
   const JsonFields fields = only_fields(*parsed, kAddFields, error);
+  is_dry_run = fields.flag("dry_run");
   const json::array& jobs = fields.array("jobs");
   if (jobs.empty() || jobs.size() > jobs_max)
     fields.reject("jobs", fmt::format("an array of 1 to {} jobs, or to {} in a queue with the setting {}",
@@ -255,16 +234,15 @@ Outcome<> visit_jobs_to_add(std::string_view body, const QueueToWrite& queue, co
 }
 
 Outcome<> pack_jobs(std::string_view body, const QueueToWrite& queue, std::int64_t now_ms, Producer& producer,
-                    LoneFollowers& followers, NamedFlows& flows) {
-  return visit_jobs_to_add(body, queue, [&](const JobToAdd& job, std::size_t place) {
-    followers.note(job.batches, place);
-    flows.note(job, place);
+                    bool& is_dry_run) {
+  return visit_jobs_to_add(body, queue, is_dry_run, [&](const JobToAdd& job, std::size_t place) {
     return pack_job(job, place, queue, now_ms, producer);
   });
 }
 
 Outcome<> list_tokens(std::string_view body, const QueueToWrite& queue, std::vector<std::string>& tokens) {
-  return visit_jobs_to_add(body, queue, [&](const JobToAdd& job, std::size_t) {
+  bool is_dry_run = false;
+  return visit_jobs_to_add(body, queue, is_dry_run, [&](const JobToAdd& job, std::size_t) {
     if (!job.token.empty()) tokens.emplace_back(job.token);
     return Outcome<>();
   });
@@ -294,35 +272,8 @@ Task<QueueToWrite> queue_to_write(Client& client, const std::string& name, AddTa
   co_return found;
 }
 
-// Leaves the followers of empty batches. The jobs are stored, so a failure of this question must not fail the request.
-Task<> keep_those_of_empty_batches(Client& client, const std::string& queue, LoneFollowers& followers) {
-  std::set<std::string> names;
-  for (const auto& follower : followers.batches) names.insert(follower.second);
-  const Task<std::set<std::string>> asking = kafka_client::empty_batches(client, queue, names);
-  const Outcome<std::set<std::string>> empty = co_await attempt(asking);
-  std::erase_if(followers.batches,
-                [&empty](const auto& follower) { return !empty || !empty->contains(follower.second); });
-}
-
-// Leaves the flows whose first step has an earlier member. Here too, a failure must not fail the request.
-// Requires that all jobs are stored.
-Task<> keep_those_that_joined(Client& client, const std::string& queue,
-                              const std::vector<Outcome<Producer::Written>>& outcomes, NamedFlows& flows) {
-  using FirstMembers = std::map<std::string, std::int64_t>;
-  std::set<std::string> names;
-  for (const auto& flow : flows.first_steps) names.insert(flow.second);
-  const Task<FirstMembers> asking = kafka_client::first_members(client, queue, names);
-  const Outcome<FirstMembers> firsts = co_await attempt(asking);
-  std::erase_if(flows.first_steps, [&firsts, &outcomes](const auto& flow) {
-    const Producer::Written& job = *outcomes[flow.first];
-    return job.is_repeat || !firsts || !firsts->contains(flow.second) ||
-           firsts->at(flow.second) >= job.offset;
-  });
-}
-
 // The status 400 promises that no job is stored, so a failure that may pass comes first.
-Outcome<std::string> report_of_adding(const std::vector<Outcome<Producer::Written>>& outcomes,
-                                      const LoneFollowers& of_empty_batches, const NamedFlows& joined) {
+Outcome<std::string> report_of_adding(const std::vector<Outcome<Producer::Written>>& outcomes) {
   std::optional<Problem> refusal;
   if (const auto cause = kafka_client::cause_of_failure(outcomes)) {
     refusal = outcomes[*cause].error();
@@ -337,12 +288,9 @@ Outcome<std::string> report_of_adding(const std::vector<Outcome<Producer::Writte
     if (one->offset < 0)
       return refuse(Code::kUnavailable,
                     "A change of the leader has lost the answer. Send the request again.");
-    const bool has_joined = joined.first_steps.contains(stored);
-    const bool is_lone = of_empty_batches.batches.contains(stored++);
-    fmt::format_to(std::back_inserter(text), R"({{"partition":{},"offset":{},"is_repeat":{}{}{}}},)",
-                   one->partition, one->offset, one->is_repeat,
-                   is_lone ? R"(,"follows_empty_batch":true)" : "",
-                   has_joined ? R"(,"joins_earlier_run":true)" : "");
+    ++stored;
+    fmt::format_to(std::back_inserter(text), R"({{"partition":{},"offset":{},"is_repeat":{}}},)",
+                   one->partition, one->offset, one->is_repeat);
   }
   if (refusal && stored > 0)
     return refuse(
@@ -374,17 +322,13 @@ Task<Answer> add_jobs(Call& call, AddTarget target, std::size_t turn, GrownQueue
   options.leaves_no_gap = true;
   producer.set_options(options);
   producer.expect(body.size() + body.size() / 4);
-  LoneFollowers followers;
-  NamedFlows flows;
+  bool is_dry_run = false;
   const Task<> packing = call.work_on_body(
-      body.size(), [&] { return pack_jobs(body.text(), queue, now_ms, producer, followers, flows); });
+      body.size(), [&] { return pack_jobs(body.text(), queue, now_ms, producer, is_dry_run); });
   co_await packing;
+  if (is_dry_run) co_return Answer::of_text(std::string(R"({"jobs":[]})"));
   const auto outcomes = co_await producer.send(*call.client);
-  if (!followers.batches.empty() && !kafka_client::cause_of_failure(outcomes))
-    co_await keep_those_of_empty_batches(*call.client, call.arguments[0], followers);
-  if (!flows.first_steps.empty() && !kafka_client::cause_of_failure(outcomes))
-    co_await keep_those_that_joined(*call.client, call.arguments[0], outcomes, flows);
-  std::string report = co_await report_of_adding(outcomes, followers, flows);
+  std::string report = co_await report_of_adding(outcomes);
   co_return Answer::of_text(std::move(report));
 }
 

@@ -129,6 +129,7 @@ Task<bool> move_some(Move& move, std::int64_t count) {
       move.letters->rest();  // a step that fails still passes its letters
   const Task<> moving = move.letters->move(move.how, count);
   const Outcome<> moved = co_await attempt(moving);
+  if (!moved || move.letters->is_over()) co_await move.letters->continue_flows(move.how);
   if (moved) co_return !move.letters->is_over();
   const kafka_client::Letters::Refusal refused =
       move.letters->refusal().value_or(kafka_client::Letters::Refusal());
@@ -164,6 +165,7 @@ Task<> move_all(Move& move) {
     const MoveReport newest = newest_report(queue, move.now_ms());
     if (newest.handle != move.report.handle && newest.started_ms >= move.report.started_ms) co_return;
     if (queue.setting(metadata::kSqsMoveCancelled) == move.report.handle) {
+      co_await move.letters->continue_flows(move.how);
       move.report.status = "CANCELLED";
       co_return;
     }

@@ -32,7 +32,7 @@ struct DescribeBatchesRequest {
   std::int32_t timeout_ms = 4000;
   // The accepted members come in the order of their first adds, one for each.
   bool by_first_add = false;
-  // If there are any, the answer has only `empty` and `first_members`. That takes the right to write to the queue, and
+  // If there are any, the answer has only `first_members`. That takes the right to write to the queue, and
   // not the right to read it.
   std::vector<std::string> maybe_empty = {};
 
@@ -80,8 +80,6 @@ struct DescribeBatchesResponse {
   std::int64_t cursor = -1;
   // With `by_first_add`, these are the rising offsets at which the members of `accepted` were added first.
   std::vector<std::int64_t> first_adds = {};
-  // These are among the request's `maybe_empty`.
-  std::vector<std::string> empty = {};
   // The queue has forgotten earlier members of the named batch, for room.
   bool lacks_members = false;
   // For each of the request's `maybe_empty`, this is the offset of its first member, or -1.
@@ -95,7 +93,7 @@ struct DescribeBatchesResponse {
     v("accepted", accepted);
     v("cursor", cursor);
     v.tagged("first_adds", first_adds, 0, since(0));
-    v.tagged("empty", empty, 1, since(0));
+    // The tag 1 is retired.
     v.tagged("lacks_members", lacks_members, 2, since(0));
     v.tagged("first_members", first_members, 3, since(0));
   }

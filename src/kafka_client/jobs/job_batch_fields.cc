@@ -28,6 +28,7 @@ void add_batch_headers(const JobBatchFields& fields, NewRecord& record) {
   if (fields.batch) record.add({kBatchHeader, as_bytes(*fields.batch)});
   if (fields.after) record.add({kAfterHeader, as_bytes(*fields.after)});
   if (fields.when) record.add({kWhenHeader, as_bytes(*fields.when)});
+  if (fields.may_be_empty) record.add({kMayBeEmptyHeader, as_bytes("true")});
 }
 
 }  // namespace kontiki::kafka_client

@@ -75,30 +75,18 @@ Task<JobBatchCounts> find_batch(Client& client, const Queue& queue, const std::s
   co_return std::move(answer.batches.front());
 }
 
-Task<std::set<std::string>> empty_batches(Client& client, const std::string& queue,
-                                          const std::set<std::string>& names) {
-  DescribeBatchesRequest request{.topic = queue, .count_max = 1};
-  request.maybe_empty.assign(names.begin(), names.end());
-  const DescribeBatchesResponse answer = co_await describe_batches(client, request);
-  co_return std::set<std::string>(answer.empty.begin(), answer.empty.end());
-}
-
 Task<std::map<std::string, std::int64_t>> first_members(Client& client, const std::string& queue,
                                                         const std::set<std::string>& names) {
-  DescribeBatchesRequest request{.topic = queue, .count_max = 1};
-  request.maybe_empty.assign(names.begin(), names.end());
-  const DescribeBatchesResponse answer = co_await describe_batches(client, request);
   std::map<std::string, std::int64_t> firsts;
-  for (std::size_t i = 0; i < std::min(names.size(), answer.first_members.size()); ++i)
-    if (answer.first_members[i] >= 0) firsts.emplace(request.maybe_empty[i], answer.first_members[i]);
+  for (auto next = names.begin(); next != names.end();) {
+    DescribeBatchesRequest request{.topic = queue, .count_max = 1};
+    while (next != names.end() && std::ssize(request.maybe_empty) < kBatchRowsMax)
+      request.maybe_empty.push_back(*next++);
+    const DescribeBatchesResponse answer = co_await describe_batches(client, request);
+    for (std::size_t i = 0; i < std::min(request.maybe_empty.size(), answer.first_members.size()); ++i)
+      if (answer.first_members[i] >= 0) firsts.emplace(request.maybe_empty[i], answer.first_members[i]);
+  }
   co_return firsts;
-}
-
-std::string empty_batch_warning(const std::string& queue, const std::string& name) {
-  return fmt::format(
-      "the batch '{}' has no members in the queue '{}', so its follower does not wait; check the name, and add "
-      "the members first",
-      printable(name), queue);
 }
 
 Task<JobBatchPage> list_batches(Client& client, const Queue& queue, std::int32_t limit,

@@ -21,13 +21,10 @@ inline constexpr std::int32_t kBatchRowsMax = kafka::DescribeBatchesRequest::kCo
 // It fails with Code::kNotFound if no batch has the name.
 Task<JobBatchCounts> find_batch(Client& client, const Queue& queue, const std::string& name);
 
-// Returns those of these followed batches that have no member. It takes the right to write to the queue.
-Task<std::set<std::string>> empty_batches(Client& client, const std::string& queue,
-                                          const std::set<std::string>& names);
-// Returns the offset of the first member for each of these batches that has one. The rest is as above.
+// Returns the offset of the first member for each of these batches that has one. It takes the right to write to the
+// queue.
 Task<std::map<std::string, std::int64_t>> first_members(Client& client, const std::string& queue,
                                                         const std::set<std::string>& names);
-std::string empty_batch_warning(const std::string& queue, const std::string& name);
 
 // The cursor is empty for the first page, and after the last one.
 struct JobBatchPage {

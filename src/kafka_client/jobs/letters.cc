@@ -210,9 +210,7 @@ Task<std::vector<Letters::Letter>> Letters::read(std::int64_t count_max) {
     pass(record.offset + 1);
     kafka::DeadLetter facts = kafka::read_dead_letter(record.headers, record.key || record.value);
     if (skips_jobs_ && facts.topic.empty()) continue;
-    const bool is_chosen = chooses(record, facts);
-    flows_.note(facts, record.headers, is_chosen);
-    if (is_chosen) letters.push_back({&record, std::move(facts)});
+    if (chooses(record, facts)) letters.push_back({&record, std::move(facts)});
   }
   if (place_ == fetched_.records.size()) pass(fetched_.next_offset);
   co_return letters;
@@ -256,11 +254,16 @@ Task<> Letters::move(const LetterMove& how, std::int64_t count_max) {
   std::vector<std::int64_t> offsets;
   if (skips_jobs_ || choice_.looks_at_headers()) {
     const std::vector<Letter> letters = co_await read(count_max);
-    for (const Letter& letter : letters) offsets.push_back(letter.record->offset);
+    for (const Letter& letter : letters) {
+      offsets.push_back(letter.record->offset);
+      note_flow(how, *letter.record, letter.facts);
+    }
   } else {
     offsets = next_offsets(count_max);
+    if (!how.drops) co_await note_flows_at(how, offsets);
   }
   if (!offsets.empty()) co_await ask_to_move(how, offsets);
+  if (has_many_flows()) co_await continue_flows(how);
 }
 
 // A request names its letters, so repeating it after a change of leaders takes no others.

@@ -9,6 +9,7 @@
 #include "kafka/messages/redrive_dead_letters.h"
 #include "kafka_client/client.h"
 #include "kafka_client/jobs/broken_flows.h"
+#include "kafka_client/jobs/later_steps.h"
 #include "kafka_client/jobs/text_filter.h"
 #include "kafka_client/lost_offsets.h"
 #include "kafka_client/offsets.h"
@@ -16,6 +17,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -83,6 +85,9 @@ class Letters {
   Task<std::vector<Letter>> read(std::int64_t count_max = kStepMax);
   // Sends the same letters back, each exactly once, or drops them. It also fails if a letter is refused.
   Task<> move(const LetterMove& how, std::int64_t count_max = kStepMax);
+  // Call it after the last move(), also after a failed one. It sends the later steps of the moved members back too, and
+  // adds the on_failure jobs of their flows again.
+  Task<> continue_flows(const LetterMove& how);
   Task<> prepare(
       const LetterMove& how);  // fails if no letter can be moved; the first move() does it otherwise
   std::int64_t moved() const { return moved_; }  // by all steps, also by one that failed
@@ -99,6 +104,10 @@ class Letters {
   bool chooses(const records::RecordView& record, const kafka::DeadLetter& facts);
   Task<> skip_done_by_coordinator();
   Task<> ask_to_move(const LetterMove& how, const std::vector<std::int64_t>& offsets);
+  void note_flow(const LetterMove& how, const records::RecordView& record, const kafka::DeadLetter& facts);
+  Task<> note_flows_at(const LetterMove& how, const std::vector<std::int64_t>& offsets);
+  bool has_many_flows() const;
+  Task<> move_followers(LetterMove how, const LaterSteps::Plan& plan);
   Outcome<> refuse_letter(const kafka::RedriveDeadLettersResponse& response);
   std::vector<std::int64_t> next_offsets(std::int64_t count_max);
   void pass(std::int64_t end);  // the offsets before it, in the partition `in_`
@@ -120,6 +129,7 @@ class Letters {
   std::optional<Refusal> refusal_;
   LostOffsets lost_;
   BrokenFlows flows_;
+  std::map<std::string, LaterSteps> later_steps_;  // by queue; continue_flows() empties it
 };
 
 // How many letters of the partition are not done. `start` and `end` are those of its log. It asks once.

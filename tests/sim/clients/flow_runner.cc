@@ -67,12 +67,14 @@ void FlowRunner::choose_flow() {
 
 void FlowRunner::choose_job(const std::string& batch, const std::string& after, std::string_view when) {
   const std::string name = fmt::format("j{}", ++names_), key = fmt::format("k{}", client_.prng().below(4));
+  const bool has_key = key != "k0" && (after.empty() || !is_ordered_);
   // An old timestamp suits every broker's clock.
   NewRecord& job =
-      jobs_.emplace_back(0, key == "k0" ? std::nullopt : std::optional(as_bytes(key)), as_bytes(name));
+      jobs_.emplace_back(0, has_key ? std::optional(as_bytes(key)) : std::nullopt, as_bytes(name));
   job.add({kafka::kAddTokenHeader, as_bytes(name)});
   if (!batch.empty()) job.add({kBatchHeader, as_bytes(batch)});
   if (!after.empty()) job.add({kAfterHeader, as_bytes(after)});
+  if (!after.empty()) job.add({kMayBeEmptyHeader, as_bytes("true")});
   if (!when.empty()) job.add({kWhenHeader, as_bytes(when)});
 }
 

@@ -43,6 +43,21 @@ class JobBatchesTest : public QueuesTest {
   NewRecord follower(std::string_view batch, std::string_view when = "accepted") {
     return job({{kAfterHeader, batch}, {kWhenHeader, when}});
   }
+  // Returns the message of the refusal.
+  std::string refused(const std::vector<NewRecord>& jobs) {
+    const Offset end = host().partition().high_watermark();
+    const auto answer = try_send(batch_from(jobs));
+    EXPECT_NE(answer.error_code, kafka::ErrorCode::kNone);
+    EXPECT_EQ(host().partition().high_watermark(), end);
+    return answer.error_message.value_or("");
+  }
+  NewRecord chained(std::string_view batch, std::string_view after) {
+    return job({{kBatchHeader, batch}, {kAfterHeader, after}, {kMayBeEmptyHeader, "true"}});
+  }
+  std::vector<NewRecord> flow_with_ids(std::string_view first, std::string_view second) {
+    return {job({{kBeginsFlowHeader, "f"}, {kBatchHeader, "f/1"}, {"x-opt-unique-id", first}}),
+            job({{kBatchHeader, "f/2"}, {kAfterHeader, "f/1"}, {"x-opt-unique-id", second}})};
+  }
   Jobs take(const std::string& group = "t") {
     run(1);
     std::optional<Jobs> got;
@@ -194,9 +209,66 @@ TEST_F(JobBatchesTest, ParkedFollowersAreListedAndDecided) {
   EXPECT_EQ(moved().size(), 151U);
 }
 
-TEST_F(JobBatchesTest, AFollowerHoldsUpNobodyAndJoinsTheEndOfItsKey) {
+TEST_F(JobBatchesTest, AFollowerNeedsAMemberUnlessItsBatchMayBeEmpty) {
+  send({member("a")});
+  EXPECT_THAT(refused({follower("a"), follower("b")}), testing::HasSubstr("'b' has no members"));
+  send({job({{kAfterHeader, "b"}, {kMayBeEmptyHeader, "true"}}), follower("c"), member("c")});
+  EXPECT_THAT(refused({follower("b")}), testing::HasSubstr("'b' has no members"));
+  EXPECT_THAT(take(), testing::UnorderedElementsAre(0, 1, 3));
+}
+
+TEST_F(JobBatchesTest, TheAddThatClosesACircleIsRefused) {
+  EXPECT_THAT(refused({chained("x", "y"), chained("y", "x")}), testing::HasSubstr("for ever"));
+  send({member("a"), chained("b", "a"), chained("c", "b"), chained("d", "b"), chained("d", "c")});
+  EXPECT_THAT(refused({chained("a", "d")}), testing::HasSubstr("'d' waits for this job's batch 'a'"));
+  EXPECT_THAT(refused({chained("e", "d"), chained("b", "e")}), testing::HasSubstr("for ever"));
+  accept(take());
+  EXPECT_EQ(take(), Jobs({1}));
+  send({chained("a", "d")});
+}
+
+TEST_F(JobBatchesTest, ANamedFlowIsStoredOrDroppedOrRefusedAsAWhole) {
+  set_topic("queue.unique.ms", "60000");
+  std::vector<NewRecord> twice = flow_with_ids("a", "b");
+  for (NewRecord& one : flow_with_ids("c", "d")) twice.push_back(std::move(one));
+  EXPECT_THAT(refused(twice), testing::HasSubstr("has not ended"));
+  send(flow_with_ids("a", "b"));
+  send(flow_with_ids("a", "b"));
+  EXPECT_EQ(host().partition().high_watermark(), Offset(2));
+  for (int steps_left = 2; steps_left > 0; --steps_left) {
+    for (const auto& again : {flow_with_ids("c", "d"), flow_with_ids("a", "d"), flow_with_ids("c", "b")})
+      EXPECT_THAT(refused(again), testing::HasSubstr("has not ended"));
+    accept(take());
+  }
+  for (const auto& again : {flow_with_ids("a", "d"), flow_with_ids("c", "b")})
+    EXPECT_THAT(refused(again), testing::HasSubstr("would run in part"));
+  send(flow_with_ids("c", "d"));
+  EXPECT_EQ(counts("f/1"), Jobs({1, 0, 0}));
+}
+
+TEST_F(JobBatchesTest, OnlyOneCopyOfOnFailureWaits) {
+  const std::vector again{job({{kAfterHeader, "a"}, {kWhenHeader, "failed"}, {kAddedAgainHeader, "true"}})};
+  send({member("a"), follower("a", "failed")});
+  EXPECT_THAT(refused(again), testing::HasSubstr("still waits"));
+  say(share::VerdictKind::kReject, take());
+  EXPECT_EQ(take(), Jobs({1}));
+  EXPECT_EQ(redrive(), 1);
+  send(again);
+  EXPECT_EQ(try_send(batch_from(again)).error_code, kafka::ErrorCode::kDuplicateResource);
+  EXPECT_EQ(take(), Jobs({2}));
+  say(share::VerdictKind::kReject, {2});
+  EXPECT_EQ(take(), Jobs({3}));
+}
+
+TEST_F(JobBatchesTest, AnOrderedQueueRefusesAFollowerWithAKey) {
   set_topic("queue.ordered", "true");
+  EXPECT_THAT(refused({member("a"), job({{kAfterHeader, "a"}}, "k")}), testing::HasSubstr("would overtake"));
+  send({job({{kBatchHeader, "a"}}, "k"), follower("a")});
+}
+
+TEST_F(JobBatchesTest, AFollowerFromBeforeTheOrderHoldsUpNobodyAndJoinsTheEndOfItsKey) {
   send({member("a"), job({{kAfterHeader, "a"}}, "k"), job({}, "k"), job({}, "k")});
+  set_topic("queue.ordered", "true");
   EXPECT_EQ(take(), Jobs({0, 2}));
   accept({0});
   EXPECT_EQ(take(), Jobs());

@@ -63,12 +63,11 @@ void add_members_by_first_add(const partition::JobRuns& members, partition::JobB
   }
 }
 
-void add_empty_batches(const partition::JobBatches& batches, const kafka::DescribeBatchesRequest& request,
+void add_first_members(const partition::JobBatches& batches, const kafka::DescribeBatchesRequest& request,
                        kafka::DescribeBatchesResponse& response) {
   for (const std::string& name : request.maybe_empty) {
     const auto batch = batches.find(name);
     const auto first = batch ? batches.members().next_of(*batch, Offset(0)) : std::nullopt;
-    if (batch && !first) response.empty.push_back(name);
     response.first_members.push_back(first ? first->first.value : -1);
   }
 }
@@ -101,7 +100,7 @@ void answer_batches(ShardContext& at, LogId partition, kafka::DescribeBatchesReq
     const partition::JobBatches& batches = host->partition().batches();
     kafka::DescribeBatchesResponse response;
     if (!asked.maybe_empty.empty()) {
-      add_empty_batches(batches, asked, response);
+      add_first_members(batches, asked, response);
     } else if (!asked.name) {
       add_newest_batches(batches, asked, response);
     } else if (const auto batch = batches.find(*asked.name)) {
