@@ -126,5 +126,8 @@ class TierTest(BucketTest):
         out = Brokers.try_kontiki("cluster", "health", "--json", *self.at)[1]
         return {one["kind"]: json.dumps(one) for one in json.loads(out or "{}").get("findings", [])}
 
+    def health_text(self):
+        return Brokers.try_kontiki("cluster", "health", *self.at)[1]
+
     def await_finding(self, kind):
         return self.eventually(f"the health has {kind}", lambda: self.findings().get(kind))

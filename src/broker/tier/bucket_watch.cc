@@ -83,6 +83,8 @@ void BucketWatch::probe() {
   probing_since_us_ = shard_.clock().monotonic_us();
   const std::string name =
       fmt::format("kontiki-probe/{}-{}", shard_.cluster().cluster_id().text(), shard_.self().value);
+  // A copy of a data folder changes nothing in the bucket.
+  if (shard_.options().accept_old_copy) return list_probe(name);
   store().put(name, {name}, shard_.executor(),
               lifetime_.guard([this, name](const Result<void, env::ObjectError>& written) {
                 written ? read_probe(name) : probed(written);
@@ -104,14 +106,13 @@ void BucketWatch::list_probe(const std::string& name) {
       {name, "", 1}, shard_.executor(),
       lifetime_.guard([this, name](const Result<std::vector<env::ListedObject>, env::ObjectError>& listed) {
         if (!listed) return probed(unexpected(listed.error()));
+        if (shard_.options().accept_old_copy) return probed({});
         if (!listed->empty() && listed->front().name == name) return remove_probe(name);
         probed(unexpected(env::ObjectError{"the listing lacks " + store().address() + name}));
       }));
 }
 
-// The original of a copy has a probe of the same name. The next start without the flag removes the object.
 void BucketWatch::remove_probe(const std::string& name) {
-  if (shard_.options().accept_old_copy) return probed({});
   store().remove(name, shard_.executor(),
                  lifetime_.guard([this](const Result<void, env::ObjectError>& removed) { probed(removed); }));
 }

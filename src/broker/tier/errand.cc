@@ -16,13 +16,13 @@ void report_bucket_failure(ShardContext& shard, const std::string& message) {
   shard.post_to_shard(0, [message](ShardContext& first) { first.tiers().bucket_failed(message); });
 }
 
-bool may_change_bucket(const ShardContext& shard) {
+bool has_bucket_of_cluster(const ShardContext& shard) {
   const env::ObjectStore* store = shard.options().tier.store;
   return store != nullptr && shard.cluster().tiering().bucket == store->address();
 }
 
-bool may_delete_objects(const ShardContext& shard) {
-  return may_change_bucket(shard) && !shard.options().accept_old_copy;
+bool may_change_bucket(const ShardContext& shard) {
+  return has_bucket_of_cluster(shard) && !shard.options().accept_old_copy;
 }
 
 env::ObjectStore& Errand::store() const {

@@ -52,10 +52,10 @@ class Errand {
 
 // Tells the BucketWatch on shard 0.
 void report_bucket_failure(ShardContext& shard, const std::string& message);
-// The cluster has named this broker's bucket. Only then may the broker upload and delete.
+// The cluster has named this broker's bucket.
+bool has_bucket_of_cluster(const ShardContext& shard);
+// Whether the broker may upload and delete there. A copy of a data folder has the topic ids of its original, which may still
+// run. So it only reads until a start without --accept-old-copy confirms it.
 bool may_change_bucket(const ShardContext& shard);
-// A copy of a data folder has the topic ids of its original, which may still run. So it deletes nothing until a start without
-// --accept-old-copy confirms it.
-bool may_delete_objects(const ShardContext& shard);
 
 }  // namespace kontiki::broker

@@ -46,15 +46,15 @@ Finding too_many_objects(NodeId broker, LogId log_id) {
       "New messages stay on the brokers' disks. Lower the topic's retention.ms or retention.bytes, or trim it."};
 }
 
-Finding deletions_wait(NodeId broker) {
+Finding bucket_changes_wait(NodeId broker) {
   return {
       FindingKind::kLeftOutObjects,
       broker,
       {},
-      fmt::format("broker {} leaves deleted messages in the bucket while it runs with --accept-old-copy",
+      fmt::format("broker {} uploads and deletes nothing in the bucket while it runs with --accept-old-copy",
                   broker.value),
-      "The original of its data folder may need them. If this copy has replaced the original, restart the broker "
-      "without the flag."};
+      "The original of its data folder may still use the bucket. If this copy has replaced the original, restart the "
+      "broker without the flag. Until then, new messages of tiered topics stay on its disk."};
 }
 
 // Visits the entries behind `last`, and then those up to it, until `visit` returns false.
@@ -141,7 +141,7 @@ void Tiers::tend() {
   }
   shard_.findings().replace(FindingKind::kTooManyObjects, std::move(full));
   if (tombstones_ && shard_.options().accept_old_copy && !shard_.cluster().tiering().tombstones.empty())
-    left_out.push_back(deletions_wait(shard_.self()));
+    left_out.push_back(bucket_changes_wait(shard_.self()));
   shard_.findings().replace(FindingKind::kLeftOutObjects, std::move(left_out));
   for (const auto& [log_id, upload] : uploads_)
     if (upload->unanswered_us() >= kUploadPatienceUs)
@@ -180,8 +180,9 @@ void Tiers::report_objects(PartitionHost& host, Lead& lead, std::vector<Finding>
   if (!lead.inventory) return;
   if (auto finding = lead.inventory->finding_of_left_out(host, lead.folder))
     left_out.push_back(std::move(*finding));
-  if (shard_.options().accept_old_copy && host.partition().deleted_below() > lead.swept_below)
-    left_out.push_back(deletions_wait(shard_.self()));
+  if (shard_.options().accept_old_copy && (host.partition().deleted_below() > lead.swept_below ||
+                                           host.partition().messages_from(next_upload_of(host)) > 0))
+    left_out.push_back(bucket_changes_wait(shard_.self()));
 }
 
 // Null unless the host serves.
@@ -215,7 +216,7 @@ void Tiers::expire(PartitionHost& host, Lead& lead) {
   const partition::Partition& state = host.partition();
   const std::int64_t steady_ms = shard_.clock().monotonic_us() / 1000;
   lead.expiry.let_rest(state.high_watermark(), steady_ms, shard_.options().node.storage.retention_rest_ms);
-  if (host.is_copy() || state.awaits_objects() || !may_change_bucket(shard_)) return;
+  if (host.is_copy() || state.awaits_objects() || !has_bucket_of_cluster(shard_)) return;
   const auto expired_within = [expiry = lead.expiry](PartitionHost& at,
                                                      const std::optional<multiraft::ExpiryLimits>& limits) {
     const std::int64_t now_ms =
@@ -261,8 +262,6 @@ bool Tiers::is_upload_due(const PartitionHost& host, Lead& lead) {
     return false;
   if (has_expired_behind_objects(host)) return true;
   if (next_upload_of(host) >= decided) return false;
-  // A copy that is only tried out adds no object for its gap to the folder of its original.
-  if (shard_.options().accept_old_copy && state.messages_from(next_upload_of(host)) == 0) return false;
   const TierOptions& options = shard_.options().tier;
   if (lead.backlog.bytes() > options.object_bytes) return true;
   if (now_us < lead.ask_retention_from_us) return false;
@@ -349,7 +348,7 @@ void Tiers::begin_listing(PartitionHost& host, const Lead& lead) {
           take_inventory(log_id, term, start, std::move(inventory));
         },
         [ended](bool has_succeeded) { ended(!has_succeeded); });
-  } else if (start > lead.swept_below && may_delete_objects(shard_)) {
+  } else if (start > lead.swept_below && may_change_bucket(shard_)) {
     listing = std::make_unique<Sweep>(
         shard_, lead.folder, start, [this, log_id, term, start, ended](bool has_succeeded) {
           if (Lead* same = lead_in(log_id, term); same != nullptr && has_succeeded) same->swept_below = start;

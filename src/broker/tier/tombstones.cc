@@ -26,7 +26,7 @@ void Tombstones::tend() {
 }
 
 void Tombstones::sweep_next() {
-  if (sweep_ != nullptr || progress_.empty() || !may_delete_objects(shard_) ||
+  if (sweep_ != nullptr || progress_.empty() || !may_change_bucket(shard_) ||
       shard_.broker().controller().leader() != shard_.self())
     return;
   const std::int64_t now_us = shard_.clock().monotonic_us();

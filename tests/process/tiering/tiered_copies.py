@@ -37,6 +37,9 @@ class Copies(TierTest):
         self.launch(broker)
         self.assert_whole()
         self.write(300, size=900)
+        broker.stop()
+        del broker.options[-2:]
+        self.launch(broker)
         self.await_upload()
         self.assert_whole()
         self.assertLessEqual(set(before), set(self.objects()))

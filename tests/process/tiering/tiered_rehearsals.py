@@ -27,8 +27,16 @@ class Rehearsal(TierTest):
         broker.data, broker.options = original.with_suffix(".copy"), [*options, "--accept-old-copy", "true"]
         self.launch(broker)
         self.write(1)
+        self.eventually("the copy says why it waits", lambda: "uploads and deletes nothing" in self.health_text())
+        self.eventually("the copy names the later objects", lambda: "leaves out" in self.health_text())
+        self.assertNotIn("delete the objects", self.health_text())
+        broker.stop()
+        self.assertEqual(self.objects(), own)
+
+        # Somebody starts the copy without the flag by mistake.
+        broker.options = list(options)
+        self.launch(broker)
         self.await_upload()
-        self.assertNotIn("delete the objects", self.await_finding("left_out_objects"))
         broker.stop()
 
         broker.data, broker.options, self.ledger = original, options, ledger

@@ -80,7 +80,8 @@ class BrokerCluster {
   bool runs(std::size_t i) const { return brokers_.at(i) != nullptr; }
   std::uint64_t life(std::size_t i) const { return lives_.at(i); }  // counts the starts of node i
   broker::BrokerOptions options_of(std::size_t i) const;
-  void accept_old_copies() { accept_old_copies_ = true; }  // from the next start on, as for the next one
+  void accept_old_copies() { accept_old_copies_ = true; }    // from the next start on, as for the next one
+  void confirm_old_copies() { accept_old_copies_ = false; }  // likewise
   // This is the flag --default-retention of the node's next start. Without a time, it has the usual one.
   void set_default_retention_ms(std::size_t i, std::optional<std::int64_t> ms) {
     default_retention_ms_.at(i) = ms;

@@ -157,6 +157,7 @@ TEST_F(TierDeletion, AnOldCopyGoesOnFromItsOwnObjectsAndDeletesNoOthers) {
   EXPECT_GT(acknowledged.rbegin()->first, 1 << 30);
   EXPECT_TRUE(reads_all(100));
   bucket().set_faults({});
+  confirm_copies();
   ASSERT_TRUE(becomes_remote(900));
   EXPECT_TRUE(reads_all());
   EXPECT_TRUE(reads_all(500));
@@ -183,6 +184,7 @@ TEST_F(TierDeletion, AReturnToTheWrongCopyHidesNothingFromTheRightOne) {
     std::tie(copies, copied) = moment;
     go_back();
     produce(100);
+    confirm_copies();
     ASSERT_TRUE(becomes_remote(900));
     EXPECT_TRUE(reads_all());
   }

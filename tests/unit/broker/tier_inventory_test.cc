@@ -88,6 +88,7 @@ TEST_F(TierInventory, AnOldCopyKeepsItsRowsAndItsNewRecordsWhileTheBucketIsEmpty
   const auto all = std::exchange(bucket().objects(), {});
   go_back();
   produce(100);
+  confirm_copies();
   run(200);
   EXPECT_TRUE(finds("the bucket lacks the offsets 0 to 99"));
   EXPECT_TRUE(objects().empty());
@@ -96,6 +97,23 @@ TEST_F(TierInventory, AnOldCopyKeepsItsRowsAndItsNewRecordsWhileTheBucketIsEmpty
   EXPECT_TRUE(reads_all());
   run(2);
   EXPECT_FALSE(finds("missing_object"));
+}
+
+TEST_F(TierInventory, ACopyUploadsNothingUntilAStartWithoutItsFlag) {
+  offload();
+  copy_disks();
+  const auto before = bucket().objects();
+  go_back();
+  produce(100);
+  run(20);
+  EXPECT_TRUE(finds("uploads and deletes nothing"));
+  run(600);
+  EXPECT_TRUE(bucket().objects() == before);
+  EXPECT_TRUE(reads_all());
+  confirm_copies();
+  ASSERT_TRUE(becomes_remote(900));
+  EXPECT_GT(bucket().objects().size(), before.size());
+  EXPECT_TRUE(reads_all());
 }
 
 TEST_F(TierInventory, ACopyDeletesNoObject) {
@@ -122,7 +140,9 @@ TEST_F(TierInventory, LeftOutObjectsAreNamedAndLastForTheirOwnRetention) {
   produce(100);
   ASSERT_TRUE(becomes_remote());
   go_back();
-  run(900);
+  run(20);
+  confirm_copies();
+  run(880);
   EXPECT_TRUE(finds("with messages up to offset 204 that the partition leaves out"));
   EXPECT_EQ(host().log_start(), Offset(100));
   run(700);

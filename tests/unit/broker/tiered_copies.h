@@ -27,6 +27,10 @@ class TieredCopies : public TieredTopic {
     acknowledged = copied;
     ASSERT_TRUE(world.wait_ready() && world.wait_leader("t", 0));
   }
+  void confirm_copies() {
+    world.confirm_old_copies();
+    restart_all();
+  }
   void delete_topic() { ASSERT_TRUE(world.submit(0, metadata::DeleteTopic{metadata().topic("t")->id})); }
 
   std::vector<sim::DiskCopy> copies;

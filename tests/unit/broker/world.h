@@ -135,6 +135,7 @@ class World {
   void start(std::size_t i);
   void crash(std::size_t i) { cluster_.crash(i); }
   void accept_old_copies() { cluster_.accept_old_copies(); }
+  void confirm_old_copies() { cluster_.confirm_old_copies(); }
   void is_founded() { cluster_.is_founded(); }
   bool stop(std::size_t i);     // cleanly
   bool wait_ready();            // every broker that runs
