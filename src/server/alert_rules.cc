@@ -43,7 +43,7 @@ constexpr AlertRule kAlertRules[] = {
      "kontiki_disk_free_bytes - kontiki_disk_floor_bytes < 0.1 * kontiki_disk_total_bytes",
      "{{ $labels.instance }} has less than 10% of its disk left for messages."},
     {"KontikiDiskFull", "critical", "1m", "kontiki_disk_full == 1",
-     "{{ $labels.instance }} takes no messages. Delete topics, lower retention or enlarge the disk."},
+     "{{ $labels.instance }} takes no messages. `kontiki cluster health` says how to make room on its disk."},
     {"KontikiCertificateExpires", "warning", "1h", "kontiki_certificate_days < 14",
      "A certificate or CA of {{ $labels.instance }} expires in {{ $value }} days. Replace its file."},
     {"KontikiProviderKeysFail", "warning", "10m", "kontiki_oauth_keys_failures > 0",

@@ -333,8 +333,8 @@ void Wal::write_and_sync(env::Task done) {
       log(LogLevel::kInfo, "{}: there is room on the disk again", dir_);
     } else {
       log(LogLevel::kWarning,
-          "{}: no space left on the disk. This broker acknowledges nothing until space is freed. No "
-          "acknowledged message is lost",
+          "{}: no space left on the disk. This broker acknowledges nothing until space is freed outside "
+          "its data folder. No acknowledged message is lost",
           dir_);
     }
   }

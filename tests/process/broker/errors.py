@@ -111,6 +111,8 @@ class StartErrors(ProcessTest):
         self.create_topic([broker], "t")
         self.kcat(broker, "-P", "-t", "t", stdin=b"hello\n")
         subprocess.run(["dd", "if=/dev/zero", f"of={broker.data}/somebody", "bs=64k"], capture_output=True, check=False)
+        wait_until("the health says where room has to come from", lambda: "Free space outside the data folder"
+                   in self.try_kontiki("cluster", "health", "-b", broker.kafka)[1], 60)
         self.assertEqual(broker.stop(), 0)
         broker.start()
         broker.wait_ready()

@@ -2,6 +2,7 @@
 
 #include "broker/cluster/health/disk_watch.h"
 
+#include "broker/cluster/health/reported_finding.h"
 #include "broker/replicas/partition_host.h"
 #include "kafka/messages/find_coordinator.h"
 #include "kafka/messages/offset_commit.h"
@@ -14,6 +15,16 @@ namespace {
 
 using kafka::ErrorCode;
 using multiraft::DiskRoom;
+
+TEST(DiskAdvice, NamesADeletionOnlyWhileTheBrokerCanWriteOne) {
+  const auto advice = [](std::uint64_t free_bytes, DiskRoom room) {
+    const DiskState disk{.total_bytes = 800, .free_bytes = free_bytes, .floor_bytes = 200, .room = room};
+    return disk_finding(NodeId(1), disk).value_or(ReportedFinding()).advice;
+  };
+  EXPECT_TRUE(advice(90, DiskRoom::kReserve).starts_with("Delete topics"));
+  EXPECT_TRUE(advice(0, DiskRoom::kNone).starts_with("Free space outside the data folder"));
+  EXPECT_TRUE(advice(500, DiskRoom::kNone).starts_with("Raise the quota"));
+}
 
 TEST(DiskFloors, LeaveRoomForTheLogAndASegmentButMostOfASmallDiskToMessages) {
   const multiraft::NodeOptions options;  // a log of 256 MiB, segments of 1 GiB

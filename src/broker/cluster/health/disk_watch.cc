@@ -98,10 +98,12 @@ void DiskWatch::change(DiskRoom room, std::uint64_t free_bytes) {
     warned_us_ = now;
     log(LogLevel::kWarning,
         "the disk of {} is nearly full: {} MiB are free. This broker takes no more messages until "
-        "{} MiB are free, and serves all other requests. Delete topics, or lower their "
-        "retention.ms or retention.bytes",
+        "{} MiB are free. {}",
         broker_.options().data_dir, free_bytes >> 20,
-        (floors_.little_bytes + floors_.reserve_bytes / 8) >> 20);
+        (floors_.little_bytes + floors_.reserve_bytes / 8) >> 20,
+        room == DiskRoom::kNone
+            ? "Free space outside the data folder, since a deletion needs room too"
+            : "It serves all other requests. Delete topics, or lower their retention.ms or retention.bytes");
   }
   if (room == DiskRoom::kEnough && is_new)
     log(LogLevel::kInfo, "the disk of {} has room again: this broker takes messages",

@@ -366,7 +366,7 @@ class HealthJudge {
     if (refusing.count > 0)
       add(FindingKind::kNoRoom, kNoNode,
           refusing.counted("partition refuses", "partitions refuse") + " messages for lack of room",
-          "A majority of a partition's disks must have room. Consumers go on.", refusing.examples);
+          "A majority of a partition's disks must have room.", refusing.examples);
     for (const auto& [id, affected] : behind_)
       add(FindingKind::kReplicaBehind, id,
           fmt::format("broker {} has {} behind", id.value,

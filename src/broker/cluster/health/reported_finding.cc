@@ -78,6 +78,13 @@ std::optional<ReportedFinding> disk_finding(NodeId broker, const DiskState& disk
         FindingKind::kDiskFull, broker,
         fmt::format("the disk of broker {} refuses writes although it has free space", broker.value),
         "Raise the quota of the broker's user, or free inodes. The broker then goes on by itself.");
+  // A broker stops long before it gets here, so another program has taken the room.
+  if (disk.room == multiraft::DiskRoom::kNone)
+    return reported(
+        FindingKind::kDiskFull, broker,
+        fmt::format("the disk of broker {} is full, and has no room left for its log", broker.value),
+        "Free space outside the data folder, or enlarge the disk. Until then, workers, commits and even "
+        "the deletion of a topic may wait, because the broker has to write them.");
   if (disk.room != multiraft::DiskRoom::kEnough)
     return reported(FindingKind::kDiskFull, broker,
                     fmt::format("the disk of broker {} is full, and takes no messages", broker.value),
