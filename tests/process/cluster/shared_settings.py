@@ -76,6 +76,18 @@ class SharedSettings(TierTest):
         self.launch(self.nodes[2])
         self.eventually("the old backups go", lambda: not made & self.backups())
 
+    def test_old_backups_go_although_abandoned_brokers_never_tell_what_they_keep(self):
+        self.begin(3, ("--backup-to", PLACE, "--backup-every", "1s", "--backup-keep", "1"))
+        self.do("cluster health --wait")
+        for broker in self.nodes:
+            self.assertEqual(broker.stop(), 0)
+        survivor, = self.nodes = self.use(self.nodes[0])
+        self.kontiki("recover", "--data", str(survivor.data), "--abandon", "--yes")
+        earlier = self.backups()
+        self.launch(survivor)
+        made = self.eventually("the survivor makes a backup", lambda: self.backups() - earlier)
+        self.eventually("a newer one replaces it", lambda: not made & self.backups())
+
     def test_a_broker_with_another_endpoint_uploads_nothing_and_tells_no_secret(self):
         other = Bucket()
         self.addCleanup(other.close)

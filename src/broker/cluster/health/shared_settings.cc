@@ -7,6 +7,7 @@
 #include "broker/cluster/health/finding_traits.h"
 #include "broker/cluster/health/status_board.h"
 #include "broker/shard/live_settings.h"
+#include "metadata/recovery.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -33,11 +34,17 @@ const std::string* told_value(const StatusReport& report, std::string_view name)
   return at == report.settings.end() ? nullptr : &at->value;
 }
 
+// A broker that is gone or abandoned will never tell its settings, or apply them.
+bool has_no_say(const metadata::Cluster& cluster, NodeId id) {
+  return cluster.is_gone(id) || metadata::is_abandoned(cluster, id);
+}
+
 // A silent broker counts with its last report.
 BrokersByValue brokers_by_value(ShardContext& first, std::string_view name) {
   BrokersByValue all;
   for (const auto& [id, report] : first.broker().status_board().reports())
-    if (const std::string* value = told_value(report, name); value != nullptr && !first.cluster().is_gone(id))
+    if (const std::string* value = told_value(report, name);
+        value != nullptr && !has_no_say(first.cluster(), id))
       all[*value].push_back(id.value);
   return all;
 }
@@ -48,7 +55,7 @@ std::size_t count_of_untold(ShardContext& first) {
   const auto& reports = first.broker().status_board().reports();
   std::size_t untold = 0;
   for (const auto& [id, node] : cluster.nodes()) {
-    if (id == first.self() || cluster.is_gone(id)) continue;
+    if (id == first.self() || has_no_say(cluster, id)) continue;
     if (const auto report = reports.find(id); report == reports.end() || report->second.settings.empty())
       ++untold;
   }
@@ -105,7 +112,7 @@ bool may_be_outvoted(ShardContext& first, std::string_view name) {
   if (own == first.options().shared_flags.end()) return false;
   std::size_t brokers = 0;
   for (const auto& [id, node] : cluster.nodes())
-    if (!cluster.is_gone(id)) ++brokers;
+    if (!has_no_say(cluster, id)) ++brokers;
   std::size_t most = 0;
   for (const auto& [value, ids] : brokers_by_value(first, name))
     if (value != own->second) most = std::max(most, ids.size());
