@@ -12,11 +12,12 @@ from _way import values_of
 
 MANUAL = Path(__file__).resolve().parents[2] / "docs/run/disaster-recovery.md"
 # A message of these rows depends on others, so it may be unsafe to send it again.
-DEPENDENT = {"compact-delete", "flow", "batch-queue", "ordered-subscription", "ordered-queue", "fifo"}
+ORDERED = {"ordered-subscription", "ordered-queue", "fifo"}
+DEPENDENT = {"compact-delete", "flow", "batch-queue", *ORDERED}
 
 
 class SiteReturns(Column):
-    told = {"compact-delete"}
+    told = {"compact-delete", *ORDERED}
 
     def paste(self):
         """Runs the manual's next block in a shell, and confirms its question. Returns all that it says."""
@@ -101,7 +102,8 @@ class SiteReturns(Column):
             self.assertIn(value, sent + kept_apart if way.name in DEPENDENT else sent)
         way.due.update(value for value in values_of(lagged) if value in sent)
         way.is_told = bool(kept_apart)
-        way.allow_reordering()
+        if way.name not in ORDERED:
+            way.allow_reordering()
         way.finish()
         self.await_copy(way, second, self.admin)
         yield self.the_first_site_takes_over

@@ -78,7 +78,6 @@ class SiteReplacement {
       for (const std::string& sentence : one.topic().differences)
         fmt::print(out, "{}: {}\n", name, printable(sentence));
       if (one.held() > 0) cli::print_notice(io_.err, "kontiki: {}\n", one.held_warning());
-      if (one.out_of_order() > 0) cli::print_notice(io_.err, "kontiki: {}\n", one.order_warning());
       if (one.lost().count() > 0) cli::print_notice(io_.err, "kontiki: {}\n", one.lost().warning(name));
     }
     if (!found_.only_here.empty())

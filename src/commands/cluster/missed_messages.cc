@@ -60,7 +60,6 @@ MissedMessages::MissedMessages(Sites sites, const ReplacedTopic& topic, const st
       topic_(topic),
       folder_(folder + "/" + topic.here.name),
       is_queue_(metadata::is_queue(topic.settings)),
-      is_ordered_(metadata::queue_rules(topic.settings).value_or(metadata::QueueRules()).is_ordered),
       obeys_delays_(is_queue_ ||
                     !metadata::topic_config_value(topic.settings, metadata::kDeliveryTopic).empty()),
       batches_(sites, topic.here.name),
@@ -138,26 +137,27 @@ Outcome<void> MissedMessages::save_for_resending(RecordView record) {
   }
   // The source's clients go on writing, so any key may have a newer value there by the time of the sending.
   if (topic_.is_compacted) return held_.add(record);
+  if (topic_.is_ordered && record.key) {
+    ++out_of_order_;
+    return held_.add(record);
+  }
   const auto is_safe = is_queue_ ? batches_.admit(record) : Outcome<bool>(true);
   if (!is_safe) return unexpected(is_safe.error());
   if (!*is_safe) return held_.add(record);
-  if (is_ordered_ && record.key) ++out_of_order_;
   return of_clients_.add(record);
 }
 
-std::string MissedMessages::order_warning() const {
-  return fmt::format(
-      "{} has {} with a key, and '{}' is ordered; if you send them, they run after the source's newer jobs of their keys",
-      of_clients_.path, count_of(static_cast<std::size_t>(out_of_order_), "job"), topic_.here.name);
-}
-
 std::string MissedMessages::held_warning() const {
-  return fmt::format(
-      "{} has {} of '{}' that you should check before you send any: {}", held_.path,
-      count_of(static_cast<std::size_t>(held_.count), "message"), topic_.here.name,
-      topic_.is_compacted
-          ? "the topic is compacted, so each would replace a newer value, or bring back a deleted key"
-          : "their batches would lack members at the source, or have some twice");
+  std::string why;
+  if (out_of_order_ > 0) why = "those with a key would run after the source's newer jobs of that key";
+  if (held_.count > out_of_order_)
+    why.append(why.empty() ? "" : ", and ")
+        .append(
+            topic_.is_compacted
+                ? "the topic is compacted, so each would replace a newer value, or bring back a deleted key"
+                : "their batches would lack members at the source, or have some twice");
+  return fmt::format("{} has {} of '{}' that you should check before you send any: {}", held_.path,
+                     count_of(static_cast<std::size_t>(held_.count), "message"), topic_.here.name, why);
 }
 
 Outcome<void> MissedMessages::save() {

@@ -32,9 +32,8 @@ class MissedMessages {
   // So many of those are not safe to send again. The sentence says why, and names their file.
   std::int64_t held() const { return held_.count; }
   std::string held_warning() const;
-  // So many of the others would lose their place in the order of their keys.
+  // So many of the held ones would lose their place in the order of their keys.
   std::int64_t out_of_order() const { return out_of_order_; }
-  std::string order_warning() const;
   // These are the jobs of schedules and redrives, dead letters, results and due messages.
   std::int64_t of_brokers() const { return of_brokers_.count; }
   // Of the clients' messages; -1 without one.
@@ -70,7 +69,6 @@ class MissedMessages {
   const ReplacedTopic& topic_;
   const std::string folder_;
   const bool is_queue_;
-  const bool is_ordered_;
   const bool obeys_delays_;
 
   std::map<std::int32_t, Partition> partitions_;

@@ -7,6 +7,8 @@
 #include "kafka_client/reader.h"
 #include "kafka_client/removal.h"
 #include "metadata/move_targets.h"
+#include "metadata/settings/group_configs.h"
+#include "metadata/settings/queue_rules.h"
 
 #include <fmt/format.h>
 
@@ -26,7 +28,15 @@ struct SiteState {
   std::vector<kafka_client::Group> groups;
   std::map<std::string, kafka_client::SettingValues> settings;
   std::set<std::string> compacted;
+  std::set<std::string> ordered;
 };
+
+// A group whose settings this user may not read could be ordered.
+coro::Task<bool> may_be_ordered_group(kafka_client::Client& client, const std::string& group) {
+  const auto reading = kafka_client::read_settings(client, kafka_client::SettingsOf::kGroup, group);
+  const auto read = co_await attempt(reading);
+  co_return !read || kafka_client::values_of(*read)[std::string(metadata::kShareOrdered)] == "true";
+}
 
 coro::Task<SiteState> read_site_state(kafka_client::Client& client, const std::vector<std::string>& topics) {
   SiteState state;
@@ -40,6 +50,13 @@ coro::Task<SiteState> read_site_state(kafka_client::Client& client, const std::v
     const auto read = co_await kafka_client::read_settings(client, kafka_client::SettingsOf::kTopic, name);
     state.settings[name] = kafka_client::copied_settings(read);
     if (kafka_client::values_of(read)["cleanup.policy"].contains("compact")) state.compacted.insert(name);
+    if (kafka_client::values_of(read)[std::string(metadata::kQueueOrdered)] == "true")
+      state.ordered.insert(name);
+    if (!state.ties.contains(name)) continue;
+    for (const std::string& group : state.ties.at(name).readers) {
+      const bool is_ordered = co_await may_be_ordered_group(client, group);
+      if (is_ordered) state.ordered.insert(name);
+    }
   }
   co_return state;
 }
@@ -225,6 +242,7 @@ Outcome<SiteComparison> compare_sites(Sites sites, const std::string& mirror,
           "It was promoted from a copy of the source, so THIS site may be the newer one.");
     topic.settings = here->settings[name];
     topic.is_compacted = here->compacted.contains(name) || source->compacted.contains(name);
+    topic.is_ordered = here->ordered.contains(name) || source->ordered.contains(name);
     compare_topic_settings(source->settings[name], topic);
     compare_schedules(*here, *source, topic);
     compare_groups(*here, *source, topic);

@@ -31,8 +31,10 @@ struct ReplacedTopic {
   json::array offsets = {};
   // Each is a sentence.
   std::vector<std::string> differences = {};
-  // It is so at either site.
+  // These two are so at either site.
   bool is_compacted = false;
+  // It is an ordered queue, or an ordered share group reads it.
+  bool is_ordered = false;
 };
 
 struct SiteComparison {

@@ -3,6 +3,7 @@ import json
 import unittest
 
 from _flow_site import FlowTest, flow, members
+from _http import Http
 
 
 class HeldMessages(FlowTest):
@@ -32,15 +33,22 @@ class HeldMessages(FlowTest):
                          [[], ["older"], ["older"]])
         self.assertRegex(self.told, r"saved/table/held-\S+ has 1 message of 'table' .* compacted")
 
-    def test_keyed_jobs_of_an_ordered_queue_are_named(self):
+    def test_no_keyed_job_is_sent_again_where_either_site_keeps_the_order(self):
         for site, value in (self.spare, "newer"), (self.main, "older"):
             self.go_to(site)
-            for queue, rule in ("steps", "--ordered"), ("plain", ""):
+            rules = {"steps": "--ordered", "later": "--ordered" if site is self.spare else "", "plain": ""}
+            for queue, rule in rules.items():
                 self.do(f"queue create {queue} {rule}")
-                self.send(queue, {"key": "k", "value": value}, {"value": value})
-        self.assertEqual(self.replace()["steps"], (2, 0))
-        self.assertRegex(self.told, r"saved/steps/clients-\S+ has 1 job with a key, and 'steps' is ordered")
-        self.assertEqual(self.told.count("is ordered"), 1)
+            self.do("topic create events -p 1")
+            Http(site[0]).must("PUT", "/api/topics/events/subscriptions/packing", {"ordered": True})
+            for topic in *rules, "events":
+                self.send(topic, {"key": "k", "value": value}, {"value": f"keyless {value}"})
+        replaced = self.replace()
+        self.assertEqual(replaced["plain"], (2, 0))
+        for topic in "steps", "later", "events":
+            self.assertEqual((replaced[topic], self.saved(topic, "held"), self.saved(topic, "clients")),
+                             ((2, 1), ["older"], ["keyless older"]), topic)
+        self.assertRegex(self.told, r"saved/steps/held-\S+ has 1 message of 'steps' .* newer jobs of that key")
 
     def test_a_follower_is_sent_again_only_with_each_member_once(self):
         for site in self.spare, self.main:
