@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs the Debian packages that Kontiki needs, and only those that are missing. tools/toolchain.sh gets GCC and CMake.
+# Installs the Debian packages that Kontiki needs, and only those that are missing, or a newer tzdata to pack. tools/toolchain.sh gets GCC and CMake.
 #
 #   ./setup.sh build   what compiling and running the broker needs
 #   ./setup.sh package what packing and installing it need on top of that
@@ -149,6 +149,16 @@ missing=()
 for one in "${wanted[@]}"; do
     is_installed "$one" || missing+=("$one")
 done
+# The archive and the image bring this machine's time zones, so the sets that pack them upgrade tzdata. They also do so with
+# any other package, since only that fetches apt's lists.
+has_newer_tzdata() {
+    LC_ALL=C apt-cache policy tzdata | awk '/Installed:/ { own = $2 } /Candidate:/ { newest = $2 } END { exit own == newest }'
+}
+case $1 in
+    package | image | container | arm64 | deploy | test)
+        if [[ ${#missing[@]} -gt 0 ]] || has_newer_tzdata; then missing+=(tzdata); fi
+        ;;
+esac
 if [[ ${#missing[@]} -eq 0 ]]; then
     toolchain "$1" install
     exit

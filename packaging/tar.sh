@@ -8,6 +8,15 @@ mkdir -p "${2:?say where to write the archive}"
 folder=$(realpath "$2")
 cd "$(dirname "$0")"
 
+# Old time zones make schedules come at wrong hours. The list has the oldest release that may be packed, and the newest that apt knows.
+packed_zones=$(sed -n '1s/^# version //p' /usr/share/zoneinfo/tzdata.zi)
+for wanted in 2026e $(LC_ALL=C apt-cache policy tzdata | sed -n 's/^ *Candidate: \([0-9]\{4\}[a-z]*\).*/\1/p'); do
+    dpkg --compare-versions "$packed_zones" ge "$wanted" || {
+        echo "tar.sh: this machine's tzdata $packed_zones is older than $wanted; as root, run: apt-get update && apt-get install tzdata" >&2
+        exit 1
+    }
+done
+
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 loader=$(readelf -p .interp "$binary" | grep -o '/.*')
@@ -48,9 +57,10 @@ for library in "$loader" "${libraries[@]}"; do
     install -m 644 "/usr/share/doc/$package/copyright" "$root/licenses/$package"
 done
 
-# The time zones of schedules. The program looks for them beside itself. localtime is a link to this machine's zone.
+# The time zones of schedules. The program takes them unless the system has newer ones. localtime is a link to this machine's zone.
 mkdir "$root/lib/zoneinfo"
 cp -rL /usr/share/zoneinfo/[[:upper:]]* "$root/lib/zoneinfo/"
+echo "# version $packed_zones" >"$root/lib/zoneinfo/tzdata.zi"
 install -m 644 /usr/share/doc/tzdata/copyright "$root/licenses/tzdata"
 
 cat >"$root/kontiki" <<END

@@ -10,7 +10,10 @@
 #include <chrono>
 #include <cstdlib>
 #include <filesystem>
+#include <fstream>
+#include <optional>
 #include <system_error>
+#include <vector>
 
 namespace kontiki::calendar {
 namespace {
@@ -18,13 +21,30 @@ namespace {
 constexpr std::size_t kZoneNameBytesMax = 64;
 constexpr cctz::civil_second kLocalEpoch(1970, 1, 1);
 
-// The archive and the image have their tzdata beside the program.
-std::filesystem::path zones_folder() {
+// Versions are a year and letters, so a newer one sorts after an older one. An unknown one is empty.
+std::string tzdata_version_in(const std::filesystem::path& folder) {
+  constexpr std::streamsize kWordBytesMax = 32;
+  std::ifstream file(folder / "tzdata.zi");
+  std::string mark, word, version;
+  for (std::string* part : {&mark, &word, &version}) {
+    file.width(kWordBytesMax);
+    file >> *part;
+  }
+  const bool is_version = mark == "#" && word == "version" && version.find_first_not_of("0123456789") == 4;
+  return is_version ? version : "";
+}
+
+// The archive and the image have their tzdata beside the program. The folder with the newest rules comes first. The other one
+// supplies the zones that it lacks, such as the old names that Debian 13 has moved to a package of their own.
+std::vector<std::filesystem::path> zone_folders() {
   std::error_code error;
   if (const char* named = std::getenv("TZDIR"); named != nullptr && *named != 0)
-    return std::filesystem::absolute(named, error);
+    return {std::filesystem::absolute(named, error)};
+  const std::filesystem::path of_system = "/usr/share/zoneinfo";
   const auto own = std::filesystem::read_symlink("/proc/self/exe", error).parent_path() / "zoneinfo";
-  return !error && std::filesystem::is_directory(own, error) ? own : "/usr/share/zoneinfo";
+  if (error || !std::filesystem::is_directory(own, error)) return {of_system};
+  if (tzdata_version_in(of_system) > tzdata_version_in(own)) return {of_system, own};
+  return {own, of_system};
 }
 
 // The name becomes a path. The folder's other files, such as localtime and right/UTC, begin with a small letter.
@@ -43,29 +63,7 @@ bool is_same_but_for_case(std::string_view one, std::string_view other) {
   return std::ranges::equal(one, other, {}, lower, lower);
 }
 
-}  // namespace
-
-Zone::Zone(const cctz::time_zone& rules) : rules_(std::make_shared<const cctz::time_zone>(rules)) {}
-
-Result<Zone, std::string> Zone::find(std::string_view name) {
-  if (name == kUtc) return Zone(cctz::utc_time_zone());
-  const std::filesystem::path folder = zones_folder();
-  std::error_code error;
-  // cctz remembers each name that it was asked for, so it gets only those of files.
-  if (cctz::time_zone rules; is_zone_name(name) && std::filesystem::is_regular_file(folder / name, error) &&
-                             cctz::load_time_zone(folder / name, &rules))
-    return Zone(rules);
-  if (!std::filesystem::exists(folder / "Europe", error))
-    return unexpected(
-        fmt::format("there are no time zones in {}; install the package tzdata", folder.string()));
-  return unexpected(
-      fmt::format("'{}' is not a known time zone; use a name of IANA's list, such as Europe/Berlin",
-                  printable(short_text(name, kZoneNameBytesMax))));
-}
-
-std::string Zone::spelling_of(std::string_view name) {
-  if (is_same_but_for_case(name, kUtc)) return std::string(kUtc);
-  const std::filesystem::path folder = zones_folder();
+std::optional<std::string> spelling_in(const std::filesystem::path& folder, std::string_view name) {
   std::filesystem::path spelled;
   for (const std::filesystem::path& part : std::filesystem::path(name)) {
     std::error_code error;
@@ -73,10 +71,44 @@ std::string Zone::spelling_of(std::string_view name) {
     const std::filesystem::directory_iterator end;
     while (!error && at != end && !is_same_but_for_case(at->path().filename().native(), part.native()))
       at.increment(error);
-    if (error || at == end) return std::string(name);
+    if (error || at == end) return std::nullopt;
     spelled /= at->path().filename();
   }
-  return is_same_but_for_case(spelled.native(), name) ? spelled.native() : std::string(name);
+  if (!is_same_but_for_case(spelled.native(), name)) return std::nullopt;
+  return spelled.native();
+}
+
+}  // namespace
+
+std::string tzdata_version() {
+  const std::string version = tzdata_version_in(zone_folders().front());
+  return version.empty() ? "unknown" : printable(version);
+}
+
+Zone::Zone(const cctz::time_zone& rules) : rules_(std::make_shared<const cctz::time_zone>(rules)) {}
+
+Result<Zone, std::string> Zone::find(std::string_view name) {
+  if (name == kUtc) return Zone(cctz::utc_time_zone());
+  const std::vector<std::filesystem::path> folders = zone_folders();
+  std::error_code error;
+  // cctz remembers each name that it was asked for, so it gets only those of files.
+  for (const std::filesystem::path& folder : folders)
+    if (cctz::time_zone rules; is_zone_name(name) && std::filesystem::is_regular_file(folder / name, error) &&
+                               cctz::load_time_zone(folder / name, &rules))
+      return Zone(rules);
+  if (!std::filesystem::exists(folders.front() / "Europe", error))
+    return unexpected(
+        fmt::format("there are no time zones in {}; install the package tzdata", folders.front().string()));
+  return unexpected(
+      fmt::format("'{}' is not a known time zone; use a name of IANA's list, such as Europe/Berlin",
+                  printable(short_text(name, kZoneNameBytesMax))));
+}
+
+std::string Zone::spelling_of(std::string_view name) {
+  if (is_same_but_for_case(name, kUtc)) return std::string(kUtc);
+  for (const std::filesystem::path& folder : zone_folders())
+    if (const auto spelled = spelling_in(folder, name)) return *spelled;
+  return std::string(name);
 }
 
 Zone::Moments Zone::moments_of(LocalSeconds local) const {

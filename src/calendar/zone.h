@@ -19,6 +19,9 @@ namespace kontiki::calendar {
 
 inline constexpr std::string_view kUtc = "UTC";
 
+// The release of tzdata from which Zone::find() reads, such as "2026f", or "unknown". It reads files.
+std::string tzdata_version();
+
 class Zone {
  public:
   // It looks at a file, unless the name is kUtc. An error is a sentence.

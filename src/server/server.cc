@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "broker/broker.h"
 #include "broker/cluster/identity.h"
+#include "calendar/zone.h"
 #include "cli/notice.h"
 #include "cli/version.h"
 #include "env/loopback.h"
@@ -393,9 +394,10 @@ class Server {
     const std::string address = broker_->kafka_address().text();
     const auto external = broker_->external_address();
     log(LogLevel::kInfo,
-        "node {} serves Kafka clients on {}{} after {} ms; health and metrics on http://{}; version {}",
+        "node {} serves Kafka clients on {}{} after {} ms; health and metrics on http://{}; tzdata {}; version {}",
         config_.node_id.value, address, external ? " and " + external->text() : "",
-        (clock_.monotonic_us() - started_us_) / 1000, http_->address().text(), cli::kVersion);
+        (clock_.monotonic_us() - started_us_) / 1000, http_->address().text(), calendar::tzdata_version(),
+        cli::kVersion);
     if (config_.log_format == LogFormat::kJson) return;  // containers merge the two streams
     cli::print_notice(stdout,
                       "produce: echo hello | kontiki produce my-topic --brokers {0}{1}\n"

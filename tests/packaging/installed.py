@@ -3,6 +3,7 @@ import gzip
 import json
 import os
 import shutil
+import subprocess
 import tarfile
 import unittest
 from pathlib import Path
@@ -43,6 +44,31 @@ class Installed(ProcessTest):
         self.assertIn("T00:00:00+05:30", run(link, "schedule", "create", "nightly", "--queue", "reports",
                                              "--cron", "@daily", "--zone", "Asia/Packed", "--value", "go",
                                              "-b", broker.kafka))
+        self.takes_the_newer_time_zones(broker, unpacked / "lib/zoneinfo")
+
+    def takes_the_newer_time_zones(self, broker, packed):
+        of_system = Path("/usr/share/zoneinfo/tzdata.zi").read_text().split(maxsplit=3)[2]
+        self.assertIn(f"tzdata {of_system};", broker.log_text())
+        shutil.copy(packed / "Asia/Packed", packed / "Asia/Tokyo")
+        for version, used, offset in ("2025b", of_system, "+09:00"), ("9999a", "9999a", "+05:30"):
+            (packed / "tzdata.zi").write_text(f"# version {version}\n")
+            self.assertEqual(broker.stop(), 0)
+            broker.start()
+            broker.wait_ready()
+            self.assertIn(f"tzdata {used})", run(broker.binary, "version"))
+            for zone, ending in ("Asia/Tokyo", offset), ("Asia/Packed", "+05:30"):
+                self.assertIn(f"T00:00:00{ending}", run(
+                    broker.binary, "schedule", "create", f"{version}-{zone[5:]}", "--queue", "reports",
+                    "--cron", "@daily", "--zone", zone, "--value", "go", "-b", broker.kafka))
+
+    def test_no_archive_is_made_while_newer_time_zones_are_known(self):
+        apt = Path(self.folder) / "apt-cache"
+        apt.write_text("#!/bin/sh\necho '  Candidate: 9999a-1'\n")
+        apt.chmod(0o755)
+        done = subprocess.run([PACKAGING / "tar.sh", KONTIKI, self.folder], capture_output=True, text=True, check=False,
+                              env={**os.environ, "PATH": f"{self.folder}:{os.environ['PATH']}"})
+        self.assertEqual((done.returncode, done.stdout), (1, ""))
+        self.assertIn("is older than 9999a", done.stderr)
 
     def test_the_pages_know_the_commands(self):
         prefix = Path(self.folder) / "opt"
