@@ -53,7 +53,7 @@ def fill(servers: Kontiki, lines: Path, copies: int, *flags: str) -> None:
 def back_up(servers: Kontiki, messages: int, *place: str) -> tuple[float, float]:
     """Returns the messages a second, and the command's peak of resident memory in MiB."""
     began = time.monotonic()
-    with subprocess.Popen([os.environ["KONTIKI"], "backup", *place, "--records", "--json", "-b", servers.addresses],
+    with subprocess.Popen([os.environ["KONTIKI"], "backup", *place, "--json", "-b", servers.addresses],
                           stdout=subprocess.PIPE, text=True, preexec_fn=die_with_parent) as process:
         said = "".join(process.stdout or ())
         _, status, used = os.wait4(process.pid, 0)

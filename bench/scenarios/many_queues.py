@@ -36,7 +36,7 @@ def costs(count: int) -> dict[str, float]:
             ask_each(old, count, "POST", "/topics/NAME", '{"records": [{"value": "job"}]}',
                      "application/vnd.kafka.text.v2+json")
             found["listing"] = cpu_of(old, lambda: check_list(old, count))
-            found["saving"] = cpu_of(old, lambda: run(old, "backup", folder, "--records"))
+            found["saving"] = cpu_of(old, lambda: run(old, "backup", folder))
         with kontiki(1) as new:
             found["restoring"] = cpu_of(new, lambda: run(new, "restore", folder))
             check_list(new, count)

@@ -42,7 +42,7 @@ networkPolicy:
   enabled: false
   clients: []  # further sources for these two ports, as in a NetworkPolicy's `from`
 
-# For backups without a bucket: a CronJob that runs `kontiki backup --records`.
+# For backups without a bucket: a CronJob that runs `kontiki backup`.
 backup:
   schedule: ""  # such as "30 2 * * *"
   claimName: ""  # an existing PersistentVolumeClaim, with room for two more backups than `keep`

@@ -122,7 +122,7 @@ void Lanes::note_records(Lane& lane, std::int64_t timestamp_ms) {
   lane.may_lack_deletions = true;
   work_.journal.warn(fmt::format(
       "was behind for longer than delete.retention.ms in partition {} of topic {}, so deletions of keys may be "
-      "missing. To copy the topic again, save the copy with `kontiki backup --records`, and then delete it.",
+      "missing. To copy the topic again, save the copy with `kontiki backup`, and then delete it.",
       lane.at.partition, lane.at.topic));
 }
 

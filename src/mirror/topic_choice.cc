@@ -64,7 +64,7 @@ Trouble taken_name(const metadata::Mirror& mirror) {
   return {states::kNameTaken,
           fmt::format(
               "This cluster has a topic of that name, which the mirror leaves alone. Leave it out with {}. "
-              "Or save its messages with `kontiki backup --records`; the copy begins once the name is free.",
+              "Or save its messages with `kontiki backup`; the copy begins once the name is free.",
               excluding_command(mirror))};
 }
 

@@ -13,7 +13,7 @@ namespace kontiki::mirror {
 
 inline constexpr std::string_view kSaveTheCopy =
     "The copy may have messages that exist nowhere else. Keep them with `kontiki mirror promote --topics TOPIC --force`. "
-    "Or save them with `kontiki backup --records`; the mirror copies the topic again once the copy is deleted.";
+    "Or save them with `kontiki backup`; the mirror copies the topic again once the copy is deleted.";
 
 struct Trouble {
   std::string_view state = states::kFailing;

@@ -131,7 +131,7 @@ class Rclone(TierTest):
         self.assert_same(self.read_with_java(), self.ledger)
 
         self.await_upload()
-        self.do(f"backup {self.home}/settings")
+        self.do(f"backup {self.home}/settings --no-records")
         self.lose_cluster()
         self.begin_on_small_disks(4)
         restore = self.spawn(f"restore {self.home}/settings --bucket {TIER}")

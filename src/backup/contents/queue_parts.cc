@@ -78,8 +78,15 @@ std::vector<std::string> parts_of_queue(const std::string& name, const SettingVa
   return parts;
 }
 
+Outcome<bool> is_hidden_topic(Session& session, const std::string& name) {
+  const auto found = session.wait(session.client().current_topic(name));
+  if (found || found.error().code == coro::Code::kNoTopic) return false;
+  if (found.error().code == coro::Code::kForbidden) return true;
+  return unexpected(session.failure(found.error(), fmt::format("look up topic '{}'", name)));
+}
+
 Outcome<void> add_parts_to_backup(Session& session, std::FILE* err, bool with_records,
-                                  std::vector<std::string>& chosen) {
+                                  std::vector<std::string>& chosen, std::vector<BackupLack>& lacks) {
   if (chosen.empty()) return {};
   const auto cluster = session.cluster();
   if (!cluster) return unexpected(cluster.error());
@@ -94,14 +101,24 @@ Outcome<void> add_parts_to_backup(Session& session, std::FILE* err, bool with_re
     if (!parts) return unexpected(parts.error());
     for (const std::string& part : *parts) {
       if (std::ranges::count(chosen, part) > 0) continue;
+      const auto lack = [&](std::string_view why) {
+        lacks.push_back({"permission", name,
+                         fmt::format("the {}'s topic '{}' is left out: {}; --only-named does without it",
+                                     owner, part, why)});
+      };
       if (cluster->topic(part) == nullptr) {
-        tell_left_out_part(err, part, "it does not exist, or this user may not describe it", owner);
+        const auto is_hidden = is_hidden_topic(session, part);
+        if (!is_hidden) return unexpected(is_hidden.error());
+        if (*is_hidden)
+          lack("this user may not describe it");
+        else
+          tell_left_out_part(err, part, "it does not exist", owner);
         continue;
       }
       // Any other failure comes again when the topic is saved, unless that step can deal with it.
       const auto tried = try_reading_part(session, part, with_records);
       if (!tried && tried.error().is_denied)
-        tell_left_out_part(err, part, tried.error().message, owner);
+        lack(tried.error().message);
       else
         chosen.push_back(part);
     }

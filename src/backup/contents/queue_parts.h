@@ -15,14 +15,17 @@ namespace kontiki::backup {
 // Empty if the topic is no queue. A dead-letter topic with another name may serve other queues, and is no part.
 std::vector<std::string> parts_of_queue(const std::string& name, const SettingValues& settings);
 
+// Whether the user may not describe a topic of this name. The brokers do not tell whether it exists.
+Outcome<bool> is_hidden_topic(Session& session, const std::string& name);
+
 // The chosen topics, and then their parts. It names each part that the backup lacks on `err`.
 std::vector<std::string> with_saved_parts(std::FILE* err, const Manifest& manifest,
                                           const std::vector<std::string>& chosen);
 
 // Both append the parts of the chosen queues to `chosen`, and name each part that they leave out on `err`.
-// A backup leaves out a part that its user may not read.
+// A part that the user may not read is a lack of the backup.
 Outcome<void> add_parts_to_backup(Session& session, std::FILE* err, bool with_records,
-                                  std::vector<std::string>& chosen);
+                                  std::vector<std::string>& chosen, std::vector<BackupLack>& lacks);
 // A restore leaves out a part that the backup lacks, or that the cluster has in use.
 Outcome<void> add_parts_to_restore(Session& session, std::FILE* err, const Manifest& manifest,
                                    std::vector<std::string>& chosen);

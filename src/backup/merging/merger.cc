@@ -258,7 +258,7 @@ Outcome<void> merge_queue(Io& io, Session& session, const RestoreOptions& option
   if (manifest.messages() == 0)
     cli::print_notice(
         io.err,
-        "kontiki: the backup has no messages of this queue; it was empty, or the backup was made without --records\n");
+        "kontiki: the backup has no messages of this queue; it was empty, or the backup was made with --no-records\n");
   PartMerger::Counts jobs, letters;
   PartMerger job_merger(io, session, reader, *plan, plan->jobs);
   std::optional<PartMerger> letter_merger;

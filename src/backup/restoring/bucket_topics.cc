@@ -1,6 +1,7 @@
 // BucketTopics: its part of the restore's plan.
 #include "backup/restoring/bucket_topics.h"
 
+#include "backup/restoring/expired_messages.h"
 #include "backup/restoring/restore_plan.h"
 #include "cli/notice.h"
 #include "cli/units.h"
@@ -33,23 +34,19 @@ Outcome<void> check_replicas_of_copy(Io& io, Session& session, const RestoreOpti
 }
 
 // Only reading all objects would show whether a message has expired. So --keep-expired applies in any case.
-void judge_retention_of_objects(Io& io, const RestoreOptions& options, const StoredLogs& logs,
-                                SavedTopic& topic) {
-  const std::int64_t retention_ms = topic.retention("retention.ms"), now_ms = wall_clock_ms();
-  if (retention_ms < 0) return;
-  const auto has_expired = [&](const auto& log) {
-    const std::int64_t newest_ms = log.second.front().name.newest_ms;
-    return newest_ms >= 0 && now_ms - newest_ms > retention_ms;
-  };
-  if (options.keeps_expired) {
+Outcome<void> judge_retention_of_objects(Io& io, const RestoreOptions& options, const StoredLogs& logs,
+                                         ExpiredMessages& expired, SavedTopic& topic) {
+  if (options.keeps_expired && topic.retention("retention.ms") >= 0) {
     topic.settings["retention.ms"] = "-1";
     cli::print_notice(io.err, "kontiki: topic '{}' gets retention.ms=-1\n", topic.name);
-  } else if (std::ranges::any_of(logs, has_expired)) {
-    cli::print_notice(io.err,
-                      "kontiki: topic '{}' has objects older than its retention of {}; retention applies "
-                      "again after the restore, unless you add --keep-expired\n",
-                      topic.name, cli::duration_text(retention_ms));
+    return {};
   }
+  for (const auto& [partition, log] : logs)
+    for (const StoredObject& object : log) expired.add(partition, object.below - 1, object.name.newest_ms);
+  const auto notice = expired.settle(options);
+  if (!notice) return unexpected(notice.error());
+  if (!notice->empty()) cli::print_notice(io.err, "kontiki: {}\n", *notice);
+  return {};
 }
 
 void tell_of_left_out_objects(Io& io, const StoredLogs& logs, const SavedTopic& topic) {
@@ -106,7 +103,8 @@ Outcome<void> BucketTopics::check_whole(Io& io, const RestoreOptions& options, c
   return {};
 }
 
-Outcome<void> BucketTopics::plan_offsets(Io& io, RestorePlan& plan, SavedTopic& topic) {
+Outcome<void> BucketTopics::plan_offsets(Io& io, RestorePlan& plan, SavedTopic& topic,
+                                         ExpiredMessages& expired) {
   Topic& stored = topics_.at(topic.id.value_or(Uuid()));
   OffsetRanges ranges;
   for (const auto& [partition, log] : stored.logs)
@@ -119,6 +117,7 @@ Outcome<void> BucketTopics::plan_offsets(Io& io, RestorePlan& plan, SavedTopic& 
     if (record.offset >= range.end) {
       range.end = record.offset + 1;
       stored.later = topic.records;
+      expired.add(record.partition, record.offset, record.timestamp_ms);
     }
     return true;
   });
@@ -138,8 +137,10 @@ Outcome<void> BucketTopics::plan(Io& io, Session& session, const RestoreOptions&
                                  SavedTopic& topic) {
   Topic& stored = topics_.at(topic.id.value_or(Uuid()));
   if (auto checked = check_whole(io, options, plan.manifest, topic); !checked) return checked;
-  if (auto planned = plan_offsets(io, plan, topic); !planned) return planned;
-  judge_retention_of_objects(io, options, stored.logs, topic);
+  ExpiredMessages expired(plan.manifest, topic, wall_clock_ms());
+  if (auto planned = plan_offsets(io, plan, topic, expired); !planned) return planned;
+  if (auto judged = judge_retention_of_objects(io, options, stored.logs, expired, topic); !judged)
+    return judged;
   tell_of_left_out_objects(io, stored.logs, topic);
   for (const auto& [partition, log] : stored.logs) {
     objects_ += log.size();

@@ -19,6 +19,7 @@
 
 namespace kontiki::backup {
 
+class ExpiredMessages;
 struct RestoreOptions;
 struct RestorePlan;
 
@@ -57,7 +58,7 @@ class BucketTopics {
   };
   Outcome<void> check_whole(Io& io, const RestoreOptions& options, const Manifest& manifest,
                             const SavedTopic& topic) const;
-  Outcome<void> plan_offsets(Io& io, RestorePlan& plan, SavedTopic& topic);
+  Outcome<void> plan_offsets(Io& io, RestorePlan& plan, SavedTopic& topic, ExpiredMessages& expired);
 
   bucket::Bucket bucket_;
   // They are found by their ids, which --as does not change.

@@ -37,6 +37,7 @@ struct RestoreOptions {
   bool merges_again = false;
   bool is_dry_run = false;
   bool keeps_expired = false;
+  bool drops_expired = false;
   bool omits_schemas = false;
   bool json = false;
 };

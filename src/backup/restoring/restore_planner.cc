@@ -4,11 +4,11 @@
 #include "backup/contents/unfinished_file.h"
 #include "backup/files/shared.h"
 #include "backup/restoring/bucket_topics.h"
+#include "backup/restoring/expired_messages.h"
 #include "backup/restoring/restored_job_batches.h"
 #include "backup/restoring/tiered_plan.h"
 #include "base/limits.h"
 #include "cli/notice.h"
-#include "cli/units.h"
 #include "kafka_client/jobs/schedules.h"
 #include "metadata/settings/queue_restoring.h"
 #include "metadata/settings/queue_rules.h"
@@ -305,25 +305,21 @@ class RestorePlanner {
   }
 
   Outcome<void> check_records(SavedTopic& topic) {
-    const std::int64_t retention_ms = topic.retention("retention.ms"), now_ms = wall_clock_ms();
-    std::size_t expired = 0, count = 0;
+    ExpiredMessages expired(plan_.manifest, topic, wall_clock_ms());
+    std::size_t count = 0;
     std::optional<Progress> progress(std::in_place, io_.err, "checked");
     auto read = plan_.reader.read_records(topic, [&](const RecordView& record) {
       progress->show(++count);
       plan_.offsets.add(record);
       if (!options_.topics.empty()) plan_.schema_marks.add(record);
-      if (retention_ms >= 0 && record.timestamp_ms >= 0 && now_ms - record.timestamp_ms > retention_ms)
-        ++expired;
+      expired.add(record.partition, record.offset, record.timestamp_ms);
       return true;
     });
     progress.reset();
-    if (!read || expired == 0) return read;
-    if (options_.keeps_expired) topic.settings["retention.ms"] = "-1";
-    cli::print_notice(io_.err, "kontiki: topic '{}' has {} older than its retention of {}; {}\n", topic.name,
-                      count_of(expired, "message"), cli::duration_text(retention_ms),
-                      options_.keeps_expired
-                          ? "it gets retention.ms=-1"
-                          : "retention applies again after the restore, unless you add --keep-expired");
+    if (!read) return read;
+    const auto notice = expired.settle(options_);
+    if (!notice) return unexpected(notice.error());
+    if (!notice->empty()) cli::print_notice(io_.err, "kontiki: {}\n", *notice);
     return {};
   }
 

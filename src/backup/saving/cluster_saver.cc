@@ -3,6 +3,7 @@
 #include "backup/contents/queue_parts.h"
 #include "backup/files/shared.h"
 #include "backup/saving/backup_groups.h"
+#include "backup/saving/hidden_topics.h"
 #include "backup/saving/record_saver.h"
 #include "backup/saving/saved_topics.h"
 #include "backup/saving/tiered_topics.h"
@@ -56,7 +57,7 @@ Outcome<void> save_quotas(std::FILE* err, Session& session, Manifest& manifest) 
   return {};
 }
 
-// A backup without --records goes on without the right to read the queues, which the values of schedules take.
+// A backup without records goes on without the right to read the queues, which the values of schedules take.
 Outcome<void> save_schedules(Session& session, Manifest& manifest) {
   const auto has_schedules = session.is_kontiki();
   if (!has_schedules) return unexpected(has_schedules.error());
@@ -142,7 +143,8 @@ Outcome<std::size_t> save_files(BackupJob& job, bool with_records, bool is_only_
           name);
   }
   if (!is_only_named)
-    if (const auto added = add_parts_to_backup(session, job.err, with_records, job.chosen); !added)
+    if (const auto added = add_parts_to_backup(session, job.err, with_records, job.chosen, manifest.lacks);
+        !added)
       return unexpected(added.error());
   RecordSaver records(job);
   auto saved = update_saved_topics(session, job.chosen, manifest);
@@ -154,6 +156,7 @@ Outcome<std::size_t> save_files(BackupJob& job, bool with_records, bool is_only_
     saved = records.begin();
   }
   if (saved && job.chosen.empty()) saved = save_access(session, manifest);
+  if (saved && job.chosen.empty()) saved = note_hidden_topics(session, manifest);
   if (saved && job.chosen.empty()) saved = save_quotas(job.err, session, manifest);
   if (saved) saved = save_schedules(session, manifest);
   if (saved && with_records) saved = await_ended_jobs(job);

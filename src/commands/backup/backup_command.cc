@@ -8,7 +8,6 @@
 #include "commands/common/client_commands.h"
 #include "commands/common/common_flags.h"
 #include "commands/terminal/shared.h"
-#include "kafka_client/warnings.h"
 
 #include <fmt/format.h>
 
@@ -23,7 +22,7 @@ namespace {
 struct BackupOptions {
   std::string place;
   bucket::Access access;
-  bool with_records = false;
+  bool omits_records = false;
   bool saves_tiered = true;
   std::vector<std::string> topics;  // empty: all
   bool is_only_named = false;
@@ -55,7 +54,6 @@ void print_backup(Io& io, const BackupOptions& options, const backup::BackupJob&
   if (!manifest.schedules.empty())
     fmt::print(io.out, "saved {}\n", count_of(manifest.schedules.size(), "schedule"));
   if (schemas > 0) fmt::print(io.out, "saved {}\n", count_of(schemas, "schema"));
-  if (!options.with_records) fmt::print(io.out, "add --records to save the messages, too\n");
   if (!manifest.left_in_bucket.empty())
     fmt::print(io.out, "left the uploaded messages of {} in their bucket; a restore needs --bucket\n",
                count_of(manifest.left_in_bucket.size(), "tiered topic"));
@@ -80,14 +78,6 @@ Outcome<std::unique_ptr<backup::BackupWriter>> open_backup_writer(Session& sessi
   return backup::BackupWriter::plain(place);
 }
 
-void warn_of_hidden_topics(Io& io, Session& session) {
-  if (!session.wait(kafka_client::may_hide_topics(session.client())).value_or(false)) return;
-  cli::print_notice(
-      io.err,
-      "kontiki: this user may not describe every topic, and the backup lacks those that it cannot "
-      "see; allow it `read,describe-configs --topic '*'`, or choose topics with --topic\n");
-}
-
 Outcome<void> run_backup(Io& io, Session& session, const BackupOptions& options) {
   const auto store = backup::BackupStore::open(options.place, options.access);
   if (!store) return unexpected(store.error());
@@ -97,10 +87,9 @@ Outcome<void> run_backup(Io& io, Session& session, const BackupOptions& options)
   if (!writer) return unexpected(writer.error());
   backup::BackupJob job{session, io.err, **writer, options.topics, options.wait_ms};
   job.saves_tiered = options.saves_tiered;
-  const auto schemas = backup::save_cluster(job, options.with_records, options.is_only_named);
+  const auto schemas = backup::save_cluster(job, !options.omits_records, options.is_only_named);
   if (!schemas) return unexpected(schemas.error());
   print_backup(io, options, job, *schemas);
-  if (options.topics.empty()) warn_of_hidden_topics(io, session);
   if (job.manifest.lacks.empty()) return {};
   for (const backup::BackupLack& lack : job.manifest.lacks)
     cli::print_notice(io.err, "kontiki: {}\n", printable(lack.message));
@@ -114,17 +103,22 @@ Outcome<void> run_backup(Io& io, Session& session, const BackupOptions& options)
 
 void add_backup_command(Syntax kontiki) {
   const Syntax command = kontiki.command(
-      "backup",
-      "Save topics, settings, offsets, schedules, schemas, rules, quotas, users and optionally messages",
-      "kontiki backup monday --records\nkontiki backup s3://my-bucket/kontiki --records\n"
-      "kontiki backup orders-only --records --topic orders");
+      "backup", "Save messages, jobs, settings, offsets, schedules, schemas, rules, quotas and users",
+      "kontiki backup monday\nkontiki backup s3://my-bucket/kontiki\n"
+      "kontiki backup orders-only --topic orders");
   auto& options = runs_connected(command, run_backup);
   command.path("FOLDER", options.place, "a new or empty folder, or s3://NAME/PREFIX").required();
-  const auto records = command.boolean("--records", options.with_records, "also save the messages");
+  const auto no_records =
+      command.boolean("--no-records", options.omits_records, "save everything but the messages and jobs");
+  command
+      .on_switch(
+          "--records", [&options](bool is_on) { options.omits_records |= !is_on; },
+          "save the messages and jobs (the default)")
+      .excludes(no_records);
   command
       .duration("--wait DURATION", options.wait_ms,
                 "how long to wait for an open transaction or a redrive that hides messages (default: 30s)")
-      .needs(records);
+      .excludes(no_records);
   const auto take_tiered = [&options](const std::string& word) -> Syntax::Taken {
     options.saves_tiered = word == "true";
     return {};
@@ -133,7 +127,7 @@ void add_backup_command(Syntax kontiki) {
       .on_value("--backup-tiered BOOL", take_tiered,
                 "false: leave out the messages that tiered topics have in their bucket (default: true)")
       .one_of({"true", "false"})
-      .needs(records);
+      .excludes(no_records);
   const auto topics = command.texts(
       "-t,--topic TOPIC", options.topics,
       "save only this topic or queue and its offsets, without rules, quotas and users; may be repeated");

@@ -71,6 +71,8 @@ Outcome<backup::Renaming> rename_chosen(Io& io, backup::RestoreOptions& options,
   for (std::string& name : options.topics) name = renaming->topic(name);
   // An import could change the versions of the original's subjects.
   options.omits_schemas = true;
+  // A copy is wanted for its old messages.
+  options.keeps_expired = !options.drops_expired;
   return renaming;
 }
 
@@ -202,10 +204,17 @@ void add_restore_command(Syntax kontiki) {
       .excludes(merge);
   command.boolean("--without-schemas", options.omits_schemas,
                   "leave the schemas out; the ids in the records may then name other schemas");
+  const auto keep_expired =
+      command
+          .boolean(
+              "--keep-expired", options.keeps_expired,
+              "set retention.ms=-1 on topics with messages that are older than their retention (the default with --as)")
+          .excludes(merge);
   command
-      .boolean("--keep-expired", options.keeps_expired,
-               "set retention.ms=-1 on topics with messages that are older than their retention")
-      .excludes(merge);
+      .boolean("--drop-expired", options.drops_expired,
+               "let retention delete those messages, even unread ones or all of a topic")
+      .excludes(merge)
+      .excludes(keep_expired);
   const auto tiered =
       command
           .name("--bucket ADDRESS", options.bucket,

@@ -7,7 +7,7 @@ from _commands import DAMAGED, NOT_FOUND, REFUSED, USAGE, CommandTest, hours_ago
 
 
 class Backup(CommandTest):
-    def back_up_and_lose_cluster(self, flags="--records"):
+    def back_up_and_lose_cluster(self, flags=""):
         self.saved = self.home / "saved"
         self.do(f"backup {self.saved} {flags}")
         self.fails(f"backup {self.saved}", USAGE, "not an empty folder")
@@ -48,7 +48,7 @@ class Backup(CommandTest):
         self.do("produce t", stdin="a\n")
         self.do("group reset-offsets g -t t --to-latest")
         rules = self.ask("acl list")
-        self.back_up_and_lose_cluster("")
+        self.back_up_and_lose_cluster("--no-records")
         self.use_secured_broker()
         self.assertEqual(self.ask(f"restore {self.saved}")["users_without_password"], ["bob"])
         self.assertEqual((self.ask("acl list"), self.values("t"), self.offsets("g")), (rules, [], [0]))

@@ -140,7 +140,7 @@ class Queues(BackupTest):
         wait_until("the group has begun everywhere", lambda: self.offsets("workers") == [0, 0, 0])
         brokers[2].kill()
         self.use(brokers[0])
-        backup = self.spawn(f"backup {self.saved}")
+        backup = self.spawn(f"backup {self.saved} --no-records")
         wait_until("a partition has no leader",
                    lambda: any(one["leader"] < 0 for one in self.describe(brokers[:1], "jobs")))
         brokers[2].start()

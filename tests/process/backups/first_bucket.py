@@ -5,7 +5,7 @@ import unittest
 
 from _bucket import KEY, PLACE, SECRET, error
 from _cluster import HANG_SECONDS, wait_until
-from _commands import REFUSED, USAGE
+from _commands import NOT_DELIVERED, REFUSED, USAGE
 from backup_schedule import ScheduleTest, dated
 
 
@@ -144,17 +144,23 @@ class FirstBucket(ScheduleTest):
         wait_until("the original replaces its own", lambda: not made_by(False) & kept, HANG_SECONDS, 0.1)
         self.assertEqual(made_by(True), of_copy)
 
-    def test_a_user_who_may_not_see_every_topic_is_warned(self):
+    def test_a_user_who_may_not_see_every_topic_gets_an_incomplete_backup(self):
         self.use_secured_broker()
         self.do("produce seen", stdin="message\n")
         self.do("user add backup", stdin="secret\n")
         self.do("acl allow backup describe,describe-configs --group * --cluster")
-        for number, topics in enumerate(("seen", "*")):
+        for number, (rule, is_whole) in enumerate((("allow backup read,describe-configs --topic seen", False),
+                                                   ("allow backup read,describe-configs --topic *", True),
+                                                   ("deny other all --topic seen", True),
+                                                   ("deny backup all --topic seen", False))):
             self.log_in("admin", "secret")
-            self.do(f"acl allow backup read,describe-configs --topic {topics}")
+            self.do(f"acl {rule}")
             self.log_in("backup", "secret")
-            code, _, err = self.attempt(f"backup {self.home}/saved-{number} --records")
-            self.assertEqual((code, "may not describe every topic" in err), (0, topics == "seen"), err)
+            saved = self.home / f"saved-{number}"
+            code, _, err = self.attempt(f"backup {saved}")
+            self.assertEqual(code, 0 if is_whole else NOT_DELIVERED, err)
+            for text in err, (saved / "cluster.json").read_text():
+                self.assertEqual("may not describe every topic" in text, not is_whole, text)
 
 
 if __name__ == "__main__":

@@ -3,7 +3,7 @@ import json
 import unittest
 
 from _cluster import wait_until
-from _commands import NOT_FOUND, CommandTest
+from _commands import NOT_DELIVERED, NOT_FOUND, CommandTest
 from _http import Http
 from _unfinished import await_finished
 
@@ -71,7 +71,7 @@ class Parts(QueueTest):
 
 
 class Permissions(CommandTest):
-    def test_a_backup_names_the_parts_that_its_user_may_not_read(self):
+    def test_a_backup_is_incomplete_without_the_parts_that_its_user_may_not_read(self):
         self.use_secured_broker()
         self.do("queue create jobs --results 1d")
         self.do("produce dlq.jobs", stdin="letter\n")
@@ -80,9 +80,10 @@ class Permissions(CommandTest):
         self.do("acl allow backup describe,describe-configs --topic dlq.jobs --group * --cluster")
         self.log_in("backup", "nightly")
         code, out, err = self.attempt(f"backup {self.home}/saved --records -t jobs --json")
-        self.assertEqual((code, json.loads(out)["topics"]), (0, 1), err)
+        self.assertEqual((code, json.loads(out)["topics"]), (NOT_DELIVERED, 1), err)
         for part in "dlq.jobs", "results.jobs":
             self.assertIn(f"'{part}' is left out", err)
+        self.do(f"backup {self.home}/named -t jobs --only-named")
 
 
 class Identity(QueueTest):

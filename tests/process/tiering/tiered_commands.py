@@ -46,7 +46,7 @@ class TieredCommands(TierTest):
         self.bucket.trouble = lambda request, serve: away(request, serve) if request.command == "DELETE" else serve()
         start = self.offsets_of(self.objects()[1])[0] + 7
         self.do(f"topic trim t --before-offset {start} -y")
-        self.do(f"backup {self.home / 'backup'}")
+        self.do(f"backup {self.home / 'backup'} --no-records")
         self.lose_cluster()
         self.bucket.mend()
         self.assertEqual(self.offsets_of(self.objects()[0])[0], 0)
@@ -62,7 +62,7 @@ class TieredCommands(TierTest):
         self.send("t", *({"value": "v", "timestamp_ms": base + ms} for ms in (9000, 1000, 2000, 3000)))
         self.await_upload()
         self.do("topic trim t --before-offset 1 -y")
-        self.do(f"backup {self.home / 'backup'}")
+        self.do(f"backup {self.home / 'backup'} --no-records")
         folder = self.objects()[0].split("/")[1]
         self.fails(f"restore {self.home / 'backup'} --bucket {TIER} --topic t --as u", 0, f"{TIER}/{folder}/,")
         for ms, offset in (1500, 2), (5000, -1):

@@ -80,7 +80,7 @@ class Restores(TierTest):
         self.assert_same(self.values("t --share workers"), self.ledger[1190:])
 
     def test_an_older_backup_gets_later_messages_and_topics(self):
-        self.do(f"backup {self.backup}")
+        self.do(f"backup {self.backup} --no-records")
         self.write(300)
         self.create(topic="later")
         self.do("produce later", stdin="late\n")
@@ -179,17 +179,17 @@ class Restores(TierTest):
         self.assert_same(self.read(topic="old"), had)
         self.assertEqual(self.values("t"), ["anew"])
 
-    def test_a_trim_keeps_its_start_and_retention_is_announced(self):
+    def test_a_trim_keeps_its_start_and_expired_objects_take_a_choice(self):
         self.do(f"topic trim t --before-offset {self.offsets_of(self.objects()[2])[0]} -y")
         self.eventually("the objects go", lambda: self.offsets_of(self.objects()[0])[0] > 0)
         self.create("--set retention.ms=1h", topic="aged")
         self.send("aged", {"value": "old", "timestamp_ms": hours_ago(2)})
         self.await_upload("aged")
-        self.do(f"backup {self.backup}")
+        self.do(f"backup {self.backup} --no-records")
         start = self.describe(self.nodes, "t")[0]["earliest"]
         self.eventually("all trimmed objects go", lambda: self.offsets_of(self.objects()[0])[0] == start)
         had = self.move_on()
-        self.fails(f"restore {self.backup} --bucket {TIER} --dry-run", 0, "unless you add --keep-expired")
+        self.fails(f"restore {self.backup} --bucket {TIER}", REFUSED, "would delete all its messages")
         self.do(f"restore {self.backup} --bucket {TIER} --keep-expired")
         self.assertEqual(self.describe(self.nodes, "t")[0]["earliest"], start)
         self.assert_same(self.read(), had)
@@ -204,7 +204,7 @@ class Restores(TierTest):
                                   (f"{RESTORE} --topic-id x", NOT_FOUND, "names no folder"),
                                   (f"{RESTORE} -r 2", USAGE, "default replication factor of 1"),
                                   (f"{RESTORE} --topic t --merge", USAGE, "--merge"),
-                                  (f"backup {self.backup} --backup-tiered false", USAGE, "--records")):
+                                  (f"backup {self.backup} --no-records --backup-tiered false", USAGE, "excludes")):
             with self.subTest(line):
                 self.fails(line, code, words)
         self.assertEqual(self.ask("topic list"), [])

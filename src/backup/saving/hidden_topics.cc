@@ -1,0 +1,46 @@
+#include "backup/saving/hidden_topics.h"
+
+#include "backup/contents/queue_parts.h"
+#include "kafka_client/mirrors/copied_state.h"
+#include "metadata/names.h"
+#include "metadata/security/acl_words.h"
+
+#include <set>
+#include <string>
+#include <utility>
+
+namespace kontiki::backup {
+namespace {
+
+bool may_hide_a_topic(const kafka_client::AccessRule& rule) {
+  using metadata::AclOperation;
+  return rule.permission_type == metadata::kAclDeny &&
+         rule.resource_type == std::to_underlying(metadata::AclResource::kTopic) &&
+         (rule.operation == std::to_underlying(AclOperation::kAll) ||
+          rule.operation == std::to_underlying(AclOperation::kDescribe));
+}
+
+}  // namespace
+
+// Only the brokers know which rules apply to this user. So they are asked for a name that only a rule for all topics
+// allows, and for the name in each rule that denies.
+Outcome<void> note_hidden_topics(Session& session, Manifest& manifest) {
+  std::set<std::string> names{"kontiki-permission-probe"};
+  for (const kafka_client::AccessRule& rule : manifest.rules)
+    if (may_hide_a_topic(rule) && metadata::is_valid_topic_name(rule.resource_name) &&
+        !kafka_client::is_internal_at_any_cluster(rule.resource_name))
+      names.insert(rule.resource_name);
+  for (const std::string& name : names) {
+    const auto is_hidden = is_hidden_topic(session, name);
+    if (!is_hidden) return unexpected(is_hidden.error());
+    if (!*is_hidden) continue;
+    manifest.lacks.push_back(
+        {"permission", "",
+         "this user may not describe every topic, and the backup lacks those that it cannot see; allow it "
+         "`read,describe-configs --topic '*'` and deny it no topic, or choose topics with --topic"});
+    break;
+  }
+  return {};
+}
+
+}  // namespace kontiki::backup
