@@ -1,7 +1,7 @@
 // Reads the counts and the results of a batch. `topic` is the cluster's name for its queue.
 import { checkBatchName } from "./batch-fields.js";
 import { KontikiError, NOT_FOUND } from "./errors.js";
-import { decode } from "./json.js";
+import { decodeResult } from "./json.js";
 import { STDERR } from "./logger.js";
 import { callUnless, type Caller, type Request } from "./transport.js";
 
@@ -51,7 +51,7 @@ export async function readResults(
             }
             // Members may share an id, and none of their results may get lost.
             while (results.has(id)) id += `#${row.offset}`;
-            results.set(id, decode(row.result));
+            results.set(id, decodeResult(`The result of the member '${id}'`, row.result));
         }
         if (page.cursor === null) return { results, members };
         request = { ...first, path: `${first.path}&cursor=${encodeURIComponent(page.cursor)}` };

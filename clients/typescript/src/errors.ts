@@ -75,18 +75,23 @@ export interface Problem {
     message: string;
 }
 
-export function errorOf(message: string, status: number, code?: number): KontikiError {
-    const Kind = [408, 429, 502, 503, 504].includes(status) ? Unavailable : KontikiError;
-    return new Kind(message, { status, code });
+export function errorIn({ error_code: code, message }: Problem): KontikiError {
+    const status = Math.floor(code / 100);
+    return new ([408, 429, 502, 503, 504].includes(status) ? Unavailable : KontikiError)(message, { status, code });
 }
 
-export function errorIn(problem: Problem): KontikiError {
-    return errorOf(problem.message, Math.floor(problem.error_code / 100), problem.error_code);
+/** For an answer that is not the API's, such as a proxy's. A repeat may pass, unless the request is at fault. */
+export function foreignError(message: string, status: number): KontikiError {
+    return new ([400, 413, 414, 431].includes(status) ? KontikiError : Unavailable)(message, { status });
 }
 
-/** True if a worker gains nothing by repeating the request. A proxy without brokers may give 404, with no code. */
-export function isFinal(error: KontikiError): boolean {
-    return error.status === 404 ? error.code !== undefined : [400, 401, 403, 409, 412].includes(error.status ?? 0);
+/** True if a worker gains nothing by repeating the request. Only a broker's answer has a code. */
+export function isFinal({ code, status = 0 }: KontikiError): boolean {
+    return code !== undefined && [400, 401, 403, 404, 405, 409, 412].includes(status);
+}
+
+export function isForbidden(error: unknown): boolean {
+    return error instanceof KontikiError && error.status === 403 && isFinal(error);
 }
 
 /** True if a broker or a proxy has refused the content or the size of a request. */

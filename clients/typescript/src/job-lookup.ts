@@ -2,7 +2,7 @@
 import { checkText } from "./checks.js";
 import { atDeadline, jittered, nowMs, sleep } from "./clock.js";
 import { JobFailed, KontikiError, NOT_FOUND, Unavailable, WaitTimeout } from "./errors.js";
-import { decode, parseObject } from "./json.js";
+import { decode, decodeResult, parseExactly, parseObject } from "./json.js";
 import { LATE_LETTERS } from "./letters.js";
 import { STDERR } from "./logger.js";
 import type { Caller, Request } from "./transport.js";
@@ -87,7 +87,7 @@ export function lookupOf(queue: string, job: Place | string): Request {
 }
 
 export function decoded(job: JobInfo): JobInfo {
-    const value = job.name ? parseObject(job.value ?? "") : undefined;
+    const value = job.name ? parseObject(job.value ?? "", parseExactly) : undefined;
     return { ...job, ...(value && { data: value.data }), progress: decode(job.progress), result: decode(job.result) };
 }
 
@@ -153,7 +153,7 @@ async function follow(caller: Caller, wait: Wait, wanted: Wanted, patience: Pati
         if (isAccepted(job, subject)) {
             // A FakeClient has no watcher, and keeps every result.
             if (!job.result_error && patience.watcher) warnWithoutResults(queue, job);
-            if (!job.result_error) return decode(job.result);
+            if (!job.result_error) return decodeResult(`${subject} is accepted, but its result`, job.result);
             throw new KontikiError(`${subject} is accepted, but has no result: ${job.result_error}`);
         }
         // A later job may get the same id, so the wait stays with this place.

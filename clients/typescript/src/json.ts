@@ -1,30 +1,119 @@
+// The JSON of data, results and progress. A value that would arrive as another one is refused.
+import { types } from "node:util";
+
+// From here on, JSON has a number with an exponent, which no reader takes for an exact integer.
+const DIGITS_BELOW = 1e21;
+const LONG_INTEGER = /(?:^|[[,:\s-])\d{16,}(?![\d.eE])/;
+
 /** Returns undefined unless the text is a JSON object. */
-export function parseObject(text: string): Record<string, unknown> | undefined {
+export function parseObject(
+    text: string,
+    parse: (text: string) => unknown = JSON.parse,
+): Record<string, unknown> | undefined {
     if (!/^\s*\{/.test(text)) return undefined;
     try {
-        return JSON.parse(text) as Record<string, unknown>;
+        return parse(text) as Record<string, unknown>;
     } catch {
         return undefined;
     }
 }
 
-/** JSON.stringify would turn these values into nothing, or into an empty object. */
-export function checkJson<Value>(subject: string, value: Value): Value {
-    if (typeof value !== "function" && typeof value !== "symbol" && !(value instanceof Promise)) return value;
-    throw new TypeError(`${subject} must be a value that JSON can hold.`);
+/** Gives a bigint for each integer that a number would round, and calls `onBigint` with it. */
+export function parseExactly(text: string, onBigint?: (integer: bigint) => void): unknown {
+    if (!LONG_INTEGER.test(text)) return JSON.parse(text);
+    return JSON.parse(text, (_, value: unknown, { source = "" }: { source?: string } = {}) => {
+        if (!/^-?\d{16,}$/.test(source) || String(value) === source) return value;
+        onBigint?.(BigInt(source));
+        return BigInt(source);
+    });
+}
+
+export function roundingError(subject: string, integer: bigint): RangeError {
+    return new RangeError(`${subject} has the integer ${integer}, which JavaScript would round. Send it as a string.`);
+}
+
+/** Like JSON.stringify, which would silently turn a Set into `{}`, and NaN into null. */
+export function stringify(subject: string, value: unknown): string | undefined {
+    const text = JSON.stringify(value); // it comes first, because it refuses cycles
+    const loss = lossIn(value, "");
+    if (!loss) return text;
+    const place = loss.path ? `has ${loss.what} at ${loss.path.replace(/^\./, "")}` : `is ${loss.what}`;
+    throw new TypeError(`${subject} must be a value that JSON can hold, but it ${place}. ${loss.advice}`);
 }
 
 export function encode(subject: string, value: unknown, bytesMax: number): string {
-    const text = JSON.stringify(checkJson(subject, value)) ?? "null";
+    const text = stringify(subject, value) ?? "null";
     if (3 * text.length <= bytesMax || Buffer.byteLength(text) <= bytesMax) return text;
     throw new RangeError(`${subject} has ${Buffer.byteLength(text)} bytes as JSON. The limit is ${bytesMax}.`);
 }
 
 /** Text that is no JSON stays as it is, such as the output of a command. */
-export function decode(text: unknown): unknown {
+export function decode(text: unknown, onBigint?: (integer: bigint) => void): unknown {
     try {
-        return typeof text === "string" ? JSON.parse(text) : null;
+        return typeof text === "string" ? parseExactly(text, onBigint) : null;
     } catch {
         return text;
     }
+}
+
+/** Like `decode`, for a program that expects numbers. */
+export function decodeResult(subject: string, text: unknown): unknown {
+    let tooLarge: bigint | undefined;
+    const value = decode(text, (integer) => (tooLarge = integer));
+    if (tooLarge !== undefined) throw roundingError(subject, tooLarge);
+    return value;
+}
+
+interface Loss {
+    what: string;
+    advice: string;
+    path: string;
+}
+
+function lost(what: string, advice: string): Loss {
+    return { what, advice, path: "" };
+}
+
+/** Visits what JSON.stringify visits. `key` is null for the result of a `toJSON`, which is not converted again. */
+function lossIn(value: unknown, key: string | number | null): Loss | undefined {
+    if (typeof value === "number") return lossInNumber(value);
+    if (typeof value === "function" || typeof value === "symbol") return lost(`a ${typeof value}`, "Leave it out.");
+    if (typeof value !== "object" || value === null) return undefined;
+    const fields = value as Record<string, unknown>;
+    if (key !== null && typeof fields.toJSON === "function") {
+        if (!types.isDate(value)) return lossIn((value as { toJSON(key: string): unknown }).toJSON(String(key)), null);
+        return Number.isNaN(value.getTime()) ? lost("an invalid Date", "Use null for it.") : undefined;
+    }
+    if (Array.isArray(value)) {
+        for (let index = 0; index < value.length; index++) {
+            const loss = lossIn(value[index], index);
+            if (loss) return { ...loss, path: `[${index}]${loss.path}` };
+        }
+        return undefined;
+    }
+    const ofClass = Object.getPrototypeOf(value) === Object.prototype ? undefined : lossInInstance(value);
+    if (ofClass) return ofClass;
+    for (const name of Object.keys(fields)) {
+        const loss = lossIn(fields[name], name);
+        if (loss) return { ...loss, path: `.${name}${loss.path}` };
+    }
+    return undefined;
+}
+
+function lossInNumber(value: number): Loss | undefined {
+    const size = Math.abs(value);
+    if (size <= Number.MAX_SAFE_INTEGER) return undefined;
+    if (!Number.isFinite(value)) return lost(String(value), "Use null or a string for it.");
+    return size < DIGITS_BELOW ? lost(`the unsafe integer ${value}`, "Send such integers as strings.") : undefined;
+}
+
+/** An instance of the application's own class arrives as its fields. The built-in classes keep their content elsewhere. */
+function lossInInstance(value: object): Loss | undefined {
+    const kind = Object.prototype.toString.call(value).slice("[object ".length, -1);
+    if (kind === "Error" || value instanceof Error) return lost("an Error", "Send its message.");
+    if (kind === "Map") return lost("a Map", "Convert it with Object.fromEntries().");
+    if (kind === "Promise") return lost("a Promise", "Await it.");
+    if (kind === "Object") return undefined;
+    if (Symbol.iterator in value) return lost(`a ${kind}`, "Convert it with Array.from().");
+    return Object.keys(value).length > 0 ? undefined : lost(`a ${kind}`, "Convert it to plain data.");
 }

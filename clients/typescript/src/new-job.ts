@@ -5,7 +5,7 @@ import { inspect } from "node:util";
 import { packBatchFields, type BatchFields } from "./batch-fields.js";
 import { checkDuration, checkMs, checkOptions, checkText, checkWait } from "./checks.js";
 import type { DataOf, NameOf } from "./job-types.js";
-import { checkJson } from "./json.js";
+import { stringify } from "./json.js";
 import { limitHeaders, type Limits } from "./limits.js";
 import { PRIORITIES, RESERVED_HEADER, type Place, type Priority } from "./types.js";
 
@@ -102,7 +102,9 @@ export interface PackedJob {
 }
 
 export function jobValue(name: string, data: unknown): string {
-    return JSON.stringify({ name: checkText("The name of a job", name), data: checkJson("The data of a job", data) });
+    const start = `{"name":${quoted("The name of a job", name)}`;
+    const json = stringify("The data of a job", data);
+    return json === undefined ? `${start}}` : `${start},"data":${json}}`;
 }
 
 export function packJob(name: string, data: unknown, options: AddOptions): PackedJob {

@@ -41,7 +41,7 @@ async function inSpan(
     work: (active: Context) => Promise<unknown>,
 ): Promise<void> {
     const attributes = {
-        "messaging.system": "kontiki",
+        "messaging.system.name": "kontiki",
         "messaging.destination.name": queue,
         "messaging.operation.name": operation,
         "messaging.operation.type": operation,

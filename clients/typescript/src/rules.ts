@@ -1,5 +1,5 @@
 // Declares a queue. It compares the rules of `ensure` with those that a broker shows, which it may spell differently.
-import { KontikiError, NO_QUEUE, TOPIC_EXISTS } from "./errors.js";
+import { isForbidden, KontikiError, NO_QUEUE, TOPIC_EXISTS } from "./errors.js";
 import { letterTopic } from "./letters.js";
 import { STDERR } from "./logger.js";
 import { callUnless, type Caller } from "./transport.js";
@@ -38,7 +38,7 @@ export async function ensureQueue(caller: Caller, name: string, rules: QueueRule
         if (changed) await caller.call({ method: "PATCH", path: `/api/queues/${topic}`, body });
     } catch (error) {
         const isHidden = changed === "keep_ms" && !("keep_ms" in found);
-        if (!(isHidden && error instanceof KontikiError && error.status === 403)) throw error;
+        if (!(isHidden && isForbidden(error))) throw error;
         STDERR.warn(
             `keep_ms of the queue '${name}' stays as it is, because this user may neither read nor alter it. ` +
                 "To have it checked, allow describe-configs on the topic.",
@@ -51,7 +51,7 @@ async function shownRules(transport: Caller, queue: string): Promise<QueueInfo> 
     try {
         return await transport.call({ method: "GET", path: `/api/queues/${queue}` });
     } catch (error) {
-        if (!(error instanceof KontikiError && error.status === 403)) throw error;
+        if (!isForbidden(error)) throw error;
         const path = `/api/queues?filter=${queue}&limit=${PAGE_QUEUES}`;
         const { queues } = await transport.call<{ queues: QueueInfo[] }>({ method: "GET", path });
         const found = queues.find(({ name }) => name === queue);

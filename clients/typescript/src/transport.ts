@@ -4,7 +4,7 @@ import { nowMs, sleep, timerMsUntil } from "./clock.js";
 import {
     BAD_REQUEST,
     errorIn,
-    errorOf,
+    foreignError,
     isFinal,
     KontikiError,
     OLD_BROKER,
@@ -210,7 +210,7 @@ function read<Fields>(address: Address, request: Request, { status, text, retryA
     const fields = parseObject(text);
     if (fields && status === 200) return { fields: fields as Fields };
     const { error_code, message } = fields ?? {};
-    if (status !== 405 && typeof error_code === "number" && typeof message === "string") {
+    if (typeof error_code === "number" && typeof message === "string") {
         if (error_code === BAD_REQUEST && message.startsWith(UNKNOWN_VERSION)) {
             const versions = `The library has version ${VERSION}, and the broker has 0.7 or older.`;
             return { error: errorIn({ error_code: OLD_BROKER, message: `${versions} Upgrade the brokers first.` }) };
@@ -218,10 +218,6 @@ function read<Fields>(address: Address, request: Request, { status, text, retryA
         return { fields: fields as Partial<Fields>, error: errorIn({ error_code, message }), retryAfterMs };
     }
     const route = `${request.method} ${request.path.split("?")[0]}`;
-    const problem =
-        status === 404 || status === 405
-            ? `does not know ${route}. Check the URL. If its broker is older than this library, ` +
-              `which has version ${VERSION}, upgrade the brokers first.`
-            : `has answered ${route} with status ${status}, and without the JSON of Kontiki's API.`;
-    return { error: errorOf(`${address.url} ${problem}`, status), retryAfterMs };
+    const problem = `${address.url} has answered ${route} with status ${status}, and without the JSON of Kontiki's API.`;
+    return { error: foreignError(`${problem} Check the URL, and any proxy before the brokers.`, status), retryAfterMs };
 }

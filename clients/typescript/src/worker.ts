@@ -1,4 +1,5 @@
 // The worker as an application sees it. The folder `engine` does its work.
+import { AsyncResource } from "node:async_hooks";
 import { hostname } from "node:os";
 
 import { checkCount, checkMs, checkOptions, checkQueueName, checkText } from "./checks.js";
@@ -194,7 +195,7 @@ export class Worker<Jobs extends JobTypes<Jobs> = Untyped> {
             queues: this.#runner.plan.queues.map((queue) => queue.replace(/:.*/, "")),
             group: this.#runner.plan.group,
             run: (delivery: Delivery, onProgress: (text: string) => void) =>
-                this.#handlers.runInline(delivery, onProgress),
+                new AsyncResource("KontikiJob").runInAsyncScope(() => this.#handlers.runInline(delivery, onProgress)),
         };
     }
 }

@@ -1,5 +1,5 @@
 // Programs that need a Python test for their signals, their flags or their broker.
-import { existsSync } from "node:fs";
+import { copyFileSync, existsSync } from "node:fs";
 import net from "node:net";
 
 import { assert, block, fill, kontiki, name, never, queue, RULES, say, sleep, until, url, work } from "./rig.mjs";
@@ -87,6 +87,22 @@ export async function certificates() {
     await secured.ensure();
     const worker = work(() => {}, { by: open(files) });
     await secured.wait(await secured.add("job"));
+    await worker.end();
+}
+
+/** The broker refuses the first certificate, as it would an expired one. The process trusts the broker's CA. */
+export async function renewedCertificate() {
+    const install = (from, kind) => copyFileSync(`${from}.${kind}`, `own.${kind}`);
+    for (const kind of ["pem", "key"]) install("stranger", kind);
+    const by = new kontiki.Client(url.replace("http", "https"), { certFile: "own.pem", keyFile: "own.key" });
+    const secured = by.queue(name);
+    install("app", "pem");
+    await assert.rejects(secured.ensure(), { message: /Check certFile/ });
+    install("app", "key");
+    await secured.ensure();
+    const added = await secured.add("job");
+    const worker = work(() => {}, { by });
+    await Promise.race([worker.running, secured.wait(added)]);
     await worker.end();
 }
 

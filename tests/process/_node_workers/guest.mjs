@@ -3,7 +3,9 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { createRequire } from "node:module";
 import { mock } from "node:test";
 
-import { assert, client, kontiki, name, numbers, queue, RULES, url, work } from "./rig.mjs";
+import { assert, client, fill, kontiki, name, numbers, queue, RULES, url, work } from "./rig.mjs";
+
+const { FakeClient } = createRequire(import.meta.url)("../../../clients/typescript/dist/testing.js");
 
 export async function workersShareOneThreadAndKeepTheirContexts() {
     let threads = 0;
@@ -22,6 +24,20 @@ export async function workersShareOneThreadAndKeepTheirContexts() {
     await queues[0].wait(await queues[0].add("job"));
     assert.equal(process.listenerCount("SIGTERM") + process.listenerCount("SIGINT"), 0);
     await later.end();
+}
+
+export async function noJobInheritsTheContextOfAnother() {
+    const [storage, seen] = [new AsyncLocalStorage(), new Set()];
+    const enter = (job) => (seen.add(storage.getStore()), storage.enterWith(job.id));
+    await queue.ensure();
+    const added = await fill(20);
+    const worker = storage.run("worker", () => work(enter, { prefetch: 8 }));
+    await Promise.all(added.map((job) => queue.wait(job)));
+    await worker.end();
+    const fake = new FakeClient();
+    await fake.queue(name).addMany([{ name: "job" }, { name: "job" }]);
+    await storage.run("worker", () => fake.drain(new kontiki.Worker(fake, name).handle("job", enter)));
+    assert.deepEqual([...seen], ["worker"]);
 }
 
 export async function fakeTimersStopNothing() {

@@ -1,4 +1,5 @@
 """The TypeScript library's calls with dead connections, client certificates and few permissions."""
+import os
 import socket
 import unittest
 from pathlib import Path
@@ -25,6 +26,8 @@ class NodeCalls(NodeTest):
         self.serve("--tls-certificate", made.file("app"), "--tls-key", made.key("app"),
                    "--tls-client-ca", made.file("ca"))
         self.start("driven", "certificates").ends()
+        self.start("driven", "renewedCertificate", node=("node", "--use-system-ca"),
+                   env={**os.environ, "SSL_CERT_FILE": made.file("ca")}).ends()
 
     def test_an_unchanged_ensure_needs_no_permission_to_alter(self):
         users = Path(self.folder, "users")

@@ -16,7 +16,7 @@ class NodeGuest(NodeTest):
         names = ["a b.cjs", "c.mjs", "d.cjs"]
         for name in names:
             Path(self.folder, name).write_text(f"console.log('{name}');")
-        options = '--require "./a b.cjs" --no-deprecation --import=./c.mjs'
+        options = '--require "./a b.cjs" --no-deprecation --use-openssl-ca --import=./c.mjs'
         program = self.start("driven", "oneJob", node=("node", "-r", "./d.cjs"),
                              env={**os.environ, "NODE_OPTIONS": options})
         self.assertEqual(sorted(program.ends().said()), names)

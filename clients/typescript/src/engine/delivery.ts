@@ -2,7 +2,7 @@
 import { AFTER_EMPTY_STEP, BEGINS_FLOW } from "../batch-fields.js";
 import type { ReadFollowed } from "../batches.js";
 import type { Job } from "../job.js";
-import { encode, parseObject } from "../json.js";
+import { encode, parseExactly, parseObject, roundingError } from "../json.js";
 import { limitIn, type Limits } from "../limits.js";
 import { RESERVED_HEADER, type Priority, type TakenMessage } from "../types.js";
 import { expiryOf } from "./expiry.js";
@@ -94,11 +94,12 @@ export class DeliveredJob implements Job {
     readonly #isAfterEmptyStep: boolean;
     readonly #host: Host;
     readonly #onProgress?: (text: string) => void;
+    #tooLarge?: bigint;
     #controller?: AbortController; // made on demand, because it is costly
 
     constructor(delivery: Delivery, handlers: Host, onProgress?: (text: string) => void) {
         this.id = delivery.id;
-        [this.name, this.data] = nameAndData(delivery);
+        [this.name, this.data] = nameAndData(delivery, (integer) => (this.#tooLarge = integer));
         this.key = delivery.key;
         this.queue = delivery.queue;
         this.partition = delivery.partition;
@@ -133,16 +134,21 @@ export class DeliveredJob implements Job {
         return this.#controller.signal;
     }
 
+    /** Throws if a handler would get other data than the producer has sent. */
+    static checkData(job: DeliveredJob): void {
+        if (job.name !== null && job.#tooLarge !== undefined) throw roundingError("The job's data", job.#tooLarge);
+    }
+
     static abort(job: DeliveredJob, reason: Error): void {
         job.#controller ??= new AbortController();
         job.#controller.abort(reason);
     }
 }
 
-function nameAndData({ value, isBase64 }: Delivery): [string | null, unknown] {
+function nameAndData({ value, isBase64 }: Delivery, onBigint: (integer: bigint) => void): [string | null, unknown] {
     if (value === null) return [null, null];
     if (isBase64) return [null, Buffer.from(value, "base64")];
-    const fields = parseObject(value);
+    const fields = parseObject(value, (text) => parseExactly(text, onBigint));
     if (typeof fields?.name === "string" && Object.keys(fields).every((key) => key === "name" || key === "data")) {
         return [fields.name, fields.data];
     }

@@ -71,9 +71,10 @@ export class Handlers {
     }
 
     /** Never rejects. */
-    async run({ work, tries, backoffMs }: Handler, job: Job, keepsResult: boolean): Promise<Verdict> {
+    async run({ work, tries, backoffMs }: Handler, job: DeliveredJob, keepsResult: boolean): Promise<Verdict> {
         if (job.isLastTry && job.attempt < tries && tries !== Infinity) this.log.lacksTries(job);
         try {
+            if (work !== this.#missing.work) DeliveredJob.checkData(job);
             const result = await work(job);
             return keepsResult ? this.#accept(job, result) : ACCEPT;
         } catch (thrown) {

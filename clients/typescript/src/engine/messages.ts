@@ -3,6 +3,7 @@ import { KontikiError, Unavailable } from "../errors.js";
 import type { Settings } from "../transport.js";
 import { WORKER_ERRORS } from "../worker-errors.js";
 import type { Delivery } from "./delivery.js";
+import type { Network } from "./network.js";
 import { summaryOf } from "./reason.js";
 import type { Verdict } from "./verdict.js";
 
@@ -25,6 +26,7 @@ export interface Plan {
 export interface Opening {
     plan: Plan;
     settings: Settings;
+    network: Network;
     /** The token is a function, which only the application's thread can call. */
     asksForTokens: boolean;
     slots: SharedArrayBuffer;

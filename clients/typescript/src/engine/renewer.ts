@@ -45,7 +45,7 @@ export class Renewer {
             if (!error) {
                 lease.renewedAt = sentAt;
                 this.onRenewed(lease);
-            } else if (error.status === 409 || error.code === NO_QUEUE || (hasEnded && isFinal(error))) {
+            } else if (isFinal(error) && (error.status === 409 || error.code === NO_QUEUE || hasEnded)) {
                 lease.isLost = true;
                 this.onLost(lease, new LockLost(inWorkerTerms(error).message, error));
             } else {

@@ -8,6 +8,7 @@ import { Aborted, HandlerTimeout } from "../worker-errors.js";
 import { DeliveredJob, type Delivery } from "./delivery.js";
 import type { Handlers } from "./handlers.js";
 import { unpack, type Opening, type Plan, type ToRunner } from "./messages.js";
+import { networkFor } from "./network.js";
 import { SharedThread, type Link } from "./shared-thread.js";
 import { Slots } from "./slots.js";
 import { startInTurn } from "./turns.js";
@@ -30,6 +31,8 @@ export class Runner {
     #collecting?: NodeJS.Timeout;
     #isReportDue = false;
     #link?: Link;
+    /** The async context of `run()`. Each job starts in it, whichever job or worker has caused the start. */
+    #context?: AsyncResource;
     #isStopping = false;
 
     constructor(
@@ -41,8 +44,7 @@ export class Runner {
 
     async run(): Promise<void> {
         if (this.#isStopping) return;
-        // Handlers get the AsyncLocalStorage of this call, and not that of the worker which has started the thread.
-        const context = new AsyncResource("KontikiWorker");
+        const context = (this.#context = new AsyncResource("KontikiWorker"));
         const error = await new Promise<KontikiError | undefined>((resolve) => {
             this.#link = SharedThread.open(this.#opening(), (message) => {
                 if (message.type === "done") resolve(message.error && unpack(message.error));
@@ -84,7 +86,7 @@ export class Runner {
     #opening(): Opening {
         const asksForTokens = typeof this.settings.token === "function";
         const settings = asksForTokens ? { ...this.settings, token: undefined } : this.settings;
-        return { plan: this.plan, settings, asksForTokens, slots: this.#growSlots() };
+        return { plan: this.plan, settings, network: networkFor(settings), asksForTokens, slots: this.#growSlots() };
     }
 
     #growSlots(): SharedArrayBuffer {
@@ -133,7 +135,7 @@ export class Runner {
             this.#busy += 1;
             this.#prefetched.delete(job[0]);
             this.#waiting.push(job);
-            startInTurn(startOldest, now);
+            this.#context!.runInAsyncScope(startInTurn, undefined, startOldest, now);
         }
     }
 

@@ -7,8 +7,6 @@ import { THREAD_SOURCE } from "./thread-source.js";
 
 // V8 would let the space for new objects grow to 48 MB over the first million jobs.
 const LIMITS = { maxYoungGenerationSizeMb: 6 };
-const LOADING_FLAGS =
-    /(?<=^|\s)(-r|--require|--import|--(experimental.)?(loader|default.type|input.type))[=\s]+("(\\.|[^"\\])*"|[^\s"])+/g;
 
 /** One worker's use of the thread. */
 export interface Link {
@@ -30,8 +28,9 @@ export class SharedThread {
     }
 
     private constructor() {
-        // The application's preloads must not run again, whether they come from flags or from NODE_OPTIONS.
-        const env = { ...process.env, NODE_OPTIONS: process.env.NODE_OPTIONS?.replace(LOADING_FLAGS, "") ?? "" };
+        // The thread gets no flags, because preloads must not run again. Flags for the whole process hold anyway,
+        // and network.ts carries the others that matter.
+        const env = { ...process.env, NODE_OPTIONS: "" };
         this.#thread = new Thread(THREAD_SOURCE, { eval: true, env, execArgv: [], resourceLimits: LIMITS });
         this.#thread.on("message", (message: FromThread) => {
             if (message.type === "ping") this.#post({ type: "pong", worker: 0, sentAt: nowMs() });

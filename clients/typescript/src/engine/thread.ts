@@ -7,6 +7,7 @@ import { Dispatcher } from "./dispatcher.js";
 import { Isolation } from "./isolation.js";
 import { LoopWatch } from "./loop-watch.js";
 import type { FromThread, Opening, ToDispatcher, ToRunner, ToThread } from "./messages.js";
+import { adoptNetwork } from "./network.js";
 import { Routes } from "./routes.js";
 
 const receivers = new Map<number, (message: ToDispatcher) => void>();
@@ -35,6 +36,7 @@ function open(worker: number, opening: Opening): void {
         return new Promise((resolve, reject) => (wantedToken = { resolve, reject }));
     }
 
+    adoptNetwork(opening.network);
     const transport = new Transport(asksForTokens ? { ...settings, token: askForToken } : settings);
     const dispatcher = new Dispatcher(
         opening,

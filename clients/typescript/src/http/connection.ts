@@ -4,7 +4,7 @@ import tls from "node:tls";
 import { atDeadline, nowMs } from "../clock.js";
 import { KontikiError, Unavailable } from "../errors.js";
 import { AnswerReader, type Incoming } from "./answer-reader.js";
-import type { Certificates } from "./certificates.js";
+import { renewed, type Certificates } from "./certificates.js";
 
 const KAFKA_PORT = 9092;
 const IDLE_MS_MAX = 30_000; // a broker closes a connection after 60 s
@@ -44,7 +44,7 @@ export class Connection {
         const begunAt = nowMs();
         const servername = net.isIP(host) ? undefined : host;
         const socket = certificates
-            ? tls.connect({ host, port, servername, ...certificates })
+            ? tls.connect({ host, port, servername, ...renewed(certificates) })
             : net.connect(port, host);
         this.#socket = socket;
         socket.once("lookup", () => this.#limitConnect());
