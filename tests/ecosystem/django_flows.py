@@ -45,7 +45,8 @@ class DjangoFlows(DjangoTest):
 
     def test_no_follower_passes_a_member_in_the_outbox(self):
         self.configure(enqueue="outbox", max_bytes=3_000_000)
-        self.check("stage('claimed', 1); stage('refused', 'x' * 2_000_000); stage('free', 1)")
+        self.leave_rows("from shop.flows import *\n"
+                        "stage('claimed', 1); stage('refused', 'x' * 2_000_000); stage('free', 1)").ends()
         self.sql("update kontiki_outbox set claims = 1, claimed_by = 1, claimed_until = 9e9 "
                  "where job like '%claimed-0%'")
         self.manage("kontiki_worker", "--threads", "2")

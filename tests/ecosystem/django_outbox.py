@@ -14,7 +14,7 @@ class DjangoOutbox(DjangoTest):
     def setUp(self):
         super().setUp()
         self.queue = self.library.queue("default")
-        self.configure(enqueue="outbox", imports=["shop.work"])
+        self.configure(imports=["shop.work"])
 
     def relay(self):
         return self.manage("kontiki_worker", "--threads", "8", "--log-level", "WARNING")
@@ -33,7 +33,7 @@ class DjangoOutbox(DjangoTest):
         proxy = self.enterContext(Proxy(self.broker))
         self.addCleanup(proxy.shutdown)
         self.configure(urls=[proxy.url], max_bytes=3_000_000)
-        self.shell("from shop.work import *; sign_up('a', 30)").ends()
+        self.leave_rows("from shop.work import *; sign_up('a', 30)").ends()
         for route, fate, written in (("/add", 503, 0), ("/job?", 503, 0), ("/add", None, 20), ("/job?", None, 20)):
             proxy.fate = lambda path: (relay.kill() or fate) if route in path else None
             relay = self.relay()
@@ -42,19 +42,19 @@ class DjangoOutbox(DjangoTest):
             # As after ten minutes: the claim has ended, and the broker does not know the token.
             self.sql("""update kontiki_outbox set claimed_until = 0, job = replace(job, '"token":"', '"token":"x')""")
         proxy.fate = lambda path: None
-        self.shell("from shop.work import *; echo.enqueue('x' * 2_000_000); sign_up('b', 30)").ends()
+        self.leave_rows("from shop.work import *; echo.enqueue('x' * 2_000_000); sign_up('b', 30)").ends()
         self.relay().logs("1 job(s) for the queue 'default' stay in the outbox")
         self.check_ledger(refused=1)
 
     def test_a_task_is_cancelled_in_the_outbox_and_in_its_query(self):
         self.configure(tasks={"*": {"tries": 1}})
-        self.shell("from shop.cancelling import *; without_a_worker()").ends()
+        self.leave_rows("from shop.cancelling import *; without_a_worker()").ends()
         self.assertEqual(self.sql("select id from kontiki_outbox"), [])
         self.manage("kontiki_worker", "--processes", "1")
         self.shell("from shop.cancelling import *; beside_a_worker()").ends()
 
     def test_the_rows_of_an_outbox_that_is_turned_off(self):
-        self.sign_up("left", 3).ends()
+        self.leave_rows("from shop.work import *; sign_up('left', 3)").ends()
         self.configure(enqueue="on_commit")
         self.relay().logs("The outbox is off, but its table has")
         self.check_ledger()

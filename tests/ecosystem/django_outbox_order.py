@@ -16,7 +16,7 @@ for key, step in ("a", "pay"), ("a", "ship"), ("b", "other"):
 class DjangoOutboxOrder(DjangoTest):
     def steps_if_the_first_row_is_late(self, is_ordered):
         self.configure(enqueue="outbox", imports=["shop.work"], rules={"default": {"ordered": is_ordered}})
-        self.shell(ENQUEUE).ends()
+        self.leave_rows(ENQUEUE).ends()
         self.sql("update kontiki_outbox set claimed_until = 4000000000 where id = (select min(id) from kontiki_outbox)")
         self.manage("kontiki_worker", "--threads", "1")
         until("the key b is relayed", lambda: not self.sql("select id from kontiki_outbox where job like '%other%'"))

@@ -42,6 +42,29 @@ class DjangoTasks(DjangoTest):
         self.configure(tasks={"shop.tasks.welcom": {}})
         self.assertIn("unknown task 'shop.tasks.welcom'", self.manage("kontiki_worker").ends(1))
 
+    def test_a_commit_relays_its_tasks_and_an_outage_loses_none(self):
+        def written():
+            return self.library.queue("default").describe()["written"]
+
+        self.configure(imports=["shop.work"])
+        self.shell("from shop.work import *; transaction.atomic(sign_up)('a', 3); echo.enqueue(1)").ends()
+        self.assertEqual((written(), self.sql("select id from kontiki_outbox")), (3, []))
+        self.broker.kill()
+        log = self.shell("from shop.work import *; sign_up('b', 3)").ends()
+        self.assertEqual(log.count("stay in the outbox"), 1, "only the first commit waits for a broker")
+        self.broker.start()
+        self.broker.wait_ready()
+        self.manage("kontiki_worker", "--threads", "1")
+        until("the rows are relayed", lambda: not self.sql("select id from kontiki_outbox"))
+        self.assertEqual(written(), 5)
+
+    def test_a_check_names_what_the_outbox_lacks(self):
+        self.configure('INSTALLED_APPS.remove("kontiki.django"); import django.tasks\n'
+                       'DATABASES = {"default": {"ENGINE": "django.db.backends.sqlite3", "NAME": "db"}}')
+        self.assertRegex(self.manage("check").ends(1), '(?s)to INSTALLED_APPS.*"transaction_mode": "IMMEDIATE"')
+        self.configure('INSTALLED_APPS += ["kontiki.django"]\n' + recipe("django.md", "transaction_mode"))
+        self.manage("check").ends()
+
     def test_a_pool_gives_no_ended_connection(self):
         self.configure('DATABASES["default"] |= {"CONN_MAX_AGE": 0, "OPTIONS": {"pool": True}}', tasks=TASKS,
                        imports=["shop.work"])

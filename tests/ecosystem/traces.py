@@ -31,6 +31,7 @@ class Traces(ProjectTest):
         attributes = {span["name"]: set(span["attributes"]) for span in spans}
         for operation in ("send", "process"):
             self.assertEqual(attributes[f"{operation} python"], attributes[f"{operation} node"])
+        self.assertIn("messaging.system.name", attributes["send node"])
         self.assertIn("RangeError", [span["attributes"].get("error.type") for span in spans])
 
 

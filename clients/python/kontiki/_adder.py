@@ -12,7 +12,7 @@ from contextlib import contextmanager
 from typing import NamedTuple
 from weakref import WeakValueDictionary
 
-from ._child_import import warn_of_add_at_import
+from ._child_import import refuse_add_at_import
 from ._errors import KontikiError, Unavailable, with_sentence
 from ._job_batch_homes import JobBatchHomes
 from ._last_refusal import LastRefusal
@@ -59,14 +59,14 @@ class Adder:
         self._lanes: WeakValueDictionary[tuple[int, str], Lane] = WeakValueDictionary()  # only those with work
 
     def add(self, queue: str, jobs: list[PackedJob]) -> list[Added]:
-        warn_of_add_at_import(queue)
+        refuse_add_at_import(queue)
         with _collecting(self._route) as added:
             for part in parts(jobs):
                 added += self._lane(queue).submit(part, may_block=True).result()
         return added
 
     async def add_async(self, queue: str, jobs: list[PackedJob]) -> list[Added]:
-        warn_of_add_at_import(queue)
+        refuse_add_at_import(queue)
         with _collecting(self._route) as added:
             for part in parts(jobs):
                 stored = asyncio.wrap_future(self._lane(queue).submit(part, may_block=False))

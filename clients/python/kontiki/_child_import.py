@@ -1,19 +1,19 @@
-"""A worker's child that is no fork imports the program again, and so repeats the adds outside its `__main__` check."""
-import functools
-import logging
+"""A child process that is no fork imports the program again, and would repeat the adds outside its `__main__` check."""
 import multiprocessing
 
 CHILD_NAME = "kontiki-child"
 
-
-def warn_of_add_at_import(name: str) -> None:
-    # A child has its name before it imports the program, and its parent only afterwards.
-    if multiprocessing.current_process().name == CHILD_NAME and multiprocessing.parent_process() is None:
-        _warn_once(name)
+_takes_jobs = False
 
 
-@functools.cache
-def _warn_once(name: str) -> None:
-    logging.getLogger("kontiki").warning(
-        "A worker's child process adds to %r while it imports the program. Each new child does that again. "
-        'Move the call under `if __name__ == "__main__":`.', name)
+def note_end_of_import() -> None:
+    global _takes_jobs
+    _takes_jobs = True
+
+
+def refuse_add_at_import(name: str) -> None:
+    # multiprocessing sets `_inheriting` while any child, or a fork server, imports the main module.
+    process = multiprocessing.current_process()
+    if (process.name == CHILD_NAME and not _takes_jobs) or getattr(process, "_inheriting", False):
+        raise RuntimeError(f"A child process adds to {name!r} while it imports the program, so each child would repeat "
+                           'that add. Move the call into a function, or under `if __name__ == "__main__":`.')

@@ -1,5 +1,6 @@
 """Turns data, results and progress into JSON, and back."""
 import json
+import re
 from collections.abc import Callable, Mapping
 from datetime import date, datetime, time, timedelta
 from decimal import Decimal
@@ -16,6 +17,8 @@ TYPES: dict[str, tuple[type, Callable[[Any], object], Callable[[Any], object]]] 
     "$timedelta": (timedelta, timedelta.total_seconds, lambda seconds: timedelta(seconds=seconds)),
 }
 ESCAPE = "$dict"
+# The end of a key that may have been a number, a bool or None. Searching for it is quicker than a visit of all keys.
+CONVERTED_KEY = re.compile(r'":(?:(?<=[0-9]":)|(?<="true":)|(?<="false":)|(?<="null":))')
 
 
 class Encoder:
@@ -58,6 +61,8 @@ class Plain(Encoder):
 
 def json_of(encoded: object) -> str:
     text = COMPACT.encode(encoded)
+    if CONVERTED_KEY.search(text):
+        _check_keys(encoded)
     # Half of a surrogate pair, as in a file's name, stays intact as an escape of JSON.
     return text if text.isascii() else text.encode(errors="backslashreplace").decode()
 
@@ -76,6 +81,19 @@ def value_in(text: str | None, encoder: Encoder) -> Any:
     except (ValueError, RecursionError):
         return text
     return encoder.decode(value)
+
+
+def _check_keys(encoded: object) -> None:
+    pending = [encoded]
+    for value in pending:
+        if isinstance(value, dict):
+            for key in value:
+                if not isinstance(key, str):
+                    raise TypeError(f"The key {key!r} would arrive as a string, because JSON has no other keys. "
+                                    "Convert the keys with str(), or send a list of pairs.")
+            pending += value.values()
+        elif isinstance(value, (list, tuple)):
+            pending += value
 
 
 def _tag_of(fields: Mapping[Any, Any]) -> str | None:

@@ -99,14 +99,16 @@ class UnknownName(KontikiError):
     """The worker has no handler for a job."""
 
 
-def error_of(message: str, status: int, code: int | None = None) -> KontikiError:
-    kind = Unavailable if status in (408, 429, 502, 503, 504) else KontikiError
-    return kind(message, status, code)
-
-
 def error_in(problem: dict[str, Any]) -> KontikiError:
     """Converts an error in the API's form."""
-    return error_of(problem["message"], problem["error_code"] // 100, problem["error_code"])
+    code = problem["error_code"]
+    kind = Unavailable if code // 100 in (408, 429, 502, 503, 504) else KontikiError
+    return kind(problem["message"], code // 100, code)
+
+
+def foreign_error(message: str, status: int) -> KontikiError:
+    """For an answer that is not the API's, such as a proxy's. A repeat may pass, unless the request is at fault."""
+    return (KontikiError if status in (400, 413, 414, 431) else Unavailable)(message, status)
 
 
 def with_sentence(error: Exception, sentence: str) -> str:
@@ -115,8 +117,12 @@ def with_sentence(error: Exception, sentence: str) -> str:
 
 
 def is_final(error: KontikiError) -> bool:
-    """True if a worker gains nothing by repeating the request. A proxy without brokers may give 404, with no code."""
-    return error.code is not None if error.status == 404 else error.status in (400, 401, 403, 409, 412)
+    """True if a worker gains nothing by repeating the request. Only a broker's answer has a code."""
+    return error.code is not None and error.status in (400, 401, 403, 404, 405, 409, 412)
+
+
+def is_forbidden(error: KontikiError) -> bool:
+    return error.status == 403 and is_final(error)
 
 
 def in_worker_terms(error: KontikiError) -> KontikiError:

@@ -5,6 +5,7 @@ from bisect import insort
 from collections import deque
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
+from contextvars import copy_context
 from dataclasses import dataclass
 from datetime import datetime, timezone
 from functools import partial
@@ -271,8 +272,8 @@ class FakeClient(Client):
         try:
             while entry := self._next(worker):
                 with self._trying(worker, entry) as (handler, job):
-                    self._accept(entry, worker._handlers.call(
-                        handler, job, lambda result: loop.get_loop().run_until_complete(result)))
+                    self._accept(entry, copy_context().run(
+                        worker._handlers.call, handler, job, lambda result: loop.get_loop().run_until_complete(result)))
                 count += 1
         finally:
             loop.close()
@@ -283,7 +284,8 @@ class FakeClient(Client):
         count = 0
         while entry := self._next(worker):
             with self._trying(worker, entry) as (handler, job):
-                self._accept(entry, await worker._handlers.call_async(handler, job))
+                # As in a worker, the job has its own task, and so its own context variables.
+                self._accept(entry, await asyncio.create_task(worker._handlers.call_async(handler, job)))
             count += 1
         return count
 

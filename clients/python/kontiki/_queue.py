@@ -15,7 +15,7 @@ from . import _checks
 from ._adder import Adder
 from ._batch_results import decoded_results, read_results
 from ._encoder import value_in
-from ._errors import CONFLICT, NO_QUEUE, NOT_FOUND, TOPIC_EXISTS, KontikiError, is_final
+from ._errors import CONFLICT, NO_QUEUE, NOT_FOUND, TOPIC_EXISTS, KontikiError, is_final, is_forbidden
 from ._flow import Flow, Step, job_of_flow, plan_flow
 from ._hooks import Extensions
 from ._job_batch_homes import refusal_of_stray
@@ -192,7 +192,7 @@ class Queue:
             if changes:
                 self._transport.call(Request("PATCH", self._path, changes))
         except KontikiError as error:
-            if error.status != 403 or list(changes) != ["keep_ms"] or "keep_ms" in found:
+            if not is_forbidden(error) or list(changes) != ["keep_ms"] or "keep_ms" in found:
                 raise
             logging.getLogger("kontiki").warning(
                 "keep_ms of the queue %r stays as it is, because this user may neither read nor alter it. "
@@ -414,7 +414,7 @@ class Queue:
         try:
             return self.describe()
         except KontikiError as error:
-            if error.status == 403:
+            if is_forbidden(error):
                 listed = self._transport.call(Request("GET", f"/api/queues?filter={self._topic}&limit={PAGE_JOBS}"))
                 for queue in listed["queues"]:
                     if queue["name"] == self._topic:

@@ -12,7 +12,7 @@ from typing import Any, NamedTuple
 from ._address import Address
 from ._backoff import Backoff
 from ._connection import Response
-from ._errors import BAD_REQUEST, OLD_BROKER, KontikiError, Unavailable, error_in, error_of, is_final
+from ._errors import BAD_REQUEST, OLD_BROKER, KontikiError, Unavailable, error_in, foreign_error, is_final
 from ._last_refusal import LastRefusal
 from ._login import Login
 from ._time import clock
@@ -186,15 +186,11 @@ def _read(address: Address, request: Request, response: Response) -> Answer:
     if isinstance(fields, dict):
         if status == 200:
             return Answer(fields)
-        if status != 405 and isinstance(fields.get("error_code"), int) and "message" in fields:
+        if isinstance(fields.get("error_code"), int) and "message" in fields:
             if fields["error_code"] == BAD_REQUEST and str(fields["message"]).startswith(UNKNOWN_VERSION):
                 fields = {"error_code": OLD_BROKER, "message": f"The library has version {__version__}, and the broker "
                                                                "has 0.7 or older. Upgrade the brokers first."}
             return Answer(fields, error_in(fields))
     route = f"{request.method} {request.path.partition('?')[0]}"
-    if status in (404, 405):
-        message = (f"{address.url} does not know {route}. Check the URL. If its broker is older than this library, "
-                   f"which has version {__version__}, upgrade the brokers first.")
-    else:
-        message = f"{address.url} has answered {route} with status {status}, and without the JSON of Kontiki's API."
-    return Answer({}, error_of(message, status))
+    return Answer({}, foreign_error(f"{address.url} has answered {route} with status {status}, and without the JSON of "
+                                    "Kontiki's API. Check the URL, and any proxy before the brokers.", status))

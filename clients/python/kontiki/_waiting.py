@@ -28,7 +28,7 @@ _queues_without_results: set[str] = set()
 
 def is_awaited(queue: str, place: Place) -> bool:
     """Whether this process waits for the job. Any thread may ask."""
-    return any((wait._queue, wait._job) == (queue, place) for wait in tuple(_open_waits))
+    return any((wait._queue, wait._job) == (queue, place) for wait in _open_waits.copy())
 
 
 class Source(NamedTuple):

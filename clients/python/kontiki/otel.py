@@ -44,7 +44,7 @@ class Tracing(Hook):
 
 @contextmanager
 def _span(operation: str, kind: trace.SpanKind, queue: str, facts: Any) -> Iterator[None]:
-    attributes = {"messaging.system": "kontiki", "messaging.destination.name": queue,
+    attributes = {"messaging.system.name": "kontiki", "messaging.destination.name": queue,
                   "messaging.operation.name": operation, "messaging.operation.type": operation, **facts}
     with _tracer.start_as_current_span(f"{operation} {queue}", kind=kind, attributes=attributes,
                                        record_exception=False, set_status_on_exception=False) as span:

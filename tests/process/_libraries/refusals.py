@@ -1,9 +1,12 @@
 """Situations in which the brokers refuse a request until its time is over."""
 from .proxy import SILENCE
-from .scene import SHORT_LOCK_MS, has
+from .scene import SHORT_LOCK_MS, has, same
 
 REASON = b'{"error_code":50301,"message":"The disk is full."}'
-REFUSAL = b"HTTP/1.1 503 No\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s" % (len(REASON), REASON)
+NO_LOGIN = b'{"error_code":40101,"message":"The login has failed."}'
+ANSWER = b"HTTP/1.1 %d No\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s"
+REFUSAL = ANSWER % (503, len(REASON), REASON)
+REFUSED_LOGIN = ANSWER % (401, len(NO_LOGIN), NO_LOGIN)
 
 
 def refusing(scene, count, then):
@@ -47,7 +50,24 @@ def a_refused_login_aborts_a_job_at_the_end_of_its_lock(scene):
     proxy = scene.proxy()
     worker = scene.worker([proxy.url])
     worker.awaits("start")
-    proxy.fate = lambda path: 401
+    proxy.fate = lambda path: REFUSED_LOGIN
     worker.awaits("abort", id="first")
-    assert sum(request.fate == 401 for request in proxy.seen("/extend")) > 1, "one refusal has aborted the job"
+    refused = [request for request in proxy.seen("/extend") if request.fate == REFUSED_LOGIN]
+    assert len(refused) > 1, "one refusal has aborted the job"
     has(worker.ends(), status=401)
+
+
+def only_an_answer_of_a_broker_is_final(scene):
+    def first_of_each_route(statuses):
+        return lambda path: dict(enumerate(statuses)).get(len(proxy.seen(path.partition("?")[0])))
+
+    scene.create()
+    proxy = scene.proxy()
+    proxy.fate = first_of_each_route([404, 520, 200, 302])
+    has(scene.caller([proxy.url]).call("add", "job", [], id="first")["value"], offset=0)
+    proxy.fate = first_of_each_route([404, 403, 401, 409])
+    worker = scene.worker([proxy.url])
+    scene.counts()
+    same(worker.started(), ["first"])
+    proxy.fate = lambda path: 404
+    has(scene.caller([proxy.url], timeout=1).call("describe"), kind="Unavailable", code=None)

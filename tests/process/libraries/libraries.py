@@ -27,6 +27,7 @@ SITUATIONS = {
     outages.the_leader_dies: ALONE,
     refusals.a_single_address_gets_a_second_attempt: SHARED,
     refusals.a_refused_login_aborts_a_job_at_the_end_of_its_lock: SHARED,
+    refusals.only_an_answer_of_a_broker_is_final: SHARED,
     refusals.a_later_failure_does_not_hide_the_reason: SHARED,
     refusals.adds_that_wait_get_the_reason_and_later_ones_do_not: SHARED,
     jobs.long_jobs_share_renewals_and_run_once: SHARED,

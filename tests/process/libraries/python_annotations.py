@@ -28,7 +28,7 @@ assert double.queue.wait(added) == 8
 SETTINGS = """
 INSTALLED_APPS = ["kontiki.django", "shop"]
 TASKS = {"default": {"BACKEND": "kontiki.django.Backend",
-                     "OPTIONS": {"tasks": {"shop.tasks.sweep": {"cron": "@yearly"}}}}}
+                     "OPTIONS": {"enqueue": "immediately", "tasks": {"shop.tasks.sweep": {"cron": "@yearly"}}}}}
 """
 TASKS = """
 from django.tasks import task

@@ -22,15 +22,22 @@ import os
 import kontiki
 
 client = kontiki.Client(os.environ["KONTIKI_URL"])
-client.queue("at-import").add("job")
+if os.environ.get("AT_IMPORT"):
+    client.queue("at-import").add("job")
 
 def job(_):
     client.queue("in-handler").add("job")
 
 if __name__ == "__main__":
-    worker = kontiki.Worker(client, "q", processes=1, max_jobs=1)
+    worker = kontiki.Worker(client, "q", processes=1, max_jobs=1, start_method=os.environ.get("AT_IMPORT"))
     worker.handle("job", job)
     worker.run()
+"""
+TASKS = """
+import kontiki
+
+app = kontiki.App()
+app.task(name="job", queue="q")(print).add()
 """
 
 
@@ -51,9 +58,20 @@ class PythonChildImports(PythonTest):
                 importing.settimeout(HANG_SECONDS)
                 self.assertEqual(importing.recv(1), b"")
 
-    def test_an_add_at_the_import_is_a_warning_and_children_need_no_temporary_file(self):
-        for name in "at-import", "in-handler":
-            self.library.queue(name).ensure()
+    def test_a_child_repeats_no_add_of_the_import(self):
+        queue = self.library.queue("at-import")
+        queue.ensure()
+        self.save("worker.py", ADDING)
+        for method in "spawn", "forkserver":
+            self.assertIn("adds to 'at-import' while it imports", self.program("worker.py", AT_IMPORT=method).ends(1))
+        self.assertEqual(queue.describe()["written"], 2)
+        self.save("tasks.py", TASKS)
+        log = self.program("-m", "kontiki", "worker", "tasks:app", "--processes", "1").ends(1)
+        self.assertIn("adds to 'q' while it imports", log)
+        self.assertEqual(self.queue.describe()["written"], 1)
+
+    def test_a_handler_may_add_and_children_need_no_temporary_file(self):
+        self.library.queue("in-handler").ensure()
         self.save("worker.py", ADDING)
         temporary = os.path.join(self.folder, "temporary")
         os.mkdir(temporary)
@@ -62,9 +80,8 @@ class PythonChildImports(PythonTest):
         self.assertEqual(os.listdir(temporary), [])
         self.queue.wait(self.queue.add("job"))
         worker.terminate()
-        log = worker.ends()
-        self.assertGreaterEqual(log.count("adds to 'at-import' while it imports the program"), 2)
-        self.assertNotIn("in-handler", log)
+        worker.ends()
+        self.assertEqual(self.library.queue("in-handler").describe()["written"], 2)
 
 
 if __name__ == "__main__":

@@ -1,6 +1,7 @@
 """Calls a handler, and turns its end into a verdict. Threads and child processes both use it."""
 import asyncio
 from collections.abc import Callable
+from contextvars import copy_context
 from dataclasses import dataclass
 from typing import Any
 
@@ -26,6 +27,11 @@ class Caller:
     def call(self, job: Job[Any], keeps_result: bool, begin: Callable[[], bool],
              on_failure: Callable[[BaseException, Verdict], None]) -> Verdict:
         """Blocks until the handler ends. If `begin` returns False, the handler is not called."""
+        # The next job of this thread must not see the context variables that this one sets.
+        return copy_context().run(self._call, job, keeps_result, begin, on_failure)
+
+    def _call(self, job: Job[Any], keeps_result: bool, begin: Callable[[], bool],
+              on_failure: Callable[[BaseException, Verdict], None]) -> Verdict:
         handler = self.handlers.of(job)
 
         def start() -> Any:

@@ -15,6 +15,7 @@ from multiprocessing.connection import Connection
 from types import FrameType
 from typing import Any, NamedTuple
 
+from .._child_import import note_end_of_import
 from .._errors import Aborted
 from .._job import Job, abort, job_in
 from .caller import Caller
@@ -92,6 +93,7 @@ def main(pipe: Connection, lifeline: Connection, line: Connection, progress: Pro
 
 def _serve(pipe: Connection, asking: Asking, progress: ProgressCell, max_memory: int | None,
            handlers: Handlers) -> None:
+    note_end_of_import()
     caller = Caller(handlers, Coroutines(None), lambda: False)
     job: Job[Any] | None = None
 

@@ -93,7 +93,7 @@ class Children:
         atexit.unregister(self.close)
         self._stop.begin()
         self._retire(list(iter(self._take_idle, None)))
-        for child in list(self._all):
+        for child in self._all.copy():
             child.kill(has_job=True)
 
     def _run_in(self, child: Child, handler: Handler, lease: Lease) -> Outcome:

@@ -1,6 +1,7 @@
 """Fills a worker's slots, and follows each job from its take to its verdict."""
 import asyncio
 import math
+from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
 from typing import Literal
@@ -44,6 +45,7 @@ class Options:
     processes: ProcessOptions | None
     burst: bool
     prefetch: int
+    upkeep: Callable[[], None] | None = None  # runs on a thread, after each later reading of the rules
 
 
 class Dispatcher:
@@ -111,12 +113,15 @@ class Dispatcher:
 
     @property
     def jobs_at_risk(self) -> int:
-        """Other threads read it, so new leases are added before the count that they replace falls."""
-        return self._reserved + sum(not lease.is_stuck for lease in tuple(self._leases))
+        """Other threads read it, so new leases are added before the count that they replace falls.
+
+        Only `copy` reads a set in one step. In free-threaded Python, `tuple` fails if the set changes meanwhile.
+        """
+        return self._reserved + sum(not lease.is_stuck for lease in self._leases.copy())
 
     @property
     def busy_since(self) -> float:
-        leases = tuple(self._leases)
+        leases = self._leases.copy()
         return min((one.started_at for one in leases if one.is_running and not one.is_stuck), default=math.inf)
 
     @property
@@ -125,7 +130,7 @@ class Dispatcher:
 
     @property
     def runs_suspect(self) -> bool:
-        return any(one.is_suspect and one.is_running and not one.is_stuck for one in tuple(self._leases))
+        return any(one.is_suspect and one.is_running and not one.is_stuck for one in self._leases.copy())
 
     @property
     def runs_handlers(self) -> bool:
@@ -193,6 +198,9 @@ class Dispatcher:
             if is_first:
                 self._take_at = clock()
                 self._reporter.write(partial(self._journal.started, self._routes.names, self._options.concurrency))
+            elif self._options.upkeep is not None and not self._stop.has_begun:
+                self._check_at = math.inf
+                self._requests.spawn(self._options.upkeep, self._on_upkeep_done)
         elif not is_first:
             self._reporter.report_repeated(error)
         elif isinstance(error, Unavailable):
@@ -200,6 +208,9 @@ class Dispatcher:
             self._check_timeout = min(2 * self._check_timeout, TIMEOUT_SECONDS_MAX)
         else:
             self._fail(error)
+
+    def _on_upkeep_done(self, _: None) -> None:
+        self._check_at = clock() + CHECK_SECONDS
 
     def _take(self) -> None:
         with WORKERS.deciding:

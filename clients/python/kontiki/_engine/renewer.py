@@ -51,7 +51,7 @@ class Renewer:
             has_ended = lease.lock_used(sent_at) >= 1
             if error is None:
                 lease.renewed_at = sent_at
-            elif error.status == 409 or error.code == NO_QUEUE or (has_ended and is_final(error)):
+            elif is_final(error) and (error.status == 409 or error.code == NO_QUEUE or has_ended):
                 lease.is_lost = True
                 self.on_lost(lease, in_worker_terms(error))
             else:

@@ -1,7 +1,6 @@
 """Declares the queues and schedules of an application's tasks."""
 import asyncio
 import os
-import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from functools import partial
@@ -14,8 +13,8 @@ from .._job import Job
 from .._limits import tries_in
 from .._new_job import Added, PackedJob, uses_batches
 from .._queue import Queue
-from .._transport import Request
 from .._worker import Worker
+from .schedules import Schedules
 from .spec import TaskSpec
 
 DAY_MS = 86_400_000
@@ -56,6 +55,7 @@ class Queues:
         self.client = client
         self.rules = rules
         self._defaults = {"results_ms": DAY_MS, "priorities": True, **defaults}
+        self._schedules: dict[str, Schedules] = {}
         self._declared: set[str] = set()
         self._with_batches: set[str] = set()
         self._most_job_tries: dict[str, int] = {}
@@ -93,13 +93,23 @@ class Queues:
 
     def handle(self, worker: Worker, task: TaskSpec, function: Callable[[Job[Any]], object]) -> None:
         worker.handle(task.name, function, self._tries_of(task), task.timeout, backoff=task.backoff)
+        worker._options.upkeep = self.keep_schedules
 
     def prepare(self, name: str, tasks: Sequence[TaskSpec]) -> None:
         """Declares all that a worker of the queue needs."""
         with self.using(name) as queue:
             if self.client._transport.has_rules:
                 self._allow_tries(queue, tasks)
-                self._schedule(queue, tasks)
+                schedules = Schedules(queue, tasks)
+                schedules.declare()
+                self._schedules[name] = schedules
+
+    def keep_schedules(self) -> None:
+        for name, schedules in self._schedules.copy().items():
+            try:
+                schedules.keep()
+            except KontikiError as error:
+                logger.warning("The schedules of the queue %r are checked again in a minute. %s", name, error)
 
     def _declare(self, name: str) -> None:
         if name in self._declared or not self.client._transport.has_rules:
@@ -153,40 +163,6 @@ class Queues:
                 if tries is not None and tries < wanted:
                     logger.warning("A job asks for %d tries, but the queue %r allows only %d.", wanted, name, tries)
         self._most_job_tries[name] = wanted
-
-    def _schedule(self, queue: Queue, tasks: Sequence[TaskSpec]) -> None:
-        prefix = f"task.{queue.name}."
-        known = {prefix + re.sub(r"[^A-Za-z0-9._]", lambda odd: f"-{ord(odd[0]):x}-", task.name): task
-                 for task in tasks}
-        wanted = {id: task for id, task in known.items() if task.cron is not None and task.queue == queue.name}
-        for id, task in wanted.items():
-            try:
-                queue.schedule(id, task.name, cron=task.cron, zone=task.zone, skip_unfinished=task.skip_unfinished)
-            except KontikiError as error:
-                error.args = (f"The task {task.name!r} cannot be scheduled. {error}",)
-                raise
-        transport = self.client._transport
-        for name in _schedules_of(queue):
-            id = name.removeprefix(transport.prefix)
-            if not name.startswith(transport.prefix + prefix) or id in wanted:
-                continue
-            if id in known:
-                queue.unschedule(id)
-                logger.warning("The schedule %s is deleted, because its task has no cron in this worker. If this is an "
-                               "older version, start a new worker to bring it back.", name)
-            else:  # a newer worker may know it
-                logger.warning("The schedule %s has no task here. To end it: kontiki schedule delete %s", name, name)
-
-
-def _schedules_of(queue: Queue) -> list[str]:
-    """Returns the cluster's names. A broker lists them in pages."""
-    names: list[str] = []
-    while True:
-        path = f"/api/schedules?queue={queue._topic}&skip={len(names)}"
-        page = queue._transport.call(Request("GET", path))
-        names += [schedule["name"] for schedule in page["schedules"]]
-        if len(names) >= page["total"] or not page["schedules"]:
-            return names
 
 
 @contextmanager

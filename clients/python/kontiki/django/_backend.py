@@ -6,6 +6,7 @@ import time
 from collections.abc import Callable
 from typing import Any, cast
 
+from django.core.checks import CheckMessage
 from django.db import transaction
 from django.tasks import TaskResult
 from django.tasks.backends.base import BaseTaskBackend
@@ -16,6 +17,7 @@ from django.utils import timezone
 from django.utils.json import normalize_json
 
 from .. import _checks
+from .._child_import import refuse_add_at_import
 from .._client import Client
 from .._encoder import bounded_json
 from .._errors import NO_QUEUE, KontikiError, is_final
@@ -23,8 +25,10 @@ from .._new_job import NewJob
 from .._transport import Request
 from .._types import JobInfo, Place
 from . import _declared, _outbox
+from ._committer import committer_of
 from ._options import options_of
 from ._results import AnyResult, AnyTask, as_enqueued, data_of, level_of, new_result, time_at, update, with_state
+from ._system_checks import outbox_errors
 from ._using import options_in
 
 ID_BYTES_MAX = 1024
@@ -50,6 +54,9 @@ class Backend(BaseTaskBackend):
     def client(self) -> Client:
         """For the other calls of a queue. The id of a TaskResult is `QUEUE:ID`."""
         return self._options.queues.client
+
+    def check(self, **kwargs: Any) -> list[CheckMessage]:
+        return list(outbox_errors(self._options))
 
     def validate_task(self, task: AnyTask) -> None:
         super().validate_task(task)
@@ -79,6 +86,7 @@ class Backend(BaseTaskBackend):
         """The jobs have one queue, and keep their order."""
         options = self._options
         queue = options.queues.queue(results[0].task.queue_name)
+        refuse_add_at_import(queue.name)
 
         def finish() -> None:
             for result in results:
@@ -89,7 +97,9 @@ class Backend(BaseTaskBackend):
             finish()
 
         if options.enqueue == "outbox":
-            _outbox.store(options, queue.name, jobs)
+            committer = committer_of(options)
+            committer.note(_outbox.store(options, queue.name, jobs))
+            _after_commit(options.database, committer.relay)
             _after_commit(options.database, finish)
         elif options.enqueue == "on_commit" and transaction.get_connection(options.database).in_atomic_block:
             # The hooks run now, because the caller's tenant, language and span may be gone at the commit.

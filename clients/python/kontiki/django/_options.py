@@ -15,7 +15,8 @@ from .._tasks.spec import TaskSpec
 
 OF_CLIENT = tuple(inspect.signature(Client).parameters)
 OF_TASK = tuple(field.name for field in fields(TaskSpec) if field.name not in ("name", "queue"))
-MODES = "on_commit", "outbox", "immediately"
+MODES = "outbox", "on_commit", "immediately"
+COMMIT_SECONDS = 3  # the timeout of a relay after a commit, which holds up a request
 
 
 class Options:
@@ -23,7 +24,7 @@ class Options:
 
     def __init__(self, alias: str, given: Mapping[str, Any]) -> None:
         self.alias, self.given = alias, given
-        self.enqueue: str = given.get("enqueue", "on_commit")
+        self.enqueue: str = given.get("enqueue", "outbox")
         self.database: str = given.get("database", "default")
         self.imports: list[str] = given.get("imports", [])
         self.tasks: Mapping[str, Mapping[str, Any]] = given.get("tasks", {})
@@ -42,10 +43,18 @@ class Options:
     @cached_property
     def queues(self) -> Queues:
         """It is made late, because hooks may import models. A result needs its job's arguments, so both stay a day."""
+        return self._queues_with(encoder=_made(self.given.get("encoder")),
+                                 hooks=[_made(hook) for hook in self.given.get("hooks", ())])
+
+    @cached_property
+    def queues_at_commit(self) -> Queues:
+        """The jobs of the outbox have passed the encoder and the hooks already."""
+        return self._queues_with(encoder=None, hooks=(),
+                                 timeout=min(self.queues.client._transport.timeout, COMMIT_SECONDS))
+
+    def _queues_with(self, **changes: Any) -> Queues:
         options = {"urls": default_urls(), **{name: self.given[name] for name in OF_CLIENT if name in self.given}}
-        options["encoder"] = _made(options.get("encoder"))
-        options["hooks"] = [_made(hook) for hook in options.get("hooks", ())]
-        return Queues(Client(**options), self.given.get("rules", {}), keep_ms=DAY_MS)
+        return Queues(Client(**options | changes), self.given.get("rules", {}), keep_ms=DAY_MS)
 
     def spec_of(self, name: str, queue: str) -> TaskSpec:
         options = {**self.tasks.get("*", {}), **self.tasks.get(name, {})}

@@ -61,13 +61,13 @@ def is_job_of(packed: str, job: JobInfo) -> bool:
     return bool(fields["token"] == job["id"] or fields["value"] == job.get("value"))
 
 
-def store(options: Options, queue: str, jobs: list[NewJob]) -> None:
-    """Stores all jobs or none. The delay of each is a time."""
+def store(options: Options, queue: str, jobs: list[NewJob]) -> list[int]:
+    """Stores all jobs or none, and returns the ids of their rows. The delay of each job is a time."""
     encoder, hooks = options.queues.client._extensions
     times = [job.pop("delay", None) for job in jobs]
     for job, run_after in zip(jobs, times):
         _checks.batch_fields(job.get("batch"), job.get("after"), job.get("when"), run_after is not None)
-    rows, running = rows_of(options), current_job()
+    rows, running, ids = rows_of(options), current_job(), []
     with hooked(hooks, queue, jobs) as staged, transaction.atomic(rows.db) if len(jobs) > 1 else nullcontext():
         all_packed = pack_jobs(staged, encoder)
         options.queues.queue(queue)._check_followers(all_packed)
@@ -75,8 +75,10 @@ def store(options: Options, queue: str, jobs: list[NewJob]) -> None:
             token = packed.id if packed.id == job["token"] else _digest(packed.id)
             row = rows.create(backend=options.alias, queue=queue, token=token, job=packed.json, size=len(packed.json),
                               run_after=run_after)
+            ids.append(row.id)
             if running is not None and running.batch is not None and packed.batch == running.batch:
                 _own_members.setdefault(running, []).append((options, row.id))
+    return ids
 
 
 def await_own_members(job: Job[Any]) -> None:
@@ -92,7 +94,7 @@ def withdraw(options: Options, queue: str, id: str) -> Any:
     rows, ends_at, deleted = rows_by_id(options, queue, id), clock() + 2 * CLAIM_SECONDS, None
     if any("batch" in json.loads(job) for job in rows.values_list("job", flat=True)):
         raise KontikiError(f"The job {id} is a member of a batch, and is still in the outbox. Without it, the batch "
-                           "would count as accepted. Cancel it once a worker has relayed it.")
+                           "would count as accepted. Cancel it once it is in its queue.")
     while (row := rows.only("claims", "token").first()) is not None:
         is_free = Q(claimed_by=0) | Q(claimed_until__lte=int(time.time()))
         if rows.filter(is_free, id=row.id, claims=row.claims).update(claimed_until=int(time.time()) + CLAIM_SECONDS):
@@ -169,8 +171,13 @@ def _first_of_keys(rows: "QuerySet[Any]", keys: set[str]) -> dict[str, Blocker]:
 class Round:
     """Claims the oldest rows, adds their jobs, and deletes them. It holds no lock of the database during a request."""
 
-    def __init__(self, options: Options) -> None:
-        self._queues = options.queues
+    def __init__(self, options: Options, committed: tuple[int, int] | None = None) -> None:
+        """A committing process gives the first and the last id of its rows. It leaves failed ones to the workers."""
+        self.last_id = 0
+        self.has_failed = False
+        self._is_at_commit = committed is not None
+        self._wanted = Q() if committed is None else Q(id__range=committed)
+        self._queues = options.queues if committed is None else options.queues_at_commit
         self._all_rows = self._rows = rows_of(options)
         self._mark = secrets.randbits(62) + 1
         self._backend = options.alias
@@ -199,7 +206,7 @@ class Round:
         free = self._rows.filter(claimed_until__lte=now)
         # Without statistics, PostgreSQL takes the plain condition for rare, and sorts the whole table in each round.
         is_free = Case(When(backend=self._backend, claimed_until__lte=now, then=True), default=False)
-        oldest: QuerySet[Any] = QuerySet(free.model, using=free.db).filter(is_free)
+        oldest: QuerySet[Any] = QuerySet(free.model, using=free.db).filter(is_free, self._wanted)
         ids: list[int] = []
         total = 0
         for id, size in oldest.order_by("id").values_list("id", "size")[:JOBS_MAX]:
@@ -207,7 +214,7 @@ class Round:
                 break
             ids.append(id)
         if ids:
-            span = ids[0], ids[-1]
+            span, self.last_id = (ids[0], ids[-1]), ids[-1]
             free.filter(id__range=span).update(claims=F("claims") + 1, claimed_by=mark,
                                                claimed_until=now + CLAIM_SECONDS)
             self._rows = self._rows.filter(id__range=span, claimed_by=mark)
@@ -218,7 +225,9 @@ class Round:
             with self._queues.using(name) as queue:
                 self._add(queue, list(self._missing(queue, rows)))
         except KontikiError as error:
-            self._put_off(rows, error, REFUSED_SECONDS if is_final(error) else CLAIM_SECONDS)
+            self.has_failed = True
+            seconds = REFUSED_SECONDS if is_final(error) else CLAIM_SECONDS
+            self._put_off(rows, error, 0 if self._is_at_commit else seconds)
 
     def _missing(self, queue: Queue, rows: list[Row]) -> Iterator[Row]:
         """An earlier claim may have added a job so long ago that the broker has forgotten its token."""
@@ -321,11 +330,6 @@ def needs_relay(options: Options) -> bool:
 def relaying(options: Options) -> Iterator[None]:
     """Runs rounds on a thread. It survives outages of the database and of the brokers."""
     stop = threading.Event()
-    database = connections[options.database]
-    mode = database.settings_dict["OPTIONS"].get("transaction_mode") or "DEFERRED"
-    if database.vendor == "sqlite" and mode.upper() == "DEFERRED":
-        logger.warning('The relay writes to SQLite, so your transactions may fail with "database is locked". '
-                       'Add "transaction_mode": "IMMEDIATE" to the OPTIONS of the database.')
 
     def relay() -> None:
         while not stop.is_set():
