@@ -13,6 +13,9 @@
 
 #include <algorithm>
 #include <memory>
+#include <numeric>
+#include <set>
+#include <string>
 #include <tuple>
 #include <utility>
 
@@ -22,14 +25,23 @@ namespace {
 constexpr std::size_t kReportedOffsetsMax = 100'000;  // further partitions count as unknown
 constexpr const char* kOthersLabel = "(others)";      // no topic can have this name
 
-// Goes from shard to shard, and belongs to one at a time.
+// A group that has had no member and no commit for so long has no lag, so it fires no alert.
+constexpr std::int64_t kAbandonedGroupMs = 7 * 86'400'000LL;
+// Groups that were last used in the same hour rank alike, so their series do not come and go.
+constexpr std::int64_t kGroupRankMs = 3'600'000;
+
+// Goes round the shards twice, and belongs to one at a time. The second round adds the groups without members, so these
+// get only the room that is left.
 struct UsageReport {
   Usage usage;
   std::move_only_function<void(Usage)> done;
   std::vector<std::string> groups = {};
   std::vector<Readings> readings = {};         // of each of `groups`
+  std::vector<std::int64_t> ranks = {};        // likewise; the lowest get the series
   std::vector<std::size_t> share_groups = {};  // places in `groups`
   std::size_t offsets = 0;  // in `readings`; a share group counts as one before it is asked
+  bool is_second_round = false;
+  std::set<std::string> in_use = {};  // a group may lose its members between the rounds
 };
 
 // The oldest topics have series of their own. So all brokers choose the same ones, and a new topic displaces none.
@@ -74,9 +86,15 @@ void add_assigned_topics(const metadata::Cluster& cluster, const group::Group& g
         if (!one.partitions.empty() && cluster.topic(one.topic) != nullptr) readings[one.topic];
 }
 
-void add_group(const ShardContext& at, const std::string& name, const group::Group& group,
-               UsageReport& report) {
+void add_group(ShardContext& at, const std::string& name, const group::Group& group, UsageReport& report) {
   const bool is_share = group.protocol_type == group::kShareProtocolType;
+  // The workers of a share group need not be its members.
+  const bool is_idle = !is_share && group.state == group::State::kEmpty;
+  if (is_idle != report.is_second_round || report.in_use.contains(name)) return;
+  if (!is_idle) report.in_use.insert(name);
+  const std::int64_t idle_ms =
+      is_idle ? std::max<std::int64_t>(at.clock().wall_ms() - group.last_use_ms(), 0) : 0;
+  if (idle_ms > kAbandonedGroupMs) return;
   const std::size_t offsets = is_share ? 1 : group.offsets.size();
   if (report.offsets + offsets > kReportedOffsetsMax) {
     report.usage.unknown_lags += offsets;
@@ -85,6 +103,7 @@ void add_group(const ShardContext& at, const std::string& name, const group::Gro
   report.offsets += offsets;
   if (is_share) report.share_groups.push_back(report.groups.size());
   report.groups.push_back(name);
+  report.ranks.push_back(is_idle ? 1 + idle_ms / kGroupRankMs : 0);
   Readings& readings = report.readings.emplace_back();
   add_assigned_topics(at.cluster(), group, readings);
   for (const auto& [partition, committed] : group.offsets)
@@ -112,16 +131,19 @@ void add_coordinators(ShardContext& at, UsageReport& report) {
       });
 }
 
-void add_lags(const std::vector<std::string>& groups, const std::vector<Readings>& found,
-              std::size_t series_max, Usage& usage) {
+void add_lags(const std::vector<Readings>& found, std::size_t series_max, UsageReport& report) {
+  const std::vector<std::string>& groups = report.groups;
+  Usage& usage = report.usage;
   std::vector<GroupLag>& lags = usage.lags;
-  for (std::size_t i = 0; i < groups.size(); ++i)
+  std::vector<std::size_t> by_rank(groups.size());
+  std::ranges::iota(by_rank, std::size_t{0});
+  std::ranges::sort(by_rank, {}, [&](std::size_t i) { return std::tie(report.ranks[i], groups[i]); });
+  for (const std::size_t i : by_rank)
     for (const auto& [topic, reading] : found[i]) {
       usage.unknown_lags += reading.unknown;
       if (reading.unknown > 0 || !reading.messages.empty())
         lags.push_back({groups[i], topic, reading.lag.messages_at_least(), reading.lag.age_ms_at_least()});
     }
-  std::ranges::sort(lags, {}, [](const GroupLag& lag) { return std::tie(lag.group, lag.topic); });
   if (lags.size() <= series_max) return;
   GroupLag others{.group = kOthersLabel, .topic = kOthersLabel};
   for (const GroupLag& lag : std::span(lags).subspan(series_max))
@@ -134,7 +156,7 @@ void finish_report(ShardContext& home, UsageReport report) {
   std::vector<Readings> readings = std::move(report.readings);
   find_lags(home, std::move(readings), kReportedOffsetsMax,
             [&home, report = std::move(report)](const std::vector<Readings>& found) mutable {
-              add_lags(report.groups, found, home.options().metrics_groups_max, report.usage);
+              add_lags(found, home.options().metrics_groups_max, report);
               report.done(std::move(report.usage));
             });
 }
@@ -174,16 +196,17 @@ void add_share_positions(ShardContext& home, UsageReport unfinished) {
 }
 
 void continue_report(ShardContext& at, UsageReport report) {
-  if (!at.is_stopped()) {
+  if (!at.is_stopped() && !report.is_second_round) {
     add_topics(at, report.usage);
     add_queue_usage(at, report.usage, kOthersLabel);
     add_subscription_usage(at, report.usage, kOthersLabel);
-    add_coordinators(at, report);
   }
-  at.post_to_shard((at.number() + 1) % at.shard_count(),
-                   [report = std::move(report)](ShardContext& next) mutable {
-                     (next.number() == 0 ? add_share_positions : continue_report)(next, std::move(report));
-                   });
+  if (!at.is_stopped()) add_coordinators(at, report);
+  at.post_to_shard(
+      (at.number() + 1) % at.shard_count(), [report = std::move(report)](ShardContext& next) mutable {
+        const bool is_complete = next.number() == 0 && std::exchange(report.is_second_round, true);
+        (is_complete ? add_share_positions : continue_report)(next, std::move(report));
+      });
 }
 
 }  // namespace

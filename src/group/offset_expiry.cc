@@ -16,12 +16,6 @@ constexpr std::size_t kLingeringOffsetsMax = limits::kGroupOffsetsMax / 4 * 3;
 constexpr std::int64_t kEvictionPauseMs = 200;
 constexpr std::size_t kStartQuestionsMax = 256;
 
-std::int64_t last_use_ms(const Group& group) {
-  std::int64_t used_ms = group.empty_ms;
-  for (const auto& [partition, committed] : group.offsets) used_ms = std::max(used_ms, committed.commit_ms);
-  return used_ms;
-}
-
 }  // namespace
 
 void OffsetExpiry::begin_lead(std::int64_t now_ms) {
@@ -107,7 +101,7 @@ void OffsetExpiry::make_room(const std::vector<const NamedGroup*>& lingering, st
   std::vector<std::pair<std::int64_t, std::size_t>> by_age;
   by_age.reserve(lingering.size());
   for (std::size_t i = 0; i < lingering.size(); ++i)
-    by_age.emplace_back(last_use_ms(lingering[i]->second), i);
+    by_age.emplace_back(lingering[i]->second.last_use_ms(), i);
   const std::size_t most = std::min(by_age.size(), limits::kExpiriesAtOnce);
   std::ranges::partial_sort(by_age, by_age.begin() + static_cast<std::ptrdiff_t>(most));
   for (std::size_t i = 0; i < most && lacks_room(); ++i) {

@@ -137,6 +137,12 @@ std::size_t bytes_of(const TopicPartition& partition, const Committed& committed
   return sizeof(Offsets::value_type) + partition.topic.size() + committed.metadata.size();
 }
 
+std::int64_t Group::last_use_ms() const {
+  std::int64_t used_ms = empty_ms;
+  for (const auto& [partition, committed] : offsets) used_ms = std::max(used_ms, committed.commit_ms);
+  return used_ms;
+}
+
 std::size_t Group::bytes() const {
   std::size_t bytes = bytes_of_members();
   for (const auto& [partition, committed] : offsets) bytes += bytes_of(partition, committed);

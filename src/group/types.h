@@ -185,6 +185,8 @@ struct Group {
   // About what it takes in memory, and no less than in a snapshot: all of it, or without its offsets.
   std::size_t bytes() const;
   std::size_t bytes_of_members() const;
+  // The wall time of its newest commit, or at which its last member left. kNoTime if it has neither.
+  std::int64_t last_use_ms() const;
   friend bool operator==(const Group&, const Group&) = default;
 };
 
