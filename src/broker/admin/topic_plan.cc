@@ -118,6 +118,25 @@ AdminResult<Placement> plan_added(const ClusterView& view,
   return placement;
 }
 
+// A due record keeps the number of its partition. That is its key's partition in the target only if the target's count
+// divides that of the delaying topic. A queue places its jobs itself.
+AdminResult<void> check_delaying_topics(const metadata::Cluster& cluster, const metadata::Topic& target,
+                                        std::int32_t count) {
+  if (metadata::is_queue(target.configs)) return {};
+  for (const metadata::TopicLink& link : cluster.links().to(target.name)) {
+    const metadata::Topic* source =
+        link.kind == metadata::TopicLink::Kind::kDelivery ? cluster.topic(link.source) : nullptr;
+    if (source == nullptr || source->partitions.size() % static_cast<std::size_t>(count) == 0) continue;
+    return refused(
+        ErrorCode::kInvalidPartitions,
+        fmt::format(
+            "A topic with {} partitions names this one in {}, and its delayed messages would miss "
+            "the partitions of their keys. First give that topic {} partitions, or a multiple of that.",
+            source->partitions.size(), metadata::kDeliveryTopic, count));
+  }
+  return {};
+}
+
 }  // namespace
 
 TopicPlanner::TopicPlanner(const ClusterView& view, const BrokerOptions& options, Prng& prng)
@@ -341,6 +360,8 @@ AdminResult<metadata::CreatePartitions> TopicPlanner::grow(
         fmt::format("A queue with {} cannot get more partitions, because jobs of one {} would reach two.",
                     rules->is_ordered ? metadata::kQueueOrdered : rules->unique_setting(),
                     rules->is_ordered ? "key" : "id"));
+  if (const auto fits = check_delaying_topics(view_.cluster, *topic, wanted.count); !fits)
+    return unexpected(fits.error());
   const std::size_t replication_factor = topic->partitions.front().target().size();
   auto placement = wanted.assignments
                        ? plan_added(view_, *wanted.assignments,

@@ -216,6 +216,15 @@ TEST_F(AdminTopicPlan, GrowsATopic) {
   EXPECT_EQ(grow(wanted)->added, (std::vector<metadata::Replicas>{{NodeId(30), NodeId(10)}}));
 }
 
+TEST_F(AdminTopicPlan, ATargetOfDelayedMessagesGrowsAfterTheirTopic) {
+  add_nodes(1);
+  add_topic("t", {{NodeId(10)}});
+  const metadata::Replicas one{NodeId(10)};
+  apply(metadata::CreateTopic{"later", Uuid::random(prng_), {{"delivery.topic", "t"}}, {one, one}});
+  EXPECT_EQ(refusal(growth(3)), ErrorCode::kInvalidPartitions);
+  EXPECT_TRUE(grow(growth(2)));
+}
+
 TEST_F(AdminTopicPlan, RefusesImpossibleGrowth) {
   add_nodes(3);
   EXPECT_EQ(refusal(growth(3)), ErrorCode::kUnknownTopicOrPartition);
