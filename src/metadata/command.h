@@ -101,7 +101,7 @@ struct ReassignPartition {
 };
 
 // A reassignment that the metadata's leader has planned. It applies only to the partition as the plan saw it, so it never
-// overwrites an operator's. It cannot change the number of replicas.
+// overwrites an operator's. It changes the number of replicas only for the growth of placement/growth.h.
 struct MoveReplicas {
   TopicId id;
   std::int32_t partition = 0;

@@ -23,6 +23,10 @@ inline constexpr std::uint32_t kLevelMin = 12;
 inline constexpr std::uint32_t kLevelOfTakerFields = 13;
 // A broker's status has the traits of its findings.
 inline constexpr std::uint32_t kLevelOfFindingTraits = 13;
+// The metadata's leader raises a number of replicas that nobody chose, and topics note a choice.
+inline constexpr std::uint32_t kLevelOfGrowth = 13;
+// Brokers note their settings that delete data, and all of them use one value.
+inline constexpr std::uint32_t kLevelOfClusterValues = 13;
 
 // The highest level that this program knows.
 inline constexpr std::uint32_t kLevelMax = 13;

@@ -55,7 +55,7 @@ constexpr auto kFindingRows = std::to_array<FindingRow>({
     {"left_out_objects", Severity::kWarning},
     {"unfinished_restore", Severity::kDegraded},
     {"split_keys", Severity::kWarning},
-    {"few_replicas", Severity::kWarning},
+    {"few_replicas", Severity::kDegraded},
 });
 static_assert(kFindingRows.size() == kFindingKinds);
 

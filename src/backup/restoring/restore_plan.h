@@ -63,6 +63,8 @@ struct RestorePlan {
   std::set<std::string> deep_queues = {};  // the state of their jobs is too large for the memory
   // These topics have LogAppendTime, and the cluster can keep that.
   std::set<std::string> with_append_times = {};
+  // These topics get the cluster's default number of replicas, and not the saved one.
+  std::set<std::string> with_default_replicas = {};
   RestoredRanks ranks = {};
   SchemaMarks schema_marks = {};  // of the records, if topics are chosen
   bool is_kontiki = false;        // the cluster; Kafka takes no facts, and cannot skip offsets

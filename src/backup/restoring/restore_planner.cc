@@ -132,7 +132,7 @@ class RestorePlanner {
                         topic.name, target));
     }
     if (topics_.empty()) return {};
-    warn_of_single_replicas(brokers);
+    choose_default_replicas(brokers);
     // The question takes the name of a topic that does not exist, and that the user may create.
     const auto absent = std::ranges::find_if(
         topics_, [&](const SavedTopic& topic) { return !plan_.begun.contains(topic.name); });
@@ -140,20 +140,15 @@ class RestorePlanner {
     return {};
   }
 
-  // The backup of a single broker brings its replication factor along, and health takes that for a choice.
-  void warn_of_single_replicas(std::int64_t brokers) {
-    constexpr std::int64_t kSafeReplicas = 3;
-    if (brokers < kSafeReplicas || options_.replication_factor > 0) return;
-    const auto single = std::ranges::count_if(topics_, [&](const SavedTopic& topic) {
-      return topic.replication_factor == 1 && !plan_.begun.contains(topic.name) &&
-             !plan_.is_from_bucket(topic);
-    });
-    if (single > 0)
-      cli::print_notice(
-          io_.err,
-          "kontiki: warning: the backup gives {} only one replica, although the cluster has {} brokers; "
-          "run `kontiki cluster spread --replicas 3` after the restore\n",
-          count_of(static_cast<std::size_t>(single), "topic"), brokers);
+  // A cluster of one or two brokers could not have three replicas. So the numbers in its backup are nobody's choice, and the
+  // topics get the default of this cluster, unless that may be lower.
+  void choose_default_replicas(std::int64_t brokers) {
+    constexpr std::int32_t kSafeReplicas = 3;
+    const auto is_safe = [](const SavedTopic& topic) { return topic.replication_factor >= kSafeReplicas; };
+    if (options_.replication_factor > 0 || std::ranges::any_of(topics_, is_safe)) return;
+    for (const SavedTopic& topic : topics_)
+      if (topic.replication_factor == 1 || brokers >= kSafeReplicas)
+        plan_.with_default_replicas.insert(topic.name);
   }
 
   // It names what the cluster cannot keep, where that is no reason to fail.

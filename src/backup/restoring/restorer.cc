@@ -117,9 +117,9 @@ class Restore {
         if (auto loaded = plan_.bucket->load(io_, session_, options_, plan_, topic); !loaded) return loaded;
       if (plan_.begun.contains(topic.name) || plan_.is_from_bucket(topic)) continue;
       const auto settings = first_settings(topic, plan_, plan_.with_append_times.contains(topic.name));
-      if (auto created =
-              create_topic(session_, {topic.name, topic.partitions, topic.replication_factor, settings});
-          !created)
+      const std::int32_t replicas =
+          plan_.with_default_replicas.contains(topic.name) ? -1 : topic.replication_factor;
+      if (auto created = create_topic(session_, {topic.name, topic.partitions, replicas, settings}); !created)
         return created;
     }
     for (const SavedTopic& topic : manifest_.topics)

@@ -5,6 +5,7 @@
 #include "broker/shard/live_settings.h"
 #include "metadata/settings/group_configs.h"
 #include "metadata/settings/key_partitioner.h"
+#include "metadata/settings/notes.h"
 #include "metadata/settings/topic_configs.h"
 
 #include <algorithm>
@@ -280,6 +281,7 @@ ConfigEntries broker_config_entries(const BrokerOptions& options, const env::Add
 ConfigEntries cluster_config_entries(const metadata::Configs& stored, const ConfigQuery& query) {
   std::vector<BrokerSetting> settings;
   for (const auto& [name, value] : stored) {
+    if (metadata::is_note(name)) continue;
     const LiveSetting* live = find_live_setting(name);
     settings.push_back({name, live != nullptr ? live->config.type : ConfigType::kString, value,
                         ConfigSource::kStoredForAllBrokers,

@@ -6,6 +6,7 @@
 #include "metadata/settings/group_configs.h"
 #include "metadata/settings/inert_names.h"
 #include "metadata/settings/key_partitioner.h"
+#include "metadata/settings/notes.h"
 #include "metadata/settings/queue_configs.h"
 #include "metadata/settings/topic_configs.h"
 
@@ -44,8 +45,9 @@ bool is_part_of_queue(const metadata::Configs& stored, std::string_view name) {
           metadata::topic_config_value(stored, metadata::kTakesDeadLetters) == "true");
 }
 
-// DescribeConfigs reports it as a default, so no tool sees it as set.
+// DescribeConfigs reports it as a default or leaves it out, so no tool sees it as set.
 bool is_shown_as_default(const metadata::Configs::value_type& setting) {
+  if (metadata::is_note(setting.first)) return true;
   return setting.first == metadata::kKeyPartitioner && metadata::is_default_partitioner(setting.second);
 }
 
@@ -96,6 +98,8 @@ bool differs_when_missing(const metadata::Configs& all, std::string_view name) {
 MeantChanges as_meant(std::int8_t resource_type, const metadata::Configs& stored,
                       std::vector<ConfigChange> asked, EditKind kind) {
   MeantChanges meant{.changes = std::move(asked)};
+  std::erase_if(meant.changes,
+                [](const ConfigChange& one) { return one.is_deletion() && metadata::is_note(one.name); });
   const bool is_written_out =
       kind == EditKind::kOfTool && is_written_out_replacement(resource_type, stored, meant.changes);
   for (const auto& setting : stored) {

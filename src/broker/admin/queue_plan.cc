@@ -7,6 +7,7 @@
 #include "metadata/names.h"
 #include "metadata/queues.h"
 #include "metadata/result_topics.h"
+#include "metadata/settings/notes.h"
 #include "metadata/settings/queue_partitioners.h"
 #include "metadata/tiering.h"
 #include "metadata/topic_links.h"
@@ -36,6 +37,13 @@ kafka::CreateTopicsRequest::Topic one_partition_named(const std::string& name, s
   wanted.num_partitions = 1;
   wanted.replication_factor = static_cast<std::int16_t>(replicas);
   return wanted;
+}
+
+// The topics that come with a queue have its number of replicas, and keep that number if the queue does.
+void pass_choice_of_replicas_on(const metadata::Configs& of_queue, metadata::MakeQueue& command) {
+  const auto note = of_queue.find(std::string(metadata::kChosenReplicasNote));
+  if (note == of_queue.end()) return;
+  for (metadata::CreateTopic& created : command.created) created.configs.insert(*note);
 }
 
 // A schedule never changes its partition. So an ordered queue takes no further partitioner that puts its key elsewhere.
@@ -82,6 +90,7 @@ AdminResult<metadata::CommandBody> QueuePlanner::create(metadata::CreateTopic& t
   auto added = add_dead_letters(topic.name, letters_in(topic.configs), replicas, command);
   if (added) added = add_results(topic.name, metadata::results_ms_of(topic.configs), replicas, command);
   if (!added) return unexpected(added.error());
+  pass_choice_of_replicas_on(topic.configs, command);
   return checked(std::move(command));
 }
 
@@ -137,6 +146,7 @@ AdminResult<metadata::CommandBody> QueuePlanner::change(metadata::SetTopicConfig
   }
   if (added && changes_results) added = add_results(topic.name, results_ms, replicas, made);
   if (!added) return unexpected(added.error());
+  pass_choice_of_replicas_on(topic.configs, made);
   return checked(std::move(made));
 }
 

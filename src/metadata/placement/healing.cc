@@ -23,11 +23,22 @@ bool may_start(const PlannedMove& move, const Cluster& cluster, const ClusterFac
   if (!facts.of(move.to).runs() || facts.of(move.to).is_full()) return false;
   const PartitionInfo& info =
       *cluster.partition(cluster.topic(move.command.id)->name, move.command.partition);
+  if (move.from == kNoNode) {
+    const auto is_fit = [&](NodeId id) {
+      return has(info.replicas, id) || (facts.of(id).runs() && !facts.of(id).is_full());
+    };
+    return facts.is_at_rest(info) && std::ranges::all_of(move.command.target, is_fit) &&
+           lacks_replicas(cluster, *cluster.topic(move.command.id), info, facts.growth);
+  }
   if (move.cause == Cause::kLeaves) return is_lost(facts, move.from) && facts.has_majority(info);
   return goal >= (move.cause == Cause::kRacks ? Goal::kRacks : Goal::kBalance) && facts.is_at_rest(info);
 }
 
 std::string sentence_for(const PlannedMove& move, const Cluster& cluster) {
+  if (move.from == kNoNode)
+    return fmt::format("Partition {}-{} gets {} replicas, because the cluster has grown.",
+                       cluster.topic(move.command.id)->name, move.command.partition,
+                       move.command.target.size());
   std::string why = fmt::format("broker {} is silent", move.from.value);
   if (move.cause == Cause::kRacks) why = "one rack has too many of the partition's replicas";
   if (move.cause == Cause::kFullDisk)
@@ -43,6 +54,13 @@ std::string sentence_for(const PlannedMove& move, const Cluster& cluster) {
 std::optional<std::pair<Replicas, std::string>> withdrawal_of(const Reassignment& move,
                                                               const Cluster& cluster,
                                                               const ClusterFacts& facts) {
+  if (move.mover == Mover::kHealing && move.target.size() > move.before.size())
+    for (const NodeId to : move.target) {
+      if (has(move.before, to)) continue;
+      if (facts.of(to).is_full())
+        return std::pair(move.before, fmt::format("the disk of broker {} is full", to.value));
+      if (is_lost(facts, to)) return std::pair(move.before, fmt::format("broker {} is silent", to.value));
+    }
   if (move.mover == Mover::kOperator || move.target.size() != move.before.size()) return std::nullopt;
   for (std::size_t i = 0; i < move.target.size(); ++i) {
     const NodeId from = move.before[i];
@@ -79,14 +97,16 @@ std::unique_ptr<HealingRound> Healing::begin_round(const Cluster& cluster, const
   const bool has_lost = std::ranges::any_of(facts.brokers, [&](const auto& one) {
     return is_lost(facts, one.first) && !cluster.is_gone(one.first);
   });
-  if (!has_lost && situation.first == Goal::kHeal && cluster.reassigning().empty()) {
+  if (!has_lost && situation.first == Goal::kHeal && cluster.reassigning().empty() &&
+      !facts.may_grow(cluster)) {
     planned_.clear();
     stuck_.clear();
-    stuck_partitions_ = lost_replicas_ = 0;
+    stuck_partitions_ = lost_replicas_ = small_partitions_ = 0;
     situation_ = {};
     return nullptr;
   }
-  const bool is_waiting = planned_.empty() && (lost_replicas_ > 0 || !running_.empty());
+  const bool is_waiting =
+      planned_.empty() && (lost_replicas_ > 0 || small_partitions_ > 0 || !running_.empty());
   const std::int64_t rest_ms =
       (is_waiting ? kBusyRestMs : std::clamp(facts.heal_after_ms, kBusyRestMs, kIdleRestMs)) +
       static_cast<std::int64_t>(cluster.partition_count() / 2);
@@ -115,6 +135,7 @@ void Healing::finish(HealingRound& round, const Cluster& cluster, const ClusterF
   stuck_ = std::move(result.stuck);
   stuck_partitions_ = result.stuck_partitions;
   lost_replicas_ = result.lost_replicas;
+  small_partitions_ = result.small_partitions;
   if (round.planner().has_balanced()) filling_.clear();
   for (const auto& [to, moves] : planned_)
     if (std::ranges::count(moves, Cause::kShare, &PlannedMove::cause) > 0) filling_.insert(to);

@@ -85,6 +85,7 @@ class Healing {
   std::vector<StuckHealing> stuck_;
   std::size_t stuck_partitions_ = 0;
   std::size_t lost_replicas_ = 0;
+  std::size_t small_partitions_ = 0;
 };
 
 }  // namespace kontiki::metadata

@@ -1,5 +1,7 @@
 #include "metadata/placement/healing_round.h"
 
+#include "metadata/levels.h"
+
 #include <algorithm>
 #include <utility>
 
@@ -67,6 +69,13 @@ Goal ClusterFacts::goal(const Cluster& cluster) const {
   return balances ? Goal::kBalance : Goal::kRacks;
 }
 
+bool ClusterFacts::may_grow(const Cluster& cluster) const {
+  const auto takers = std::ranges::count_if(
+      brokers, [&](const auto& one) { return one.second.runs() && !cluster.is_drained(one.first); });
+  return cluster.level() >= kLevelOfGrowth && std::cmp_greater_equal(takers, kSafeReplicas) &&
+         has_outgrown_founders(cluster);
+}
+
 HealingRound::HealingRound(const Cluster& cluster, const ClusterFacts& facts, const std::set<NodeId>& filling)
     : planner_(shelves_of(cluster, facts, filling), facts.goal(cluster)) {
   planner_.reserve(cluster.partition_count());
@@ -75,25 +84,32 @@ HealingRound::HealingRound(const Cluster& cluster, const ClusterFacts& facts, co
 
 bool HealingRound::read(const Cluster& cluster, const ClusterFacts& facts) {
   std::size_t left = kRoundPartitionsPerStep;
+  const bool grows = facts.may_grow(cluster);
   for (auto at = cluster.topics().lower_bound(topic_); at != cluster.topics().end(); ++at) {
     if (at->first != topic_) next_partition_ = 0;
     topic_ = at->first;
     for (; next_partition_ < at->second.partitions.size(); ++next_partition_) {
       if (left-- == 0) return false;
-      add(at->second.partitions[next_partition_], next_partition_ == 0, facts);
+      const PartitionInfo& info = at->second.partitions[next_partition_];
+      add(info, next_partition_ == 0, grows && lacks_replicas(cluster, at->second, info, facts.growth),
+          facts);
     }
   }
   return true;
 }
 
-void HealingRound::add(const PartitionInfo& info, bool begins_topic, const ClusterFacts& facts) {
+void HealingRound::add(const PartitionInfo& info, bool begins_topic, bool is_small,
+                       const ClusterFacts& facts) {
   const std::size_t number = seen_.size();
   seen_.push_back({info.log_id, info.reassignments});
   const bool is_at_rest = facts.is_at_rest(info);
-  planner_.add(info.target(), {.begins_topic = begins_topic,
-                               .has_majority = is_at_rest || facts.has_majority(info),
-                               .may_balance = is_at_rest && !info.is_pinned,
-                               .has_lost_rack = is_at_rest && info.racks_wanted != 0});
+  Replicas slots = info.target();
+  if (is_small) ++result_.small_partitions;
+  if (is_small && is_at_rest) slots.resize(kSafeReplicas, kNoNode);
+  planner_.add(slots, {.begins_topic = begins_topic,
+                       .has_majority = is_at_rest || facts.has_majority(info),
+                       .may_balance = is_at_rest && !info.is_pinned,
+                       .has_lost_rack = is_at_rest && info.racks_wanted != 0});
   for (const NodeId node : info.replicas) {
     const BrokerFacts& broker = facts.of(node);
     if (broker.life == Life::kLost) ++result_.lost_replicas;
@@ -154,6 +170,7 @@ void HealingRound::take_move(const Cluster& cluster, Planner::Move move) {
 }
 
 void HealingRound::take_skipped(const Cluster& cluster, const Planner::Skipped& skipped) {
+  if (skipped.node == kNoNode) return;  // the finding few_replicas names it
   const LogId log_id = seen_[skipped.partition].log_id;
   const auto ref = cluster.partition(log_id);
   if (!ref) return;

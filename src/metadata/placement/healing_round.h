@@ -4,6 +4,7 @@
 #pragma once
 
 #include "metadata/cluster.h"
+#include "metadata/placement/growth.h"
 #include "metadata/placement/planner.h"
 
 #include <cstddef>
@@ -41,6 +42,7 @@ struct ClusterFacts {
   std::int64_t now_ms = 0;  // monotonic
   std::int64_t heal_after_ms = 0;
   bool balances = false;
+  GrowthRule growth = {};
 
   const BrokerFacts& of(NodeId broker) const;  // an unknown broker is silent
   bool has_majority(const PartitionInfo& info) const;
@@ -48,14 +50,16 @@ struct ClusterFacts {
   bool is_at_rest(const PartitionInfo& info) const;
   // Only healing goes on while a broker is down for a short time or has just started.
   Goal goal(const Cluster& cluster) const;
+  // The cluster has grown, and three of its brokers can take replicas now.
+  bool may_grow(const Cluster& cluster) const;
 };
 
 struct PlannedMove {
   LogId log_id;
   MoveReplicas command;
   Cause cause = Cause::kLeaves;
-  NodeId from;
-  NodeId to;
+  NodeId from;  // kNoNode: the move only adds replicas
+  NodeId to;    // the first new broker
   std::int64_t bytes = 0;
 };
 
@@ -84,6 +88,7 @@ class HealingRound {
     std::vector<StuckHealing> stuck = {};
     std::size_t stuck_partitions = 0;  // also those that are not listed
     std::size_t lost_replicas = 0;     // on lost brokers
+    std::size_t small_partitions = 0;  // that lack replicas
   };
 
   // `filling`: see Shelf::is_filling.
@@ -105,7 +110,7 @@ class HealingRound {
     LogId log_id;
     std::uint64_t reassignments = 0;
   };
-  void add(const PartitionInfo& info, bool begins_topic, const ClusterFacts& facts);
+  void add(const PartitionInfo& info, bool begins_topic, bool is_small, const ClusterFacts& facts);
   void take_move(const Cluster& cluster, Planner::Move move);
   void take_skipped(const Cluster& cluster, const Planner::Skipped& skipped);
 

@@ -1,6 +1,8 @@
 // Cluster: the commands and the stored state of healing and balancing (docs/design/healing.md).
 #include "base/fields.h"
 #include "metadata/cluster.h"
+#include "metadata/levels.h"
+#include "metadata/placement/growth.h"
 #include "metadata/replay_levels.h"
 
 #include <algorithm>
@@ -17,6 +19,14 @@ Mover mover_of(const PartitionInfo& info) {
 
 bool has_healing_fields(const PartitionInfo& info) {
   return info.is_pinned || info.racks_wanted != 0 || mover_of(info) != Mover::kOperator;
+}
+
+// Healing may add the replicas that a partition lacks, and may withdraw that. It never takes one that the partition had.
+bool may_change_count(const PartitionInfo& info, const MoveReplicas& command) {
+  if (command.mover != Mover::kHealing) return false;
+  if (info.reassignment) return is_growing(info) && command.target == info.reassignment->before;
+  return !info.is_pinned &&
+         std::ranges::all_of(info.replicas, [&](NodeId id) { return has(command.target, id); });
 }
 
 // The snapshot has one for each partition that has_healing_fields().
@@ -56,7 +66,9 @@ Error Cluster::check_command(const MoveReplicas& command) const {
   if (info == nullptr) return Error::kUnknownTopic;
   if (info->reassignments != command.reassignments || info->target() != command.expected)
     return Error::kOvertaken;
-  if (command.target.size() != info->target().size()) return Error::kInvalidReplicationFactor;
+  const bool is_free_count = level_ >= kLevelOfGrowth && may_change_count(*info, command);
+  if (command.target.size() != info->target().size() && !is_free_count)
+    return Error::kInvalidReplicationFactor;
   if (info->reassignment && info->reassignment->mover != command.mover) return Error::kOvertaken;
   // An operator's reassignment that has ended has no target to replace.
   if (!info->reassignment && command.mover == Mover::kOperator) return Error::kOvertaken;
@@ -69,7 +81,9 @@ Error Cluster::check_command(const MoveReplicas& command) const {
 void Cluster::execute(const MoveReplicas& command, ApplyResult& result) {
   PartitionInfo& info = reassign(command.id, command.partition, command.target, result);
   if (info.reassignment) info.reassignment->mover = command.mover;
-  const std::size_t wanted = std::max<std::size_t>(info.racks_wanted, racks_of(command.expected));
+  const std::size_t wanted = command.target.size() < command.expected.size()
+                                 ? 0
+                                 : std::max<std::size_t>(info.racks_wanted, racks_of(command.expected));
   info.racks_wanted = static_cast<std::uint8_t>(racks_of(command.target) < wanted ? wanted : 0);
 }
 

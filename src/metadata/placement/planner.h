@@ -31,7 +31,7 @@ struct Shelf {
 
 // The first three each include those before them. A later one waits until healing has nothing to move.
 enum class Goal : std::uint8_t {
-  kHeal,     // one replica of each partition leaves a broker that is no shelf
+  kHeal,  // one replica of each partition leaves a broker that is no shelf, or the partition gets those that it lacks
   kRacks,    // the replicas of each partition are even over the racks
   kBalance,  // nearly full brokers give replicas away, and brokers with far less than their share get some
   kSpread,   // all replicas are on shelves and even over the racks, and they and the preferred leads are even
@@ -142,6 +142,7 @@ class Planner {
   }
   std::size_t broker_of(NodeId node) const;
   bool may_take(const Partition& partition, std::size_t broker, Shelf::Takes needed) const;
+  bool has_room_for_lacking(const Partition& partition) const;
   static bool fits(const Broker& broker, std::int64_t bytes);
   static bool fits_for_safety(const Broker& broker, std::int64_t bytes);
   std::size_t rack_mates(const Partition& partition, std::size_t replica, std::size_t broker) const;

@@ -88,8 +88,24 @@ void Planner::begin_balancing() {
   }
 }
 
+// Two replicas would stop when either broker does, so a partition gets all that it lacks, or none.
+bool Planner::has_room_for_lacking(const Partition& partition) const {
+  std::int64_t lacking = 0;
+  for (std::size_t i = partition.first; i < partition.first + partition.count; ++i)
+    if (slots_[i].node == kNoNode) ++lacking;
+  for (std::size_t to = 0; to < brokers_.size() && lacking > 0; ++to)
+    if (may_take(partition, to, Shelf::Takes::kHealing) && fits_for_safety(brokers_[to], partition.bytes))
+      --lacking;
+  return lacking == 0;
+}
+
 void Planner::clear_elsewhere(std::size_t number) {
   Partition& partition = partitions_[number];
+  const auto skip = [&](NodeId node, Obstacle obstacle) {
+    skipped_.push_back({number, node, obstacle});
+    partition.traits = {.begins_topic = partition.traits.begins_topic, .may_balance = false};
+  };
+  if (goal_ != Goal::kSpread && !has_room_for_lacking(partition)) return skip(kNoNode, Obstacle::kNoRoom);
   for (std::size_t replica = 0; replica < partition.count; ++replica) {
     const Slot leaving = slots_of(partition)[replica];
     if (leaving.broker != kElsewhere) continue;
@@ -104,13 +120,9 @@ void Planner::clear_elsewhere(std::size_t number) {
                            brokers_[to].all.replicas, brokers_[to].of_topic.replicas);
       if (best == kElsewhere || key < best_key) std::tie(best, best_key) = std::pair(to, key);
     }
-    if (best == kElsewhere) {
-      skipped_.push_back({number, leaving.node, obstacle});
-      partition.traits = {.begins_topic = partition.traits.begins_topic, .may_balance = false};
-      return;
-    }
+    if (best == kElsewhere) return skip(leaving.node, obstacle);
     put(partition, replica, best, Cause::kLeaves);
-    if (goal_ != Goal::kSpread) return;
+    if (goal_ != Goal::kSpread && leaving.node != kNoNode) return;
   }
 }
 

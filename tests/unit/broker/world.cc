@@ -2,6 +2,8 @@
 
 #include "base/log.h"
 #include "broker/replicas/partition_host.h"
+#include "metadata/placement/growth.h"
+#include "metadata/settings/notes.h"
 
 #include <cstdio>
 #include <cstdlib>
@@ -131,6 +133,9 @@ void World::create_topic(const std::string& name, std::int32_t partitions, std::
     for (std::size_t r = 0; r < replication; ++r)
       replicas.push_back(node_id((static_cast<std::size_t>(p) + r) % size()));
   }
+  const bool may_grow = size() >= metadata::kSafeReplicas;
+  if (may_grow && metadata::needs_note_of_choice(broker(via).shard(0).cluster(), replication))
+    create.configs.emplace(metadata::kChosenReplicasNote, "true");
   const SubmitResult result = submit(via, std::move(create));
   ASSERT_TRUE(result.has_value());
   ASSERT_EQ(result->error, metadata::Error::kNone);

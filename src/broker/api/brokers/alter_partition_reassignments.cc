@@ -10,6 +10,8 @@
 #include "broker/admin/admin_timeout.h"
 #include "broker/api/handlers.h"
 #include "broker/api/pending_response.h"
+#include "metadata/placement/growth.h"
+#include "metadata/settings/notes.h"
 #include "metadata/settings/topic_configs.h"
 
 #include <fmt/format.h>
@@ -76,6 +78,22 @@ void reassign(const PendingReassignments& run, std::size_t topic, std::size_t pa
   });
 }
 
+// `cluster spread` pins nothing. So if it lowers the number of replicas, the topic has to note that choice.
+void note_fewer_replicas(const PendingReassignments& run, const metadata::ReassignPartition& move,
+                         std::set<TopicId>& noted, std::int64_t timeout_us) {
+  const metadata::Cluster& cluster = run->shard.cluster();
+  const metadata::PartitionInfo& info = *cluster.partition(cluster.topic(move.id)->name, move.partition);
+  if (move.target.empty() || move.target.size() >= info.target().size()) return;
+  if (!metadata::needs_note_of_choice(cluster, move.target.size()) || !noted.insert(move.id).second) return;
+  run->add_part();
+  metadata::SetTopicConfigs note{.id = move.id, .set = {}, .remove = {}};
+  note.set.emplace(metadata::kChosenReplicasNote, "true");
+  run->shard.submit(std::move(note), timeout_us, [run](const SubmitResult& result) {
+    if (const AdminError error = explain(result); error.code != ErrorCode::kNone) fail(run->response, error);
+    run->part_done();
+  });
+}
+
 void mark_drained(const PendingReassignments& run, const std::vector<std::int32_t>& brokers, bool is_drained,
                   std::int64_t timeout_us) {
   for (const std::int32_t id : std::set(brokers.begin(), brokers.end())) {
@@ -136,7 +154,11 @@ void handle(const RequestContext& context, kafka::AlterPartitionReassignmentsReq
   if (request.is_spread) {
     mark_drained(run, request.drained_brokers, true, timeout_us);
     mark_drained(run, request.undrained_brokers, false, timeout_us);
-    for (Planned& one : planned) one.command.is_by_hand = false;
+    std::set<TopicId> noted;
+    for (Planned& one : planned) {
+      one.command.is_by_hand = false;
+      note_fewer_replicas(run, one.command, noted, timeout_us);
+    }
   }
   for (Planned& one : planned) reassign(run, one.topic, one.partition, std::move(one.command), timeout_us);
   run->part_done();

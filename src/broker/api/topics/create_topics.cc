@@ -17,8 +17,10 @@
 #include "broker/cluster/placement/leader_wait.h"
 #include "broker/cluster/refused_topics.h"
 #include "metadata/names.h"
+#include "metadata/placement/growth.h"
 #include "metadata/queues.h"
 #include "metadata/result_topics.h"
+#include "metadata/settings/notes.h"
 #include "metadata/settings/topic_configs.h"
 
 #include <algorithm>
@@ -116,11 +118,16 @@ void report_refusals(const PendingTopics& run, const std::string& sender,
   bar_topics(run->shard, std::move(barred), [run, deadline_us] { wait_for_leaders(run, deadline_us); });
 }
 
-AdminResult<metadata::CreateTopic> plan_wanted(TopicPlanner& planner, const WantedTopics& wanted) {
+AdminResult<metadata::CreateTopic> plan_wanted(const metadata::Cluster& cluster, TopicPlanner& planner,
+                                               const WantedTopics& wanted) {
   for (const auto& config : wanted.configs)
     if (auto message = check_no_hidden_topic(config.name, config.value.value_or("")))
       return refused(ErrorCode::kInvalidConfig, std::move(*message));
-  return planner.create(wanted);
+  auto plan = planner.create(wanted);
+  const bool has_chosen = wanted.replication_factor > 0 || !wanted.assignments.empty();
+  if (plan && has_chosen && metadata::needs_note_of_choice(cluster, plan->partitions.front().size()))
+    plan->configs.emplace(metadata::kChosenReplicasNote, "true");
+  return plan;
 }
 
 // Names that stand in the request more than once: none of them is created.
@@ -161,7 +168,7 @@ void handle(const RequestContext& context, kafka::CreateTopicsRequest request,
     if (twice.contains(wanted.name)) continue;
     auto& made = run->response.topics.emplace_back();
     made.name = wanted.name;
-    auto plan = plan_wanted(planner, wanted);
+    auto plan = plan_wanted(shard.cluster(), planner, wanted);
     auto command = plan ? queues.create(*plan, shard.shard_count()) : unexpected(plan.error());
     if (!command) {
       fail(made, command.error());

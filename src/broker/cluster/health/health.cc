@@ -85,6 +85,7 @@ class HealthJudge {
         board_(first.broker().status_board()),
         disks_(first.broker().disk_watch()),
         heals_(first.options().heal_after_ms > 0),
+        growth_(growth_rule_of(first.options())),
         own_(board_.own_status()),
         current_(statuses_since(board_, since_us)) {
     current_[view_.self] = &own_;
@@ -105,7 +106,7 @@ class HealthJudge {
       judge_metadata();
       for (ReportedFinding& risk : zone_risks(view_.cluster, view_.voters, heals_))
         add_finding(found_, std::move(risk));
-      if (auto few = few_replicas(view_.cluster)) add_finding(found_, std::move(*few));
+      if (auto few = few_replicas(view_.cluster, growth_, heals_)) add_finding(found_, std::move(*few));
     }
     add_reports();
     if (!reached.is_cut_off()) advise_on_lost_offsets();
@@ -379,6 +380,7 @@ class HealthJudge {
   const StatusBoard& board_;
   const DiskWatch& disks_;
   const bool heals_;
+  const metadata::GrowthRule growth_;
   const BrokerStatus own_;
   CurrentStatuses current_;
   std::set<NodeId> heard_;  // by any broker that has answered

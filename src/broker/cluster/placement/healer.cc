@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "broker/cluster/cluster_node.h"
+#include "broker/cluster/health/few_replicas.h"
 #include "broker/cluster/health/status_board.h"
 #include "broker/cluster/links/silences.h"
 #include "metadata/placement/healing.h"
@@ -82,7 +83,8 @@ metadata::ClusterFacts Healer::facts() const {
   metadata::ClusterFacts facts{.now_ms = broker_.clock().monotonic_us() / 1000,
                                .heal_after_ms = shard.options().heal_after_ms,
                                .balances = balance == Balance::kTrue ||
-                                           (balance == Balance::kAuto && shard.cluster().knows_all_pins())};
+                                           (balance == Balance::kAuto && shard.cluster().knows_all_pins()),
+                               .growth = growth_rule_of(shard.options())};
   for (const auto& [id, node] : shard.cluster().nodes()) facts.brokers[id] = facts_of_broker(broker_, id);
   facts.has_leader = [&shard, &board = broker_.status_board()](LogId log_id) {
     const multiraft::Leadership* known = shard.leaders().find(log_id);
