@@ -261,6 +261,13 @@ void Broker::begin() {
     });
     status_board_.on_round([this, stranded = StrandedLogs()]() mutable { stranded.look(*shards_[0]); });
     status_board_.on_round([this, settings = SettingsWatch()]() mutable { settings.look(*shards_[0]); });
+    status_board_.on_round([this] {
+      ShardBroker& first = *owned_shards_[0];
+      first.note_own_settings();
+      if (first.has_old_cluster_values()) on_all_shards([](ShardBroker& at) { at.refresh_settings(); });
+      if (ExpiryGate::follows_metadata(first))
+        on_all_shards([](ShardBroker& at) { at.expiry_gate().renew(); });
+    });
     status_board_.begin();
   });
   shards_[0]->executor().post([this] { level_keeper_.begin(); });

@@ -9,6 +9,7 @@
 #include "broker/api/records/fetch_sessions.h"
 #include "broker/api/records/produce_runs.h"
 #include "broker/api/run_table.h"
+#include "broker/cluster/expiry_gate.h"
 #include "broker/cluster/gone_topics.h"
 #include "broker/cluster/health/catch_up.h"
 #include "broker/cluster/health/finding_reporter.h"
@@ -28,6 +29,7 @@
 #include "broker/replicas/early_expiry.h"
 #include "broker/replicas/replicas.h"
 #include "broker/replicas/state_budget.h"
+#include "broker/shard/cluster_values.h"
 #include "broker/shard/fresh_metadata.h"
 #include "broker/shard/shard_context.h"
 #include "broker/tier/tiers.h"
@@ -52,6 +54,11 @@ class ShardBroker final : public ShardContext {
   Metrics collect();
   // Takes the live settings of a configuration that was read again.
   void set_process_options(const BrokerOptions& options);
+  // The cluster's values also change with its brokers and its level, and no change of a setting tells of that.
+  bool has_old_cluster_values() const;
+  void refresh_settings();
+  // Stores in the metadata what this broker was given for the settings of cluster_values.h. On shard 0 only.
+  void note_own_settings();
   // Sends the consumers that read from followers to the leaders. True when none is left. Called again and again.
   bool send_consumers_away();
   // Closes every connection and stops the groups of the shard.
@@ -83,6 +90,7 @@ class ShardBroker final : public ShardContext {
   RunTable<ShareRun>& share_runs() override { return share_runs_; }
   GoneTopics& gone_topics() override { return gone_topics_; }
   FreshMetadata& fresh_metadata() override { return fresh_metadata_; }
+  ExpiryGate& expiry_gate() override { return expiry_gate_; }
   FetchSessions& sessions() override { return sessions_; }
   ShareSessions& share_sessions() override { return share_sessions_; }
   BatchCutter& batch_cutter() override { return batch_cutter_; }
@@ -152,6 +160,7 @@ class ShardBroker final : public ShardContext {
   Queues queues_{*this};
   GoneTopics gone_topics_{*this};
   FreshMetadata fresh_metadata_{*this};
+  ExpiryGate expiry_gate_{*this};
   FetchSessions sessions_;
   ShareSessions share_sessions_{*this};
   BatchCutter batch_cutter_{*this};
@@ -159,6 +168,8 @@ class ShardBroker final : public ShardContext {
   Connections connections_{*this};  // opened once the metadata has caught up
 
   BrokerOptions process_options_ = options_;  // without the settings that the cluster stores
+  ClusterValues cluster_values_;              // that options_ has
+  bool is_noting_ = false;                    // a change of the notes is under way
   bool caught_up_ = false;
   std::vector<metadata::Change> changes_;  // not followed yet; a task that follows them is posted
   bool restored_ = false;                  // likewise: everything has to be compared

@@ -69,6 +69,7 @@ void ShardBroker::restore_metadata(const metadata::Cluster& restored) {
 
 void ShardBroker::metadata_caught_up() {
   if (std::exchange(caught_up_, true)) return;
+  expiry_gate_.renew();
   restored_ = true;
   follow_later();
   // Behind the task that begins to start the partitions.

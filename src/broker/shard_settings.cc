@@ -3,13 +3,20 @@
 
 #include "base/log.h"
 #include "broker/cluster/cluster_node.h"
+#include "broker/replicas/coordinator_host.h"
+#include "broker/shard/cluster_values.h"
 #include "broker/shard/live_settings.h"
 #include "broker/shard_broker.h"
 #include "metadata/replay_levels.h"
 #include "multiraft/repair/entry_fetcher.h"
 
+#include <algorithm>
+#include <utility>
+
 namespace kontiki::broker {
 namespace {
+
+constexpr std::int64_t kNotesTimeoutUs = 5'000'000;
 
 void log_changed_settings(const BrokerOptions& before, const BrokerOptions& after) {
   for (const LiveSetting& setting : live_settings())
@@ -20,8 +27,9 @@ void log_changed_settings(const BrokerOptions& before, const BrokerOptions& afte
 
 void warn_of_overruled_settings(const metadata::Cluster& cluster, const BrokerOptions& options) {
   for (const std::string& name : options.pinned)
-    if (cluster.configs_of_broker(metadata::kAllBrokers).contains(name) ||
-        cluster.configs_of_broker(options.node_id).contains(name))
+    if (!options.stored_for.contains(name) &&
+        (cluster.configs_of_broker(metadata::kAllBrokers).contains(name) ||
+         cluster.configs_of_broker(options.node_id).contains(name)))
       log(LogLevel::kWarning,
           "This broker ignores the value of {} that the cluster stores: a flag or an environment variable sets it.",
           name);
@@ -31,13 +39,40 @@ void warn_of_overruled_settings(const metadata::Cluster& cluster, const BrokerOp
 
 void ShardBroker::set_process_options(const BrokerOptions& options) {
   copy_live_settings(options, process_options_);
+  process_options_.given_settings = options.given_settings;
+  refresh_settings();
+}
+
+void ShardBroker::refresh_settings() {
   if (caught_up_ && !stopped_) follow_settings();
+}
+
+bool ShardBroker::has_old_cluster_values() const {
+  return caught_up_ && cluster_values(cluster_, process_options_) != cluster_values_;
+}
+
+// After a failure, the next round of the StatusBoard tries again.
+void ShardBroker::note_own_settings() {
+  if (!caught_up_ || stopped_ || is_noting_) return;
+  auto notes = next_notes(cluster_, process_options_);
+  if (!notes) return;
+  is_noting_ = true;
+  submit(std::move(*notes), kNotesTimeoutUs, [this](const SubmitResult& result) {
+    is_noting_ = false;
+    if (result && result->error == metadata::Error::kNone) note_own_settings();
+  });
 }
 
 void ShardBroker::follow_settings() {
   const BrokerOptions before = options_;
   copy_live_settings(process_options_, options_);
+  options_.groups = process_options_.groups;
   apply_stored_settings(cluster_, options_);
+  const ClusterValues values_before =
+      std::exchange(cluster_values_, cluster_values(cluster_, process_options_));
+  const std::vector<std::string_view> overruled = apply_cluster_values(cluster_, cluster_values_, options_);
+  for (const LogId id : replicas_.coordinators())
+    replicas_.coordinator(id)->set_offsets_retention(options_.groups);
   broker_.metadata_changes().add();
   raft_.set_learner_bytes_per_second(learner_rate(options_));
   raft_.set_erase_ms(options_.erase_within_ms);
@@ -53,6 +88,12 @@ void ShardBroker::follow_settings() {
   if (options_.set_log_level != nullptr) options_.set_log_level(options_.log_level);
   log_changed_settings(before, options_);
   warn_of_overruled_settings(cluster_, options_);
+  for (const std::string_view name : overruled)
+    if (!std::ranges::contains(values_before, *cluster_values_.find(name)))
+      log(LogLevel::kInfo,
+          "This broker uses the cluster's value of {}, and not its own. To change it, give all brokers the new value.",
+          name);
+  note_own_settings();
 }
 
 }  // namespace kontiki::broker

@@ -1,4 +1,4 @@
-// Config: the settings of a coordinator that stay as they are while it runs. A value.
+// Config: the settings of a coordinator. Only the retention of offsets changes while it runs. A value.
 #pragma once
 
 #include "base/limits.h"
@@ -7,6 +7,9 @@
 #include <cstdint>
 
 namespace kontiki::group {
+
+// Config::lingering_ms of a broker that does not set offsets.retention.minutes.
+inline constexpr std::int64_t kLingeringOffsetsMs = std::int64_t{365} * 86'400'000;
 
 // By the names and defaults of Kafka's settings.
 struct Config {

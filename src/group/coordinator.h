@@ -100,6 +100,10 @@ class Coordinator {
   // ---- time ----
   // By how much the wall clock is ahead of now_ms just now; it may jump.
   void set_wall_ahead(const WallAhead& ahead) { wall_ahead_ = ahead; }
+  void set_offsets_retention(const Config& from) {
+    config_.offsets_retention_ms = from.offsets_retention_ms;
+    config_.lingering_ms = from.lingering_ms;
+  }
   std::int64_t next_deadline_ms() const;  // kNever: none
   void tick(std::int64_t now_ms);
   // Takes the earliest offsets of any of the partitions that take_start_questions() has named.

@@ -56,6 +56,7 @@ ConfigResult apply_value(const NamedKey& named, const std::string& text, Source 
   }
   if (auto set = key.set(config, text, spelling); !set) return set;
   config.given[key.name()] = {spelling.name, text, source};
+  config.given_settings.emplace(key.live_name.empty() ? key.name() : key.live_name);
   if (source != Source::kFile && !key.live_name.empty()) config.pinned.emplace(key.live_name);
   return {};
 }

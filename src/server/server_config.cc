@@ -67,8 +67,8 @@ std::size_t at_most_an_eighth_of_memory(std::size_t usual) {
 ConfigResult finish(ServerConfig& config) {
   if (!config.given.contains("socket.request.max.bytes"))
     config.limits.request_memory_max = at_most_an_eighth_of_memory(config.limits.request_memory_max);
-  constexpr std::int64_t kLingeringOffsetsMs = std::int64_t{365} * 86'400'000;
-  if (!config.given.contains("offsets.retention.minutes")) config.groups.lingering_ms = kLingeringOffsetsMs;
+  if (!config.given.contains("offsets.retention.minutes"))
+    config.groups.lingering_ms = group::kLingeringOffsetsMs;
   config.is_alone = config.seeds.empty();
   if (config.is_alone) config.seeds = {config.peer};
   if (!config.is_alone && config.peer.port == 0)

@@ -1,5 +1,6 @@
 #include "broker/cluster/expiry_calls.h"
 
+#include "broker/cluster/expiry_gate.h"
 #include "broker/replicas/partition_host.h"
 
 #include <algorithm>
@@ -59,6 +60,23 @@ void expire_within(ShardContext& home, LogId partition, const ExpiryChoice& choo
   ask_leader(home, ExpireCall{partition, chosen.start}, std::move(answered), 2 * kExpiryCommitUs);
 }
 
+void poll_voters(PartitionHost& host, MajorityLimitsDone done) {
+  ShardContext& home = host.shard();
+  const Configuration& members = host.replica()->core().configuration();
+  // A learner's own answer does not count, but it ends a poll that has no other.
+  std::set<NodeId> asked{home.self()};
+  for (const auto* voters : {&members.voters, &members.outgoing})
+    for (const NodeId voter : *voters)
+      if (std::ranges::binary_search(home.alive(), voter)) asked.insert(voter);
+  const auto poll = std::make_shared<ExpiryPoll>(ExpiryPoll{host.id(), std::move(done), asked.size()});
+  for (const NodeId voter : asked)
+    ask_broker(home, voter, ExpiryLimitsCall{host.id(), host.replica()->size_bytes()},
+               [&home, poll, voter](const CallResult<ExpiryLimitsCall>& answer) {
+                 if (answer) poll->answers[voter] = *answer;
+                 if (--poll->open == 0) count_expiry_poll(home, *poll);
+               });
+}
+
 }  // namespace
 
 void serve(ShardContext& at, const ExpiryLimitsCall& call, CallDone<ExpiryLimitsCall> done) {
@@ -93,21 +111,15 @@ void expire_by_majority(PartitionHost& host, ExpiryChoice choose) {
                 const multiraft::ExpiryLimits& limits) { expire_within(home, partition, choice, limits); });
 }
 
+// The asker drops only what its own settings allow, too. So it is enough that those are up to date.
 void ask_majority_limits(PartitionHost& host, MajorityLimitsDone done) {
   ShardContext& home = host.shard();
-  const Configuration& members = host.replica()->core().configuration();
-  // A learner's own answer does not count, but it ends a poll that has no other.
-  std::set<NodeId> asked{home.self()};
-  for (const auto* voters : {&members.voters, &members.outgoing})
-    for (const NodeId voter : *voters)
-      if (std::ranges::binary_search(home.alive(), voter)) asked.insert(voter);
-  const auto poll = std::make_shared<ExpiryPoll>(ExpiryPoll{host.id(), std::move(done), asked.size()});
-  for (const NodeId voter : asked)
-    ask_broker(home, voter, ExpiryLimitsCall{host.id(), host.replica()->size_bytes()},
-               [&home, poll, voter](const CallResult<ExpiryLimitsCall>& answer) {
-                 if (answer) poll->answers[voter] = *answer;
-                 if (--poll->open == 0) count_expiry_poll(home, *poll);
-               });
+  if (home.expiry_gate().must_free_disk() && !host.partition().is_tiered())
+    return poll_voters(host, std::move(done));
+  home.expiry_gate().check([&home, partition = host.id(), then = std::move(done)](bool is_current) mutable {
+    PartitionHost* same = is_current ? sound_host(home, partition) : nullptr;
+    same == nullptr ? then({}) : poll_voters(*same, std::move(then));
+  });
 }
 
 }  // namespace kontiki::broker

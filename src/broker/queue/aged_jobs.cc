@@ -2,6 +2,7 @@
 
 #include "base/limits.h"
 #include "broker/cluster/expiry_calls.h"
+#include "broker/cluster/expiry_gate.h"
 #include "broker/log/cursor.h"
 #include "broker/queue/moves/moved_batch.h"
 #include "broker/replicas/partition_host.h"
@@ -83,7 +84,8 @@ std::int64_t AgedJobs::left_ms(std::int64_t timestamp_ms) const {
 bool AgedJobs::awaits_majority(std::int64_t timestamp_ms) const {
   if (timestamp_ms < *agreed_before_ms_ || own_left_ms(timestamp_ms) >= 0) return false;
   const metadata::Topic* topic = shard_.cluster().topic(host_.name().topic);
-  return topic == nullptr || !topic->configs.contains("retention.ms");
+  return topic == nullptr || !topic->configs.contains("retention.ms") ||
+         !shard_.expiry_gate().seems_current();
 }
 
 void AgedJobs::ask_majority() {

@@ -1,6 +1,7 @@
 // AgedJobs: finds the jobs that are older than the retention.ms of a queue that does not keep unfinished jobs, such as one of
 // SQS. The leader finishes them without a delivery. A job with a long delay ages from its due time on.
 // If the time is the brokers' default, a majority of the replicas must agree. So one broker's flag finishes no job.
+// The same holds while this broker may have missed a change of the time.
 //
 // Owned by IndexUpkeep. Used only on the partition's shard.
 #pragma once

@@ -70,6 +70,8 @@ class CoordinatorHost final : public CommandHost {
     pump();
   }
 
+  void set_offsets_retention(const group::Config& from) { coordinator_.set_offsets_retention(from); }
+
   // For queries: kNone once a majority has confirmed that this broker leads and all that was committed before
   // is applied, and what is on its way for `groups` as well. Then, and only in `done`, coordinator() says
   // nothing stale.

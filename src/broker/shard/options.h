@@ -150,6 +150,8 @@ struct BrokerOptions {
 
   // Live settings that a flag or the environment sets. They win over the values that the cluster stores.
   std::set<std::string, std::less<>> pinned;
+  // The settings that a flag, the environment or the file sets. A live setting has its name in live_settings.h.
+  std::set<std::string, std::less<>> given_settings;
   // Live settings whose value comes from the cluster, stored for this broker or for metadata::kAllBrokers.
   std::map<std::string, NodeId, std::less<>> stored_for;
   // The process has file descriptors for so many connections.

@@ -44,6 +44,7 @@ class ConnectionQuota;
 class Connections;
 class Downloads;
 class EarlyExpiry;
+class ExpiryGate;
 class FetchRun;
 class FetchSessions;
 class FreshMetadata;
@@ -151,6 +152,7 @@ class ShardContext {
   virtual ProducerIds& producer_ids() = 0;
   virtual GoneTopics& gone_topics() = 0;
   virtual FreshMetadata& fresh_metadata() = 0;
+  virtual ExpiryGate& expiry_gate() = 0;
   virtual const MetadataQuorum& quorum() const = 0;
   // tier:
   virtual Tiers& tiers() = 0;

@@ -22,14 +22,20 @@ class SharedSettings(TierTest):
             self.eventually("another backup is made", lambda before=before: self.backups() - before)
 
     def test_a_flag_can_be_changed_broker_by_broker(self):
-        self.begin(3, ("--default-retention", "365d"))
+        self.begin(3, ("--num.partitions", "4"))
         self.restart(self.nodes[2], "--log-level", "debug")
-        self.assertIn("broker 3 has other settings than the cluster: log.retention.ms is 604800000, "
-                      "but 31536000000 on brokers 1, 2\"", self.await_finding("different_settings"))
+        self.assertIn("broker 3 has other settings than the cluster: num.partitions is 1, "
+                      "but 4 on brokers 1, 2\"", self.await_finding("different_settings"))
         self.restart(self.nodes[1])
         self.eventually("the last broker is named", lambda: "broker 1 has" in str(self.findings()))
         self.restart(self.nodes[0])
         self.eventually("the finding ends", lambda: "different_settings" not in self.findings())
+
+    def test_a_broker_without_the_retention_flag_has_the_clusters_value(self):
+        self.begin(3, ("--default-retention", "365d"))
+        self.restart(self.nodes[2])
+        self.assertIn("The setting log.retention.ms is now 31536000000", self.nodes[2].log_text())
+        self.assertIn("uses the cluster's value of log.retention.ms", self.nodes[2].log_text())
 
     def test_backups_go_on_under_a_leader_without_their_flag(self):
         flags = ("--backup-to", PLACE, "--backup-every", "1s")

@@ -71,6 +71,7 @@ broker::BrokerOptions BrokerCluster::options_of(std::size_t i) const {
   options.limits = options_.limits;
   options.tier = options_.tier;
   options.topic_defaults.retention_ms = default_retention_ms(i);
+  if (default_retention_ms_.at(i)) options.given_settings.emplace("log.retention.ms");
   options.users = options_.users;
   options.acls = options_.acls;
   options.access = options_.access;

@@ -15,7 +15,7 @@ namespace {
 constexpr std::int64_t kSharedDayMs = 86'400'000;
 
 // The broker starts again with another --default-retention, and then leads "t".
-void lead_with_default_retention(World& world, std::size_t broker, std::int64_t retention_ms) {
+void lead_with_default_retention(World& world, std::size_t broker, std::optional<std::int64_t> retention_ms) {
   world.crash(broker);
   world.cluster().set_default_retention_ms(broker, retention_ms);
   world.start(broker);
@@ -26,6 +26,13 @@ void lead_with_default_retention(World& world, std::size_t broker, std::int64_t 
     world.sim().run_for(kSecond);
   }
   ASSERT_EQ(world.leader("t", 0), broker);
+}
+
+// A value that is stored for one broker is not the cluster's, so only the vote of the replicas restrains it.
+void lead_with_stored_retention(World& world, std::size_t broker, std::int64_t retention_ms) {
+  const metadata::Configs own{{"log.retention.ms", std::to_string(retention_ms)}};
+  ASSERT_TRUE(world.submit(broker, metadata::SetBrokerConfigs{World::node_id(broker), own, {}}));
+  lead_with_default_retention(world, broker, std::nullopt);
 }
 
 class SharedStartTest : public AgingTopic {
@@ -73,13 +80,13 @@ TEST_F(SharedStartTest, ABrokerThatMissedALoweredRetentionServesNothingOld) {
 TEST_F(SharedStartTest, OneShortDefaultDeletesNothingAndTwoDo) {
   world.create_topic("t", 1, 3);
   put("k", "stays");
-  lead_with_default_retention(world, 2, 1000);
+  lead_with_stored_retention(world, 2, 1000);
   const Index applied = host(2).replica()->applied();
   run(20);
   EXPECT_EQ(host(2).replica()->applied(), applied);
   run(400);
   expect_everywhere(0, {{0, "stays"}});
-  lead_with_default_retention(world, 1, 1000);
+  lead_with_stored_retention(world, 1, 1000);
   run(60);
   expect_everywhere(1, {});
 }
@@ -96,23 +103,101 @@ TEST_F(SharedStartTest, OneShortDefaultFinishesNoJobAndTwoDo) {
     return got;
   };
   put("k", "stays");
-  lead_with_default_retention(world, 2, 1000);
+  lead_with_stored_retention(world, 2, 1000);
   run(20);
   ASSERT_EQ(leader(), 2u);
   EXPECT_EQ(take(), 1);
-  lead_with_default_retention(world, 1, 1000);
+  lead_with_stored_retention(world, 1, 1000);
   put("k", "expires");
   run(20);
   EXPECT_EQ(take(), 0);
   EXPECT_EQ(host(leader()).partition().unfinished_from(), Offset(2));
 }
 
-TEST_F(SharedStartTest, ALeaderWithALongDefaultFollowsTheOthers) {
+TEST_F(SharedStartTest, OneLongDefaultCountsForAllUntilAMajorityHasAShorterOne) {
   world.create_topic("t", 1, 3);
   lead_with_default_retention(world, 0, 365 * kSharedDayMs);
   put_aged("k", "old", 8 * kSharedDayMs);
-  run(130);
+  run(200);
+  expect_everywhere(0, {{0, "old"}});
+  lead_with_default_retention(world, 0, 7 * kSharedDayMs);
+  run(200);
+  expect_everywhere(0, {{0, "old"}});
+  lead_with_default_retention(world, 1, 7 * kSharedDayMs);
+  run(200);
   expect_everywhere(1, {});
+}
+
+TEST_F(SharedStartTest, AShortDefaultDeletesNothingInAPartitionWithOneReplica) {
+  world.create_topic("t", 1, 1);
+  put("k", "stays");
+  lead_with_default_retention(world, 0, 1000);
+  run(400);
+  EXPECT_EQ(values_on(0), (Values{{0, "stays"}}));
+}
+
+TEST_F(SharedStartTest, AForgottenDefaultDeletesNothingEvenIfAllBrokersForgetIt) {
+  world.create_topic("t", 1, 1);
+  for (std::size_t i = 0; i < world.size(); ++i)
+    world.cluster().set_default_retention_ms(i, 365 * kSharedDayMs);
+  restart_all();
+  put_aged("k", "old", 8 * kSharedDayMs);
+  run(10);
+  for (std::size_t i = 0; i < world.size(); ++i) {
+    world.cluster().set_default_retention_ms(i, std::nullopt);
+    restart_all();
+    run(200);
+    EXPECT_EQ(values_on(0), (Values{{0, "old"}})) << "without the flag on n" << i;
+  }
+}
+
+TEST_F(SharedStartTest, ABrokerThatIsCutOffWaitsForTheSettingsOfTheMajority) {
+  world.create_topic("t", 1, 1, {{"retention.ms", "100000"}});
+  put("k", "stays");
+  world.cut_off(0);
+  run(10);
+  const Uuid id = world.broker(1).shard(0).cluster().topic("t")->id;
+  ASSERT_TRUE(world.submit(1, metadata::SetTopicConfigs{id, {{"retention.ms", "604800000"}}, {}}));
+  run(400);
+  EXPECT_EQ(values_on(0), (Values{{0, "stays"}}));
+  world.sim().network().heal_all();
+  run(60);
+  EXPECT_EQ(values_on(0), (Values{{0, "stays"}}));
+  configure({{"retention.ms", "100000"}});
+  run(kCheckS);
+  EXPECT_EQ(host(0).log_start(), Offset(1));
+}
+
+TEST_F(SharedStartTest, ABrokerThatIsCutOffFinishesNoJobForItsAge) {
+  world.create_topic(
+      "t", 1, 1, {{"queue.enable", "true"}, {"retention.unfinished", "false"}, {"retention.ms", "60000"}});
+  put("k", "waits");
+  host(0).share()->take(
+      {.group = "t", .member = "worker", .records_max = 1, .bytes_max = 1u << 20, .lock_ms = 1000},
+      [](kafka::ErrorCode, const ShareAnswer&) {});
+  run(5);
+  world.cut_off(0);
+  run(200);
+  EXPECT_EQ(host(0).partition().unfinished_from(), Offset(0));
+  world.sim().network().heal_all();
+  run(kCheckS);
+  EXPECT_EQ(host(0).partition().unfinished_from(), Offset(1));
+}
+
+TEST_F(SharedStartTest, ABrokerThatIsCutOffFreesItsFullDisk) {
+  constexpr std::uint64_t kDiskBytes = 32u << 20;
+  world.create_topic("t", 1, 1, {{"segment.bytes", "1048576"}, {"retention.ms", "100000"}});
+  for (int i = 0; i < 80; ++i) put("k", std::string(50'000, 'x'));
+  world.cut_off(0);
+  run(300);
+  ASSERT_EQ(host(0).log_start(), Offset(0));
+  sim::SimDisk& disk = world.node(0).disk();
+  disk.set_capacity(kDiskBytes);
+  const DiskFloors floors = DiskFloors::of(kDiskBytes, 1, world.options_of(0).node);
+  const auto other = disk.open("/data/other", env::OpenMode::kCreate);
+  ASSERT_TRUE((*other)->truncate(kDiskBytes - disk.bytes_used() - floors.reserve_bytes * 4 / 5));
+  run(kCheckS);
+  EXPECT_GT(host(0).log_start(), Offset(0));
 }
 
 TEST_F(SharedStartTest, AnEmptiedPartitionIsIdle) {
@@ -272,13 +357,27 @@ TEST(SharedStartOfATieredTopic, ItsLeadersDefaultDeletesNoObject) {
   site.world.create_topic("t", 1, 3, {{"remote.storage.enable", "true"}, {"local.retention.ms", "1000"}});
   site.produce(40);
   ASSERT_TRUE(site.becomes_remote());
-  lead_with_default_retention(site.world, 0, 1000);
+  lead_with_stored_retention(site.world, 0, 1000);
   site.run(200);
   ASSERT_EQ(site.leader(), 0u);
   EXPECT_EQ(site.host().log_start(), Offset(0));
   EXPECT_TRUE(site.reads_all());
-  lead_with_default_retention(site.world, 1, 1000);
+  lead_with_stored_retention(site.world, 1, 1000);
   EXPECT_TRUE(site.within(200, [&] { return site.host().log_start() == Offset(40); }));
+}
+
+TEST(SharedStartOfATieredTopic, ABrokerThatIsCutOffDeletesNoObject) {
+  TieredSite site;
+  site.world.create_topic(
+      "t", 1, 1,
+      {{"remote.storage.enable", "true"}, {"local.retention.ms", "1000"}, {"retention.ms", "600000"}});
+  site.produce(40);
+  ASSERT_TRUE(site.within(300, [&] { return site.host().partition().tier().end() == Offset(40); }));
+  site.world.cut_off(0);
+  site.run(800);
+  EXPECT_EQ(site.world.host(0, "t", 0)->log_start(), Offset(0));
+  site.world.sim().network().heal_all();
+  EXPECT_TRUE(site.within(200, [&] { return site.world.host(0, "t", 0)->log_start() == Offset(40); }));
 }
 
 TEST(SharedStartCalls, HaveTheirBytes) {
