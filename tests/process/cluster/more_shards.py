@@ -19,10 +19,10 @@ class MoreShards(ProcessTest):
                 one["replicas"] for one in cluster["brokers"] if one["id"] in emptied)
         wait_until("nothing moves any more", is_done, 60)
 
-    def replace_folder(self, broker, shards):
+    def replace_folder(self, broker, shards, *options):
         self.assertEqual(broker.stop(), 0)
         shutil.rmtree(broker.data)
-        broker.joins, broker.options = True, ["--shards", str(shards)]
+        broker.joins, broker.options = True, ["--shards", str(shards), *options]
         broker.start()
         broker.wait_ready()
         self.assertEqual(len(list(broker.data.glob("shard-*"))), shards)
@@ -45,7 +45,8 @@ class MoreShards(ProcessTest):
         self.check_acknowledged(brokers, "t", counts)
 
     def test_a_single_broker_gets_more_shards_by_two_others(self):
-        broker = self.one_broker("--shards", "1", "--group.initial.rebalance.delay.ms", "0")
+        single = ("--default-replication-factor", "1", "--offsets.topic.replication.factor", "1")
+        broker = self.one_broker("--shards", "1", "--group.initial.rebalance.delay.ms", "0", *single)
         self.create_topic([broker], "t", PARTITIONS)
         self.kontiki("produce", "read", "-b", broker.kafka, stdin="first\n")
         consume = ("consume", "read", "--group", "g", "--from", "beginning", "-e", "-b")
@@ -59,10 +60,10 @@ class MoreShards(ProcessTest):
         broker.wait_ready()
         verifier = self.start_producing([broker], "t", "--per-second", "500")
         wait_until("messages are acknowledged", lambda: sum(self.ends([broker], "t")))
-        others = self.join([broker], 2, 3, options=("--shards", "2"))
+        others = self.join([broker], 2, 3, options=("--shards", "2", *single))
         everybody = [broker, *others]
         self.spread(everybody, "--without", 1)
-        self.replace_folder(broker, 4)
+        self.replace_folder(broker, 4, *single)
         self.wait_healthy(everybody)
         self.spread(everybody, "--without", 2, 3)
         for other in reversed(others):
