@@ -167,7 +167,6 @@ class Gateway::Parts {
 
   Task<> stop_in_time(const http::Server& server) {
     const std::int64_t since_us = services_.loop.now_us();
-    is_stopping_ = true;
     const std::uint64_t first_refused = next_call_;
     const Task<> leaving = stop_consumers_();
     takers_.stop();
@@ -297,9 +296,8 @@ class Gateway::Parts {
     }
     Answer answer = outcome ? std::move(*outcome) : answer_to(call, outcome.error());
     if (running.route == nullptr) answer.response.fields.emplace_back("Allow", running.allowed);
-    // A load balancer gives the next connection to another broker.
-    if (is_stopping_ && answer.response.status == http::Status::kUnavailable)
-      call.exchange.close_after_answer();
+    // A load balancer leaves open connections alone, but gives the next one to a broker that is ready.
+    if (answer.response.status == http::Status::kUnavailable) call.exchange.close_after_answer();
     co_await call.answer(answer.response);
   }
 
@@ -311,7 +309,6 @@ class Gateway::Parts {
   History history_{services_};
   sqs::Front sqs_{services_, access_, takers_};
   StopConsumers stop_consumers_;
-  bool is_stopping_ = false;
   Task<> stopping_;
   RateLimit refusals_{10'000'000, 5};  // lines of the log
   std::uint64_t next_call_ = 1;

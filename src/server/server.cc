@@ -157,7 +157,6 @@ gateway::Options gateway_options(const ServerConfig& config, std::size_t spare_f
   constexpr std::size_t kFilesPerRequest = 4;  // its own, and connections to other brokers
   constexpr std::size_t kRequestsMin = 32;
   gateway::Options options;
-  options.is_on_localhost = env::is_loopback(config.http.host);
   options.is_open = config.http_open;
   options.local_clients = local_clients_of(config);
   options.needs_login = !config.users_file.empty();

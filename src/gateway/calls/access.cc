@@ -65,7 +65,7 @@ bool Access::is_local(const std::string& address) const {
 }
 
 // The rules of a port without a login.
-Outcome<> Access::check_local(const http::Request& request) {
+Outcome<> Access::check_local(const http::Request& request) const {
   const std::string address = broker::plain_host_of(request.remote);
   if (!is_local(address))
     return refuse(Code::kTurnedOff,
@@ -75,17 +75,13 @@ Outcome<> Access::check_local(const http::Request& request) {
   if (!names_localhost(request.field("host").value_or("")))
     return refuse(Code::kTurnedOff, fmt::format("The Host header must name localhost. {}", kHowToOpen));
   // A proxy on this machine makes its clients look local. nginx shows by default only in its version of HTTP.
-  if (!services_.options.is_on_localhost && (names_proxy(request) || request.is_http_1_0))
+  if (names_proxy(request) || request.is_http_1_0)
     return refuse(Code::kTurnedOff,
                   fmt::format("The console and the API are off for proxies and HTTP/1.0. {}", kHowToOpen));
-  if (names_proxy(request) && !std::exchange(has_warned_of_proxy_, true))
-    log(LogLevel::kWarning,
-        "Security: a proxy forwards HTTP requests whose Host is localhost, so its clients may use the API without a "
-        "login. Set --users, or let the proxy send another Host.");
   return {};
 }
 
-Outcome<> Access::check_offered(const http::Request& request) {
+Outcome<> Access::check_offered(const http::Request& request) const {
   const Options& options = services_.options;
   if (!options.needs_login && !options.is_open)
     if (Outcome<> local = check_local(request); !local) return local;

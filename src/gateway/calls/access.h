@@ -15,7 +15,7 @@ class Access {
   Access(Services& services, Routes& routes);
 
   // Whether the port offers the console and the API to this connection and Host.
-  Outcome<> check_offered(const http::Request& request);
+  Outcome<> check_offered(const http::Request& request) const;
   // Checks all rules, and gives the call its Login and its Client.
   Task<> admit(Call& call, Effect effect);
   // The same for a call that has its Login already, or needs none.
@@ -23,7 +23,7 @@ class Access {
 
  private:
   bool is_local(const std::string& address) const;
-  Outcome<> check_local(const http::Request& request);
+  Outcome<> check_local(const http::Request& request) const;
   Task<> give_client(Call& call, Effect effect, const Login& login);
   Task<> check_token(const Call& call, const Login& login);
   Task<std::optional<Login>> identify(const Call& call);
@@ -35,7 +35,6 @@ class Access {
 
   Services& services_;
   Sessions sessions_;
-  bool has_warned_of_proxy_ = false;
 };
 
 }  // namespace kontiki::gateway

@@ -3,6 +3,7 @@
 #include "base/log.h"
 #include "base/printable.h"
 #include "cli/suggestion.h"
+#include "gateway/calls/commons.h"
 #include "gateway/calls/library_version.h"
 #include "kafka/field.h"
 #include "sasl/crypto.h"
@@ -225,6 +226,21 @@ std::string Call::base_url() const {
   std::string_view prefix = forwarded(request, "x-forwarded-prefix").value_or("");
   if (prefix.ends_with('/')) prefix.remove_suffix(1);
   return fmt::format("{}://{}{}", is_https() ? "https" : "http", host, prefix);
+}
+
+bool Call::may_wait() const {
+  const std::size_t requests_max = services.options.requests_max;
+  return services.commons->requests <= requests_max - requests_max / 4;
+}
+
+Problem Call::too_many_waits() const {
+  return refuse(
+             Code::kUnavailable,
+             fmt::format(
+                 "This broker lets no further request wait for messages, because it is near its limit of {} "
+                 "HTTP requests. Try again, or use another broker.",
+                 services.options.requests_max))
+      .error();
 }
 
 Outcome<Page> Page::of(const Call& call) {

@@ -18,6 +18,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace kontiki::gateway {
@@ -90,6 +91,12 @@ class Call {
   bool is_https() const;                            // for the client, which may be behind a proxy
   // "http://host:port/prefix", as the client reaches this port. Every URL in an answer begins with it.
   std::string base_url() const;
+
+  // Requests that wait for messages leave a quarter of the broker's requests to adds, verdicts and all others.
+  bool may_wait() const;
+  // Sets the wait to 0 if the request may not wait. If it then finds nothing, an empty answer would make its client spin.
+  bool cuts_wait(std::int64_t& wait_ms) const { return !may_wait() && std::exchange(wait_ms, 0) > 0; }
+  Problem too_many_waits() const;
 
   // The functions that read the body fail once the login has ended, and so does write() of a GET.
   std::size_t body_bytes_max() const { return services.bodies.body_bytes_max; }

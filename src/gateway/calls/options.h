@@ -15,8 +15,7 @@ namespace kontiki::gateway {
 struct Commons;
 
 struct Options {
-  bool is_on_localhost = true;  // the port listens on a loopback address only
-  bool is_open = false;         // for everybody, without a login
+  bool is_open = false;  // for everybody, without a login
   // Clients that count as the broker's machine: IP addresses, and "localhost" for all of the loopback.
   std::vector<std::string> local_clients = {"localhost"};
   bool needs_login = false;

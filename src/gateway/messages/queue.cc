@@ -117,9 +117,11 @@ Task<kafka_client::Wanted> wanted_by(Call& call) {
 }
 
 Task<Answer> take(Call& call, kafka_client::Takers& takers) {
-  const kafka_client::Wanted wanted = co_await wanted_by(call);
+  kafka_client::Wanted wanted = co_await wanted_by(call);
+  const bool is_cut_short = call.cuts_wait(wanted.wait_ms);
   const Task<kafka_client::Taken> taking = takers.take_packed(call.client, wanted);
   kafka_client::Taken taken = co_await taking;
+  if (is_cut_short && taken.is_empty()) co_await unexpected(call.too_many_waits());
   const Task<Answer> answering = hand_out(call, takers, wanted.queues.front().name, taken, "");
   co_return co_await answering;
 }
@@ -157,12 +159,15 @@ Task<Answer> settle_receipts(Call& call, kafka_client::Takers& takers, Verdict::
 Task<Answer> settle_and_take(Call& call, kafka_client::Takers& takers) {
   const std::vector<Verdict> verdicts = co_await named_verdicts_of(call);
   co_await check_progress(call, verdicts);
-  const kafka_client::Wanted wanted = co_await wanted_by(call);
+  kafka_client::Wanted wanted = co_await wanted_by(call);
+  const bool is_cut_short = call.cuts_wait(wanted.wait_ms);
   const Task<kafka_client::Settled> settling =
       takers.settle_and_take(call.client, wanted.queues.front().name, verdicts, wanted);
   kafka_client::Settled settled = co_await settling;
   const VerdictReport report(verdicts, settled.rulings);
   if (!settled.taken) co_return answer_with(report, settled.taken.error());
+  if (is_cut_short && verdicts.empty() && settled.taken->is_empty())
+    co_return answer_with(report, call.too_many_waits());
   if (!settled.taken->has_more() && report.worst && report.worst->passes())
     co_return answer_with(report, report.worst);
   const Task<Answer> answering =

@@ -159,6 +159,7 @@ class Streams {
     const bool follows = co_await call.flag("follow");
     if (follows && call.parameter("until"))
       co_await refuse(Code::kBadRequest, "A stream that follows has no \"until\".");
+    if (follows && !call.may_wait()) co_await unexpected(call.too_many_waits());
     const std::string from = call.parameter("from").value_or(follows ? "end" : "beginning");
     call.client->forget_topics();  // the mark must be that of the topic as it is now
     const TopicRef topic = co_await call.client->topic(call.arguments[0]);

@@ -247,11 +247,13 @@ Task<json::object> settle_batch(Request& request) {
 
 Task<json::object> receive_messages(Request& request) {
   const Queue queue = co_await queue_of(request);
-  const kafka_client::Wanted wanted = co_await wanted_by(request.arguments, queue);
+  kafka_client::Wanted wanted = co_await wanted_by(request.arguments, queue);
   co_await request.call.hold_for_answer(wanted.bytes_max);
   request.call.count_answer(0);  // most of a receive is waiting
+  const bool is_cut_short = request.call.cuts_wait(wanted.wait_ms);
   const Task<kafka_client::Taken> taking = request.takers.take_packed(request.call.client, wanted);
   kafka_client::Taken packed = co_await taking;
+  if (is_cut_short && packed.is_empty()) co_await unexpected(request.call.too_many_waits());
   kafka_client::UnsentJobs unsent = request.takers.pass_on(request.call.client, packed);
   const Task<kafka_client::Jobs> unpacking =
       kafka_client::unpack_jobs(*request.call.client, std::move(packed));

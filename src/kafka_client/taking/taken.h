@@ -48,6 +48,7 @@ class Taken {
 
   // Whether locked offsets have turned out to be no jobs: compaction has removed their records, or they cannot be read.
   bool has_leftovers() const { return !leftovers_.empty(); }
+  bool is_empty() const { return !has_more() && !has_leftovers(); }
   // Finishes the first kind, and releases the second. Fails only if nothing but unreadable jobs was taken.
   Task<> settle_leftovers(Client& client);
 

@@ -65,6 +65,8 @@ class GatewayTest : public ::testing::Test {
     }
     Options options;
     options.needs_login = users_.has_value();
+    options.is_open = true;  // else it refuses HTTP/1.0
+    options.requests_max = requests_max_;
     options.version = "1.10.2";
     sim::SimNode& first = machine(0);
     gateway_.emplace(first.executor(0), first.clock(), first.network(), options,
@@ -81,9 +83,9 @@ class GatewayTest : public ::testing::Test {
   std::unique_ptr<Asked> begin(const std::string& line, const std::string& body = "") {
     auto asked = std::make_unique<Asked>();
     const std::string text = fmt::format(
-        "{} HTTP/1.0\r\nHost: localhost\r\nAuthorization: Basic {}\r\nContent-Type: application/vnd.kafka.text.v2+json\r\n"
+        "{} {}\r\nHost: localhost\r\nAuthorization: Basic {}\r\nContent-Type: application/vnd.kafka.text.v2+json\r\n"
         "Content-Length: {}\r\n\r\n{}",
-        line, sasl::to_base64(login_), body.size(), body);
+        line, version_, sasl::to_base64(login_), body.size(), body);
     client_.network().connect({"n0", 80}, client_.executor(0), sim::kSecond,
                               [text, raw = asked.get()](auto made) {
                                 raw->connection = std::move(*made);
@@ -127,6 +129,8 @@ class GatewayTest : public ::testing::Test {
   sim::SimNode& client_ = world_.add_node("localhost");
   std::optional<broker::GivenUsers> users_;
   std::string login_ = "admin:secret";
+  std::string version_ = "HTTP/1.0";  // its answers have no chunks, and end with the connection
+  std::size_t requests_max_ = Options().requests_max;
   std::array<std::unique_ptr<broker::Broker>, 3> brokers_;
   std::optional<Gateway> gateway_;
   std::unique_ptr<http::Server> server_;
