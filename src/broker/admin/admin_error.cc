@@ -1,10 +1,51 @@
 #include "broker/admin/admin_error.h"
 
+#include "base/limits.h"
+#include "metadata/security/users.h"
+
 #include <fmt/format.h>
 
 namespace kontiki::broker {
+namespace {
 
-AdminError explain(metadata::Error error) {
+std::string text_of_limit(ClusterLimit limit) {
+  switch (limit) {
+    case ClusterLimit::kTopics:
+      return fmt::format(
+          "A cluster holds at most {} partitions, and {} pairs of a share group and its topic. Delete topics, "
+          "queues or groups that are no longer used.",
+          limits::kPartitionsMax, limits::kGroupSubscriptionsMax);
+    case ClusterLimit::kDeletedTopics:
+      return fmt::format(
+          "{} deleted topics still have objects in the bucket. Try again when those are gone; `kontiki cluster "
+          "health` shows whether the bucket answers.",
+          metadata::Tiering::kTombstonesMax);
+    case ClusterLimit::kMovingReplicas:
+      return "The partition has too many replicas of unfinished moves. Wait for its move to end.";
+    case ClusterLimit::kGroupSettings:
+      return fmt::format(
+          "A cluster holds at most {} subscriptions and other groups with settings of their own. Delete those that "
+          "are no longer used.",
+          limits::kGroupsWithConfigsMax);
+    case ClusterLimit::kUsers:
+      return fmt::format("A cluster holds at most {} users. Delete some.", limits::kUsersMax);
+    case ClusterLimit::kAccessKeys:
+      return fmt::format("A cluster holds at most {} access keys. Delete some.", metadata::kAccessKeysMax);
+    case ClusterLimit::kAcls:
+      return fmt::format("A cluster holds at most {} ACLs. Remove some, and use prefixes.", limits::kAclsMax);
+    case ClusterLimit::kQuotas:
+      return fmt::format("A cluster holds {} quotas at most. Use a default for the others.",
+                         metadata::kQuotasMax);
+    case ClusterLimit::kMirrors:
+      return fmt::format("A cluster may have {} mirrors. Delete one that is promoted.",
+                         metadata::kMirrorsMax);
+  }
+  return {};
+}
+
+}  // namespace
+
+AdminError explain(metadata::Error error, ClusterLimit limit) {
   using enum kafka::ErrorCode;
   switch (error) {
     case metadata::Error::kNone:
@@ -42,7 +83,7 @@ AdminError explain(metadata::Error error) {
     case metadata::Error::kInvalidRequest:
       return {kInvalidRequest, "The request is not valid."};
     case metadata::Error::kLimit:
-      return {kPolicyViolation, "The cluster has as many partitions, brokers or users as it can hold."};
+      return {kPolicyViolation, text_of_limit(limit)};
     case metadata::Error::kNoReassignment:
       return {kNoReassignmentInProgress, "The replicas of the partition are not being changed."};
     case metadata::Error::kUnknownUser:
@@ -106,8 +147,8 @@ AdminError explain(SubmitError error) {
   return {kUnknownServerError, "The change failed."};
 }
 
-AdminError explain(const SubmitResult& result) {
-  return result ? explain(result->error) : explain(result.error());
+AdminError explain(const SubmitResult& result, ClusterLimit limit) {
+  return result ? explain(result->error, limit) : explain(result.error());
 }
 
 }  // namespace kontiki::broker

@@ -7,6 +7,7 @@
 #include "kafka/error.h"
 #include "metadata/types.h"
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -30,12 +31,25 @@ void fail(auto& answer, const AdminError& error) {
   answer.error_message = error.message;
 }
 
+// The metadata has one error for all its limits, so the caller says which one its command can reach.
+enum class ClusterLimit : std::uint8_t {
+  kTopics,
+  kDeletedTopics,
+  kMovingReplicas,
+  kGroupSettings,
+  kUsers,
+  kAccessKeys,
+  kAcls,
+  kQuotas,
+  kMirrors,
+};
+
 // What the metadata says of a command.
-AdminError explain(metadata::Error error);
+AdminError explain(metadata::Error error, ClusterLimit limit = ClusterLimit::kTopics);
 // Why clients may not do something to a topic that is the brokers' own.
 AdminError internal_topic(std::string_view name);
 AdminError explain(SubmitError error);
 // kNone if the command was carried out.
-AdminError explain(const SubmitResult& result);
+AdminError explain(const SubmitResult& result, ClusterLimit limit = ClusterLimit::kTopics);
 
 }  // namespace kontiki::broker

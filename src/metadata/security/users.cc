@@ -9,8 +9,6 @@
 namespace kontiki::metadata {
 namespace {
 
-constexpr std::size_t kAccessKeysMax = 2 * limits::kUsersMax;  // each user can be changing to a new key
-
 bool is_part_of_a_key(std::string_view text) {
   return !text.empty() && text.size() <= limits::kMetadataTextBytesMax;
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/bytes_io.h"
+#include "base/limits.h"
 #include "metadata/changes.h"
 #include "metadata/command.h"
 
@@ -10,6 +11,9 @@
 #include <string>
 
 namespace kontiki::metadata {
+
+inline constexpr std::size_t kAccessKeysMax =
+    2 * limits::kUsersMax;  // each user can be changing to a new key
 
 class Users {
  public:

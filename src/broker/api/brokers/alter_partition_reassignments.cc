@@ -39,7 +39,7 @@ AdminError explain_assignment(metadata::Error error) {
                                                       " different brokers that are registered."};
   if (error == metadata::Error::kUnknownTopic)
     return {ErrorCode::kUnknownTopicOrPartition, "There is no such partition."};
-  return explain(error);
+  return explain(error, ClusterLimit::kMovingReplicas);
 }
 
 AdminResult<metadata::ReassignPartition> plan(const metadata::Cluster& cluster, const std::string& topic_name,

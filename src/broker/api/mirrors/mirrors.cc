@@ -153,13 +153,9 @@ AdminError explain_for_mirror(const SubmitResult& result) {
   if (result && result->error == metadata::Error::kIsCopy)
     return {ErrorCode::kPolicyViolation,
             "The mirror has copies, which would stay read-only. Promote it first, if need be with --force."};
-  if (result && result->error == metadata::Error::kLimit)
-    return {
-        ErrorCode::kPolicyViolation,
-        fmt::format("A cluster may have {} mirrors. Delete one that is promoted.", metadata::kMirrorsMax)};
   if (result && result->error == metadata::Error::kNotAsExpected)
     return {ErrorCode::kInvalidUpdateVersion, "This attempt to promote the mirror is over."};
-  return explain(result);
+  return explain(result, ClusterLimit::kMirrors);
 }
 
 }  // namespace

@@ -56,7 +56,7 @@ void handle(const RequestContext& context, kafka::AccessKeysRequest request,
   if (!change) return answer(change.error());
   shard.submit(std::move(*change), kAccessKeysTimeoutUs,
                [answer = std::move(answer)](const SubmitResult& result) mutable {
-                 AdminError error = explain(result);
+                 AdminError error = explain(result, ClusterLimit::kAccessKeys);
                  if (error.code == kafka::ErrorCode::kResourceNotFound)
                    error.message = "There is no such key.";
                  answer(error);

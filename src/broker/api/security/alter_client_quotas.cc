@@ -62,13 +62,6 @@ AdminResult<metadata::Quotas> planned_quota(const QuotaEntry& entry) {
   return metadata::Quotas{{*entity, *values}};
 }
 
-AdminError explain_quotas(AdminError error) {
-  if (error.code == kafka::ErrorCode::kPolicyViolation)
-    error.message =
-        fmt::format("A cluster holds {} quotas at most. Use a default for the others.", metadata::kQuotasMax);
-  return error;
-}
-
 }  // namespace
 
 void handle(const RequestContext& context, kafka::AlterClientQuotasRequest request,
@@ -104,10 +97,11 @@ void handle(const RequestContext& context, kafka::AlterClientQuotasRequest reque
   };
   if (command.changes.empty()) return answer(AdminError());
   const metadata::Error error = shard.cluster().check(command);
-  if (request.validate_only || error != metadata::Error::kNone) return answer(explain_quotas(explain(error)));
+  if (request.validate_only || error != metadata::Error::kNone)
+    return answer(explain(error, ClusterLimit::kQuotas));
   shard.submit(std::move(command), kQuotasTimeoutUs,
                [answer = std::move(answer)](const SubmitResult& result) mutable {
-                 answer(explain_quotas(explain(result)));
+                 answer(explain(result, ClusterLimit::kQuotas));
                });
 }
 

@@ -95,7 +95,7 @@ void submit(const PendingUsers& run, std::size_t place, metadata::SetUserCredent
   run->add_part();
   run->shard.submit(std::move(command), kAlterUserScramCredentialsTimeoutUs,
                     [run, place](const SubmitResult& result) {
-                      auto error = explain(result);
+                      auto error = explain(result, ClusterLimit::kUsers);
                       auto& answer = run->response.results[place];
                       answer.error_code = error.code;
                       if (error.code != ErrorCode::kNone) answer.error_message = std::move(error.message);

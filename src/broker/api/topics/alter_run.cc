@@ -58,7 +58,8 @@ AdminResult<metadata::SetTopicConfigs> plan_expecting(const metadata::Topic& top
 template <class Command>
 PlannedCommand checked(const metadata::Cluster& cluster, Command command) {
   if (const auto error = cluster.check(command); error != metadata::Error::kNone)
-    return unexpected(explain(error));
+    return unexpected(
+        explain(error, ClusterLimit::kGroupSettings));  // other settings have no limit of the cluster
   if (command.set.empty() && command.remove.empty()) return std::nullopt;
   return metadata::CommandBody(std::move(command));
 }

@@ -70,9 +70,11 @@ void alter(const RequestContext& context, const Request& request, Respond<Respon
   }
   for (auto& [place, edit] : edits) {
     run->add_part();
+    const bool is_of_group = std::holds_alternative<metadata::SetGroupConfigs>(*edit.command);
+    const ClusterLimit limit = is_of_group ? ClusterLimit::kGroupSettings : ClusterLimit::kTopics;
     context.shard.submit(std::move(*edit.command), kAlterTimeoutUs,
-                         [run, at = place, note = std::move(edit.note)](const SubmitResult& result) {
-                           const AdminError error = explain(result);
+                         [run, limit, at = place, note = std::move(edit.note)](const SubmitResult& result) {
+                           const AdminError error = explain(result, limit);
                            if (error.code == kafka::ErrorCode::kNone && !note.empty())
                              log(LogLevel::kWarning, "{}", note);
                            fail(run->response, at, error);

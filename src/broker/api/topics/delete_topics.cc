@@ -91,7 +91,7 @@ void remove(const PendingTopicDeletions& run, std::size_t place, const TopicId& 
   run->add_part();
   run->shard.submit(metadata::DeleteTopic{id}, timeout_us,
                     [run, place, by_id, note = std::move(note)](SubmitResult result) {
-                      auto error = explain(result);
+                      auto error = explain(result, ClusterLimit::kDeletedTopics);
                       if (error.code == ErrorCode::kNone && !note.empty()) log(LogLevel::kInfo, "{}", note);
                       if (by_id && error.code == ErrorCode::kUnknownTopicOrPartition)
                         error.code = ErrorCode::kUnknownTopicId;
