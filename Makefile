@@ -234,7 +234,7 @@ $(addprefix release-check-,tidy released clients ecosystem mutants): release-che
 test-tuned: setup-test tuned
 	@$(call build,release,kontiki_process_programs)
 	@KONTIKI=$(CURDIR)/build/tuned/kontiki /usr/bin/python3 -B tests/packaging/installed.py
-	@KONTIKI_BROKER=$(CURDIR)/build/tuned/kontiki $(call ctest,release,-L first -L process)
+	@KONTIKI_TEST_BROKER=$(CURDIR)/build/tuned/kontiki $(call ctest,release,-L first -L process)
 
 sim: setup-build setup-test
 	@$(call build,release,kontiki_sim_main)

@@ -88,8 +88,8 @@ def in_turns(options, brokers):
     """Runs the scenario other_build, which prints the ratios."""
     subprocess.run([sys.executable, "-B", ROOT / "bench/run.py", "--scenario", "other_build", "--limit-seconds", "0.05",
                     "--out", BUILD, "--no-plots", *(["--tiny"] if options.tiny else [])], check=True,
-                   env={**os.environ, "KONTIKI": str(brokers[1]), "KONTIKI_OTHER": str(brokers[0]),
-                        "KONTIKI_OTHER_NAME": options.commits[0]})
+                   env={**os.environ, "KONTIKI": str(brokers[1]), "KONTIKI_TEST_OTHER": str(brokers[0]),
+                        "KONTIKI_TEST_OTHER_NAME": options.commits[0]})
     save(json.loads((BUILD / "results.json").read_text()))
     return 0
 

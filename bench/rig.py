@@ -24,7 +24,7 @@ CLIENT_CONFIG = "KONTIKI_CLIENT_CONFIG"
 
 
 def program():
-    return os.environ.get("KONTIKI_BENCH", str(ROOT / "build/release/kontiki_bench"))
+    return os.environ.get("KONTIKI_TEST_BENCH", str(ROOT / "build/release/kontiki_bench"))
 
 
 def broker_version() -> str:

@@ -164,7 +164,7 @@ def run_all(options, out, scratch):
               "date": datetime.datetime.now(datetime.timezone.utc).isoformat(timespec="seconds"),
               "version": rig.broker_version(), "build": broker.parent.name,
               "binary": hashlib.sha256(broker.read_bytes()).hexdigest(),
-              "other_build": os.environ.get("KONTIKI_OTHER_NAME", "the other build"),
+              "other_build": os.environ.get("KONTIKI_TEST_OTHER_NAME", "the other build"),
               "machine": machine.describe(scratch), "tiny": options.tiny, "scenarios": {}}
     report["limits"] = rig.call("limits", "--folder", scratch, "--seconds", options.limit_seconds)
     print("\n".join(table.limit_lines(report["limits"])), flush=True)

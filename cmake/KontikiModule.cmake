@@ -331,7 +331,7 @@ function(kontiki_sanitized_tests)
   file(STRINGS ${folder}/_sanitized.txt lines REGEX "^${sanitizer} ")
   set(environment "KONTIKI=$<TARGET_FILE:kontiki>")
   if(sanitizer STREQUAL "thread")  # it does not see the C11 threads of librdkafka, so the commands are the release's
-    set(environment "KONTIKI=${PROJECT_SOURCE_DIR}/build/release/kontiki;KONTIKI_BROKER=$<TARGET_FILE:kontiki>")
+    set(environment "KONTIKI=${PROJECT_SOURCE_DIR}/build/release/kontiki;KONTIKI_TEST_BROKER=$<TARGET_FILE:kontiki>")
   endif()
   foreach(line IN LISTS lines)
     string(REGEX REPLACE "^[a-z]+ +" "" stem "${line}")

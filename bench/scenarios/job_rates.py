@@ -156,7 +156,7 @@ def workers_at(servers: Kontiki, side: str, count: int, take: int, backlog: int)
 
 
 def jobs(bench: Any) -> Result:
-    """Jobs of 100 bytes from a backlog, at one broker: by HTTP and SQS beside BullMQ, and beside $KONTIKI_OTHER."""
+    """Jobs of 100 bytes from a backlog, at one broker: by HTTP and SQS beside BullMQ, and beside $KONTIKI_TEST_OTHER."""
     result = Result()
     with ExitStack() as running:
         servers = running.enter_context(kontiki(1))
@@ -180,12 +180,12 @@ def jobs(bench: Any) -> Result:
         one = beside_bullmq(1, [TWO_CALLS, ONE_CALL, FLUSHING, DEFAULT], 1000 if bench.tiny else 5000)
         many = beside_bullmq(64, [TWO_CALLS, ONE_CALL, SQS, FLUSHING, DEFAULT], 3000 if bench.tiny else 25_000)
 
-        other_name = os.environ.get("KONTIKI_OTHER_NAME", "the other build")
+        other_name = os.environ.get("KONTIKI_TEST_OTHER_NAME", "the other build")
         backlog = 50_000 if bench.tiny else 700_000
         sides = {TWO_CALLS: workers_at(servers, TWO_CALLS, 8, 500, backlog),
                  ONE_CALL: workers_at(servers, ONE_CALL, 8, 500, backlog)}
         beside_other = []
-        if binary := os.environ.get("KONTIKI_OTHER"):
+        if binary := os.environ.get("KONTIKI_TEST_OTHER"):
             other = running.enter_context(kontiki(1, binary=binary))
             sides[other_name] = workers_at(other, TWO_CALLS, 8, 500, backlog)
             single = {side: workers_at(build, ONE_CALL, 32, 1, 6000 if bench.tiny else 50_000)

@@ -5,27 +5,40 @@
 #include "posix/machine_share.h"
 #include "server/key_names.h"
 #include "server/key_types.h"
+#include "server/variables.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <filesystem>
-#include <set>
 
 namespace kontiki::server {
 namespace {
 
-bool has_issuers_with_shared_names(const OauthConfig& oauth) {
-  const auto providers = providers_of(oauth);
-  if (!providers) return false;
-  std::set<std::string> prefixes;
-  for (const OauthConfig& provider : *providers) prefixes.insert(provider.rules.name_prefix);
-  return prefixes.size() < providers->size();
+// Clients of the main address need a login or a certificate, and a broker needs neither.
+bool has_unguarded_peer(const ServerConfig& config) {
+  const bool asks_clients = !config.users_file.empty() || !config.client_tls.authorities.empty();
+  return asks_clients && !config.is_alone && config.peer_tls.certificate.empty();
 }
 
-// The client commands read these.
-bool is_client_variable(std::string_view name) {
-  return name == "KONTIKI_CLIENT_CONFIG" || name == "KONTIKI_PROFILE";
+// Refuses the settings with which somebody could get around the logins.
+ConfigResult check_ways_around_logins(const ServerConfig& config) {
+  if (has_unguarded_peer(config) && !config.peer_open && !config.only_external_log_in &&
+      !env::is_loopback(config.peer.host))
+    return wrong(fmt::format(
+        "--peer {} has no TLS, so anybody who reaches it could read and change all data without a login; give "
+        "--peer-tls-certificate, --peer-tls-key and --peer-tls-ca, or --peer-open true if only brokers can reach it",
+        config.peer.text()));
+  if (!config.users_file.empty() && !config.peer_tls.authorities.empty() &&
+      config.peer_tls.authorities == config.client_tls.authorities)
+    return wrong(
+        "--peer-tls-ca and --tls-client-ca name one file, so each client could act as a broker without a login; "
+        "sign the brokers with a CA of their own");
+  if (config.oauth.rules.issuer.contains(',') && config.oauth.rules.name_prefix.empty())
+    return wrong(
+        "several issuers need --oauth-name-prefix, because equal names in their tokens would be one user; give "
+        "each a prefix, such as a/,b/, or only the commas if they have the same users");
+  return {};
 }
 
 ConfigResult check_backups(const ServerConfig& config) {
@@ -99,7 +112,7 @@ ConfigResult finish(ServerConfig& config) {
     return wrong("--external-advertised and --open-inside need --external HOST:PORT");
   if (config.only_external_log_in && config.users_file.empty() && config.client_tls.certificate.empty())
     return wrong("--open-inside needs --users or --tls-certificate: without them --external is open, too");
-  if (config.acls && config.users_file.empty())
+  if (config.keeps_acls() && config.users_file.empty())
     return wrong("--acls needs --users FILE, because rules apply only to clients that log in");
   if (auto checked = check_access(config); !checked) return checked;
   if (auto checked = check_backups(config); !checked) return checked;
@@ -112,6 +125,8 @@ ConfigResult finish(ServerConfig& config) {
     return wrong("--peer-tls-certificate, --peer-tls-key and --peer-tls-ca belong together; give all three");
   if (config.peer_tls_optional && peers.certificate.empty())
     return wrong("--peer-tls-optional needs --peer-tls-certificate FILE");
+  if (auto checked = check_ways_around_logins(config); !checked) return checked;
+  config.access.requires_certificates = !clients.authorities.empty();
   if (config.groups.session_timeout_min_ms > config.groups.session_timeout_max_ms)
     return wrong("--group.min.session.timeout.ms must not be above --group.max.session.timeout.ms");
   return {};
@@ -133,7 +148,12 @@ Result<ServerConfig, std::string> make_server_config(const std::optional<std::st
   }
   for (const auto& [name, value] : environment) {
     const auto named = find_key(name, Source::kEnvironment);
-    if (!named || value.empty()) continue;
+    if (value.empty() || (!named && is_variable_of_others(name, value))) continue;
+    if (!named)
+      return unexpected(
+          fmt::format("the environment variable {} names no setting{}; correct it or unset it. "
+                      "`kontiki server --help` lists the settings.",
+                      name, key_suggestion(name, Source::kEnvironment)));
     if (auto set = apply_value(*named, value, Source::kEnvironment, config); !set)
       return unexpected(fmt::format("the environment variable {} {}", name, set.error()));
   }
@@ -151,10 +171,6 @@ Result<ServerConfig, std::string> make_server_config(const std::optional<std::st
 
 std::vector<std::string> warnings_of(const ServerConfig& config) {
   std::vector<std::string> warnings;
-  for (const auto& [name, value] : config.environment)
-    if (!find_key(name, Source::kEnvironment) && !is_client_variable(name))
-      warnings.push_back(fmt::format("The environment variable {} names no setting and is ignored{}.", name,
-                                     key_suggestion(name, Source::kEnvironment)));
   if (!config.users_file.empty() && config.client_tls.certificate.empty())
     warnings.emplace_back(
         "Security: clients log in without TLS. Anyone on the network can read messages and PLAIN passwords. "
@@ -165,18 +181,10 @@ std::vector<std::string> warnings_of(const ServerConfig& config) {
   if (config.oauth.is_on() && !config.acls)
     warnings.emplace_back(
         "Security: everybody with a token for this audience may do everything. Set --acls true.");
-  if (has_issuers_with_shared_names(config.oauth))
-    warnings.emplace_back(
-        "Security: equal names in the tokens of two issuers are one user or group, with the same rules. "
-        "Give each issuer its own --oauth-name-prefix.");
   if (config.access.allows_without_rule)
     warnings.emplace_back(
         "Security: with --allow.everyone.if.no.acl.found, every user may change the rules unless the cluster "
         "itself has one. `kontiki acl allow USER all --cluster` adds one.");
-  if (!config.peer_tls.authorities.empty() && config.peer_tls.authorities == config.client_tls.authorities)
-    warnings.emplace_back(
-        "Security: --peer-tls-ca and --tls-client-ca name one file, so each client's certificate can act as a "
-        "broker. Sign the brokers with a CA of their own.");
   if (config.http_open && config.users_file.empty() && !env::is_loopback(config.http.host))
     warnings.push_back(fmt::format(
         "Security: --http-open lets everybody who reaches {} read{} all data. Set --users to require a login.",
@@ -188,8 +196,7 @@ std::vector<std::string> warnings_of(const ServerConfig& config) {
                     config.peer.text(), advice));
   };
   if (config.peer_tls_optional) warn_of_open_peer("Remove --peer-tls-optional once all brokers use TLS.");
-  const bool asks_clients = !config.users_file.empty() || !config.client_tls.authorities.empty();
-  if (asks_clients && !config.is_alone && config.peer_tls.certificate.empty())
+  if (has_unguarded_peer(config) && !config.peer_open)
     warn_of_open_peer("Set --peer-tls-certificate, --peer-tls-key and --peer-tls-ca.");
   return warnings;
 }

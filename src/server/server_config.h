@@ -43,6 +43,7 @@ struct ServerConfig : broker::BrokerOptions {
   posix::TlsFiles client_tls;      // all empty: clients are not encrypted
   posix::TlsFiles peer_tls;        // likewise for the other brokers
   bool peer_tls_optional = false;  // also without, as long as not all of them have it
+  bool peer_open = false;          // the operator guards the peer address, which has no TLS
   std::string users_file;          // empty: clients need not log in
   OauthConfig oauth;
   std::string audit_file;  // empty: there is no audit log
@@ -83,7 +84,7 @@ Result<ServerConfig, std::string> make_server_config(const std::optional<std::st
                                                      const NamedValues& flags,
                                                      const NamedValues& environment = {});
 
-// Sentences about variables that are ignored, and about security that is only half set up.
+// Sentences about security that is only half set up.
 std::vector<std::string> warnings_of(const ServerConfig& config);
 
 }  // namespace kontiki::server

@@ -133,13 +133,28 @@ std::vector<ServerKey> security_keys() {
           KONTIKI_TEXT(set_file, peer_tls.authorities)),
       bool_key({{"peer-tls-optional"}}, KONTIKI_FIELD(peer_tls_optional),
                "Also accepts brokers without TLS. Use it only while you turn TLS on."),
+      bool_key(
+          {{"peer-open"}}, KONTIKI_FIELD(peer_open),
+          "Allows a peer address without TLS although clients must log in. Only brokers may be able to reach that address."),
       text_key(
           {{"users"}}, "FILE", "none",
           "Requires clients to log in (SASL). The file has one line NAME:PASSWORD for each administrator. "
           "`kontiki user add` makes further users.",
           KONTIKI_TEXT(set_file, users_file)),
-      bool_key({{"acls"}}, KONTIKI_FIELD(acls),
-               "Enforces the rules of `kontiki acl`. The users of --users may still do everything."),
+      choice_key(
+          {{"acls"}}, "WORD", {"false", "true", "prepare"},
+          {[](const ServerConfig& c) -> std::int64_t { return c.access.prepares_acls ? 2
+                                                              : c.acls               ? 1
+                                                                                     : 0; },
+           [](ServerConfig& c, std::int64_t chosen) {
+             c.acls = chosen == 1;
+             c.access.prepares_acls = chosen == 2;
+           }},
+          "With true, the broker enforces the rules of `kontiki acl`. The users of --users may still do everything. "
+          "With prepare it only stores rules, and with false it refuses them."),
+      bool_key(
+          {{"accept-weaker-access"}}, KONTIKI_FIELD(access.accepts_weaker),
+          "Starts without --users, --acls or --tls-client-ca although the cluster has them. Use it only while you turn them off."),
       bool_key(
           {{"allow.everyone.if.no.acl.found"}}, KONTIKI_FIELD(access.allows_without_rule),
           "Allows every user everything on a resource that no rule is about. That includes the cluster, and so the rules."),
@@ -200,9 +215,10 @@ std::vector<ServerKey> oauth_keys() {
           {{"oauth-groups-claim"}}, "NAME", "groups",
           "The claim that lists the user's groups, such as scope or realm_access.roles. Rules name them as Group:NAME.",
           KONTIKI_TEXT(set_oauth_text, oauth.rules.groups_claim)),
-      text_key({{"oauth-name-prefix"}}, "TEXT", "none",
-               "Goes before the user and the groups of a token. It keeps the names of several issuers apart.",
-               KONTIKI_TEXT(set_oauth_text, oauth.rules.name_prefix)),
+      text_key(
+          {{"oauth-name-prefix"}}, "TEXT", "none",
+          "Goes before the user and the groups of a token. Several issuers need it, to keep their names apart.",
+          KONTIKI_TEXT(set_oauth_text, oauth.rules.name_prefix)),
       number_key({{"oauth-clock-skew", Spelling::kNeedsUnit}, {"sasl.oauthbearer.clock.skew.seconds", 1000}},
                  {kDuration, 0, kHourMs}, KONTIKI_FIELD(oauth.rules.skew_ms),
                  "Takes a token for so long before its start and after its end."),

@@ -35,17 +35,18 @@ void add_shared_endpoint(const ServerConfig& config, NamedValues& into) {
 }  // namespace
 
 NamedValues shared_flags_of(const ServerConfig& config) {
-  NamedValues flags{{"acls", shared_switch_text(config.acls)},
-                    {"allow.everyone.if.no.acl.found", shared_switch_text(config.access.allows_without_rule)},
-                    {"users", config.users_file.empty() ? std::string(broker::kSharedNone) : "set"},
-                    {"bucket", shared_place_text(config.tier_bucket)},
-                    {std::string(broker::kSharedBackupPlace), shared_place_text(config.backups.place)},
-                    {"errors.deadletterqueue.topic.name.prefix", config.group_defaults.dead_letter_prefix},
-                    {"group.max.size", std::to_string(config.groups.group_size_max)},
-                    {"group.min.session.timeout.ms", std::to_string(config.groups.session_timeout_min_ms)},
-                    {"group.max.session.timeout.ms", std::to_string(config.groups.session_timeout_max_ms)},
-                    {"offsets.retention.minutes", cli::duration_text(config.groups.offsets_retention_ms)},
-                    {"producer.id.expiration.ms", std::to_string(config.limits.producer_id_expiration_ms)}};
+  NamedValues flags{
+      {"acls", config.access.prepares_acls ? std::string("prepare") : shared_switch_text(config.acls)},
+      {"allow.everyone.if.no.acl.found", shared_switch_text(config.access.allows_without_rule)},
+      {"users", config.users_file.empty() ? std::string(broker::kSharedNone) : "set"},
+      {"bucket", shared_place_text(config.tier_bucket)},
+      {std::string(broker::kSharedBackupPlace), shared_place_text(config.backups.place)},
+      {"errors.deadletterqueue.topic.name.prefix", config.group_defaults.dead_letter_prefix},
+      {"group.max.size", std::to_string(config.groups.group_size_max)},
+      {"group.min.session.timeout.ms", std::to_string(config.groups.session_timeout_min_ms)},
+      {"group.max.session.timeout.ms", std::to_string(config.groups.session_timeout_max_ms)},
+      {"offsets.retention.minutes", cli::duration_text(config.groups.offsets_retention_ms)},
+      {"producer.id.expiration.ms", std::to_string(config.limits.producer_id_expiration_ms)}};
   add_shared_endpoint(config, flags);
   if (config.backups.place.empty()) return flags;
   flags.emplace("backup-every", cli::duration_text(config.backups.every_ms));

@@ -13,7 +13,7 @@ import sys
 from pathlib import Path
 
 SKIPPED = 77  # as cmake/KontikiModule.cmake tells ctest
-INSIDE = "KONTIKI_CHAOS_INSIDE"
+INSIDE = "KONTIKI_TEST_CHAOS_INSIDE"
 NOBODY = "02:00:00:00:ff:ff"
 CLIENTS = 0  # the end of the network that is not a broker
 NAMES = Path("/run/netns")

@@ -19,7 +19,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 KONTIKI = os.environ.get("KONTIKI", "build/release/kontiki")
-BROKER = os.environ.get("KONTIKI_BROKER", KONTIKI)
+BROKER = os.environ.get("KONTIKI_TEST_BROKER", KONTIKI)
 VERIFIER = str(Path(KONTIKI).parent / "kontiki_verifier")
 READY_SECONDS = 20
 HANG_SECONDS = 60  # what takes longer does not end; a busy machine may stand still for some of it

@@ -5,6 +5,7 @@
 namespace kontiki::broker {
 
 inline constexpr const char* kNoAuthorizer =
-    "There are no ACLs here: the broker requires no login (--users), and every client may do everything.";
+    "ACLs are off on this broker, so a rule would have no effect. Start each broker with --users and --acls true. "
+    "With --acls prepare you can add the rules before they apply.";
 
 }  // namespace kontiki::broker

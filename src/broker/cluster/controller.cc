@@ -57,7 +57,10 @@ std::shared_ptr<const metadata::Cluster> cluster_of(const Slice& snapshot) {
 }  // namespace
 
 Controller::Controller(ClusterNode& broker)
-    : broker_(broker), prng_(broker.options().seed ^ 0xC0117801), confirmations_(broker) {}
+    : broker_(broker),
+      prng_(broker.options().seed ^ 0xC0117801),
+      confirmations_(broker),
+      access_guard_(broker) {}
 
 Controller::~Controller() = default;
 
@@ -253,20 +256,31 @@ void Controller::nodes_changed() {
 
 void Controller::register_node() {
   if (stopped_) return;
+  if (access_guard_.must_check_first()) {
+    // An empty change brings this broker's metadata up to date.
+    submit({Uuid::random(prng_), metadata::SetTopicConfigs{.id = {}, .set = {}, .remove = {}}},
+           kRegisterTimeoutUs, [this](const SubmitResult& result) {
+             if (!result) return register_later(result.error());
+             access_guard_.check();
+             register_node();
+           });
+    return;
+  }
   registration_->node.incarnation = broker_.node().incarnation();
   submit({Uuid::random(prng_), *registration_}, kRegisterTimeoutUs,
          [this](const SubmitResult& result) { node_registered(result); });
 }
 
+void Controller::register_later(SubmitError error) {
+  if (error == SubmitError::kStopping) return;
+  log(LogLevel::kWarning,
+      "This broker is not registered yet, because it cannot reach a majority of the brokers "
+      "that vote on the metadata. It keeps trying.");
+  broker_.shard(0).deadlines().after(kRetryUs, [this] { register_node(); });
+}
+
 void Controller::node_registered(const SubmitResult& result) {
-  if (!result) {
-    if (result.error() == SubmitError::kStopping) return;
-    log(LogLevel::kWarning,
-        "This broker is not registered yet, because it cannot reach a majority of the brokers "
-        "that vote on the metadata. It keeps trying.");
-    broker_.shard(0).deadlines().after(kRetryUs, [this] { register_node(); });
-    return;
-  }
+  if (!result) return register_later(result.error());
   const metadata::Node& self = registration_->node;
   if (self.incarnation != broker_.node().incarnation()) return register_node();  // the folder was renewed
   const bool is_taken =
@@ -286,6 +300,7 @@ void Controller::node_registered(const SubmitResult& result) {
                           ? "may have another --peer address or an empty folder, but not both at once"
                           : "its --peer address while that is among the --seeds"));
   }
+  access_guard_.registered();
   registered_ = true;
   broker_.keep_number_of_seeds();
   broker_.node().admission().forget_contacts();
@@ -304,9 +319,10 @@ void Controller::node_registered(const SubmitResult& result) {
 // below kLevelMin: partitions, coordinators and requests rely on all that this level brings.
 void Controller::open_shards() {
   const metadata::Cluster& cluster = broker_.shard(0).cluster();
-  if (cluster.cluster_id().is_zero() || cluster.level() < metadata::kLevelMin ||
-      !std::exchange(may_open_, false))
-    return;
+  access_guard_.follow_founders();
+  if (cluster.cluster_id().is_zero() || cluster.level() < metadata::kLevelMin || !may_open_) return;
+  if (!access_guard_.remember([this] { open_shards(); })) return;
+  may_open_ = false;
   for (std::size_t i = 0; i < broker_.shard_count(); ++i)
     broker_.shard(0).to_shard(i, [](ShardContext& shard) { shard.metadata_caught_up(); });
 }

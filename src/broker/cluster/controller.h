@@ -9,6 +9,7 @@
 #pragma once
 
 #include "base/prng.h"
+#include "broker/cluster/access_guard.h"
 #include "broker/cluster/confirmations.h"
 #include "broker/cluster/peer_call.h"
 #include "broker/cluster/placement/metadata_members.h"
@@ -92,6 +93,7 @@ class Controller final : public multiraft::StateMachine {
   void complete(const Uuid& token, const SubmitResult& result);
   void arm_retry();
   void register_node();
+  void register_later(SubmitError error);
   void node_registered(const SubmitResult& result);
   void open_shards();
   // controller_members.cc
@@ -109,12 +111,13 @@ class Controller final : public multiraft::StateMachine {
   Prng prng_;
   std::unordered_map<Uuid, Waiting> waiting_;  // by token; bounded by kCommandsMax
   Confirmations confirmations_;
+  AccessGuard access_guard_;
   RefusedTopics refused_topics_;
   env::TimerId retry_timer_ = env::TimerId::kNone;
   std::optional<metadata::RegisterNode> registration_;
   bool registered_ = false;
-  bool may_open_ = false;          // the shards wait for nothing but the cluster's id and level
-  bool taking_in_ = false;         // a task will look who has joined
+  bool may_open_ = false;   // the shards wait for nothing but the cluster's id and level, and the AccessGuard
+  bool taking_in_ = false;  // a task will look who has joined
   bool knows_brokers_ = false;     // this node: all that are registered
   bool is_keeping_seeds_ = false;  // the command is under way
   MetadataQuorum published_;

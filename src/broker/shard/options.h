@@ -174,6 +174,8 @@ struct BrokerOptions {
   // Timing and sizes of the raft side. Broker::start fills in who this node is, its peers, folder and seed.
   multiraft::NodeOptions node;
 
+  // Clients may add, list and delete access rules.
+  bool keeps_acls() const { return acls || access.prepares_acls; }
   bool must_log_in(metadata::Listener listener) const {
     return users && (!only_external_log_in || listener == metadata::Listener::kExternal);
   }

@@ -1,6 +1,6 @@
 """Filters, changes of many jobs, traces, named workers, and schedules that are replaced, run or skipped.
 
-KONTIKI_DELAYED_JOBS=1000000 makes the crowd of delayed jobs larger.
+KONTIKI_TEST_DELAYED_JOBS=1000000 makes the crowd of delayed jobs larger.
 """
 import os
 import unittest
@@ -14,7 +14,7 @@ JOBS = "/api/queues/q/jobs"
 ERROR = "ValueError: 找不到客户"
 TRACE = "Traceback (most recent call last):\n" + '  File "shop.py", line 7, in total\n    total()\n' * 250 + ERROR
 WORKER = "a-1" + "._:@" * 9 + "d"
-CROWD = int(os.environ.get("KONTIKI_DELAYED_JOBS", 20_000))
+CROWD = int(os.environ.get("KONTIKI_TEST_DELAYED_JOBS", 20_000))
 
 
 class Incidents(CommandTest):

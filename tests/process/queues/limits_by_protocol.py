@@ -15,7 +15,7 @@ from _sqs import JsonSqs, main_in_own_network
 KAFKA_WAYS = ("ShareFetch", "TakeJobs")
 WAYS = ("take", "from", "next", "sqs", *KAFKA_WAYS)
 LONG_MS, SHORT_MS = 20_000, 0
-KEYS = int(os.environ.get("KONTIKI_KEYS", 2000))  # a queue has to serve five million
+KEYS = int(os.environ.get("KONTIKI_TEST_KEYS", 2000))  # a queue has to serve five million
 
 
 class LimitsByProtocol(CommandTest):

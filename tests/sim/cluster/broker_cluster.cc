@@ -106,6 +106,7 @@ Result<void, broker::Problem> BrokerCluster::try_start(std::size_t i) {
     options.seeds = std::move(flags.mapped().seeds);
     options.node.may_found = flags.mapped().may_found;
   }
+  if (next_edit_) std::exchange(next_edit_, nullptr)(options);
   broker::Problem problem{};
   try {
     auto started = broker::Broker::start(at.clock(), at.disk(), at.network(), at.executors(), options);

@@ -99,6 +99,8 @@ class BrokerCluster {
   void stop(std::size_t i, env::Task done);               // cleanly; crash() it when done
 
   void start_once_with(std::size_t i, Flags flags) { next_flags_.insert_or_assign(i, std::move(flags)); }
+  // It changes the options of the next broker that starts.
+  void edit_next_options(std::function<void(broker::BrokerOptions&)> edit) { next_edit_ = std::move(edit); }
   // Node i crashes and has an empty disk. Its old disk runs on kTwinHost, until it ends itself or end_twin() is called.
   static constexpr const char* kTwinHost = "twin";
   void split_off_twin(std::size_t i);
@@ -133,6 +135,7 @@ class BrokerCluster {
   bool accept_old_copies_ = false;
   bool is_founded_ = false;
   std::map<std::size_t, Flags> next_flags_;
+  std::function<void(broker::BrokerOptions&)> next_edit_;
   SimNode* twin_node_ = nullptr;
   std::unique_ptr<broker::Broker> twin_;
 };

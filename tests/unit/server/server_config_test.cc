@@ -147,6 +147,37 @@ TEST(ServerConfig, CertificatesAndKeysGoTogether) {
   EXPECT_THAT(error_of_flags({{"users", ""}}), HasSubstr("must name a file"));
 }
 
+TEST(ServerConfig, AclsCanBePrepared) {
+  EXPECT_THAT(error_of_flags({{"acls", "prepare"}}), HasSubstr("--acls needs --users"));
+  const auto config = make_server_config(std::nullopt, {{"users", "u"}, {"acls", "prepare"}});
+  ASSERT_TRUE(config.has_value()) << config.error();
+  EXPECT_TRUE(config->keeps_acls());
+  EXPECT_FALSE(config->acls);
+}
+
+TEST(ServerConfig, NoSettingLeavesAWayAroundTheLogins) {
+  const auto error_with = [](Flags flags) {
+    flags.insert({{"users", "u"}, {"peer", "node1:9093"}, {"seeds", "node1:9093"}});
+    return error_of_flags(flags);
+  };
+  EXPECT_THAT(error_with({}), HasSubstr("--peer node1:9093 has no TLS"));
+  EXPECT_EQ(error_with({{"peer-open", "true"}}), "");
+  EXPECT_EQ(error_with({{"peer", "localhost:9093"}, {"seeds", "localhost:9093"}}), "");
+
+  Flags tls{{"tls-certificate", "a"},      {"tls-key", "b"},      {"tls-client-ca", "c"},
+            {"peer-tls-certificate", "d"}, {"peer-tls-key", "e"}, {"peer-tls-ca", "f"}};
+  EXPECT_EQ(error_with(tls), "");
+  tls["peer-tls-ca"] = "c";
+  EXPECT_THAT(error_with(tls), HasSubstr("name one file"));
+
+  Flags issuers{{"peer-open", "true"},
+                {"oauth-issuer", "https://a.test,https://b.test"},
+                {"oauth-audience", "kontiki"}};
+  EXPECT_THAT(error_with(issuers), HasSubstr("several issuers need --oauth-name-prefix"));
+  issuers["oauth-name-prefix"] = ",";
+  EXPECT_EQ(error_with(issuers), "");
+}
+
 TEST(ServerConfig, Addresses) {
   using env::parse_address;
   EXPECT_EQ(parse_address("localhost:9092"), (env::Address{"localhost", 9092}));
@@ -215,12 +246,25 @@ TEST_F(ConfigFile, TheEnvironmentWinsOverTheFileAndLosesToFlags) {
   EXPECT_THAT(config->pinned, ::testing::ElementsAre("num.partitions"));
 }
 
-TEST(ServerConfig, AnUnknownVariableIsAWarningAndABadValueAnError) {
-  const auto config =
-      make_server_config(std::nullopt, {}, {{"KONTIKI_NODEID", "8"}, {"KONTIKI_CLIENT_CONFIG", "f"}});
-  ASSERT_TRUE(config.has_value());
-  EXPECT_THAT(warnings_of(*config),
-              ::testing::ElementsAre(HasSubstr("ignored (did you mean 'KONTIKI_NODE_ID'?)")));
+TEST(ServerConfig, TheVariablesOfClientsAndOfKubernetesAreNoMistake) {
+  const auto config = make_server_config(std::nullopt, {},
+                                         {{"KONTIKI_CLIENT_CONFIG", "f"},
+                                          {"KONTIKI_URL", "http://localhost:9094"},
+                                          {"KONTIKI_SERVICE_HOST", "10.0.0.1"},
+                                          {"KONTIKI_SERVICE_PORT", "9092"},
+                                          {"KONTIKI_SERVICE_PORT_HTTP", "9094"},
+                                          {"KONTIKI_PORT", "tcp://10.0.0.1:9092"},
+                                          {"KONTIKI_PORT_9092_TCP", "tcp://10.0.0.1:9092"},
+                                          {"KONTIKI_0_EXTERNAL_PORT_9095_TCP_PORT", "9095"},
+                                          {"KONTIKI_EMPTY", ""}});
+  ASSERT_TRUE(config.has_value()) << config.error();
+  EXPECT_THAT(warnings_of(*config), ::testing::IsEmpty());
+}
+
+TEST(ServerConfig, AnUnknownVariableAndABadValueAreErrors) {
+  EXPECT_THAT(make_server_config(std::nullopt, {}, {{"KONTIKI_USER", "users"}}).error(),
+              HasSubstr("KONTIKI_USER names no setting (did you mean 'KONTIKI_USERS'?)"));
+  EXPECT_FALSE(make_server_config(std::nullopt, {}, {{"KONTIKI_PORT", "9092"}}).has_value());
   EXPECT_THAT(make_server_config(std::nullopt, {}, {{"KONTIKI_SHARDS", "x"}}).error(),
               HasSubstr("KONTIKI_SHARDS must be"));
 }

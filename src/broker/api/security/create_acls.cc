@@ -17,7 +17,7 @@ constexpr std::int64_t kCreateAclsTimeoutUs = 30'000'000;  // the request does n
 
 // The users of the --users file may do everything: who denies them something would take it for done.
 bool denies_in_vain(const metadata::Acl& acl, const BrokerOptions& options) {
-  return !acl.allows && acl.principal.starts_with(metadata::kUserPrefix) &&
+  return !acl.allows && options.users && acl.principal.starts_with(metadata::kUserPrefix) &&
          options.users->contains(acl.principal.substr(metadata::kUserPrefix.size()));
 }
 
@@ -26,7 +26,7 @@ bool denies_in_vain(const metadata::Acl& acl, const BrokerOptions& options) {
 void handle(const RequestContext& context, kafka::CreateAclsRequest request,
             Respond<kafka::CreateAclsResponse> respond) {
   kafka::CreateAclsResponse response;
-  if (!context.shard.options().users) {  // there is nobody to have a name
+  if (!context.shard.options().keeps_acls()) {
     response.results.assign(request.creations.size(), {kafka::ErrorCode::kSecurityDisabled, kNoAuthorizer});
     return respond(response);
   }
@@ -50,7 +50,7 @@ void handle(const RequestContext& context, kafka::CreateAclsRequest request,
   context.shard.submit(
       std::move(command), kCreateAclsTimeoutUs,
       [response = std::move(response), respond = std::move(respond)](const SubmitResult& result) mutable {
-        const AdminError error = explain(result);
+        const AdminError error = explain(result, ClusterLimit::kAcls);
         for (auto& one : response.results)
           if (one.error_code == kafka::ErrorCode::kNone && error.code != kafka::ErrorCode::kNone)
             one = {error.code, error.message};

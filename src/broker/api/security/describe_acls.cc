@@ -16,7 +16,7 @@ namespace kontiki::broker {
 void handle(const RequestContext& context, kafka::DescribeAclsRequest request,
             Respond<kafka::DescribeAclsResponse> respond) {
   kafka::DescribeAclsResponse response;
-  if (!context.shard.options().users) {  // there is nobody to have a name
+  if (!context.shard.options().keeps_acls()) {
     response.error_code = kafka::ErrorCode::kSecurityDisabled;
     response.error_message = kNoAuthorizer;
     return respond(response);
