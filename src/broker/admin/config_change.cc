@@ -1,6 +1,5 @@
 #include "broker/admin/config_change.h"
 
-#include "broker/cluster/access_guard.h"
 #include "broker/shard/default_policy.h"
 #include "broker/shard/live_settings.h"
 #include "metadata/move_targets.h"
@@ -250,8 +249,7 @@ AdminResult<metadata::SetBrokerConfigs> plan_broker_change(const metadata::Clust
   for (const ConfigChange& change : changes) {
     // Tools delete throttles that they never set.
     if (change.is_deletion()) {
-      if (stored.contains(change.name) && !change.name.starts_with(kRememberedAccessPrefix))
-        command.remove.push_back(change.name);
+      if (stored.contains(change.name)) command.remove.push_back(change.name);
       continue;
     }
     auto value = broker_value(change, stored, own);

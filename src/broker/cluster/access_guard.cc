@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "broker/cluster/cluster_node.h"
+#include "metadata/settings/notes.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -9,6 +10,7 @@
 #include <algorithm>
 #include <array>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -25,7 +27,7 @@ struct Protection {
   std::string_view flag;
   bool is_on = false;
 
-  std::string stored_name() const { return std::string(kRememberedAccessPrefix).append(flag); }
+  std::string stored_name() const { return fmt::format("{}access.{}", metadata::kNotePrefix, flag); }
 };
 
 std::array<Protection, 3> protections_of(const BrokerOptions& options) {

@@ -1,20 +1,15 @@
 // AccessGuard: keeps a broker from serving with weaker access settings than its cluster has. Any broker gives out the
 // data of all brokers, so one forgotten flag would open the whole cluster. See docs/design/security.md.
 //
-// Before it serves, each broker stores its settings in the metadata, among the settings of that broker.
+// Before it serves, each broker stores its settings in the metadata, as notes (metadata/settings/notes.h).
 // Owned by the Controller, used on shard 0.
 #pragma once
 
 #include "env/executor.h"
 
-#include <string_view>
-
 namespace kontiki::broker {
 
 class ClusterNode;
-
-// The names of those stored settings begin with this. Clients can neither see nor change them.
-inline constexpr std::string_view kRememberedAccessPrefix = "remembered.access.";
 
 class AccessGuard {
  public:
