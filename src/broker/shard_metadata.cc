@@ -308,7 +308,9 @@ void ShardBroker::leadership_changed(const multiraft::Leadership& leadership) {
 Result<void, std::string> ShardBroker::create_target_topic(const std::string& name, bool is_for_results) {
   constexpr std::int64_t kTimeoutUs = 1'000'000;
   const ClusterView view = view_of(*this);
-  auto command = TopicPlanner(view, options_, prng()).create_default(name);
+  TopicPlanner planner(view, options_, prng());
+  const metadata::Topic* queue = is_for_results ? cluster().topic(metadata::queue_of_results(name)) : nullptr;
+  auto command = queue != nullptr ? planner.create_results(*queue) : planner.create_default(name);
   if (!command) return unexpected(command.error().message);
   // The planner has done this, unless the queue's rule has ended while results wait.
   if (is_for_results) metadata::complete_results_topic(0, command->configs);

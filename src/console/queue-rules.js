@@ -131,7 +131,7 @@ const RULE_FORM = [
     lines: [
       [
         { name: "keep_ms", form: "duration", label: "Keep finished jobs for", none: "ever" },
-        { name: "results_ms", form: "duration", label: "Keep results for", zero: "off" },
+        { name: "results_ms", form: "duration", label: "Keep results for (0: never)", none: "a day, unless null" },
       ],
       [
         { name: "unique_ms", form: "duration", label: "Drop a repeated id within", zero: "off" },
@@ -264,9 +264,22 @@ function backoffWords({ backoff_ms: first, backoff_max_ms: last }) {
 }
 
 /** @param {Queue} queue */
-function repeatWords({ unique_ms: ms, unique_until: until }) {
+function resultWords({ results_ms: ms }) {
+  if (ms === null) return "stay for a day, unless they are null";
+  return ms ? `stay for ${duration(ms)}` : "are dropped";
+}
+
+/** @param {Queue} queue @param {string} rule */
+function offWords({ unset = [], partitions, ordered }, rule) {
+  const comesByItself = unset.includes(rule) && partitions === 1 && (!ordered || rule === "unique_until");
+  return comesByItself ? "off until a job asks" : "off";
+}
+
+/** @param {Queue} queue */
+function repeatWords(queue) {
+  const { unique_ms: ms, unique_until: until } = queue;
   if (until) return `are dropped until their job has ${until}`;
-  return ms ? `are dropped for ${duration(ms)}` : "are allowed";
+  return ms ? `are dropped for ${duration(ms)}` : `their check is ${offWords(queue, "unique_until")}`;
 }
 
 /** @param {Queue} queue */
@@ -290,16 +303,16 @@ export function rulesSection(queue) {
           "Finished jobs",
           keep === undefined ? muted("not shown to you") : `stay for ${keep === null ? "ever" : duration(keep)}`,
         ],
-        ["Results", queue.results_ms ? `stay for ${duration(queue.results_ms)}` : "are dropped"],
+        ["Results", resultWords(queue)],
         ["Repeated ids", repeatWords(queue)],
       ]),
       facts([
         ["Limit of the queue", limitWords(queue.rate, queue.concurrency)],
         ["Limit of each key", limitWords(queue.key_rate, queue.key_concurrency)],
         ["Fairness", queue.fair ? "keys take turns" : "none: the oldest job goes first"],
-        ["Priorities", queue.priorities ? "higher levels go first" : "none"],
+        ["Priorities", queue.priorities ? "higher levels go first" : offWords(queue, "priorities")],
         ["Order", queue.ordered ? "by key" : "none"],
-        ["Batches", link(routes.batches(name), queue.batches ? "jobs may run after others" : "off")],
+        ["Batches", link(routes.batches(name), queue.batches ? "jobs may run after others" : offWords(queue, "batches"))],
         ["Partitions", count(queue.partitions)],
       ]),
     ),

@@ -25,6 +25,11 @@ std::int64_t count_in_header(const RecordBatchView::Record& record, std::string_
              : 0;
 }
 
+std::int64_t own_tries_of(const RecordBatchView::Record& record) {
+  const auto header = last_header(record, kTriesHeader);
+  return header && header->value ? own_limit_in(as_text(*header->value)).value_or(0) : 0;
+}
+
 Priority priority_of(const RecordBatchView::Record& record) {
   const auto header = last_header(record, kPriorityHeader);
   return priority_in_header(header ? header->value.transform(as_text) : std::nullopt);

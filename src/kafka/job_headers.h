@@ -1,6 +1,7 @@
 // The headers of a job that make it unique or urgent, and those that a redrive gives it. Pure.
 #pragma once
 
+#include "model/job_option_headers.h"
 #include "model/priority.h"
 #include "model/record_batch.h"
 #include "model/record_headers.h"
@@ -12,8 +13,7 @@
 
 namespace kontiki::kafka {
 
-// A queue with queue.unique.ms or queue.unique.until stores one job for each value of this header.
-inline constexpr std::string_view kUniqueIdHeader = "x-opt-unique-id";
+using kontiki::kUniqueIdHeader;
 // Any queue stores one job for each value of this header within two minutes. The stored job does not have it.
 inline constexpr std::string_view kAddTokenHeader = "x-opt-add-token";
 // The gateway's form of it: a little-endian u32, and then the token. The number is the
@@ -31,6 +31,9 @@ inline constexpr std::string_view kRedriveGroupHeader = "__dlq.redrive.group";
 std::optional<RecordHeader> last_header(const RecordBatchView::Record& record, std::string_view name);
 // The digits of such a header, up to a billion; 0 for anything else.
 std::int64_t count_in_header(const RecordBatchView::Record& record, std::string_view name);
+
+// The tries that the job asks for; 0: none.
+std::int64_t own_tries_of(const RecordBatchView::Record& record);
 
 // For a queue with priorities: the job's level, and a sentence for its producer if a header names none.
 Priority priority_of(const RecordBatchView::Record& record);

@@ -27,6 +27,12 @@ inline constexpr std::uint32_t kLevelOfFindingTraits = 13;
 inline constexpr std::uint32_t kLevelOfGrowth = 13;
 // Brokers note their settings that delete data, and all of them use one value.
 inline constexpr std::uint32_t kLevelOfClusterValues = 13;
+// Every leader turns on priorities, unique ids and batches at their first use.
+inline constexpr std::uint32_t kLevelOfFirstUse = 13;
+// queue.results.ms may be -1, and the notes of a queue may say that it has dropped a result.
+inline constexpr std::uint32_t kLevelOfAutoResults = 13;
+// Every leader grants a job its own tries.
+inline constexpr std::uint32_t kLevelOfOwnTries = 13;
 
 // The highest level that this program knows.
 inline constexpr std::uint32_t kLevelMax = 13;

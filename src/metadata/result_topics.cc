@@ -24,6 +24,15 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 6> kNeededFo
     {kDeliveryTopic, ""},
 }};
 
+std::int64_t stored_results_ms(const Configs& queue) {
+  static const std::string kName(kQueueResults);  // each take asks
+  const auto at = queue.find(kName);
+  std::int64_t ms = 0;
+  if (at != queue.end() && is_queue(queue))
+    std::from_chars(at->second.data(), at->second.data() + at->second.size(), ms);
+  return ms;
+}
+
 }  // namespace
 
 std::string results_topic(std::string_view queue) {
@@ -35,12 +44,12 @@ std::string_view queue_of_results(std::string_view topic) {
 }
 
 std::int64_t results_ms_of(const Configs& queue) {
-  static const std::string kName(kQueueResults);  // each take asks
-  const auto at = queue.find(kName);
-  std::int64_t ms = 0;
-  if (at != queue.end() && is_queue(queue))
-    std::from_chars(at->second.data(), at->second.data() + at->second.size(), ms);
-  return std::max<std::int64_t>(ms, 0);
+  const std::int64_t ms = stored_results_ms(queue);
+  return ms == kAutoResults ? kAutoResultsKeptMs : std::max<std::int64_t>(ms, 0);
+}
+
+bool has_auto_results(const Configs& queue) {
+  return stored_results_ms(queue) == kAutoResults;
 }
 
 bool takes_results(const Configs& topic) {
@@ -55,6 +64,13 @@ const Topic* find_results_topic(const Cluster& cluster, std::string_view queue) 
 const Topic* queue_with_results_in(const Cluster& cluster, std::string_view topic) {
   const Topic* queue = cluster.topic(queue_of_results(topic));
   return queue != nullptr && results_ms_of(queue->configs) > 0 ? queue : nullptr;
+}
+
+bool is_for_auto_results(const Cluster& cluster, std::string_view topic) {
+  const Topic* queue = queue_with_results_in(cluster, topic);
+  const Topic* present = cluster.topic(topic);
+  return queue != nullptr && has_auto_results(queue->configs) &&
+         (present == nullptr || takes_results(present->configs));
 }
 
 // The brokers may have defaults that would end results early.

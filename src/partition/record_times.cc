@@ -1,6 +1,8 @@
 #include "partition/record_times.h"
 
 #include "model/job_batch_headers.h"
+#include "model/job_option_headers.h"
+#include "model/priority.h"
 #include "model/record_headers.h"
 #include "partition/moves.h"
 
@@ -20,6 +22,9 @@ RecordTimes RecordTimes::of(const RecordBatchView::Record& record) {
       times.has_batch_headers = true;
       times.is_follower |= header.name == kAfterHeader;
     }
+    times.has_priority |= header.name == kPriorityHeader;
+    times.has_unique_id |= header.name == kUniqueIdHeader;
+    times.has_own_tries |= header.name == kTriesHeader;
     if (known == nullptr) return;
     *known = read_milliseconds(header.value.value_or(Bytes()));
     times.has_headers = true;

@@ -22,6 +22,10 @@ struct RecordTimes {
   // These two are about the headers of job_batch_headers.h, which count among the other headers.
   bool has_batch_headers = false;
   bool is_follower = false;
+  // These count among the other headers, too.
+  bool has_priority = false;
+  bool has_unique_id = false;
+  bool has_own_tries = false;
 
   static RecordTimes of(const RecordBatchView::Record& record);
   // The later of the two delivery headers; 0 without them.

@@ -2,6 +2,7 @@
 
 #include "base/utf8.h"
 #include "share/backoff.h"
+#include "share/own_tries.h"
 
 #include <fmt/format.h>
 
@@ -64,7 +65,7 @@ class Acknowledging {
         result.renewals.push_back({first, last});
         break;
       case AcknowledgeType::kRelease:
-        append(result.parts, released(first, last, deliveries, settings_));
+        append_released(result.parts, first, last, deliveries, settings_);
         break;
       case AcknowledgeType::kReject:
         append(result.parts, archived(first, last, deliveries, Cause::kRejected, settings_));
@@ -159,7 +160,7 @@ Part archived(Offset first, Offset last, std::int16_t deliveries, Cause cause, c
 Part accepted(Offset first, Offset last, std::int16_t deliveries, const Settings& settings, ResultKind kind,
               std::string_view text) {
   constexpr std::size_t kShortResultBytes = 256;  // a record with an error would save little
-  if (settings.accepted_ms == 0)
+  if (settings.accepted_ms == 0 || (kind == ResultKind::kNull && !settings.keeps_null))
     return {
         .first = first, .last = last, .state = State::kFinished, .is_accepted = settings.names_acceptances};
   WorkerResult result{settings.accepted_ms, kind, text};
@@ -172,9 +173,28 @@ bool is_last_try(std::int16_t deliveries, const Settings& settings) {
   return settings.delivery_count_limit >= 0 && deliveries >= settings.delivery_count_limit;
 }
 
+std::int32_t tries_of(Offset job, const Settings& settings) {
+  return settings.own_tries == nullptr ? settings.delivery_count_limit
+                                       : std::max(settings.delivery_count_limit, settings.own_tries->of(job));
+}
+
 Part released(Offset first, Offset last, std::int16_t deliveries, const Settings& settings) {
-  if (is_last_try(deliveries, settings))
+  if (is_last_try(deliveries, settings) && deliveries >= tries_of(first, settings))
     return archived(first, last, deliveries, Cause::kDeliveryLimit, settings);
+  return awaiting_retry(first, last, deliveries, settings);
+}
+
+void append_released(std::vector<Part>& parts, Offset first, Offset last, std::int16_t deliveries,
+                     const Settings& settings) {
+  while (first <= last) {
+    const Offset noted = settings.own_tries == nullptr ? last + 1 : settings.own_tries->next(first);
+    const Offset alike = noted == first ? first : std::min(noted - 1, last);
+    append(parts, released(first, alike, deliveries, settings));
+    first = alike + 1;
+  }
+}
+
+Part awaiting_retry(Offset first, Offset last, std::int16_t deliveries, const Settings& settings) {
   const std::int32_t wait_ms = backoff_ms_after(deliveries, settings);
   if (wait_ms > 0)
     return {.first = first,
@@ -192,7 +212,7 @@ std::vector<Part> give_up(const Window& window, std::string_view member, const S
     if (id != member && (taker.kind != Taker::Kind::kTethered || taker.name != member)) continue;
     for (const Offset first : held.ranges) {
       const Window::Range& range = window.ranges().at(first);
-      append(parts, released(first, range.last, range.deliveries, settings));
+      append_released(parts, first, range.last, range.deliveries, settings);
     }
   }
   return parts;
@@ -211,7 +231,7 @@ std::vector<Part> expire(const Window& window, std::int64_t now_ms, const Settin
     if (range.state == State::kBackingOff)
       append(parts, {.first = first, .last = range.last, .deliveries = range.deliveries});
     else
-      append(parts, released(first, range.last, range.deliveries, settings));
+      append_released(parts, first, range.last, range.deliveries, settings);
   }
   return parts;
 }

@@ -69,10 +69,17 @@ Part archived(Offset first, Offset last, std::int16_t deliveries, Cause cause, c
 // These records are finished, or wait for the move of their result if the group keeps results.
 Part accepted(Offset first, Offset last, std::int16_t deliveries, const Settings& settings,
               ResultKind kind = ResultKind::kNull, std::string_view text = {});
-// Never, if the limit is negative.
+// By the group's limit. Never, if that is negative.
 bool is_last_try(std::int16_t deliveries, const Settings& settings);
-// These records back off or are available again, or they are archived after their last try.
+// The group's limit, or the job's own if that is higher.
+std::int32_t tries_of(Offset job, const Settings& settings);
+// These records back off, or are available again.
+Part awaiting_retry(Offset first, Offset last, std::int16_t deliveries, const Settings& settings);
+// The same, or they are archived after their last try. They all have the tries of the first one.
 Part released(Offset first, Offset last, std::int16_t deliveries, const Settings& settings);
+// Like released(), for records whose tries may differ.
+void append_released(std::vector<Part>& parts, Offset first, Offset last, std::int16_t deliveries,
+                     const Settings& settings);
 // Releases all that the member holds, and all that the takes hold whose tether it is.
 std::vector<Part> give_up(const Window& window, std::string_view member, const Settings& settings);
 // Likewise, what is held by locks that have ended by `now_ms`. Records whose back-off has ended become available.

@@ -160,9 +160,11 @@ void JobNotes::note_finished(const Window& window, const Part& part, End usual) 
       ending.end = End::kDropped;
     else if (announced && announced->end == End::kDropped)
       ending = {at, std::min(ending.last, announced->last), End::kDropped, before.deliveries};
+    else if (announced && announced->end == End::kResultDropped && announced->deliveries == before.deliveries)
+      ending = {at, std::min(ending.last, announced->last), End::kResultDropped, before.deliveries};
     else if (const auto next = endings_.upper_bound(at); next != endings_.end())
       ending.last = std::min(ending.last, next->first - 1);
-    if (ending.end == End::kAccepted || ending.end == End::kCancelled) forget_errors(at, ending.last);
+    if (ending.end != End::kDead && ending.end != End::kDropped) forget_errors(at, ending.last);
     if (ending.end != End::kAccepted || ending.deliveries != 1) set_ending(ending);
     at = window.next_in_memory(ending.last + 1);
   }

@@ -55,7 +55,13 @@ class JobNotes {
   static constexpr std::size_t kTraceBytesMax = 2u << 20;  // beyond, the oldest errors lose their traces
   static constexpr std::size_t kTokensMax = 256;           // beyond, the oldest is forgotten
 
-  enum class End : std::uint8_t { kAccepted = 0, kCancelled = 1, kDead = 2, kDropped = 3 };  // never renumber
+  enum class End : std::uint8_t {  // never renumber
+    kAccepted = 0,
+    kCancelled = 1,
+    kDead = 2,
+    kDropped = 3,
+    kResultDropped = 4,  // it is accepted with a result, in a queue that keeps none
+  };
   struct Ending {
     Offset first;
     Offset last;
@@ -124,7 +130,8 @@ class JobNotes {
   std::size_t line_bytes_ = 0;      // Derived.
 };
 
-// A command of the partition's log, about jobs that no worker of this cluster has ended.
+// A command of the partition's log, about jobs that no worker of this cluster has ended. It also announces
+// End::kResultDropped.
 struct AdoptNotes {
   std::string group = {};                 // the queue's own
   std::vector<Change> changes = {};       // they finish jobs that nobody holds, and leave no notes

@@ -24,7 +24,7 @@ struct NoteFields : ShareFields {
   }
   void fields(auto& io, Is<JobNotes::Ending> auto& self) const {
     io(self.first, self.last, self.end, self.deliveries);
-    io.require(is_stored_range(self.first, self.last) && self.end <= JobNotes::End::kDropped);
+    io.require(is_stored_range(self.first, self.last) && self.end <= JobNotes::End::kResultDropped);
   }
   void fields(auto& io, Is<NoteJobs> auto& self) const {
     io(self.group, self.forget_below, self.failures, self.dropped, self.token, self.count, self.cancelled,

@@ -6,6 +6,8 @@
 
 namespace kontiki::share {
 
+class OwnTries;
+
 struct Settings {
   std::int32_t record_lock_duration_ms = 30'000;   // share.record.lock.duration.ms
   std::int32_t delivery_count_limit = 5;           // share.delivery.count.limit
@@ -20,6 +22,8 @@ struct Settings {
   bool lacks_room = false;           // for long results
   // Acceptances set Part::is_accepted.
   bool names_acceptances = false;
+  bool keeps_null = true;               // a job without a result gets a record, too
+  const OwnTries* own_tries = nullptr;  // null: no job has more tries than delivery_count_limit
   friend bool operator==(const Settings&, const Settings&) = default;
 };
 

@@ -5,9 +5,9 @@
 namespace kontiki::share {
 namespace {
 
-bool may_get_spare_try(const Window::Range& lock, const Settings& settings) {
+bool may_get_spare_try(Offset job, const Window::Range& lock, const Settings& settings) {
   return lock.holder->taker.has_spare_try && lock.deliveries > 1 &&
-         lock.deliveries == settings.delivery_count_limit;
+         lock.deliveries == tries_of(job, settings);
 }
 
 }  // namespace
@@ -54,7 +54,7 @@ std::vector<Part> with_spare_tries(const std::vector<Part>& parts, const Window&
     }
     for (Offset job = part.first; job <= part.last; ++job) {
       const Window::Range& lock = window.find(job)->second;
-      append(result, may_get_spare_try(lock, settings) && !may_be_lost(job)
+      append(result, may_get_spare_try(job, lock, settings) && !may_be_lost(job)
                          ? released(job, job, static_cast<std::int16_t>(lock.deliveries - 1), settings)
                          : released(job, job, lock.deliveries, settings));
     }

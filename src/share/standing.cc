@@ -148,6 +148,8 @@ Standing standing_of(const JobView& view, Offset job) {
     standing.state = ending && ending->end == JobNotes::End::kDead ? JobState::kDead : JobState::kFinished;
     standing.deliveries = ending ? ending->deliveries : std::int16_t{-1};
     if (ending && standing.state == JobState::kFinished) standing.end = ending->end;
+    standing.has_dropped_result = standing.end == JobNotes::End::kResultDropped;
+    if (standing.has_dropped_result) standing.end = JobNotes::End::kAccepted;
   } else if (part.state == State::kAcquired) {
     const Window::Range& range = view.window.find(job)->second;
     standing.state = JobState::kLocked;

@@ -27,6 +27,7 @@ struct Standing {
   std::int64_t lock_ends_ms = -1;
   std::string error = {};
   std::optional<JobNotes::End> end = {};  // of a finished job, unless that is forgotten
+  bool has_dropped_result = false;        // its end is then kAccepted
 };
 
 // The reason of a job that waits for this time.

@@ -40,7 +40,9 @@ Part waiting_for(Offset offset, std::int16_t deliveries, std::int32_t wait_ms, s
           .reason = short_text(reason, kReasonBytesMax)};
 }
 
-Part part_after(const Verdicts& verdicts, const Verdicts::Record& record, const Settings& settings) {
+// A try whose lock has ended was judged then, and was not the last one.
+Part part_after(const Verdicts& verdicts, const Verdicts::Record& record, const Settings& settings,
+                bool is_late) {
   const Offset offset = record.offset;
   switch (verdicts.kind) {
     case VerdictKind::kAccept:
@@ -53,10 +55,11 @@ Part part_after(const Verdicts& verdicts, const Verdicts::Record& record, const 
     case VerdictKind::kReject:
       return archived(offset, offset, record.deliveries, Cause::kRejected, settings, record.reason);
     case VerdictKind::kRelease:
-      if (is_last_try(record.deliveries, settings))
+      if (!is_late && is_last_try(record.deliveries, settings) &&
+          record.deliveries >= tries_of(offset, settings))
         return archived(offset, offset, record.deliveries, Cause::kDeliveryLimit, settings, record.reason);
       if (verdicts.ms) return waiting_for(offset, record.deliveries, *verdicts.ms);
-      return released(offset, offset, record.deliveries, settings);
+      return awaiting_retry(offset, offset, record.deliveries, settings);
   }
   return accepted(offset, offset, record.deliveries, settings, record.result_kind, record.result);
 }
@@ -92,7 +95,9 @@ Ruled rule(const Groups& groups, const std::string& group, const Verdicts& verdi
       ruling = Ruling::kOvertaken;
     ruled.rulings.push_back(ruling);
     if (ruling != Ruling::kDone && ruling != Ruling::kDoneLate) continue;
-    if (is_new) append_with_output(parts, part_after(verdicts, record, settings), record.output, waiting);
+    if (is_new)
+      append_with_output(parts, part_after(verdicts, record, settings, ruling == Ruling::kDoneLate),
+                         record.output, waiting);
   }
   if (ruled.change.is_empty()) return ruled;
   ruled.change.lock =

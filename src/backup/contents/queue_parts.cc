@@ -32,6 +32,11 @@ Outcome<void> try_reading_part(Session& session, const std::string& part, bool w
   return {};
 }
 
+// Only the first value creates the topic of automatic results.
+bool may_lack_part(const std::string& queue, const SettingValues& settings, const std::string& part) {
+  return metadata::has_auto_results(settings) && part == metadata::results_topic(queue);
+}
+
 void tell_left_out_part(std::FILE* err, const std::string& part, std::string_view why,
                         std::string_view owner) {
   cli::print_notice(err, "kontiki: the {}'s topic '{}' is left out: {}\n", owner, part, why);
@@ -111,7 +116,7 @@ Outcome<void> add_parts_to_backup(Session& session, std::FILE* err, bool with_re
         if (!is_hidden) return unexpected(is_hidden.error());
         if (*is_hidden)
           lack("this user may not describe it");
-        else
+        else if (!may_lack_part(name, values, part))
           tell_left_out_part(err, part, "it does not exist", owner);
         continue;
       }
@@ -130,8 +135,14 @@ std::vector<std::string> with_saved_parts(std::FILE* err, const Manifest& manife
                                           const std::vector<std::string>& chosen) {
   std::vector<std::string> all = chosen;
   for (const SavedTopic& topic : manifest.topics)
-    if (std::ranges::count(chosen, topic.name) > 0)
-      add_saved_parts(err, manifest, parts_of_queue(topic.name, topic.settings), "queue", all);
+    if (std::ranges::count(chosen, topic.name) > 0) {
+      std::vector<std::string> parts = parts_of_queue(topic.name, topic.settings);
+      std::erase_if(parts, [&](const std::string& part) {
+        return may_lack_part(topic.name, topic.settings, part) &&
+               std::ranges::count(manifest.topics, part, &SavedTopic::name) == 0;
+      });
+      add_saved_parts(err, manifest, parts, "queue", all);
+    }
   return all;
 }
 

@@ -3,6 +3,7 @@
 #include "broker/admin/subscription_needs.h"
 #include "kafka/dead_letter.h"
 #include "kafka/partitioner.h"
+#include "metadata/levels.h"
 #include "metadata/move_targets.h"
 #include "metadata/names.h"
 #include "metadata/queues.h"
@@ -73,6 +74,23 @@ AdminResult<void> check_places_of_schedules(const metadata::Cluster& cluster, co
   return {};
 }
 
+// Results that cannot reach their topic would stop the queue.
+bool may_keep_auto_results(const metadata::Cluster& cluster, const std::string& queue) {
+  const std::string name = metadata::results_topic(queue);
+  if (cluster.level() < metadata::kLevelOfAutoResults || !metadata::is_valid_topic_name(name)) return false;
+  const metadata::Topic* present = cluster.topic(name);
+  return present == nullptr ||
+         (!present->is_copy() && !metadata::check_results_topic(name, present->configs));
+}
+
+// A job may have set queue.unique.until, which excludes the time that the user chooses now.
+void end_rival_of_unique_time(const metadata::Configs& stored, metadata::SetTopicConfigs& command) {
+  const std::string until(metadata::kQueueUniqueUntil);
+  if (metadata::topic_config_value(command.set, metadata::kQueueUnique) != "0" &&
+      !command.set.contains(until) && stored.contains(until) && !std::ranges::contains(command.remove, until))
+    command.remove.push_back(until);
+}
+
 }  // namespace
 
 AdminResult<metadata::CommandBody> QueuePlanner::create(metadata::CreateTopic& topic, std::size_t shards) {
@@ -84,11 +102,17 @@ AdminResult<metadata::CommandBody> QueuePlanner::create(metadata::CreateTopic& t
     return unexpected(named.error());
   metadata::complete_queue(topic.name, topic.configs);
   metadata::complete_new_queue_topic(topic.configs);
+  // The default must not fail for a topic that an earlier queue has left, and that this user may not change.
+  const std::string results = metadata::results_topic(topic.name);
+  if (may_keep_auto_results(cluster_, topic.name) &&
+      (cluster_.topic(results) == nullptr ||
+       may_(AclOperation::kCreate, metadata::AclResource::kTopic, results)))
+    topic.configs.emplace(metadata::kQueueResults, std::to_string(metadata::kAutoResults));
   metadata::MakeQueue command{.created = {topic}, .holds = {{topic.name, topic.id}}};
   command.shards = static_cast<std::uint16_t>(shards);
   const std::size_t replicas = topic.partitions.front().size();
   auto added = add_dead_letters(topic.name, letters_in(topic.configs), replicas, command);
-  if (added) added = add_results(topic.name, metadata::results_ms_of(topic.configs), replicas, command);
+  if (added) added = add_results(topic.name, topic.configs, replicas, command);
   if (!added) return unexpected(added.error());
   pass_choice_of_replicas_on(topic.configs, command);
   return checked(std::move(command));
@@ -96,6 +120,7 @@ AdminResult<metadata::CommandBody> QueuePlanner::create(metadata::CreateTopic& t
 
 AdminResult<metadata::CommandBody> QueuePlanner::change(metadata::SetTopicConfigs command) {
   const metadata::Topic& topic = *cluster_.topic(command.id);
+  end_rival_of_unique_time(topic.configs, command);
   metadata::Configs after = metadata::changed(topic.configs, command);
   if (auto message =
           metadata::check_queue(after, command.set, topic.partitions.size(), options_.group_defaults))
@@ -133,7 +158,9 @@ AdminResult<metadata::CommandBody> QueuePlanner::change(metadata::SetTopicConfig
   const bool is_restored =
       command.set.contains(std::string(metadata::kQueueDeadLetters)) && cluster_.topic(target) == nullptr;
   const std::int64_t results_ms = metadata::results_ms_of(after);
-  const bool changes_results = results_ms > 0 && results_ms != metadata::results_ms_of(topic.configs);
+  const bool changes_results =
+      results_ms > 0 && (results_ms != metadata::results_ms_of(topic.configs) ||
+                         metadata::has_auto_results(after) != metadata::has_auto_results(topic.configs));
   if (!is_new_target && !is_restored && !changes_results) return checked(std::move(command));
 
   metadata::MakeQueue made{.changed = {std::move(command)}, .holds = {{topic.name, topic.id}}};
@@ -144,7 +171,7 @@ AdminResult<metadata::CommandBody> QueuePlanner::change(metadata::SetTopicConfig
     added = need(AclOperation::kRead, "read", topic.name);
     if (added) added = add_dead_letters(topic.name, target, replicas, made);
   }
-  if (added && changes_results) added = add_results(topic.name, results_ms, replicas, made);
+  if (added && changes_results) added = add_results(topic.name, after, replicas, made);
   if (!added) return unexpected(added.error());
   pass_choice_of_replicas_on(topic.configs, made);
   return checked(std::move(made));
@@ -201,9 +228,16 @@ AdminResult<void> QueuePlanner::create_dead_letters(const std::string& queue, st
   return {};
 }
 
-AdminResult<void> QueuePlanner::add_results(const std::string& queue, std::int64_t results_ms,
+AdminResult<void> QueuePlanner::add_results(const std::string& queue, const metadata::Configs& configs,
                                             std::size_t replicas, metadata::MakeQueue& command) {
+  const std::int64_t results_ms = metadata::results_ms_of(configs);
   if (results_ms == 0) return {};
+  const bool is_auto = metadata::has_auto_results(configs);
+  if (is_auto && cluster_.level() < metadata::kLevelOfAutoResults)
+    return refused(
+        ErrorCode::kInvalidConfig,
+        fmt::format("{} must be a time until all brokers are upgraded, such as 86400000 for a day.",
+                    metadata::kQueueResults));
   const std::string name = metadata::results_topic(queue);
   if (!metadata::is_valid_topic_name(name))
     return refused(
@@ -211,10 +245,16 @@ AdminResult<void> QueuePlanner::add_results(const std::string& queue, std::int64
         fmt::format(
             "The name of a queue with results has at most 241 characters, not {}, because they are in the topic results.NAME.",
             queue.size()));
+  // The first result creates the topic. The queue's creator needs no right for it.
+  const metadata::Topic* present = cluster_.topic(name);
+  const bool is_fit = present == nullptr || (may_keep_auto_results(cluster_, queue) &&
+                                             metadata::topic_config_value(present->configs, "retention.ms") ==
+                                                 std::to_string(results_ms));
+  if (is_auto && is_fit) return {};
   if (const auto allowed = may_(AclOperation::kCreate, metadata::AclResource::kTopic, name); !allowed)
     return refused(ErrorCode::kTopicAuthorizationFailed,
                    fmt::format("The results of the queue need the topic {}: {}.", name, allowed.error()));
-  if (const metadata::Topic* present = cluster_.topic(name)) {
+  if (present != nullptr) {
     if (present->is_copy()) return refused(ErrorCode::kPolicyViolation, metadata::copy_refusal(name));
     if (!metadata::takes_results(present->configs))
       return refused(

@@ -32,8 +32,8 @@ class QueuePlanner {
                                      std::size_t replicas, metadata::MakeQueue& command);
   AdminResult<void> create_dead_letters(const std::string& queue, std::size_t replicas,
                                         metadata::MakeQueue& command);
-  AdminResult<void> add_results(const std::string& queue, std::int64_t results_ms, std::size_t replicas,
-                                metadata::MakeQueue& command);
+  AdminResult<void> add_results(const std::string& queue, const metadata::Configs& configs,
+                                std::size_t replicas, metadata::MakeQueue& command);
   AdminResult<void> need(metadata::AclOperation operation, std::string_view verb,
                          const std::string& topic) const;
   AdminResult<metadata::CommandBody> checked(metadata::CommandBody command) const;

@@ -287,6 +287,13 @@ AdminResult<metadata::CreateTopic> TopicPlanner::plan(const kafka::CreateTopicsR
     return refused(ErrorCode::kInvalidConfig, std::move(*message));
   if (!metadata::is_queue(*configs)) prepare_for_letters(wanted.name, *configs);
   if (const metadata::Topic* queue = metadata::queue_with_results_in(view_.cluster, wanted.name)) {
+    // Its creator may not know that the queue keeps results, and would get them among its own records.
+    if (metadata::has_auto_results(queue->configs) && !queue->is_copy() && !metadata::takes_results(*configs))
+      return refused(
+          ErrorCode::kInvalidConfig,
+          fmt::format("The name {} is reserved for the results of the queue {}. Choose another name, or "
+                      "first give the queue a time in {}, or 0 for no results.",
+                      wanted.name, queue->name, metadata::kQueueResults));
     metadata::complete_results_topic(metadata::results_ms_of(queue->configs), *configs);
     if (auto message = metadata::check_results_topic(wanted.name, *configs))
       return refused(ErrorCode::kInvalidConfig, std::move(*message));
@@ -322,6 +329,15 @@ AdminResult<metadata::CreateTopic> TopicPlanner::create_default(const std::strin
   wanted.name = name;
   wanted.num_partitions = kDefault;
   wanted.replication_factor = kDefault;
+  return create(wanted);
+}
+
+AdminResult<metadata::CreateTopic> TopicPlanner::create_results(const metadata::Topic& queue) {
+  kafka::CreateTopicsRequest::Topic wanted;
+  wanted.name = metadata::results_topic(queue.name);
+  wanted.num_partitions = 1;
+  wanted.replication_factor = static_cast<std::int16_t>(queue.partitions.front().target().size());
+  wanted.configs.push_back({std::string(metadata::kTakesResults), "true"});
   return create(wanted);
 }
 

@@ -35,6 +35,8 @@ class TopicPlanner {
   AdminResult<metadata::CreateTopic> create(const kafka::CreateTopicsRequest::Topic& wanted);
   // With every default: what a client gets for a name that it only asked about.
   AdminResult<metadata::CreateTopic> create_default(const std::string& name);
+  // The topic for the results of a queue. It has as many replicas.
+  AdminResult<metadata::CreateTopic> create_results(const metadata::Topic& queue);
   // The internal topic of that name, whose partitions are coordinators.
   AdminResult<metadata::CreateTopic> create_coordinators(std::string_view name);
   AdminResult<metadata::CreatePartitions> grow(const kafka::CreatePartitionsRequest::Topic& wanted);

@@ -3,6 +3,7 @@
 #include "base/utf8.h"
 #include "broker/shard/remote_host.h"
 #include "broker/shard/shard_context.h"
+#include "metadata/result_topics.h"
 #include "metadata/security/acl_advice.h"
 #include "metadata/security/acl_words.h"
 
@@ -26,7 +27,25 @@ CallerRef caller_of(const ShardContext& shard, const std::string& user,
 bool Caller::is_allowed(AclOperation operation, AclResource resource, std::string_view name) const {
   const metadata::Acls& acls = cluster().acls();
   return acls.allow(client_, operation, resource, name) ||
-         (shard_.options().access.allows_without_rule && !acls.mention(resource, name));
+         (shard_.options().access.allows_without_rule && !acls.mention(resource, name)) ||
+         (resource == AclResource::kTopic && is_allowed_by_queue(operation, name));
+}
+
+// Nobody has asked for the topic of automatic results, so no ACL names it. The deletion of a queue removes it last.
+bool Caller::is_allowed_by_queue(AclOperation operation, std::string_view topic) const {
+  const std::string_view queue = metadata::queue_of_results(topic);
+  if (queue.empty() || (operation != AclOperation::kDescribe && operation != AclOperation::kDelete))
+    return false;
+  const bool is_left_over =
+      cluster().topic(queue) == nullptr && metadata::find_results_topic(cluster(), queue) != nullptr;
+  return (is_left_over || metadata::is_for_auto_results(cluster(), topic)) &&
+         is_allowed(operation, AclResource::kTopic, queue);
+}
+
+bool Caller::may_look_up_in(std::string_view topic) const {
+  return (metadata::is_for_auto_results(cluster(), topic) &&
+          is_allowed(AclOperation::kRead, AclResource::kTopic, metadata::queue_of_results(topic))) ||
+         is_allowed(AclOperation::kRead, AclResource::kTopic, topic);
 }
 
 bool Caller::may(AclOperation operation, AclResource resource, std::string_view name) const {

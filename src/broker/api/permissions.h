@@ -35,6 +35,8 @@ class Caller {
 
   std::string user() const { return client_.principals.front().substr(metadata::kUserPrefix.size()); }
   bool may(metadata::AclOperation operation, metadata::AclResource resource, std::string_view name) const;
+  // Whether it may read the topic, or the queue whose automatic results are there. A lack is not noted.
+  bool may_look_up_in(std::string_view topic) const;
   bool may_cluster(metadata::AclOperation operation) const;
   bool may_any(metadata::AclOperation operation, metadata::AclResource resource) const;
   // Of `operations`, as bits by Kafka's numbers, those that it may do.
@@ -61,6 +63,7 @@ class Caller {
  private:
   bool is_allowed(metadata::AclOperation operation, metadata::AclResource resource,
                   std::string_view name) const;
+  bool is_allowed_by_queue(metadata::AclOperation operation, std::string_view topic) const;
 
   const ShardContext& shard_;
   const metadata::AclClient client_;

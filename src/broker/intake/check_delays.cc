@@ -51,6 +51,10 @@ std::optional<Refusal> check_delays(const OpenBatch& batch, const Arrival& arriv
     const auto times = partition::RecordTimes::of(record);
     if (times.has_other_headers && facts.lacks_ids) facts.lacks_ids = !has_name_header(record);
     facts.has_batch_headers |= times.has_batch_headers;
+    facts.has_priority_headers |= times.has_priority;
+    facts.has_unique_id_headers |= times.has_unique_id;
+    if (times.has_own_tries)
+      facts.most_own_tries = std::max(facts.most_own_tries, kafka::own_tries_of(record));
     // The index has to read a follower, as it does a delayed job.
     if (times.is_follower) facts.has_time_headers = true;
     if (!times.has_headers) return;

@@ -27,9 +27,10 @@ using partition::JobBatches;
 constexpr std::size_t kJoinedNameBytesMax = 16u << 20;
 
 std::optional<std::string> mistake_of_joining(const JobBatchFields& fields, const OpenBatch& batch,
-                                              const OpenBatch::Record& record, const Arrival& arrival) {
+                                              const OpenBatch::Record& record, const Arrival& arrival,
+                                              const Facts& facts) {
   const std::string_view header = fields.batch ? kBatchHeader : fields.after ? kAfterHeader : kWhenHeader;
-  if (!arrival.queue.rules->has_batches)
+  if (!arrival.queue.rules->has_batches && !facts.turns_on_batches)
     return fmt::format("the header {} needs a queue with batches: run `kontiki queue alter {} --batches`",
                        header, arrival.topic);
   if (batch.header().is_transactional())
@@ -178,7 +179,7 @@ std::optional<Refusal> check_job_batches(const OpenBatch& batch, const Arrival& 
     if (!is_stored && !answer->is_repeat) return;
     const JobBatchFields fields = joining.fields_of(record);
     if (fields.is_empty()) return;
-    auto mistake = is_moved ? std::nullopt : mistake_of_joining(fields, batch, record, arrival);
+    auto mistake = is_moved ? std::nullopt : mistake_of_joining(fields, batch, record, arrival, facts);
     // A job that returns is dropped as any repeat is, and its failure stands.
     if (!mistake && !is_stored && fields.batch && !kafka::last_header(record, kReturnedHeader) &&
         batch_of_original(Offset(answer->offset), joining.command(), arrival.partition) != *fields.batch)

@@ -23,6 +23,7 @@ bool delivers_elsewhere(const Topic& topic) {
 // - priorities: check_target() looks at delayed records. Any other job with a wrong level is normal.
 // - schemas: a delayed record is checked at its source, and a dead letter has the schema of its job.
 // - ids: a job that comes back is no repeat.
+// - features: a moved job has no token.
 // check_partitions() refuses no moved batch. The source has chosen the partitions by the keys.
 // check_job_batches() refuses none either, and announces the jobs that a redrive brings back.
 constexpr auto kChecks = std::to_array<Check>({
@@ -40,6 +41,7 @@ constexpr auto kChecks = std::to_array<Check>({
     {check_partitions, [](const Topic& topic) { return topic.queue.rules && topic.queue.rules->is_ordered; },
      kAll, kWait},
     {check_ids, [](const Topic& topic) { return topic.queue.rules.has_value(); }, kProduced, kWait},
+    {check_features, [](const Topic& topic) { return topic.queue.rules.has_value(); }, kProduced, kWait},
     // This one needs the offsets that the repeats leave to the other jobs.
     {check_job_batches, [](const Topic& topic) { return topic.queue.rules.has_value(); }, kAll, kWait},
 });
@@ -52,8 +54,8 @@ std::span<const Check> all_checks() {
 }
 
 CheckList checks_of_batch(CheckList of_topic, const RecordBatchView& batch) {
-  static_assert(kChecks[kChecks.size() - 2].run == check_ids);
-  constexpr std::uint16_t kIdsRow = 1u << (kChecks.size() - 2);
+  static_assert(kChecks[kChecks.size() - 3].run == check_ids);
+  constexpr std::uint16_t kIdsRow = 1u << (kChecks.size() - 3);
   if ((of_topic.of_uncompressed & kIdsRow) != 0 || batch.codec() != Codec::kNone) return of_topic;
   batch.for_each([&of_topic](const RecordBatchView::Record& first) {
     if (kafka::last_header(first, kafka::kRoutedTokenHeader)) of_topic.of_uncompressed |= kIdsRow;

@@ -41,9 +41,13 @@ struct Facts {
   std::int32_t relative_delays = 0;        // jobs whose delay counts from their arrival
   std::optional<UniqueBatch> unique = {};  // none: no ids, tokens or repeats
   bool has_batch_headers = false;
+  bool has_priority_headers = false;
+  bool has_unique_id_headers = false;
+  std::int64_t most_own_tries = 0;
+  bool turns_on_batches = false;  // by settings_first
   // It announces the members and followers among the stored jobs.
   std::optional<partition::JoinJobBatches> joins = {};
-  // The batch may be stored only after this change of the topic. It is checked anew then.
+  // The batch may be stored only after this change of the topic. It is checked anew then. An empty change only waits.
   std::optional<metadata::SetTopicConfigs> settings_first = {};
   std::optional<std::uint64_t> missed_schemas = {};  // a digest of the ids that the subject lacks
 };
@@ -58,6 +62,7 @@ CheckFunction check_target;
 CheckFunction check_schemas;
 CheckFunction check_partitions;
 CheckFunction check_ids;
+CheckFunction check_features;
 CheckFunction check_job_batches;
 
 struct Check {

@@ -55,8 +55,12 @@ void list_outcome_facts(const partition::Partition& state, FactPage& page) {
     if (row.first_offset <= row.last_offset) page.rows.push_back(std::move(row));
   };
   add(Offset(0), state.job_notes().known_from() - 1, kForgottenOutcome, 0);
-  for (const auto& [first, ending] : state.job_notes().endings())
-    add(first, ending.last, static_cast<std::int64_t>(ending.end), ending.deliveries);
+  for (const auto& [first, ending] : state.job_notes().endings()) {
+    using End = share::JobNotes::End;
+    const End end =
+        ending.end == End::kResultDropped ? End::kAccepted : ending.end;  // facts have only the outcome
+    add(first, ending.last, static_cast<std::int64_t>(end), ending.deliveries);
+  }
 }
 
 // A job that is unfinished here runs again, and gets an outcome of its own.

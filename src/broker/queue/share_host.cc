@@ -64,6 +64,7 @@ ShareHost::~ShareHost() {
 void ShareHost::made_anew() {
   index_upkeep_.indexes().applied(log_.next_index());
   locks_.take_over();
+  tries_.read_locked();
   index_upkeep_.parking().log_changed();
   changed();
 }

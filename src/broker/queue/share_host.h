@@ -77,9 +77,10 @@ class ShareHost {
   GroupStarts starts_{base_};
   IndexUpkeep index_upkeep_{base_, locks_};
   QueueLimits limits_{base_, index_upkeep_.indexes(), journal_};
-  Acquirer acquirer_{base_, journal_, locks_, starts_, index_upkeep_, limits_};
+  TriesReader tries_{base_};
+  Acquirer acquirer_{base_, journal_, locks_, starts_, index_upkeep_, limits_, tries_};
   Members members_{base_, locks_, acquirer_};
-  Rulings rulings_{base_, revocations_, journal_, locks_, index_upkeep_.parking(), limits_};
+  Rulings rulings_{base_, revocations_, journal_, locks_, index_upkeep_.parking(), limits_, tries_};
   JobAdmin job_admin_{base_, revocations_, journal_, locks_, starts_, index_upkeep_};
   Followers followers_{base_, journal_, locks_, starts_, index_upkeep_, job_admin_};
 };

@@ -50,7 +50,12 @@ void show_progress(ShardContext& shard, PartitionHost& host, kafka::ListJobsResp
 void show_moving_result(const PartitionHost& host, kafka::ListJobsResponse::Job& job) {
   if (job.state != kafka::ListJobsRequest::kFinished || !host.queue_settings().keeps_results()) return;
   const auto result = moving_result_of(host, Offset(job.offset));
-  if (!result) return;
+  if (!result) {
+    // The job's result cannot be anywhere else while the topic does not exist.
+    job.has_no_result = host.queue_settings().rules->has_auto_results() &&
+                        host.shard().cluster().topic(metadata::results_topic(host.name().topic)) == nullptr;
+    return;
+  }
   job.outcome = kafka::ListJobsResponse::Job::kAccepted;  // the notes may have forgotten it
   job.ended_ms = result->accepted_ms;
   if (const auto value = result->value()) job.result = Slice::copy_of(*value);

@@ -8,6 +8,7 @@
 #include "broker/replicas/state_budget.h"
 #include "broker/shard/fresh_metadata.h"
 #include "broker/shard/shard_context.h"
+#include "metadata/settings/queue_partitioners.h"
 
 #include <algorithm>
 #include <utility>
@@ -70,11 +71,22 @@ PartitionHost::Progress PartitionHost::take_in(const Slice& batch, partition::Ad
 // The result is not needed. The waiting batch is checked against the settings that the topic has afterwards, and asks
 // for a change again if it still needs one.
 void PartitionHost::change_settings(metadata::SetTopicConfigs change) {
+  constexpr std::int64_t kFirstUseTimeoutUs = 5'000'000;
+  if (change.set.empty()) return;
   rare_.edit().awaits_settings = true;
-  learn_key_rule(shard_, std::move(change), false, [&shard = shard_, id = id_] {
+  const auto go_on = [&shard = shard_, id = id_] {
     if (PartitionHost* host = shard.is_stopped() ? nullptr : shard.host(id))
       host->rare_.edit().awaits_settings = false;
-  });
+  };
+  if (change.set.contains(std::string(metadata::kQueuePartitioners)))
+    return learn_key_rule(shard_, std::move(change), false, go_on);
+  auto submitted = [go_on, queue = name_.topic, settings = change.set](const SubmitResult& result) {
+    if (result && result->error == metadata::Error::kNone)
+      for (const auto& [setting, value] : settings)
+        log(LogLevel::kInfo, "The queue {} now has {}={}, because a job needs it.", queue, setting, value);
+    go_on();
+  };
+  shard_.submit(std::move(change), kFirstUseTimeoutUs, std::move(submitted));
 }
 
 PartitionHost::Progress PartitionHost::refuse_timestamps(QueuedBatch& next,

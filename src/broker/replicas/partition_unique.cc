@@ -91,7 +91,7 @@ void PartitionHost::forget_ended_batches() {
   partition::ForgetJobBatches forget{time(shard_.dating_ms()), time(shard_.clock().due_ms()),
                                      shard_.state_budget().room_of(id_).is_full()};
   const metadata::QueueRules rules = queue_settings().rules.value_or(metadata::QueueRules());
-  forget.needs = partition::ForgetJobBatches::Needs{time(rules.results_ms), 0};
+  forget.needs = partition::ForgetJobBatches::Needs{time(rules.results_kept_ms()), 0};
   if (const metadata::Topic* topic = shard_.cluster().topic(rules.dead_letter_topic)) {
     const metadata::TopicSettings letters = topic_settings(topic->configs, shard_.options());
     const bool never_expire = letters.retention_ms < 0 || letters.queue.keeps_unfinished;

@@ -12,6 +12,7 @@
 #include "commands/sending/key_router.h"
 #include "commands/sending/sender_choice.h"
 #include "kafka/job_headers.h"
+#include "kafka_client/jobs/job_batch_fields.h"
 #include "kafka_client/jobs/queues.h"
 #include "kafka_client/jobs/unfinished_restore.h"
 #include "records/json_record.h"
@@ -27,14 +28,15 @@ namespace {
 // Turns the lines of the input into records.
 class LineParser {
  public:
-  LineParser(Io& io, const ProduceOptions& options, std::int32_t partitions, bool has_batches)
+  LineParser(Io& io, const ProduceOptions& options, IdleInputs& idle, std::int32_t partitions,
+             bool has_batches)
       : io_(io),
         options_(options),
         partitions_(partitions),
         has_batches_(has_batches),
         is_json_(options.input == "json"),
         detects_(options.json && options.input.empty() && options.key_delimiter.empty()),
-        idle_(io, options) {}
+        idle_(idle) {}
 
   // None for a blank line between JSON records. The record is valid until the next call.
   Outcome<std::optional<RecordView>> parse(std::string_view line) {
@@ -55,25 +57,33 @@ class LineParser {
     auto mistake = has_batches_ ? conflict_with_batch_flags(*record, options_) : std::nullopt;
     for (const auto& [name, value] : options_.headers) record->headers.emplace_back(name, value);
     if (has_batches_ && !mistake) mistake = mistake_in_batch_fields(*record);
-    if (!has_batches_ && is_json_ && json_.names_batch())
+    if (!has_batches_ && is_json_ && json_.names_batch() && idle_.first_uses() == nullptr)
       mistake = "the fields batch, after and when " + lacks_batches_text(options_.topic);
+    if (!mistake) mistake = idle_.check_headers(*record, is_json_ && json_.has_all_fields());
     if (mistake)
       return failed(ExitCode::kUsage, fmt::format("line {} of the input is wrong: {}", lines_, *mistake));
-    idle_.check_headers(*record);
+    if (has_batches_) may_be_flow_ |= !kafka_client::batch_fields_in(record->headers).is_empty();
     has_key_ |= record->key.has_value();
     return std::move(*record);
   }
 
   // The same input comes again. Its warnings do not.
-  void rewind() { lines_ = 0; }
+  void rewind() {
+    lines_ = 0;
+    idle_.rewind();
+  }
   bool has_batches() const { return has_batches_; }
+  // How long the jobs wait for the next line, so that they are stored together. Requires has_batches().
+  std::chrono::milliseconds gathering_time() {
+    return std::chrono::seconds(may_be_flow_ || idle_.first_uses()->rules().has_batches ? 1 : 0);
+  }
 
-  void print_warnings(bool drops_repeats) const {
+  void print_warnings() const {
     if (lines_ > 0 && !has_key_ && !options_.key_delimiter.empty())
       cli::print_notice(io_.err,
                         "kontiki: no message has a key, because no line contains the key delimiter '{}'\n",
                         options_.key_delimiter);
-    if (lines_ > 1 && drops_repeats)
+    if (lines_ > 1 && options_.has_id)
       cli::print_notice(io_.err,
                         "kontiki: all {} lines have the same --unique-id, so the queue stores one at most; "
                         "with --input json, each line can have its own \"unique_id\"\n",
@@ -117,10 +127,11 @@ class LineParser {
   const bool has_batches_;
   bool is_json_;
   bool detects_;  // until the format is chosen or the warning is printed
-  IdleInputs idle_;
+  IdleInputs& idle_;
   records::JsonRecord json_;
   std::uint64_t lines_ = 0;
   bool has_key_ = false;
+  bool may_be_flow_ = false;  // a line had a member or a follower
   bool has_folded_ = false;
   bool has_only_returns_ = false;  // as line ends
 };
@@ -146,7 +157,7 @@ Outcome<void> send_lines(Io& io, const ProduceOptions& options, Sender& sender, 
       if (auto placed = place_by_key(**record, router, split); !placed) return placed;
     if (*record) sender.send(**record);
     // The jobs of a slow writer must not wait for the end of its input.
-    if (parser.has_batches() && lines.pauses_for(std::chrono::seconds(1))) sender.send_kept();
+    if (parser.has_batches() && lines.pauses_for(parser.gathering_time())) sender.send_kept();
     if (sender.is_broken()) break;
   }
   if (lines.error()) return failed(ExitCode::kInputOutput, *lines.error());
@@ -171,42 +182,19 @@ Outcome<void> check_whole_file(int input, const ProduceOptions& options, LinePar
   return failed(ExitCode::kInputOutput, "cannot read the input a second time");
 }
 
-// Fails if the topic is no queue.
-Outcome<metadata::QueueRules> rules_for_flag(Io& io, const ProduceOptions& options, std::string_view flag) {
+Outcome<void> check_is_queue(Io& io, const ProduceOptions& options, std::string_view flag) {
   const auto connected = Session::connect(options.brokers, io.err);
   if (!connected) return unexpected(connected.error());
   Session& session = **connected;
   const auto queue = session.wait(kafka_client::find_queue(session.client(), options.topic));
-  if (!queue && queue.error().code != coro::Code::kNoTopic) return unexpected(session.failure(queue.error()));
-  if (queue) return queue->rules;
+  if (queue) return {};
+  if (queue.error().code != coro::Code::kNoTopic) return unexpected(session.failure(queue.error()));
   const auto restored = session.run(
       kafka_client::refuse_unfinished_restore(session.client(), options.topic, coro::Code::kBadRequest));
   if (!restored) return failed(ExitCode::kUsage, restored.error().message);
   return failed(ExitCode::kUsage,
                 fmt::format("{1} needs a queue, and '{0}' is none; see `kontiki queue create {0} --adopt`",
                             options.topic, flag));
-}
-
-Outcome<void> check_topic_has_priorities(Io& io, const ProduceOptions& options) {
-  const auto rules = rules_for_flag(io, options, "--priority");
-  if (!rules) return unexpected(rules.error());
-  if (rules->has_priorities) return {};
-  return failed(
-      ExitCode::kUsage,
-      fmt::format("--priority needs a queue with priorities; see `kontiki queue alter {} --priorities`",
-                  options.topic));
-}
-
-// Whether the topic drops repeats.
-Outcome<bool> check_topic_takes_ids(Io& io, const ProduceOptions& options) {
-  const auto rules = rules_for_flag(io, options, "--unique-id");
-  if (!rules) return unexpected(rules.error());
-  if (rules->drops_repeats()) return true;
-  cli::print_notice(io.err,
-                    "kontiki: warning: --unique-id names the job, but '{0}' drops no repeats; "
-                    "see --unique-until and --unique-for of `kontiki queue alter {0}`\n",
-                    options.topic);
-  return false;
 }
 
 Outcome<void> produce_input(Io& io, const ProduceOptions& options) {
@@ -227,13 +215,13 @@ Outcome<void> produce_input(Io& io, const ProduceOptions& options) {
   // The sender creates a missing topic, so the refusals come first.
   if (options.has_delay)
     if (auto delays = check_topic_delays(io, options); !delays) return delays;
-  if (options.has_priority)
-    if (auto obeyed = check_topic_has_priorities(io, options); !obeyed) return obeyed;
-  const Outcome<bool> drops_repeats =
-      options.has_id ? check_topic_takes_ids(io, options) : Outcome<bool>(false);
-  if (!drops_repeats) return unexpected(drops_repeats.error());
-  const Outcome<bool> has_batches = goes_to_batches(io, options);
+  if (options.has_priority || options.has_id)
+    if (auto found = check_is_queue(io, options, options.has_id ? "--unique-id" : "--priority"); !found)
+      return found;
+  IdleInputs idle(io, options);
+  const Outcome<bool> has_batches = goes_to_batches(io, options, idle);
   if (!has_batches) return unexpected(has_batches.error());
+  if (auto obeyed = idle.check_flags(); !obeyed) return obeyed;
   const auto connected =
       *has_batches ? connect_gapless_sender(sending, io.err) : connect_sender(sending, io.err);
   if (!connected) return unexpected(connected.error());
@@ -245,12 +233,12 @@ Outcome<void> produce_input(Io& io, const ProduceOptions& options) {
   catch_interrupts();  // Ctrl-C ends the input; the lines before it are still delivered
   const int input = *file ? fileno(file->get()) : io.in;
   LineReader lines = lines_to_produce(input, options);
-  LineParser parser(io, options, static_cast<std::int32_t>(topic.partitions.size()), *has_batches);
+  LineParser parser(io, options, idle, static_cast<std::int32_t>(topic.partitions.size()), *has_batches);
   auto read = *has_batches ? check_whole_file(input, options, parser) : Outcome<void>();
   if (read) read = send_lines(io, options, sender, lines, parser);
   if (!read) sender.drop_kept();
   auto flushed = sender.flush();
-  parser.print_warnings(*drops_repeats);
+  parser.print_warnings();
   if (options.json) {
     json::object reasons;
     for (const auto& [error, of_error] : sender.failures_by_error())
@@ -322,15 +310,14 @@ void add_produce_command(Syntax kontiki) {
     return {};
   };
   command.on_value("--id,--unique-id ID", take_id,
-                   "the job's unique id; --unique-until or --unique-for of a queue drops repeats");
+                   "the job's unique id; the queue drops a repeat, by default until the job has finished");
   const auto take_priority = [&options](const std::string& level) -> Syntax::Taken {
     if (!parse_priority(level)) return unexpected(fmt::format("must be {}", kPriorityForms));
     options.headers.emplace_back(kPriorityHeader, level);
     options.has_priority = true;
     return {};
   };
-  command.on_value("--priority LEVEL", take_priority,
-                   "highest, high, normal, low or lowest, in a queue with --priorities");
+  command.on_value("--priority LEVEL", take_priority, "highest, high, normal, low or lowest; needs a queue");
   add_batch_flags(command, options);
   command.text("-z,--compression CODEC", options.compression, "none, gzip, snappy, lz4 or zstd")
       .one_of({"none", "gzip", "snappy", "lz4", "zstd"});

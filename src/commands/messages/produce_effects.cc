@@ -30,8 +30,8 @@ bool obeys_delays(const QueueSettings& topic) {
   return topic.rules || passes_on(topic);
 }
 
-bool obeys_batches(const QueueSettings& topic) {
-  return topic.rules && topic.rules->has_batches;
+bool is_of_queue(const QueueSettings& topic) {
+  return topic.rules.has_value();
 }
 
 struct OwnHeader {
@@ -40,26 +40,17 @@ struct OwnHeader {
   std::string_view needs;
 };
 constexpr std::string_view kDelaysNeed = "a queue, or a topic with delivery.topic";
-constexpr std::string_view kBatchesNeed = "a queue with --batches";
 constexpr OwnHeader kOwnHeaders[] = {
     {kDeliveryDelayHeader, obeys_delays, kDelaysNeed},
     {kDeliveryTimeHeader, obeys_delays, kDelaysNeed},
     {kDeliveryIdHeader, obeys_delays, kDelaysNeed},
     {kTtlHeader, [](const QueueSettings& topic) { return topic.obeys_ttl() || passes_on(topic); },
      "a queue, or a topic with record.ttl.enable=true"},
-    {kafka::kUniqueIdHeader,
-     [](const QueueSettings& topic) {
-       return (topic.rules && topic.rules->drops_repeats()) || passes_on(topic);
-     },
-     "a queue with --unique-for or --unique-until"},
-    {kPriorityHeader,
-     [](const QueueSettings& topic) {
-       return (topic.rules && topic.rules->has_priorities) || passes_on(topic);
-     },
-     "a queue with --priorities"},
-    {kBatchHeader, obeys_batches, kBatchesNeed},
-    {kAfterHeader, obeys_batches, kBatchesNeed},
-    {kWhenHeader, obeys_batches, kBatchesNeed},
+    {kafka::kUniqueIdHeader, obeys_delays, "a queue"},
+    {kPriorityHeader, obeys_delays, "a queue"},
+    {kBatchHeader, is_of_queue, "a queue"},
+    {kAfterHeader, is_of_queue, "a queue"},
+    {kWhenHeader, is_of_queue, "a queue"},
     {kafka::kRedriveGroupHeader, [](const QueueSettings&) { return false; },
      "`kontiki dlq redrive` as its writer"}};
 
@@ -95,7 +86,7 @@ void warn_of_overruled_settings(Io& io, const SendOptions& options) {
                           key, flag.name);
 }
 
-const IdleInputs::Topic& IdleInputs::topic() {
+IdleInputs::Topic& IdleInputs::topic() {
   if (topic_) return *topic_;
   Topic& found = topic_.emplace(Topic{.is_known = false});
   const auto connected = Session::connect(options_.brokers, io_.err);
@@ -103,11 +94,18 @@ const IdleInputs::Topic& IdleInputs::topic() {
   Session& session = **connected;
   kafka_client::Client& client = session.client();
   // The rules of a queue take fewer rights than the other settings.
-  if (const auto queue = session.wait(kafka_client::find_queue(client, options_.topic)))
-    return found = {.settings = {.rules = queue->rules}};
+  const auto queue = session.wait(kafka_client::find_queue(client, options_.topic));
+  if (queue) {
+    // Without an answer, only the features that the queue has already are safe.
+    const std::uint32_t level = session.wait(client.feature_level()).value_or(0);
+    return found = {
+               .settings = {.rules = queue->rules},
+               .first_uses = FirstUses(queue->rules, static_cast<std::size_t>(queue->partitions), level)};
+  }
   const auto settings = session.wait(
       kafka_client::read_settings(client, client.home(), kafka_client::SettingsOf::kTopic, options_.topic));
-  if (!settings) return found;
+  // The sender creates a missing topic, as a plain one.
+  if (!settings) return found = {.is_known = settings.error().code == coro::Code::kNoTopic};
   metadata::Configs configs;
   for (const kafka_client::Setting& setting : *settings)
     if (setting.value) configs[setting.name] = *setting.value;
@@ -134,19 +132,49 @@ void IdleInputs::check_header(std::string_view name) {
   }
 }
 
-void IdleInputs::check_headers(const RecordView& record) {
-  for (const auto& [name, value] : record.headers) {
-    // --delay, --priority and --id have their own checks.
-    if ((name == kDeliveryDelayHeader && options_.has_delay) ||
-        (name == kPriorityHeader && options_.has_priority) ||
-        (name == kafka::kUniqueIdHeader && options_.has_id))
-      continue;
-    // A copy of a delivered message has a time that has passed, which asks for nothing.
-    if (name == kDeliveryTimeHeader && value &&
-        read_milliseconds(as_bytes(*value)).value_or(kTooLargeMs) <= cli::wall_clock_ms())
-      continue;
-    if (resembles_own_header(name) || name == kafka::kRedriveGroupHeader) check_header(name);
-  }
+FirstUses* IdleInputs::first_uses() {
+  std::optional<FirstUses>& uses = topic().first_uses;
+  return uses ? &*uses : nullptr;
+}
+
+std::optional<std::string> IdleInputs::objection_to(std::string_view name, std::string_view value,
+                                                    bool is_copy) {
+  // A copy of a delivered message has a time that has passed, which asks for nothing.
+  if (name == kDeliveryTimeHeader &&
+      read_milliseconds(as_bytes(value)).value_or(kTooLargeMs) <= cli::wall_clock_ms())
+    return std::nullopt;
+  if (!resembles_own_header(name) && name != kafka::kRedriveGroupHeader && name != kTriesHeader)
+    return std::nullopt;
+  if (const FirstUses* uses = first_uses())
+    if (auto objection = uses->objection_to(name, value)) return objection;
+  if (name == kTriesHeader || (name == kDeliveryDelayHeader && options_.has_delay)) return std::nullopt;
+  // An id and the mark of a redrive ask for nothing.
+  const auto* own = std::ranges::find(kOwnHeaders, name, &OwnHeader::name);
+  if (!is_copy && own != std::end(kOwnHeaders) && name != kDeliveryIdHeader &&
+      name != kafka::kRedriveGroupHeader && topic().is_known && !own->is_obeyed(topic().settings))
+    return fmt::format("the header {} would have no effect in '{}': it needs {}", name, options_.topic,
+                       own->needs);
+  check_header(name);
+  return std::nullopt;
+}
+
+Outcome<void> IdleInputs::check_flags() {
+  for (const auto& [name, value] : options_.headers)
+    if (auto objection = objection_to(name, value, false))
+      return failed(ExitCode::kUsage, std::move(*objection));
+  return {};
+}
+
+std::optional<std::string> IdleInputs::check_headers(RecordView& record, bool is_copy) {
+  for (const auto& [name, value] : record.headers)
+    if (auto objection = objection_to(name, value.value_or(""), is_copy)) return objection;
+  // The topic is read only for a header that needs it.
+  if (topic_ && topic_->first_uses) topic_->first_uses->ask(record);
+  return std::nullopt;
+}
+
+void IdleInputs::rewind() {
+  if (topic_ && topic_->first_uses) topic_->first_uses->rewind();
 }
 
 void IdleInputs::note_blank_line(std::uint64_t line) {

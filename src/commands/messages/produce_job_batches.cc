@@ -27,8 +27,7 @@ void add_batch_flags(const cli::Syntax& command, ProduceOptions& options) {
       return {};
     };
   };
-  command.on_value("--batch NAME", take(kBatchHeader),
-                   "make each job a member of this batch, in a queue with --batches");
+  command.on_value("--batch NAME", take(kBatchHeader), "make each job a member of this batch; needs a queue");
   command.on_value("--after NAME", take(kAfterHeader), "let each job wait until this batch has ended");
   command
       .on_value("--when OUTCOME", take(kWhenHeader),
@@ -40,7 +39,7 @@ void add_batch_flags(const cli::Syntax& command, ProduceOptions& options) {
       "accept --after for a batch without members, so that the job runs at once");
 }
 
-Outcome<bool> goes_to_batches(Io& io, const ProduceOptions& options) {
+Outcome<bool> goes_to_batches(Io& io, const ProduceOptions& options, IdleInputs& inputs) {
   const kafka::HeaderTexts headers(options.headers.begin(), options.headers.end());
   JobBatchFields fields = kafka_client::batch_fields_in(headers);
   const bool may_be_json = options.json || options.input == "json";
@@ -49,14 +48,16 @@ Outcome<bool> goes_to_batches(Io& io, const ProduceOptions& options) {
   if (options.input == "json" && !fields.after) fields.when.reset();
   if (const auto mistake = fields.mistake(has_delay_header(headers), "--"); mistake && options.has_batch_flag)
     return failed(ExitCode::kUsage, *mistake);
+  if (const FirstUses* uses = inputs.first_uses())
+    return !uses->objection_to(metadata::QueueFeature::kBatches);
   const auto connected = Session::connect(options.brokers, io.err);
   if (!connected) return unexpected(connected.error());
   Session& session = **connected;
   const auto queue = session.wait(kafka_client::find_queue(session.client(), options.topic));
-  if (queue && queue->rules.has_batches) return true;
+  if (queue)
+    return failed(ExitCode::kRefused, fmt::format("queue '{}' is being changed; try again", options.topic));
   // Without an answer the topic may still have batches. The sender reports the other failures in its own words.
-  if (!queue && queue.error().code != coro::Code::kNoTopic &&
-      (options.has_batch_flag || queue.error().passes()))
+  if (queue.error().code != coro::Code::kNoTopic && (options.has_batch_flag || queue.error().passes()))
     return unexpected(session.failure(queue.error()));
   if (!options.has_batch_flag) return false;
   return failed(ExitCode::kUsage, "--batch, --after and --when " + lacks_batches_text(options.topic));
@@ -75,8 +76,7 @@ std::optional<std::string> mistake_in_batch_fields(const RecordView& record) {
 }
 
 std::string lacks_batches_text(const std::string& topic) {
-  return fmt::format("need a queue with batches, and '{0}' is none; see `kontiki queue alter {0} --batches`",
-                     topic);
+  return fmt::format("need a queue, and '{0}' is none; see `kontiki queue create {0} --adopt`", topic);
 }
 
 }  // namespace kontiki::commands

@@ -82,7 +82,13 @@ bool is_worth_showing(const QueueRule& rule, const metadata::QueueRules& rules) 
   const std::string value = rule.value_in(rules);
   const bool is_off =
       value == "false" || value == "0" || value == "-1" || value == "unlimited" || value == "off";
-  return !is_off || value != rule.config.default_value;
+  const std::string_view name = rule.config.name;
+  const bool refuses_jobs =
+      (name == metadata::kQueuePriorities && !rules.unset.priorities) ||
+      (name == metadata::kQueueBatches && !rules.unset.batches) ||
+      (name == metadata::kQueueUniqueUntil && !rules.unset.unique_ids && rules.unique_ms == 0);
+  if (name == metadata::kQueueResults && rules.has_auto_results()) return false;
+  return !is_off || refuses_jobs || value != rule.config.default_value;
 }
 
 std::string rule_label(const QueueRule& rule) {

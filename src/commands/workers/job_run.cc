@@ -4,6 +4,7 @@
 #include "commands/terminal/job_process.h"
 #include "kafka_client/jobs/job_batch_fields.h"
 #include "kafka_client/jobs/traces.h"
+#include "model/job_option_headers.h"
 
 #include <fmt/format.h>
 
@@ -225,6 +226,18 @@ JobResult result_of(const kafka_client::Receipt& receipt, const JobProcess::End&
 
 }  // namespace
 
+void obey_own_limits(const kafka_client::Job& job, JobResult& result) {
+  if (!result.verdict || result.verdict->kind != JobVerdict::kRelease) return;
+  const std::int64_t tries = own_limit_among(job.record.headers, kTriesHeader).value_or(0);
+  if (tries > 0 && job.receipt.deliveries >= tries && !job.is_last_try.value_or(false)) {
+    result.verdict->kind = JobVerdict::kReject;
+    result.cause += "; that was its last try";
+  } else if (const auto wait_ms = own_limit_among(job.record.headers, kBackoffHeader)) {
+    result.verdict->ms =
+        static_cast<std::int32_t>(std::min<std::int64_t>(*wait_ms, kafka::SettleJobsRequest::kWaitMsMax));
+  }
+}
+
 bool fits_key_variable(std::string_view key) {
   return key.size() <= kKeyVariableBytesMax && !key.contains('\0');
 }
@@ -253,7 +266,8 @@ coro::Task<JobResult> run_job(const coro::Loop& loop, kafka_client::JobSource& s
     co_return result;
   }
   CommandEnder ender(loop, control, held, **process);
-  const coro::Task<> timing = ender.end_after(command.timeout_ms);
+  const std::int64_t own_timeout_ms = own_limit_among(held.job.record.headers, kTimeoutHeader).value_or(0);
+  const coro::Task<> timing = ender.end_after(own_timeout_ms > 0 ? own_timeout_ms : command.timeout_ms);
   const coro::Task<> aborting = ender.kill_at_abort();
   const coro::Task<> renewing = ender.end_with_lock(source);
   const auto waiting = coro::wait_for(std::move(ended));
@@ -264,7 +278,8 @@ coro::Task<JobResult> run_job(const coro::Loop& loop, kafka_client::JobSource& s
   if (const std::optional<JobResult>& lost = ender.lost()) {
     result = *lost;
   } else if (ender.is_late()) {
-    const std::string cause = "the command ran longer than --job-timeout";
+    const std::string cause = own_timeout_ms > 0 ? "the command ran longer than the job's own timeout"
+                                                 : "the command ran longer than --job-timeout";
     result = {kafka_client::Verdict{receipt, JobVerdict::kRelease, std::nullopt, cause, end.tail}, cause};
   } else if (aborting.is_done() && end.crash == SIGKILL) {
     result = given_back(held, "a second signal has killed the command", true);

@@ -40,7 +40,7 @@ std::int64_t patience_us(std::int32_t lock_ms);
 struct JobCommand {
   std::string command = {};
   std::string input = {};
-  std::int64_t timeout_ms = 0;  // 0: none
+  std::int64_t timeout_ms = 0;  // 0: none. A job's own timeout takes its place
   int error_output = 2;
   bool stores_result = false;
 };
@@ -68,6 +68,9 @@ struct RunControl {
 
 coro::Task<JobResult> run_job(const coro::Loop& loop, kafka_client::JobSource& source, RunControl& control,
                               HeldJob& held, JobCommand command);
+
+// Makes the verdict of a failed try obey the job's own tries and back-off.
+void obey_own_limits(const kafka_client::Job& job, JobResult& result);
 
 // The command's KONTIKI_KEY is empty for any other key.
 bool fits_key_variable(std::string_view key);

@@ -237,6 +237,7 @@ class JobWorker {
       has_ever_run_ = true;
     else
       --taken_;
+    obey_own_limits(held.job, result);
     log_.ended(held, result);
     if (result.lacks_reader)
       local_outcome_ = failed(ExitCode::kInputOutput,

@@ -78,16 +78,6 @@ void WorkerLog::waiting(std::string_view cause) const {
   print(fmt::format("still waiting: {}", cause));
 }
 
-void WorkerLog::warn_of_own_limits(const HeldJob& held) {
-  for (const auto& [name, value] : held.job.record.headers)
-    if ((name == "kontiki-tries" || name == "kontiki-timeout-ms" || name == "kontiki-backoff-ms") &&
-        !std::exchange(has_warned_of_limits_, true))
-      print_job(
-          "warning: ignored the own limits of", held,
-          "only the libraries' workers obey a job's tries, timeout and back-off; here the queue's settings and "
-          "--job-timeout count");
-}
-
 void WorkerLog::warn_of_hidden_key(const HeldJob& held) {
   if (options_.exec.empty() || fits_key_variable(held.job.record.key.value_or(""))) return;
   if (!std::exchange(has_warned_of_key_, true))
@@ -98,15 +88,15 @@ void WorkerLog::warn_of_hidden_key(const HeldJob& held) {
 
 void WorkerLog::ended(const HeldJob& held, const JobResult& result) {
   using Kind = kafka_client::Verdict::Kind;
-  warn_of_own_limits(held);
   warn_of_hidden_key(held);
   if (result.cause.empty()) return;
   if (result.is_cancelled) return print_job("ended the command of", held, result.cause);
   if (!result.verdict)
     return print_job(result.was_started ? "killed the command of" : "did not start", held, result.cause);
   const auto& rules = rules_[held.queue];
-  const bool dies = result.verdict->kind == Kind::kRelease && rules &&
-                    rules->tries != metadata::kUnlimitedTries && held.job.receipt.deliveries >= rules->tries;
+  const bool dies = result.verdict->kind == Kind::kRelease &&
+                    held.job.is_last_try.value_or(rules && rules->tries != metadata::kUnlimitedTries &&
+                                                  held.job.receipt.deliveries >= rules->tries);
   print_job(logged_verb_of(result.verdict->kind), held,
             dies ? result.cause + "; that was its last try" : result.cause);
 }

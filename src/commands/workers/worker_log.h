@@ -36,7 +36,6 @@ class WorkerLog {
 
  private:
   bool is_service() const;
-  void warn_of_own_limits(const HeldJob& held);
   void warn_of_hidden_key(const HeldJob& held);
   void print(std::string_view line) const;
   void print_job(std::string_view done, const HeldJob& held, std::string_view cause) const;
@@ -45,7 +44,6 @@ class WorkerLog {
   const kafka_client::Wanted& wanted_;
   const WorkOptions& options_;
   RulesOfQueues rules_;
-  bool has_warned_of_limits_ = false;
   bool has_warned_of_key_ = false;
 };
 

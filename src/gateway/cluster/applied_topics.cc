@@ -15,7 +15,8 @@ Task<AppliedTopic> read_applied_topic(LocalBroker& local, const std::string& nam
     if (found == nullptr) return set({});
     set({found->id, found->partitions.size(), found->configs,
          broker::topic_settings(found->configs, broker.shard(0).options()),
-         broker.shard(0).cluster().has_grown(*found), found->partitioner_changes});
+         broker.shard(0).cluster().has_grown(*found), found->partitioner_changes,
+         broker.shard(0).cluster().level()});
   });
 }
 

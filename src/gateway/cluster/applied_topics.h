@@ -21,6 +21,7 @@ struct AppliedTopic {
   std::optional<metadata::TopicSettings> settings = {};  // none: the broker does not know the topic yet
   bool has_grown = false;                                // see metadata::Cluster
   std::uint32_t partitioner_changes = 0;
+  std::uint32_t level = 0;  // the cluster's feature level
 
   bool is_described_by(const TopicRef& topic) const {
     return topic != nullptr && topic->topic_id == id && topic->partitions.size() == partitions;

@@ -81,7 +81,7 @@ Task<TopicToWrite> topic_to_write(Client& client, const std::string& name) {
     topic = co_await found_or_created_topic(client, name);
     applied = co_await applied_topic(client, name);
   }
-  TopicToWrite found{std::move(topic), std::move(applied.settings)};
+  TopicToWrite found{std::move(topic), std::move(applied.settings), applied.level};
   co_return found;
 }
 

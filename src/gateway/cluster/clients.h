@@ -39,7 +39,8 @@ Task<AppliedTopic> applied_topic(Client& client, const std::string& name);
 
 struct TopicToWrite {
   TopicRef topic;
-  std::optional<metadata::TopicSettings> settings;  // as in AppliedTopic
+  std::optional<metadata::TopicSettings> settings;  // this and the next are as in AppliedTopic
+  std::uint32_t level = 0;
 };
 // It creates the topic where the broker does so on first use. A client remembers a topic for a moment, so it asks again if this
 // broker knows of other partitions, of a newer topic of this name, or of none.

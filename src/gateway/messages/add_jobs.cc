@@ -3,10 +3,10 @@
 #include "base/bytes_io.h"
 #include "base/utf8.h"
 #include "gateway/messages/delay.h"
+#include "gateway/messages/first_use.h"
 #include "gateway/messages/grown_queues.h"
 #include "gateway/messages/handlers.h"
 #include "gateway/messages/screening.h"
-#include "gateway/messages/v2_records.h"
 #include "kafka/job_headers.h"
 #include "kafka/partitioner.h"
 #include "kafka_client/jobs/job_batch_fields.h"
@@ -170,23 +170,35 @@ void add_token(std::string_view token, const QueueToWrite& queue, NewRecord& rec
   record.add({kafka::kRoutedTokenHeader, routed.bytes()});
 }
 
+// Calls `visit` with each feature that the job needs.
+void for_each_feature(const JobToAdd& job, const auto& visit) {
+  if (job.priority && *job.priority != Priority::kNormal) visit(metadata::QueueFeature::kPriorities);
+  if (!job.unique_id.empty()) visit(metadata::QueueFeature::kUniqueIds);
+  if (!job.batches.is_empty()) visit(metadata::QueueFeature::kBatches);
+}
+
+std::optional<std::string> objection_to_options(const JobToAdd& job, const QueueToWrite& queue) {
+  std::optional<std::string> objection;
+  for (const RecordHeader& header : job.headers)
+    if (const auto& rules = queue.settings->queue.rules; rules && header.name == kTriesHeader)
+      objection = metadata::check_own_tries(
+          *rules, own_limit_in(as_text(header.value.value_or(Bytes()))).value_or(0));
+  for_each_feature(job, [&](metadata::QueueFeature feature) {
+    if (!objection) objection = objection_to_feature(queue, feature);
+  });
+  return objection;
+}
+
 Outcome<> pack_job(const JobToAdd& job, std::size_t place, const QueueToWrite& queue, std::int64_t now_ms,
                    Producer& producer) {
   if (!queue.settings->queue.rules)
     if (const auto objection = objection_to_event(job, *queue.settings, now_ms))
       return refuse(Code::kBadRequest, fmt::format("Event {} {}.", place, *objection));
-  if (!job.batches.is_empty())
-    if (const auto objection = objection_to_batch_fields(*queue.settings))
-      return refuse(Code::kBadRequest, fmt::format("Job {} {}.", place, *objection));
+  if (const auto objection = objection_to_options(job, queue))
+    return refuse(Code::kBadRequest, fmt::format("Job {} is refused, because {}.", place, *objection));
   // The queue would refuse this job only after it has stored the record batches before it.
   if (job.key && job.batches.after && queue.settings->queue.rules->is_ordered)
     return refuse(Code::kBadRequest, fmt::format("Job {} is refused: {}.", place, kMistakeOfKeyedFollower));
-  if (!job.unique_id.empty())
-    if (auto unique = check_is_unique(queue.settings); !unique) return unique;
-  if (job.priority && !queue.settings->queue.rules->has_priorities)
-    return refuse(Code::kBadRequest, fmt::format("Job {} has a priority, but the queue lacks the setting {}. "
-                                                 "`kontiki queue alter --priorities` sets it.",
-                                                 place, metadata::kQueuePriorities));
   // A stored job only fetches its first answer. Its key may belong into another partition by now.
   const auto stored = queue.stored.find(job.token);
   const auto added =
@@ -202,7 +214,10 @@ Outcome<> pack_job(const JobToAdd& job, std::size_t place, const QueueToWrite& q
   if (!job.ttl_ms.empty()) record.add({kTtlHeader, as_bytes(job.ttl_ms)});
   if (!job.id.empty()) record.add({kDeliveryIdHeader, as_bytes(job.id)});
   if (!job.unique_id.empty()) record.add({kafka::kUniqueIdHeader, as_bytes(job.unique_id)});
-  if (!job.token.empty()) add_token(job.token, queue, record);
+  if (!job.token.empty())
+    add_token(job.token, queue, record);
+  else
+    for_each_feature(job, [&](metadata::QueueFeature feature) { ask_for_feature(queue, feature, record); });
   const auto too_large = queue.settings ? objection_to_size(*queue.settings, record) : std::nullopt;
   if (!too_large) return {};
   return refuse(Code::kTooLarge,
@@ -212,8 +227,6 @@ Outcome<> pack_job(const JobToAdd& job, std::size_t place, const QueueToWrite& q
 // Call::json_body() would refuse long values.
 Outcome<> visit_jobs_to_add(std::string_view body, const QueueToWrite& queue, bool& is_dry_run,
                             const auto& visit) {
-  const auto& rules = queue.settings->queue.rules;
-  const std::size_t jobs_max = rules && rules->has_batches ? kAddedJobsOfFlowsMax : kAddedJobsMax;
   json::monotonic_resource memory(2 * body.size());
   const auto parsed = records::parse_json(body, &memory);
   if (!parsed) return check_body(parsed.error());
@@ -221,9 +234,17 @@ Outcome<> visit_jobs_to_add(std::string_view body, const QueueToWrite& queue, bo
   const JsonFields fields = only_fields(*parsed, kAddFields, error);
   is_dry_run = fields.flag("dry_run");
   const json::array& jobs = fields.array("jobs");
-  if (jobs.empty() || jobs.size() > jobs_max)
-    fields.reject("jobs", fmt::format("an array of 1 to {} jobs, or to {} in a queue with the setting {}",
-                                      kAddedJobsMax, kAddedJobsOfFlowsMax, metadata::kQueueBatches));
+  const auto is_in_batch = [](const json::value& job) {
+    const json::object* given = job.if_object();
+    return given != nullptr && (given->contains("batch") || given->contains("after"));
+  };
+  const auto& rules = queue.settings->queue.rules;
+  const auto takes_more = [&] {
+    return rules && (rules->has_batches || std::ranges::any_of(jobs, is_in_batch));
+  };
+  if (jobs.empty() || jobs.size() > kAddedJobsOfFlowsMax || (jobs.size() > kAddedJobsMax && !takes_more()))
+    fields.reject("jobs", fmt::format("an array of 1 to {} jobs, or to {} in a queue with batches",
+                                      kAddedJobsMax, kAddedJobsOfFlowsMax));
   if (!error.empty()) return check_body(error);
   for (std::size_t place = 0; place < jobs.size(); ++place) {
     const JobToAdd job = job_to_add(jobs[place], error);
@@ -267,8 +288,9 @@ Task<QueueToWrite> queue_to_write(Client& client, const std::string& name, AddTa
   if (cached && *cached != named.value_or(kafka::Partitioner::kMurmur2)) client.forget_topics();
   // The metadata notes only the growth of queues.
   const bool may_have_grown = is_queue() ? applied.has_grown : topic->partitions.size() > 1;
-  QueueToWrite found{
-      {std::move(topic), std::move(applied.settings)}, may_have_grown, applied.partitioner_changes};
+  QueueToWrite found{{std::move(topic), std::move(applied.settings), applied.level},
+                     may_have_grown,
+                     applied.partitioner_changes};
   co_return found;
 }
 

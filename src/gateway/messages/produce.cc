@@ -1,9 +1,9 @@
 // Writes messages: the REST Proxy's v2 requests, and one message as `kontiki consume --json` writes it.
 #include "gateway/messages/delay.h"
 #include "gateway/messages/embedded.h"
+#include "gateway/messages/first_use.h"
 #include "gateway/messages/handlers.h"
 #include "gateway/messages/proxy_routes.h"
-#include "gateway/messages/screening.h"
 #include "gateway/messages/v2_records.h"
 #include "kafka/job_headers.h"
 #include "kafka_client/produce/producer.h"
@@ -100,15 +100,16 @@ Task<Answer> produce_one(Call& call, std::size_t turn) {
   if (!message) co_await check_body(message.error());
   const TopicRef topic = co_await call.client->current_topic(call.arguments[0]);
   const Delay delay = co_await delay_of(call, call.arguments[0]);
-  if (names_unique_id(*message, body)) {
-    const AppliedTopic applied = co_await applied_topic(*call.client, call.arguments[0]);
-    co_await check_is_unique(applied.settings);
-  }
-  if (parser.names_batch()) {
-    const AppliedTopic applied = co_await applied_topic(*call.client, call.arguments[0]);
-    if (!applied.settings) co_await refuse(Code::kUnavailable, "The topic is being changed. Try again.");
-    if (const auto objection = objection_to_batch_fields(*applied.settings))
-      co_await refuse(Code::kBadRequest, fmt::format("The message {}.", *objection));
+  std::vector<metadata::QueueFeature> features;
+  if (names_unique_id(*message, body)) features.push_back(metadata::QueueFeature::kUniqueIds);
+  if (parser.names_batch()) features.push_back(metadata::QueueFeature::kBatches);
+  AppliedTopic applied;
+  if (!features.empty()) applied = co_await applied_topic(*call.client, call.arguments[0]);
+  const TopicToWrite to{topic, std::move(applied.settings), applied.level};
+  for (const metadata::QueueFeature feature : features) {
+    if (!to.settings) co_await refuse(Code::kUnavailable, "The topic is being changed. Try again.");
+    if (const auto objection = objection_to_feature(to, feature))
+      co_await refuse(Code::kBadRequest, fmt::format("The message is refused, because {}.", *objection));
   }
   Producer producer(*call.client, topic, turn);
   std::optional<std::int64_t> partition;
@@ -118,6 +119,7 @@ Task<Answer> produce_one(Call& call, std::size_t turn) {
   NewRecord* record = co_await producer.add(partition, time_ms, message->key, message->value);
   for (const auto& [name, value] : message->headers) record->add({name, value.transform(as_bytes)});
   delay.add_to(*record);
+  for (const metadata::QueueFeature feature : features) ask_for_feature(to, feature, *record);
   auto outcomes = co_await producer.send(*call.client);
   const Producer::Written written = co_await std::move(outcomes.front());
   call.change = fmt::format("partition {}, offset {}", written.partition, written.offset);

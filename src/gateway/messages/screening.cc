@@ -30,12 +30,4 @@ std::optional<std::string> objection_to_fields(const metadata::TopicSettings& to
   return std::nullopt;
 }
 
-std::optional<std::string> objection_to_batch_fields(const metadata::TopicSettings& topic) {
-  if (!topic.queue.rules) return "has the field batch, after or when, which need a queue with batches";
-  if (topic.queue.rules->has_batches) return std::nullopt;
-  return fmt::format(
-      "has the field batch, after or when, but the queue lacks the setting {}. `kontiki queue alter --batches` sets it",
-      metadata::kQueueBatches);
-}
-
 }  // namespace kontiki::gateway

@@ -18,7 +18,4 @@ std::optional<std::string> objection_to_size(const metadata::TopicSettings& topi
 std::optional<std::string> objection_to_fields(const metadata::TopicSettings& topic, bool has_key,
                                                std::int64_t timestamp_ms, std::int64_t now_ms);
 
-// It is for a record with the field batch, after or when.
-std::optional<std::string> objection_to_batch_fields(const metadata::TopicSettings& topic);
-
 }  // namespace kontiki::gateway

@@ -2,6 +2,7 @@
 
 #include "gateway/calls/json_spans.h"
 #include "gateway/messages/delay.h"
+#include "gateway/messages/first_use.h"
 #include "gateway/messages/proxy_routes.h"
 #include "gateway/messages/screening.h"
 #include "kafka/job_headers.h"
@@ -42,8 +43,8 @@ struct V2Record {
 // others from being written.
 class Screening {
  public:
-  Screening(std::optional<metadata::TopicSettings> settings, std::int64_t now_ms)
-      : settings_(std::move(settings)), now_ms_(now_ms) {}
+  // `to` outlives it.
+  Screening(const TopicToWrite& to, std::int64_t now_ms) : to_(to), settings_(to.settings), now_ms_(now_ms) {}
 
   void add(const NewRecord& record, bool has_key);
   // A record that passes needs only count_passed(). Any other needs add().
@@ -54,13 +55,14 @@ class Screening {
   }
   void count_passed() { ++count_; }
 
-  const std::optional<metadata::TopicSettings>& settings() const { return settings_; }
+  const TopicToWrite& to() const { return to_; }
 
   // One for each record; none if all may be sent.
   std::vector<Outcome<Producer::Written>> refusals() const;
 
  private:
-  const std::optional<metadata::TopicSettings> settings_;
+  const TopicToWrite& to_;
+  const std::optional<metadata::TopicSettings>& settings_;
   const std::int64_t now_ms_;
   std::size_t count_ = 0;
   std::map<std::size_t, Problem> refused_;
@@ -156,10 +158,13 @@ Outcome<V2Record> read_v2_record(Call& call, const V2Request& request, std::size
 
 Outcome<> add_v2_record(const V2Record& record, const Delay& delay, Producer& producer,
                         Screening& screening) {
-  if (!record.unique_id.empty())
-    if (auto unique = check_is_unique(screening.settings()); !unique) return unique;
-  if (const auto& topic = screening.settings();
-      record.names_batch && topic && topic->queue.rules && topic->queue.rules->has_batches)
+  constexpr auto kUniqueIds = metadata::QueueFeature::kUniqueIds;
+  const TopicToWrite& to = screening.to();
+  if (!record.unique_id.empty() && !to.settings)
+    return refuse(Code::kUnavailable, "This broker does not know the topic yet. Try again.");
+  if (const auto objection = record.unique_id.empty() ? std::nullopt : objection_to_feature(to, kUniqueIds))
+    return refuse(Code::kBadRequest, fmt::format("The request is refused, because {}.", *objection));
+  if (record.names_batch && to.settings && to.settings->queue.rules)
     return refuse(
         Code::kBadRequest,
         "This route has no fields batch, after and when. Use POST /queues/{queue}/add, or the headers "
@@ -168,7 +173,10 @@ Outcome<> add_v2_record(const V2Record& record, const Delay& delay, Producer& pr
   if (!added) return unexpected(added.error());
   add_headers(**added, record.headers);
   delay.add_to(**added);
-  if (!record.unique_id.empty()) (*added)->add({kafka::kUniqueIdHeader, as_bytes(record.unique_id)});
+  if (!record.unique_id.empty()) {
+    (*added)->add({kafka::kUniqueIdHeader, as_bytes(record.unique_id)});
+    ask_for_feature(to, kUniqueIds, **added);
+  }
   screening.add(**added, record.key.has_value());
   return {};
 }
@@ -237,15 +245,6 @@ Producer producer_for(const Client& client, TopicRef topic, std::size_t turn, Em
 
 }  // namespace
 
-Outcome<> check_is_unique(const std::optional<metadata::TopicSettings>& settings) {
-  if (!settings) return refuse(Code::kUnavailable, "This broker does not know the topic yet. Try again.");
-  if (settings->queue.rules && settings->queue.rules->drops_repeats()) return {};
-  return refuse(
-      Code::kBadRequest,
-      "unique_id needs a queue with unique_ms or unique_until, and this topic would store a repeat. "
-      "`kontiki queue alter --unique-for` and `--unique-until` set them.");
-}
-
 Task<V2Records> read_v2_records(Call& call, Embedded format, std::size_t turn) {
   V2Request request;
   request.format = format;
@@ -267,7 +266,7 @@ Task<V2Records> read_v2_records(Call& call, Embedded format, std::size_t turn) {
     V2Records records{producer_for(*call.client, target.topic, turn, format, body.size()), {}};
     bool is_whole = false;
     const Task<> adding = call.work_on_body(body.size(), [&] {
-      Screening screening(target.settings, request.now_ms);
+      Screening screening(target, request.now_ms);
       is_whole = add_only_usual_records(request, body.text(), values_max, records.producer, screening);
       return Outcome<>();
     });
@@ -277,7 +276,7 @@ Task<V2Records> read_v2_records(Call& call, Embedded format, std::size_t turn) {
   // The memory of a failed attempt is free again before this waits for more.
   if (values_max > 0) co_await call.hold_for_all_values(body);
   Producer producer = producer_for(*call.client, target.topic, turn, format, body.size());
-  Screening screening(target.settings, request.now_ms);
+  Screening screening(target, request.now_ms);
   const Task<> adding = call.work_on_body(
       body.size(), [&] { return add_v2_records(call, request, body.text(), producer, screening); });
   co_await adding;

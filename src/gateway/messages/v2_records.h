@@ -12,9 +12,6 @@
 
 namespace kontiki::gateway {
 
-// Fails if the topic would store a repeat.
-Outcome<> check_is_unique(const std::optional<metadata::TopicSettings>& settings);
-
 struct V2Records {
   Producer producer;
   std::vector<Outcome<Producer::Written>> refusals;  // one for each record; none if `producer` may be sent

@@ -138,6 +138,7 @@ struct ListJobsResponse {
     // These two are of the running or last try.
     std::int64_t started_ms = -1;
     std::int64_t run_ms = -1;
+    bool has_no_result = false;  // the job is finished, and the topic of results need not be asked
 
     // Jobs without a fixed due time come last.
     std::int64_t place_ms() const { return why == kDelay || why == kBackOff ? due_ms : INT64_MAX; }
@@ -169,6 +170,7 @@ struct ListJobsResponse {
       v.tagged("history", history, 8, since(0));
       v.tagged("started_ms", started_ms, 9, since(0), std::int64_t{-1});
       v.tagged("run_ms", run_ms, 10, since(0), std::int64_t{-1});
+      v.tagged("has_no_result", has_no_result, 11, since(0));
     }
   };
 

@@ -103,8 +103,9 @@ struct TakeJobsResponse {
   // The rules under which the records were acquired.
   std::int32_t tries = 0;  // -1: unlimited; 0: the broker does not tell
   bool has_priorities = false;
-  bool keeps_results = false;  // of the jobs that this group accepts
-  bool reads_takers = false;   // the cluster has feature level 13, so the next request may have a taker
+  bool keeps_results = false;     // of the jobs that this group accepts
+  bool reads_takers = false;      // the cluster has feature level 13, so the next request may have a taker
+  bool grants_own_tries = false;  // a job's header kontiki-tries raises `tries`
 
   friend bool operator==(const TakeJobsResponse&, const TakeJobsResponse&) = default;
   template <class V>
@@ -118,6 +119,7 @@ struct TakeJobsResponse {
     v.tagged("tries", tries, 2, since(0));
     v.tagged("has_priorities", has_priorities, 3, since(0));
     v.tagged("reads_takers", reads_takers, 4, since(0));
+    v.tagged("grants_own_tries", grants_own_tries, 5, since(0));
   }
 };
 

@@ -103,7 +103,7 @@ Task<JobBatchPage> list_batches(Client& client, const Queue& queue, std::int32_t
 Task<ResultPage> list_batch_results(Client& client, const Queue& queue, const std::string& name,
                                     std::int32_t limit, const std::string& cursor) {
   const JobBatchCursor from = co_await JobBatchCursor::of(cursor);
-  if (queue.rules.results_ms <= 0)
+  if (queue.rules.results_ms == 0)
     co_await refuse(
         Code::kConflict,
         fmt::format("The queue '{0}' keeps no results. `kontiki queue alter {0} --results 1d` keeps "

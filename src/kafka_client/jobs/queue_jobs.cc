@@ -172,7 +172,19 @@ Task<std::optional<QueueJob>> newest_result(Client& client, const Queue& queue, 
 
 // For a job that is accepted, or whose outcome is forgotten.
 Task<> add_stored_result(Client& client, const Queue& queue, QueueJob& job, std::string_view action) {
+  if (job.facts.has_no_result) co_return;
   const JobName own{.place = job.place};
+  // The queue's leader knows the topic. This broker may learn of it later, and must not show a value as null.
+  if (queue.rules.has_auto_results()) {
+    const std::string results = metadata::results_topic(queue.name);
+    auto step = [&]() -> Task<> {
+      const std::int32_t partitions = co_await target_partitions(client, results);
+      if (partitions == 0)
+        co_await refuse(Code::kUnavailable,
+                        fmt::format("The topic '{}' is being changed. Try again.", results));
+    };
+    co_await client.insist(step);
+  }
   const auto searching = newest_result(client, queue, own, action);
   auto found = co_await attempt(searching);
   ListedFacts& facts = job.facts;
@@ -189,7 +201,11 @@ Task<> add_stored_result(Client& client, const Queue& queue, QueueJob& job, std:
     facts.ended_ms = stored->facts.ended_ms;
     facts.result = std::move(stored->facts.result);
     facts.result_error = std::move(stored->facts.result_error);
-  } else if (facts.outcome == ListedFacts::kAccepted) {
+  } else if (facts.outcome == ListedFacts::kAccepted && facts.result_error.empty()) {
+    // Such a queue stores no record for null. The value of a job that has started since then would still be there.
+    const std::int64_t kept_since_ms = client.loop().clock.wall_ms() - metadata::kAutoResultsKeptMs;
+    if (queue.rules.has_auto_results() && std::max(facts.timestamp_ms, facts.started_ms) > kept_since_ms)
+      co_return;
     facts.result_error =
         "No result is kept: it has expired or was deleted, or the job ended while the queue kept no results.";
   }
@@ -247,7 +263,7 @@ Task<std::optional<QueueJob>> job_named(Client& client, const Queue& queue, cons
               (is_newer_job(*letter, *job) && letter->facts.timestamp_ms >= job->facts.timestamp_ms))) {
     job = std::move(letter);
   }
-  if (queue.rules.results_ms > 0) co_await find_result(client, queue, name, job, action);
+  if (queue.rules.results_ms != 0) co_await find_result(client, queue, name, job, action);
   co_return job;
 }
 
@@ -260,7 +276,7 @@ Task<std::optional<QueueJob>> job_moved_from(Client& client, const Queue& queue,
   request.jobs_max = 1;
   std::optional<QueueJob> newest = co_await newest_of_all(client, queue, request, queue.partitions, action);
   std::vector<std::string> targets(1, queue.rules.dead_letter_topic);
-  if (queue.rules.results_ms > 0) targets.push_back(metadata::results_topic(queue.name));
+  if (queue.rules.results_ms != 0) targets.push_back(metadata::results_topic(queue.name));
   request.of_letters = true;
   for (const std::string& target : targets) {
     request.topic = target;
@@ -342,7 +358,7 @@ Task<JobPage> list_jobs(Client& client, const Queue& queue, std::string_view sta
 Task<std::string> older_result_warning(Client& client, const Queue& queue,
                                        const std::vector<JobName>& names) {
   constexpr std::size_t kCheckedNamesMax = 10;
-  for (std::size_t i = 0; queue.rules.results_ms > 0 && i < std::min(names.size(), kCheckedNamesMax); ++i) {
+  for (std::size_t i = 0; queue.rules.results_ms != 0 && i < std::min(names.size(), kCheckedNamesMax); ++i) {
     if (!names[i].id) continue;
     // A user who cannot read the result is not shown it later either.
     const auto searching = newest_result(client, queue, names[i], "look for an older result");
@@ -375,7 +391,7 @@ std::string unknown_jobs_text(const Queue& queue, const std::vector<JobName>& na
       has_uuid ? "The MessageId of SQS is not a job's id; name such a job by its deduplication id, "
                  "or by partition and offset. "
                : "",
-      queue.rules.results_ms > 0 ? " or --results" : "");
+      queue.rules.results_ms != 0 ? " or --results" : "");
 }
 
 Outcome<> check_job_name(const Queue& queue, const JobName& name) {

@@ -67,6 +67,13 @@ records::json::object queue_json(const Queue& queue) {
   records::json::object shown{{"name", queue.name}, {"partitions", queue.partitions}};
   for (const QueueRule& rule : metadata::queue_rule_table())
     if (rule.has_field()) shown[rule.json] = rule_json(rule, rule.value_in(queue.rules));
+  // These rules are off only until a job needs them.
+  records::json::array unset;
+  if (queue.rules.unset.batches) unset.emplace_back("batches");
+  if (queue.rules.unset.unique_ids)
+    for (const char* rule : {"unique_ms", "unique_until"}) unset.emplace_back(rule);
+  if (queue.rules.unset.priorities) unset.emplace_back("priorities");
+  shown["unset"] = std::move(unset);
   return shown;
 }
 

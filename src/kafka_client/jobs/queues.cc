@@ -34,9 +34,8 @@ Task<RulesByTopic> rules_at(Client& client, std::int32_t node, std::span<const T
       continue;
     co_await check(result.error_code, fmt::format("read the settings of '{}'", result.resource_name),
                    result.error_message);
-    metadata::Configs configs;
-    for (const Setting& setting : result.configs) configs[setting.name] = setting.value.value_or("");
-    if (auto rules = metadata::queue_rules(configs)) found[result.resource_name] = std::move(*rules);
+    if (auto rules = metadata::queue_rules(own_values_of(result.configs)))
+      found[result.resource_name] = std::move(*rules);
   }
   co_return found;
 }
@@ -183,12 +182,14 @@ Task<Queue> create_queue(Client& client, const NewQueue& wanted) {
   co_await claim_group(client, wanted.name);
   topic.only_checks = false;
   co_await create_topic(client, topic);
-  // The right to create a topic does not include the right to describe it, so the answer follows from the request.
+  client.forget_topics();
+  const auto finding = find_queue(client, wanted.name);
+  if (auto found = co_await attempt(finding)) co_return std::move(*found);
+  // The right to create a topic does not include the right to describe it. The answer then follows from the request.
   metadata::Configs configs{
       {std::string(metadata::kQueueDeadLetters), metadata::own_dead_letter_topic(topic.name)}};
   for (const auto& [name, value] : topic.settings)
     configs[name] = metadata::tidy_topic_config(name, value.value_or(""));
-  client.forget_topics();
   Queue made{topic.name, topic.partitions, *metadata::queue_rules(configs)};
   co_return made;
 }

@@ -5,6 +5,7 @@
 #include "kafka/compression.h"
 #include "kafka_client/reader.h"
 #include "kafka_client/taking/settle.h"
+#include "model/job_option_headers.h"
 #include "model/record_batch.h"
 
 #include <algorithm>
@@ -37,7 +38,8 @@ Taken::Taken(std::size_t queue, QueueName name, JobProtocol& protocol, const Job
       lock_ms_(answer.response.lock_ms),
       tries_(answer.response.tries),
       has_priorities_(answer.response.has_priorities),
-      keeps_results_(answer.response.keeps_results) {
+      keeps_results_(answer.response.keeps_results),
+      grants_own_tries_(answer.response.grants_own_tries) {
   for (const auto& one : answer.response.partitions) {
     Part part{one.partition_index, one.records ? one.records->whole() : Slice()};
     for (const auto& range : one.acquired_records)
@@ -102,6 +104,7 @@ Taken Taken::split_off(bool is_last) {
   one.keeps_results_ = keeps_results_;
   one.is_compressed_ = is_compressed_;
   one.tries_ = tries_;
+  one.grants_own_tries_ = grants_own_tries_;
   one.has_priorities_ = has_priorities_;
   if (has_more()) {
     Part& part = parts_.front();
@@ -140,6 +143,10 @@ std::vector<Job> Taken::unpack_next(std::size_t memory_bytes) {
       if (held.empty()) continue;  // a producer has written the offset twice
       jobs.push_back({std::move(record), receipt_of(part, held.key(), held.mapped()), memory});
       if (tries_ != 0) jobs.back().is_last_try = tries_ > 0 && held.mapped() >= tries_;
+      if (grants_own_tries_ && jobs.back().is_last_try.value_or(false))
+        jobs.back().is_last_try =
+            held.mapped() >=
+            std::min(own_limit_among(jobs.back().record.headers, kTriesHeader).value_or(0), kOwnTriesMax);
       if (part.suspects != nullptr && jobs.back().is_last_try.value_or(false) && held.mapped() > 1)
         jobs.back().is_suspect = part.suspects->contains(held.key());
       if (has_priorities_) jobs.back().priority = level_of_taken(jobs.back().record);

@@ -73,6 +73,7 @@ class Taken {
   std::int32_t tries_ = 0;  // as in a TakeJobsResponse
   bool has_priorities_ = false;
   bool keeps_results_ = false;
+  bool grants_own_tries_ = false;
   std::list<Part> parts_;  // Invariant: each has an open offset
   bool has_given_jobs_ = false;
   std::vector<Verdict> leftovers_;

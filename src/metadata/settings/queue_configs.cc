@@ -92,6 +92,9 @@ std::optional<QueueRules> queue_rules(const Configs& configs) {
     if (const auto* rate = std::get_if<RateField>(&rule.field))
       rules.** rate = parse_job_rate(value).value_or(JobRate());
   }
+  const auto lacks = [&configs](std::string_view name) { return !configs.contains(std::string(name)); };
+  rules.unset = {lacks(kQueuePriorities), lacks(kQueueUnique) && lacks(kQueueUniqueUntil),
+                 lacks(kQueueBatches)};
   return rules;
 }
 

@@ -67,24 +67,27 @@ std::vector<QueueRule> rules_of_a_job() {
        .no_limit = "forever",
        .initial = "1m"},
       {.config = number_config(
-           kQueueResults, "0", 0, 3'650 * 86'400'000LL,
-           "How long the topic results.NAME keeps the result of an accepted job. 0: results are dropped."),
+           kQueueResults, "0", kAutoResults, 3'650 * 86'400'000LL,
+           "How long the topic results.NAME keeps the result of an accepted job. 0: results are dropped. A new "
+           "queue has -1, which keeps all results but null for a day."),
        .form = RuleForm::kDuration,
        .field = &QueueRules::results_ms,
        .json = "results_ms",
        .flag = "--results DURATION",
-       .help = "how long the result of a job stays after its end",
-       .initial = "0, which drops results"},
+       .help = "how long a job's result stays; auto keeps all but null for a day",
+       .no_limit = "auto",
+       .initial = "auto"},
       {.config = switch_config(
            kQueueBatches,
-           "Whether jobs may join and follow batches, by their headers x-opt-batch and x-opt-after."),
+           "Whether jobs may join and follow batches, by their headers x-opt-batch and x-opt-after. "
+           "If it is not set, the first add of such a job sets it."),
        .form = RuleForm::kSwitch,
        .field = &QueueRules::has_batches,
        .json = "batches",
        .flag = "--batches",
        .help = "let jobs join batches, and run after them",
        .off_flag = "--no-batches",
-       .off_help = "refuse new members and followers, as a new queue does",
+       .off_help = "refuse new members and followers",
        .state = "jobs may run after others"},
       {.config =
            {kQueueDeadLetters, ConfigType::kString, "",
@@ -122,19 +125,22 @@ std::vector<QueueRule> rules_of_keys_and_ids() {
        .json = "unique_ms",
        .flag = "--unique-for DURATION",
        .help = "drop a job whose id came within this time",
-       .initial = "0, which takes repeats"},
-      {.config = {.name = kQueueUniqueUntil,
-                  .type = ConfigType::kString,
-                  .default_value = "off",
-                  .documentation =
-                      "A job is not stored until the job before it with its id has finished, or has started.",
-                  .allowed = {"finished", "started", "off"}},
+       .initial = "0"},
+      {.config =
+           {.name = kQueueUniqueUntil,
+            .type = ConfigType::kString,
+            .default_value = "off",
+            .documentation =
+                "A job is not stored until the job before it with its id has finished, or has started. "
+                "If neither it nor queue.unique.ms is set, the first add with a unique id sets it to finished.",
+            .allowed = {"finished", "started", "off"}},
        .form = RuleForm::kChoice,
        .field = &QueueRules::unique_until,
        .json = "unique_until",
        .flag = "--unique-until WHEN",
        .help = "drop the repeats of a job until it has finished or started",
-       .no_limit = "off"},
+       .no_limit = "off",
+       .initial = "finished, from its first unique id on"},
   };
 }
 
@@ -183,14 +189,15 @@ std::vector<QueueRule> rules_of_pace() {
        .off_help = "hand out the oldest jobs first, as a new queue does",
        .state = "keys take turns"},
       {.config = switch_config(kQueuePriorities,
-                               "Whether jobs of a higher level go first, by their header x-opt-priority."),
+                               "Whether jobs of a higher level go first, by their header x-opt-priority. "
+                               "If it is not set, the first add with a priority sets it."),
        .form = RuleForm::kSwitch,
        .field = &QueueRules::has_priorities,
        .json = "priorities",
        .flag = "--priorities",
        .help = "hand out the jobs of a higher priority first",
        .off_flag = "--no-priorities",
-       .off_help = "hand out jobs whatever their priority, as a new queue does",
+       .off_help = "refuse an add with a priority, and hand out jobs whatever theirs is",
        .state = "higher levels go first"},
       {.config = switch_config(kQueuePaused,
                                "Whether workers get no jobs. The queue still takes new jobs and verdicts."),

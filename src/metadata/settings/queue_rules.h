@@ -33,6 +33,10 @@ inline constexpr std::string_view kQueueBatches = "queue.batches";
 inline constexpr std::string_view kTakesResults = "queue.takes.results";
 
 inline constexpr std::int32_t kUnlimitedTries = -1;
+// With this value of kQueueResults a queue keeps all results but null, for kAutoResultsKeptMs. Its first such result creates
+// their topic.
+inline constexpr std::int64_t kAutoResults = -1;
+inline constexpr std::int64_t kAutoResultsKeptMs = 86'400'000;
 
 // The topic for the dead letters of a queue that names no other.
 inline std::string own_dead_letter_topic(std::string_view queue) {
@@ -55,9 +59,19 @@ struct QueueRules {
   bool is_fair = false;
   bool has_priorities = false;
   std::string unique_until = "off";  // or "finished", or "started"
-  std::int64_t results_ms = 0;       // 0: results are dropped
+  std::int64_t results_ms = 0;       // 0: results are dropped; or kAutoResults
   bool has_batches = false;
+  // The features for which the topic stores no setting. See metadata/first_use.h.
+  struct Unset {
+    bool priorities = true;
+    bool unique_ids = true;
+    bool batches = true;
+    friend bool operator==(const Unset&, const Unset&) = default;
+  };
+  Unset unset = {};
 
+  bool has_auto_results() const { return results_ms == kAutoResults; }
+  std::int64_t results_kept_ms() const { return has_auto_results() ? kAutoResultsKeptMs : results_ms; }
   bool drops_repeats() const { return unique_ms > 0 || unique_until != "off"; }
   std::string_view unique_setting() const { return unique_ms > 0 ? kQueueUnique : kQueueUniqueUntil; }
   JobLimits limits() const { return {rate, concurrency, key_rate, key_concurrency, is_fair, has_priorities}; }

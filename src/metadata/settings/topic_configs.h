@@ -52,7 +52,7 @@ struct QueueSettings {
   std::int64_t retention_finished_ms = -1;
   std::optional<QueueRules> rules = {};  // none: the topic is not a queue
   bool takes_results = false;            // see result_topics.h
-  bool keeps_results() const { return rules && rules->results_ms > 0; }
+  bool keeps_results() const { return rules && rules->results_ms != 0; }
   bool obeys_ttl() const { return has_ttl || rules; }
   bool delays_jobs() const { return rules && delivery_topic.empty(); }  // they wait in the queue itself
   friend bool operator==(const QueueSettings&, const QueueSettings&) = default;

@@ -78,11 +78,14 @@ TEST(QueueRulePages, OpenApiHasEveryField) {
     required += fmt::format(R"(, "{}")", rule.json);
     shown += property_of(rule);
   }
+  constexpr const char* kUnset =
+      R"("unset": {"type": "array", "items": {"type": "string"}, )"
+      R"("description": "The rules that nobody has chosen. A job that needs one turns it on."})";
   constexpr std::string_view kNextSchema = ",\n      \"";
   check_part("src/console/openapi.json", R"(      "QueueRules": )", kNextSchema,
              R"({"type": "object", "required": ["name", "partitions")" + required +
                  R"(], "properties": {"name": {"type": "string"}, "partitions": {"type": "integer"})" +
-                 shown + "}}");
+                 shown + ",\n        " + kUnset + "}}");
   check_part("src/console/openapi.json", R"(      "QueueChange": )", kNextSchema,
              R"({"type": "object", "properties": {"partitions": {"type": "integer"}, )"
              R"("settings": {"$ref": "#/components/schemas/SettingValues"})" +

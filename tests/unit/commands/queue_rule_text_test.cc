@@ -97,6 +97,7 @@ TEST(QueueRuleText, JsonHasNullForNoLimitAndNoTopic) {
               "backoff_max_ms": 300000, "lock_ms": 30000, "ordered": false, "unique_ms": 0, "dead_letters": null,
               "rate": null, "concurrency": null, "key_rate": null, "key_concurrency": null, "fair": false,
               "priorities": false, "batches": false,
+              "unset": ["batches", "unique_ms", "unique_until", "priorities"],
               "unique_until": null})"));
   EXPECT_EQ(
       by_json(R"({"tries": null, "keep_ms": null, "dead_letters": null, "lock_ms": 0, "paused": true})"),

@@ -71,6 +71,7 @@ Permit<kafka::DescribeBatchesResponse> permit(const CallerRef& caller,
 }
 
 Permit<kafka::ListResultsResponse> permit(const CallerRef& caller, kafka::ListResultsRequest& request) {
+  if (caller->may_look_up_in(request.topic)) return {};
   return need_topic<kafka::ListResultsResponse>(caller, AclOperation::kRead, request.topic);
 }
 
@@ -105,13 +106,14 @@ Permit<kafka::SetUnfinishedResponse> permit(const CallerRef& caller, kafka::SetU
 }
 
 Permit<kafka::ListJobsResponse> permit(const CallerRef& caller, kafka::ListJobsRequest& request) {
+  if (request.of_letters && caller->may_look_up_in(request.topic)) return {};
   auto permit = need_topic<kafka::ListJobsResponse>(caller, AclOperation::kRead, request.topic);
   if (permit.refusal || request.of_letters) return permit;
   // A queue shows the results that are on their way.
   return amended(std::move(permit), [caller, results = metadata::results_topic(request.topic)](
                                         kafka::ListJobsResponse& response) {
     for (auto& job : response.jobs) {
-      if (job.ended_ms < 0 || caller->may(AclOperation::kRead, AclResource::kTopic, results)) continue;
+      if (job.ended_ms < 0 || caller->may_look_up_in(results)) continue;
       job.ended_ms = -1;
       job.result.reset();
       job.result_error.clear();
@@ -128,7 +130,7 @@ Permit<kafka::AwaitJobsResponse> permit(const CallerRef& caller, kafka::AwaitJob
       response = {.error_code = ErrorCode::kTopicAuthorizationFailed};
     const auto has_result = [](const auto& job) { return job.ended_ms >= 0; };
     if (std::ranges::none_of(response.jobs, has_result) ||
-        caller->may(AclOperation::kRead, AclResource::kTopic, metadata::results_topic(queue)))
+        caller->may_look_up_in(metadata::results_topic(queue)))
       return;
     for (const auto& job : response.jobs)
       if (has_result(job)) response.look_up.push_back(job.offset);

@@ -32,7 +32,7 @@ bool is_sound_wait(const AwaitJobsRequest& request) {
 // For any other job, a dead letter or a stored result may know more.
 bool has_its_result(const PartitionHost& host, const kafka::ListJobsResponse::Job& job) {
   return job.outcome == kafka::ListJobsResponse::Job::kAccepted &&
-         (job.ended_ms >= 0 || !host.queue_settings().keeps_results());
+         (job.ended_ms >= 0 || job.has_no_result || !host.queue_settings().keeps_results());
 }
 
 AwaitJobsResponse answer_for_ended(const PartitionHost& host, const std::vector<Offset>& ended,

@@ -71,6 +71,7 @@ TakeJobsResponse answer_to_take(ShardContext& shard, std::int32_t lock_ms, std::
     ready_batches(shard, place);
     response.tries = place.answer.tries;
     response.has_priorities = place.answer.has_priorities;
+    response.grants_own_tries = place.answer.grants_own_tries;
     shown.tells_suspects = place.answer.suspects.has_value();
     if (place.answer.suspects) shown.suspects = std::move(*place.answer.suspects);
     shown.records.emplace(std::move(place.answer.batches));

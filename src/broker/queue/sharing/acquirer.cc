@@ -70,13 +70,14 @@ bool take_young(share::Acquisition& acquisition, const std::vector<Offset>& youn
 }  // namespace
 
 Acquirer::Acquirer(const SharePart& base, JobJournal& journal, Locks& locks, GroupStarts& starts,
-                   IndexUpkeep& index_upkeep, QueueLimits& limits)
+                   IndexUpkeep& index_upkeep, QueueLimits& limits, TriesReader& tries)
     : SharePart(base),
       journal_(journal),
       locks_(locks),
       starts_(starts),
       index_upkeep_(index_upkeep),
       limits_(limits),
+      tries_(tries),
       look_again_(shard_.deadlines(), [this] {
         awaiting_repair_.clear();
         host_.wake();
@@ -256,6 +257,7 @@ std::size_t Acquirer::cut_batches(const share::Acquisition& acquisition, ShareAn
 void Acquirer::note_delivered(const metadata::GroupSettings& settings, ShareAnswer& answer) {
   answer.tries = settings.delivery_count_limit;
   answer.has_priorities = settings.limits.has_priorities;
+  tries_.delivered(answer);
   ShareMetrics& metrics = shard_.metrics().share;
   for (const share::Part& part : answer.acquired)
     (part.deliveries == 1 ? metrics.delivered : metrics.delivered_again) +=

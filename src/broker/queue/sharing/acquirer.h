@@ -7,6 +7,7 @@
 #include "broker/queue/sharing/index_upkeep.h"
 #include "broker/queue/sharing/queue_limits.h"
 #include "broker/queue/sharing/share_part.h"
+#include "broker/queue/sharing/tries_reader.h"
 
 #include <optional>
 #include <set>
@@ -18,7 +19,7 @@ namespace kontiki::broker {
 class Acquirer : SharePart {
  public:
   Acquirer(const SharePart& base, JobJournal& journal, Locks& locks, GroupStarts& starts,
-           IndexUpkeep& index_upkeep, QueueLimits& limits);
+           IndexUpkeep& index_upkeep, QueueLimits& limits, TriesReader& tries);
 
   // Whether a take may get a record now. Waiting requests are woken when that becomes true.
   bool has_jobs(const std::string& group);
@@ -47,6 +48,7 @@ class Acquirer : SharePart {
   GroupStarts& starts_;
   IndexUpkeep& index_upkeep_;
   QueueLimits& limits_;
+  TriesReader& tries_;
   std::set<std::string> awaiting_repair_;  // groups; look_again_ empties it
   Timer look_again_;
 };

@@ -4,6 +4,7 @@
 #include "broker/queue/queues.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
+#include "metadata/levels.h"
 #include "metadata/subscriptions.h"
 #include "share/spare_try.h"
 #include "share/standing.h"
@@ -126,6 +127,30 @@ void JobJournal::count_tries(const ShareRequest& request) {
   if (Activity* activity = activity_of(request.group)) activity->meter.acknowledged(request.acknowledgements);
 }
 
+// Without the note, the job would look like one that has returned null.
+void JobJournal::note_dropped_results(const std::string& group, const share::Verdicts& verdicts,
+                                      const share::Ruled& ruled) {
+  if (!is_own(group) || keeps_results(group) || shard_.cluster().level() < metadata::kLevelOfAutoResults)
+    return;
+  share::AdoptNotes adopted;
+  for (std::size_t i = 0; i < verdicts.records.size(); ++i) {
+    const share::Verdicts::Record& record = verdicts.records[i];
+    if (record.result_kind == share::ResultKind::kNull ||
+        (ruled.rulings[i] != share::Ruling::kDone && ruled.rulings[i] != share::Ruling::kDoneLate))
+      continue;
+    auto& endings = adopted.endings;
+    if (!endings.empty() && endings.back().last + 1 == record.offset &&
+        endings.back().deliveries == record.deliveries)
+      endings.back().last = record.offset;
+    else
+      endings.push_back(
+          {record.offset, record.offset, share::JobNotes::End::kResultDropped, record.deliveries});
+  }
+  if (adopted.endings.empty()) return;
+  adopted.group = group;
+  log_.propose(partition::encode(adopted), {});
+}
+
 void JobJournal::note_verdicts(const std::string& group, const share::Verdicts& verdicts,
                                share::Ruled& ruled) {
   using enum share::VerdictKind;
@@ -144,6 +169,7 @@ void JobJournal::note_verdicts(const std::string& group, const share::Verdicts& 
     for (std::size_t i = 0; i < verdicts.records.size(); ++i)
       if (ruled.rulings[i] == share::Ruling::kDone && revocations_.is_revoked(verdicts.records[i].offset))
         ruled.rulings[i] = share::Ruling::kDoneButCancelled;
+  if (verdicts.kind == kAccept) note_dropped_results(group, verdicts, ruled);
   if (!has_failed && verdicts.kind != kExtend) return;
   share::NoteJobs note = new_note();
   std::size_t room = kNotedTraceBytesMax;

@@ -67,6 +67,8 @@ class JobJournal : SharePart {
   Activity* activity_of(const std::string& group);
   const Activity* known_activity_of(std::string_view group) const;
   bool notes_unseen_ends(std::string_view group) const;
+  void note_dropped_results(const std::string& group, const share::Verdicts& verdicts,
+                            const share::Ruled& ruled);
   bool is_own(std::string_view group) const;
   void propose_note(const share::NoteJobs& note);
 

@@ -33,6 +33,10 @@ std::optional<share::Verdicts> JobReports::with_missed_results(const std::string
 share::Settings JobReports::dated(const std::string& group, share::Settings settings) const {
   if (keeps_results(group)) settings.accepted_ms = std::max<std::int64_t>(shard_.dating_ms(), 1);
   settings.names_acceptances = group == host_.partition().batches().group();
+  // The list of a batch's results has each accepted member.
+  const auto& rules = host_.queue_settings().rules;
+  settings.keeps_null =
+      !rules || !rules->has_auto_results() || rules->has_batches || settings.names_acceptances;
   return settings;
 }
 

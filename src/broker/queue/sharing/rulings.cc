@@ -114,6 +114,9 @@ void Rulings::rule_now(const std::string& group, const share::Verdicts& verdicts
   if (jobs != nullptr && verdicts.kind == share::VerdictKind::kGiveBack && !verdicts.keeps_place)
     jobs->put_behind(ruled.change.parts);
   locks_.take_on(ruled.change);
+  // A late extension locks a job without a delivery.
+  const bool locks_anew = verdicts.kind == share::VerdictKind::kExtend &&
+                          std::ranges::contains(ruled.rulings, share::Ruling::kDoneLate);
   const auto answer =
       std::make_shared<RulingsUnderWay>(RulingsUnderWay{std::move(ruled.rulings), std::move(done)});
   // A leader that was replaced does not know the takes of the next one, and would call their verdicts conflicts.
@@ -123,6 +126,7 @@ void Rulings::rule_now(const std::string& group, const share::Verdicts& verdicts
     host_.replica()->confirm_lead(
         [answer](bool leads) { answer->step(leads ? ErrorCode::kNone : ErrorCode::kNotLeaderOrFollower); });
   log_.settle(std::move(ruled.change), [answer](ErrorCode error) { answer->step(error); });
+  if (locks_anew) tries_.read_locked();
 }
 
 }  // namespace kontiki::broker

@@ -8,6 +8,7 @@
 #include "broker/queue/sharing/parking.h"
 #include "broker/queue/sharing/queue_limits.h"
 #include "broker/queue/sharing/share_part.h"
+#include "broker/queue/sharing/tries_reader.h"
 
 #include <string>
 
@@ -16,13 +17,14 @@ namespace kontiki::broker {
 class Rulings : SharePart {
  public:
   Rulings(const SharePart& base, Revocations& revocations, JobJournal& journal, Locks& locks,
-          Parking& parking, QueueLimits& limits)
+          Parking& parking, QueueLimits& limits, TriesReader& tries)
       : SharePart(base),
         revocations_(revocations),
         journal_(journal),
         locks_(locks),
         parking_(parking),
         limits_(limits),
+        tries_(tries),
         reports_(base) {}
 
   // The caller takes the parts on. The answer gets the error of a refusal.
@@ -39,6 +41,7 @@ class Rulings : SharePart {
   Locks& locks_;
   Parking& parking_;
   QueueLimits& limits_;
+  TriesReader& tries_;
   JobReports reports_;
 };
 

@@ -44,13 +44,20 @@ std::int64_t ShareLog::now_ms() const {
 }
 
 bool ShareLog::may_propose() const {
-  return !is_astray_ && !is_deleting_ && !host_.replica()->is_busy(multiraft::Urgency::kUrgent);
+  return !is_astray_ && !is_deleting_ && readings_ == 0 &&
+         !host_.replica()->is_busy(multiraft::Urgency::kUrgent);
 }
 
 // Acknowledgements wait neither for producers nor for a disk that is behind: the records that were acquired bound them.
 bool ShareLog::may_decide() const {
   return deferred_.empty() && may_propose() && !host_.replica()->is_busy() &&
          !host_.replica()->is_disk_behind();
+}
+
+// No entry may come that would wake the takes.
+void ShareLog::end_reading() {
+  CHECK(readings_ > 0, "each reading ends once");
+  if (--readings_ == 0 && wakes_at_next_entry_) host_.wake();
 }
 
 void ShareLog::defer(Deferred task) {

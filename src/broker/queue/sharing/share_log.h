@@ -9,6 +9,7 @@
 #include "broker/shard/timer.h"
 #include "model/entry.h"
 #include "share/leader.h"
+#include "share/own_tries.h"
 
 #include <cstdint>
 #include <deque>
@@ -51,6 +52,7 @@ class ShareLog {
   // For indexes and deadlines, which are not replicated. A share::Pager also stages its changes there.
   share::Leader& leader() { return leader_; }
   const share::Leader& leader() const { return leader_; }
+  share::OwnTries& own_tries() { return own_tries_; }
   const std::deque<Slice>& uncommitted() const { return uncommitted_; }  // the newest batches of the log
 
   // ---- when to propose ----
@@ -62,6 +64,9 @@ class ShareLog {
   void defer(Deferred task);
   // The task runs before those that are deferred already.
   void defer_first(Deferred task);
+  // Nothing is proposed while the TriesReader reads.
+  void begin_reading() { ++readings_; }
+  void end_reading();
   // While a deletion waits for moves, no job is handed out and none expires. So the moves come to an end.
   bool has_waiting_deletion() const { return has_waiting_deletion_; }
   void set_waiting_deletion(bool waits) { has_waiting_deletion_ = waits; }
@@ -109,6 +114,8 @@ class ShareLog {
   PartitionHost& host_;
   const Events events_;
   share::Leader leader_;
+  share::OwnTries own_tries_;
+  std::int32_t readings_ = 0;
   std::deque<Proposed> proposed_;  // bounded by what the replica lets be uncommitted
   std::deque<Slice> uncommitted_;  // likewise
   std::deque<Deferred> deferred_;  // bounded by kDeferredMax

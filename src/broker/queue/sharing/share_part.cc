@@ -3,6 +3,7 @@
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/live_settings.h"
 #include "broker/shard/shard_context.h"
+#include "metadata/levels.h"
 
 #include <limits>
 
@@ -41,7 +42,13 @@ share::Settings SharePart::rules_of(const metadata::GroupSettings& settings) {
           .backoff_ms = static_cast<std::int32_t>((settings.backoff_ms * percent + 99) / 100),
           .backoff_max_ms = settings.backoff_max_ms,
           .backoff_doubles = settings.backoff_doubles,
-          .backoff_reaches_max = is_queue};
+          .backoff_reaches_max = is_queue,
+          .own_tries = !log_.own_tries().is_empty() && grants_own_tries() ? &log_.own_tries() : nullptr};
+}
+
+bool SharePart::grants_own_tries() const {
+  const auto& rules = host_.queue_settings().rules;
+  return rules && rules->tries > 1 && shard_.cluster().level() >= metadata::kLevelOfOwnTries;
 }
 
 bool SharePart::keeps_results(const std::string& group) const {

@@ -21,6 +21,7 @@ class SharePart {
   std::int64_t now_ms() const;  // monotonic
   metadata::GroupSettings settings_of(const std::string& group) const;
   share::Settings rules_of(const metadata::GroupSettings& settings);
+  bool grants_own_tries() const;  // by the header kontiki-tries
   bool keeps_results(const std::string& group) const;
   // Whether the group keeps results, and the take expected none.
   bool is_early_take(const std::string& group, const Taker& taker) const;

@@ -44,8 +44,9 @@ struct ShareAnswer {
   std::vector<Slice> batches = {};  // with other records among them
   std::size_t cut_batches = 0;      // the first ones are cut down to the acquired records already
   std::vector<share::Part> acquired = {};
-  std::int32_t tries = 0;  // this and the next are the rules under which they were acquired
+  std::int32_t tries = 0;  // this and the next two are the rules under which they were acquired
   bool has_priorities = false;
+  bool grants_own_tries = false;
   // See share::suspects_among().
   std::optional<std::vector<std::int64_t>> suspects = {};
   bool has_jobs = false;  // for a request without a session that got none: it should ask again
