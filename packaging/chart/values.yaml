@@ -39,8 +39,8 @@ extraVolumeMounts: []
 
 # Only brokers reach the peer port. The pods of this namespace reach the ports for Kafka and HTTP.
 networkPolicy:
-  enabled: false
-  clients: []  # further sources for these two ports, as in a NetworkPolicy's `from`
+  enabled: true
+  clients: []  # further sources for these two ports, such as Prometheus, as in a NetworkPolicy's `from`
 
 # For backups without a bucket: a CronJob that runs `kontiki backup`.
 backup:

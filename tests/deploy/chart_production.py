@@ -15,8 +15,13 @@ RELEASED = "44df9351"
 OUTSIDE = "external.addresses={a:30001,a:30002,a:30003}"
 REFUSALS = {
     OUTSIDE: "external.allowWithoutLogins",
-    f"{OUTSIDE},settings.users=u,replicas=4": "has 3 of 4 addresses",
-    f"{OUTSIDE},settings.users=u,settings.external=a:1": "Remove both settings",
+    f"{OUTSIDE},settings.users=u,settings.peer-open=true,replicas=4": "has 3 of 4 addresses",
+    f"{OUTSIDE},settings.users=u,settings.peer-open=true,settings.external=a:1": "Remove both settings",
+    "settings.users=u": "settings.peer-open=true",
+    "requireThreezones=true": "requireThreezones",
+    "storage.storageClass=fast": "storageClass",
+    "image.pullpolicy=Always": "pullpolicy",
+    "resources.limit.memory=1Gi": "limit",
     "external.addresses={a,b,c}": "pattern",
     "external.adresses={a:1}": "adresses",
     "monitoring.rules=true story": "kontiki metrics rules",
@@ -28,10 +33,9 @@ REFUSALS = {
     "env[0].name=A,env[0].value=3": "string",
 }
 SLIPS = """
-requireThreezones: true
 image: {repository: "a:5000/kontiki", tag: 20270101, pullSecrets: [a, {name: b}]}
-storage: {size: 100, storageClass: fast}
-settings: {users: /etc/kontiki-secret/users}
+storage: {size: 100}
+settings: {users: /etc/kontiki-secret/users, peer-open: true}
 external: {addresses: ["a:1", "b:1", "c:1"]}
 podAnnotations: {port: 9094}
 commonLabels: {team: x}
@@ -104,8 +108,9 @@ class ChartProduction(KubernetesTest):
 
     def test_slips_in_the_values_work_or_get_a_warning(self):
         notes = self.tool("helm", "install", "kontiki", CHART, "-f", self.write("values.yaml", SLIPS))
-        for warning in ("values: requireThreezones, storage.storageClass.", "100 bytes", "secretName", "not encrypt"):
+        for warning in ("100 bytes", "secretName", "not encrypt"):
             self.assertIn(warning, notes)
+        self.assertEqual(self.get("networkpolicy", "kontiki")["spec"]["ingress"][1]["from"], [{"podSelector": {}}])
         pod = self.get("statefulset", "kontiki")["spec"]["template"]
         container, = pod["spec"]["containers"]
         self.assertEqual(container["image"], "a:5000/kontiki:20270101")
@@ -117,7 +122,7 @@ class ChartProduction(KubernetesTest):
 
     def test_a_released_installation_takes_the_new_values(self):
         run("git", "-C", ROOT, "archive", "-o", f"{self.folder}/chart.tgz", f"{RELEASED}:packaging", "chart")
-        values = self.write("values.yaml", 'replicas: "3"\nimage: {tag: 7}\ntolerations:\nours: 1\nsettings: {rack: r}')
+        values = self.write("values.yaml", 'replicas: "3"\nimage: {tag: 7}\ntolerations:\nsettings: {rack: r}')
         self.tool("helm", "install", "kontiki", f"{self.folder}/chart.tgz", "-f", values)
         self.upgrade("commonLabels.team=x")
         self.assertNotIn("KONTIKI_RACK", json.dumps(self.get("statefulset", "kontiki")))

@@ -20,6 +20,11 @@
 {{- $seeds = append $seeds (printf "%s-%d.%s:9093" $name . $domain) }}
 {{- end }}
 {{- $settings := include "kontiki.settings" . | fromJson }}
+{{- $asks_clients := and (or $settings.users (get $settings "tls-client-ca")) (ne (get $settings "open-inside" | toString | lower) "true") }}
+{{- $guards_peers := or (get $settings "peer-tls-certificate") (eq (get $settings "peer-open" | toString | lower) "true") (contains "KONTIKI_PEER_" (toJson .Values.env)) }}
+{{- if and $asks_clients (not $guards_peers) }}
+{{- fail "The peer port would let pods in without a login. Set settings.peer-tls-certificate, peer-tls-key and peer-tls-ca. If your network plugin enforces the NetworkPolicy, settings.peer-open=true is enough." }}
+{{- end }}
 {{- $external := (.Values.external).addresses }}
 {{- $has_rack := or (hasKey $settings "rack") (hasKey $settings "broker.rack") }}
 {{- range .Values.env }}
