@@ -165,7 +165,7 @@ const ruleList = (refresh) => async (slice, signal) => {
       !rules_apply &&
         notice(
           "warn",
-          "Rules have no effect on this broker. Start each broker with --users and --acls true to enforce them.",
+          "This broker does not enforce rules. Start each broker with --users and --acls true. With --acls prepare you can add the rules first.",
         ),
       table(
         rows,

@@ -42,10 +42,9 @@ class Settings(ProcessTest):
 
     def test_the_environment_wins_over_the_cluster_and_that_over_the_file(self):
         broker, = self.make_brokers(1, options=("--config", self.write("num.partitions: 2\nrack: left")))
-        broker.run_in = ["env", "KONTIKI_MAX_CONNECTIONS=77", "KONTIKI_PORT=1"]
+        broker.run_in = ["env", "KONTIKI_MAX_CONNECTIONS=77", "KONTIKI_PORT=tcp://127.0.0.1:1"]
         broker.start()
         broker.wait_ready()
-        self.assertIn("KONTIKI_PORT names no setting", broker.log_text())
         self.assertEqual(self.shown("broker.rack"), ("left", STATIC))
         self.store({"num.partitions": "4"})
         self.assertEqual(self.store_for_all({"num.partitions": "3", "max.connections": "88"}), 0)
@@ -152,13 +151,15 @@ class Settings(ProcessTest):
         self.assertEqual((last["level"], last["message"]), ("info", "stopped"))
 
     def test_the_journal_gets_priorities(self):
-        broker, = self.make_brokers(1)
+        users = Path(self.folder, "A\nB")
+        users.write_text("admin: secret\n")
+        broker, = self.make_brokers(1, options=("--users", str(users)))
         broker.log.touch()
         stream = os.stat(broker.log)
-        broker.run_in = ["env", f"JOURNAL_STREAM={stream.st_dev}:{stream.st_ino}", "KONTIKI_A\nB=1"]
+        broker.run_in = ["env", f"JOURNAL_STREAM={stream.st_dev}:{stream.st_ino}"]
         broker.start()
         wait_until("it serves", lambda: "\n<6>node 1 serves" in broker.log_text())
-        self.assertIn(r"<4>The environment variable KONTIKI_A\x0aB", broker.log_text())
+        self.assertRegex(broker.log_text(), r"<4>.*A\\x0aB:1: the password")
 
     def test_the_page_lists_the_settings_of_the_code(self):
         page = (Path(__file__).resolve().parents[3] / "docs/reference/settings.md").read_text()

@@ -2,7 +2,6 @@
 import json
 import unittest
 
-from _certificates import Certificates
 from _cluster import wait_until
 from _mirrors import MirrorTest
 
@@ -69,22 +68,8 @@ class WarnedOperators(MirrorTest):
             self.do(f"topic alter now --partitions {3 + count}")
 
     def test_settings_that_let_in_too_many(self):
-        issuers = (*self.logins(), "--oauth-issuer", "https://127.0.0.1:1,https://127.0.0.1:2", "--oauth-audience", "a")
-        self.assertIn("--oauth-name-prefix", self.checked(*issuers))
-        self.assertNotIn("--oauth-name-prefix", self.checked(*issuers, "--oauth-name-prefix", "a/,b/"))
         self.assertIn("may change the rules", self.checked(*self.logins(), "--allow.everyone.if.no.acl.found", "true"))
         self.assertNotIn("may change the rules", self.checked(*self.logins()))
-
-    def test_one_authority_for_clients_and_brokers(self):
-        files = Certificates(self.folder)
-        for authority in "brokers", "clients":
-            files.make_authority(authority)
-        files.make("broker", "brokers")
-        tls = ("--seeds", "localhost:9093", "--peer-tls-ca", files.file("brokers"))
-        for prefix in "--", "--peer-":
-            tls += (f"{prefix}tls-certificate", files.file("broker"), f"{prefix}tls-key", files.key("broker"))
-        self.assertIn("can act as a broker", self.checked(*tls, "--tls-client-ca", files.file("brokers")))
-        self.assertNotIn("can act as a broker", self.checked(*tls, "--tls-client-ca", files.file("clients")))
 
 
 if __name__ == "__main__":

@@ -32,7 +32,7 @@ def event(stream: HTTPResponse) -> dict[str, str]:
 class OneBroker(ProcessTest):
     def setUp(self) -> None:
         super().setUp()
-        self.broker = self.one_broker()
+        self.broker = self.one_broker("--http-open", "true")  # for HTTP/1.0
         self.http = Http(self.broker)
         self.http.post("/api/topics", {"name": "t"})
 

@@ -15,7 +15,7 @@ from _http import Http, b64, v2_type
 class OneBrokerTest(ProcessTest):
     def setUp(self):
         super().setUp()
-        self.broker = self.one_broker()
+        self.broker = self.one_broker("--http-open", "true")  # for HTTP/1.0
         self.http = Http(self.broker)
 
     def topic(self, name, partitions=1, **settings):

@@ -44,8 +44,11 @@ class Proxies(ProcessTest):
     def test_the_proxy_of_the_manual_opens_nothing_and_urls_name_it(self):
         broker = self.one_broker()
         self.assertEqual(Http(broker, headers=headers_of_the_manual("localhost")).code("GET", "/topics"), OFF)
-        Http(broker).get("/topics", X_Forwarded_For="192.0.2.1")
-        self.assertIn("Security: a proxy", broker.log_text())
+        self.assertEqual(Http(broker).code("GET", "/topics", X_Forwarded_For="192.0.2.1"), OFF)
+        for line in "GET /topics", "GET /api/session", "GET /?Action=ListQueues":  # the API, the console, SQS
+            self.assertIn("off for proxies", exchange(broker, f"{line} HTTP/1.0"))
+        self.assertNotIn("<html", exchange(broker, "GET / HTTP/1.0\r\nAccept: text/html"))
+        self.assertIn("200 OK", exchange(broker, "GET /ready HTTP/1.0"))
         broker.kill()
         opened = Http(self.one_broker("--http-open", "true"), headers=headers_of_the_manual("queue.example:8443"))
         outside = "https://queue.example:8443/kontiki/"
