@@ -2,6 +2,8 @@
 import re
 from typing import Any
 
+from ._advice import in_library_terms
+
 BAD_REQUEST = 40001
 TOPIC_EXISTS = 40002
 NO_QUEUE = 40401
@@ -103,7 +105,7 @@ def error_in(problem: dict[str, Any]) -> KontikiError:
     """Converts an error in the API's form."""
     code = problem["error_code"]
     kind = Unavailable if code // 100 in (408, 429, 502, 503, 504) else KontikiError
-    return kind(problem["message"], code // 100, code)
+    return kind(in_library_terms(problem["message"]), code // 100, code)
 
 
 def foreign_error(message: str, status: int) -> KontikiError:

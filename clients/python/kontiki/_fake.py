@@ -22,6 +22,7 @@ from ._engine.reasons import line_of
 from ._engine.verdict import short_line
 from ._errors import BAD_REQUEST, CONFLICT, NOT_FOUND, KontikiError, UnknownName
 from ._fake_batches import Entry, FakeBatches, is_step_of
+from ._fake_rules import DROPPED_RESULT, FakeRules
 from ._flow_marks import BEGINS_FLOW, pop_marks
 from ._hooks import Hook
 from ._job import Job, Reject
@@ -62,10 +63,11 @@ class Memory(Transport):
 
     def __init__(self) -> None:
         super().__init__([], Login(None, None, None), 30)
-        self._allows_batches: dict[str, bool] = {}
+        self.rules = FakeRules()
         self.clear()
 
     def clear(self) -> None:
+        self.rules.forget_first_uses()
         self.entries: list[dict[str, Any]] = []
         self.lines: dict[tuple[str, str], deque[dict[str, Any]]] = {}  # the ready entries, by queue and priority
         self._by_id: dict[tuple[str, str], dict[str, Any]] = {}
@@ -102,14 +104,18 @@ class Memory(Transport):
             return {}
         if route == ["add"]:
             jobs = json.loads(body)["jobs"]
+            self.rules.check(queue, jobs)
             self._check_batches(queue, jobs)
             return {"jobs": self._add_all(queue, jobs)}
         if request.method == "PATCH":
-            self._allows_batches[queue] = body["batches"]
+            self.rules.ensure(queue, body)
             return {}
         if route == ["batch"]:
             return self.batches.counts(queue, dict(parse_qsl(query))["name"])
         if route == ["batch", "results"]:
+            if self.rules.of(queue).get("results_ms") == 0:
+                raise KontikiError(f"The queue '{queue}' keeps no results. ensure(results_ms=None) keeps those of "
+                                   "later jobs.", 409, CONFLICT)
             return {"results": self.batches.results(queue, dict(parse_qsl(query))["name"]), "cursor": None}
         if route[:1] == ["dead-letters"] and queue == f"dlq.{body['topic']}":
             return self._move_letters(body, is_redrive=route[1] == "redrive")
@@ -139,9 +145,6 @@ class Memory(Transport):
                 raise KontikiError(f"Job {place} is refused: after names a flow, so the job would run at once. Name "
                                    "the flow's last step.", 400, BAD_REQUEST)
             joined.add(job.get("batch"))
-            if ("batch" in job or "after" in job) and not self._allows_batches.get(queue, True):
-                raise KontikiError(f"Job {place} has batch or after, but the queue lacks the setting queue.batches.",
-                                   400, BAD_REQUEST)
             if "unique_id" in job:
                 first = self._twin_of(queue, job) or firsts.setdefault(job["unique_id"], job)
                 if "batch" in job and first.get("batch") != job["batch"]:
@@ -150,7 +153,14 @@ class Memory(Transport):
 
     def _twin_of(self, queue: str, job: dict[str, Any]) -> Entry | None:
         entry = self._by_id.get((queue, job["unique_id"])) if "unique_id" in job else None
-        return entry if entry is not None and entry["state"] in OPEN else None
+        if entry is None or "unique_id" not in entry:
+            return None
+        rules = self.rules.of(queue)
+        if rules.get("unique_ms"):
+            is_taken = datetime.now().timestamp() * 1000 - entry["timestamp_ms"] < rules["unique_ms"]
+        else:
+            is_taken = entry["state"] in (OPEN if rules.get("unique_until") == "started" else (*OPEN, "locked"))
+        return entry if is_taken else None
 
     def _add_all(self, queue: str, jobs: list[dict[str, Any]]) -> list[dict[str, Any]]:
         places = []
@@ -169,6 +179,7 @@ class Memory(Transport):
         return places
 
     def _add(self, queue: str, job: dict[str, Any]) -> dict[str, Any]:
+        self.rules.note_stored(queue, job)
         twin = self._twin_of(queue, job)
         return {"partition": 0, "offset": (twin or self._store(queue, job))["offset"], "is_repeat": twin is not None}
 
@@ -240,7 +251,7 @@ def _seconds_in(entry: dict[str, Any], field: str) -> float | None:
 
 
 class FakeClient(Client):
-    """A Client for unit tests. It needs no broker. Of the rules of queues it knows only `batches=False`."""
+    """A Client for unit tests. It needs no broker, and accepts and refuses the adds that a broker does."""
 
     def __init__(self, *, encoder: Encoder | None = None, hooks: Sequence[Hook] = ()) -> None:
         self._memory = Memory()
@@ -337,6 +348,8 @@ class FakeClient(Client):
 
     def _accept(self, entry: dict[str, Any], result: object) -> None:
         verdict = acceptance(result, self._extensions.encoder)
+        if result is not None and self._memory.rules.of(entry["topic"]).get("results_ms") == 0:
+            verdict = verdict._replace(result=None, result_error=DROPPED_RESULT)
         entry.update(state="finished", outcome="accepted", result=verdict.result, result_error=verdict.result_error)
         _note_try(entry, "accepted")
 

@@ -82,7 +82,7 @@ class Job(Generic[Data]):
     def results(self) -> dict[str, Any]:
         """Returns the results of the accepted members of the batch `after`, by id, in the order of their adds.
 
-        It needs the rule `results_ms`. A job that follows no batch, or an empty step, gets an empty dictionary.
+        A job that follows no batch, or an empty step, gets an empty dictionary.
         A `unique_id` has one result. If members share an `id`, each later one has the key `ID#OFFSET`.
 
         Raises:

@@ -27,12 +27,6 @@ def limit_headers(tries: int | None, timeout: Duration | None, backoff: Duration
     return {name: str(math.ceil(min(number, NUMBER_MAX))) for name, number in numbers.items()}
 
 
-def tries_in(packed_json: str) -> int:
-    """Gives 0 for a job without tries of its own. Its data cannot match, because those quotes are escaped."""
-    found = re.search(f'"{TRIES}": "([0-9]{{1,15}})"', packed_json)
-    return int(found[1]) if found else 0
-
-
 def pop_limits(headers: dict[str, str]) -> Limits | None:
     """Removes them, so that a follow-up job does not inherit them. A malformed one stays an ordinary header."""
     def pop(name: str, least: int) -> int | None:

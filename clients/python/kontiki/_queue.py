@@ -21,10 +21,10 @@ from ._hooks import Extensions
 from ._job_batch_homes import refusal_of_stray
 from ._letters import LATE_LETTERS, Action, late_letter, letter_topic, move_letters
 from ._new_job import Added, NewJob, PackedJob, checked_jobs, hooked, job_value, pack_jobs
-from ._rules import changed_rules
+from ._rules import changed_rules, unset_rules
 from ._time import Duration, Wait
 from ._transport import Request, Transport
-from ._types import BatchInfo, JobInfo, Place, Priority, QueueInfo, QueueRules, When, Why
+from ._types import BatchInfo, JobInfo, Place, Priority, QueueChoices, QueueInfo, When, Why
 from ._waiting import Source, Waiting
 from ._watcher import Watchers
 
@@ -77,16 +77,16 @@ class Queue:
             data: Any value that JSON can hold.
             key: The customer or account of the job, for the queue's order, limits and fairness.
             delay: No worker gets the job for so many seconds, or before this time. A past time means now.
-            unique_id: The queue drops the job while this id is taken. It needs `unique_until` or `unique_ms`.
-            priority: It needs the rule `priorities`.
+            unique_id: The queue drops the job while this id is taken, by default until its job has finished.
+            priority: Jobs of a higher level go first.
             headers: The handler gets them as `job.headers`.
             id: Names the job for `get`, `cancel` and `wait`. It drops no repeats.
             token: Replaces the random token. Adds with the same token within two minutes store one job.
-            tries: Replaces the handler's `tries` for this job. The queue's tries stay the upper bound.
+            tries: Replaces the handler's and the queue's tries for this job, up to 1,000.
             timeout: Replaces the handler's `timeout`.
             backoff: Replaces the handler's and the queue's wait after a failure.
             ttl: No try starts later than so many seconds after the job is due. The job is then a dead letter.
-            batch: Makes the job a member of this batch. It needs the rule `batches`, like the next two.
+            batch: Makes the job a member of this batch.
             after: The job waits until no member of this batch is unfinished.
             when: The job then runs if all members were `accepted` (the default), if one has `failed`, or in both
                 cases (`ended`).
@@ -105,7 +105,7 @@ class Queue:
             return self._store(pack_jobs(jobs, self._encoder))
 
     def add_flow(self, steps: Iterable[Step], on_failure: NewJob | None = None, name: str | None = None) -> Flow:
-        """Stores jobs that run step by step. It needs the rule `batches`.
+        """Stores jobs that run step by step.
 
         Up to 900 KB of JSON are stored whole or not at all. A larger flow can only lack its end.
 
@@ -167,17 +167,15 @@ class Queue:
         """Like `add_many`, for the jobs of `staging`. It runs no hooks."""
         return self._store(pack_jobs(checked_jobs(jobs, self.name), self._encoder))
 
-    def ensure(self, **rules: Unpack[QueueRules]) -> None:
+    def ensure(self, **rules: Unpack[QueueChoices]) -> None:
         """Creates the queue, or alters only the given rules. Many processes may call it at once."""
-        if not self._transport.has_rules:
-            # A FakeClient obeys only this rule.
-            if "batches" in rules:
-                self._transport.call(Request("PATCH", self._path, {"batches": rules["batches"]}))
-            return
         wanted = {rule: _checks.seconds_as_ms(rule, value) if isinstance(value, timedelta) and rule.endswith("_ms")
                   else value for rule, value in rules.items()}
         if isinstance(letters := rules.get("dead_letters"), str) and letters:
             wanted["dead_letters"] = letter_topic(self._transport.prefix, letters)
+        if not self._transport.has_rules:
+            self._transport.call(Request("PATCH", self._path, wanted))
+            return
         try:
             found = self._rules()
         except KontikiError as error:
@@ -187,16 +185,22 @@ class Queue:
             if self._transport.call_unless(creation, TOPIC_EXISTS):
                 return
             found = self._rules()
-        changes = changed_rules(wanted, found)
+        needed = changed_rules(wanted, found)
+        changes = unset_rules(wanted, found) | needed
         try:
             if changes:
                 self._transport.call(Request("PATCH", self._path, changes))
         except KontikiError as error:
-            if not is_forbidden(error) or list(changes) != ["keep_ms"] or "keep_ms" in found:
+            if error.status != 403 or any(rule != "keep_ms" or rule in found for rule in needed):
                 raise
-            logging.getLogger("kontiki").warning(
-                "keep_ms of the queue %r stays as it is, because this user may neither read nor alter it. "
-                "To have it checked, allow describe-configs on the topic.", self.name)
+            if needed:
+                logging.getLogger("kontiki").warning(
+                    "keep_ms of the queue %r stays as it is, because this user may neither read nor alter it. "
+                    "To have it checked, allow describe-configs on the topic.", self.name)
+            if unset := [rule for rule in changes if rule not in needed]:
+                logging.getLogger("kontiki").warning(
+                    "A job may still turn on %s in the queue %r, because this user may not alter it. To prevent that, "
+                    "allow alter-configs on the topic.", " and ".join(unset), self.name)
 
     def describe(self) -> QueueInfo:
         """Returns the queue's rules, and the counts of its jobs."""
@@ -318,14 +322,14 @@ class Queue:
         return answer is not None
 
     def wait(self, added: Place | str, timeout: Duration = 60, *, aborted: threading.Event | None = None) -> Any:
-        """Returns the job's result once it is accepted, or None without the rule `results_ms`. It also takes an id.
+        """Returns the job's result once it is accepted. It also takes an id.
 
         Raises:
             Aborted: The event `aborted` is set, such as a handler's `job.aborted`. The job stays in its queue.
             JobFailed: The job has ended in another way.
             Unavailable: An outage has outlasted the client's `timeout`. The job stays, so you may wait again.
             WaitTimeout: The job has not ended after `timeout` seconds.
-            KontikiError: The result could not be stored. With status 404, the queue has forgotten the job.
+            KontikiError: The result is not stored. With status 404, the queue has forgotten the job.
         """
         with self._waiting(added, timeout) as waiting:
             return waiting.result(aborted)
@@ -422,8 +426,7 @@ class Queue:
             raise
 
     def _waiting(self, job: Place | str, timeout: Duration) -> Waiting:
-        source = Source(partial(self._watchers.listen, self._topic), self._decoded, partial(self._show, is_poll=True),
-                        self._transport.has_rules)
+        source = Source(partial(self._watchers.listen, self._topic), self._decoded, partial(self._show, is_poll=True))
         return Waiting(source, self.name, job, timeout)
 
     def _show(self, job: Place | str, timeout: float = math.inf, *, is_poll: bool = False) -> JobInfo:

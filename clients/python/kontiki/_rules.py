@@ -13,6 +13,11 @@ def changed_rules(wanted: Mapping[str, object], found: Mapping[str, Any]) -> dic
             if rule not in ONLY_AT_CREATION and not (rule in found and _is_met(rule, value, found[rule]))}
 
 
+def unset_rules(wanted: Mapping[str, object], found: Mapping[str, Any]) -> dict[str, object]:
+    """A rule that is off only by default has to be stored, or a job would turn it on."""
+    return {rule: value for rule, value in wanted.items() if rule in found.get("unset", ())}
+
+
 def _is_met(rule: str, wanted: object, found: Any) -> bool:
     if rule == "partitions" and isinstance(wanted, int):  # an operator may have added some
         return bool(1 <= wanted <= found)

@@ -17,7 +17,7 @@ class Place:
 
 
 class QueueRules(TypedDict, total=False):
-    """The rules of a queue. None means unlimited, for ever, off, or no dead letters."""
+    """The rules of a queue. None means unlimited, for ever, off, no dead letters, or all results but None for a day."""
 
     tries: int | None
     backoff_ms: int
@@ -34,9 +34,16 @@ class QueueRules(TypedDict, total=False):
     key_concurrency: int | None
     fair: bool
     partitions: int
-    results_ms: int
+    results_ms: int | None
     priorities: bool
     batches: bool
+
+
+class QueueChoices(QueueRules, total=False):
+    """The arguments of `ensure`. These two count only when it makes the queue."""
+
+    replication_factor: int
+    adopt: bool
 
 
 class QueueInfo(QueueRules):
@@ -44,6 +51,8 @@ class QueueInfo(QueueRules):
 
     name: str
     paused: bool
+    unset: list[str]
+    """Nobody has chosen these rules. The first job that needs one turns it on."""
     ready: int | None
     locked: int | None
     waiting: int | None

@@ -1,6 +1,5 @@
 """Waits for the end of one job."""
 import asyncio
-import logging
 import threading
 import time
 from collections.abc import Callable
@@ -9,6 +8,7 @@ from contextvars import copy_context
 from typing import Any, NamedTuple
 
 from . import _checks
+from ._advice import in_library_terms
 from ._errors import NOT_FOUND, CallAborted, GraceEnded, JobFailed, KontikiError, Unavailable, WaitTimeout
 from ._job import current_job
 from ._time import Duration, clock
@@ -23,7 +23,6 @@ CHECK_SECONDS = 10
 ABORT_SECONDS = 0.05
 
 _open_waits: "set[Waiting]" = set()
-_queues_without_results: set[str] = set()
 
 
 def is_awaited(queue: str, place: Place) -> bool:
@@ -37,7 +36,6 @@ class Source(NamedTuple):
     listen: Callable[[Place], End | None]
     decode: Callable[[dict[str, Any]], JobInfo]
     show: Callable[[Place | str, float], JobInfo]
-    has_rules: bool = True
 
 
 class Waiting:
@@ -113,7 +111,6 @@ class Waiting:
             raise KontikiError(f"{self._subject} is gone. Another job has its place, as in a recreated queue.",
                                404, NOT_FOUND)
         if self._is_accepted(job):
-            self._warn_without_results(job)
             return None
         was_planned = isinstance(self._job, str) or clock() >= self._listens_until
         self._listens_until = self._deadline
@@ -124,14 +121,6 @@ class Waiting:
         if was_planned:
             return 0
         return min(max((now - self._began) / 4, POLL_SECONDS_MIN), POLL_SECONDS_MAX, self._deadline - now)
-
-    def _warn_without_results(self, job: JobInfo) -> None:
-        """Only a stored result has the time of its job's end."""
-        if self._source.has_rules and job["ended_ms"] is None and self._queue not in _queues_without_results:
-            _queues_without_results.add(self._queue)
-            logging.getLogger("kontiki").warning(
-                "The queue %r keeps no results, so wait() gives None. To get them, give it the setting results_ms.",
-                self._queue)
 
     def _sleep(self, pause: float, aborted: threading.Event | None) -> None:
         if aborted is None:
@@ -151,5 +140,6 @@ class Waiting:
             reason = job["last_error"]
             raise JobFailed(f"{self._subject} is {outcome}" + (f": {reason}" if reason else "."), outcome, reason)
         if job["result_error"] is not None:
-            raise KontikiError(f"{self._subject} is accepted, but has no result: {job['result_error']}")
+            why = in_library_terms(job["result_error"])
+            raise KontikiError(f"{self._subject} is accepted, but has no result: {why}")
         return outcome == "accepted"

@@ -10,7 +10,6 @@ export const BEGINS_FLOW = "kontiki-begins-flow";
 export const AFTER_EMPTY_STEP = "kontiki-after-empty-step";
 const LONE_SURROGATE = /\p{Surrogate}/u;
 
-/** They need the rule `batches`. */
 export interface BatchFields {
     /** Makes the job a member of this batch. */
     batch?: string;

@@ -1,4 +1,5 @@
 // The errors of calls, and the broker's codes that the library tells apart.
+import { inLibraryTerms } from "./advice.js";
 import { brand } from "./brand.js";
 
 export const BAD_REQUEST = 40001;
@@ -77,7 +78,8 @@ export interface Problem {
 
 export function errorIn({ error_code: code, message }: Problem): KontikiError {
     const status = Math.floor(code / 100);
-    return new ([408, 429, 502, 503, 504].includes(status) ? Unavailable : KontikiError)(message, { status, code });
+    const Kind = [408, 429, 502, 503, 504].includes(status) ? Unavailable : KontikiError;
+    return new Kind(inLibraryTerms(message), { status, code });
 }
 
 /** For an answer that is not the API's, such as a proxy's. A repeat may pass, unless the request is at fault. */

@@ -1,4 +1,5 @@
 // Reads and lists jobs, and waits for the end of one.
+import { inLibraryTerms } from "./advice.js";
 import { checkText } from "./checks.js";
 import { atDeadline, jittered, nowMs, sleep } from "./clock.js";
 import { JobFailed, KontikiError, NOT_FOUND, Unavailable, WaitTimeout } from "./errors.js";
@@ -51,16 +52,6 @@ interface Wait {
 
 /** The open waits of this process. */
 const waits = new Set<Wait>();
-const queuesWithoutResults = new Set<string>();
-
-/** Only a stored result has the time of its job's end. */
-function warnWithoutResults(queue: string, job: JobInfo): void {
-    if (job.ended_ms || queuesWithoutResults.has(queue)) return;
-    queuesWithoutResults.add(queue);
-    STDERR.warn(
-        `The queue '${queue}' keeps no results, so wait() gives null. To get them, give it the setting resultsMs.`,
-    );
-}
 
 export function isAwaited(queue: string, { partition, offset }: Place): boolean {
     return [...waits].some(
@@ -151,10 +142,8 @@ async function follow(caller: Caller, wait: Wait, wanted: Wanted, patience: Pati
             });
         }
         if (isAccepted(job, subject)) {
-            // A FakeClient has no watcher, and keeps every result.
-            if (!job.result_error && patience.watcher) warnWithoutResults(queue, job);
             if (!job.result_error) return decodeResult(`${subject} is accepted, but its result`, job.result);
-            throw new KontikiError(`${subject} is accepted, but has no result: ${job.result_error}`);
+            throw new KontikiError(`${subject} is accepted, but has no result: ${inLibraryTerms(job.result_error)}`);
         }
         // A later job may get the same id, so the wait stays with this place.
         wanted = { partition: job.partition, offset: job.offset, id: job.id };

@@ -9,7 +9,7 @@ const HEADERS = new Map<string, [option: keyof Limits, least: number]>([
 ]);
 
 export interface Limits {
-    /** Replaces the handler's `tries` for this job. The queue's tries stay the upper bound. */
+    /** Replaces the handler's and the queue's tries for this job, up to 1,000. */
     tries?: number;
     /** Replaces the handler's `timeoutMs`. */
     timeoutMs?: number;

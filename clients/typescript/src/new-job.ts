@@ -31,9 +31,9 @@ export interface AddOptions extends Limits, BatchFields {
     key?: string;
     /** No worker gets the job before this time has passed. A time in the past means now. */
     delayMs?: number | Date;
-    /** The queue drops the job while this id is taken. It needs the rule `unique_until` or `unique_ms`. */
+    /** The queue drops the job while this id is taken, by default until its job has finished. */
     uniqueId?: string;
-    /** It needs the rule `priorities`. Default: `"normal"`. */
+    /** Jobs of a higher level go first. Default: `"normal"`. */
     priority?: Priority;
     /** The handler gets them as `job.headers`. */
     headers?: Readonly<Record<string, string>>;

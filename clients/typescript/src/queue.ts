@@ -85,7 +85,7 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
     }
 
     /**
-     * Stores steps, of which each waits until all jobs of the one before are accepted. It needs the rule `batches`.
+     * Stores steps, of which each waits until all jobs of the one before are accepted.
      * A flow of up to 900 KB is stored whole or not at all. A larger flow is stored as by `addMany`.
      *
      * @param steps A step is a job, or a list of jobs. An empty step has no results.
@@ -107,7 +107,7 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
     }
 
     /**
-     * Gives the result of each accepted member by its id, in the order of the first adds. It needs the rule `results_ms`.
+     * Gives the result of each accepted member by its id, in the order of the first adds.
      * A `uniqueId` has one result. A second member with the same `id` has `ID#OFFSET`.
      *
      * @throws {KontikiError} A result is missing or has expired. With status 404, the batch is unknown or forgotten.
@@ -150,7 +150,7 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
     }
 
     /** Creates the queue, or alters only the given rules. Many processes may call it at once. */
-    async ensure(rules: InBothCases<QueueRules & { replication_factor?: number }> = {}): Promise<void> {
+    async ensure(rules: InBothCases<QueueRules & { replication_factor?: number; adopt?: boolean }> = {}): Promise<void> {
         await ensureQueue(this.#transport, this.name, inSnakeCase<QueueRules>(rules));
     }
 
@@ -235,7 +235,7 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
     }
 
     /**
-     * Gives the job's result once a worker has accepted it. Without the rule `results_ms`, that is `null`.
+     * Gives the job's result once a worker has accepted it.
      *
      * @param job The awaited result of `add`, or an id.
      * @throws {JobFailed} The job has ended in another way.

@@ -32,17 +32,28 @@ export async function ensureQueue(caller: Caller, name: string, rules: QueueRule
         if (await callUnless(caller, { method: "POST", path: "/api/queues", body }, TOPIC_EXISTS)) return;
         found = await shownRules(caller, topic);
     }
-    const body = changedRules(rules, found);
-    const changed = Object.keys(body).join();
+    const needed = changedRules(rules, found);
+    // A rule that is off only by default has to be stored, or a job would turn it on.
+    const unset = Object.entries(rules).filter(([rule]) => found.unset?.includes(rule) && !(rule in needed));
+    const body = { ...Object.fromEntries(unset), ...needed };
+    const changed = Object.keys(needed).join();
     try {
-        if (changed) await caller.call({ method: "PATCH", path: `/api/queues/${topic}`, body });
+        if (changed || unset.length > 0) await caller.call({ method: "PATCH", path: `/api/queues/${topic}`, body });
     } catch (error) {
-        const isHidden = changed === "keep_ms" && !("keep_ms" in found);
-        if (!(isHidden && isForbidden(error))) throw error;
-        STDERR.warn(
-            `keep_ms of the queue '${name}' stays as it is, because this user may neither read nor alter it. ` +
-                "To have it checked, allow describe-configs on the topic.",
-        );
+        const mayStay = changed === "" || (changed === "keep_ms" && !("keep_ms" in found));
+        if (!(mayStay && error instanceof KontikiError && error.status === 403)) throw error;
+        if (changed) {
+            STDERR.warn(
+                `keep_ms of the queue '${name}' stays as it is, because this user may neither read nor alter it. ` +
+                    "To have it checked, allow describe-configs on the topic.",
+            );
+        }
+        if (unset.length > 0) {
+            STDERR.warn(
+                `A job may still turn on ${unset.map(([rule]) => rule).join(" and ")} in the queue '${name}', ` +
+                    "because this user may not alter it. To prevent that, allow alter-configs on the topic.",
+            );
+        }
     }
 }
 

@@ -44,11 +44,11 @@ export interface QueueRules {
     key_concurrency?: number | null;
     /** The keys with ready jobs take turns. */
     fair?: boolean;
-    /** How long a job's result stays after its end. With 0, results are dropped. */
-    results_ms?: number;
-    /** Jobs of a higher `priority` go first. */
+    /** How long a job's result stays after its end. With 0, results are dropped. `null` keeps values for a day. */
+    results_ms?: number | null;
+    /** Jobs of a higher `priority` go first. The first such job turns it on, unless it is `false`. */
     priorities?: boolean;
-    /** Jobs may be members and followers of batches, as those of `addFlow` are. It needs one partition. */
+    /** Jobs may be members and followers of batches, as in `addFlow`. The first one turns it on, unless it is `false`. */
     batches?: boolean;
     partitions?: number;
 }
@@ -57,6 +57,8 @@ export interface QueueRules {
 export interface QueueInfo extends Required<QueueRules> {
     name: string;
     paused: boolean;
+    /** Nobody has chosen these rules. The first job that needs one turns it on. */
+    unset: string[];
     ready: number | null;
     locked: number | null;
     waiting: number | null;

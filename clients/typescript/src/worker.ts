@@ -41,7 +41,7 @@ export interface WorkerOptions {
 }
 
 export interface HandleOptions {
-    /** A failure in this attempt makes the job a dead letter. The queue's tries stay the upper bound. */
+    /** A failure in this attempt makes the job a dead letter. It cannot raise the queue's tries. */
     tries?: number;
     /** After this time the job is aborted, and the try has failed. Default: one hour. */
     timeoutMs?: number;

@@ -11,7 +11,7 @@ from .._job import Job, Snooze, ungrouped
 from .coroutines import Coroutines
 from .handlers import Handler, Handlers
 from .reasons import reason_of, summary_of
-from .verdict import ACCEPT, GIVE_BACK, RESULT_BYTES_MAX, Verdict, snooze, without_result
+from .verdict import ACCEPT, DROP_RESULT, GIVE_BACK, RESULT_BYTES_MAX, Verdict, snooze, without_result
 
 
 class NotBegun(Exception):
@@ -47,7 +47,9 @@ class Caller:
             return GIVE_BACK
         except BaseException as error:
             return self._verdict_after(ungrouped(error), handler, job, on_failure)
-        verdict = acceptance(result, self.handlers.encoder) if keeps_result else ACCEPT
+        if not keeps_result:
+            return ACCEPT if result is None else DROP_RESULT
+        verdict = acceptance(result, self.handlers.encoder)
         if verdict.result_error is not None:
             on_failure(KontikiError(verdict.result_error), verdict)
         return verdict

@@ -31,6 +31,8 @@ class Verdict(NamedTuple):
 
 
 ACCEPT = Verdict("accept")
+# In a queue without results, it tells `wait` that the job has not returned None.
+DROP_RESULT = Verdict("accept", result_error="The job had started before its queue kept results.")
 GIVE_BACK = Verdict("give_back")
 KEEP_PLACE = Verdict("give_back", keep_place=True)
 

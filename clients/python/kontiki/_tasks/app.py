@@ -108,8 +108,7 @@ class App:
 
     Args:
         client: By default it has the addresses in `KONTIKI_URL`, or else `http://localhost:9094`.
-        rules: The arguments of `Queue.ensure`, by queue. By default a queue has priorities, and results for a day.
-            It gets the rule `batches` with the first job that needs it.
+        rules: The arguments of `Queue.ensure`, by queue.
         prefix: For the default client.
     """
 

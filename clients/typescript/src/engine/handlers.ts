@@ -15,6 +15,7 @@ import {
     acceptWith,
     acceptWithoutResult,
     failure,
+    DROP_RESULT,
     GIVE_BACK,
     RESULT_BYTES_MAX,
     snooze,
@@ -76,7 +77,8 @@ export class Handlers {
         try {
             if (work !== this.#missing.work) DeliveredJob.checkData(job);
             const result = await work(job);
-            return keepsResult ? this.#accept(job, result) : ACCEPT;
+            if (keepsResult) return this.#accept(job, result);
+            return result === undefined || result === null ? ACCEPT : DROP_RESULT;
         } catch (thrown) {
             const error = ungrouped(thrown);
             if (job.signal.aborted) return GIVE_BACK; // the abort was reported, and has chosen the real verdict

@@ -19,6 +19,11 @@ export interface Verdict {
 
 export const TIMEOUT_REASON = "timeout";
 export const ACCEPT: Verdict = { kind: "accept" };
+/** In a queue without results, it tells `wait` that the job has returned a value. */
+export const DROP_RESULT: Verdict = {
+    kind: "accept",
+    result_error: "The job had started before its queue kept results.",
+};
 export const GIVE_BACK: Verdict = { kind: "give_back" };
 export const KEEP_PLACE: Verdict = { kind: "give_back", keep_place: true };
 

@@ -1,23 +1,25 @@
-import { checkOptions } from "../checks.js";
+import { checkOptions, inSnakeCase } from "../checks.js";
 import { Client, type ClientOptions } from "../client.js";
 import { deliveryOf } from "../engine/delivery.js";
 import { reasonOfFailure } from "../engine/handlers.js";
 import { shortLine } from "../engine/verdict.js";
-import { KontikiError, needsBroker, NOT_FOUND } from "../errors.js";
+import { CONFLICT, KontikiError, needsBroker, NOT_FOUND } from "../errors.js";
 import { Reject } from "../job.js";
 import type { JobTypes, Untyped } from "../job-types.js";
 import { checkLetterFilter, type Action } from "../letters.js";
 import { Queue } from "../queue.js";
 import { Topic, type SubscriptionRules } from "../topic.js";
 import type { Caller, Request } from "../transport.js";
+import type { QueueRules } from "../types.js";
 import type { Worker } from "../worker.js";
 import type { Entry, RecordedJob } from "./entry.js";
 import { Events, type RecordedEvent } from "./events.js";
+import { DROPPED_RESULT } from "./rules.js";
 import { Store } from "./store.js";
 
 const FOLLOW_UPS_MAX = 10_000; // of one drain
 
-/** Records jobs, and runs them inline. It needs no broker, and ignores the rules of queues but `batches`. */
+/** Records jobs, and runs them inline. It needs no broker, and accepts and refuses the adds that a broker does. */
 export class FakeClient extends Client {
     /** @internal */
     override readonly isFake = true;
@@ -57,10 +59,8 @@ export class FakeClient extends Client {
         };
         const queue = new Queue<Jobs>(caller, this.#store, this.hooks, this.waitLimit, name);
         queue.unschedule = queue.pause = queue.resume = () => Promise.resolve();
-        queue.ensure = ({ batches } = {}) => {
-            if (batches !== undefined) this.#store.withoutBatches[batches ? "delete" : "add"](name);
-            return Promise.resolve();
-        };
+        queue.ensure = (rules = {}) =>
+            new Promise((resolve) => resolve(this.#store.rules.ensure(name, inSnakeCase<QueueRules>(rules))));
         queue.redrive = (options = {}) =>
             new Promise((resolve) => {
                 const { reason, error_contains = "", name: wanted, batch, after } = checkLetterFilter(options);
@@ -100,7 +100,11 @@ export class FakeClient extends Client {
             const message = { ...info, priority, batch, after, delivery_count: 1, receipt: "" };
             const delivery = { ...deliveryOf(message, true), id };
             try {
-                const { result, result_error } = await run(delivery, (progress) => (info.progress = progress));
+                let { result, result_error } = await run(delivery, (progress) => (info.progress = progress));
+                const hasValue = (result ?? "null") !== "null" || result_error !== undefined;
+                if (hasValue && this.#store.rules.of(info.topic).results_ms === 0) {
+                    [result, result_error] = [undefined, DROPPED_RESULT];
+                }
                 this.#store.change(entry, { state: "finished", outcome: "accepted", result, result_error }, "accepted");
             } catch (error) {
                 const last_error = shortLine(reasonOfFailure(error));
@@ -134,6 +138,10 @@ export class FakeClient extends Client {
         if (route === "/purge") return { purged: this.#store.end("dropped", ({ job }) => job.queue === queue) };
         const parameters = new URLSearchParams(query);
         if (route === "/batch") return this.#store.batches.describe(queue, parameters.get("name")!);
+        if (route === "/batch/results" && this.#store.rules.of(queue).results_ms === 0) {
+            const advice = "ensure({ resultsMs: null }) keeps those of later jobs.";
+            throw new KontikiError(`The queue '${queue}' keeps no results. ${advice}`, { status: 409, code: CONFLICT });
+        }
         if (route === "/batch/results") return this.#store.batches.results(queue, parameters.get("name")!);
         if (route === "/job") {
             return this.#store.show(queue, parameters.get("id") ?? Number(parameters.get("offset")));

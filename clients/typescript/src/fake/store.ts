@@ -8,6 +8,7 @@ import type { Added, PackedJob } from "../new-job.js";
 import { PRIORITIES, type JobInfo, type JobTry, type Priority } from "../types.js";
 import { Batches, isStepOf, REASON_OF_DEAD_FOLLOWER } from "./batches.js";
 import type { Entry, RecordedJob } from "./entry.js";
+import { Rules, type Asked } from "./rules.js";
 
 type Sent = Partial<Pick<RecordedJob, "priority" | "headers" | "when">> & {
     value: string;
@@ -56,8 +57,7 @@ export class Store {
     readonly #lines = new Map<string, Set<Entry>>(); // the ready jobs, by queue and priority
     readonly batches = new Batches();
     readonly homes = new JobBatchHomes();
-    /** `ensure` has taken the rule `batches` from these queues. */
-    readonly withoutBatches = new Set<string>();
+    readonly rules = new Rules();
 
     /** The jobs that are ready, or that wait for a batch. */
     get pending(): Entry[] {
@@ -66,7 +66,10 @@ export class Store {
 
     add(queue: string, jobs: PackedJob[]): Promise<Added[]> {
         return new Promise((resolve) => {
+            const asked = jobs.map(({ json }) => JSON.parse(json) as Asked);
+            this.rules.check(queue, asked);
             this.#checkBatches(queue, jobs);
+            for (const job of asked) this.rules.noteStored(queue, job);
             const added = jobs.map((job) => this.#add(queue, job));
             for (const [place, { after }] of jobs.entries()) {
                 if (after === undefined || !this.batches.isEmpty(queue, after)) continue;
@@ -132,6 +135,7 @@ export class Store {
 
     clear(): void {
         this.#all.length = 0;
+        this.rules.forgetFirstUses();
         for (const map of [this.#newest, this.#byToken, this.#lines, this.batches, this.homes]) map.clear();
     }
 
@@ -160,9 +164,6 @@ export class Store {
     #checkBatches(queue: string, jobs: PackedJob[]): void {
         if (jobs.every(({ batch, after }) => batch === undefined && after === undefined)) return;
         const refusal = (message: string) => new KontikiError(message, { status: 400, code: BAD_REQUEST });
-        if (this.withoutBatches.has(queue)) {
-            throw refusal(`A job has batch or after, but the queue '${queue}' lacks the setting batches.`);
-        }
         const holders = new Map<string, Pick<RecordedJob, "batch">>();
         const joined = new Set<string | undefined>();
         for (const { batch, after, json } of jobs) {
@@ -185,7 +186,10 @@ export class Store {
 
     #holderOf(queue: string, uniqueId: string): Entry | undefined {
         const last = this.#newest.get(`${queue} ${uniqueId}`);
-        return last?.job.uniqueId && isPending(last) ? last : undefined;
+        if (!last?.job.uniqueId) return undefined;
+        const { unique_ms, unique_until } = this.rules.of(queue);
+        if (unique_ms) return Date.now() - last.info.timestamp_ms < unique_ms ? last : undefined;
+        return isPending(last) || (last.info.state === "locked" && unique_until !== "started") ? last : undefined;
     }
 
     #add(queue: string, { id, key, batch, after, json }: PackedJob): Added {
