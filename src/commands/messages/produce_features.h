@@ -7,8 +7,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -24,15 +24,18 @@ class FirstUses {
   // These two return the reason why the queue would not obey, or nothing.
   std::optional<std::string> objection_to(metadata::QueueFeature feature) const;
   std::optional<std::string> objection_to(std::string_view header, std::string_view value) const;
-  // Gives a token to the first record that needs a feature. The token is valid until the next call.
+  // Gives a token to the first records that need a feature. The token is valid until the next call.
   void ask(RecordView& record);
   void rewind() { asked_.clear(); }  // no record was sent
 
  private:
+  // One is not enough, because the queue may refuse it for another reason. Each token costs the broker memory.
+  static constexpr std::int64_t kTokensPerFeature = 1'000;
+
   metadata::QueueRules rules_;
   std::size_t partitions_;
   std::uint32_t level_;
-  std::set<metadata::QueueFeature> asked_;  // Invariant: rules_ lack each of them.
+  std::map<metadata::QueueFeature, std::int64_t> asked_;  // Invariant: rules_ lack each of them.
   std::string token_;
 };
 
