@@ -1,6 +1,7 @@
 #include "broker/peer_calls.h"
 
 #include "broker/api/queues/redriven_followers.h"
+#include "broker/api/queues/redriven_ids.h"
 #include "broker/api/transactions/join_call.h"
 #include "broker/cluster/clocks/clock_watch.h"
 #include "broker/cluster/compacted_call.h"
@@ -78,6 +79,7 @@ void answer_peer_call(ShardContext& at, const Slice& request, PeerReply reply) {
       &answer_if_it_is<KnownTokensCall>,
       &answer_if_it_is<ReadRecordsCall>,
       &answer_if_it_is<FollowedJobBatchesCall>,
+      &answer_if_it_is<TakenIdsCall>,
       &answer_if_it_is<HasBegunCall>,
       &answer_if_it_is<UnknownProducersCall>,
       &answer_if_it_is<AppliedCall>,

@@ -2,7 +2,7 @@
 import { get, rightsOn, send, topicPath } from "./api.js";
 import { h, replace, update } from "./dom.js";
 import { bytes, plural } from "./format.js";
-import { ask } from "./forms.js";
+import { ask, checkbox } from "./forms.js";
 import { filterFacts } from "./job-filter.js";
 import { messageTable } from "./message-view.js";
 import { routes, showFailure } from "./page.js";
@@ -27,10 +27,12 @@ export function handleLetters(topic, way, title, choice, done) {
       choice.reason !== undefined && h("pre", {}, choice.reason || "no reason"),
       filterFacts(choice),
       h("p", {}, effect),
+      way === "redrive" && checkbox("with_expired", "Also run the jobs whose time to live is over"),
     ],
     action: verb,
     destroys: way === "drop",
-    change: async (_, progress) => {
+    change: async ({ with_expired }, progress) => {
+      const body = { ...choice, with_expired: with_expired === undefined ? undefined : true };
       const warnings = new Set();
       for (let total = 0, left = 0, { ranges } = choice; ;) {
         /** @type {Handled} */
@@ -40,7 +42,7 @@ export function handleLetters(topic, way, title, choice, done) {
           rest,
           without_value = 0,
           warning,
-        } = await send("POST", topicPath(topic, `/dead-letters/${way}`), { ...choice, ranges });
+        } = await send("POST", topicPath(topic, `/dead-letters/${way}`), { ...body, ranges });
         total += count;
         ranges = rest;
         left += without_value;

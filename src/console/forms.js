@@ -38,6 +38,10 @@ export function select(name, options, chosen) {
   );
 }
 
+export function prioritySelect(chosen = "normal") {
+  return select("priority", ["highest", "high", "normal", "low", "lowest"], chosen);
+}
+
 /** @param {string} name @param {string} label @param {boolean} checked */
 export function checkbox(name, label, checked = false) {
   return h("label", { class: "check" }, h("input", { type: "checkbox", name, checked }), label);

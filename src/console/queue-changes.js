@@ -4,7 +4,7 @@ import { WHEN_WORDS } from "./batch-view.js";
 import { h } from "./dom.js";
 import { jobValue } from "./envelope.js";
 import { count, plural } from "./format.js";
-import { ask, checkbox, field, fieldRow, input, select } from "./forms.js";
+import { ask, checkbox, field, fieldRow, input, prioritySelect, select } from "./forms.js";
 import { toast } from "./page.js";
 import { durationField, durationIn, rulesButton } from "./queue-rules.js";
 import { headersField, headersOf } from "./send-message.js";
@@ -12,7 +12,6 @@ import { actions, changeButton } from "./widgets.js";
 
 /** @import {Place, Queue} from "#api" */
 
-const PRIORITIES = ["highest", "high", "normal", "low", "lowest"];
 /** The labels of the fields for batches. Each field becomes the header x-opt-NAME. @type {Record<string, string>} */
 const BATCH_LABELS = { batch: "Batch", after: "After the batch", when: "When" };
 
@@ -43,7 +42,7 @@ function addJob({ name, unique_ms, unique_until, priorities, batches }, done) {
       fieldRow(field("Id", input("id", { placeholder: "none" })), field("Key", input("key", { placeholder: "none" }))),
       fieldRow(
         durationField("Delay", "delay", null, "none"),
-        priorities && field("Priority", select("priority", PRIORITIES, "normal")),
+        priorities && field("Priority", prioritySelect()),
       ),
       batches && batchFields(),
       headersField(),

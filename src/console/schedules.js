@@ -3,7 +3,7 @@ import { get, rightsOn, send } from "./api.js";
 import { h, replace } from "./dom.js";
 import { jobValue, nameAndData } from "./envelope.js";
 import { TIME_UNITS, UNKNOWN, duration, localTime, zone } from "./format.js";
-import { ask, checkbox, field, fieldRow, input, onlyFor, select } from "./forms.js";
+import { ask, checkbox, field, fieldRow, input, onlyFor, prioritySelect, select } from "./forms.js";
 import { pagedList } from "./list.js";
 import { routes, toast } from "./page.js";
 import { actions, badge, button, changeButton, heading, link, muted, named, table } from "./widgets.js";
@@ -74,6 +74,10 @@ function defineSchedule(queue, done, old) {
         input("job_name", { value: oldName, placeholder: "none; with a name, the value is the job's data in JSON" }),
       ),
       field("Value of each job", value),
+      fieldRow(
+        field("Key of each job", input("key", { value: old?.key, placeholder: "the schedule's name" })),
+        field("Priority", prioritySelect(old?.priority)),
+      ),
       checkbox("skip", "Skip a time while the last job is unfinished", old?.skip_unfinished),
     ],
     action: old ? "Save" : "Create",
@@ -81,6 +85,7 @@ function defineSchedule(queue, done, old) {
       const body = {
         ...values,
         kind: undefined,
+        key: values.key || undefined,
         value: old && value.value === shown && job_name === oldName ? old.value : jobValue(job_name, value.value),
         skip_unfinished: skip !== undefined,
       };

@@ -18,6 +18,7 @@ constexpr std::uint8_t kSetExpectedTopicConfigs = 50;
 constexpr std::uint8_t kPlacedByHand = 51;  // the kind of a command that creates partitions follows
 constexpr std::uint8_t kSpreadPartition = 53;
 constexpr std::uint8_t kChangeScheduleWithSkip = 57;
+constexpr std::uint8_t kChangeScheduleWithDetails = 59;
 constexpr std::uint8_t kMakeSpreadQueue = 80;
 constexpr std::uint8_t kSelectiveMirrorChange = 62;
 constexpr std::uint8_t kStopCopiedPartition = 64;
@@ -55,6 +56,7 @@ using Kinds = CommandKinds<CommandBody,
     KindRow<56, ChangeSchedule>,
     KindRow<kChangeScheduleWithSkip, ChangeSchedule>,
     KindRow<58, ChangeSchemas>,
+    KindRow<kChangeScheduleWithDetails, ChangeSchedule>,
     KindRow<60, ChangeMirror>,
     KindRow<61, ChangeCopy>,
     KindRow<kSelectiveMirrorChange, ChangeMirror>,
@@ -80,6 +82,7 @@ std::uint8_t kind_of(const CommandBody& body) {
   const auto* moved = std::get_if<ReassignPartition>(&body);
   if (moved != nullptr && !moved->is_by_hand) return kSpreadPartition;
   const auto* scheduled = std::get_if<ChangeSchedule>(&body);
+  if (scheduled != nullptr && scheduled->needs_level_13()) return kChangeScheduleWithDetails;
   if (scheduled != nullptr && scheduled->needs_level_9()) return kChangeScheduleWithSkip;
   return Kinds::number_of(body);
 }
@@ -150,8 +153,11 @@ struct CommandFields : MetadataFields {
     io(self.action);
     io.require_known(self.action <= ChangeSchedule::Action::kReplace);
     io(self.schedule);
-    if (kind == kChangeScheduleWithSkip) io(self.schedule.skips_unfinished);
-    io.require_known(self.needs_level_9() == (kind == kChangeScheduleWithSkip));
+    const bool has_details = kind == kChangeScheduleWithDetails;
+    if (kind == kChangeScheduleWithSkip || has_details) io(self.schedule.skips_unfinished);
+    if (has_details) io(self.schedule.key, self.schedule.priority, self.schedule.creator, self.spares_others);
+    io.require_known(has_details ? self.needs_level_13()
+                                 : self.needs_level_9() == (kind == kChangeScheduleWithSkip));
   }
 
   void fields(auto& io, Is<ChangeMirror> auto& self) const {

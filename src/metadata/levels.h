@@ -33,6 +33,14 @@ inline constexpr std::uint32_t kLevelOfFirstUse = 13;
 inline constexpr std::uint32_t kLevelOfAutoResults = 13;
 // Every leader grants a job its own tries.
 inline constexpr std::uint32_t kLevelOfOwnTries = 13;
+// A schedule has a key, a priority and a creator.
+inline constexpr std::uint32_t kLevelOfScheduleDetails = 13;
+// A redriven job takes its unique id again.
+inline constexpr std::uint32_t kLevelOfRedrivenIds = 13;
+// A verdict's wait may be longer than 24 days.
+inline constexpr std::uint32_t kLevelOfLongWaits = 13;
+// The topic of an ordered subscription learns the partitioner of its producers.
+inline constexpr std::uint32_t kLevelOfOrderedTopics = 13;
 
 // The highest level that this program knows.
 inline constexpr std::uint32_t kLevelMax = 13;

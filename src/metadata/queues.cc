@@ -80,7 +80,7 @@ std::optional<std::string> check_queue(const Configs& configs, const Configs& se
       if (topic_config_value(set, rule.name) != rule.default_value)
         return fmt::format("{} has no effect, because the topic is not a queue: also set {}=true", rule.name,
                            kQueueEnable);
-    return std::nullopt;
+    return check_own_partitioner(configs, set, partitions);
   }
   if (topic_config_value(configs, "cleanup.policy") != "delete")
     return "a queue needs cleanup.policy=delete, because compaction would remove unfinished jobs";

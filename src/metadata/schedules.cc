@@ -3,6 +3,7 @@
 
 #include "metadata/cluster.h"
 #include "metadata/fields.h"
+#include "metadata/levels.h"
 #include "metadata/names.h"
 #include "metadata/replay_levels.h"
 
@@ -13,7 +14,8 @@ namespace kontiki::metadata {
 namespace {
 
 std::size_t schedule_bytes(const Schedule& schedule) {
-  return schedule.name.size() + schedule.cron.size() + schedule.zone.size() + schedule.value.size();
+  return schedule.name.size() + schedule.cron.size() + schedule.zone.size() + schedule.value.size() +
+         schedule.key.size() + schedule.creator.size();
 }
 
 bool is_schedule_time(std::int64_t ms) {
@@ -23,7 +25,8 @@ bool is_schedule_time(std::int64_t ms) {
 bool is_sound_schedule(const Schedule& schedule) {
   return is_valid_topic_name(schedule.name) && schedule.cron.empty() == (schedule.every_ms > 0) &&
          is_schedule_time(schedule.every_ms) && is_schedule_time(schedule.created_ms) &&
-         is_schedule_time(schedule.since_ms) && schedule.value.size() <= kScheduleValueBytesMax;
+         is_schedule_time(schedule.since_ms) && schedule.value.size() <= kScheduleValueBytesMax &&
+         schedule.key.size() <= kScheduleKeyBytesMax && schedule.priority <= Priority::kLowest;
 }
 
 }  // namespace
@@ -31,6 +34,7 @@ bool is_sound_schedule(const Schedule& schedule) {
 Schedule replaced_schedule(const Schedule& known, Schedule wanted) {
   wanted.id = known.id;
   wanted.partition = known.partition;
+  wanted.creator = known.creator;
   wanted.is_paused |= known.is_paused;
   if (wanted.cron == known.cron && wanted.every_ms == known.every_ms &&
       (known.cron.empty() || wanted.zone == known.zone)) {
@@ -123,11 +127,31 @@ bool Schedules::read_skipping(ByteReader& in) {
   return names == skipping();
 }
 
+bool Schedules::has_details() const {
+  return std::ranges::any_of(by_name_, [](const auto& one) { return one.second.has_details(); });
+}
+
+void Schedules::write_details(ByteWriter& out) const {
+  for (const auto& [name, schedule] : by_name_)
+    write_fields(out, MetadataFields{}, schedule.key, schedule.priority, schedule.creator);
+}
+
+bool Schedules::read_details(ByteReader& in) {
+  for (auto& [name, schedule] : by_name_) {
+    if (!read_fields(in, MetadataFields{}, schedule.key, schedule.priority, schedule.creator) ||
+        !is_sound_schedule(schedule))
+      return false;
+    bytes_ += schedule.key.size() + schedule.creator.size();
+  }
+  return true;
+}
+
 Error Cluster::check_command(const ChangeSchedule& command) const {
   const Schedule& wanted = command.schedule;
   if (level_ < kLevelOfSchedules || !is_schedule_time(wanted.since_ms)) return Error::kInvalidRequest;
   const Schedule* known = schedules_.find(wanted.name);
   if (command.needs_level_9() && level_ < kLevelOfScheduleRuns) return Error::kInvalidRequest;
+  if (command.needs_level_13() && level_ < kLevelOfScheduleDetails) return Error::kInvalidRequest;
   const bool replaces = command.action == ChangeSchedule::Action::kReplace;
   if (command.action != ChangeSchedule::Action::kCreate && !replaces)
     return known != nullptr && known->id == wanted.id ? Error::kNone : Error::kUnknownSchedule;
@@ -135,11 +159,15 @@ Error Cluster::check_command(const ChangeSchedule& command) const {
   const auto queue = partition(wanted.partition);
   if (!queue) return Error::kUnknownTopic;
   if (known != nullptr && partition(known->partition)->topic != queue->topic) return Error::kScheduleExists;
+  if (known != nullptr && command.spares_others && !known->creator.empty() &&
+      known->creator != wanted.creator && replaced_schedule(*known, wanted) != *known)
+    return Error::kScheduleExists;
   if (known == nullptr || replaces)
     return schedules_.has_room_for(wanted) ? Error::kNone : Error::kTooManySchedules;
   const bool is_repeat = known->cron == wanted.cron && known->zone == wanted.zone &&
                          known->every_ms == wanted.every_ms && known->value == wanted.value &&
-                         known->skips_unfinished == wanted.skips_unfinished;
+                         known->skips_unfinished == wanted.skips_unfinished && known->key == wanted.key &&
+                         known->priority == wanted.priority;
   return is_repeat ? Error::kNone : Error::kScheduleExists;
 }
 

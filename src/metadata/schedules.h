@@ -4,6 +4,7 @@
 
 #include "base/bytes_io.h"
 #include "metadata/types.h"
+#include "model/priority.h"
 
 #include <cstddef>
 #include <cstdint>
@@ -18,6 +19,7 @@ namespace kontiki::metadata {
 inline constexpr std::size_t kSchedulesMax = 100'000;
 inline constexpr std::size_t kSchedulesBytesMax = 32u << 20;   // of their texts; each shard has a copy
 inline constexpr std::size_t kScheduleValueBytesMax = 32'767;  // as for any text in a body of the HTTP API
+inline constexpr std::size_t kScheduleKeyBytesMax = 1024;
 inline constexpr std::int64_t kScheduleTimeMsMax = std::int64_t{1} << 45;  // in the year 3084
 
 struct Schedule {
@@ -33,11 +35,16 @@ struct Schedule {
   std::int64_t since_ms = 0;    // only later times get a job: the time of the creation, or of the last resume
   bool is_paused = false;
   bool skips_unfinished = false;  // a time gets no job while the last job is unfinished
+  std::string key = {};           // of its jobs; empty: its name
+  Priority priority = Priority::kNormal;
+  std::string creator = {};  // a user; empty: it was created without a login, or by an older version
 
+  const std::string& key_of_jobs() const { return key.empty() ? name : key; }
+  bool has_details() const { return !key.empty() || priority != Priority::kNormal || !creator.empty(); }
   friend bool operator==(const Schedule&, const Schedule&) = default;
 };
 
-// The schedule `known` after its replacement. It keeps its id, its partition and a pause. It keeps its start unless its
+// The schedule `known` after its replacement. It keeps its id, its partition, its creator and a pause. It keeps its start unless its
 // times change, because frequent replacements would otherwise starve a long interval.
 Schedule replaced_schedule(const Schedule& known, Schedule wanted);
 
@@ -48,7 +55,10 @@ struct ChangeSchedule {
   Action action = Action::kCreate;
   // kCreate and kReplace: all but `id`. The others: `name` and `id`, and kResume also `since_ms`.
   Schedule schedule = {};
+  // kReplace: the proposer may not change the schedule of another creator, which may be newer than its metadata.
+  bool spares_others = false;
 
+  bool needs_level_13() const { return schedule.has_details() || spares_others; }
   bool needs_level_9() const { return action == Action::kReplace || schedule.skips_unfinished; }
   friend bool operator==(const ChangeSchedule&, const ChangeSchedule&) = default;
 };
@@ -74,6 +84,10 @@ class Schedules {
   std::vector<std::string> skipping() const;
   void write_skipping(ByteWriter& out) const;
   bool read_skipping(ByteReader& in);
+  // So are the key, the priority and the creator.
+  bool has_details() const;
+  void write_details(ByteWriter& out) const;
+  bool read_details(ByteReader& in);
   friend bool operator==(const Schedules&, const Schedules&) = default;
 
  private:

@@ -29,7 +29,8 @@ constexpr std::uint16_t kVersionOfMirrors = 11;  // and of schedules
 constexpr std::uint16_t kVersionOfLevel9 = 12;
 constexpr std::uint16_t kVersionOfTopicHistory = 13;
 constexpr std::uint16_t kVersionOfTiering = 14;
-constexpr std::uint16_t kVersionMax = kVersionOfTiering;
+constexpr std::uint16_t kVersionOfLevel13 = 15;
+constexpr std::uint16_t kVersionMax = kVersionOfLevel13;
 
 // What a reassignment ends in must be a partition too.
 bool is_sound(const PartitionInfo& partition) {
@@ -44,6 +45,7 @@ bool is_sound(const PartitionInfo& partition) {
 }  // namespace
 
 std::uint16_t Cluster::needed_version() const {
+  if (schedules_.has_details()) return kVersionOfLevel13;
   if (!tiering_.bucket.empty()) return kVersionOfTiering;
   if (has_topic_history()) return kVersionOfTopicHistory;
   if (!registry().is_blank()) return kVersionOfLevel9;
@@ -99,6 +101,7 @@ void Cluster::write_state(ByteWriter& out) const {
   if (version >= kVersionOfLevel9) registry().write(out);
   if (version >= kVersionOfTopicHistory) write_topic_history(out);
   if (version >= kVersionOfTiering) writer(tiering_.bucket, tiering_.tombstones);
+  if (version >= kVersionOfLevel13) schedules_.write_details(out);
 }
 
 Result<void, RestoreError> Cluster::restore(Bytes snapshot) {
@@ -131,6 +134,7 @@ bool Cluster::read_state(ByteReader& in, std::uint16_t version) {
          (version < kVersionOfLevel9 || registry_.edit().read(in)) &&
          (version < kVersionOfTopicHistory || read_topic_history(in)) &&
          (version < kVersionOfTiering || read_tiering(in)) &&
+         (version < kVersionOfLevel13 || schedules_.read_details(in)) &&
          (version < kVersionOfBrokerConfigs || version == needed_version()) && in.at_end() &&
          next_producer_id_ >= ProducerId(0);
 }

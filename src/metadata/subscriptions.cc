@@ -2,6 +2,7 @@
 
 #include "metadata/cluster.h"
 #include "metadata/queues.h"
+#include "metadata/settings/group_configs.h"
 
 #include <algorithm>
 
@@ -13,7 +14,26 @@ bool was_declared(const Cluster& cluster, const std::string& group) {
   return cluster.configs_of_group(group).contains("share.release.backoff.mode");
 }
 
+bool is_ordered_subscription(const Cluster& cluster, const Topic& topic, const std::string& group) {
+  const Configs& configs = cluster.configs_of_group(group);
+  const auto ordered = configs.find(std::string(kShareOrdered));
+  return ordered != configs.end() && ordered->second == "true" && names_subscription(topic, group);
+}
+
 }  // namespace
+
+std::vector<std::string> ordered_subscriptions(const Cluster& cluster, const Topic& topic) {
+  std::vector<std::string> groups;
+  for (const auto& [group, subscription] : cluster.subscriptions_of(topic.id))
+    if (is_ordered_subscription(cluster, topic, group)) groups.push_back(group);
+  return groups;
+}
+
+bool has_ordered_subscription(const Cluster& cluster, const Topic& topic) {
+  return std::ranges::any_of(cluster.subscriptions_of(topic.id), [&](const auto& one) {
+    return is_ordered_subscription(cluster, topic, one.first);
+  });
+}
 
 bool names_subscription(const Topic& topic, std::string_view group) {
   return is_subscription_name(group, topic.name) && !is_queue(topic.configs);

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace kontiki::metadata {
 
@@ -31,6 +32,9 @@ inline bool is_subscription_name(std::string_view group, std::string_view topic)
 
 // The group need not exist.
 bool names_subscription(const Topic& topic, std::string_view group);
+// The groups of the topic's ordered subscriptions. A queue has none.
+std::vector<std::string> ordered_subscriptions(const Cluster& cluster, const Topic& topic);
+bool has_ordered_subscription(const Cluster& cluster, const Topic& topic);
 // The result is empty if the group keeps no dead letters.
 std::string letter_topic_of_group(const Cluster& cluster, std::string_view group);
 // The group was declared as a subscription of this topic, and reads it.

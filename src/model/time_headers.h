@@ -14,6 +14,8 @@ inline constexpr std::string_view kDeliveryTimeHeader = "x-opt-delivery-time";
 inline constexpr std::string_view kDeliveryDelayHeader = "x-opt-delivery-delay";
 inline constexpr std::string_view kDeliveryIdHeader = "x-opt-delivery-id";
 inline constexpr std::string_view kTtlHeader = "ttl";
+// A schedule with a key of its own gives each job its name. Other jobs have that as their key.
+inline constexpr std::string_view kScheduleNameHeader = "x-opt-schedule";
 // A schedule gives each job its planned time, as digits.
 inline constexpr std::string_view kScheduleTimeHeader = "x-opt-schedule-time";
 
@@ -29,7 +31,7 @@ std::optional<std::string> mistake_in_time(const RecordHeader& header, bool is_q
 
 // A job with a key keeps its place in the order through a delay of up to this length.
 inline constexpr std::int64_t kInPlaceWithKeyMs = 900'000;
-inline constexpr std::string_view kLongDelayLosesPlace =
-    "a job that is delayed by more than 15 minutes loses its place in the order, so later jobs of its key overtake it";
+// With the value "false", a delayed job holds up no later job of its key, and joins their order when it is due.
+inline constexpr std::string_view kKeepsPlaceHeader = "x-opt-keeps-place";
 
 }  // namespace kontiki

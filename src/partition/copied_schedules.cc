@@ -1,5 +1,6 @@
 // The jobs of schedules in a mirror's copy. Each tells the copy that its time is done, so a promotion repeats no time.
 #include "base/fnv.h"
+#include "model/time_headers.h"
 #include "partition/moves.h"
 #include "partition/scheduled_jobs.h"
 
@@ -25,10 +26,18 @@ bool is_copied_schedule_id(Index schedule) {
   return schedule.value >= kFirstCopiedSchedule;
 }
 
+std::string_view schedule_name_of(const RecordBatchView::Record& job) {
+  Bytes name = job.key.value_or(Bytes());
+  for_each_header(job, [&name](const RecordHeader& header) {
+    if (header.name == kScheduleNameHeader) name = header.value.value_or(Bytes());
+  });
+  return as_text(name);
+}
+
 ProducerStamp copied_schedule_stamp(const RecordBatchView& job) {
   std::string_view name;
   job.for_each([&name](const RecordBatchView::Record& record) {
-    name = as_text(record.key.value_or(Bytes()));
+    name = schedule_name_of(record);
     return false;
   });
   return schedule_stamp(copied_schedule_id(name), static_cast<std::int64_t>(move_number(job).value_or(0)));

@@ -25,6 +25,8 @@ RecordTimes RecordTimes::of(const RecordBatchView::Record& record) {
     times.has_priority |= header.name == kPriorityHeader;
     times.has_unique_id |= header.name == kUniqueIdHeader;
     times.has_own_tries |= header.name == kTriesHeader;
+    if (header.name == kKeepsPlaceHeader)
+      times.keeps_place = as_text(header.value.value_or(Bytes())) != "false";
     if (known == nullptr) return;
     *known = read_milliseconds(header.value.value_or(Bytes()));
     times.has_headers = true;
@@ -49,7 +51,8 @@ JobTimes JobTimes::of(LogId partition, const RecordBatchView& batch, const Recor
     job.due_ms = times.delivery_time_ms.value_or(0);
   if (is_moved_in) return job;
   job.due_ms = times.due_ms(std::max<std::int64_t>(job.timestamp_ms, 0));
-  job.has_long_delay = job.due_ms - job.timestamp_ms > (record.key ? kInPlaceWithKeyMs : kInPlaceMs);
+  const std::int64_t with_key_ms = times.keeps_place ? kInPlaceWithKeyMs : 0;
+  job.has_long_delay = job.due_ms - job.timestamp_ms > (record.key ? with_key_ms : kInPlaceMs);
   return job;
 }
 

@@ -26,6 +26,7 @@ struct RecordTimes {
   bool has_priority = false;
   bool has_unique_id = false;
   bool has_own_tries = false;
+  bool keeps_place = true;  // by kKeepsPlaceHeader
 
   static RecordTimes of(const RecordBatchView::Record& record);
   // The later of the two delivery headers; 0 without them.
@@ -34,7 +35,7 @@ struct RecordTimes {
 
 // The times of a job in a queue. They follow from its batch alone, so all leaders and all groups find the same.
 struct JobTimes {
-  // A longer delay is a long one. Such a job holds up no other, and joins the end of its key's order when it is due.
+  // A longer delay is a long one, and so is each that gives up its place. Such a job holds up no other, and joins the end of its key's order when it is due.
   static constexpr std::int64_t kInPlaceMs = 60'000;
   static constexpr std::int64_t kInPlaceWithKeyMs = kontiki::kInPlaceWithKeyMs;
 

@@ -43,4 +43,7 @@ struct ForgetSchedules {
 void write(ByteWriter& out, const ForgetSchedules& forget);
 bool read(ByteReader& in, ForgetSchedules& forget);  // false on bytes that write() does not make
 
+// The name of the schedule that has made this job. It points into the record.
+std::string_view schedule_name_of(const RecordBatchView::Record& job);
+
 }  // namespace kontiki::partition

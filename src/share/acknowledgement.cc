@@ -140,7 +140,7 @@ std::vector<Part> undated_back_offs(const Window& window, std::int64_t now_ms) {
                        .last = range.last,
                        .state = range.state,
                        .deliveries = range.deliveries,
-                       .wait_ms = static_cast<std::int32_t>(until_ms - now_ms)});
+                       .wait_ms = until_ms - now_ms});
   }
   return parts;
 }

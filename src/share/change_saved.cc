@@ -45,7 +45,9 @@ struct ChangeFields {
       io.by(
           self, [](ByteWriter& out, const Part& part) { write_cause(out, part.cause, part.reason); },
           [](ByteReader& in, Part& part) { return read_cause(in, part.cause, part.reason); });
-    if (self.state == State::kBackingOff) io(self.wait_ms);
+    if (self.state == State::kBackingOff)
+      io.by(self.wait_ms, write_wait,
+            [](ByteReader& in, std::int64_t& ms) { return (ms = read_wait(in)) >= 0; });
     if ((bits & kPartHasReason) != 0) {
       io(self.reason);
       io.require(may_be_snoozed(self) && !self.reason.empty() && self.reason.size() <= kReasonBytesMax);

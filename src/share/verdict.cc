@@ -31,7 +31,7 @@ Ruling ruling_on(const Groups& groups, const std::string& group, const Verdicts&
   return range.deliveries > record.deliveries ? Ruling::kOvertaken : Ruling::kClosed;
 }
 
-Part waiting_for(Offset offset, std::int16_t deliveries, std::int32_t wait_ms, std::string_view reason = {}) {
+Part waiting_for(Offset offset, std::int16_t deliveries, std::int64_t wait_ms, std::string_view reason = {}) {
   return {.first = offset,
           .last = offset,
           .state = wait_ms > 0 ? State::kBackingOff : State::kAvailable,
@@ -102,7 +102,8 @@ Ruled rule(const Groups& groups, const std::string& group, const Verdicts& verdi
   if (ruled.change.is_empty()) return ruled;
   ruled.change.lock =
       verdicts.kind == VerdictKind::kExtend
-          ? Lock::of(verdicts.member, verdicts.taker, verdicts.ms.value_or(settings.record_lock_duration_ms))
+          ? Lock::of(verdicts.member, verdicts.taker,
+                     static_cast<std::int32_t>(verdicts.ms.value_or(settings.record_lock_duration_ms)))
           : signature_of(verdicts.member, verdicts.kind);
   return ruled;
 }

@@ -30,7 +30,7 @@ struct Verdicts {
   };
   std::string member = {};  // each take has its own
   VerdictKind kind = VerdictKind::kAccept;
-  std::optional<std::int32_t> ms = {};  // the new lock, or the wait; none: as the settings say
+  std::optional<std::int64_t> ms = {};  // the new lock, or the wait; none: as the settings say
   std::vector<Record> records = {};     // their offsets do not fall
   bool keeps_place = false;             // records that are given back do not go behind the others
   Taker taker = {};                     // of the take, whose lock may have ended

@@ -50,6 +50,10 @@ void write_cause(ByteWriter& out, Cause cause, std::string_view reason);
 bool read_cause(ByteReader& in, Cause& cause,
                 std::string& reason);  // false on bytes that write_cause() does not make
 
+// A wait takes four bytes if it fits into them, as in all older versions. A reader gets a negative one from other bytes.
+void write_wait(ByteWriter& out, const std::int64_t& wait_ms);
+std::int64_t read_wait(ByteReader& in);
+
 // The records from `first` to `last` are in this state from now on.
 struct Part {
   Offset first;
@@ -58,7 +62,7 @@ struct Part {
   std::int16_t deliveries = 0;  // so far, this one included; 0 if finished
   Cause cause =
       Cause::kNone;          // kArchiving; the leader also notes it for a dropped record, which is kFinished
-  std::int32_t wait_ms = 0;  // kBackingOff only
+  std::int64_t wait_ms = 0;  // kBackingOff only
   std::string reason = {};   // the worker's, if it is archiving; also of a snooze
   // A worker has accepted these finished jobs. Only a queue with batches says so.
   bool is_accepted = false;
@@ -89,7 +93,7 @@ class Window {
     State state = State::kAvailable;
     std::int16_t deliveries = 0;
     Cause cause = Cause::kNone;
-    std::int32_t lock_ms = 0;              // how long its lock or its back-off lasts; otherwise 0
+    std::int64_t lock_ms = 0;              // how long its lock or its back-off lasts; otherwise 0
     std::shared_ptr<const Holder> holder;  // null unless it is acquired
     std::int64_t ends_ms = 0;              // since 1970, of that lock or back-off; 0: not known
     // The leader's own, by its steady clock: then the lock or the back-off ends. Not part of the state.

@@ -10,6 +10,7 @@
 namespace kontiki::share {
 namespace {
 
+constexpr std::int32_t kLongWaitFollows = -1;
 constexpr std::size_t kRangeBytesMin = 8 + 1;
 
 bool has_end(State state) {
@@ -17,6 +18,19 @@ bool has_end(State state) {
 }
 
 }  // namespace
+
+void write_wait(ByteWriter& out, const std::int64_t& wait_ms) {
+  const bool is_long = wait_ms > INT32_MAX;
+  out.fixed(is_long ? kLongWaitFollows : static_cast<std::int32_t>(wait_ms));
+  if (is_long) out.fixed(wait_ms);
+}
+
+std::int64_t read_wait(ByteReader& in) {
+  const auto short_ms = in.fixed<std::int32_t>();
+  if (short_ms != kLongWaitFollows) return short_ms;
+  const auto long_ms = in.fixed<std::int64_t>();
+  return long_ms > INT32_MAX && long_ms <= kWaitMsMax ? long_ms : -1;
+}
 
 bool operator==(const Window& a, const Window& b) {
   const auto is_same = [](const auto& one, const auto& other) {
@@ -55,10 +69,10 @@ void Window::write(ByteWriter& out, Form form) const {
     out.fixed(static_cast<std::uint8_t>(range.state));
     if (range.state != State::kFinished) out.fixed(range.deliveries);
     if (range.state == State::kArchiving) write_cause(out, range.cause, range.reason());
-    if (range.state == State::kBackingOff) out.fixed(range.lock_ms);
+    if (range.state == State::kBackingOff) write_wait(out, range.lock_ms);
     if (range.state == State::kAcquired) {
       out.fixed(numbers.at(range.holder.get()));
-      out.fixed(range.lock_ms);
+      out.fixed(static_cast<std::int32_t>(range.lock_ms));
     }
     if (form == Form::kLong && has_end(range.state)) out.fixed(range.ends_ms);
   }
@@ -145,7 +159,7 @@ bool Window::read_ranges(ByteReader& in, Form form) {
     std::string reason;
     if (range.state == State::kArchiving && !read_cause(in, range.cause, reason)) return false;
     if (!reason.empty()) range.own_reason = std::make_shared<const std::string>(std::move(reason));
-    if (range.state == State::kBackingOff) range.lock_ms = in.fixed<std::int32_t>();
+    if (range.state == State::kBackingOff) range.lock_ms = read_wait(in);
     if (range.state == State::kAcquired) {
       const auto number = in.fixed<std::uint32_t>();
       if (number >= members.size()) return false;

@@ -29,7 +29,9 @@ constexpr std::int64_t kCompressedBackupVersion = 6;
 // A queue has batches. The files may be plain or compressed.
 constexpr std::int64_t kBatchesBackupVersion = 7;
 // A row of members has the distance from their first adds.
-constexpr std::int64_t kBackupVersion = 8;
+constexpr std::int64_t kFirstAddsBackupVersion = 8;
+// A schedule has a key or a priority.
+constexpr std::int64_t kBackupVersion = 9;
 
 json::object settings_json(const SettingValues& settings) {
   json::object all;
@@ -247,11 +249,15 @@ std::string manifest_text(const Manifest& manifest, const PartCounts* parts) {
                                : !schedules.empty()                                   ? kScheduleBackupVersion
                                : manifest.unfinished.count > 0 ? kUnfinishedBackupVersion
                                                                : kPlainBackupVersion;
+  const bool has_schedule_details = std::ranges::any_of(manifest.schedules, [](const kafka::Schedule& one) {
+    return !one.key.empty() || !one.priority.empty();
+  });
   const bool has_batches = std::ranges::any_of(manifest.topics, &SavedTopic::has_batches);
-  json::object all{{"version", manifest.has_first_adds ? kBackupVersion
-                               : has_batches           ? kBatchesBackupVersion
-                               : parts != nullptr      ? kCompressedBackupVersion
-                                                       : version},
+  json::object all{{"version", has_schedule_details      ? kBackupVersion
+                               : manifest.has_first_adds ? kFirstAddsBackupVersion
+                               : has_batches             ? kBatchesBackupVersion
+                               : parts != nullptr        ? kCompressedBackupVersion
+                                                         : version},
                    {"topics", topics},
                    {"groups", groups},
                    {"rules", rules},

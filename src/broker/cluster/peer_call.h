@@ -59,6 +59,7 @@ enum class PeerCall : std::uint8_t {  // never renumber
   kExpire = 81,
   kSettingsStatus = 83,
   kFollowedBatches = 86,
+  kTakenIds = 88,
   kLogStart = 90,
 };
 

@@ -1,4 +1,5 @@
-// The headers for delay and ttl must be readable, and the partition must have room for the records that will wait.
+// The headers for delay and ttl must be readable, a delay must not break the order of a key, and the partition must have
+// room for the records that will wait.
 
 #include "broker/intake/checks.h"
 #include "kafka/dead_letter.h"
@@ -35,6 +36,21 @@ bool has_name_header(const RecordBatchView::Record& record) {
   return has_one;
 }
 
+// A job that a merge or a mirror brings back has been added before.
+bool would_be_overtaken(const OpenBatch& batch, const RecordBatchView::Record& record,
+                        const partition::RecordTimes& times, const Arrival& arrival) {
+  if (!arrival.queue.rules || !arrival.queue.rules->is_ordered || !record.key || !times.keeps_place)
+    return false;
+  const auto job = partition::JobTimes::of(arrival.id, batch.header(), record, times);
+  return job.has_long_delay && (times.delivery_delay_ms || job.due_ms > arrival.now_ms) &&
+         !kafka::last_header(record, kafka::kFirstPlaceHeader);
+}
+
+constexpr std::string_view kOvertakenRefusal =
+    "the queue is ordered, and a job keeps its place through a delay of at most 15 minutes: shorten the delay, drop the "
+    "key, or let later jobs of the key pass with keeps_place=false (`kontiki produce --no-keep-place`, or the header "
+    "x-opt-keeps-place=false)";
+
 }  // namespace
 
 std::optional<Refusal> check_delays(const OpenBatch& batch, const Arrival& arrival, Facts& facts) {
@@ -64,6 +80,8 @@ std::optional<Refusal> check_delays(const OpenBatch& batch, const Arrival& arriv
       ++waiting;
     if (auto mistake = partition::mistake_in_times(record, obeyed))
       bad.add(record.offset_delta, kafka::ErrorCode::kInvalidRecord, std::move(mistake));
+    else if (would_be_overtaken(batch, record, times, arrival))
+      bad.add(record.offset_delta, kafka::ErrorCode::kInvalidRecord, std::string(kOvertakenRefusal));
   });
   if (!bad.is_empty()) return std::move(bad).refusal();
   if (obeyed.is_queue && !arrival.partition.share_groups().has_room_to_park())

@@ -1,6 +1,7 @@
 // A queue stores one job for each token, and one for each id if its rules say so. Any other topic has only tokens.
 
 #include "broker/intake/checks.h"
+#include "metadata/levels.h"
 
 #include <utility>
 
@@ -20,6 +21,14 @@ UniqueRule unique_rule(const Arrival& arrival) {
 
 std::optional<Refusal> check_ids(const OpenBatch& batch, const Arrival& arrival, Facts& facts) {
   if (facts.lacks_ids) return std::nullopt;
+  if (arrival.origin == Origin::kMove) {
+    const UniqueRule rule = unique_rule(arrival);
+    if (!partition::is_until(rule.of_ids) || arrival.cluster.level() < metadata::kLevelOfRedrivenIds)
+      return std::nullopt;
+    UniqueBatch redriven = find_redriven_repeats(arrival.partition, batch, rule, arrival.topic);
+    if (!redriven.jobs.ids.empty() || !redriven.records.empty()) facts.unique = std::move(redriven);
+    return std::nullopt;
+  }
   auto unique = find_repeats(arrival.partition, batch, unique_rule(arrival));
   if (!unique) return std::move(unique.error());
   if (!unique->jobs.ids.empty() || !unique->jobs.more.tokens.empty() || !unique->records.empty())

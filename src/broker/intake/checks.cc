@@ -1,5 +1,6 @@
 #include "broker/intake/checks.h"
 
+#include "broker/intake/key_places.h"
 #include "kafka/job_headers.h"
 
 #include <array>
@@ -22,8 +23,8 @@ bool delivers_elsewhere(const Topic& topic) {
 // - keys and delays: check_target() and the redrive look at the records before they leave their source.
 // - priorities: check_target() looks at delayed records. Any other job with a wrong level is normal.
 // - schemas: a delayed record is checked at its source, and a dead letter has the schema of its job.
-// - ids: a job that comes back is no repeat.
 // - features: a moved job has no token.
+// check_ids() refuses no moved batch. It gives the jobs of a redrive their ids again.
 // check_partitions() refuses no moved batch. The source has chosen the partitions by the keys.
 // check_job_batches() refuses none either, and announces the jobs that a redrive brings back.
 constexpr auto kChecks = std::to_array<Check>({
@@ -40,7 +41,7 @@ constexpr auto kChecks = std::to_array<Check>({
      kProduced, kWait},
     {check_partitions, [](const Topic& topic) { return topic.queue.rules && topic.queue.rules->is_ordered; },
      kAll, kWait},
-    {check_ids, [](const Topic& topic) { return topic.queue.rules.has_value(); }, kProduced, kWait},
+    {check_ids, [](const Topic& topic) { return topic.queue.rules.has_value(); }, kAll, kWait},
     {check_features, [](const Topic& topic) { return topic.queue.rules.has_value(); }, kProduced, kWait},
     // This one needs the offsets that the repeats leave to the other jobs.
     {check_job_batches, [](const Topic& topic) { return topic.queue.rules.has_value(); }, kAll, kWait},
@@ -62,6 +63,17 @@ CheckList checks_of_batch(CheckList of_topic, const RecordBatchView& batch) {
     return false;
   });
   return of_topic;
+}
+
+CheckList with_key_places(CheckList checks, const metadata::Cluster& cluster, LogId partition) {
+  static_assert(kChecks[kChecks.size() - 4].run == check_partitions);
+  constexpr std::uint16_t kPlacesRow = 1u << (kChecks.size() - 4);
+  const auto here = cluster.partition(partition);
+  if (!here || !KeyPlaces::of(cluster, *here->topic)) return checks;
+  checks.of_compressed |= kPlacesRow;
+  checks.of_uncompressed |= kPlacesRow;
+  checks.of_moved |= kPlacesRow;
+  return checks;
 }
 
 CheckList CheckList::of(const metadata::TopicSettings& topic) {

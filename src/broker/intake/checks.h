@@ -81,5 +81,7 @@ std::span<const Check> all_checks();  // in the order in which they run
 // Adds check_ids for a batch of published events. The gateway sends them uncompressed, and each has a routed token. So
 // only the first record is read.
 CheckList checks_of_batch(CheckList of_topic, const RecordBatchView& batch);
+// Adds check_partitions for the topic of an ordered subscription, since the topic's settings do not show one.
+CheckList with_key_places(CheckList checks, const metadata::Cluster& cluster, LogId partition);
 
 }  // namespace kontiki::broker::intake

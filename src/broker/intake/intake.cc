@@ -82,8 +82,12 @@ Outcome take_in(const Slice& batch, partition::Admission admission, CheckList ch
     return std::move(*refusal);
   }
   if (accepted.facts.settings_first) return Postponed{std::move(accepted.facts.settings_first)};
-  const auto rewritten =
-      arrival.origin == Origin::kMove ? std::nullopt : rewrite(*open, accepted.facts, accepted.admission);
+  // A moved batch changes only if it has repeats, and keeps the date of its arrival.
+  const bool is_moved = arrival.origin == Origin::kMove;
+  const bool stays = is_moved && (!accepted.facts.unique || accepted.facts.unique->records.empty());
+  const std::int64_t date_ms = accepted.admission.max_timestamp;
+  const auto rewritten = stays ? std::nullopt : rewrite(*open, accepted.facts, accepted.admission);
+  if (is_moved) accepted.admission.max_timestamp = date_ms;
   pack(*open, rewritten, recoding, accepted);
   return accepted;
 }

@@ -1,8 +1,10 @@
 #include "broker/intake/key_places.h"
 
 #include "kafka/partitioner.h"
+#include "metadata/levels.h"
 #include "metadata/settings/key_partitioner.h"
 #include "metadata/settings/queue_partitioners.h"
+#include "metadata/subscriptions.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -13,8 +15,12 @@
 
 namespace kontiki::broker::intake {
 
-std::optional<KeyPlaces> KeyPlaces::of(const metadata::Topic& topic) {
-  auto names = metadata::partitioners_of_queue(topic.configs, topic.partitions.size());
+std::optional<KeyPlaces> KeyPlaces::of(const metadata::Cluster& cluster, const metadata::Topic& topic) {
+  if (topic.partitions.size() < 2) return std::nullopt;
+  const bool orders_events = cluster.level() >= metadata::kLevelOfOrderedTopics &&
+                             metadata::has_ordered_subscription(cluster, topic);
+  auto names = orders_events ? metadata::allowed_partitioners(topic.configs)
+                             : metadata::partitioners_of_queue(topic.configs, topic.partitions.size());
   if (names.empty()) return std::nullopt;
   const auto own = std::ranges::find(names, metadata::key_partitioner_of(topic.configs));
   if (own != names.end()) std::rotate(names.begin(), own, own + 1);

@@ -1,5 +1,5 @@
-// KeyPlaces: in which partition of an ordered queue a key may stand. It points into the cluster's metadata, and lives
-// for one call. Pure. See docs/design/intake.md.
+// KeyPlaces: in which partition a key may stand, in an ordered queue or in the topic of an ordered subscription. It points
+// into the cluster's metadata, and lives for one call. Pure. See docs/design/intake.md.
 #pragma once
 
 #include "base/slice.h"
@@ -25,7 +25,7 @@ struct KeyAtSource {
 class KeyPlaces {
  public:
   // None if the topic takes a key in any partition.
-  static std::optional<KeyPlaces> of(const metadata::Topic& topic);
+  static std::optional<KeyPlaces> of(const metadata::Cluster& cluster, const metadata::Topic& topic);
 
   // The partitioners that are left. The first is that of Kontiki's own writers, if it is among them.
   const std::vector<std::string_view>& partitioners() const { return partitioners_; }

@@ -109,6 +109,17 @@ void forget_tokens_and_gone_jobs(const partition::Uniqueness& known, const Uniqu
   if (known.until.has_job_below(rule.log_start)) jobs.more.free_below = rule.log_start;
 }
 
+std::optional<UniqueIds::Known> unfinished_owner(const partition::Uniqueness& known, const IdHash& id,
+                                                 UniqueRule rule) {
+  rule.window_ms = 0;
+  return owner_of_id(known, id, rule);
+}
+
+bool is_redriven_job(const OpenBatch::Record& record, std::string_view queue) {
+  return kafka::last_header(record, kafka::kRedrivesHeader) && kafka::is_for_group(record, queue) &&
+         !kafka::is_letter_of_other_topic(record, queue);
+}
+
 // Gives the command the ids that may be forgotten. The refusal, if the new ones do not fit even then.
 std::optional<Refusal> make_room(const partition::Uniqueness& known, const UniqueRule& rule,
                                  partition::UniqueJobs& jobs) {
@@ -142,6 +153,43 @@ IdHash hash_of_id(Bytes id) {
 
 bool knows_token(const partition::Partition& partition, const IdHash& token, const UniqueRule& rule) {
   return owner_of_token(partition.uniqueness(), token, rule).has_value();
+}
+
+std::optional<IdHash> unique_id_of(const RecordBatchView::Record& job) {
+  const auto header = kafka::last_header(job, kafka::kUniqueIdHeader);
+  const Bytes id = header ? header->value.value_or(Bytes()) : Bytes();
+  return id.empty() ? std::nullopt : std::optional(hash_of_id(id));
+}
+
+bool is_id_taken(const partition::Partition& partition, const IdHash& id, const UniqueRule& rule) {
+  return unfinished_owner(partition.uniqueness(), id, rule).has_value();
+}
+
+UniqueBatch find_redriven_repeats(const partition::Partition& partition, const OpenBatch& batch,
+                                  const UniqueRule& rule, std::string_view queue) {
+  UniqueBatch unique;
+  unique.jobs.at_ms = rule.now_ms;
+  std::int32_t stored = 0;
+  OffsetsById new_ids;
+  batch.for_each([&](const OpenBatch::Record& record) {
+    const auto id = is_redriven_job(record, queue) ? unique_id_of(record) : std::nullopt;
+    auto known = id ? earlier_in_batch(new_ids, *id) : std::nullopt;
+    if (id && !known) known = unfinished_owner(partition.uniqueness(), *id, rule);
+    // A job of an open transaction may never run.
+    const bool is_repeat = known && known->transaction == kNoProducer;
+    const Offset offset = is_repeat ? known->offset : partition.log_end_offset() + std::int64_t{stored};
+    unique.records.push_back({offset.value, is_repeat});
+    if (is_repeat) return;
+    if (id) new_ids.emplace(*id, offset);
+    if (id) unique.jobs.ids.push_back({*id, stored});
+    ++stored;
+  });
+  if (stored == batch.header().record_count()) unique.records.clear();
+  // Without room for their ids, the jobs come back all the same.
+  if (make_room(partition.uniqueness(), rule, unique.jobs)) unique.jobs.ids.clear();
+  if (!unique.jobs.ids.empty()) unique.jobs.more.rule = rule.of_ids;
+  unique.jobs.has_batch = stored > 0;
+  return unique;
 }
 
 Result<UniqueBatch, Refusal> find_repeats(const partition::Partition& partition, const OpenBatch& batch,

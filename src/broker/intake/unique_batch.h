@@ -12,7 +12,9 @@
 #include "partition/partition.h"
 
 #include <cstdint>
+#include <optional>
 #include <span>
+#include <string_view>
 #include <vector>
 
 namespace kontiki::broker::intake {
@@ -34,6 +36,10 @@ struct UniqueRule {
 partition::IdHash hash_of_id(Bytes id);  // or of a token
 bool knows_token(const partition::Partition& partition, const partition::IdHash& token,
                  const UniqueRule& rule);
+// None if the job has no unique id, or an empty one.
+std::optional<partition::IdHash> unique_id_of(const RecordBatchView::Record& job);
+// Whether a job keeps this id until its start or its end.
+bool is_id_taken(const partition::Partition& partition, const partition::IdHash& id, const UniqueRule& rule);
 
 struct UniqueBatch {
   partition::UniqueJobs jobs = {};  // to be proposed, once it has the queue's group
@@ -44,6 +50,10 @@ struct UniqueBatch {
 // `batch` is admitted, and would stand at the end of the partition's log.
 Result<UniqueBatch, Refusal> find_repeats(const partition::Partition& partition, const OpenBatch& batch,
                                           const UniqueRule& rule);
+// The same for a moved batch, which cannot be refused. Only jobs that a redrive brings to the workers of `queue` count.
+// Requires a rule that is_until().
+UniqueBatch find_redriven_repeats(const partition::Partition& partition, const OpenBatch& batch,
+                                  const UniqueRule& rule, std::string_view queue);
 
 // The same `records` for a batch that its producer has sent again. `stored` is the verdict kDuplicate.
 ProducedRecords records_of_retry(const partition::Partition& partition, const OpenBatch& batch,

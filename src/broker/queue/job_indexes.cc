@@ -1,7 +1,6 @@
 #include "broker/queue/job_indexes.h"
 
 #include "base/limits.h"
-#include "base/log.h"
 #include "broker/queue/moves/delivery_id.h"
 #include "broker/queue/moves/moved_batch.h"
 #include "broker/queue/queues.h"
@@ -288,8 +287,6 @@ void JobIndexes::add(const Place& at, const RecordBatchView& batch, const Record
     if (left_ms > 0) job.due_ms = steady_ms() + left_ms;
     job.has_long_delay =
         times.has_long_delay && job.key && (rules.is_ordered || times.due_ms >= shard_.clock().due_ms());
-    if (job.has_long_delay && rules.is_ordered && left_ms > 0 && !std::exchange(has_warned_of_delay_, true))
-      log(LogLevel::kWarning, "In the ordered queue '{}', {}.", host_.name().topic, kLongDelayLosesPlace);
     job.id = delivery_id(record).transform(share::hash_of_id).value_or(0);
   }
   // The header alone holds a follower back, so no loss of other state can start it early.

@@ -159,7 +159,6 @@ class JobIndexes {
   std::size_t& shard_entries_;                            // Queues::indexed_jobs()
   std::size_t own_entries_ = 0;                           // its part of those
   GroupRates rates_;
-  bool has_warned_of_delay_ = false;
 };
 
 }  // namespace kontiki::broker

@@ -1,5 +1,6 @@
-// An ordered subscription keeps the order of a key only within a partition. Its topic has other readers, so no write is
-// refused. Its index compares the keys with the known partitioners instead, and the finding split_keys tells of a misfit.
+// An ordered subscription keeps the order of a key only within a partition. The intake refuses misplaced keys, but the
+// topic may have older events. So its index compares the keys with the partitioners, and the finding split_keys tells of a
+// misfit.
 #pragma once
 
 #include "base/slice.h"

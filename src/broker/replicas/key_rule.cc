@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "broker/shard/shard_context.h"
+#include "metadata/queues.h"
 #include "metadata/settings/key_partitioner.h"
 
 #include <algorithm>
@@ -16,18 +17,21 @@ void learn_key_rule(ShardContext& shard, metadata::SetTopicConfigs change, bool 
   const std::string learned = fmt::format("{}={}", metadata::kQueuePartitioners,
                                           change.set[std::string(metadata::kQueuePartitioners)]);
   const std::string queue = shard.cluster().topic(change.id)->name;
-  auto submitted = [queue, learned, is_guess, done = std::move(done)](const SubmitResult& result) mutable {
+  const std::string_view kind =
+      metadata::is_queue(shard.cluster().topic(change.id)->configs) ? "ordered queue" : "topic";
+  auto submitted = [kind, queue, learned, is_guess,
+                    done = std::move(done)](const SubmitResult& result) mutable {
     const bool applies = result && result->error == metadata::Error::kNone;
     if (applies && is_guess)
       log(LogLevel::kWarning,
-          "The ordered queue {} has guessed {}, because its first jobs were moved from a topic that does not "
+          "The {} {} has guessed {}, because its first jobs were moved from a topic that does not "
           "show the rule of its producers. If they have another rule, set {} and {} to it while the queue has "
           "no unfinished jobs.",
-          queue, learned, metadata::kQueuePartitioners, metadata::kKeyPartitioner);
+          kind, queue, learned, metadata::kQueuePartitioners, metadata::kKeyPartitioner);
     else if (applies)
       log(LogLevel::kInfo,
-          "The ordered queue {} has learned {} from its first jobs, and refuses keys in other partitions.",
-          queue, learned);
+          "The {} {} has learned {} from its first jobs, and refuses keys in other partitions.", kind, queue,
+          learned);
     done();
   };
   shard.submit(std::move(change), kChangeTimeoutUs, std::move(submitted));

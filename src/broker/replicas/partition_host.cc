@@ -217,8 +217,8 @@ const metadata::GroupSubscriptions& PartitionHost::subscriptions() const {
   return shard_.cluster().subscriptions_of(ref ? ref->topic->id : TopicId());
 }
 
-std::int32_t PartitionHost::share_lock_ms() const {
-  std::int32_t longest_ms = 0;
+std::int64_t PartitionHost::share_lock_ms() const {
+  std::int64_t longest_ms = 0;
   for (const auto& [group, window] : partition_.share_groups().windows())
     if (window.acquired_records() > 0)
       for (const auto& [first, range] : window.ranges())

@@ -67,7 +67,7 @@ class PartitionHost final : public PartitionContext {
   ShareHost* share_if_any();  // likewise, and while nobody has shared it
   const metadata::GroupSubscriptions& subscriptions() const override;
   // How long the longest lock of a record lasts; 0: none is locked.
-  std::int32_t share_lock_ms() const;
+  std::int64_t share_lock_ms() const;
   // How far a share group is; none: it has not begun here. Of what is committed.
   struct ShareProgress {
     Offset start;
@@ -116,6 +116,7 @@ class PartitionHost final : public PartitionContext {
   void forget_expired_ids();
   void forget_ended_batches();
   bool knows_token(const partition::IdHash& token) const;  // of an applied or a pending batch
+  bool is_id_taken(const partition::IdHash& id) const;  // by a job that keeps it until its start or its end
 
   // partition_copy.cc
   bool is_copy() const override { return copy_role_ != CopyRole::kNone && !partition_.copy().is_promoted(); }

@@ -41,7 +41,10 @@ PartitionHost::Progress PartitionHost::take_in(const Slice& batch, partition::Ad
                                                ProduceDone& done) {
   if (!has_room()) return Progress::kNoRoom;
   const RecordBatchView header = *RecordBatchView::parse(batch.bytes());
-  const intake::CheckList checks = intake::checks_of_batch(checks_, header);
+  intake::CheckList checks = intake::checks_of_batch(checks_, header);
+  // A subscription begins in each partition of its topic.
+  if (!partition_.share_groups().is_empty() && !rare_->queue.rules)
+    checks = intake::with_key_places(checks, shard_.cluster(), id_);
   if (checks.rows(origin, header.codec() != Codec::kNone) == 0 &&
       checks_.compression.type == metadata::CompressionType::kProducer)
     return propose(batch, admission, done);

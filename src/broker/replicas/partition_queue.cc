@@ -42,10 +42,11 @@ void PartitionHost::take_moved(const Slice& batch, MoveDone done) {
   ProduceDone produced = [number = *number, done = std::move(done)](const ProduceResult& result) mutable {
     done({result.error, number});
   };
+  constexpr std::int64_t kPatienceUs = 5'000'000;  // if the batch has only repeats
   // The copy is stamped; the source keeps its own for another attempt. Its header tells a mirror the date of arrival.
   const partition::Admission admission = partition_.admit_moved(*view, shard_.dating_ms());
   if (take_in(with_max_timestamp(*view, admission.max_timestamp), admission, intake::Origin::kMove,
-              shard_.clock().monotonic_us(), produced) == Progress::kNoRoom)
+              shard_.clock().monotonic_us() + kPatienceUs, produced) == Progress::kNoRoom)
     produced(failure(kafka::ErrorCode::kRequestTimedOut));
 }
 

@@ -68,6 +68,10 @@ bool PartitionHost::knows_token(const partition::IdHash& token) const {
   return intake::knows_token(partition_, token, intake::unique_rule(arrival(intake::Origin::kProducer)));
 }
 
+bool PartitionHost::is_id_taken(const partition::IdHash& id) const {
+  return intake::is_id_taken(partition_, id, intake::unique_rule(arrival(intake::Origin::kMove)));
+}
+
 void PartitionHost::forget_expired_ids() {
   if (partition_.uniqueness().is_empty() || !serves() || !has_room()) return;
   // This broker's metadata may be behind, and lack the setting.

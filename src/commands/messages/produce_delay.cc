@@ -21,11 +21,16 @@ void add_delay_flag(const cli::Syntax& command, ProduceOptions& options) {
     if (*ms < 0) return unexpected("must not be negative");
     options.headers.emplace_back(kDeliveryDelayHeader, std::to_string(*ms));
     options.has_delay = true;
-    options.delay_ms = *ms;
     return {};
   };
   command.on_value("--delay TIME", take,
                    "deliver each message so much later, such as 10m; needs a queue or delivery.topic");
+  command.on_switch(
+      "--no-keep-place",
+      [&options](bool is_on) {
+        if (is_on) options.headers.emplace_back(kKeepsPlaceHeader, "false");
+      },
+      "in an ordered queue, let later jobs of the key pass a delayed job");
 }
 
 Outcome<void> check_topic_delays(Io& io, const ProduceOptions& options) {
@@ -33,11 +38,7 @@ Outcome<void> check_topic_delays(Io& io, const ProduceOptions& options) {
   if (!connected) return unexpected(connected.error());
   Session& session = **connected;
   kafka_client::Client& client = session.client();
-  if (const auto queue = session.wait(kafka_client::find_queue(client, options.topic))) {
-    if (queue->rules.is_ordered && options.delay_ms > kInPlaceWithKeyMs)
-      cli::print_notice(io.err, "kontiki: warning: {}\n", kLongDelayLosesPlace);
-    return {};
-  }
+  if (session.wait(kafka_client::find_queue(client, options.topic))) return {};
   const auto settings = session.wait(
       kafka_client::read_settings(client, client.home(), kafka_client::SettingsOf::kTopic, options.topic));
   if (!settings && settings.error().code == coro::Code::kForbidden) {

@@ -29,7 +29,6 @@ struct ProduceOptions {
   bool has_priority = false;  // among the headers
   // One of --batch, --after and --when is among the headers.
   bool has_batch_flag = false;
-  std::int64_t delay_ms = 0;
 };
 
 }  // namespace kontiki::commands

@@ -9,7 +9,6 @@
 #include "commands/terminal/shared.h"
 #include "kafka_client/jobs/earlier_moves.h"
 #include "kafka_client/jobs/error_counts.h"
-#include "kafka_client/jobs/letter_twins.h"
 #include "kafka_client/jobs/letters.h"
 #include "kafka_client/jobs/queues.h"
 #include "kafka_client/jobs/subscriptions.h"
@@ -236,8 +235,6 @@ Outcome<void> move_letters(Io& io, Session& session, const DlqOptions& options) 
   Letters letters(session.client(), options.topic, *choice);
   if (auto opened = session.run(letters.open()); !opened) return opened;
   if (auto prepared = session.run(letters.prepare(how)); !prepared) return prepared;
-  if (!how.drops)
-    print_warning(io, session.wait(kafka_client::twins_warning(session.client(), options.topic, *choice)));
   if (!how.drops && how.target.empty() && !letters.is_over())
     print_warning(io, session.wait(kafka_client::redrive_warning(session.client(), options.topic)));
   catch_interrupts();
@@ -248,10 +245,16 @@ Outcome<void> move_letters(Io& io, Session& session, const DlqOptions& options) 
   const char* verb = how.drops ? (how.is_dry_run ? "would drop" : "dropped")
                                : (how.is_dry_run ? "would send back" : "sent back");
   if (options.json)
-    print_json(io.out,
-               {{"topic", options.topic}, {"dry_run", how.is_dry_run}, {"messages", letters.moved()}});
+    print_json(io.out, {{"topic", options.topic},
+                        {"dry_run", how.is_dry_run},
+                        {"messages", letters.moved()},
+                        {"expired", letters.expired()}});
   else
     fmt::print(io.out, "{} {}\n", verb, count_of(static_cast<std::size_t>(letters.moved()), "dead letter"));
+  if (letters.expired() > 0)
+    cli::print_notice(
+        io.err, "kontiki: {}; --with-expired sends such letters back, and `kontiki dlq drop` drops them\n",
+        kafka_client::expired_letters_text(letters.expired()));
   const bool is_late = letters.has_late_letters() && !has_reached_count;
   if (letters.flows().kept() > 0) {
     if (moved && !is_late) return failed(ExitCode::kRefused, letters.flows().kept_text());
@@ -334,6 +337,7 @@ void add_dlq_commands(Syntax kontiki) {
   auto& redriving = add_dlq_flags<move_letters>(redrive);
   redriving.move.passes_followers = true;
   redrive.name("--to TOPIC", redriving.move.target, "send them to this topic instead");
+  redrive.boolean("--with-expired", redriving.move.with_expired, "also run the jobs whose ttl is over");
   redrive.on_value("--rate RATE", take_letter_rate(redriving.rate), "send at most so many (default 100/s)");
   const Syntax drop = dlq.command("drop", "Mark dead letters as done without sending them",
                                   "kontiki dlq drop dlq.jobs -p 0 --offset 17");

@@ -7,6 +7,7 @@
 #include "commands/common/common_flags.h"
 #include "commands/terminal/shared.h"
 #include "kafka_client/jobs/schedules.h"
+#include "model/priority.h"
 
 #include <fmt/format.h>
 
@@ -124,7 +125,7 @@ Outcome<void> run_schedule_now(Io& io, Session& session, const ScheduleOptions& 
 ScheduleOptions& add_schedule_change(Syntax command, std::string_view action) {
   auto& options = runs_connected(command, run_schedule_change);
   options.action = action;
-  command.name("NAME", options.schedule.name, "the schedule's name, which is the key of its jobs").required();
+  command.name("NAME", options.schedule.name, "the schedule's name").required();
   return options;
 }
 
@@ -148,6 +149,9 @@ void add_schedule_create(Syntax family) {
   times.on_value("--every DURATION", take_interval, "an interval, which counts from now");
   create.name("--zone ZONE", schedule.zone, "the time zone of --cron, such as Europe/Berlin (default: UTC)");
   create.text("--value TEXT", options.value, "the value of each job").required();
+  create.name("--key KEY", schedule.key, "the key of each job (default: the schedule's name)");
+  create.name("--priority LEVEL", schedule.priority,
+              fmt::format("the priority of each job: {}", kPriorityForms));
   create.boolean("--skip-unfinished", schedule.skips_unfinished,
                  "skip a time while the last job is unfinished");
   create.boolean("--replace", options.replaces, "change the schedule if it exists; a pause stays");

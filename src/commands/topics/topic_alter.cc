@@ -5,7 +5,6 @@
 #include "commands/common/idle_warnings.h"
 #include "commands/common/warn.h"
 #include "kafka_client/jobs/key_order.h"
-#include "kafka_client/jobs/subscriptions.h"
 #include "kafka_client/removal.h"
 #include "metadata/settings/key_partitioner.h"
 
@@ -35,8 +34,6 @@ metadata::Removal warn_of_effects(Io& io, Session& session, const AlterOptions& 
         rule->first);
   print_warning(io, session.wait(kafka_client::fifo_warning(session.client(), options.topic, changes)));
   print_warning(io, session.wait(kafka_client::delivery_warning(session.client(), options.topic, changes)));
-  if (options.partitions)
-    print_warning(io, session.wait(kafka_client::growth_warning(session.client(), options.topic)));
   if (!metadata::RemovalPreview::is_needed(changes)) return {-1, -1};
   const auto counted = session.run(kafka_client::preview_removal(session.client(), options.topic, changes),
                                    "count the messages");

@@ -5,7 +5,6 @@
 #include "gateway/messages/search.h"
 #include "kafka_client/jobs/earlier_moves.h"
 #include "kafka_client/jobs/error_counts.h"
-#include "kafka_client/jobs/letter_twins.h"
 #include "kafka_client/jobs/letters.h"
 #include "kafka_client/jobs/subscriptions.h"
 #include "model/error_line.h"
@@ -139,21 +138,19 @@ kafka_client::LetterChoice letter_choice_in(const json::value& body, const JsonF
 Task<Answer> finish_dead_letters(Call& call, bool drops) {
   const std::string names =
       std::string("reason name value_contains error_contains error_like batch after topic ranges") +
-      (drops ? "" : " to");
+      (drops ? "" : " to with_expired");
   const json::value body = co_await call.json_body(names);
   std::string error;
   const JsonFields fields(body, error);
   const kafka_client::LetterMove how{.drops = drops,
                                      .target = fields.has("to") ? std::string(fields.text("to")) : "",
-                                     .passes_followers = true};
+                                     .passes_followers = true,
+                                     .with_expired = fields.flag("with_expired")};
   if (fields.has("to") && !is_valid_topic_name(how.target)) fields.reject("to", "the name of a topic");
   const kafka_client::LetterChoice choice = letter_choice_in(body, fields, error);
   kafka_client::Letters letters(*call.client, call.arguments[0], choice);
   co_await check_body(error);
   std::string warning;
-  // A request with ranges continues one that has warned, or names single letters.
-  if (!drops && choice.ranges.empty())
-    warning = co_await kafka_client::twins_warning(*call.client, call.arguments[0], choice);
   co_await letters.open();
   const std::int64_t deadline_us = call.services.loop.now_us() + kLettersUs;
   Outcome<> moved;
@@ -179,6 +176,10 @@ Task<Answer> finish_dead_letters(Call& call, bool drops) {
     warning += (warning.empty() || text.empty() ? "" : " ") + text;
   };
   warn(letters.flows().kept_text());
+  if (letters.expired() > 0) {
+    answer["expired"] = letters.expired();
+    warn(kafka_client::expired_letters_text(letters.expired()) + ".");
+  }
   json::array rest;
   for (const kafka_client::LetterRange& range : letters.rest())
     rest.push_back(

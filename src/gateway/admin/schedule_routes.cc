@@ -48,7 +48,9 @@ Outcome<kafka::Schedule> schedule_in_body(const json::value& body) {
   schedule.value = Slice::copy_of(as_bytes(fields.text("value")));
   schedule.paused = fields.flag("paused");
   schedule.skips_unfinished = fields.flag("skip_unfinished");
-  for (const auto& [name, into] : {std::pair("cron", &schedule.cron), std::pair("zone", &schedule.zone)}) {
+  for (const auto& [name, into] :
+       {std::pair("cron", &schedule.cron), std::pair("zone", &schedule.zone), std::pair("key", &schedule.key),
+        std::pair("priority", &schedule.priority)}) {
     if (!fields.has(name)) continue;
     *into = fields.text(name);
     if (into->empty()) fields.reject(name, "a text that is not empty");
@@ -65,13 +67,15 @@ Outcome<kafka::Schedule> schedule_in_body(const json::value& body) {
 
 Task<Answer> define_one_schedule(Call& call, std::string_view action) {
   const bool is_named_by_path = action == ScheduleChange::kReplace;
-  const std::string known = fmt::format("{}queue cron every every_ms zone value paused skip_unfinished",
-                                        is_named_by_path ? "" : "name ");
+  const std::string known =
+      fmt::format("{}queue cron every every_ms zone value key priority paused skip_unfinished",
+                  is_named_by_path ? "" : "name ");
   json::value body = co_await call.json_body(known);
   if (is_named_by_path) body.get_object()["name"] = call.arguments[0];
   const kafka::Schedule wanted = co_await schedule_in_body(body);
   json::value without_value = body;  // the log has no contents of jobs
   without_value.get_object().erase("value");
+  without_value.get_object().erase("key");
   call.change = json_text(without_value);
   const auto created = co_await kafka_client::change_schedule(*call.client, action, wanted);
   co_return Answer(kafka_client::schedule_json(created));

@@ -1,8 +1,9 @@
-// Declares a subscription. That is the share group TOPIC.NAME, with its own tries and dead letters.
+// Declares and shows a subscription. That is the share group TOPIC.NAME, with its own tries and dead letters.
 #include "base/utf8.h"
 #include "gateway/admin/handlers.h"
 #include "gateway/cluster/clients.h"
 #include "kafka_client/jobs/new_group.h"
+#include "kafka_client/jobs/subscriptions.h"
 #include "metadata/names.h"
 #include "metadata/settings/group_configs.h"
 #include "metadata/subscriptions.h"
@@ -116,9 +117,21 @@ Task<Answer> put_subscription(Call& call) {
   co_return Answer(json::object{{"group", name.group}});
 }
 
+Task<Answer> show_subscription(Call& call) {
+  const kafka_client::QueueName name = co_await subscription_named(call.arguments[0], call.arguments[1]);
+  co_await call.client->current_topic(name.topic);
+  const auto found = co_await kafka_client::find_subscription(*call.client, name.group);
+  if (!found)
+    co_await refuse(
+        Code::kNotFound,
+        fmt::format("There is no subscription '{}', or this user may not describe its group.", name.group));
+  co_return Answer(kafka_client::subscription_json(*found));
+}
+
 }  // namespace
 
 void add_subscription_route(Routes& routes) {
+  routes.add({"GET", "/api/topics/{}/subscriptions/{}", Effect::kReads, "", show_subscription});
   routes.add({"PUT", "/api/topics/{}/subscriptions/{}", Effect::kChanges, "", put_subscription});
 }
 

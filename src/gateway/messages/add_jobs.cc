@@ -36,9 +36,9 @@ constexpr std::size_t kJobHeadersMax = 64;
 constexpr std::size_t kJobHeaderNameBytesMax = 255;
 constexpr std::size_t kJobHeadersBytesMax = 16u << 10;  // all names and values
 constexpr std::array<std::string_view, 2> kAddFields = {"jobs", "dry_run"};
-constexpr auto kAddedJobFields =
-    std::to_array<std::string_view>({"value", "key", "id", "unique_id", "delay", "token", "priority",
-                                     "headers", "ttl", "batch", "after", "when", "may_be_empty"});
+constexpr auto kAddedJobFields = std::to_array<std::string_view>(
+    {"value", "key", "id", "unique_id", "delay", "token", "priority", "headers", "ttl", "batch", "after",
+     "when", "may_be_empty", "keeps_place"});
 
 enum class AddTarget : std::uint8_t { kQueue, kAnyTopic };
 
@@ -53,6 +53,7 @@ struct JobToAdd {
   std::optional<Priority> priority = {};
   std::vector<RecordHeader> headers = {};
   JobBatchFields batches = {};
+  bool keeps_place = true;
 };
 
 struct QueueToWrite : TopicToWrite {
@@ -137,6 +138,7 @@ JobToAdd job_to_add(const json::value& value, std::string& error) {
   }
   job.delay.ms = milliseconds_to_add(fields, "delay", kDeliveryDelayHeader, error);
   job.ttl_ms = milliseconds_to_add(fields, "ttl", kTtlHeader, error);
+  if (fields.has("keeps_place")) job.keeps_place = fields.flag("keeps_place");
   if (job.ttl_ms == "0") fields.reject("ttl", "at least 1ms");
   if (fields.has("batch")) job.batches.batch = fields.text("batch");
   if (fields.has("after")) job.batches.after = fields.text("after");
@@ -211,6 +213,7 @@ Outcome<> pack_job(const JobToAdd& job, std::size_t place, const QueueToWrite& q
   if (job.priority) record.add({kPriorityHeader, as_bytes(priority_name(*job.priority))});
   kafka_client::add_batch_headers(job.batches, record);
   job.delay.add_to(record);
+  if (!job.keeps_place) record.add({kKeepsPlaceHeader, as_bytes(std::string_view("false"))});
   if (!job.ttl_ms.empty()) record.add({kTtlHeader, as_bytes(job.ttl_ms)});
   if (!job.id.empty()) record.add({kDeliveryIdHeader, as_bytes(job.id)});
   if (!job.unique_id.empty()) record.add({kafka::kUniqueIdHeader, as_bytes(job.unique_id)});

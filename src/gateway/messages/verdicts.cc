@@ -33,14 +33,13 @@ bool takes_reason(Verdict::Kind kind) {
          kind == Verdict::Kind::kGiveBack;
 }
 
-std::int32_t time_ms_max(Verdict::Kind kind) {
+std::int64_t time_ms_max(Verdict::Kind kind) {
   return kind == Verdict::Kind::kExtend ? kafka_client::kLockMsMax : kafka::SettleJobsRequest::kWaitMsMax;
 }
 
-Outcome<std::optional<std::int32_t>> duration_in(std::string_view name, std::string_view text,
-                                                 std::int32_t ms_max) {
+Outcome<std::int64_t> duration_in(std::string_view name, std::string_view text, std::int64_t ms_max) {
   const auto ms = cli::parse_duration_ms(text, 1000);
-  if (ms && *ms >= 0 && *ms <= ms_max) return static_cast<std::int32_t>(*ms);
+  if (ms && *ms >= 0 && *ms <= ms_max) return *ms;
   return refuse(Code::kBadRequest,
                 fmt::format("\"{}\" must be a duration of at most {}, such as 500ms or 20s.", name,
                             cli::duration_text(ms_max)));
@@ -170,7 +169,9 @@ Outcome<std::optional<std::int32_t>> duration_parameter(const Call& call, std::s
                                                         std::int32_t ms_max) {
   const auto text = call.parameter(name);
   if (!text) return std::nullopt;
-  return duration_in(name, *text, ms_max);
+  const auto ms = duration_in(name, *text, ms_max);
+  if (!ms) return unexpected(ms.error());
+  return static_cast<std::int32_t>(*ms);
 }
 
 Task<std::vector<Verdict>> verdicts_of(Call& call, Verdict::Kind kind) {
@@ -191,7 +192,7 @@ Task<std::vector<Verdict>> verdicts_of(Call& call, Verdict::Kind kind) {
     co_await refuse(Code::kBadRequest,
                     "Give ?receipt=, or a body {\"receipts\":[...]} with up to 1000 of them.");
   const std::string_view time = kind == Verdict::Kind::kExtend ? "lock" : "wait";
-  like.ms = co_await duration_parameter(call, time, time_ms_max(kind));
+  if (const auto text = call.parameter(time)) like.ms = co_await duration_in(time, *text, time_ms_max(kind));
   std::vector<Verdict> verdicts;
   verdicts.reserve(count);
   const VerdictName& named = *std::ranges::find(kVerdictNames, kind, &VerdictName::kind);

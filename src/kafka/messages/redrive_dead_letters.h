@@ -34,8 +34,9 @@ struct RedriveDeadLettersRequest {
   std::int32_t timeout_ms = 4000;
   // Not empty: only these letters, rising.
   std::vector<std::int64_t> offsets = {};
-  // The letter of a follower that cannot go stays open, and the request goes on. Otherwise that letter is refused.
+  // A letter that INVALID_RECORD_STATE would refuse stays open, and the request goes on.
   bool passes_followers = false;
+  bool with_expired = false;  // a job whose ttl is over goes back too, without a ttl
 
   friend bool operator==(const RedriveDeadLettersRequest&, const RedriveDeadLettersRequest&) = default;
   template <class V>
@@ -51,6 +52,7 @@ struct RedriveDeadLettersRequest {
     v("timeout_ms", timeout_ms);
     v.tagged("offsets", offsets, 0, since(0));
     v.tagged("passes_followers", passes_followers, 5, since(0));
+    v.tagged("with_expired", with_expired, 7, since(0));
   }
 };
 
@@ -63,7 +65,7 @@ struct RedriveDeadLettersResponse {
   //   RESOURCE_NOT_FOUND           it only points to its record, which is deleted
   //   GROUP_ID_NOT_FOUND           its subscription is deleted
   //   INVALID_RECORD               it has no key, and the target is compacted
-  //   INVALID_RECORD_STATE         it is a follower, and its target lacks its batch
+  //   INVALID_RECORD_STATE         its ttl is over, its unique id is taken, or it follows a batch that its target lacks
   //   MESSAGE_TOO_LARGE            it exceeds max.message.bytes of the target
   //   POLICY_VIOLATION             too many letters that are done lie between open ones
   ErrorCode error_code = ErrorCode::kNone;
@@ -74,6 +76,7 @@ struct RedriveDeadLettersResponse {
   // With passes_followers, these letters below next_offset stay open. The text is about the first.
   std::vector<std::int64_t> kept = {};
   std::string why_kept = {};
+  std::vector<std::int64_t> expired = {};  // these stay open too, because their ttl is over
 
   friend bool operator==(const RedriveDeadLettersResponse&, const RedriveDeadLettersResponse&) = default;
   template <class V>
@@ -85,6 +88,7 @@ struct RedriveDeadLettersResponse {
     v("next_offset", next_offset);
     v.tagged("kept", kept, 5, since(0));
     v.tagged("why_kept", why_kept, 6, since(0));
+    v.tagged("expired", expired, 7, since(0));
   }
 };
 

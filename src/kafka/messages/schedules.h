@@ -1,7 +1,7 @@
 // Kontiki's requests about schedules, all of version 0. Times are ms since 1970.
 //
 // ChangeSchedule (API key 32029) creates, replaces, deletes, pauses or resumes one. Any broker takes it. It takes the right to
-// write to the schedule's queue.
+// write to the schedule's queue. A change of another user's schedule also takes the right to delete the queue.
 // ListSchedules (32031) gives a page of those whose queue the user may describe. Any broker takes it.
 // ScheduleTimes (32038) gives the last and next times of those whose partitions the broker leads.
 // RunSchedule (32044) adds a schedule's job now. Its partition's leader takes it, with the right to write.
@@ -21,6 +21,9 @@
 
 namespace kontiki::kafka {
 
+inline constexpr std::string_view kScheduleDetailsNeedLevel =
+    "a key or a priority needs the feature level 13; upgrade all brokers first";
+
 struct Schedule {
   std::string name = {};
   std::string queue = {};
@@ -33,6 +36,10 @@ struct Schedule {
   bool paused = false;
   std::int64_t next_ms = -1;  // only in answers; -1 while it is paused, or the broker lacks its zone
   bool skips_unfinished = false;
+  // The next three need the feature level 13. Only a user who may read the queue sees the key and the creator.
+  std::string key = {};       // of its jobs; empty: its name
+  std::string priority = {};  // the name of a level; empty: normal
+  std::string creator = {};   // a user, or empty. In a creation it counts only for a restore or a mirror
 
   friend bool operator==(const Schedule&, const Schedule&) = default;
   template <class V>
@@ -48,6 +55,9 @@ struct Schedule {
     v("paused", paused);
     v("next_ms", next_ms);
     v.tagged("skips_unfinished", skips_unfinished, 0, since(0));
+    v.tagged("key", key, 1, since(0));
+    v.tagged("priority", priority, 2, since(0));
+    v.tagged("creator", creator, 3, since(0));
   }
 };
 

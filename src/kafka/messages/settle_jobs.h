@@ -40,8 +40,9 @@ struct SettleJobsRequest {
   static constexpr std::size_t kLongOutputBytesMax = 16u << 10;
   static constexpr std::size_t kResultBytesMax = 256u << 10;
   static constexpr std::size_t kProgressBytesMax = 1024;
-  // The log stores the wait of a release in 31 bits.
-  static constexpr std::int32_t kWaitMsMax = 24 * 86'400'000;
+  // A longer wait of a release stands in `long_ms`, and needs the feature level 13.
+  static constexpr std::int32_t kShortWaitMsMax = 24 * 86'400'000;
+  static constexpr std::int64_t kWaitMsMax = 11'574 * std::int64_t{86'400'000};
   // The offset of a verdict of kind 5 for all records that its member holds in the partition.
   static constexpr std::int64_t kWholeTake = -1;
 
@@ -61,7 +62,10 @@ struct SettleJobsRequest {
     std::string result_error = {};       // kind 1: why there is no result
     std::optional<Slice> progress = {};  // kind 4
     SentTaker taker = {};                // that of the take
+    // It takes the place of `ms`, which is then INT32_MAX, so that an older broker refuses the verdict.
+    std::int64_t long_ms = 0;
 
+    std::int64_t time_ms() const { return long_ms > 0 ? long_ms : ms; }
     friend bool operator==(const Verdict&, const Verdict&) = default;
     template <class V>
     void fields(V& v) {
@@ -79,6 +83,7 @@ struct SettleJobsRequest {
       v.tagged("result_error", result_error, 4, since(0));
       v.tagged("progress", progress, 5, since(0));
       v.tagged("taker", taker, 6, since(0));
+      v.tagged("long_ms", long_ms, 7, since(0));
     }
   };
 

@@ -11,8 +11,8 @@ void BrokenFlows::note_kept(std::int64_t count, const std::string& why) {
 
 std::string BrokenFlows::kept_text() const {
   if (kept_ == 0) return {};
-  if (kept_ == 1) return fmt::format("The letter of a follower stays, because {}.", why_kept_);
-  return fmt::format("The letters of {} followers stay. The first stays because {}.", kept_, why_kept_);
+  if (kept_ == 1) return fmt::format("1 letter stays, because {}.", why_kept_);
+  return fmt::format("{} letters stay. The first stays because {}.", kept_, why_kept_);
 }
 
 }  // namespace kontiki::kafka_client

@@ -278,6 +278,7 @@ Task<> Letters::ask_to_move(const LetterMove& how, const std::vector<std::int64_
   request.validate_from = offsets.front();
   request.offsets = offsets;
   request.passes_followers = how.passes_followers;
+  request.with_expired = how.with_expired;
   const std::string action =
       fmt::format("{} dead letters of topic '{}'", how.drops ? "drop" : "redrive", in_.topic);
   const std::int64_t moved_before = moved_;
@@ -295,6 +296,7 @@ Task<> Letters::ask_to_move(const LetterMove& how, const std::vector<std::int64_
     const std::int64_t kept_before = std::ssize(kept);
     kept.insert(response.kept.begin(), response.kept.end());
     flows_.note_kept(std::ssize(kept) - kept_before, response.why_kept);
+    for (const std::int64_t offset : response.expired) expired_ += kept.insert(offset).second ? 1 : 0;
     moved_ = moved_before + (may_lack_counts ? std::ranges::count_if(offsets, is_moved) : response.count);
     if (response.refused_offset >= 0) co_await refuse_letter(response);
     const std::optional<std::string> reason = response.error_message;
@@ -314,6 +316,11 @@ Outcome<> Letters::refuse_letter(const kafka::RedriveDeadLettersResponse& respon
       fmt::format(
           "The letter at offset {} of partition {} cannot be put back: {}. The letters before it are done. `{}` skips it.",
           refusal_->offset, refusal_->partition, refusal_->why, refusal_->skip_command));
+}
+
+std::string expired_letters_text(std::int64_t count) {
+  return count == 1 ? "1 letter stays, because its ttl is over"
+                    : fmt::format("{} letters stay, because their ttl is over", count);
 }
 
 Task<std::int64_t> count_letters(Client& client, const TopicPartition& partition, std::int64_t start,

@@ -48,8 +48,10 @@ struct LetterMove {
   bool drops = false;
   std::string target = {};  // empty: the topic that each letter names
   bool is_dry_run = false;
-  // The letter of a follower that cannot go stays, and is not refused. The caller must then report flows().
+  // The letter of a follower or a unique job that cannot go stays, and is not refused. So does an expired one. The caller
+  // must then report flows() and expired().
   bool passes_followers = false;
+  bool with_expired = false;  // jobs whose ttl is over go back too
 };
 
 class Letters {
@@ -90,7 +92,8 @@ class Letters {
   Task<> continue_flows(const LetterMove& how);
   Task<> prepare(
       const LetterMove& how);  // fails if no letter can be moved; the first move() does it otherwise
-  std::int64_t moved() const { return moved_; }  // by all steps, also by one that failed
+  std::int64_t moved() const { return moved_; }      // by all steps, also by one that failed
+  std::int64_t expired() const { return expired_; }  // chosen letters that stay, because their ttl is over
   const std::optional<Refusal>& refusal() const { return refusal_; }
   const LostOffsets& lost() const { return lost_; }  // that reads have passed
   // The letters that a filter by name or batch has left out, because they have no copy of their job.
@@ -125,12 +128,16 @@ class Letters {
   // The late letters will lie in these ranges.
   std::vector<LetterRange> late_;
   std::int64_t moved_ = 0;
+  std::int64_t expired_ = 0;
   std::int64_t without_value_ = 0;
   std::optional<Refusal> refusal_;
   LostOffsets lost_;
   BrokenFlows flows_;
   std::map<std::string, LaterSteps> later_steps_;  // by queue; continue_flows() empties it
 };
+
+// A sentence about so many letters that a redrive has left, without a full stop.
+std::string expired_letters_text(std::int64_t count);
 
 // How many letters of the partition are not done. `start` and `end` are those of its log. It asks once.
 Task<std::int64_t> count_letters(Client& client, const TopicPartition& partition, std::int64_t start,

@@ -180,6 +180,7 @@ Task<> Letters::move_followers(LetterMove how, const LaterSteps::Plan& plan) {
       offsets.push_back((next++)->second);
     co_await followers.ask_to_move(how, offsets);
     moved_ = moved_before + followers.moved_;
+    expired_ += std::exchange(followers.expired_, 0);
   }
 }
 

@@ -2,6 +2,7 @@
 
 #include "base/utf8.h"
 #include "kafka_client/partition_requests.h"
+#include "metadata/levels.h"
 #include "metadata/schedules.h"
 
 #include <fmt/format.h>
@@ -38,8 +39,10 @@ constexpr ScheduleProblem kRestingSchedule{
 // A request cannot carry other texts.
 Outcome<> check_schedule_texts(const kafka::Schedule& schedule) {
   constexpr std::size_t kBytesMax = INT16_MAX;
-  for (const auto& [field, text] : {std::pair("name", &schedule.name), std::pair("queue", &schedule.queue),
-                                    std::pair("cron", &schedule.cron), std::pair("zone", &schedule.zone)})
+  for (const auto& [field, text] :
+       {std::pair("name", &schedule.name), std::pair("queue", &schedule.queue),
+        std::pair("cron", &schedule.cron), std::pair("zone", &schedule.zone), std::pair("key", &schedule.key),
+        std::pair("priority", &schedule.priority), std::pair("creator", &schedule.creator)})
     if (text->size() > kBytesMax || !is_utf8(*text))
       return refuse(Code::kBadRequest,
                     fmt::format("The {} of a schedule must be a short text in UTF-8.", field));
@@ -120,6 +123,13 @@ Task<ChangedSchedule> change_schedule(Client& client, std::string_view action,
   co_await check_schedule_texts(schedule);
   const std::string what = fmt::format("{} schedule '{}'", action, schedule.name);
   co_await client.require_kontiki(what);
+  // An older broker would leave them out.
+  if (!schedule.key.empty() || priority_in_header(schedule.priority) != Priority::kNormal) {
+    const std::uint32_t level = co_await client.feature_level();
+    if (level < metadata::kLevelOfScheduleDetails)
+      co_await refuse(Code::kBadRequest,
+                      fmt::format("Cannot {}: {}.", what, kafka::kScheduleDetailsNeedLevel));
+  }
   const kafka::ChangeScheduleRequest request{std::string(action), schedule, client.loop().clock.wall_ms()};
   const Wait wait{kScheduleChangeMs};
   kafka::ChangeScheduleResponse response = co_await client.ask_any(request, wait);
@@ -212,6 +222,9 @@ boost::json::object schedule_json(const Schedule& schedule) {
           {"every_ms", has_cron ? value() : value(schedule.every_ms)},
           {"zone", schedule.zone},
           {"value", schedule.value ? value(as_text(schedule.value->bytes())) : value()},
+          {"key", schedule.key.empty() ? value() : value(schedule.key)},
+          {"priority", priority_name(priority_in_header(schedule.priority))},
+          {"creator", schedule.creator.empty() ? value() : value(schedule.creator)},
           {"paused", schedule.paused},
           {"skip_unfinished", schedule.skips_unfinished},
           {"created_ms", schedule.created_ms},
@@ -243,6 +256,10 @@ kafka::Schedule saved_schedule(const records::JsonFields& fields) {
   schedule.created_ms = fields.number("created_ms", 0, metadata::kScheduleTimeMsMax);
   schedule.paused = fields.flag("paused");
   schedule.skips_unfinished = fields.flag("skip_unfinished");
+  if (fields.has("key")) schedule.key = fields.text("key");
+  if (fields.has("priority") && fields.text("priority") != "normal")
+    schedule.priority = fields.text("priority");
+  if (fields.has("creator")) schedule.creator = fields.text("creator");
   return schedule;
 }
 

@@ -76,21 +76,6 @@ Task<std::string> locks_warning(Client& client, const std::string& group) {
       group, locked);
 }
 
-Task<std::string> find_growth_warning(Client& client, const std::string& topic) {
-  const std::vector<std::string> readers = co_await share_groups_of(client, topic);
-  std::vector<std::string> ordered;
-  for (const std::string& group : readers) {
-    if (!metadata::is_subscription_name(group, topic)) continue;
-    const auto value = co_await setting_if_shown(client, SettingsOf::kGroup, group, metadata::kShareOrdered);
-    if (value == "true") ordered.push_back(group);
-  }
-  if (ordered.empty()) co_return "";
-  co_return fmt::format(
-      "More partitions move keys, so new events can overtake the unfinished ones of these ordered subscriptions: {}. "
-      "Stop the producers until `kontiki group lag` shows 0 for them.",
-      some_names(ordered));
-}
-
 Task<std::string> find_redrive_warning(Client& client, const std::string& letter_topic) {
   if (!letter_topic.starts_with(kLettersOfSubscription)) co_return "";
   const std::string name = letter_topic.substr(kLettersOfSubscription.size());
@@ -152,16 +137,20 @@ Task<std::vector<std::optional<Subscription>>> find_subscriptions(Client& client
 records::json::object subscription_json(const Subscription& subscription) {
   const JobCounts counts =
       subscription.counts.value_or(JobCounts{.ready = -1, .locked = -1, .waiting = -1, .dead = -1});
-  records::json::object shown{{"topic", subscription.topic},
-                              {"dead_letters", nullptr},
-                              {"ready", records::number_json(counts.ready)},
-                              {"locked", records::number_json(counts.locked)},
-                              {"retrying", records::number_json(counts.retrying())},
-                              {"dead", records::number_json(counts.dead)},
-                              {"succeeded", records::number_json(counts.succeeded)},
-                              {"failed", records::number_json(counts.failed)},
-                              {"has_workers", nullptr},
-                              {"workers", nullptr}};
+  const bool is_counted = std::min({counts.ready, counts.locked, counts.waiting}) >= 0;
+  records::json::object shown{
+      {"topic", subscription.topic},
+      {"dead_letters", nullptr},
+      {"ready", records::number_json(counts.ready)},
+      {"locked", records::number_json(counts.locked)},
+      {"waiting", records::number_json(counts.waiting)},
+      {"backlog", records::number_json(is_counted ? counts.ready + counts.locked + counts.waiting : -1)},
+      {"retrying", records::number_json(counts.retrying())},
+      {"dead", records::number_json(counts.dead)},
+      {"succeeded", records::number_json(counts.succeeded)},
+      {"failed", records::number_json(counts.failed)},
+      {"has_workers", nullptr},
+      {"workers", nullptr}};
   if (counts.letter_topic && !counts.letter_topic->empty()) shown["dead_letters"] = *counts.letter_topic;
   if (counts.has_workers) shown["has_workers"] = *counts.has_workers;
   if (subscription.counts) shown["workers"] = workers_json(counts.workers);
@@ -206,8 +195,15 @@ Task<std::string> subscription_deletion_warning(Client& client, const std::strin
       of_hold);
 }
 
-Task<std::string> growth_warning(Client& client, const std::string& topic) {
-  return warning_or_nothing(find_growth_warning(client, topic));
+Task<std::vector<std::string>> ordered_subscriptions_of(Client& client, const std::string& topic) {
+  const std::vector<std::string> readers = co_await share_groups_of(client, topic);
+  std::vector<std::string> ordered;
+  for (const std::string& group : readers) {
+    if (!metadata::is_subscription_name(group, topic)) continue;
+    const auto value = co_await setting_if_shown(client, SettingsOf::kGroup, group, metadata::kShareOrdered);
+    if (value == "true") ordered.push_back(group);
+  }
+  co_return ordered;
 }
 
 Task<std::string> redrive_warning(Client& client, const std::string& letter_topic) {

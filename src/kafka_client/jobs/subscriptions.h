@@ -26,14 +26,13 @@ Task<std::vector<std::optional<Subscription>>> find_subscriptions(Client& client
 // It has the names of a queue's figures. All that is unknown is null.
 records::json::object subscription_json(const Subscription& subscription);
 
-// These two see only the groups that the user may describe.
+// These three see only the groups that the user may describe.
 Task<std::vector<std::string>> share_groups_of(Client& client, const std::string& topic);
+Task<std::vector<std::string>> ordered_subscriptions_of(Client& client, const std::string& topic);
 Task<std::vector<std::string>> letter_topics_of_subscriptions(Client& client, const std::string& topic);
 
-// The next three give sentences like those of warnings.h.
+// The next two give sentences like those of warnings.h.
 Task<std::string> subscription_deletion_warning(Client& client, const std::string& group);
-// The topic is about to get more partitions.
-Task<std::string> growth_warning(Client& client, const std::string& topic);
 // Letters of this dead-letter topic go back to their origin, where consumer groups read them again.
 Task<std::string> redrive_warning(Client& client, const std::string& letter_topic);
 

@@ -37,7 +37,7 @@ struct Verdict {
   Receipt receipt = {};
   Kind kind = Kind::kAccept;
   // kExtend: the lock ends so long from now. kRelease: the wait. None: the queue's lock time or back-off.
-  std::optional<std::int32_t> ms = {};
+  std::optional<std::int64_t> ms = {};
   std::string reason = {};   // for the dead letter of a kReject, or of a kRelease that uses up the last try
   std::string output = {};   // likewise: the longer text of the error
   bool keeps_place = false;  // kGiveBack: the job does not go behind the other ready ones

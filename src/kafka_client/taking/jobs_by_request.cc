@@ -50,12 +50,14 @@ class OwnRequests final : public JobProtocol {
 }  // namespace
 
 kafka::SettleJobsRequest::Verdict as_sent(const Verdict& one) {
+  const std::int64_t ms = one.ms.value_or(-1);
+  const bool is_long = ms > kafka::SettleJobsRequest::kShortWaitMsMax;
   return {one.receipt.partition,
           one.receipt.offset,
           one.receipt.deliveries,
           one.receipt.member,
           static_cast<std::int8_t>(one.kind),
-          one.ms.value_or(-1),
+          is_long ? INT32_MAX : static_cast<std::int32_t>(ms),
           short_text(one.reason, kafka::SettleJobsRequest::kReasonBytesMax),
           short_trace(one.output, kafka::SettleJobsRequest::kOutputBytesMax),
           one.keeps_place,
@@ -65,7 +67,8 @@ kafka::SettleJobsRequest::Verdict as_sent(const Verdict& one) {
           one.result,
           short_text(one.result_error, kafka::SettleJobsRequest::kReasonBytesMax),
           one.progress,
-          one.receipt.sent_taker()};
+          one.receipt.sent_taker(),
+          is_long ? ms : 0};
 }
 
 JobProtocol& own_requests() {

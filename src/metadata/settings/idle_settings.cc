@@ -112,7 +112,7 @@ std::vector<std::string> idle_topic_settings(const Configs& all, const Configs& 
        number(kQueueBackoff) == 0 && number(kQueueBackoffMax) > 0,
        "while queue.backoff.ms is 0"},
       {{kQueuePartitioners},
-       is_queue(all) ? value(kQueueOrdered) != "true" : value(kQueuePartitioners) != kAnyPartitioner,
+       is_queue(all) && value(kQueueOrdered) != "true",
        "while the topic is not an ordered queue"},
       {of_sqs, !is_queue(all), "while the topic is not a queue"},
   };

@@ -18,8 +18,12 @@ bool orders_across_partitions(const Configs& configs, std::size_t partitions) {
 }  // namespace
 
 std::vector<std::string_view> partitioners_of_queue(const Configs& configs, std::size_t partitions) {
+  if (!orders_across_partitions(configs, partitions)) return {};
+  return allowed_partitioners(configs);
+}
+
+std::vector<std::string_view> allowed_partitioners(const Configs& configs) {
   std::vector<std::string_view> names;
-  if (!orders_across_partitions(configs, partitions)) return names;
   for (std::string_view rest = readable_topic_config(configs, kQueuePartitioners); !rest.empty();) {
     names.push_back(rest.substr(0, rest.find(',')));
     rest.remove_prefix(std::min(names.back().size() + 1, rest.size()));
@@ -46,12 +50,16 @@ std::optional<std::string> check_own_partitioner(const Configs& configs, const C
     return std::nullopt;
   const std::string_view own = key_partitioner_of(configs);
   const std::string_view list = readable_topic_config(configs, kQueuePartitioners);
-  if (partitioners_of_queue(configs, partitions).empty() || list == kAllPartitioners || list.contains(own))
+  // Another topic than a queue has a shorter list only for an ordered subscription.
+  const bool has_jobs = topic_config_value(configs, kQueueEnable) == "true";
+  const bool obeys_list = has_jobs ? orders_across_partitions(configs, partitions) : partitions > 1;
+  if (!obeys_list || allowed_partitioners(configs).empty() || list == kAllPartitioners || list.contains(own))
     return std::nullopt;
   return fmt::format(
-      "{} is {}, but {} allows only {}, so the queue would refuse the jobs of Kontiki's own writers: "
-      "set both, while the queue has no unfinished jobs",
-      kKeyPartitioner, own, kQueuePartitioners, list);
+      "{} is {}, but {} allows only {}, so the {} of Kontiki's own writers: set both, while {}",
+      kKeyPartitioner, own, kQueuePartitioners, list,
+      has_jobs ? "queue would refuse the jobs" : "topic would refuse the events",
+      has_jobs ? "the queue has no unfinished jobs" : "its ordered subscriptions have no unfinished events");
 }
 
 }  // namespace kontiki::metadata

@@ -1,5 +1,5 @@
-// The topic setting queue.partitioners: the rules by which the keys of an ordered queue may be placed. The brokers
-// shorten the list as jobs arrive. See docs/design/intake.md. Pure.
+// The topic setting queue.partitioners: the rules by which the keys of an ordered queue, or of a topic with an ordered
+// subscription, may be placed. The brokers shorten the list as jobs arrive. See docs/design/intake.md. Pure.
 #pragma once
 
 #include "metadata/settings/key_partitioner.h"
@@ -17,6 +17,9 @@ namespace kontiki::metadata {
 // Values of key.partitioner, which point into the settings. Empty if the partitions of keys are not checked: the
 // topic is not an ordered queue, has one partition, or takes any partitioner.
 std::vector<std::string_view> partitioners_of_queue(const Configs& configs, std::size_t partitions);
+
+// The same for a topic that keeps the order of its keys for another reason. It must have several partitions.
+std::vector<std::string_view> allowed_partitioners(const Configs& configs);
 
 // What a change of settings does to the order of a queue's unfinished jobs.
 enum class OrderRisk : std::uint8_t {

@@ -161,8 +161,8 @@ TopicConfig queue_partitioners_setting() {
       .type = ConfigType::kList,
       .default_value = kAllPartitioners,
       .documentation =
-          "The partitioners that the producers of an ordered queue may use. The first jobs narrow the list down to "
-          "one, and a job in another partition is refused. any: the producers keep each key in one partition.",
+          "The partitioners that the producers of an ordered queue or subscription may use. The first keys narrow the "
+          "list down to one, and a key in another partition is refused. any: the producers keep each key in one partition.",
       .allowed = {"murmur2", "crc32", "fnv1a", kAnyPartitioner}};
 }
 

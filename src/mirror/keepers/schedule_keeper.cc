@@ -1,6 +1,7 @@
 #include "mirror/keepers/schedule_keeper.h"
 
 #include "kafka_client/jobs/schedules.h"
+#include "metadata/levels.h"
 #include "metadata/queues.h"
 
 #include <fmt/format.h>
@@ -35,6 +36,9 @@ Task<ScheduleKeeper::Survey> ScheduleKeeper::survey(const FollowedTopics& topics
   const std::vector<kafka_client::Schedule> here = co_await listing;
   const std::vector<kafka_client::Schedule> there =
       co_await kafka_client::list_schedules(work_.source.client(), all_queues);
+  const auto asking = at_home(work_.home.client().feature_level());
+  const std::uint32_t level = co_await asking;
+  const bool keeps_details = level >= metadata::kLevelOfScheduleDetails;
   for (const kafka::Schedule& one : here) (found.present[one.name] = one).next_ms = -1;
   for (const kafka::Schedule& one : there) {
     if (!topics.contains(one.queue)) continue;
@@ -44,9 +48,14 @@ Task<ScheduleKeeper::Survey> ScheduleKeeper::survey(const FollowedTopics& topics
     else if (namesake != found.present.end() && !topics.contains(namesake->second.queue))
       found.left_out[one.name] = left_out_text(
           one, "Another queue of this cluster has a schedule with that name. Rename one of them.");
+    else if (!keeps_details && (!one.key.empty() || !one.priority.empty()))
+      found.left_out[one.name] =
+          left_out_text(one, "Its key or its priority needs an upgrade of this cluster.");
     else
       (found.wanted[one.name] = one).next_ms = -1;
   }
+  if (!keeps_details)
+    for (auto& [name, one] : found.wanted) one.creator.clear();
   std::erase_if(found.present, [&](const auto& one) {
     return !topics.contains(one.second.queue) || found.left_out.contains(one.first);
   });

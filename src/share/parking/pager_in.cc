@@ -26,8 +26,7 @@ Part part_of_row(const Row& row, Wait wait, std::int64_t left_ms) {
   Part part{.first = row.offset, .last = row.offset, .deliveries = row.deliveries};
   if (wait != Wait::kBackOff || left_ms < 0) return part;
   part.state = State::kBackingOff;
-  part.wait_ms =
-      static_cast<std::int32_t>(std::min<std::int64_t>(left_ms, std::numeric_limits<std::int32_t>::max()));
+  part.wait_ms = std::min(left_ms, kWaitMsMax);
   return part;
 }
 

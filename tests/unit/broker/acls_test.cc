@@ -40,6 +40,7 @@
 #include "kafka/messages/offset_delete.h"
 #include "kafka/messages/offset_fetch.h"
 #include "kafka/messages/offset_for_leader_epoch.h"
+#include "kafka/messages/schedules.h"
 #include "kafka/messages/sync_group.h"
 #include "kafka/messages/txn_offset_commit.h"
 #include "kafka/messages/unregister_broker.h"
@@ -127,6 +128,30 @@ class AclTest : public testing::Test {
 TEST_F(AclTest, WhoStandsInTheFileMayDoEverything) {
   EXPECT_EQ(only(admin.call(produce_of("t", 0, batch_of({"x"})), 9)).error_code, ErrorCode::kNone);
   EXPECT_THAT(ask(admin, everything()).topics, SizeIs(2));
+}
+
+TEST_F(AclTest, AWriterChangesOnlyItsOwnSchedules) {
+  using Change = kafka::ChangeScheduleRequest;
+  world.sim().run_for(3 * kSecond);
+  world.create_topic("q", 1, 1, {{"queue.enable", "true"}});
+  allow(AclOperation::kWrite, AclResource::kTopic, "q");
+  const auto change = [&](TestClient& client, std::string_view action, const char* name,
+                          std::int64_t every_ms = 60'000) {
+    const Change request{
+        std::string(action),
+        {.name = name, .queue = "q", .every_ms = every_ms, .value = Slice::copy_of(as_bytes("go"))}};
+    return ask(client, request).error_code;
+  };
+  ASSERT_EQ(change(admin, Change::kCreate, "billing"), ErrorCode::kNone);
+  EXPECT_EQ(change(alice, Change::kReplace, "billing"), ErrorCode::kNone) << "it changes nothing";
+  ASSERT_EQ(change(alice, Change::kReplace, "own"), ErrorCode::kNone);
+  EXPECT_EQ(change(admin, Change::kReplace, "own", 7'000), ErrorCode::kNone);
+  for (const std::string_view action : {Change::kReplace, Change::kPause, Change::kDelete}) {
+    EXPECT_EQ(change(alice, action, "billing", 5'000), ErrorCode::kTopicAuthorizationFailed) << action;
+    EXPECT_EQ(change(alice, action, "own", 5'000), ErrorCode::kNone) << action;
+  }
+  allow(AclOperation::kDelete, AclResource::kTopic, "q");
+  EXPECT_EQ(change(alice, Change::kDelete, "billing"), ErrorCode::kNone);
 }
 
 TEST_F(AclTest, DeliveringToATopicNeedsTheRightToWriteToIt) {

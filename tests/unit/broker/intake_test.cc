@@ -101,6 +101,18 @@ class IntakeTest : public testing::Test {
   std::int64_t now_us = 0;
 };
 
+TEST_F(IntakeTest, AnOrderedQueueRefusesADelayThatWouldCostAJobItsPlace) {
+  topic = metadata::topic_settings({{"queue.enable", "true"}, {"queue.ordered", "true"}});
+  NewRecord passed = job(kDeliveryDelayHeader, "900001"), keyless = without_key();
+  passed.add({kKeepsPlaceHeader, as_bytes(std::string_view("false"))});
+  keyless.add({kDeliveryDelayHeader, as_bytes(std::string_view("900001"))});
+  const Outcome outcome =
+      arrive({job(kDeliveryDelayHeader, "900000"), job(kDeliveryDelayHeader, "900001"), passed, keyless,
+              job(kDeliveryTimeHeader, std::to_string(kIntakeNowMs + 900'001))},
+             Codec::kNone);
+  EXPECT_THAT(named(outcome), ElementsAre(1, 4));
+}
+
 TEST_F(IntakeTest, EachCheckNamesAllItsBadRecordsWithEachCodec) {
   struct Case {
     metadata::Configs configs;

@@ -184,6 +184,28 @@ TEST_F(JobsTest, AWatchAcquiresNothingAndEndsWhenAJobIsReady) {
   EXPECT_EQ(take().at(0).delivery_count, 2);
 }
 
+TEST_F(JobsTest, AWaitOfAMonthOutlastsTheLeaderAndItsSnapshot) {
+  constexpr std::int64_t kMonthMs = 30 * std::int64_t{86'400'000};
+  produce(1);
+  std::vector<Receipt> held = take();
+  held.at(0).long_ms = kafka::SettleJobsRequest::kWaitMsMax + 1;
+  EXPECT_EQ(
+      world.client(leader()).call(settle_of(Kind::kGiveBack, held, INT32_MAX), 0).results.at(0).error_code,
+      kafka::ErrorCode::kInvalidRequest);
+  held.at(0).long_ms = kMonthMs;
+  EXPECT_EQ(say(Kind::kGiveBack, held, INT32_MAX), Rulings{Ruling::kDone});
+  kill_leader();
+  const share::Window& window = *host().partition().share_groups().find("g");
+  EXPECT_GT(window.find(Offset(0))->second.ends_ms, now_ms() + kMonthMs - 60'000);
+  EXPECT_THAT(take(), testing::IsEmpty());
+  ByteWriter out;
+  window.write(out, share::Form::kLong);
+  ByteReader in(out.bytes());
+  share::Window read;
+  ASSERT_TRUE(read.read(in, share::Form::kLong));
+  EXPECT_EQ(read.find(Offset(0))->second.lock_ms, kMonthMs);
+}
+
 TEST_F(JobsTest, ATakeThatWaitsGetsItsJobInTheJobsOwnCommit) {
   auto request = take_of(1, 2'000);
   request.max_wait_ms = 20'000;

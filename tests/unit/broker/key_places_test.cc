@@ -1,6 +1,7 @@
 // An ordered queue has each key in one partition, whoever writes to it.
 
 #include "admin_fixture.h"
+#include "kafka/messages/create_partitions.h"
 #include "kafka/partitioner.h"
 #include "metadata/levels.h"
 #include "queue_fixture.h"
@@ -88,6 +89,31 @@ TEST_F(KeyPlacesTest, TheFirstProducerChoosesThePartitioner) {
       EXPECT_EQ(send_all(name, second) == kKeysSent, other == name) << other;
     expect_one_partition_for_each_key(name);
   }
+}
+
+TEST_F(KeyPlacesTest, TheTopicOfAnOrderedSubscriptionHasOnePartitionerAndDoesNotGrowWithUnfinishedEvents) {
+  world.create_topic("orders", kQueueWidth, 3);
+  const auto growth = [&] {
+    kafka::CreatePartitionsRequest request;
+    request.topics.push_back({"orders", kQueueWidth + 1, std::nullopt});
+    request.validate_only = true;
+    return world.client(0).call(request, 3).results.at(0).error_code;
+  };
+  const Uuid id = world.broker(0).shard(0).cluster().topic("orders")->id;
+  EXPECT_EQ(try_set(kGroups, "orders.shipping", "share.ordered", "true"), "");
+  EXPECT_EQ(try_set(kGroups, "orders.shipping", "share.auto.offset.reset", "earliest"), "");
+  EXPECT_EQ(world.submit(0, metadata::HoldTopic{"orders.shipping", id, now_ms()})->error,
+            metadata::Error::kNone);
+  run(5);
+  EXPECT_EQ(growth(), ErrorCode::kNone);
+  EXPECT_EQ(send_all("orders", Partitioner::kCrc32), kKeysSent);
+  EXPECT_EQ(setting_of("orders", "key.partitioner"), "crc32");
+  EXPECT_LT(send_all("orders", Partitioner::kMurmur2), kKeysSent);
+  expect_one_partition_for_each_key("orders");
+  EXPECT_EQ(growth(), ErrorCode::kInvalidPartitions);
+  EXPECT_EQ(try_set(kGroups, "orders.shipping", "share.ordered", "false"), "");
+  EXPECT_EQ(send_all("orders", Partitioner::kMurmur2), kKeysSent);
+  EXPECT_EQ(growth(), ErrorCode::kNone);
 }
 
 TEST_F(KeyPlacesTest, OnlyOneOfTwoLeadersStoresAKeyThatBothGetAtOnce) {

@@ -1,5 +1,6 @@
 // Brokers of different versions understand each other. The hand-written encoders of level 3 wrote the bytes here.
 #include "broker/api/queues/redriven_followers.h"
+#include "broker/api/queues/redriven_ids.h"
 #include "broker/api/transactions/join_call.h"
 #include "broker/cluster/clocks/clock_watch.h"
 #include "broker/cluster/compacted_call.h"
@@ -214,6 +215,13 @@ TEST(PeerCallBytes, OfTombstonesAndTokens) {
 TEST(PeerCallBytes, OfFollowedBatches) {
   expect_peer_bytes(FollowedJobBatchesCall{LogId(7), {Offset(4)}},
                     "01560700000000000000010000000400000000000000", {{"a"}}, "0100010000000100000061");
+}
+
+TEST(PeerCallBytes, OfTakenIds) {
+  const TakenIdsCall::Answer ids{TakenIdsCall::Id{{4, 5}}};
+  expect_peer_bytes(TakenIdsCall{LogId(7), ids},
+                    "015807000000000000000100000004000000000000000500000000000000", ids,
+                    "01000100000004000000000000000500000000000000");
 }
 
 TEST(PeerCallBytes, OfOrphanedTransactions) {

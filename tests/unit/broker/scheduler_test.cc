@@ -3,6 +3,7 @@
 #include "broker/replicas/partition_host.h"
 #include "kafka/job_headers.h"
 #include "kafka/messages/schedules.h"
+#include "metadata/settings/queue_configs.h"
 #include "model/time_headers.h"
 #include "world.h"
 
@@ -87,6 +88,36 @@ TEST_F(SchedulerTest, ANewLeaderNeitherRepeatsNorLeavesOut) {
   world_->node((first + 1) % 3).resume();
   run_to(12);
   EXPECT_EQ(jobs(), all_up_to(12));
+}
+
+TEST_F(SchedulerTest, JobsHaveTheKeyAndThePriorityOfTheirScheduleWhichStillKnowsThem) {
+  found({});
+  const Change request{std::string(Change::kCreate),
+                       {.name = "s",
+                        .queue = "q",
+                        .every_ms = 1'000,
+                        .value = Slice::copy_of(as_bytes("go")),
+                        .skips_unfinished = true,
+                        .key = "acme",
+                        .priority = "high"}};
+  const auto created = world_->client(leader()).call(request, 0);
+  ASSERT_EQ(created.error_code, kafka::ErrorCode::kNone) << created.error_message;
+  created_ms_ = created.schedule.created_ms;
+  run_to(4);
+  const metadata::Cluster& cluster = world_->broker(0).shard(0).cluster();
+  EXPECT_TRUE(metadata::queue_rules(cluster.topic("q")->configs).value().has_priorities);
+  EXPECT_EQ(world_->host(0, "q", 0)->partition().high_watermark(), Offset(1))
+      << "the later times are skipped";
+  const Slice batch =
+      only(world_->client(leader()).call(fetch_of("q", 0, 0), kFetchVersion)).records.value().whole();
+  RecordBatchView::parse(batch.bytes()).value().for_each([](const RecordBatchView::Record& job) {
+    EXPECT_EQ(as_text(job.key.value()), "acme");
+    EXPECT_EQ(kafka::priority_of(job), Priority::kHigh);
+    return true;
+  });
+  metadata::Cluster restored;
+  ASSERT_TRUE(restored.restore(cluster.snapshot().bytes()));
+  EXPECT_TRUE(restored.schedules() == cluster.schedules());
 }
 
 TEST_F(SchedulerTest, ALeaderThatIsCutOffRepeatsNothing) {

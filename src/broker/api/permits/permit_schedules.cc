@@ -27,6 +27,11 @@ Permit<kafka::ChangeScheduleResponse> permit(const CallerRef& caller, kafka::Cha
       cluster.schedules().find(request.schedule.name) != nullptr &&
       caller->allowed(reads, AclResource::kTopic, queue) != 0)
     return {};
+  // The handler knows whose schedule it is.
+  const std::int32_t deletes = 1 << std::to_underlying(AclOperation::kDelete);
+  if (request.action == kafka::ChangeScheduleRequest::kDelete &&
+      caller->allowed(deletes, AclResource::kTopic, queue) != 0)
+    return {};
   if (caller->may(AclOperation::kWrite, AclResource::kTopic, queue)) return {};
   return refuse_all<Response>(ErrorCode::kTopicAuthorizationFailed);
 }

@@ -5,6 +5,7 @@
 #include "broker/queue/share_host.h"
 #include "broker/replicas/partition_host.h"
 #include "broker/shard/shard_context.h"
+#include "metadata/levels.h"
 
 #include <algorithm>
 #include <memory>
@@ -50,9 +51,14 @@ bool names_whole_take(const SentVerdict& verdict) {
          verdict.kind == static_cast<std::int8_t>(share::VerdictKind::kGiveBack);
 }
 
-bool has_sound_time(const SentVerdict& verdict) {
-  if (verdict.kind == static_cast<std::int8_t>(share::VerdictKind::kExtend)) return is_job_time(verdict.ms);
-  return verdict.ms >= -1 && verdict.ms <= kafka::SettleJobsRequest::kWaitMsMax;
+bool has_sound_time(const SentVerdict& verdict, std::uint32_t level) {
+  using Request = kafka::SettleJobsRequest;
+  static_assert(Request::kWaitMsMax == share::kWaitMsMax);
+  if (verdict.kind == static_cast<std::int8_t>(share::VerdictKind::kExtend))
+    return verdict.long_ms == 0 && is_job_time(verdict.ms);
+  const std::int64_t ms_max =
+      level >= metadata::kLevelOfLongWaits ? Request::kWaitMsMax : Request::kShortWaitMsMax;
+  return verdict.time_ms() >= -1 && verdict.time_ms() <= ms_max;
 }
 
 bool has_sound_texts(const SentVerdict& verdict) {
@@ -83,7 +89,7 @@ ErrorCode check_verdict(const metadata::Cluster& cluster, const metadata::Topic&
   const bool is_sound = verdict.kind >= static_cast<std::int8_t>(share::VerdictKind::kAccept) &&
                         verdict.kind <= static_cast<std::int8_t>(share::VerdictKind::kGiveBack) &&
                         (names_delivery || names_whole_take(verdict)) && is_taker(verdict.member_id) &&
-                        has_sound_time(verdict) &&
+                        has_sound_time(verdict, cluster.level()) &&
                         verdict.reason.size() <= kafka::SettleJobsRequest::kReasonBytesMax &&
                         verdict.output.size() <= kafka::SettleJobsRequest::kOutputBytesMax &&
                         verdict.long_output.size() <= kafka::SettleJobsRequest::kLongOutputBytesMax;
@@ -92,8 +98,8 @@ ErrorCode check_verdict(const metadata::Cluster& cluster, const metadata::Topic&
 }
 
 auto command_key(const SentVerdict& verdict) {
-  return std::tuple(verdict.partition_index, std::string_view(verdict.member_id), verdict.kind, verdict.ms,
-                    verdict.keeps_place, names_whole_take(verdict));
+  return std::tuple(verdict.partition_index, std::string_view(verdict.member_id), verdict.kind,
+                    verdict.time_ms(), verdict.keeps_place, names_whole_take(verdict));
 }
 
 std::vector<share::Verdicts::Record> records_held_by(const share::Window* window, const std::string& member) {
@@ -175,12 +181,13 @@ std::map<std::int32_t, PartitionTask> plan_verdicts(ShardContext& shard, const m
     }
     if (last == nullptr || command_key(*last) != command_key(one) ||
         own->commands.back().result_bytes >= kCommandResultBytes)
-      own->commands.push_back({.verdicts = {.member = one.member_id,
-                                            .kind = static_cast<share::VerdictKind>(one.kind),
-                                            .ms = job_time(one.ms),
-                                            .keeps_place = one.keeps_place,
-                                            .taker = taker_of(one.member_id, one.taker)},
-                               .is_whole_take = names_whole_take(one)});
+      own->commands.push_back(
+          {.verdicts = {.member = one.member_id,
+                        .kind = static_cast<share::VerdictKind>(one.kind),
+                        .ms = one.time_ms() < 0 ? std::nullopt : std::optional(one.time_ms()),
+                        .keeps_place = one.keeps_place,
+                        .taker = taker_of(one.member_id, one.taker)},
+           .is_whole_take = names_whole_take(one)});
     PartitionVerdicts::Command& command = own->commands.back();
     command.places.push_back(place);
     if (!one.long_output.empty()) one.output = std::move(one.long_output);

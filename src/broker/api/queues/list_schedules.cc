@@ -71,9 +71,13 @@ ShownSchedule shown_schedule(ShardContext& shard, const CallerRef& caller, const
                        .created_ms = schedule.created_ms,
                        .paused = schedule.is_paused,
                        .skips_unfinished = schedule.skips_unfinished}};
+  if (schedule.priority != Priority::kNormal) shown.schedule.priority = priority_name(schedule.priority);
   if (caller == nullptr ||
-      caller->may(metadata::AclOperation::kRead, metadata::AclResource::kTopic, place.topic->name))
+      caller->may(metadata::AclOperation::kRead, metadata::AclResource::kTopic, place.topic->name)) {
     shown.schedule.value = Slice::copy_of(as_bytes(schedule.value));
+    shown.schedule.key = schedule.key;
+    shown.schedule.creator = schedule.creator;
+  }
   const auto timetable = shard.queues().scheduler().times().timetable_of(schedule);
   if (!timetable || schedule.is_paused || times == 0) return shown;
   for (std::int64_t ms = std::max(schedule.since_ms, shard.clock().wall_ms());

@@ -9,7 +9,9 @@
 #include "broker/api/queues/letter_kind.h"
 #include "broker/api/queues/open_letters.h"
 #include "broker/api/queues/queue_request.h"
+#include "broker/api/queues/redrive_targets.h"
 #include "broker/api/queues/redriven_followers.h"
+#include "broker/api/queues/redriven_ids.h"
 #include "broker/api/queues/redriven_job.h"
 #include "broker/api/queues/redriven_letter.h"
 #include "broker/cluster/metadata_check.h"
@@ -22,10 +24,9 @@
 #include "broker/shard/live_settings.h"
 #include "kafka/compression.h"
 #include "kafka/dead_letter.h"
-#include "kafka/partitioner.h"
-#include "metadata/settings/key_partitioner.h"
-#include "metadata/subscriptions.h"
+#include "kafka/job_headers.h"
 #include "model/record_headers.h"
+#include "model/time_headers.h"
 
 #include <fmt/format.h>
 
@@ -45,10 +46,10 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
   RedriveRun(const RequestContext& context, LogId partition, LetterKind kind,
              kafka::RedriveDeadLettersRequest request, Respond<kafka::RedriveDeadLettersResponse> respond)
       : shard_(context.shard),
-        caller_(context.caller),
         partition_(partition),
         kind_(kind),
         request_(std::move(request)),
+        targets_(shard_, context.caller, request_),
         group_(letters_group(shard_.cluster(), request_.topic)),
         target_keeps_letters_(only_keeps_letters(shard_.cluster(), request_.target_topic)),
         deadline_us_(shard_.clock().monotonic_us() + admin_timeout_us(request_.timeout_ms)),
@@ -71,17 +72,7 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
   static constexpr std::size_t kLetterFrameBytes = 24;
 
   using Letter = RedrivenLetter;
-  struct Refusal {
-    ErrorCode error;
-    std::string message;
-  };
-  struct Target {
-    LogId partition;
-    std::size_t batch_bytes_max = 0;
-    metadata::QueueSettings queue = {};
-    std::string only_group = {};  // empty: all share groups get the job
-    const metadata::Topic* topic = nullptr;
-  };
+  using Refusal = RedriveTargets::Refusal;
 
   // For any shard: runs a step on the connection's shard, unless the request is answered by then.
   template <class... Values>
@@ -114,6 +105,7 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
     end_ = read.end;  // letters that fail again meanwhile are not taken again
     if (read.open.empty()) return finish(ErrorCode::kNone);
     open_ = std::move(read.open);
+    ids_ = {};
     if (read.records.empty()) {
       gathered_end_ = read.gap_end;
       return commit();
@@ -133,11 +125,11 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
       if (would_take_job(letters_.front())) return gathered_ > 0 ? commit() : refuse_job();
       if (!request_.drops) {
         if (!settle_key_rule()) return later(&RedriveRun::gather);
-        if (ask_for_batches()) return;
+        if (ask_for_batches() || ask_for_ids()) return;
         const auto added = letters_.front().content.empty() ? fetch_original() : add(letters_.front());
         if (!fetching_.empty()) return;
         if (added != true && gathered_ > 0) break;
-        if (!added && keep_follower(added.error())) continue;
+        if (!added && keep_letter(added.error())) continue;
         if (!added) return refuse_unless_behind(added.error());
       }
       ++gathered_;
@@ -167,10 +159,29 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
     gather();
   }
 
-  bool keep_follower(const Refusal& refusal) {
+  // Returns true if the first letter has a unique id about which its queue has to be asked. gather() then comes again.
+  bool ask_for_ids() {
+    const Letter& first = letters_.front();
+    if (first.content.empty()) return false;
+    const RecordBatchView::Record content = only_record(first.content);
+    if (!kafka::last_header(content, kafka::kUniqueIdHeader)) return false;
+    const auto target = targets_.target_of(first, content);
+    const auto id = target ? RedrivenIds::id_of(shard_.cluster(), first, *target) : std::nullopt;
+    if (!id || ids_.knows(target->partition, *id)) return false;
+    RedrivenIds::ask(shard_, target->partition, letters_, then(&RedriveRun::got_ids));
+    return true;
+  }
+
+  void got_ids(std::optional<RedrivenIds::Answer> answer) {
+    if (!answer) return later(&RedriveRun::gather);
+    ids_.take_answer(*answer);
+    gather();
+  }
+
+  bool keep_letter(const Refusal& refusal) {
     if (refusal.error != ErrorCode::kInvalidRecordState || !request_.passes_followers) return false;
-    if (response_.kept.empty()) response_.why_kept = refusal.message;
-    response_.kept.push_back(letters_.front().offset.value);
+    if (response_.kept.empty() && !refusal.has_expired) response_.why_kept = refusal.message;
+    (refusal.has_expired ? response_.expired : response_.kept).push_back(letters_.front().offset.value);
     response_.next_offset = letters_.front().offset.value + 1;
     return true;
   }
@@ -201,17 +212,29 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
       return unexpected(
           Refusal{ErrorCode::kResourceNotFound,
                   "its content was not copied, and the message at its offset is newer than the letter"});
-    const auto target = target_of(letter, content);
+    const auto target = targets_.target_of(letter, content);
     if (!target) return unexpected(target.error());
     const bool stays_letter = target_keeps_letters_ && request_.target_topic != letter.facts.topic;
     if (!stays_letter && target->queue.rules)
       if (std::string why = followers_.objection(letter.facts, content, *target->topic); !why.empty())
         return unexpected(Refusal{ErrorCode::kInvalidRecordState, std::move(why)});
+    const std::int64_t now_ms = shard_.dating_ms();
+    const auto expires_ms = stays_letter ? std::nullopt : expiry_of(letter, target->queue);
+    const bool has_expired = expires_ms && *expires_ms <= now_ms;
+    if (has_expired && !request_.with_expired)
+      return unexpected(Refusal{ErrorCode::kInvalidRecordState,
+                                "its ttl is over; `kontiki dlq redrive --with-expired` runs it all the same",
+                                true});
+    const auto id = stays_letter ? std::nullopt : RedrivenIds::id_of(shard_.cluster(), letter, *target);
+    if (id && ids_.is_taken(target->partition, *id))
+      return unexpected(
+          Refusal{ErrorCode::kInvalidRecordState,
+                  "an unfinished job has its unique id; redrive it when that job has ended, or drop it"});
     const auto pointer = letter.facts.is_pointer ? std::optional(only_record(letter.pointer)) : std::nullopt;
     NewRecord record = stays_letter
-                           ? letter_again(content, pointer, target->queue, shard_.dating_ms())
+                           ? letter_again(content, pointer, target->queue, now_ms)
                            : job_again(content, headers_after_redrive(letter.facts, request_.target_topic),
-                                       target->queue, shard_.dating_ms());
+                                       target->queue, now_ms);
     if (records_.empty()) {
       // The headers of the redrive do not count: the topic may have taken the job with no byte to spare.
       const auto codec = codec_that_fits(record, target->batch_bytes_max);
@@ -225,6 +248,7 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
       codec_ = *codec;
       bytes_ = RecordBatchView::kHeaderBytes;
     }
+    if (expires_ms && !has_expired) record.add({kTtlHeader, as_bytes(std::to_string(*expires_ms - now_ms))});
     // The letters of Connect and Spring go back as they came.
     if (!stays_letter && !letter.facts.group.empty()) mark_as_redriven(record, content, target->only_group);
     if (!stays_letter && target->queue.rules &&
@@ -235,22 +259,9 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
     const bool fits = bytes_ + bytes <= std::min(target->batch_bytes_max, limits::kMessageBytesMax);
     if (!records_.empty() && (target->partition != target_ || !fits)) return false;
     bytes_ += bytes;
+    if (id) ids_.take(target->partition, *id);
     records_.push_back(std::move(record));
     return true;
-  }
-
-  Result<const metadata::Topic*, Refusal> topic_for(const std::string& name,
-                                                    metadata::AclOperation operation) const {
-    if (name.empty())
-      return unexpected(Refusal{ErrorCode::kInvalidTopicException, "its headers name no topic"});
-    if (caller_ != nullptr && !caller_->may(operation, metadata::AclResource::kTopic, name))
-      return unexpected(Refusal{ErrorCode::kTopicAuthorizationFailed, caller_->denial()});
-    if (metadata::is_internal_topic(name))
-      return unexpected(
-          Refusal{ErrorCode::kInvalidTopicException, fmt::format("topic '{}' is internal", name)});
-    if (const metadata::Topic* topic = shard_.cluster().topic(name)) return topic;
-    return unexpected(
-        Refusal{ErrorCode::kUnknownTopicOrPartition, fmt::format("there is no topic '{}'", name)});
   }
 
   // False while the target of the first letter is an ordered queue that has no partition for its key yet.
@@ -260,8 +271,8 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
     };
     const Letter& first = letters_.front();
     if (request_.validate_only || first.content.empty()) return true;
-    const auto target = topic_for(target_name(first), metadata::AclOperation::kWrite);
-    const auto places = target ? intake::KeyPlaces::of(**target) : std::nullopt;
+    const auto target = targets_.topic_for(target_name(first), metadata::AclOperation::kWrite);
+    const auto places = target ? intake::KeyPlaces::of(shard_.cluster(), **target) : std::nullopt;
     const auto first_key = places ? only_record(first.content).key : std::nullopt;
     if (!first_key || first_key->empty() || places->all_agree_on(*first_key)) return true;
     std::vector<intake::KeyAtSource> keys;
@@ -277,49 +288,10 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
     return key_rule_.settle(shard_, *places, keys);
   }
 
-  // The target takes a moved batch unseen, so its rules are checked here.
-  Result<Target, Refusal> target_of(const Letter& whole, const RecordBatchView::Record& content) const {
-    const kafka::DeadLetter& letter = whole.facts;
-    const std::string& name = request_.target_topic.empty() ? letter.topic : request_.target_topic;
-    const auto topic = topic_for(name, metadata::AclOperation::kWrite);
-    if (!topic) return unexpected(topic.error());
-    if ((*topic)->is_copy())
-      return unexpected(Refusal{ErrorCode::kPolicyViolation, metadata::copy_refusal(name)});
-    const metadata::TopicSettings settings = topic_settings((*topic)->configs, shard_.options());
-    if (settings.is_compacted && !content.key)
-      return unexpected(Refusal{ErrorCode::kInvalidRecord,
-                                fmt::format("it has no key, and topic '{}' is compacted", name)});
-    const auto& partitions = (*topic)->partitions;
-    const bool goes_home =
-        name == letter.topic && letter.partition >= 0 && letter.partition < std::ssize(partitions);
-    const auto partitioner = kafka::partitioner_named(metadata::key_partitioner_of((*topic)->configs));
-    std::size_t number =
-        static_cast<std::size_t>(goes_home ? letter.partition : request_.partition) % partitions.size();
-    if (const auto places = intake::KeyPlaces::of(**topic); places && content.key)
-      number = static_cast<std::size_t>(places->partition_of(*content.key));
-    else if (!goes_home && content.key)
-      number = static_cast<std::size_t>(kafka::partition_of_key(
-          partitioner.value_or(kafka::Partitioner::kCrc32), *content.key, partitions.size()));
-    if (request_.target_topic.empty() && metadata::names_subscription(**topic, letter.group) &&
-        !shard_.cluster().subscriptions_of((*topic)->id).contains(letter.group))
-      return unexpected(Refusal{
-          ErrorCode::kGroupIdNotFound,
-          fmt::format(
-              "its subscription '{}' does not exist, so nobody would get it; create that again, or send the "
-              "letter to all subscriptions with --to {}",
-              letter.group, name)});
-    // If the group does not read the topic any more, the operator can name the topic to reach all groups.
-    const bool is_for_its_group =
-        name == letter.topic && (shard_.cluster().subscriptions_of((*topic)->id).contains(letter.group) ||
-                                 (whole.mover != kNoProducer && request_.target_topic.empty()));
-    return Target{partitions[number].log_id, static_cast<std::size_t>(settings.max_message_bytes),
-                  settings.queue, is_for_its_group ? letter.group : "", *topic};
-  }
-
   // Sets fetching_, or refuses the first letter.
   Result<bool, Refusal> fetch_original() {
     const Letter& first = letters_.front();
-    const auto topic = topic_for(first.facts.topic, metadata::AclOperation::kRead);
+    const auto topic = targets_.topic_for(first.facts.topic, metadata::AclOperation::kRead);
     if (!topic) return unexpected(topic.error());
     const metadata::PartitionInfo* origin =
         shard_.cluster().partition(first.facts.topic, first.facts.partition);
@@ -429,10 +401,10 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
   }
 
   ShardContext& shard_;
-  const CallerRef caller_;
   const LogId partition_;
   const LetterKind kind_;
   const kafka::RedriveDeadLettersRequest request_;
+  const RedriveTargets targets_;
   const std::string group_;
   const bool target_keeps_letters_;
   const std::int64_t deadline_us_;
@@ -452,6 +424,7 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
   std::size_t bytes_ = 0;
   KeyRuleOfMoves key_rule_;
   RedrivenFollowers followers_;
+  RedrivenIds ids_;  // of the last read
 
   std::vector<Offset> fetching_;  // of the first letter's origin; empty unless a fetch is under way
   bool fetches_singly_ = false;   // after an error, which may belong to any of the offsets

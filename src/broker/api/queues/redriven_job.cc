@@ -1,10 +1,12 @@
 #include "broker/api/queues/redriven_job.h"
 
+#include "broker/queue/moves/moved_batch.h"
 #include "kafka/compression.h"
 #include "kafka/dead_letter.h"
 #include "kafka/job_headers.h"
 #include "model/job_batch_headers.h"
 #include "model/time_headers.h"
+#include "partition/record_times.h"
 #include "share/extremes.h"
 
 #include <algorithm>
@@ -26,6 +28,23 @@ LetterHeaders headers_after_redrive(const kafka::DeadLetter& letter, std::string
   if (letter.group.empty() || (!target_topic.empty() && target_topic != letter.topic))
     return LetterHeaders::kNone;
   return letter.is_pointer ? LetterHeaders::kAll : LetterHeaders::kEarlier;
+}
+
+std::optional<std::int64_t> expiry_of(const RedrivenLetter& letter, const metadata::QueueSettings& target) {
+  const RecordBatchView::Record content = only_record(letter.content);
+  const auto times = partition::RecordTimes::of(content);
+  // The ttl of a letter that was a letter before is that of the first job.
+  const bool was_letter =
+      !letter.facts.first_topic.empty() ||
+      (letter.facts.is_pointer && kafka::is_letter_of_other_topic(content, letter.facts.topic));
+  if (!times.ttl_ms || !target.obeys_ttl() || letter.facts.group.empty() || was_letter) return std::nullopt;
+  if (letter.facts.cause == cause_text(share::Cause::kExpired)) return 0;
+  // A copy without this header has the time of the job's death, which is later.
+  const auto header = kafka::last_header(content, kafka::kLetterAddedHeader);
+  const auto named_ms = header ? read_milliseconds(header->value.value_or(Bytes())) : std::nullopt;
+  const std::int64_t added_ms =
+      std::clamp<std::int64_t>(named_ms.value_or(content.timestamp), -1, kTooLargeMs);
+  return partition::expires_ms(times, added_ms, times.due_ms(added_ms));
 }
 
 NewRecord job_again(const RecordBatchView::Record& content, LetterHeaders kept,

@@ -1,6 +1,7 @@
 // The record that a redrive makes of a dead letter, and the batch for a large one. Pure.
 #pragma once
 
+#include "broker/api/queues/redriven_letter.h"
 #include "kafka/dead_letter.h"
 #include "metadata/settings/topic_configs.h"
 #include "metadata/types.h"
@@ -23,7 +24,11 @@ enum class LetterHeaders : std::uint8_t {
 // `target_topic` is empty for the letter's own.
 LetterHeaders headers_after_redrive(const kafka::DeadLetter& letter, std::string_view target_topic);
 
-// The letter's content as a new job of `target`. It lacks the headers by which `target` would delay it or let it expire
+// The last moment at which the letter's job may start in `target`, in ms since 1970. None if it has no ttl there.
+// Requires the letter's content.
+std::optional<std::int64_t> expiry_of(const RedrivenLetter& letter, const metadata::QueueSettings& target);
+
+// The letter's content as a new job of `target`. It lacks the headers by which `target` would delay it or begin its ttl
 // once more.
 NewRecord job_again(const RecordBatchView::Record& content, LetterHeaders kept,
                     const metadata::QueueSettings& target, std::int64_t now_ms);

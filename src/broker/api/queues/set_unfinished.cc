@@ -5,6 +5,7 @@
 #include "broker/api/queues/queue_request.h"
 #include "broker/queue/share_host.h"
 #include "broker/replicas/log_walk.h"
+#include "metadata/levels.h"
 
 #include <algorithm>
 #include <limits>
@@ -17,7 +18,7 @@ namespace kontiki::broker {
 static_assert(2 * kafka::kUnfinishedRunsMax + 1 <= JobAdmin::kSetPartsMax);
 
 std::optional<std::vector<share::Part>> parts_of_page(const kafka::SetUnfinishedRequest& page,
-                                                      std::int64_t now_ms) {
+                                                      std::int64_t now_ms, std::int64_t wait_ms_max) {
   std::vector<share::Part> parts;
   std::int64_t next = page.from_offset;
   if (next < 0 || page.end_offset < next) return std::nullopt;
@@ -37,8 +38,7 @@ std::optional<std::vector<share::Part>> parts_of_page(const kafka::SetUnfinished
                      run.delivery_count};
     if (run.due_ms > now_ms) {
       part.state = share::State::kBackingOff;
-      part.wait_ms = static_cast<std::int32_t>(
-          std::min<std::int64_t>(run.due_ms - now_ms, std::numeric_limits<std::int32_t>::max()));
+      part.wait_ms = std::min(run.due_ms - now_ms, wait_ms_max);
     }
     const bool is_due =
         run.due_ms == kafka::UnfinishedRun::kDueAlready && run.first_offset == run.last_offset;
@@ -61,7 +61,9 @@ namespace {
 void set_unfinished(ShardContext& at, LogId partition, kafka::SetUnfinishedRequest request, std::int64_t,
                     std::move_only_function<void(kafka::SetUnfinishedResponse)> done) {
   using kafka::ErrorCode;
-  auto parts = parts_of_page(request, at.clock().wall_ms());
+  const bool takes_long_waits = at.cluster().level() >= metadata::kLevelOfLongWaits;
+  auto parts = parts_of_page(request, at.clock().wall_ms(),
+                             takes_long_waits ? share::kWaitMsMax : std::numeric_limits<std::int32_t>::max());
   if (!parts || request.group_id.empty()) return done({ErrorCode::kInvalidRequest});
   with_confirmed_lead(
       at, partition,

@@ -4,6 +4,7 @@
 #include "kafka/messages/create_partitions.h"
 
 #include "broker/admin/admin_timeout.h"
+#include "broker/admin/ordered_events.h"
 #include "broker/admin/topic_plan.h"
 #include "broker/api/handlers.h"
 #include "broker/api/pending_response.h"
@@ -34,13 +35,21 @@ void wait_for_leaders(const PendingPartitions& run, std::int64_t deadline_us) {
 }
 
 void grow(const PendingPartitions& run, std::size_t place, metadata::CreatePartitions command,
-          std::int64_t timeout_us) {
+          std::int64_t timeout_us, bool only_checks) {
   run->add_part();
-  run->shard.submit(std::move(command), timeout_us, [run, place](SubmitResult result) {
-    auto& grown = run->response.results[place];
-    if (const auto error = explain(result); error.code != ErrorCode::kNone) fail(grown, error);
+  const auto end = [run, place](const AdminError& error) {
+    if (error.code != ErrorCode::kNone) fail(run->response.results[place], error);
     run->part_done();
-  });
+  };
+  const metadata::Topic* topic = run->shard.cluster().topic(command.id);
+  if (topic == nullptr) return end(explain(metadata::Error::kUnknownTopic));
+  auto checked = [run, end, growth = std::move(command), timeout_us,
+                  only_checks](const AdminError& error) mutable {
+    if (error.code != ErrorCode::kNone || only_checks) return end(error);
+    run->shard.submit(std::move(growth), timeout_us,
+                      [end](const SubmitResult& result) { end(explain(result)); });
+  };
+  check_ordered_events(run->shard, *topic, std::move(checked));
 }
 
 }  // namespace
@@ -71,10 +80,11 @@ void handle(const RequestContext& context, kafka::CreatePartitionsRequest reques
     auto plan = planner.grow(wanted);
     if (!plan)
       fail(grown, plan.error());
-    else if (!request.validate_only)
+    else
       commands.emplace(run->response.results.size() - 1, std::move(*plan));
   }
-  for (auto& [place, command] : commands) grow(run, place, std::move(command), timeout_us);
+  for (auto& [place, command] : commands)
+    grow(run, place, std::move(command), timeout_us, request.validate_only);
   run->part_done();
 }
 

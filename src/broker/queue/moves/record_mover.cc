@@ -158,7 +158,7 @@ bool RecordMover::settle_key_rule(const Move& move, const intake::KeyPlaces& pla
 bool RecordMover::aim_by_keys(Move& move) {
   const auto target = shard_.cluster().partition(move.plan.target);
   const bool leaves = target && move.plan.target != host_.id();
-  const auto places = leaves ? intake::KeyPlaces::of(*target->topic) : std::nullopt;
+  const auto places = leaves ? intake::KeyPlaces::of(shard_.cluster(), *target->topic) : std::nullopt;
   if (!places) return true;
   if (!settle_key_rule(move, *places)) return false;
   const auto number = move.reading->keep_one_partition([&](Bytes key) { return places->partition_of(key); });

@@ -31,7 +31,10 @@ constexpr std::int64_t kAgendaSleepMsMax = 86'400'000;
 
 Slice job_of_schedule(const metadata::Schedule& schedule, std::int64_t now_ms, std::int64_t planned_ms,
                       const ProducerStamp& stamp) {
-  NewRecord job(now_ms, as_bytes(schedule.name), as_bytes(schedule.value));
+  NewRecord job(now_ms, as_bytes(schedule.key_of_jobs()), as_bytes(schedule.value));
+  if (!schedule.key.empty()) job.add({kScheduleNameHeader, as_bytes(schedule.name)});
+  if (schedule.priority != Priority::kNormal)
+    job.add({kPriorityHeader, as_bytes(priority_name(schedule.priority))});
   job.add({kScheduleTimeHeader, as_bytes(std::to_string(planned_ms))});
   return batch_from({&job, 1}, stamp);
 }

@@ -6,6 +6,7 @@
 #include "metadata/names.h"
 #include "model/record_headers.h"
 #include "model/time_headers.h"
+#include "partition/scheduled_jobs.h"
 #include "share/standing.h"
 
 #include <algorithm>
@@ -56,7 +57,7 @@ void LastJobs::note(Offset job, const RecordBatchView::Record& record) {
     is_scheduled |= header.name == kScheduleTimeHeader;
     is_redriven |= header.name == kafka::kRedrivesHeader;
   });
-  const std::string_view name = as_text(record.key.value_or(Bytes()));
+  const std::string_view name = partition::schedule_name_of(record);
   if (!is_scheduled || !metadata::is_valid_topic_name(name) || !is_open(job)) return;
   if (jobs_.size() >= metadata::kSchedulesMax && shard_.cluster().schedules().find(name) == nullptr) return;
   Newest& newest = jobs_[std::string(name)];

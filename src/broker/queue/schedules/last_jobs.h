@@ -1,4 +1,4 @@
-// LastJobs: the newest unfinished job of each schedule in one partition. It finds them in the log by their key and header,
+// LastJobs: the newest unfinished job of each schedule in one partition. It finds them in the log by their key and headers,
 // so it also knows the jobs of a restore or a mirror. It reads each unfinished record once. Owned by the Agenda; its
 // callbacks hold weak pointers.
 #pragma once
