@@ -7,6 +7,7 @@
     worker.handle("welcome", send_welcome)
     worker.run()
 """
+from ._batch_results import Failure
 from ._client import Client
 from ._encoder import Encoder
 from ._errors import (
@@ -42,6 +43,7 @@ __all__ = [
     "BatchInfo",
     "Client",
     "Encoder",
+    "Failure",
     "Flow",
     "GraceEnded",
     "HandlerCrashed",

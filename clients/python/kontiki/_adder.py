@@ -1,7 +1,6 @@
 """Sends the adds of a client. Concurrent adds to one queue share requests, and no timer collects them."""
 import asyncio
 import copy
-import logging
 import math
 import os
 import threading
@@ -60,18 +59,38 @@ class Adder:
 
     def add(self, queue: str, jobs: list[PackedJob]) -> list[Added]:
         refuse_add_at_import(queue)
+        all_parts = list(parts(jobs))
+        if len(all_parts) > 1 and uses_batches(jobs):
+            self._check_ahead(queue, all_parts)
         with _collecting(self._route) as added:
-            for part in parts(jobs):
+            for part in all_parts:
                 added += self._lane(queue).submit(part, may_block=True).result()
         return added
 
     async def add_async(self, queue: str, jobs: list[PackedJob]) -> list[Added]:
         refuse_add_at_import(queue)
+        all_parts = list(parts(jobs))
+        if len(all_parts) > 1 and uses_batches(jobs):
+            await asyncio.to_thread(self._check_ahead, queue, all_parts)
         with _collecting(self._route) as added:
-            for part in parts(jobs):
+            for part in all_parts:
                 stored = asyncio.wrap_future(self._lane(queue).submit(part, may_block=False))
                 added += await stored
         return added
+
+    def _check_ahead(self, queue: str, all_parts: list[list[PackedJob]]) -> None:
+        """Lets the broker judge the later requests first. Otherwise the first steps of a refused flow would run."""
+        first = len(all_parts[0])
+        for part in all_parts[1:]:
+            body = '{"dry_run":true,"jobs":[' + ",".join(job.json for job in part) + "]}"
+            try:
+                self._transport.call(Request("POST", self._route.path.format(queue), body.encode(), has_tokens=True))
+            except KontikiError as error:
+                if isinstance(error, Unavailable):
+                    error.may_have_effect = False
+                error.args = (f"No job is stored, because the check of the jobs from {first} on has failed. {error}",)
+                raise
+            first += len(part)
 
     def _lane(self, queue: str) -> "Lane":
         name = os.getpid(), queue  # a fork copies a lane's lock and jobs, but not its threads
@@ -167,16 +186,7 @@ class Lane:
         request = Request("POST", self._path, body.encode(), has_tokens=True)
         places = self._transport.call(request, self._patience, calls[0].deadline, self._refusal)["jobs"]
         pairs = list(zip((job for call in calls for job in call.jobs), places, strict=True))
-        added = iter([Added(place["partition"], place["offset"], job.id, place["is_repeat"],
-                            "follows_empty_batch" in place) for job, place in pairs])
-        for batch in {job.after for job, place in pairs if "follows_empty_batch" in place}:
-            logging.getLogger("kontiki").warning(
-                "The batch %r has no members in the queue %r, so its follower does not wait. Check the name, and add "
-                "the members first.", batch, self._queue)
-        for batch in {job.batch for job, place in pairs if "joins_earlier_run" in place}:
-            logging.getLogger("kontiki").warning(
-                "The flow of the batch %r in the queue %r has joined an earlier run of its name, so its steps get the "
-                "results of both. Give each run its own name, or none.", batch, self._queue)
+        added = iter([Added(place["partition"], place["offset"], job.id, place["is_repeat"]) for job, place in pairs])
         for call in calls:
             call.added.set_result([next(added) for _ in call.jobs])
 

@@ -8,12 +8,11 @@ from contextlib import contextmanager
 from contextvars import copy_context
 from dataclasses import dataclass
 from datetime import datetime, timezone
-from functools import partial
 from operator import itemgetter
 from typing import Any
 from urllib.parse import parse_qsl
 
-from ._batch_results import read_followed
+from ._batch_results import getter_of
 from ._client import Client
 from ._encoder import Encoder
 from ._engine.caller import acceptance
@@ -22,8 +21,10 @@ from ._engine.reasons import line_of
 from ._engine.verdict import short_line
 from ._errors import BAD_REQUEST, CONFLICT, NOT_FOUND, KontikiError, UnknownName
 from ._fake_batches import Entry, FakeBatches, is_step_of
+from ._fake_refusals import mistakes_in
 from ._fake_rules import DROPPED_RESULT, FakeRules
-from ._flow_marks import BEGINS_FLOW, pop_marks
+from ._flow import REASON_OF_DEAD_FOLLOWER
+from ._flow_marks import BEGINS_FLOW, ON_FAILURE, pop_marks
 from ._hooks import Hook
 from ._job import Job, Reject
 from ._limits import pop_limits
@@ -103,10 +104,7 @@ class Memory(Transport):
             self._read.setdefault(f"{queue}.{route[1]}", len(self.events) if body.get("start") == "latest" else 0)
             return {}
         if route == ["add"]:
-            jobs = json.loads(body)["jobs"]
-            self.rules.check(queue, jobs)
-            self._check_batches(queue, jobs)
-            return {"jobs": self._add_all(queue, jobs)}
+            return {"jobs": self._add_all(queue, **json.loads(body))}
         if request.method == "PATCH":
             self.rules.ensure(queue, body)
             return {}
@@ -117,6 +115,9 @@ class Memory(Transport):
                 raise KontikiError(f"The queue '{queue}' keeps no results. ensure(results_ms=None) keeps those of "
                                    "later jobs.", 409, CONFLICT)
             return {"results": self.batches.results(queue, dict(parse_qsl(query))["name"]), "cursor": None}
+        if route == ["jobs"] and (wanted := dict(parse_qsl(query))).keys() == {"state", "batch"}:
+            return {"cursor": None, "jobs": [one for one in self.entries
+                                             if one["topic"] == queue and wanted.items() <= one.items()]}
         if route[:1] == ["dead-letters"] and queue == f"dlq.{body['topic']}":
             return self._move_letters(body, is_redrive=route[1] == "redrive")
         if route == ["job"]:
@@ -135,21 +136,12 @@ class Memory(Transport):
         return {}
 
     def _check_batches(self, queue: str, jobs: list[dict[str, Any]]) -> None:
-        """A broker refuses the whole request. `pack_jobs` has checked each job by itself."""
-        firsts: dict[str, dict[str, Any]] = {}
-        joined = set()
-        for place, job in enumerate(jobs):
-            after = job.get("after")
-            if after is not None and after not in joined and self.batches.is_empty(queue, after) and (
-                    f"{after}/1" in joined or self.batches.steps_of(queue, after)):
-                raise KontikiError(f"Job {place} is refused: after names a flow, so the job would run at once. Name "
-                                   "the flow's last step.", 400, BAD_REQUEST)
-            joined.add(job.get("batch"))
-            if "unique_id" in job:
-                first = self._twin_of(queue, job) or firsts.setdefault(job["unique_id"], job)
-                if "batch" in job and first.get("batch") != job["batch"]:
-                    raise KontikiError(f"Job {place} repeats the unique id of a job outside its batch.",
-                                       400, BAD_REQUEST)
+        """A broker refuses the whole request."""
+        if not any("batch" in job or "after" in job for job in jobs):
+            return
+        for place, mistake in mistakes_in(jobs, queue, self.batches, lambda job: self._twin_of(queue, job),
+                                          self.rules.of(queue).get("ordered", False)):
+            raise KontikiError(f"Job {place} is refused: {mistake}.", 400, BAD_REQUEST)
 
     def _twin_of(self, queue: str, job: dict[str, Any]) -> Entry | None:
         entry = self._by_id.get((queue, job["unique_id"])) if "unique_id" in job else None
@@ -162,25 +154,18 @@ class Memory(Transport):
             is_taken = entry["state"] in (OPEN if rules.get("unique_until") == "started" else (*OPEN, "locked"))
         return entry if is_taken else None
 
-    def _add_all(self, queue: str, jobs: list[dict[str, Any]]) -> list[dict[str, Any]]:
-        places = []
-        for job in jobs:
-            flow = job.get("headers", {}).get(BEGINS_FLOW)
-            joins = False
-            if flow is not None and is_step_of(flow, job.get("batch", "")):
-                self.batches.begin(queue, flow)
-                joins = not self.batches.is_empty(queue, job["batch"])
-            places.append(self._add(queue, job))
-            if joins and not places[-1]["is_repeat"]:
-                places[-1]["joins_earlier_run"] = True
-        for job, place in zip(jobs, places):
-            if "after" in job and self.batches.is_empty(queue, job["after"]):
-                place["follows_empty_batch"] = True
-        return places
+    def _add_all(self, queue: str, jobs: list[dict[str, Any]], dry_run: bool = False) -> list[dict[str, Any]]:
+        self.rules.check(queue, jobs)
+        if dry_run:
+            return []
+        self._check_batches(queue, jobs)
+        return [self._add(queue, job) for job in jobs]
 
     def _add(self, queue: str, job: dict[str, Any]) -> dict[str, Any]:
         self.rules.note_stored(queue, job)
-        twin = self._twin_of(queue, job)
+        twin, flow = self._twin_of(queue, job), job.get("headers", {}).get(BEGINS_FLOW)
+        if twin is None and flow is not None and is_step_of(flow, job.get("batch", "")):
+            self.batches.begin(queue, flow)
         return {"partition": 0, "offset": (twin or self._store(queue, job))["offset"], "is_repeat": twin is not None}
 
     def _store(self, queue: str, job: dict[str, Any], replaced: Entry | None = None) -> Entry:
@@ -212,13 +197,33 @@ class Memory(Transport):
         going = [one for one in dead if not is_redrive or self.batches.may_return(one)]
         for entry in going:
             entry.update(state="finished", outcome="redriven-or-dropped")
-            if is_redrive:
-                job = {name: value for name, value in self._added[entry["offset"]].items() if name != "delay"}
-                self._store(entry["topic"], job, entry)
-        answer: dict[str, Any] = {"count": len(going), "is_complete": True}
+        count = self._send_back(going) if is_redrive else len(going)
+        answer: dict[str, Any] = {"count": count, "is_complete": True}
         if len(going) < len(dead):
             answer["warning"] = "The letters of some followers stay, because their flow has begun anew."
         return answer
+
+    def _send_back(self, letters: list[Entry]) -> int:
+        """The later steps of their flows return too, and on_failure waits again. Returns the number of all letters."""
+        count = 0
+        while letters:
+            count += len(letters)
+            returned = []
+            for entry in letters:
+                entry.update(state="finished", outcome="redriven-or-dropped")
+                job = {name: value for name, value in self._added[entry["offset"]].items() if name != "delay"}
+                returned.append(self._store(entry["topic"], job, entry))
+            letters = []
+            for batch, member in {self.batches.repaired_by(one): one for one in returned}.items():
+                followers = [] if batch is None else batch.followers
+                letters += [one for one in followers
+                            if (one["state"], one["last_error"]) == ("dead", REASON_OF_DEAD_FOLLOWER)]
+                if batch is not None and ON_FAILURE in member["headers"] and not any(
+                        (one["state"], one["when"]) == ("waiting", "failed") for one in followers):
+                    job = json.loads(member["headers"][ON_FAILURE])
+                    job.setdefault("id", job.pop("unique_id", None))
+                    self._store(member["topic"], job)
+        return count
 
     def _publish(self, topic: str, event: dict[str, Any]) -> dict[str, Any]:
         offset = self._published.setdefault((topic, event["token"]), len(self.events))
@@ -326,8 +331,8 @@ class FakeClient(Client):
                   offset=entry["offset"], headers=headers, priority=entry["priority"], is_last_try=True,
                   added_at=datetime.fromtimestamp(entry["timestamp_ms"] / 1000, timezone.utc),
                   batch=entry.get("batch"), after=entry.get("after"), _when=entry.get("when"),
-                  _is_after_empty_step=pop_marks(headers))
-        job._members.read = partial(read_followed, self._memory)
+                  _role=pop_marks(headers))
+        job._members.read = getter_of(self._memory)
         job._progress.send = lambda text: entry.update(progress=text)
         _note_try(entry, "running")
         try:

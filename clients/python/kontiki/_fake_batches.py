@@ -50,12 +50,25 @@ class FakeBatches:
         batch = self._batches.get((queue, name))
         return batch is None or not (batch.unfinished or batch.accepted or batch.failed)
 
+    def is_unfinished(self, queue: str, flow: str) -> bool:
+        return any(self._batches[queue, step].is_open for step in self.steps_of(queue, flow))
+
+    def waiting_for(self, queue: str, name: str) -> set[str]:
+        """Returns the batches with a member that waits for this one."""
+        followers = self._batches.get((queue, name), Batch()).followers
+        return {one["batch"] for one in followers if one["state"] == "waiting" and one["batch"] is not None}
+
     def begin(self, queue: str, flow: str) -> None:
-        """A flow that has ended begins anew."""
-        steps = self.steps_of(queue, flow)
-        if not any(self._batches[queue, step].is_open for step in steps):
-            for step in steps:
-                del self._batches[queue, step]
+        """The flow must have ended."""
+        for step in self.steps_of(queue, flow):
+            del self._batches[queue, step]
+
+    def repaired_by(self, member: Entry) -> Batch | None:
+        """Returns the batch of a member that has returned, unless it has begun anew or has a further dead member."""
+        batch = self._batches.get((member["topic"], member["batch"]))
+        if batch is None or batch is not self._joined[member["offset"]][0]:
+            return None
+        return None if any(one["state"] == "dead" for one in batch.failed.values()) else batch
 
     def may_return(self, dead: Entry) -> bool:
         """A follower needs its own batch, and not a later one of that name."""

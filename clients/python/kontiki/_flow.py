@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from typing import Any, NamedTuple
 
 from . import _checks
-from ._flow_marks import AFTER_EMPTY_STEP, BEGINS_FLOW
+from ._flow_marks import AFTER_EMPTY_STEP, BEGINS_FLOW, IS_ON_FAILURE
 from ._new_job import Added, NewJob, checked_job
 
 REASON_OF_DEAD_FOLLOWER = "a member of its batch has failed"
@@ -75,7 +75,7 @@ def plan_flow(steps: Iterable[object], on_failure: object, name: str | None, con
             plan.batches.append(last := batch)
         marks = {} if placed or last is None else {AFTER_EMPTY_STEP: "true"}
     if on_failure is not None:
-        job = link("on_failure", on_failure, None, last or plan.name, marks)
+        job = link("on_failure", on_failure, None, last or plan.name, {IS_ON_FAILURE: "true"})
         if last is not None:
             plan.jobs.append({**job, "when": "failed"})
     return plan

@@ -10,10 +10,10 @@ from datetime import datetime, timezone
 from typing import Any, Generic, TypeVar
 
 from . import _checks
-from ._batch_results import ReadResults, decoded_results
+from ._batch_results import Failure, Get, decoded_results, read_failure, read_followed, steps_until
 from ._encoder import Encoder, Plain, bounded_json
 from ._errors import Aborted, KontikiError
-from ._flow_marks import pop_marks
+from ._flow_marks import Role, pop_marks
 from ._limits import Limits, pop_limits
 from ._time import Wait
 from ._types import Priority, When
@@ -35,7 +35,7 @@ class Progress:
 class Members:
     """The way from a follower to the results of its batch."""
 
-    read: ReadResults | None = None
+    read: Get | None = None
     # Django's backend stores each value with further fields. This function gets the id and all of them.
     unwrap: Callable[[str, Any], object] | None = None
 
@@ -77,30 +77,45 @@ class Job(Generic[Data]):
     """The batch that the job follows."""
     _when: When | None = field(default=None, repr=False)
     _members: Members = field(default_factory=Members, repr=False)
-    _is_after_empty_step: bool = field(default=False, repr=False)
+    _role: Role | None = field(default=None, repr=False)
 
     def results(self) -> dict[str, Any]:
         """Returns the results of the accepted members of the batch `after`, by id, in the order of their adds.
 
         A job that follows no batch, or an empty step, gets an empty dictionary.
         A `unique_id` has one result. If members share an `id`, each later one has the key `ID#OFFSET`.
+        The `on_failure` of a flow gets the results of all its steps.
 
         Raises:
             KontikiError: A result is missing or has expired, or a member is unfinished. A failed member is an
                 error only for a job with `when="accepted"`.
         """
-        read, unwrap = self._members.read, self._members.unwrap
-        if self.after is None or self._is_after_empty_step:
+        if self.after is None or self._role == "after_empty_step":
             return {}
-        if read is None:
-            raise KontikiError("Only a job from a worker or a FakeClient has results.")
-        texts = read(self.queue, self.after, self._when in ("failed", "ended"))
+        batches = steps_until(self.after) if self._role == "on_failure" else [self.after]
+        texts = read_followed(self._reader(), self.queue, batches, self._when in ("failed", "ended"))
+        unwrap = self._members.unwrap
         values = decoded_results(texts, self._progress.encoder)
         return values if unwrap is None else {id: unwrap(id, value) for id, value in values.items()}
 
     async def results_async(self) -> dict[str, Any]:
         """Like `results`, without blocking the event loop."""
         return await asyncio.to_thread(self.results)
+
+    def failure(self) -> Failure:
+        """Returns the failed step and its error, for the `on_failure` of a flow. It reads the queue's dead letters."""
+        if self.after is None or self._role != "on_failure":
+            raise KontikiError("Only the on_failure job of a flow has a failure.")
+        return read_failure(self._reader(), self.queue, self.after)
+
+    async def failure_async(self) -> Failure:
+        """Like `failure`, without blocking the event loop."""
+        return await asyncio.to_thread(self.failure)
+
+    def _reader(self) -> Get:
+        if self._members.read is None:
+            raise KontikiError("Only a job from a worker or a FakeClient has results.")
+        return self._members.read
 
     def progress(self, value: object) -> None:
         """Shows up to 1 KiB of JSON within a second, until this try ends. It never blocks."""
@@ -185,7 +200,7 @@ def job_in(message: dict[str, Any], is_last_try: bool = False) -> Job[Any]:
         batch=message.get("batch"),
         after=message.get("after"),
         _when=message.get("when"),
-        _is_after_empty_step=pop_marks(texts),
+        _role=pop_marks(texts),
     )
 
 

@@ -8,6 +8,7 @@ from typing import NamedTuple, NotRequired, TypedDict, cast
 
 from . import _checks
 from ._encoder import Encoder, json_of
+from ._flow_marks import IS_ON_FAILURE, ON_FAILURE, ON_FAILURE_BYTES_MAX
 from ._hooks import Adding, Hook, surrounded
 from ._limits import limit_headers
 from ._time import Duration, Wait
@@ -35,6 +36,7 @@ class NewJob(TypedDict):
     batch: NotRequired[str | None]
     after: NotRequired[str | None]
     when: NotRequired[When | None]
+    may_be_empty: NotRequired[bool]
     queue: NotRequired[str]
     """`Task.job` sets it. Any other queue refuses the job."""
 
@@ -47,8 +49,6 @@ class Added(Place):
     """For `get` and `cancel`: the `unique_id`, the `id`, or else the token."""
     is_repeat: bool
     """The queue has dropped the job for its `unique_id`. The place is that of the job which has the id."""
-    follows_empty_batch: bool = False
-    """The batch `after` has no members in this queue, so the job does not wait."""
 
 
 class PackedJob(NamedTuple):
@@ -104,7 +104,15 @@ def hooked(hooks: Sequence[Hook], queue: str, jobs: Iterable[NewJob]) -> Iterato
 
 
 def pack_jobs(jobs: Iterable[NewJob], encoder: Encoder) -> list[PackedJob]:
-    return [_pack(job, encoder) for job in jobs]
+    jobs = list(jobs)
+    if not jobs or IS_ON_FAILURE not in (jobs[-1].get("headers") or ()):
+        return [_pack(job, encoder) for job in jobs]
+    on_failure = _pack(jobs.pop(), encoder)
+    if len(on_failure.json) > ON_FAILURE_BYTES_MAX:
+        raise ValueError(f"on_failure has {len(on_failure.json)} bytes of JSON, and may have {ON_FAILURE_BYTES_MAX}. "
+                         "Give it the id of its data instead.")
+    return [*(_pack(job, encoder, on_failure.json if job.get("batch") == on_failure.after else None) for job in jobs),
+            on_failure]
 
 
 def with_delay(job: PackedJob, delay: Wait | None) -> PackedJob:
@@ -114,7 +122,7 @@ def with_delay(job: PackedJob, delay: Wait | None) -> PackedJob:
     return job._replace(json=f'{job.json[:-1]},"delay":"{ms}ms"}}')
 
 
-def _pack(job: NewJob, encoder: Encoder) -> PackedJob:
+def _pack(job: NewJob, encoder: Encoder, on_failure: str | None = None) -> PackedJob:
     key, id, unique_id, token = job.get("key"), job.get("id"), job.get("unique_id"), job.get("token")
     token = os.urandom(16).hex() if token is None else _checks.text("token", token)
     fields = f'"value":{quoted(job_value(job["name"], job.get("data"), encoder))},"token":{quoted(token)}'
@@ -134,10 +142,16 @@ def _pack(job: NewJob, encoder: Encoder) -> PackedJob:
     headers = limit_headers(job.get("tries"), job.get("timeout"), job.get("backoff"))
     if given := job.get("headers"):
         headers = _checks.headers(given) | headers
+    if on_failure is not None:
+        headers[ON_FAILURE] = on_failure
     if headers:
         fields += f',"headers":{json.dumps(headers)}'
     batch, after, when, delay = job.get("batch"), job.get("after"), job.get("when"), job.get("delay")
     if (batch, after, when) != (None, None, None):
         for name, value in _checks.batch_fields(batch, after, when, delay is not None).items():
             fields += f',"{name}":{quoted(value)}'
+    if (may_be_empty := job.get("may_be_empty", False)) is not False:
+        if may_be_empty is not True:
+            raise TypeError(f"may_be_empty must be True or False, not {may_be_empty!r}.")
+        fields += ',"may_be_empty":true'
     return with_delay(PackedJob(unique_id or id or token, key, "{" + fields + "}", batch, after), delay)

@@ -13,7 +13,7 @@ from urllib.parse import quote, urlencode
 
 from . import _checks
 from ._adder import Adder
-from ._batch_results import decoded_results, read_results
+from ._batch_results import decoded_results, getter_of, read_results
 from ._encoder import value_in
 from ._errors import CONFLICT, NO_QUEUE, NOT_FOUND, TOPIC_EXISTS, KontikiError, is_final, is_forbidden
 from ._flow import Flow, Step, job_of_flow, plan_flow
@@ -69,6 +69,7 @@ class Queue:
         batch: str | None = None,
         after: str | None = None,
         when: When | None = None,
+        may_be_empty: bool = False,
     ) -> Added:
         """Stores a job, and returns once it is on disk. The queue gets one job, also if an answer is lost.
 
@@ -90,13 +91,14 @@ class Queue:
             after: The job waits until no member of this batch is unfinished.
             when: The job then runs if all members were `accepted` (the default), if one has `failed`, or in both
                 cases (`ended`).
+            may_be_empty: Without it, the queue refuses the job if the batch `after` has no members.
 
         Raises:
             Unavailable: The job may be stored all the same, if the error has `may_have_effect`.
         """
         job = NewJob(name=name, data=data, key=key, delay=delay, unique_id=unique_id, priority=priority,
                      headers=headers, id=id, token=token, tries=tries, timeout=timeout, backoff=backoff, ttl=ttl,
-                     batch=batch, after=after, when=when)
+                     batch=batch, after=after, when=when, may_be_empty=may_be_empty)
         return self.add_many([job])[0]
 
     def add_many(self, jobs: Iterable[NewJob]) -> list[Added]:
@@ -107,14 +109,15 @@ class Queue:
     def add_flow(self, steps: Iterable[Step], on_failure: NewJob | None = None, name: str | None = None) -> Flow:
         """Stores jobs that run step by step.
 
-        Up to 900 KB of JSON are stored whole or not at all. A larger flow can only lack its end.
+        Up to 900 KB of JSON are stored whole or not at all. A larger flow is checked first, and only an
+        outage can cut off its end.
 
         Args:
             steps: Each is a job or a list of jobs, and runs once all jobs of the step before are accepted.
                 An empty step has no results. After a failure, the jobs of the later steps become dead letters.
-            on_failure: This job runs once if any step fails, and is cancelled otherwise.
-            name: Step N is the batch `NAME/N`, from 1 on. A flow whose name has ended begins anew.
-                The default is random.
+            on_failure: This job runs after each failure of the flow, also after a redrive. See `Job.failure`.
+            name: Step N is the batch `NAME/N`, from 1 on. While a flow of this name is unfinished, the queue refuses
+                another, unless all its jobs repeat unique ids. The default is random.
         """
         plan = plan_flow(steps, on_failure, name, job_of_flow)
         return plan.flow(self.add_many(plan.jobs))
@@ -138,11 +141,12 @@ class Queue:
         batch: str | None = None,
         after: str | None = None,
         when: When | None = None,
+        may_be_empty: bool = False,
     ) -> Added:
         """Like `add`, without blocking the event loop. A cancelled call may still store its job."""
         job = NewJob(name=name, data=data, key=key, delay=delay, unique_id=unique_id, priority=priority,
                      headers=headers, id=id, token=token, tries=tries, timeout=timeout, backoff=backoff, ttl=ttl,
-                     batch=batch, after=after, when=when)
+                     batch=batch, after=after, when=when, may_be_empty=may_be_empty)
         with hooked(self._hooks, self.name, [job]) as jobs:
             return (await self._store_async(pack_jobs(jobs, self._encoder)))[0]
 
@@ -231,7 +235,7 @@ class Queue:
 
     def batch_results(self, name: str) -> dict[str, Any]:
         """Returns the results of a batch's accepted members, like `Job.results`. It raises for an unknown batch."""
-        texts = read_results(self._transport, self.name, _checks.batch_name("The name of a batch", name))
+        texts = read_results(getter_of(self._transport), self.name, _checks.batch_name("The name of a batch", name))
         return decoded_results(texts, self._encoder)
 
     def jobs(self, state: str, *, key: str | None = None, error: str | None = None, batch: str | None = None,
@@ -279,7 +283,10 @@ class Queue:
                             error_contains=error_contains, name=name, batch=batch, after=after)
 
     def redrive_job(self, job: Place | str) -> bool:
-        """Makes a new job of one dead letter, by its job's id or place. Returns False unless that job is dead."""
+        """Makes a new job of one dead letter, by its job's id or place. Returns False unless that job is dead.
+
+        The later steps of its flow return with it.
+        """
         return self._move_letter("redrive", job)
 
     def drop_job(self, job: Place | str) -> bool:

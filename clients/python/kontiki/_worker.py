@@ -41,7 +41,6 @@ class Worker:
         max_memory: A child is replaced if it has more resident bytes after a job.
         start_method: `fork`, `spawn` or `forkserver`. The default is that of `multiprocessing`.
         signals: False leaves SIGTERM and SIGINT to the application.
-        unknown_name_wait: For so many seconds, the jobs of a name without a handler wait for another worker.
         prefetch: The worker locks so many jobs beyond its slots. A stop gives them back, and a crash costs them a try.
         burst: The worker stops once it has no job, and none has come for 2 seconds, or for 4 while followers wait.
     """
@@ -60,7 +59,6 @@ class Worker:
         max_memory: int | None = None,
         start_method: str | None = None,
         signals: bool = True,
-        unknown_name_wait: Duration = 900,
         burst: bool = False,
         prefetch: int = 0,
     ) -> None:
@@ -74,8 +72,7 @@ class Worker:
         if processes is not None and concurrency not in (1, processes):
             raise ValueError("Each process runs one job at a time. Give either processes or concurrency.")
         children = None if processes is None else ProcessOptions(processes, max_jobs, max_memory, start_method)
-        self._options = Options(processes or _checks.count("concurrency", concurrency),
-                                _checks.seconds("unknown_name_wait", unknown_name_wait), children, burst,
+        self._options = Options(processes or _checks.count("concurrency", concurrency), children, burst,
                                 _checks.count("prefetch", prefetch, least=0))
         name = _checked_name(name)
         self._routes = _routes_of(client, [queues] if isinstance(queues, (str, Subscription)) else list(queues), name)

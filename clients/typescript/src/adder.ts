@@ -1,4 +1,3 @@
-import { warnOfEmptyBatch, warnOfJoinedFlow } from "./batches.js";
 import { nowMs, setImmediate } from "./clock.js";
 import { isAboutBody, KontikiError, reworded, Unavailable, withSentence } from "./errors.js";
 import { JobBatchHomes } from "./job-batch-homes.js";
@@ -85,13 +84,11 @@ export class Adder {
 
     /** Sends one request after the other. */
     async addMany(queue: string, jobs: PackedJob[]): Promise<Added[]> {
+        const parts = partsOf(jobs);
+        if (parts.length > 1 && jobs.some(({ batch, after }) => batch ?? after)) await this.#checkAhead(queue, parts);
         const added: Added[] = [];
         try {
-            while (added.length < jobs.length) {
-                const next = jobs.slice(added.length, added.length + JOBS_MAX);
-                next.length = countFitting(next, (job) => [job]);
-                added.push(...(await this.add(queue, next)));
-            }
+            for (const part of parts) added.push(...(await this.add(queue, part)));
         } catch (error) {
             if (!(error instanceof KontikiError) || added.length === 0) throw error;
             const reason = error.message.replace(JOBS.notStored, "The other jobs are not stored.");
@@ -107,6 +104,22 @@ export class Adder {
         return jobs.length <= WHOLE_JOBS_MAX && bytes <= WHOLE_BYTES_MAX
             ? this.add(queue, jobs)
             : this.addMany(queue, jobs);
+    }
+
+    /** Lets the broker judge the later requests first. Otherwise the first steps of a refused flow would run. */
+    async #checkAhead(queue: string, parts: PackedJob[][]): Promise<void> {
+        let first = parts[0]!.length;
+        for (const part of parts.slice(1)) {
+            const body = `{"dry_run":true,"jobs":[${part.map(({ json }) => json).join()}]}`;
+            try {
+                await this.transport.call({ method: "POST", path: this.route.pathOf(queue), body, isIdempotent: true });
+            } catch (error) {
+                if (!(error instanceof KontikiError)) throw error;
+                const message = `No job is stored, because the check of the jobs from ${first} on has failed. ${error.message}`;
+                throw error instanceof Unavailable ? reworded(error, message, false) : new KontikiError(message, error);
+            }
+            first += part.length;
+        }
     }
 
     #flush(lane: Lane): void {
@@ -171,25 +184,34 @@ export class Adder {
             body: bodyOf(texts),
             isIdempotent: true,
         };
-        const answer = await this.transport.call<{
-            jobs: (Place & { is_repeat: boolean; follows_empty_batch?: true; joins_earlier_run?: true })[];
-        }>(request, this.#patienceMs, deadline, refusal);
+        const answer = await this.transport.call<{ jobs: (Place & { is_repeat: boolean })[] }>(
+            request,
+            this.#patienceMs,
+            deadline,
+            refusal,
+        );
         let next = 0;
-        const emptyBatches = new Set<string>();
         for (const call of calls) {
             call.resolve(
-                call.jobs.map(({ id, batch, after }): Added => {
-                    const { partition, offset, is_repeat, follows_empty_batch, joins_earlier_run } =
-                        answer.jobs[next++]!;
-                    if (joins_earlier_run) warnOfJoinedFlow(queue, batch!);
-                    if (!follows_empty_batch) return { id, partition, offset, isRepeat: is_repeat };
-                    emptyBatches.add(after!);
-                    return { id, partition, offset, isRepeat: is_repeat, followsEmptyBatch: true };
+                call.jobs.map(({ id }): Added => {
+                    const { partition, offset, is_repeat } = answer.jobs[next++]!;
+                    return { id, partition, offset, isRepeat: is_repeat };
                 }),
             );
         }
-        for (const batch of emptyBatches) warnOfEmptyBatch(queue, batch);
     }
+}
+
+/** Each part fits into one request. */
+function partsOf(jobs: PackedJob[]): PackedJob[][] {
+    const parts = [];
+    for (let first = 0; first < jobs.length;) {
+        const part = jobs.slice(first, first + JOBS_MAX);
+        part.length = countFitting(part, (job) => [job]);
+        parts.push(part);
+        first += part.length;
+    }
+    return parts;
 }
 
 function bodyOf(jobs: string[]): string {

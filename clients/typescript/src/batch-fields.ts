@@ -8,6 +8,13 @@ export const BATCH_NAME_BYTES_MAX = 256;
 export const BEGINS_FLOW = "kontiki-begins-flow";
 /** A job has this header if the step before it is empty. It follows an earlier step, whose results are not its own. */
 export const AFTER_EMPTY_STEP = "kontiki-after-empty-step";
+/** The job is the `onFailure` of its flow. */
+export const IS_ON_FAILURE = "kontiki-is-on-failure";
+/** The jobs of the last step carry the `onFailure` job in this header. A redrive of their letters adds it again. */
+export const ON_FAILURE = "kontiki-on-failure";
+export const ON_FAILURE_BYTES_MAX = 8192;
+/** No handler sees these headers, so that no other job inherits them. */
+export const FLOW_MARKS = new Set([BEGINS_FLOW, AFTER_EMPTY_STEP, IS_ON_FAILURE, ON_FAILURE]);
 const LONE_SURROGATE = /\p{Surrogate}/u;
 
 export interface BatchFields {
@@ -17,6 +24,8 @@ export interface BatchFields {
     after?: string;
     /** The follower runs if all members were `"accepted"`, which is the default, if one has `"failed"`, or in both cases. */
     when?: When;
+    /** Without it, the queue refuses the job if the batch `after` has no members. */
+    mayBeEmpty?: boolean;
 }
 
 export function checkBatchName(subject: string, name: string, bytesMax = BATCH_NAME_BYTES_MAX): string {
@@ -29,7 +38,7 @@ export function checkBatchName(subject: string, name: string, bytesMax = BATCH_N
 }
 
 /** Gives the fields as JSON, each with a comma before it. */
-export function packBatchFields({ batch, after, when }: BatchFields, hasDelay: boolean): string {
+export function packBatchFields({ batch, after, when, mayBeEmpty = false }: BatchFields, hasDelay: boolean): string {
     let json = batch === undefined ? "" : `,"batch":${JSON.stringify(checkBatchName("batch", batch))}`;
     if (after !== undefined) {
         json += `,"after":${JSON.stringify(checkBatchName("after", after))}`;
@@ -38,6 +47,8 @@ export function packBatchFields({ batch, after, when }: BatchFields, hasDelay: b
         }
         if (hasDelay) throw new TypeError("A job with after cannot have a delay. Let it snooze, or add a delayed job.");
     }
+    if (typeof mayBeEmpty !== "boolean") throw new TypeError("mayBeEmpty must be true or false.");
+    if (mayBeEmpty) json += ',"may_be_empty":true';
     if (when === undefined) return json;
     if (!WHENS.includes(when)) throw new RangeError(`when must be accepted, failed or ended, not ${inspect(when)}.`);
     if (after === undefined) throw new TypeError("when needs after, which names the batch to follow.");

@@ -7,6 +7,7 @@ import {
     BATCH_NAME_BYTES_MAX,
     BEGINS_FLOW,
     checkBatchName,
+    IS_ON_FAILURE,
     type BatchFields,
 } from "./batch-fields.js";
 import { checkOptions } from "./checks.js";
@@ -23,9 +24,12 @@ export type FlowJob<Jobs = Untyped> = NewJobOf<Jobs> & { [Option in (typeof SET_
 export type FlowStep<Jobs = Untyped> = FlowJob<Jobs> | readonly FlowJob<Jobs>[];
 
 export interface FlowOptions<Jobs = Untyped> {
-    /** This job runs once if any step fails. Otherwise it is cancelled. */
+    /** This job runs after each failure of the flow, also after a redrive. See `Job.failure`. */
     onFailure?: FlowJob<Jobs>;
-    /** The steps that have jobs are the batches `NAME/1`, `NAME/2` and so on. A name that has ended begins anew. Default: a random text. */
+    /**
+     * The steps that have jobs are the batches `NAME/1`, `NAME/2` and so on. While a flow of this name is unfinished, the
+     * queue refuses another, unless all its jobs repeat unique ids. Default: a random text.
+     */
     name?: string;
 }
 
@@ -69,7 +73,7 @@ export function planFlow(
     if (jobs[0] && options.name !== undefined) mark(jobs[0], BEGINS_FLOW, name);
     if (onFailure !== undefined) {
         const job = placed(onFailure, "onFailure", { after: batches.at(-1) ?? name, when: "failed" });
-        if (isEmpty(steps.at(-1))) mark(job, AFTER_EMPTY_STEP, "true");
+        mark(job, IS_ON_FAILURE, "true");
         if (jobs.length > 0) jobs.push(job);
         else naming(job, () => packJob(job.name, job.data, job.options));
     }

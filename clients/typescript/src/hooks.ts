@@ -1,4 +1,5 @@
 // The application's code around each add and each run.
+import { IS_ON_FAILURE, ON_FAILURE, ON_FAILURE_BYTES_MAX } from "./batch-fields.js";
 import type { Job } from "./job.js";
 import { headersIn, naming, packJob, type Added, type GivenJob, type PackedJob } from "./new-job.js";
 
@@ -44,10 +45,28 @@ export async function addWithHooks(
     }));
     const pack = (job: GivenJob, index: number) =>
         naming(job, () => packJob(job.name, job.data, { ...job.options, headers: shown[index]!.headers }));
+    const packAll = () => {
+        const last = jobs.length - 1;
+        if (!jobs[last]!.options.headers?.[IS_ON_FAILURE]) return jobs.map(pack);
+        const onFailure = checkOnFailure(pack(jobs[last]!, last));
+        const members = jobs.slice(0, last).map((job, index) => {
+            if (job.options.batch === onFailure.after) shown[index]!.headers[ON_FAILURE] = onFailure.json;
+            return pack(job, index);
+        });
+        return [...members, onFailure];
+    };
     return around(
         hooks,
         (hook, next) => hook.aroundAdd?.(queue, shown, next),
-        () => send(jobs.map(pack)),
+        () => send(packAll()),
+    );
+}
+
+function checkOnFailure(job: PackedJob): PackedJob {
+    const bytes = Buffer.byteLength(job.json);
+    if (bytes <= ON_FAILURE_BYTES_MAX) return job;
+    throw new RangeError(
+        `onFailure has ${bytes} bytes of JSON, and may have ${ON_FAILURE_BYTES_MAX}. Give it the id of its data instead.`,
     );
 }
 

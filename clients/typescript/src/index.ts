@@ -1,4 +1,4 @@
-export type { BatchInfo } from "./batches.js";
+export type { BatchInfo, Failure } from "./batches.js";
 export { Client, type ClientOptions } from "./client.js";
 export { JobFailed, KontikiError, Unavailable, WaitTimeout } from "./errors.js";
 export type { Flow, FlowJob, FlowOptions, FlowStep } from "./flow.js";

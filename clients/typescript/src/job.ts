@@ -1,4 +1,5 @@
 // A job as its handler sees it, and the errors by which a handler chooses a verdict.
+import type { Failure } from "./batches.js";
 import { brand } from "./brand.js";
 import { checkWait } from "./checks.js";
 import type { Priority } from "./types.js";
@@ -33,8 +34,11 @@ export interface Job<Data = unknown> {
     /**
      * Gives the results of the batch `after`, as `Queue.batchResults` does. A job after no batch, or an empty step, has none.
      * It throws while a member is unfinished. For a job with `when: "accepted"`, it also throws if one has failed.
+     * The `onFailure` of a flow gets the results of all its steps.
      */
     readonly results: <Result = unknown>() => Promise<Map<string, Result>>;
+    /** Gives the failed step and its error, for the `onFailure` of a flow. It reads the queue's dead letters. */
+    readonly failure: () => Promise<Failure>;
     /** Shows a JSON value of up to 1 KiB until this try ends. It returns at once, and only the newest value is sent. */
     readonly progress: (value: unknown) => void;
     /** Aborts at the timeout, after the grace of a stop, or when the lock is lost. The job is then never accepted. */

@@ -24,6 +24,7 @@ const OPTIONS: (keyof AddOptions)[] = [
     "batch",
     "after",
     "when",
+    "mayBeEmpty",
 ];
 
 export interface AddOptions extends Limits, BatchFields {
@@ -79,8 +80,6 @@ export interface Added<Result = unknown> extends Awaitable<Result> {
     id: string;
     /** The queue has dropped the job for its `uniqueId`. The place is that of the job which has the id. */
     isRepeat: boolean;
-    /** The batch `after` has no members in this queue, so the job does not wait. */
-    followsEmptyBatch?: true;
 }
 
 /** A job before its hooks and its checks. */

@@ -1,5 +1,5 @@
 import type { JobAdder } from "./adder.js";
-import { describeBatch, readFollowed, readResults, type BatchInfo } from "./batches.js";
+import { describeBatch, readFailure, readFollowed, readResults, type BatchInfo, type Followed } from "./batches.js";
 import { cancelReady } from "./cancel-ready.js";
 import { checkMs, checkOptions, checkQueueName, checkText, inSnakeCase, type InBothCases } from "./checks.js";
 import { CONFLICT, KontikiError, NOT_FOUND } from "./errors.js";
@@ -86,7 +86,7 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
 
     /**
      * Stores steps, of which each waits until all jobs of the one before are accepted.
-     * A flow of up to 900 KB is stored whole or not at all. A larger flow is stored as by `addMany`.
+     * A flow of up to 900 KB is stored whole or not at all. A larger one is checked first, and only an outage can cut it off.
      *
      * @param steps A step is a job, or a list of jobs. An empty step has no results.
      * @example
@@ -117,8 +117,11 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
     }
 
     /** @internal */
-    followedResults(name: string, allowsFailures: boolean): Promise<Map<string, unknown>> {
-        return readFollowed(this.#transport, this.#topic, name, allowsFailures);
+    get followed(): Followed {
+        return {
+            results: (names, allowsFailures) => readFollowed(this.#transport, this.#topic, names, allowsFailures),
+            failure: (lastStep) => readFailure(this.#transport, this.#topic, lastStep),
+        };
     }
 
     /**

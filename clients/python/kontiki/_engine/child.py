@@ -10,7 +10,7 @@ from contextlib import suppress
 from multiprocessing.connection import Connection
 from typing import Any
 
-from .._batch_results import ReadResults
+from .._batch_results import Get
 from .._child_import import CHILD_NAME
 from .._errors import Aborted
 from .._time import clock
@@ -101,7 +101,7 @@ class Child:
         with suppress(ConnectionError):  # `receive` notices the child's end
             self._pipe.send(message)
 
-    def receive(self, gives_up: Callable[[], bool], read_results: ReadResults | None = None) -> Any:
+    def receive(self, gives_up: Callable[[], bool], read_results: Get | None = None) -> Any:
         """Returns None if the child has ended, or once `gives_up` is true."""
         while self._pipe_number not in (events := dict(self._poll.poll(POLL_MS))):
             if events:
@@ -155,7 +155,7 @@ class Child:
         with self._lock:
             self._close_pipes()
 
-    def _answer(self, read_results: ReadResults) -> None:
+    def _answer(self, read_results: Get) -> None:
         answer_questions(self._line, read_results)
         with self._lock:
             _parent_ends.discard(self._line)

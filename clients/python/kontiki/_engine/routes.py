@@ -2,11 +2,10 @@
 import json
 from collections import defaultdict
 from collections.abc import Callable, Iterator, Sequence
-from functools import partial
 from typing import NamedTuple, TypeVar
 
 from .._adder import BYTES_MAX
-from .._batch_results import read_followed
+from .._batch_results import getter_of
 from .._errors import NO_GROUP, KontikiError, error_in
 from .._job import job_in
 from .._time import clock
@@ -56,7 +55,7 @@ class Routes:
         self.names = [queue.partition(":")[0] for queue in queues]
         self.backoff = transport.new_backoff()  # of takes
         self._transport = transport
-        self._read_results = partial(read_followed, transport)
+        self._read_results = getter_of(transport)
         self._prefix = transport.prefix
         self._from = ",".join(self._prefix + queue for queue in queues)
         self._taker = f"&worker={worker}&spare=true"

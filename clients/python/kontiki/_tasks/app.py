@@ -38,6 +38,7 @@ class AddOptions(TypedDict, total=False):
     batch: str | None
     after: str | None
     when: When | None
+    may_be_empty: bool
 
 
 class Task(Generic[Arguments, Result]):

@@ -24,6 +24,7 @@ class JobOptions(TypedDict, total=False):
     batch: str | None
     after: str | None
     when: When | None
+    may_be_empty: bool
 
 
 @dataclass(frozen=True, kw_only=True)

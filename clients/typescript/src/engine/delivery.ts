@@ -1,6 +1,7 @@
 // The way from a message of a take to a Job.
-import { AFTER_EMPTY_STEP, BEGINS_FLOW } from "../batch-fields.js";
-import type { ReadFollowed } from "../batches.js";
+import { AFTER_EMPTY_STEP, FLOW_MARKS, IS_ON_FAILURE } from "../batch-fields.js";
+import { stepsUntil, type Followed } from "../batches.js";
+import { KontikiError } from "../errors.js";
 import type { Job } from "../job.js";
 import { encode, parseExactly, parseObject, roundingError } from "../json.js";
 import { limitIn, type Limits } from "../limits.js";
@@ -27,18 +28,19 @@ export interface Delivery extends Pick<Job, "id" | "key" | "queue" | "partition"
     after?: string;
     /** The follower may run after a member has failed. */
     allowsFailures?: boolean;
-    isAfterEmptyStep?: boolean;
+    role?: "afterEmptyStep" | "onFailure";
     keepsResult: boolean;
 }
 
 export function deliveryOf(message: TakenMessage, keepsResult: boolean, prefix = ""): Delivery {
-    let id, uniqueId, headers: Delivery["headers"], limits: Limits | undefined, isAfterEmptyStep;
+    let id, uniqueId, headers: Delivery["headers"], limits: Limits | undefined, role: Delivery["role"];
     for (const header of message.headers) {
         const { name, value } = header;
         if (name === "x-opt-delivery-id") id = header;
         else if (name === "x-opt-unique-id") uniqueId = header;
-        else if (name === AFTER_EMPTY_STEP) isAfterEmptyStep = true;
-        else if (typeof value === "string" && name !== BEGINS_FLOW && !RESERVED_HEADER.test(name)) {
+        else if (name === AFTER_EMPTY_STEP) role = "afterEmptyStep";
+        else if (name === IS_ON_FAILURE) role = "onFailure";
+        else if (typeof value === "string" && !FLOW_MARKS.has(name) && !RESERVED_HEADER.test(name)) {
             const limit = limitIn(name, value);
             if (limit) limits = { ...limits, ...limit };
             else (headers ??= []).push([name, value]);
@@ -64,7 +66,7 @@ export function deliveryOf(message: TakenMessage, keepsResult: boolean, prefix =
         batch: message.batch,
         after: message.after,
         allowsFailures: message.when === "failed" || message.when === "ended",
-        isAfterEmptyStep,
+        role,
         keepsResult,
     };
 }
@@ -72,7 +74,7 @@ export function deliveryOf(message: TakenMessage, keepsResult: boolean, prefix =
 /** The part of a worker that its jobs use. */
 interface Host {
     find(name: string | null): { tries: number };
-    readonly readResults: ReadFollowed;
+    followedIn(queue: string): Followed;
 }
 
 export class DeliveredJob implements Job {
@@ -91,7 +93,7 @@ export class DeliveredJob implements Job {
     readonly batch: string | null;
     readonly after: string | null;
     readonly #allowsFailures: boolean;
-    readonly #isAfterEmptyStep: boolean;
+    readonly #role: Delivery["role"];
     readonly #host: Host;
     readonly #onProgress?: (text: string) => void;
     #tooLarge?: bigint;
@@ -113,15 +115,26 @@ export class DeliveredJob implements Job {
         this.batch = delivery.batch ?? null;
         this.after = delivery.after ?? null;
         this.#allowsFailures = delivery.allowsFailures ?? false;
-        this.#isAfterEmptyStep = delivery.isAfterEmptyStep ?? false;
+        this.#role = delivery.role;
         this.#host = handlers;
         this.#onProgress = onProgress;
     }
 
     get results(): Job["results"] {
         return async <Result>() => {
-            if (this.after === null || this.#isAfterEmptyStep) return new Map<string, Result>();
-            return (await this.#host.readResults(this.queue, this.after, this.#allowsFailures)) as Map<string, Result>;
+            if (this.after === null || this.#role === "afterEmptyStep") return new Map<string, Result>();
+            const batches = this.#role === "onFailure" ? stepsUntil(this.after) : [this.after];
+            const results = await this.#host.followedIn(this.queue).results(batches, this.#allowsFailures);
+            return results as Map<string, Result>;
+        };
+    }
+
+    get failure(): Job["failure"] {
+        return async () => {
+            if (this.after === null || this.#role !== "onFailure") {
+                throw new KontikiError("Only the onFailure job of a flow has a failure.");
+            }
+            return this.#host.followedIn(this.queue).failure(this.after);
         };
     }
 

@@ -1,6 +1,6 @@
 import { types } from "node:util";
 
-import type { ReadFollowed } from "../batches.js";
+import type { Followed } from "../batches.js";
 import { checkWait } from "../checks.js";
 import { KontikiError } from "../errors.js";
 import { around, type Hook } from "../hooks.js";
@@ -9,7 +9,7 @@ import { encode } from "../json.js";
 import { ResultLost, UnknownName } from "../worker-errors.js";
 import { DeliveredJob, type Delivery } from "./delivery.js";
 import { firstLineOf, reasonOf } from "./reason.js";
-import type { UnknownNames } from "./unknown-names.js";
+import { UnknownNames, waitOfUnknownJob } from "./unknown-names.js";
 import {
     ACCEPT,
     acceptWith,
@@ -35,11 +35,11 @@ export class Handlers {
     readonly #byName = new Map<string | null, Handler>();
     readonly #missing: Handler = { work: (job) => this.#refuse(job), tries: Infinity, timeoutMs: Infinity };
     readonly #hooks: Hook[];
+    readonly #unknownNames = new UnknownNames();
 
     constructor(
         private readonly log: WorkerLog,
-        private readonly unknownNames: UnknownNames,
-        readonly readResults: ReadFollowed,
+        readonly followedIn: (queue: string) => Followed,
         hooks: Hook[] = [],
     ) {
         this.#hooks = hooks.filter((hook) => hook.aroundRun !== undefined);
@@ -132,15 +132,12 @@ export class Handlers {
 
     #refuse(job: Job): never {
         const problem = noHandlerFor(job);
-        const wait = job.name !== null && this.unknownNames.waitFor(job.name);
-        if (!wait) throw new UnknownName(problem);
-        if (wait.isFirst) {
-            const seconds = this.unknownNames.patienceMs / 1000;
+        if (job.name === null) throw new UnknownName(problem);
+        if (this.#unknownNames.isDueForReport(job.name)) {
             const advice = "If a subscription does not want such events, give it a handler '*' that does nothing.";
-            const warning = `${problem} Such jobs wait up to ${seconds} s for a newer worker. ${advice}`;
-            this.log.report(new UnknownName(warning), job);
+            this.log.report(new UnknownName(`${problem} Such jobs wait for a worker that has one. ${advice}`), job);
         }
-        throw new Snooze(wait.ms, problem);
+        throw new Snooze(waitOfUnknownJob(job.addedAt), problem);
     }
 }
 

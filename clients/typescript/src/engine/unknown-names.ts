@@ -1,23 +1,31 @@
+// A worker cannot know the handlers of the others, so it fails no job for its name. It puts the job off, and reports the name.
 import { jittered, nowMs } from "../clock.js";
 
-const NAMES_MAX = 1000; // the jobs of further names fail at once
+const NAMES_MAX = 1000; // that are reported in one period
 const NAME_LENGTH_MAX = 256; // of the part that tells names apart
+const REPORT_MS = 900_000;
 const WAIT_MS_MIN = 1000;
 const WAIT_MS_MAX = 30_000;
+const AGE_PER_WAIT = 20;
 
-/** The names without a handler. In a deploy a newer worker has one, so their jobs wait for a time. */
+/** A new job soon reaches the right worker, and an old one costs little. */
+export function waitOfUnknownJob(addedAt: Date): number {
+    const waitMs = (Date.now() - addedAt.getTime()) / AGE_PER_WAIT || 0;
+    return jittered(Math.min(Math.max(waitMs, WAIT_MS_MIN), WAIT_MS_MAX), 0.5, 1);
+}
+
 export class UnknownNames {
-    readonly #firstSeenAt = new Map<string, number>();
+    readonly #reported = new Set<string>();
+    #periodEndsMs = -Infinity;
 
-    constructor(readonly patienceMs: number) {}
-
-    /** Gives undefined if the job must fail. */
-    waitFor(name: string): { ms: number; isFirst: boolean } | undefined {
+    isDueForReport(name: string): boolean {
+        if (nowMs() >= this.#periodEndsMs) {
+            this.#reported.clear();
+            this.#periodEndsMs = nowMs() + REPORT_MS;
+        }
         const key = name.slice(0, NAME_LENGTH_MAX);
-        const isFirst = !this.#firstSeenAt.has(key);
-        if (isFirst && this.#firstSeenAt.size < NAMES_MAX) this.#firstSeenAt.set(key, nowMs());
-        const elapsedMs = nowMs() - (this.#firstSeenAt.get(key) ?? -Infinity);
-        if (elapsedMs >= this.patienceMs) return undefined;
-        return { ms: jittered(Math.min(Math.max(elapsedMs / 4, WAIT_MS_MIN), WAIT_MS_MAX), 0.75, 1.25), isFirst };
+        if (this.#reported.has(key) || this.#reported.size >= NAMES_MAX) return false;
+        this.#reported.add(key);
+        return true;
     }
 }

@@ -39,11 +39,31 @@ export class Batches {
         return !this.#find(queue, name)?.members.length;
     }
 
-    /** A flow that has ended begins anew. */
+    isUnfinished(queue: string, flow: string): boolean {
+        return this.#stepsOf(queue, flow).some(([, { unfinished, followers }]) => unfinished.size + followers.size > 0);
+    }
+
+    /** Gives the batches with a member that waits for this one. */
+    waitingFor(queue: string, name: string): string[] {
+        const followers = [...(this.#find(queue, name)?.followers ?? [])];
+        return followers.flatMap(({ job, info }) => (info.state === "waiting" ? (job.batch ?? []) : []));
+    }
+
+    awaitsFailure(queue: string, name: string): boolean {
+        const followers = [...(this.#find(queue, name)?.followers ?? [])];
+        return followers.some(({ info }) => info.state === "waiting" && info.when === "failed");
+    }
+
+    /** The flow must have ended. */
     begin(queue: string, flow: string): void {
-        const steps = this.#stepsOf(queue, flow);
-        if (steps.some(([, { unfinished, followers }]) => unfinished.size + followers.size > 0)) return;
-        for (const [key] of steps) this.#byName.delete(key);
+        for (const [key] of this.#stepsOf(queue, flow)) this.#byName.delete(key);
+    }
+
+    /** The member has returned. It is false if its batch has begun anew, or has a further dead member. */
+    isRepairedBy(member: Entry): boolean {
+        const own = this.#joined.get(member)?.[0];
+        if (!own || own !== this.#find(member.job.queue, member.job.batch!)) return false;
+        return ![...own.failed].some(({ info }) => info.state === "dead");
     }
 
     /** A follower needs its own batch, and not a later one of that name. */

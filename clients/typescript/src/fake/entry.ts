@@ -19,6 +19,16 @@ export interface RecordedJob {
     when?: When;
 }
 
+/** A job as JSON in the request of an add. */
+export interface SentJob extends Partial<Pick<RecordedJob, "id" | "key" | "priority" | "headers" | "batch" | "after" | "when">> {
+    value: string;
+    token: string;
+    delay?: string;
+    ttl?: string;
+    unique_id?: string;
+    may_be_empty?: boolean;
+}
+
 export interface Entry {
     job: RecordedJob;
     info: JobInfo;

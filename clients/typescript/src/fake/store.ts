@@ -1,5 +1,4 @@
-import { AFTER_EMPTY_STEP, BEGINS_FLOW } from "../batch-fields.js";
-import { warnOfEmptyBatch, warnOfJoinedFlow } from "../batches.js";
+import { BEGINS_FLOW, FLOW_MARKS, ON_FAILURE } from "../batch-fields.js";
 import { BAD_REQUEST, KontikiError, NOT_FOUND } from "../errors.js";
 import { JobBatchHomes } from "../job-batch-homes.js";
 import type { Action } from "../letters.js";
@@ -7,16 +6,9 @@ import { STDERR } from "../logger.js";
 import type { Added, PackedJob } from "../new-job.js";
 import { PRIORITIES, type JobInfo, type JobTry, type Priority } from "../types.js";
 import { Batches, isStepOf, REASON_OF_DEAD_FOLLOWER } from "./batches.js";
-import type { Entry, RecordedJob } from "./entry.js";
-import { Rules, type Asked } from "./rules.js";
-
-type Sent = Partial<Pick<RecordedJob, "priority" | "headers" | "when">> & {
-    value: string;
-    token: string;
-    delay?: string;
-    ttl?: string;
-    unique_id?: string;
-};
+import type { Entry, RecordedJob, SentJob } from "./entry.js";
+import { mistakeIn } from "./refusals.js";
+import { Rules } from "./rules.js";
 
 const UNTOUCHED = {
     partition: 0,
@@ -66,17 +58,11 @@ export class Store {
 
     add(queue: string, jobs: PackedJob[]): Promise<Added[]> {
         return new Promise((resolve) => {
-            const asked = jobs.map(({ json }) => JSON.parse(json) as Asked);
-            this.rules.check(queue, asked);
-            this.#checkBatches(queue, jobs);
-            for (const job of asked) this.rules.noteStored(queue, job);
-            const added = jobs.map((job) => this.#add(queue, job));
-            for (const [place, { after }] of jobs.entries()) {
-                if (after === undefined || !this.batches.isEmpty(queue, after)) continue;
-                added[place]!.followsEmptyBatch = true;
-                warnOfEmptyBatch(queue, after);
-            }
-            resolve(added);
+            const sent = jobs.map(({ json }) => JSON.parse(json) as SentJob);
+            this.rules.check(queue, sent);
+            this.#checkBatches(queue, sent);
+            for (const job of sent) this.rules.noteStored(queue, job);
+            resolve(sent.map((job) => this.#add(queue, job)));
             this.#decideFollowers();
         });
     }
@@ -89,6 +75,11 @@ export class Store {
             typeof idOrOffset === "string" ? this.#newest.get(`${queue} ${idOrOffset}`) : this.#all[idOrOffset];
         if (entry?.job.queue === queue) return entry.info;
         throw new KontikiError(`The queue '${queue}' has no such job.`, { status: 404, code: NOT_FOUND });
+    }
+
+    deadMembers(queue: string, batch: string): JobInfo[] {
+        const isWanted = ({ job, info }: Entry) => job.queue === queue && job.batch === batch && info.state === "dead";
+        return this.#all.filter(isWanted).map(({ info }) => info);
     }
 
     /** Locks the oldest job of the highest priority. */
@@ -126,17 +117,47 @@ export class Store {
         }
         for (const entry of chosen) {
             Object.assign(entry.info, { state: "finished", outcome: "redriven-or-dropped", letter: null });
-            if (action === "drop") continue;
-            this.#store({ ...entry.job, delayMs: undefined }, entry.info.value!, entry.info.headers, entry);
         }
+        const count = action === "drop" ? chosen.length : this.#sendBack(chosen);
         this.#decideFollowers();
-        return chosen.length;
+        return count;
     }
 
     clear(): void {
         this.#all.length = 0;
         this.rules.forgetFirstUses();
         for (const map of [this.#newest, this.#byToken, this.#lines, this.batches, this.homes]) map.clear();
+    }
+
+    /** The later steps of their flows return too, and `onFailure` waits again. Gives the number of all letters. */
+    #sendBack(chosen: Entry[]): number {
+        let count = 0;
+        for (let letters = chosen; letters.length > 0;) {
+            count += letters.length;
+            const returned = letters.map((dead) => {
+                Object.assign(dead.info, { state: "finished", outcome: "redriven-or-dropped", letter: null });
+                const job = { ...dead.job, delayMs: undefined };
+                return this.#all[this.#store(job, dead.info.value!, dead.info.headers, dead)]!;
+            });
+            const repaired = new Map<string, Entry>();
+            for (const member of returned.filter((one) => this.batches.isRepairedBy(one))) {
+                repaired.set(`${member.job.queue} ${member.job.batch}`, member);
+            }
+            for (const member of repaired.values()) this.#addOnFailureAgain(member);
+            letters = this.#all.filter((entry) => {
+                const { state, last_error, topic, after } = entry.info;
+                if (state !== "dead" || last_error !== REASON_OF_DEAD_FOLLOWER) return false;
+                return repaired.has(`${topic} ${after}`) && this.batches.mayReturn(entry);
+            });
+        }
+        return count;
+    }
+
+    #addOnFailureAgain({ job: { queue, batch }, info }: Entry): void {
+        const json = info.headers.find(({ name }) => name === ON_FAILURE)?.value;
+        if (!json || this.batches.awaitsFailure(queue, batch!)) return;
+        const { unique_id, id = unique_id, ...job } = JSON.parse(json) as SentJob;
+        this.#add(queue, { ...job, id, token: `${job.token} ${info.offset}` });
     }
 
     #change(entry: Entry, fields: Partial<JobInfo>): void {
@@ -161,27 +182,19 @@ export class Store {
     }
 
     /** A refusal comes before any job of the request is stored. */
-    #checkBatches(queue: string, jobs: PackedJob[]): void {
+    #checkBatches(queue: string, jobs: SentJob[]): void {
         if (jobs.every(({ batch, after }) => batch === undefined && after === undefined)) return;
         const refusal = (message: string) => new KontikiError(message, { status: 400, code: BAD_REQUEST });
-        const holders = new Map<string, Pick<RecordedJob, "batch">>();
-        const joined = new Set<string | undefined>();
-        for (const { batch, after, json } of jobs) {
-            const isEmpty = after !== undefined && !joined.has(after) && this.batches.isEmpty(queue, after);
-            if (isEmpty && (joined.has(`${after}/1`) || this.batches.hasSteps(queue, after))) {
-                throw refusal("after names a flow, so the job would run at once. Name the flow's last step.");
-            }
-            joined.add(batch);
-            const { unique_id, token } = JSON.parse(json) as Sent;
-            if (unique_id === undefined || this.#byToken.has(`${queue} ${token}`)) continue;
-            const holder = holders.get(unique_id) ?? this.#holderOf(queue, unique_id)?.job ?? { batch };
-            if (batch !== undefined && holder.batch !== batch) {
-                throw refusal(
-                    `A member of '${batch}' repeats the unique id '${unique_id}' of a job outside its batch.`,
-                );
-            }
-            holders.set(unique_id, holder);
-        }
+        const mistake = mistakeIn(
+            jobs.filter(({ token }) => !this.#byToken.has(`${queue} ${token}`)),
+            {
+                name: queue,
+                batches: this.batches,
+                isOrdered: Boolean(this.rules.of(queue).ordered),
+                holderOf: (uniqueId) => this.#holderOf(queue, uniqueId)?.job,
+            },
+        );
+        if (mistake) throw refusal(`A job is refused: ${mistake}.`);
     }
 
     #holderOf(queue: string, uniqueId: string): Entry | undefined {
@@ -192,17 +205,9 @@ export class Store {
         return isPending(last) || (last.info.state === "locked" && unique_until !== "started") ? last : undefined;
     }
 
-    #add(queue: string, { id, key, batch, after, json }: PackedJob): Added {
-        const {
-            value,
-            token,
-            delay,
-            ttl,
-            unique_id,
-            when,
-            priority = "normal",
-            headers = {},
-        } = JSON.parse(json) as Sent;
+    #add(queue: string, sent: SentJob): Added {
+        const { value, token, key, delay, ttl, unique_id, batch, after, when, priority = "normal", headers = {} } = sent;
+        const id = unique_id ?? sent.id!;
         const known = this.#byToken.get(`${queue} ${token}`);
         if (known) return known;
         const holder = unique_id && this.#holderOf(queue, unique_id);
@@ -211,11 +216,8 @@ export class Store {
         const delayMs = delay === undefined ? undefined : parseInt(delay);
         const pairs = Object.entries(headers).map(([name, value]) => ({ name, value }));
         const flow = headers[BEGINS_FLOW];
-        if (flow !== undefined && batch !== undefined && isStepOf(flow, batch)) {
-            this.batches.begin(queue, flow);
-            if (!this.batches.isEmpty(queue, batch)) warnOfJoinedFlow(queue, batch);
-        }
-        for (const mark of [BEGINS_FLOW, AFTER_EMPTY_STEP]) delete headers[mark];
+        if (flow !== undefined && batch !== undefined && isStepOf(flow, batch)) this.batches.begin(queue, flow);
+        for (const mark of FLOW_MARKS) delete headers[mark];
         const job: RecordedJob = { queue, id, name, data, key, delayMs, uniqueId: unique_id, priority, headers };
         if (ttl !== undefined) job.ttlMs = parseInt(ttl);
         if (batch !== undefined) job.batch = batch;
