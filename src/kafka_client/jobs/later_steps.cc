@@ -42,11 +42,15 @@ void LaterSteps::note_on_failure(Batch& batch, const records::RecordView& record
 
 void LaterSteps::note_chosen(const records::RecordView& record, const kafka::DeadLetter& letter) {
   if (chosen_jobs_.insert(letter.offset).second) bytes_ += kNotedLetterBytes;
-  const auto name = batch_fields_in(record.headers).batch;
-  if (!name) return;
-  Batch& batch = find_or_add(*name)->second;
+  const JobBatchFields fields = batch_fields_in(record.headers);
+  if (!fields.batch) return;
+  auto& [name, batch] = *find_or_add(*fields.batch);
   batch.newest_chosen = std::max(batch.newest_chosen, letter.offset);
   note_on_failure(batch, record, letter.offset);
+  if (!fields.after || letter.reason != kReasonOfDeadFollower) return;
+  find_or_add(*fields.after)
+      ->second.chosen_followers.push_back({record.partition, record.offset, letter.offset, &name});
+  bytes_ += kNotedLetterBytes;
 }
 
 void LaterSteps::note_open(const records::RecordView& record, const kafka::DeadLetter& letter,
@@ -91,26 +95,38 @@ LaterSteps::Plan LaterSteps::plan(const std::map<std::string, std::int64_t>& fir
     const auto first = first_members.find(name);
     return first != first_members.end() && job >= first->second;
   };
+  const auto is_member = [&is_in](const Follower& one) {
+    return one.batch != nullptr && is_in(*one.batch, one.job);
+  };
   std::map<const std::string*, std::int64_t> dead_counts;
-  std::vector<const std::string*> going_on;
+  std::set<const std::string*> with_returned_member;
   for (const auto& entry : batches_) {
     const std::string& name = entry.first;
-    const std::int64_t dead =
+    dead_counts[&name] +=
         std::ranges::count_if(entry.second.dead_members, [&](std::int64_t job) { return is_in(name, job); });
-    dead_counts[&name] = dead;
-    if (dead == 0 && is_in(name, entry.second.newest_chosen)) going_on.push_back(&name);
+    if (is_in(name, entry.second.newest_chosen)) with_returned_member.insert(&name);
+    for (const Follower& follower : entry.second.chosen_followers)
+      if (is_member(follower)) ++dead_counts[follower.batch];
   }
+  std::vector<const std::string*> going_on;
+  for (const auto& [name, dead] : dead_counts)
+    if (dead == 0) going_on.push_back(name);
+  const auto revive = [&](const Follower& follower) {
+    if (!is_member(follower)) return;
+    with_returned_member.insert(follower.batch);
+    if (--dead_counts[follower.batch] == 0) going_on.push_back(follower.batch);
+  };
   Plan found;
   while (!going_on.empty()) {
     const std::string& name = *going_on.back();
     going_on.pop_back();
     const Batch& batch = batches_.at(name);
+    for (const Follower& follower : batch.chosen_followers) revive(follower);
+    if (!with_returned_member.contains(&name)) continue;
     if (is_in(name, batch.carrier)) found.on_failure.push_back({name, batch.on_failure});
     for (const Follower& follower : batch.followers) {
       found.letters.emplace_back(follower.partition, follower.offset);
-      if (follower.batch != nullptr && is_in(*follower.batch, follower.job) &&
-          --dead_counts[follower.batch] == 0)
-        going_on.push_back(follower.batch);
+      revive(follower);
     }
   }
   std::ranges::sort(found.letters);

@@ -62,6 +62,8 @@ class LaterSteps {
     std::vector<std::int64_t> dead_members = {};
     // These have died of this batch.
     std::vector<Follower> followers = {};
+    // These are chosen members that have died of this batch. They die again if it keeps a dead member.
+    std::vector<Follower> chosen_followers = {};
     // The member at `carrier` has this header.
     std::string on_failure = {};
     std::int64_t carrier = -1;
@@ -71,7 +73,7 @@ class LaterSteps {
   Batches::iterator find_or_add(std::string_view name);
   void note_on_failure(Batch& batch, const records::RecordView& record, std::int64_t job);
 
-  // It has the batches of the chosen members, and those of all dead followers behind them.
+  // It has the batches that the chosen members join or have died of, and those of all dead followers behind them.
   Batches batches_;
   std::set<std::int64_t> chosen_jobs_;
   bool has_further_batches_ = true;

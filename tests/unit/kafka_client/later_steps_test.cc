@@ -64,6 +64,13 @@ TEST_F(LaterStepsTest, TheLaterStepsStayWhileAnotherMemberIsDead) {
   EXPECT_TRUE(on_failure.empty());
 }
 
+TEST_F(LaterStepsTest, AFollowerTakesItsLaterStepsAlongOnlyIfItWillNotDieAgain) {
+  EXPECT_EQ(taken_along({12, "f/2", "f/1"}, {{10, "f/1"}, {13, "f/3", "f/2", "undo"}}), Jobs());
+  EXPECT_TRUE(on_failure.empty());
+  EXPECT_EQ(taken_along({12, "f/2", "f/1"}, {{13, "f/3", "f/2", "undo"}}), Jobs({13}));
+  EXPECT_EQ(on_failure.size(), 1U);
+}
+
 TEST_F(LaterStepsTest, AnEarlierRunOfTheNameNeitherStartsNorStopsTheFlow) {
   EXPECT_EQ(taken_along({1, "f/1"}, {{12, "f/2", "f/1"}}), Jobs());
   EXPECT_EQ(taken_along({10, "f/1"}, {{1, "f/1"}, {12, "f/2", "f/1"}}), Jobs({12}));
