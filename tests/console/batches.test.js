@@ -190,7 +190,7 @@ async function runFollowers() {
 
 async function turnPages() {
   await add(...Array.from({ length: 100 }, (_, number) => ({ id: `job-${number}`, batch: `import-${number}` })));
-  await add({ id: "alone", after: LONGEST_NAME });
+  await add({ id: "alone", after: LONGEST_NAME, may_be_empty: true });
   await openJob("alone");
   await tab.sees("It has followers, and no members. So its followers do not wait.");
   await tab.go("queues/docs");

@@ -71,7 +71,7 @@ class FlowTest(MirrorTest):
 
         A follower of an empty batch is added behind them. So a wrongly released follower has its chance to come."""
         probe = f"probe-{next(self.probes)}"
-        self.add(follower(probe, probe))
+        self.add(follower(probe, probe, may_be_empty=True))
         jobs = self.take_until(probe, *ids)
         # A slow backup may bring earlier ones back.
         probes = {one for one in jobs if one.startswith("probe-")}

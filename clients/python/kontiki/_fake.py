@@ -214,7 +214,9 @@ class Memory(Transport):
                 job = {name: value for name, value in self._added[entry["offset"]].items() if name != "delay"}
                 returned.append(self._store(entry["topic"], job, entry))
             letters = []
-            for batch, member in {self.batches.repaired_by(one): one for one in returned}.items():
+            members = {(one["topic"], one["batch"]): one for one in returned}
+            for member in members.values():
+                batch = self.batches.repaired_by(member)
                 followers = [] if batch is None else batch.followers
                 letters += [one for one in followers
                             if (one["state"], one["last_error"]) == ("dead", REASON_OF_DEAD_FOLLOWER)]

@@ -64,11 +64,20 @@ class FakeBatches:
             del self._batches[queue, step]
 
     def repaired_by(self, member: Entry) -> Batch | None:
-        """Returns the batch of a member that has returned, unless it has begun anew or has a further dead member."""
+        """Returns the batch of a member that has returned, unless it has begun anew or will fail again."""
         batch = self._batches.get((member["topic"], member["batch"]))
         if batch is None or batch is not self._joined[member["offset"]][0]:
             return None
-        return None if any(one["state"] == "dead" for one in batch.failed.values()) else batch
+        seen, left = {batch}, [batch]
+        while left:
+            step = left.pop()
+            if any(one["state"] == "dead" for one in step.failed.values()):
+                return None
+            earlier = {self._followed[one["offset"]] for one in step.unfinished.values()
+                       if one["after"] and one["when"] == "accepted"} - seen
+            seen |= earlier
+            left += earlier
+        return batch
 
     def may_return(self, dead: Entry) -> bool:
         """A follower needs its own batch, and not a later one of that name."""

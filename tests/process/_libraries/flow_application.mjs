@@ -16,7 +16,7 @@ function translated(given) {
     const fields = Object.entries(given).map(([name, value]) => {
         if (name === "delay" || name === "timeout") return [`${name}Ms`, value * 1000];
         if (name === "on_failure") return ["onFailure", translated(value)];
-        return [name === "unique_id" ? "uniqueId" : name, value];
+        return [name === "unique_id" || name === "may_be_empty" ? camelCase(name) : name, value];
     });
     return Object.fromEntries(fields);
 }
@@ -25,7 +25,7 @@ const client = isFake ? new FakeClient() : new kontiki.Client(plan.urls, transla
 
 function say(fields) {
     const plain = (_, value) => {
-        if (value?.isRepeat !== undefined) return { ...value, is_repeat: value.isRepeat, follows_empty_batch: value.followsEmptyBatch ?? false };
+        if (value?.isRepeat !== undefined) return { ...value, is_repeat: value.isRepeat };
         if (value?.onFailure !== undefined) return { ...value, on_failure: value.onFailure };
         return value instanceof Map ? [...value] : (value ?? null);
     };
@@ -40,6 +40,12 @@ async function handle(job, tries) {
     try {
         if (how === "fail" && !existsSync("mended")) throw new Error("broken");
         if (how === "results") seen.results = await job.results();
+        if (how === "fail until" && !existsSync(argument)) throw new Error(`no ${argument}`);
+        if (how === "failure") {
+            const { jobId, jobName, ...failure } = await job.failure();
+            seen.failure = { ...failure, job_id: jobId, job_name: jobName };
+            seen.results = await job.results();
+        }
         if (how === "add") await client.queue(job.queue).addMany(translated(argument.map((one) => ({ ...one, batch: job.batch }))));
         return how === "return" ? argument : undefined;
     } catch (error) {

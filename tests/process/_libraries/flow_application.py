@@ -40,6 +40,10 @@ def handle(job, read_results=None):
                 return value
             case ["results"]:
                 seen["results"] = list((read_results or job.results)().items())
+            case ["fail until", file] if not Path(file).exists():
+                raise ValueError(f"no {file}")
+            case ["failure"]:
+                seen.update(failure=asdict(job.failure()), results=list(job.results().items()))
             case ["add", jobs]:
                 client.queue(job.queue).add_many([{**one, "batch": job.batch} for one in jobs])
     except Exception as error:

@@ -8,7 +8,6 @@ from .scene import has, same, until
 DEAD_FOLLOWER = {"state": "dead", "last_error": "a member of its batch has failed"}
 WAITING = {"state": "waiting", "why": "batch", "due_ms": None}
 CANCELLED = {"state": "finished", "outcome": "cancelled"}
-ACCEPTED = {"state": "finished", "outcome": "accepted"}
 
 
 def job(id, *data, **options):
@@ -109,7 +108,7 @@ def one_redrive_continues_a_failed_chain(flows):
     has(flows.runs("a", "c", "d")["c"], results=[["a", None], ["b", 2]])
     flows.counts("f/1", accepted=2)
     flows.counts("f/3", accepted=1)
-    flows.shows("undo", **ACCEPTED)
+    flows.shows("undo", **CANCELLED)
 
 
 def a_follower_that_is_redriven_alone_dies_again(flows):
@@ -119,11 +118,9 @@ def a_follower_that_is_redriven_alone_dies_again(flows):
     same(flows.redrive_job("b"), True)
     flows.shows("b", offset=2, **DEAD_FOLLOWER)
     flows.mend("b")
-    same(flows.redrive(batch="f/1"), 1)
-    flows.runs("a")
-    flows.shows("b", **DEAD_FOLLOWER)
-    same(flows.redrive(after="f/1"), 1)
-    flows.runs("b")
+    same(flows.redrive(after="f/2"), 0)
+    same(flows.redrive(batch="f/1"), 2)
+    flows.runs("a", "b")
 
 
 def when_decides(flows):
@@ -141,8 +138,8 @@ def an_empty_batch_is_accepted(flows):
     flow = flows.add_flow([[], job("a", "results")])
     has(flow, batches=[flow["name"] + "/1"], on_failure=None)
     assert flows.add_flow([])["name"] != flow["name"]
-    flows.add("job", ["results"], id="b", after="unknown")
-    flows.add("job", [], id="c", after="unknown", when="failed")
+    flows.add("job", ["results"], id="b", after="unknown", may_be_empty=True)
+    flows.add("job", [], id="c", after="unknown", when="failed", may_be_empty=True)
     same([one["results"] for one in flows.runs("a b").values()], [[], []])
     flows.shows("c", **CANCELLED)
     flows.counts("unknown")
@@ -158,10 +155,13 @@ def members_add_members_and_form_trees(flows):
     has(seen["root"], results=[["branch", None]])
 
 
-def a_circle_waits_and_holds_up_nobody(flows):
-    flows.add_many([job("a", batch="x", after="y"), job("b", batch="y", after="x"), job("c")])
-    flows.runs("c")
-    flows.shows("a b", **WAITING)
+def the_add_that_closes_a_circle_is_refused(flows):
+    has(flows.refuses("for ever", "add_many", [job("a", batch="x", after="y"), job("b", batch="y", after="x")]),
+        status=400)
+    flows.add_many([job("a", batch="x"), job("b", batch="y", after="x"), job("c", batch="z", after="y")])
+    has(flows.refuses("for ever", "add", "job", [], id="d", batch="x", after="z"), status=400)
+    flows.runs("a", "b", "c")
+    same(flows.get("d"), None)
 
 
 def a_delayed_member_holds_its_follower(flows):
@@ -179,10 +179,10 @@ def every_other_end_is_a_failure(flows):
     flows.add_flow([job("d"), job("e"), job("f")], name="g")
     same(flows.cancel("e"), True)
     flows.shows("f", **DEAD_FOLLOWER)
-    flows.add_many([job("x", batch="x", after="y"), job("y", batch="y", after="x")])
+    flows.add_many([job("x", batch="x", delay=3600), job("y", after="x")])
     same(flows.cancel_ready(), 1)
     flows.counts("g/1", failed=1)
-    flows.shows("x y", **WAITING)
+    flows.shows("y", **WAITING)
     same(flows.purge(), 2)
     flows.counts("x", failed=1)
     flows.add("job", [], id="last")
@@ -201,8 +201,9 @@ def a_late_member_shortens_no_list(flows):
     flows.runs("a")
     flows.add_many([job("b", "results", after="x"), job("c", "results", after="x", when="ended")])
     flows.shows("b c", state="ready")
-    flows.add_many([job("late", batch="x", after="y"), job("circle", batch="y", after="x")])
-    for seen in flows.runs("b c").values():
+    flows.add_many([job("gate", batch="y", after="w"), job("late", batch="x", after="y"), job("first", batch="w")])
+    tries = flows.runs("b c", "first", "gate", "late")
+    for seen in tries["b"], tries["c"]:
         assert "has an unfinished member" in seen["error"]["message"], seen
 
     flows.add("job", ["return", 2], id="d", batch="z")
@@ -263,6 +264,7 @@ def a_mistake_stores_nothing(flows):
             ("Step 3 .*repeats", [unique("u"), unique("u")], {}), ("Job 1 of step 2", [[[job("bad")]]], {}),
             ("Step 2", ["bad"], {}), ("priority", [job("bad", priority="top")], {}),
             ("on_?[fF]ailure.*cannot have a delay", [], {"on_failure": job("bad", delay=5)}),
+            ("on_?[fF]ailure has .* bytes", [], {"on_failure": job("bad", "x" * 9000)}),
             ("on_?[fF]ailure", [], {"on_failure": [job("bad")]}), ("bytes", [], {"name": "n" * 255})]:
         has(flows.refuses(pattern, "add_flow", [large, *steps], **options), status=None)
     flows.refuses("list", "add_flow", job("bad"))
@@ -316,10 +318,12 @@ def a_flow_is_one_request_and_a_lost_answer_stores_it_once(flows):
 
 def a_large_flow_can_only_lack_its_end(flows):
     proxy = flows.through_proxy(timeout=8)
-    proxy.fate = lambda path: 503 if "/add" in path and len(proxy.seen("/add")) >= 2 else None
+    # The three later requests are checked first.
+    proxy.fate = lambda path: 503 if "/add" in path and len(proxy.seen("/add")) >= 5 else None
     members = [job(id, "x" * 500_000) for id in "abcd"]
     flows.refuses("first 2 jobs are stored", "add_flow", [members, job("z")], on_failure=job("undo"), name="f")
-    same({one["id"] for request in proxy.seen("/add") for one in json.loads(request.body)["jobs"]}, set("abc"))
+    bodies = [json.loads(request.body) for request in proxy.seen("/add")]
+    same({one["id"] for body in bodies if "dry_run" not in body for one in body["jobs"]}, set("abc"))
     flows.counts("f/1", unfinished=2)
     same(flows.batch("f/2"), None)
 

@@ -1,6 +1,6 @@
 """Situations in which a follower must get exactly its members' results, or must not run. Each gets a `Flows`."""
 from .flows import CANCELLED, DEAD_FOLLOWER, WAITING, job, unique
-from .scene import has, same, until
+from .scene import has, same
 
 
 def an_empty_step_has_no_results(flows):
@@ -37,32 +37,77 @@ def a_name_that_has_ended_begins_anew(flows):
     same(flows.batch_results("hourly/1"), [["count2", 10]])
 
 
-def a_flow_that_joins_an_unfinished_run_warns(flows):
-    def warnings():
-        return flows.application.output.with_suffix(".err").read_text().count("has joined an earlier run")
+def a_named_flow_is_dropped_or_refused_as_a_whole(flows):
+    def add(first, second, **options):
+        return [one["is_repeat"] for one in flows.add_flow([first, second], name="f", **options)["jobs"]]
 
-    flows.add_flow([job("a1"), job("b1")], name="hourly")
-    flows.runs("a1", "b1")
-    for _ in range(2):
-        flows.add_flow([unique("a2"), unique("b2")], name="hourly")
-    flows.counts("hourly/1", unfinished=1)
-    same(warnings(), 0)
-    flows.add_flow([job("a3"), job("b3")], name="hourly")
-    until("the library has warned once", lambda: warnings() == 1)
+    same(add(unique("a"), unique("b")), [False, False])
+    same(add(unique("a"), unique("b")), [True, True])
+    for steps, options in (([job("c"), job("d")], {}), ([unique("a"), job("d")], {}), ([job("c"), unique("b")], {}),
+                           ([unique("a"), unique("b")], {"on_failure": job("c")})):
+        has(flows.refuses("has not ended", "add_flow", steps, name="f", **options), status=400)
+    same([flows.get("c"), flows.get("d")], [None, None])
+    flows.runs("a", "b")
+    same(add(unique("a"), unique("b")), [False, False])
+    flows.runs("a", "b")
+    flows.counts("f/2", accepted=1)
 
 
 def on_failure_comes_behind_all_steps(flows):
-    # The first step waits for a gate, which follows itself until it is cancelled.
-    flows.add_many([job("gate", batch="x", after="y"), job("circle", batch="y", after="x"),
-                    job("reserve", batch="1", after="x", when="ended"), job("charge", batch="2", after="1"),
-                    job("ship", batch="3", after="2"), job("refund", after="3", when="failed")])
+    flows.add_flow([job("reserve"), job("charge"), job("ship")], on_failure=job("refund", "failure"), name="f")
     same(flows.cancel("ship"), True)
-    flows.counts("3", failed=1)
-    flows.add("job", [], id="probe", after="nothing")
-    flows.runs("probe")
+    flows.counts("f/3", failed=1)
     flows.shows("refund", **WAITING)
-    same(flows.cancel("gate"), True)
-    flows.runs("reserve", "charge", "refund")
+    has(flows.runs("reserve", "charge", "refund")["refund"]["failure"], step=3, batch="f/3", job_id=None, error=None)
+
+
+def on_failure_learns_of_each_failure(flows):
+    def fails_at(step, id, seen, results):
+        has(seen["undo"]["failure"], step=step, batch=f"f/{step}", job_id=id, job_name="job")
+        assert seen["undo"]["failure"]["error"].endswith(f"no {id}"), seen
+        has(seen["undo"], results=results)
+        (flows.scene.folder / id).touch()
+
+    flows.add_flow([[job("a", "return", 1), job("b", "fail until", "b")], job("c", "fail until", "c"),
+                    [job("d", "fail until", "d"), job("e", "return", 5)]], on_failure=job("undo", "failure"), name="f")
+    fails_at(1, "b", flows.runs("a b", "undo"), [["a", 1]])
+    flows.mend("b c d e")
+    same(flows.redrive(), 4)
+    fails_at(2, "c", flows.runs("b", "c", "undo"), [["a", 1], ["b", None]])
+    flows.mend("c d e")
+    same(flows.redrive_job("c"), True)
+    fails_at(3, "d", flows.runs("c", "d e", "undo"), [["a", 1], ["b", None], ["c", None], ["e", 5]])
+    same(flows.redrive_job("d"), True)
+    flows.runs("d")
+    flows.shows("undo", **CANCELLED)
+
+
+def one_member_takes_only_its_own_flow_along(flows):
+    flows.add_flow([[job("a", "fail"), job("b", "fail")], job("c"), job("d")])
+    flows.add_flow([job("x", "fail"), job("y")])
+    flows.runs("a b x")
+    flows.mend("a b c d x y")
+    same(flows.redrive_job("a"), True)
+    flows.runs("a")
+    flows.shows("c d", **DEAD_FOLLOWER)
+    same(flows.redrive_job("b"), True)
+    flows.runs("b", "c", "d")
+    flows.shows("y", offset=5, **DEAD_FOLLOWER)
+
+
+def an_ordered_queue_refuses_later_steps_with_a_key(flows):
+    flows.application.queue = f"{flows.scene.queue}-ordered"
+    flows.ensure(batches=True, ordered=True)
+    has(flows.refuses("would overtake", "add_flow", [job("a", key="k"), job("b", key="k")]), status=400)
+    same(flows.get("a"), None)
+    flows.add_flow([job("a", key="k"), job("b")])
+    flows.runs("a", "b")
+
+
+def a_flow_with_a_job_that_is_too_large_stores_nothing(flows):
+    steps = [job("charge"), job("mail", "x" * 2_000_000)]
+    has(flows.refuses("No job is stored", "add_flow", steps, on_failure=job("refund")), status=413)
+    same(flows.get("charge"), None)
 
 
 def a_follower_of_a_flows_name_is_refused(flows):
@@ -84,10 +129,13 @@ def a_follower_in_another_queue_is_refused(flows):
     flows.shows("delete", **WAITING)
 
 
-def an_add_says_that_its_batch_is_empty(flows):
+def a_follower_of_an_empty_batch_is_refused(flows):
     flows.add("job", [], id="a", batch="right")
-    added = flows.add_many([job("b", after="right"), job("c", after="rihgt"), job("d")])
-    same([bool(one.get("follows_empty_batch")) for one in added], [False, True, False])
+    has(flows.refuses("'rihgt' has no members", "add_many", [job("b", after="right"), job("c", after="rihgt")]),
+        status=400)
+    same(flows.get("b"), None)
+    flows.add_many([job("b", after="later"), job("c", batch="later"), job("d", after="none", may_be_empty=True)])
+    flows.runs("a b c d")
 
 
 def a_burst_waits_for_a_redriven_follower(flows):

@@ -6,14 +6,16 @@ import { assert, kontiki, listen, name, numbers, queue, url, work } from "./rig.
 
 const jobs = (count, data) => numbers(count).map(() => ({ name: "job", data }));
 
-/** `meddle` gets the jobs and the number of each add. It may give "refuse", or "lose" for the answer. */
+/** `meddle` gets the jobs and the number of each add that is no dry run. It may give "refuse", or "lose" for the answer. */
 async function watched(meddle = () => {}) {
     await queue.ensure({ batches: true });
     const events = [];
     const requests = [];
     const proxy = http.createServer(async (request, response) => {
         const body = await text(request);
-        const number = requests.push(JSON.parse(body).jobs);
+        const { jobs, dry_run } = JSON.parse(body);
+        if (dry_run) return response.end('{"jobs":[]}');
+        const number = requests.push(jobs);
         events.push(`sent ${number}`);
         const fate = await meddle(requests.at(-1), number);
         if (fate === "refuse") return response.writeHead(403).end();

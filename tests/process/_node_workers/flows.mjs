@@ -94,8 +94,7 @@ export async function oneRedriveContinuesAChain() {
     await assert.rejects(queue.wait("second"), DEAD);
 
     assert.deepEqual([await queue.redrive({ batch: "other" }), await queue.redrive({ after: "f/3" })], [0, 0]);
-    assert.equal(await queue.redrive({ batch: "f/1" }), 1);
-    assert.equal(await queue.redrive(), 2);
+    assert.equal(await queue.redrive({ batch: "f/1" }), 3);
     assert.deepEqual(await counts("f/1"), [1, 1, 0]);
     assert.deepEqual(await runUntil("third", ({ id }) => id), ["bad", "second", "third"]);
     assert.deepEqual([...(await queue.batchResults("f/1")).keys()], ["bad", "good"]);
@@ -112,12 +111,13 @@ export async function aMemberAddsMembers() {
 
 export async function anEmptyBatchCountsAsAccepted() {
     await queue.ensure(RULES);
-    await queue.addMany([named("undo", { after: "none", when: "failed" }), named("next", { after: "none" })]);
+    const empty = { after: "none", mayBeEmpty: true };
+    await queue.addMany([named("undo", { ...empty, when: "failed" }), named("next", empty)]);
     assert.deepEqual(await runUntil("next", async (job) => (await job.results()).size), ["next"]);
     assert.equal(await queue.wait("next"), 0);
     await assert.rejects(queue.wait("undo"), { outcome: "cancelled" });
-    const empty = await queue.addFlow([[]], { name: "f", onFailure: named("never") });
-    assert.deepEqual([empty, await queue.get("never")], [{ name: "f", batches: [], jobs: [], onFailure: null }, null]);
+    const flow = await queue.addFlow([[]], { name: "f", onFailure: named("never") });
+    assert.deepEqual([flow, await queue.get("never")], [{ name: "f", batches: [], jobs: [], onFailure: null }, null]);
 }
 
 export async function aCancelledMemberHasFailed() {
@@ -125,7 +125,7 @@ export async function aCancelledMemberHasFailed() {
     await queue.addFlow([named("first"), named("second")]);
     assert(await queue.cancel("first"));
     await assert.rejects(queue.wait("second"), DEAD);
-    await queue.addMany([named("hen", { batch: "a", after: "b" }), named("egg", { batch: "b", after: "a" })]);
+    await queue.addMany([named("egg", { batch: "a", delayMs: 3_600_000 }), named("hen", { after: "a" })]);
     assert.deepEqual([await queue.cancelReady(), (await queue.get("hen")).why, await queue.purge()], [0, "batch", 2]);
     assert.deepEqual(await counts("a"), [0, 0, 1]);
 }

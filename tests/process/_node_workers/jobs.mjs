@@ -81,15 +81,17 @@ export async function aLockShorterThanATakeServes() {
     await worker.end();
 }
 
-export async function anUnknownNameWaitsAndThenFails() {
+export async function anUnknownNameWaitsForAnotherWorker() {
     await queue.ensure({ ...RULES, tries: 1 });
     const old = work(() => {}, { handles: "mail" });
     const added = await queue.add("preview");
     await until(() => old.got(kontiki.UnknownName));
-    const newer = work(() => {}, { handles: "preview", unknownNameWaitMs: 1500 });
-    await old.end();
+    const newer = work(() => {}, { handles: "preview" });
     await queue.wait(added);
-    await assert.rejects(queue.wait(await queue.add("prevew")), /no handler for the name 'prevew'/);
+    await old.end();
+    const misspelled = await queue.add("prevew");
+    await until(async () => (await queue.get(misspelled)).history.length > 1);
+    assert.notEqual((await queue.get(misspelled)).state, "dead");
     await newer.end();
 }
 

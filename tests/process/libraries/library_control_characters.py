@@ -33,7 +33,6 @@ const worker = new Worker(client, "q", { burst: true }).handle("*", (job) => {
 });
 worker.on("failed", (job, error) => Promise.reject(error));
 await worker.run();
-await client.queue("q").add("follower", null, { after: process.argv[2] });
 await client.close();
 """
 

@@ -16,7 +16,7 @@ WITH_BOTH = (
     flows.when_decides,
     flows.an_empty_batch_is_accepted,
     flows.members_add_members_and_form_trees,
-    flows.a_circle_waits_and_holds_up_nobody,
+    flows.the_add_that_closes_a_circle_is_refused,
     flows.a_delayed_member_holds_its_follower,
     flows.every_other_end_is_a_failure,
     flows.equal_ids_shorten_no_list,

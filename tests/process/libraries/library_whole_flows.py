@@ -11,11 +11,18 @@ SITUATIONS = (
     whole_flows.an_empty_step_has_no_results,
     whole_flows.a_unique_id_has_one_result,
     whole_flows.a_name_that_has_ended_begins_anew,
-    whole_flows.a_flow_that_joins_an_unfinished_run_warns,
+    whole_flows.a_named_flow_is_dropped_or_refused_as_a_whole,
+    whole_flows.on_failure_learns_of_each_failure,
+    whole_flows.one_member_takes_only_its_own_flow_along,
+    whole_flows.an_ordered_queue_refuses_later_steps_with_a_key,
     whole_flows.on_failure_comes_behind_all_steps,
     whole_flows.a_follower_of_a_flows_name_is_refused,
     whole_flows.a_follower_in_another_queue_is_refused,
-    whole_flows.an_add_says_that_its_batch_is_empty,
+    whole_flows.a_follower_of_an_empty_batch_is_refused,
+)
+WITH_A_BROKER = (
+    whole_flows.a_burst_waits_for_a_redriven_follower,
+    whole_flows.a_flow_with_a_job_that_is_too_large_stores_nothing,
 )
 
 
@@ -40,7 +47,7 @@ class LibraryWholeFlows(ProcessTest):
     def test_a_broker(self):
         broker, = self.cluster(1)
         self.http, self.urls = Http(broker), [f"http://{broker.http}"]
-        play(self, rows((*SITUATIONS, whole_flows.a_burst_waits_for_a_redriven_follower)), at_once=3)
+        play(self, rows(SITUATIONS + WITH_A_BROKER), at_once=3)
 
 
 if __name__ == "__main__":

@@ -125,7 +125,7 @@ class WithBroker(PythonTest):
         self.run_worker(app.worker())
         self.assertEqual(g.queue.wait(flow.jobs[-1], HANG_SECONDS), [6])
 
-        added = asyncio.run(g.using(queue="new", after="nothing").add_async())
+        added = asyncio.run(g.using(queue="new", after="nothing", may_be_empty=True).add_async())
         self.assertEqual(self.library.queue("new").get(added.id)["after"], "nothing")
 
     def test_a_queue_with_partitions_refuses_only_flows(self):
@@ -151,7 +151,7 @@ class WithBroker(PythonTest):
         proxy.fate = lambda path: SILENCE if "/batch/results" in path else None
         queue = self.library.queue("q")
         queue.ensure(batches=True, results_ms=60_000, backoff_ms=0)
-        added = queue.add("job", after="nothing", timeout=0.5, tries=1)
+        added = queue.add("job", after="nothing", may_be_empty=True, timeout=0.5, tries=1)
         self.save("work.py", f"""if True:
             import kontiki
             worker = kontiki.Worker(kontiki.Client("{proxy.url}"), "q", processes=1, start_method="fork")
@@ -160,7 +160,7 @@ class WithBroker(PythonTest):
         self.program("work.py")
         self.assertRaisesRegex(kontiki.JobFailed, "timeout", queue.wait, added, HANG_SECONDS)
         proxy.fate = lambda path: None
-        self.assertEqual(queue.wait(queue.add("job", after="nothing"), HANG_SECONDS), {})
+        self.assertEqual(queue.wait(queue.add("job", after="nothing", may_be_empty=True), HANG_SECONDS), {})
 
     def test_results_pass_the_encoder(self):
         client = self.enterContext(kontiki.Client(self.url, encoder=kontiki.Encoder()))

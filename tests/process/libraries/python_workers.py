@@ -126,7 +126,7 @@ def a_thawed_worker_starts_no_stale_job(scene):
     has(worker.awaits("start"), id="fresh")
 
 
-def an_unknown_name_waits_and_then_fails(scene):
+def an_unknown_name_waits_for_another_worker(scene):
     scene.create(tries=1)
     scene.add("lambda", new=None)
     proxy = scene.proxy()
@@ -135,9 +135,9 @@ def an_unknown_name_waits_and_then_fails(scene):
     old.process.terminate()
     same((old.ends(), len(old.events("error", kind="UnknownName"))), ({}, 1))
     scene.add("lamda", misspelled=None)
-    scene.worker(handlers={"lambda": {}}, unknown_name_wait=1)
+    scene.worker(handlers={"lambda": {}})
     scene.job("new", outcome="accepted")
-    scene.job("misspelled", state="dead", last_error="This worker has no handler for the name 'lamda'.")
+    scene.job("misspelled", state="waiting")
 
 
 def coroutines_share_a_loop_and_are_cancelled(scene):
@@ -223,7 +223,7 @@ WAYS = {
     a_last_try_after_a_crash_waits_in_the_queue_and_keeps_its_place: "threads",
     a_cancelled_job_is_not_stuck: "threads",
     a_thawed_worker_starts_no_stale_job: "threads",
-    an_unknown_name_waits_and_then_fails: "threads",
+    an_unknown_name_waits_for_another_worker: "threads",
     coroutines_share_a_loop_and_are_cancelled: "threads asyncio fork",
     the_end_of_the_loop_costs_no_try: "asyncio",
     failures_show_their_causes: "threads fork",

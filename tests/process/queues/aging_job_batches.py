@@ -48,7 +48,7 @@ class AgingJobBatches(FlowTest):
             self.assertEqual(self.patiently("POST", "/queues/q/add", {"jobs": jobs})[0], 200)
         self.assertEqual([self.counts("old"), self.counts("spare")], [None, (0, 1, 0)])
 
-        self.add(follower("sum", "old"))
+        self.add(follower("sum", "old", may_be_empty=True))
         status, body = self.patiently("GET", "/api/queues/q/batch/results?name=old")
         self.assertEqual(status, 409, body)
         self.assertIn("has forgotten earlier members of 'old'", body["message"])

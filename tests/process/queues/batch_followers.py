@@ -80,7 +80,7 @@ class Followers(BatchTest):
         self.assertEqual(self.listed(state="dead"), ["f/0-0", "second", "third"])
         self.assertEqual(self.listed(state="dead", batch="f/1"), ["second"])
         self.assertEqual(self.listed(state="dead", after="f/1"), ["third"])
-        self.assertEqual(self.ask("dlq redrive dlq.jobs --batch f/0 --dry-run")["messages"], 1)
+        self.assertEqual(self.ask("dlq redrive dlq.jobs --batch f/0 --dry-run")["messages"], 3)
         self.assertEqual(self.http.get("/api/topics/dlq.jobs/dead-letters?after=f/0")["read"]["messages"], 1)
         self.assertEqual(self.ask("dlq redrive dlq.jobs")["messages"], 3)
         again, = self.grab("f/0-0")
@@ -112,7 +112,9 @@ class Followers(BatchTest):
 
         self.assertEqual(self.http.code("GET", "/api/queues/jobs/batch?name=none"), 40406)
         self.fails("queue batch jobs none", NOT_FOUND, "has no batch 'none'")
-        self.put(job("alone", after="none"), job("unneeded", after="none", when="failed"))
+        self.refuses_job("has no members", after="none")
+        self.put(job("alone", after="none", may_be_empty=True),
+                 job("unneeded", after="none", when="failed", may_be_empty=True))
         self.finish("alone")
         self.await_job("unneeded", outcome="cancelled")
         self.assert_counts("none")
@@ -121,14 +123,16 @@ class Followers(BatchTest):
 
     def test_an_operator_runs_cancels_and_purges(self):
         self.start()
-        self.put(job("x", batch="p", after="q"), job("y", batch="q", after="p"), job("later", delay="1h"))
+        self.put(job("later", batch="o", delay="1h"), job("x", batch="p", after="o"), job("y", after="p"))
+        self.refuses_job("for ever", batch="o", after="p")
         self.assertEqual(self.ask("queue job run-all jobs --state waiting")["count"], 1)
-        self.finish("later")
+        later, = self.grab("later")
         self.assertEqual(self.http.post("/api/queues/jobs/jobs/run-all", {"where": {"batch": "p"}})["count"], 0)
         self.assert_waits("x", "y")
         self.do("queue job run jobs x")
         self.finish("x")
         self.finish("y")
+        self.accept(later)
 
         self.put(*members("b", 3, delay="1h"), *members("c", 1, delay="1h"), job("undo", after="b", when="failed"),
                  job("forced", after="c"), job("kept", after="c", key="k"))

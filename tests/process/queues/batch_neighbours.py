@@ -11,16 +11,13 @@ from _sqs import JsonSqs
 
 
 class Neighbours(BatchTest):
-    def test_a_follower_holds_up_no_job_of_its_key_and_joins_its_end(self):
+    def test_an_ordered_queue_takes_only_followers_without_a_key(self):
         self.start("--ordered")
-        self.put(job("member", batch="b", key="m"), job("follower", after="b", key="k"),
-                 job("first", key="k"), job("second", key="k"))
-        member, first = self.grab("member", "first")
+        self.put(job("member", batch="b", key="k"), job("follower", after="b"))
+        self.refuses_job("would overtake", after="b", key="k")
+        member, = self.grab("member")
         self.assert_waits("follower")
         self.accept(member)
-        self.await_job("follower", why="key")
-        self.accept(first)
-        self.finish("second")
         self.finish("follower")
 
     def test_a_follower_takes_no_turn_and_no_place_in_a_fair_queue(self):

@@ -1,8 +1,8 @@
-"""Results keep the order of the first adds, and a redrive says which flows it does not continue."""
+"""Results keep the order of the first adds, and a redrive continues the flows of its letters."""
 import unittest
 
-from _commands import REFUSED
-from _flow_site import MEMBER_FAILED, RULES, FlowTest, flow, follower, members
+from _commands import NOT_DELIVERED, REFUSED
+from _flow_site import RULES, FlowTest, flow, follower, members
 from _gaps import GAP, skip_offsets
 
 
@@ -73,18 +73,26 @@ class JobBatchRedrives(FlowTest):
         self.assertEqual((answer["count"], answer["kept"]), (0, 2))
         self.assertIn("would not wait for that in the queue 'large'", answer["warning"])
 
-    def test_a_redrive_of_one_reason_names_the_way_on(self):
+    def test_one_letter_takes_the_later_steps_of_its_flow_along_and_no_others(self):
         self.begin(3)
         self.fail_b()
-        code, _, err = self.attempt("dlq redrive dlq.q --batch 1 --dry-run")
-        self.assertEqual(code, 0)
-        self.assertIn(f"kontiki dlq redrive dlq.q --reason '{MEMBER_FAILED}'", err)
-        chosen = {"reason": self.job("b")["last_error"]}
-        self.assertIn("later steps", self.http.post("/api/topics/dlq.q/dead-letters/redrive", chosen)["warning"])
-        self.work("b")
-        answer = self.http.post("/api/topics/dlq.q/dead-letters/redrive", {"reason": MEMBER_FAILED})
-        self.assertEqual(answer, {"count": 2, "is_complete": True})
-        self.work("join", "last")
+        self.add(flow("other-"))
+        jobs = self.take("other-a", "other-b", "other-c")
+        self.accept(jobs, "other-c")
+        self.reject(jobs, "other-a", "other-b")
+        self.work("other-undo")
+        self.await_letters(7)
+        self.assertEqual(self.ask("dlq redrive dlq.q --batch 1 --dry-run")["messages"], 3)
+        self.assertEqual(self.ask(f"dlq redrive dlq.q --offset {self.job('b')['letter']['offset']}")["messages"], 3)
+        self.work("b", "join", "last")
+        # The console sends this for a row.
+        for name, count in ("other-a", 1), ("other-b", 3):
+            offset = self.job(name)["letter"]["offset"]
+            row = {"topic": "q", "ranges": [{"partition": 0, "first": offset, "last": offset}]}
+            self.assertEqual(self.http.post("/api/topics/dlq.q/dead-letters/redrive", row),
+                             {"count": count, "is_complete": True})
+            self.work(name)
+        self.work("other-join", "other-last")
 
     def test_on_failure_waits_for_the_step_before_an_expired_one(self):
         self.begin()
@@ -95,13 +103,15 @@ class JobBatchRedrives(FlowTest):
         self.accept(jobs)
         self.work("undo")
 
-    def test_produce_warns_of_an_empty_batch(self):
+    def test_produce_refuses_an_empty_batch(self):
         self.begin()
         self.add(members("right", "a"))
         jobs = self.home / "jobs"
         jobs.write_text("job\n")
         self.assertEqual(self.attempt(f"produce q --after right --file {jobs}")[::2], (0, ""))
-        self.assertIn("'rihgt' has no members", self.attempt(f"produce q --after rihgt --file {jobs}")[2])
+        self.fails(f"produce q --after rihgt --file {jobs}", NOT_DELIVERED, "INVALID_RECORD")
+        self.assertIsNone(self.counts("rihgt"))
+        self.do(f"produce q --after none --may-be-empty --file {jobs}")
 
 
 if __name__ == "__main__":

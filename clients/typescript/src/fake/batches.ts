@@ -59,11 +59,16 @@ export class Batches {
         for (const [key] of this.#stepsOf(queue, flow)) this.#byName.delete(key);
     }
 
-    /** The member has returned. It is false if its batch has begun anew, or has a further dead member. */
+    /** The member has returned. It is false if its batch has begun anew, or will fail again. */
     isRepairedBy(member: Entry): boolean {
         const own = this.#joined.get(member)?.[0];
         if (!own || own !== this.#find(member.job.queue, member.job.batch!)) return false;
-        return ![...own.failed].some(({ info }) => info.state === "dead");
+        const steps = new Set([own]);
+        for (const step of steps) {
+            if ([...step.failed].some(({ info }) => info.state === "dead")) return false;
+            for (const one of step.unfinished) if (one.info.when === "accepted") steps.add(this.#followed.get(one)!);
+        }
+        return true;
     }
 
     /** A follower needs its own batch, and not a later one of that name. */

@@ -139,10 +139,8 @@ export class Store {
                 const job = { ...dead.job, delayMs: undefined };
                 return this.#all[this.#store(job, dead.info.value!, dead.info.headers, dead)]!;
             });
-            const repaired = new Map<string, Entry>();
-            for (const member of returned.filter((one) => this.batches.isRepairedBy(one))) {
-                repaired.set(`${member.job.queue} ${member.job.batch}`, member);
-            }
+            const members = new Map(returned.map((one) => [`${one.job.queue} ${one.job.batch}`, one]));
+            const repaired = new Map([...members].filter(([, member]) => this.batches.isRepairedBy(member)));
             for (const member of repaired.values()) this.#addOnFailureAgain(member);
             letters = this.#all.filter((entry) => {
                 const { state, last_error, topic, after } = entry.info;
