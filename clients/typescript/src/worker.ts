@@ -70,16 +70,7 @@ export class Worker<Jobs extends JobTypes<Jobs> = Untyped> {
         queues: string | Subscription | readonly string[] | readonly Subscription[],
         options: WorkerOptions = {},
     ) {
-        checkOptions(options, [
-            "concurrency",
-            "graceMs",
-            "onError",
-            "name",
-            "logger",
-            "signals",
-            "burst",
-            "prefetch",
-        ]);
+        checkOptions(options, ["concurrency", "graceMs", "onError", "name", "logger", "signals", "burst", "prefetch"]);
         const { concurrency = 1, graceMs = GRACE_MS, onError, logger = STDERR } = options;
         const { signals = true, burst = false, prefetch = 0 } = options;
         if (onError !== undefined && typeof onError !== "function") throw new TypeError("onError must be a function.");
@@ -96,11 +87,7 @@ export class Worker<Jobs extends JobTypes<Jobs> = Untyped> {
             burst,
         };
         const log = new WorkerLog(plan, checkLogger(logger), onError);
-        this.#handlers = new Handlers(
-            log,
-            (queue) => client.queue(queue).followed,
-            client.hooks,
-        );
+        this.#handlers = new Handlers(log, (queue) => client.queue(queue).followed, client.hooks);
         this.#runner = new Runner(plan, settings, this.#handlers, log);
         this.#isFake = client.isFake;
     }

@@ -143,7 +143,12 @@ export class FakeClient extends Client {
             throw new KontikiError(`The queue '${queue}' keeps no results. ${advice}`, { status: 409, code: CONFLICT });
         }
         if (route === "/batch/results") return this.#store.batches.results(queue, parameters.get("name")!);
-        if (route === "/jobs" && parameters.size === 2 && parameters.get("state") === "dead" && parameters.has("batch")) {
+        if (
+            route === "/jobs" &&
+            parameters.size === 2 &&
+            parameters.get("state") === "dead" &&
+            parameters.has("batch")
+        ) {
             return { jobs: this.#store.deadMembers(queue, parameters.get("batch")!), cursor: null };
         }
         if (route === "/job") {

@@ -20,7 +20,9 @@ export interface RecordedJob {
 }
 
 /** A job as JSON in the request of an add. */
-export interface SentJob extends Partial<Pick<RecordedJob, "id" | "key" | "priority" | "headers" | "batch" | "after" | "when">> {
+export interface SentJob extends Partial<
+    Pick<RecordedJob, "id" | "key" | "priority" | "headers" | "batch" | "after" | "when">
+> {
     value: string;
     token: string;
     delay?: string;

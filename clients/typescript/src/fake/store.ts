@@ -204,7 +204,19 @@ export class Store {
     }
 
     #add(queue: string, sent: SentJob): Added {
-        const { value, token, key, delay, ttl, unique_id, batch, after, when, priority = "normal", headers = {} } = sent;
+        const {
+            value,
+            token,
+            key,
+            delay,
+            ttl,
+            unique_id,
+            batch,
+            after,
+            when,
+            priority = "normal",
+            headers = {},
+        } = sent;
         const id = unique_id ?? sent.id!;
         const known = this.#byToken.get(`${queue} ${token}`);
         if (known) return known;
