@@ -153,7 +153,9 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
     }
 
     /** Creates the queue, or alters only the given rules. Many processes may call it at once. */
-    async ensure(rules: InBothCases<QueueRules & { replication_factor?: number; adopt?: boolean }> = {}): Promise<void> {
+    async ensure(
+        rules: InBothCases<QueueRules & { replication_factor?: number; adopt?: boolean }> = {},
+    ): Promise<void> {
         await ensureQueue(this.#transport, this.name, inSnakeCase<QueueRules>(rules));
     }
 
