@@ -30,7 +30,7 @@ inline constexpr std::size_t kBatchNameBytesMax = 256;
 inline constexpr std::string_view kReasonOfDeadFollower = "a member of its batch has failed";
 inline constexpr std::string_view kMistakeOfKeyedFollower =
     "in an ordered queue, a later job would overtake a job that has a key and follows a batch or a step: "
-    "drop its key, or add the steps as plain jobs, which run in their order";
+    "add the steps as plain jobs, which run in their order, or allow it with keeps_place=false";
 
 // The outcome of a batch after which its follower runs. The numbers are stored.
 enum class When : std::uint8_t { kAccepted = 0, kFailed = 1, kEnded = 2 };

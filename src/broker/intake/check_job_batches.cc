@@ -64,7 +64,8 @@ struct NewFollower {
   std::int32_t place;
   Offset job;
   JobBatchFields fields;
-  bool has_key;
+  // It has a key, and later jobs of that key may not pass it.
+  bool keeps_place;
   bool is_added_again;
 };
 
@@ -79,7 +80,7 @@ bool has_any_member(std::string_view name, const JoinedBatches& joined, const pa
 
 std::optional<std::string> mistake_of_follower(const NewFollower& follower, const JoinedBatches& joined,
                                                const Arrival& arrival) {
-  if (follower.has_key && arrival.queue.rules->is_ordered && !follower.is_added_again)
+  if (follower.keeps_place && arrival.queue.rules->is_ordered && !follower.is_added_again)
     return std::string(kMistakeOfKeyedFollower);
   const std::string_view after = *follower.fields.after;
   const partition::Partition& state = arrival.partition;
@@ -191,7 +192,8 @@ std::optional<Refusal> check_job_batches(const OpenBatch& batch, const Arrival& 
     if (fields.batch) joined.insert(*fields.batch);
     flows.note(record, fields, is_stored ? next - 1 : Offset(answer->offset), is_stored ? next - 1 : next);
     if (is_stored && fields.after && !is_returning_job(record, fields))
-      followers.push_back({record.offset_delta, next - 1, fields, record.key.has_value(),
+      followers.push_back({record.offset_delta, next - 1, fields,
+                           record.key && partition::RecordTimes::of(record).keeps_place,
                            kafka::last_header(record, kAddedAgainHeader).has_value()});
   });
   if (!bad.is_empty()) return std::move(bad).refusal();

@@ -199,7 +199,7 @@ Outcome<> pack_job(const JobToAdd& job, std::size_t place, const QueueToWrite& q
   if (const auto objection = objection_to_options(job, queue))
     return refuse(Code::kBadRequest, fmt::format("Job {} is refused, because {}.", place, *objection));
   // The queue would refuse this job only after it has stored the record batches before it.
-  if (job.key && job.batches.after && queue.settings->queue.rules->is_ordered)
+  if (job.key && job.keeps_place && job.batches.after && queue.settings->queue.rules->is_ordered)
     return refuse(Code::kBadRequest, fmt::format("Job {} is refused: {}.", place, kMistakeOfKeyedFollower));
   // A stored job only fetches its first answer. Its key may belong into another partition by now.
   const auto stored = queue.stored.find(job.token);
