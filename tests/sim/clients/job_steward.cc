@@ -98,6 +98,7 @@ void JobSteward::send() {
     // With a key, the first delay keeps its place and the second does not.
     const std::string_view delay_ms = prng.chance(1, 3) ? "600000" : "3600000";
     if (prng.chance(1, 2)) records.back().add({kDeliveryDelayHeader, as_bytes(delay_ms)});
+    if (delay_ms != "600000") records.back().add({kKeepsPlaceHeader, as_bytes(std::string_view("false"))});
   }
   kafka::ProduceRequest request;
   request.acks = -1;

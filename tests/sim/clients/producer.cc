@@ -4,6 +4,7 @@
 #include "kafka/partitioner.h"
 #include "model/priority.h"
 #include "model/record_batch.h"
+#include "model/time_headers.h"
 #include "sim/check/job_order.h"
 
 #include <fmt/format.h>
@@ -144,6 +145,7 @@ std::vector<NewRecord> Producer::as_jobs(const std::vector<RecordToBuild>& recor
     if (options_.has_priorities && prng.chance(3, 4))
       all.back().add({kPriorityHeader, as_bytes(kPriorityNames.at(prng.below(kPriorityNames.size())))});
     if (!is_delayed) continue;
+    if (is_old) all.back().add({kKeepsPlaceHeader, as_bytes(std::string_view("false"))});
     const auto delay_ms = static_cast<std::int64_t>(prng.below(4'000));
     all.back().add({is_relative ? "x-opt-delivery-delay" : "x-opt-delivery-time",
                     as_bytes(std::to_string(is_relative ? delay_ms : record.timestamp_ms + delay_ms))});

@@ -86,6 +86,7 @@ class OrderRun {
                   as_bytes(keys_.back()));
     const std::string due = std::to_string(now_ms + static_cast<std::int64_t>(prng_.below(3000)));
     if (is_delayed) job.add({kDeliveryTimeHeader, as_bytes(due)});
+    if (is_delayed) job.add({kKeepsPlaceHeader, as_bytes(std::string_view("false"))});
     batches_.push_back(batch_from({&job, 1}, {ProducerId(7), 0, static_cast<std::int32_t>(batches_.size())}));
   }
 

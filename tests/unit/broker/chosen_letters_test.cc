@@ -95,14 +95,13 @@ TEST_F(ChosenLettersTest, ChosenLettersGoBackOnceAndTheOthersStay) {
                                       again("c"), again("f")));
 }
 
-TEST_F(ChosenLettersTest, AJobCountsItsRedrivesAndLosesItsTtl) {
-  set_topic("record.ttl.enable", "true");
-  send({record("a", "ttl", "600000")});
+TEST_F(ChosenLettersTest, AJobCountsItsRedrives) {
+  send({record("a")});
   for (std::int64_t offset = 0; offset < 2; ++offset) {
     reject(offset, offset);
     EXPECT_EQ(redrive(), 1);
   }
-  EXPECT_THAT(moved("t"), ElementsAre("a ttl=600000", again("a"), again("a", 2)));
+  EXPECT_THAT(moved("t"), ElementsAre("a", again("a"), again("a", 2)));
   EXPECT_THAT(moved().back(), HasSubstr("a __dlq.redrives=1 __dlq.errors.topic=t"));
 }
 

@@ -4,6 +4,7 @@
 #include "kafka/messages/list_jobs.h"
 #include "kafka/messages/schedules.h"
 #include "kafka/messages/steer_jobs.h"
+#include "model/time_headers.h"
 #include "queue_fixture.h"
 
 namespace kontiki::broker {
@@ -63,6 +64,7 @@ TEST_F(IncidentTest, FiltersFindParkedJobs) {
     const std::string_view key = job >= 120 ? "hot" : job % 2 == 0 ? "even" : "odd";
     records.emplace_back(now_ms(), job < 60 ? std::nullopt : std::optional(as_bytes(key)), as_bytes("v"));
     if (job / 60 == 1) records.back().add({kDelay, as_bytes(std::to_string((300 - job) * 60'000))});
+    if (job / 60 == 1) records.back().add({kKeepsPlaceHeader, as_bytes(std::string_view("false"))});
   }
   send(records);
   run(1);

@@ -3,6 +3,7 @@
 #include "broker/queue/share_host.h"
 #include "broker/shard/shard_context.h"
 #include "kafka/job_headers.h"
+#include "model/time_headers.h"
 #include "queue_fixture.h"
 
 #include <gmock/gmock.h>
@@ -38,9 +39,11 @@ TEST_F(IntakeClusterTest, AQueuesBatchIsUnpackedOnceOnItsWayToAWorker) {
   set_topic("queue.unique.ms", "60000");
   ShareClient a = member("a");
   EXPECT_THAT(a.get(a.fetch()), testing::IsEmpty());
+  NewRecord late = record("late", kDelay, "86400000");
+  late.add({kKeepsPlaceHeader, as_bytes(std::string_view("false"))});
   const Slice batch =
       zstd_batch({record("a", kafka::kUniqueIdHeader, "1"), record("repeat", kafka::kUniqueIdHeader, "1"),
-                  record("soon", kDelay, "20000"), record("late", kDelay, "86400000")});
+                  record("soon", kDelay, "20000"), late});
   const int before = zstd_unpackings();
   EXPECT_EQ(try_send(batch).error_code, kafka::ErrorCode::kNone);
   run(1);

@@ -6,6 +6,7 @@
 #include "kafka/messages/describe_jobs.h"
 #include "kafka/messages/list_jobs.h"
 #include "kafka/messages/steer_jobs.h"
+#include "model/time_headers.h"
 #include "queue_fixture.h"
 
 #include <gmock/gmock.h>
@@ -45,6 +46,8 @@ class JobsByIdTest : public QueuesTest {
                            as_bytes("v"));
       records.back().add({"x-opt-delivery-id", as_bytes(std::to_string(added++))});
       if (delay_ms > 0) records.back().add({kDelay, as_bytes(std::to_string(delay_ms))});
+      if (key && delay_ms > kInPlaceWithKeyMs)
+        records.back().add({kKeepsPlaceHeader, as_bytes(std::string_view("false"))});
     }
     send(records);
     run(1);
