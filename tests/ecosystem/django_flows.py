@@ -67,7 +67,7 @@ class DjangoFlows(DjangoTest):
     def test_a_queue_that_cannot_have_batches_relays_its_other_jobs(self):
         self.configure(enqueue="outbox", rules={"default": {"partitions": 2}})
         self.check("stage('flow', 1); using(echo, id='plain').enqueue(1)")
-        self.manage("kontiki_worker", "--threads", "1").logs("cannot get the setting batches")
+        self.manage("kontiki_worker", "--threads", "1").logs("batches need a queue of one partition")
         until("the plain job is relayed", lambda: self.rows() == [f"flow-{number}" for number in range(4)])
         self.queue.wait("plain")
 

@@ -59,7 +59,7 @@ def many_jobs_keep_their_order(scene):
 
 
 def concurrent_adds_share_requests_but_no_mistake(scene):
-    scene.create()
+    scene.create(unique_until=None)
     proxy = scene.proxy()
     proxy.fate = lambda path: time.sleep(0.05)
     jobs = [{"name": "job", "data": n, "key": "k"} for n in range(1100)]

@@ -48,16 +48,3 @@ export async function getAndCancelTakeTheAnswerOfAdd() {
         assert.deepEqual([await one.get(stranger), await one.cancel(stranger)], [null, false]);
     }
 }
-
-export async function waitWarnsOnceWithoutResults() {
-    const said = [];
-    await queue.ensure();
-    const { end } = work(() => 7);
-    const write = process.stderr.write;
-    process.stderr.write = (text) => said.push(text);
-    const results = [await queue.wait(await queue.add("pay")), await queue.wait(await queue.add("pay"))];
-    process.stderr.write = write;
-    await end();
-    assert.deepEqual(results, [null, null]);
-    assert.equal(said.filter((text) => text.includes("keeps no results")).length, 1);
-}

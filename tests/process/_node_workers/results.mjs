@@ -53,10 +53,11 @@ export async function aResultThatCannotBeStoredRunsNoJobAgain() {
 }
 
 export async function aRunningWorkerNoticesTheRule() {
-    await queue.ensure(RULES);
+    await queue.ensure({ ...RULES, results_ms: 0 });
     let encoded = 0;
     const worker = work(() => ({ toJSON: () => ++encoded }));
-    assert.deepEqual([await queue.wait(await queue.add("job")), encoded], [null, 0]);
+    await assert.rejects(queue.wait(await queue.add("job")), /dropped the job's result/);
+    assert.equal(encoded, 0);
     await queue.ensure(KEPT);
     assert.equal(await queue.wait(await queue.add("job")), 1);
     await worker.end();
@@ -102,8 +103,6 @@ export async function aLateProgressShowsForNoOtherJob() {
 
 export async function aJobKeepsItsLevelAndItsHeaders() {
     await queue.ensure({ ...RULES, tries: 2 });
-    await assert.rejects(queue.add("job", 0, { priority: "high" }), { status: 400, message: /--priorities/ });
-    await queue.ensure({ priorities: true });
     await assert.rejects(queue.add("job", 0, { priority: 1 }), /highest, high, normal, low or lowest/);
     const levels = ["lowest", "low", undefined, "high", "highest"];
     const headers = { tenant: "Zoë" };

@@ -22,11 +22,11 @@ class CommandWords(CommandTest):
 
     def test_errors_say_settings(self):
         http = Http(*self.use(self.one_broker()))
-        self.do("queue create mail")
+        self.do("queue create mail --no-priorities --no-batches")
         self.fails("group alter mail --set share.delivery.count.limit=3", REFUSED, "whose settings come before")
         for field, setting in ({"priority": "high"}, "queue.priorities"), ({"batch": "b"}, "queue.batches"):
             _, answer = http.ask("POST", "/queues/mail/add", {"jobs": [{"value": "x", **field}]})
-            self.assertIn(f"lacks the setting {setting}", answer["message"])
+            self.assertIn(f"set its {setting}", answer["message"])
         _, answer = http.ask("PUT", "/api/topics/mail/subscriptions/audit", {})
         self.assertIn("whose settings would replace", answer["message"])
 

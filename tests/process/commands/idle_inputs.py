@@ -1,18 +1,17 @@
-"""No command spins while it waits, and `produce` says so when a header will have no effect."""
+"""No command spins while it waits, and `produce` refuses a header that would have no effect."""
 import subprocess
 import time
 import unittest
 from pathlib import Path
 
 from _cluster import HANG_SECONDS, KONTIKI, die_with_parent, wait_until
-from _commands import CommandTest
+from _commands import USAGE, CommandTest
 
 FUTURE = str(int(time.time() * 1000) + 3_600_000)
 # The header, and the topics that obey it.
-HEADERS = {"x-opt-delivery-delay=1000": "jobs unique later", f"x-opt-delivery-time={FUTURE}": "jobs unique later",
-           "x-opt-delivery-id=a": "jobs unique later", "ttl=60000": "jobs unique later mortal",
-           "x-opt-unique-id=a": "unique later", "__dlq.redrive.group=g": "", "x-opt-delivery-dealy=1": "",
-           "X-Opt-Unique-Id=a": "", "x-delay=1000": ""}
+ORDERS = {"x-opt-delivery-delay=1000": "jobs later", f"x-opt-delivery-time={FUTURE}": "jobs later",
+          "ttl=60000": "jobs later mortal", "x-opt-unique-id=a": "jobs later", "x-opt-batch=b": "jobs"}
+IDLE = "x-opt-delivery-id=a", "__dlq.redrive.group=g", "x-opt-delivery-dealy=1", "X-Opt-Unique-Id=a", "x-delay=1000"
 
 
 def cpu_ticks(process):
@@ -36,19 +35,36 @@ class IdleInputs(CommandTest):
         self.assertEqual(code, 0, err)
         return err.splitlines()
 
-    def test_a_header_without_effect_gets_a_warning(self):
-        self.do("queue create unique --unique-for 5m")
+    def test_an_order_is_obeyed_or_refused(self):
         self.do("topic create later -c delivery.topic=jobs")
         self.do("topic create mortal -c record.ttl.enable=true")
-        flags = [word for header in (*HEADERS, "trace=1", "x-opt-other=1") for word in ("-H", header)]
-        for topic in ("plain", "jobs", "unique", "later", "mortal"):
-            with self.subTest(topic):
-                warned = [line.split()[4] for line in self.warnings(f"produce {topic}", *flags, stdin="x\ny\n")]
-                idle = [header.split("=")[0] for header, obeying in HEADERS.items() if topic not in obeying.split()]
-                self.assertEqual(warned, idle)
-        warning, = self.warnings("produce plain --input json", stdin='{"value":"a"}\n{"value":"b","unique_id":"1"}\n')
-        self.assertIn("--unique-for", warning)
+        for header, obeying in ORDERS.items():
+            for topic in "plain", "jobs", "later", "mortal":
+                with self.subTest(header=header, topic=topic):
+                    if topic in obeying.split():
+                        self.assertEqual(self.warnings(f"produce {topic} -H {header}"), [])
+                    else:
+                        self.fails(f"produce {topic} -H {header}", USAGE, "would have no effect", "x\n")
+        self.fails("produce missing -H ttl=1", USAGE, "would have no effect", "x\n")
+        self.fails("produce plain --input json", USAGE, "it needs a queue", '{"value":"b","unique_id":"1"}\n')
+        self.assertEqual((self.values("plain"), "missing" in self.do("topic list")), ([], False))
+
+    def test_a_queue_turns_on_what_a_job_needs(self):
+        for _ in range(2):
+            self.do("produce jobs --unique-id u", stdin="unique\n")
+        self.do("produce jobs --input json", stdin='{"value":"member","batch":"b"}\n')
+        self.do("produce jobs --priority high", stdin="urgent\n")
+        self.assertEqual(self.ask("queue describe jobs")["unset"], [])
+        self.assertEqual(self.do("queue work jobs -e --exec cat --format %s,"), "urgent,unique,member,")
+
+    def test_a_copied_or_misspelled_header_gets_a_warning(self):
+        flags = [word for header in (*IDLE, "trace=1", "x-opt-other=1") for word in ("-H", header)]
+        warned = [line.split()[4] for line in self.warnings("produce plain", *flags, stdin="x\ny\n")]
+        self.assertEqual(warned, [header.split("=")[0] for header in IDLE])
         self.assertEqual(self.warnings("produce plain -H x-opt-delivery-time=1700000000000"), [])
+        self.do("produce jobs --unique-id u", stdin="x\n")
+        warning, = self.warnings("produce plain --input json", stdin=self.do("consume jobs -e --json"))
+        self.assertIn("x-opt-unique-id has no effect", warning)
 
     def test_a_blank_line_that_becomes_a_job_gets_a_warning(self):
         warning, = self.warnings("produce jobs", stdin="a\n\n \nb\n")

@@ -62,9 +62,13 @@ class WarnedCommands(CommandTest):
 
     def test_own_limits_of_jobs_in_a_shell_worker(self):
         self.serve()
-        self.do("queue create q")
-        self.do("produce q -H kontiki-tries=1", stdin="a\nb\n")
-        self.assertEqual(self.warning("queue work q -e --exec true").count("ignored the own limits"), 1)
+        self.do("queue create q --backoff 1h")
+        for id, header in ("once", "tries=1"), ("seven", "tries=7"), ("slow", "timeout-ms=100"):
+            self.do(f"produce q -H x-opt-delivery-id={id} -H kontiki-backoff-ms=0 -H kontiki-{header}", stdin=id)
+        self.do("produce q -H kontiki-tries=1 -H kontiki-timeout-ms=100", stdin="slow")
+        log = self.attempt("queue work q -e --job-timeout 1h --exec", "grep -q slow && exec sleep 60; exit 1")[2]
+        tries = [self.ask(f"queue job show q {id}")["delivery_count"] for id in ("once", "seven", "slow")]
+        self.assertEqual((tries, log.count("that was its last try"), log.count("own timeout")), ([1, 7, 5], 4, 6))
 
     def test_a_delivery_topic_counts_the_history(self):
         self.serve()

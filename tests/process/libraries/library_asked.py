@@ -48,7 +48,7 @@ class LibraryAsked(NodeTest):
         self.serve()
         self.run_each("waits_asked")
 
-    def test_a_job_raises_the_tries_of_its_queue_unless_the_application_has_chosen_them(self):
+    def test_the_job_of_a_task_gets_its_own_tries_and_leaves_the_queue_as_it_is(self):
         self.serve()
         app = kontiki.App(kontiki.Client([self.url]), rules={"bounded": {"tries": 3}})
 
@@ -61,9 +61,7 @@ class LibraryAsked(NodeTest):
         app.declare()
         self.run_worker(app.worker(on_error=lambda *_: None))
         self.assertEqual(send.queue.wait(send.using(tries=10, backoff=0).add(), HANG_SECONDS), 10)
-        with self.assertLogs("kontiki", "WARNING") as logs:
-            send.using(tries=10, queue="bounded").add()
-        self.assertIn("allows only 3", "".join(logs.output))
+        send.using(tries=10, queue="bounded").add()
         self.assertEqual(self.http.get("/api/queues/bounded")["tries"], 3)
 
 

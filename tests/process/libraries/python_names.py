@@ -49,14 +49,6 @@ class PythonNames(PythonTest):
             stranger = kontiki.Added(second.partition, second.offset, "other", False)
             self.assertEqual((queue.get(stranger), queue.cancel(stranger)), (None, False))
 
-    def test_wait_warns_once_without_results(self):
-        queue = self.queue()
-        added = queue.add_many([{"name": "pay"}] * 2)
-        self.run_jobs(self.library, lambda job: 7)
-        with self.assertLogs("kontiki", "WARNING") as logs:
-            self.assertEqual([queue.wait(one) for one in added], [None, None])
-        self.assertEqual(["results_ms" in line for line in logs.output], [True])
-
     def test_a_worker_warns_when_it_deletes_a_schedule(self):
         self.queue().schedule("task.q.tidy", "tidy", every=86400)
         app = kontiki.App(self.library)

@@ -58,7 +58,7 @@ class AddingJobs(CommandTest):
         self.assertNotIn("misspelled", self.http.get("/topics"))
         for status, text, job in ((400, "dealy", {"dealy": "1s"}), (400, "unit", {"delay": "10"}),
                                   (400, "unit", {"delay": 10}), (400, "job 8", {"delay": "99999999d"}),
-                                  (400, "unique_until", {"unique_id": "u"}), (400, "value", {"value": None}),
+                                  (400, "one partition", {"unique_id": "u"}), (400, "value", {"value": None}),
                                   (400, "token", {"token": ""}), (413, "Job 8", {"value": "x" * 1_100_000})):
             got, answer = self.http.ask("POST", "/queues/mail/add", {"jobs": [*fine, {"value": "v", **job}]})
             self.assertEqual((got, text in answer["message"]), (status, True), answer)
@@ -98,16 +98,14 @@ class AddingJobs(CommandTest):
         self.settle("q", "accept", receipt)
         self.assertTrue(self.is_taken("q"), "the end of a job leaves the id of its successor")
 
-        for change in ({"unique_ms": 1000}, {"partitions": 2}, {"unique_until": "never"}):
+        for change in ({"unique_ms": 1000, "unique_until": "started"}, {"partitions": 2}, {"unique_until": "never"}):
             self.assertEqual(self.http.ask("PATCH", "/api/queues/q", change)[0], 400, change)
         wide = {"name": "wide", "partitions": 2, "unique_until": "started"}
         self.assertEqual(self.http.ask("POST", "/api/queues", wide)[0], 400)
         self.fails("queue alter q --unique-until never", USAGE, "finished, started, off")
         self.assertIsNone(self.http.must("PATCH", "/api/queues/q", {"unique_until": None})["unique_until"])
 
-        code, _, warning = self.attempt("produce q --id u", stdin="named")
-        self.assertEqual((code, "drops no repeats" in warning), (0, True), warning)
-        self.assertEqual(self.ask("queue job show q u")["value"], "named")
+        self.fails("produce q --id u", USAGE, "unique ids are turned off", stdin="x")
         self.do("topic create plain")
         self.fails("produce plain --id u", USAGE, "needs a queue", stdin="x")
         for flag in "--id u", "--priority high", "--delay 1m":

@@ -63,20 +63,19 @@ class Adding(BatchTest):
 
     def test_no_field_is_ignored_where_it_has_no_effect(self):
         self.start("")
-        self.do("queue create plain")
+        self.do("queue create plain --no-batches")
         self.do("topic create events")
-        for topic in ("plain", "events"):
+        for topic, why in ("plain", "batches are turned off"), ("events", "need a queue"):
             for path, body in ((f"/topics/{topic}/publish", {"jobs": tokens([job("a", batch="b")])}),
                                (f"/api/topics/{topic}/messages", {"value": "a", "after": "b"})):
                 self.eventually("the broker knows the topic", lambda: self.http.ask("POST", path, body)[0] == 400)
-                self.assertIn("batches", self.http.ask("POST", path, body)[1]["message"])
-            self.fails(f"produce {topic} --batch b", USAGE, "need a queue with batches", "a\n")
-            self.fails(f"produce {topic} --input json", USAGE, "need a queue with batches",
-                       lines([job("a", after="b")]))
+                self.assertIn(why, self.http.ask("POST", path, body)[1]["message"])
+            self.fails(f"produce {topic} --batch b", USAGE, why, "a\n")
+            self.fails(f"produce {topic} --input json", USAGE, why, lines([job("a", after="b")]))
             self.assertEqual(self.values(topic), [])
-        self.fails("produce missing --after b", USAGE, "need a queue with batches", "a\n")
+        self.fails("produce missing --after b", USAGE, "need a queue", "a\n")
         self.assertNotIn("missing", self.do("topic list"))
-        self.fails("produce plain -H x-opt-after=b", NOT_DELIVERED, "INVALID_RECORD", "a\n")
+        self.fails("produce plain -H x-opt-after=b", USAGE, "turned off", "a\n")
         self.assertEqual(self.http.code("POST", "/queues/plain/add", {"jobs": [job("a")] * 1001}), 40001)
         schedule = {"name": "s", "queue": "jobs", "every": "1h", "value": "v", "batch": "b"}
         self.assertEqual(self.http.code("POST", "/api/schedules", schedule), 40001)

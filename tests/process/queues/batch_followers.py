@@ -118,6 +118,7 @@ class Followers(BatchTest):
         self.finish("alone")
         self.await_job("unneeded", outcome="cancelled")
         self.assert_counts("none")
+        self.do("queue alter jobs --results 0")
         self.assertEqual(self.http.code("GET", "/api/queues/jobs/batch/results?name=b"), 40903)
         self.fails("queue batch jobs b --results", REFUSED, "keeps no results")
 

@@ -40,16 +40,15 @@ class Priorities(LevelTest):
         self.refuses("topic alter jobs --partitions 2", "cannot get more partitions")
         self.assertFalse(self.http.must("PATCH", "/api/queues/jobs", {"priorities": False})["priorities"])
         self.refuses("queue alter jobs -p 2 --priorities", "one partition")
-        self.refuses_job("queue.priorities", priority="normal")
-        self.refuses("produce jobs --priority high", "queue alter jobs --priorities", "job\n")
+        self.refuses_job("queue.priorities", priority="high")
+        self.refuses("produce jobs --priority high", "queue.priorities", "job\n")
         self.await_counts(ready=0, partitions=1, ordered=False)
 
-    def test_without_the_rule_the_header_is_an_ordinary_one(self):
+    def test_without_a_token_the_header_is_an_ordinary_one(self):
         self.start("")
         for level in ("low", "7", "high"):
-            code, _, err = self.attempt(f"produce jobs --id {level} -H x-opt-priority={level}", stdin=level)
-            self.assertEqual(code, 0)
-            self.assertIn("x-opt-priority has no effect", err)
+            headers = [{"name": name, "value": level} for name in ("x-opt-delivery-id", "x-opt-priority")]
+            self.http.post("/api/topics/jobs/messages", {"value": level, "headers": headers})
         jobs = self.take()
         self.assertEqual(values(jobs), ["low", "7", "high"])
         self.assertNotIn("priority", jobs[0])

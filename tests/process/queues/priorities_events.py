@@ -85,7 +85,7 @@ class PrioritiesEvents(LevelTest):
         self.expect(self.fill(8))
         self.fill(8)
         self.do("queue delete jobs -y --force")
-        self.do("queue create jobs")
+        self.do("queue create jobs --no-priorities")
         self.refuses_job("queue.priorities", priority="high")
         self.add("new")
         self.assertEqual([(job["value"], job.get("priority")) for job in self.take()], [("new", None)])

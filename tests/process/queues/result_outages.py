@@ -42,14 +42,14 @@ class ResultOutages(ResultTest):
         self.assertTrue(sorted(self.stored(61)) == sorted((name, largest(name)) for name in (*ids, "behind")))
 
     def test_the_rule_begins_and_ends_over_a_backlog(self):
-        self.start("--ordered")
+        self.start("--ordered --results 0")
         self.add("before", "held", "shared", "off", "again", key="k")
         self.accept(self.take())
         held = self.take()
         self.do("queue alter q --results 400d")
         self.assertEqual(self.http.get("/api/queues/q")["results_ms"], 400 * 86_400_000)
         self.accept(held)
-        self.assertIn("kept no results", self.job("before")["result_error"])
+        self.assertIn("has dropped", self.job("before")["result_error"])
         with mock.patch.dict(os.environ, {"KONTIKI_SHARE_SESSIONS": "1"}):  # as a client of Kafka
             self.do("consume q --at-most-once --share q -n 1")
         self.do("consume q --at-most-once --share audit -n 5")

@@ -42,10 +42,7 @@ const hooks: Hook[] = []; // for tracing, tenants or metrics
 @Module({
     imports: [
         KontikiModule.forRoot({ urls: process.env.KONTIKI_URL ?? "http://localhost:9094", hooks }),
-        KontikiModule.registerQueue("invoices", {
-            rules: { tries: 5, resultsMs: 3_600_000 },
-            worker: { concurrency: 10 },
-        }),
+        KontikiModule.registerQueue("invoices", { rules: { tries: 7 }, worker: { concurrency: 10 } }),
     ],
     controllers: [Invoices],
     providers: [Renderer],
