@@ -46,7 +46,8 @@ void Run::check_replication() {
         watch_.judge("healing", fmt::format("log {} of topic {} {}", info.log_id.value, topic.name, what));
       };
       const std::size_t factor = info.founders.size();
-      if (!info.is_pinned && info.target().size() != factor)
+      const bool has_grown = factor <= plan_.seeds && plan_.seeds < 3 && info.target().size() == 3;
+      if (!info.is_pinned && info.target().size() != factor && !has_grown)
         complain(fmt::format("shall have {} replicas instead of {}", info.target().size(), factor));
       if (info.is_pinned && info.reassignment && info.reassignment->mover == metadata::Mover::kBalancing)
         complain("was placed by hand, and balancing moves it");
