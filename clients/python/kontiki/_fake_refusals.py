@@ -21,7 +21,7 @@ def mistakes_in(jobs: list[Entry], queue: str, batches: FakeBatches, twin_of: Ca
     for place, (job, original) in enumerate(zip(jobs, originals)):
         if (after := job.get("after")) is None or original is not job:
             continue
-        if is_ordered and "key" in job:
+        if is_ordered and "key" in job and job.get("keeps_place", True):
             yield place, "in an ordered queue, a later job would overtake a job that has a key and follows a batch"
         if after not in joined and batches.is_empty(queue, after):
             if f"{after}/1" in joined or batches.steps_of(queue, after):

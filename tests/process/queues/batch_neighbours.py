@@ -11,9 +11,9 @@ from _sqs import JsonSqs
 
 
 class Neighbours(BatchTest):
-    def test_an_ordered_queue_takes_only_followers_without_a_key(self):
+    def test_an_ordered_queue_takes_no_follower_that_must_keep_its_place(self):
         self.start("--ordered")
-        self.put(job("member", batch="b", key="k"), job("follower", after="b"))
+        self.put(job("member", batch="b", key="k"), job("follower", after="b", key="k", keeps_place=False))
         self.refuses_job("would overtake", after="b", key="k")
         member, = self.grab("member")
         self.assert_waits("follower")

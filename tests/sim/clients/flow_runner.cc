@@ -7,6 +7,7 @@
 #include "kafka/messages/steer_jobs.h"
 #include "kafka/messages/take_jobs.h"
 #include "model/job_batch_headers.h"
+#include "model/time_headers.h"
 #include "share/verdict.h"
 
 #include <fmt/format.h>
@@ -67,14 +68,14 @@ void FlowRunner::choose_flow() {
 
 void FlowRunner::choose_job(const std::string& batch, const std::string& after, std::string_view when) {
   const std::string name = fmt::format("j{}", ++names_), key = fmt::format("k{}", client_.prng().below(4));
-  const bool has_key = key != "k0" && (after.empty() || !is_ordered_);
   // An old timestamp suits every broker's clock.
   NewRecord& job =
-      jobs_.emplace_back(0, has_key ? std::optional(as_bytes(key)) : std::nullopt, as_bytes(name));
+      jobs_.emplace_back(0, key == "k0" ? std::nullopt : std::optional(as_bytes(key)), as_bytes(name));
   job.add({kafka::kAddTokenHeader, as_bytes(name)});
   if (!batch.empty()) job.add({kBatchHeader, as_bytes(batch)});
   if (!after.empty()) job.add({kAfterHeader, as_bytes(after)});
   if (!after.empty()) job.add({kMayBeEmptyHeader, as_bytes("true")});
+  if (!after.empty()) job.add({kKeepsPlaceHeader, as_bytes("false")});
   if (!when.empty()) job.add({kWhenHeader, as_bytes(when)});
 }
 

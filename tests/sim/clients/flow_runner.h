@@ -24,8 +24,6 @@ class FlowRunner {
 
   FlowRunner(SimNode& node, std::vector<env::Address> bootstrap, std::uint64_t seed, Watch& watch);
 
-  // Such a queue refuses followers with a key.
-  void expect_ordered_queue() { is_ordered_ = true; }
   void begin() { next(); }
   // From then on it only accepts jobs.
   void finish() { finishing_ = true; }
@@ -55,7 +53,6 @@ class FlowRunner {
   std::int64_t newest_offset_ = 0;
   std::uint64_t flows_ = 0;
   std::uint64_t names_ = 0;
-  bool is_ordered_ = false;
   bool finishing_ = false;
 };
 

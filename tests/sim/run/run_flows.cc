@@ -34,7 +34,6 @@ bool Run::set_up_flows() {
   constexpr std::array kOrders{"queue.ordered", "queue.fair", "queue.priorities"};
   if (const std::uint64_t order = prng.below(kOrders.size() + 1); order < kOrders.size())
     configs[kOrders.at(order)] = "true";
-  if (configs.contains("queue.ordered")) flow_runner_->expect_ordered_queue();
   if (prng.chance(1, 2)) {
     configs["queue.results.ms"] = "315360000000";
     if (!create(FlowRunner::kResultsTopic, Uuid::random(prng), {{"queue.takes.results", "true"}}))

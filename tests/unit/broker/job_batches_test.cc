@@ -266,9 +266,10 @@ TEST_F(JobBatchesTest, AnOrderedQueueRefusesAFollowerWithAKey) {
   send({job({{kBatchHeader, "a"}}, "k"), follower("a")});
 }
 
-TEST_F(JobBatchesTest, AFollowerFromBeforeTheOrderHoldsUpNobodyAndJoinsTheEndOfItsKey) {
-  send({member("a"), job({{kAfterHeader, "a"}}, "k"), job({}, "k"), job({}, "k")});
+TEST_F(JobBatchesTest, AFollowerThatKeepsNoPlaceHoldsUpNobodyAndJoinsTheEndOfItsKey) {
   set_topic("queue.ordered", "true");
+  send({member("a"), job({{kAfterHeader, "a"}, {"x-opt-keeps-place", "false"}}, "k"), job({}, "k"),
+        job({}, "k")});
   EXPECT_EQ(take(), Jobs({0, 2}));
   accept({0});
   EXPECT_EQ(take(), Jobs());

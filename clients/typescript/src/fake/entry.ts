@@ -29,6 +29,7 @@ export interface SentJob extends Partial<
     ttl?: string;
     unique_id?: string;
     may_be_empty?: boolean;
+    keeps_place?: boolean;
 }
 
 export interface Entry {

@@ -51,9 +51,9 @@ function mistakeOfFollowers(stored: SentJob[], all: SentJob[], queue: FakeQueue)
     const { name, batches, isOrdered } = queue;
     const joined = new Set(all.map(({ batch }) => batch));
     const links = new Map<string, Set<string>>();
-    for (const { key, batch, after, may_be_empty } of stored) {
+    for (const { key, batch, after, may_be_empty, keeps_place = true } of stored) {
         if (after === undefined) continue;
-        if (isOrdered && key !== undefined) {
+        if (isOrdered && keeps_place && key !== undefined) {
             return "in an ordered queue, a later job would overtake a job that has a key and follows a batch";
         }
         if (!joined.has(after) && batches.isEmpty(name, after)) {
