@@ -162,7 +162,9 @@ async function repair() {
   await tab.press("Redrive all of these");
   await tab.sees(NAME, tab.dialog);
   await tab.confirm("Redrive");
-  await tab.sees(/Sent back 1 dead letter\. The later steps of a flow stay dead letters\..*dlq redrive/);
+  // The later step "delete" returns with its member.
+  await tab.sees(/Sent back 2 dead letters\./);
+  await finish("accept");
   await finish("accept");
   await tab.count("Batches", "2").click();
   await tab.polls(batches.filter({ hasText: /4 accepted.*0 failed.*0 unfinished/ }));

@@ -251,7 +251,8 @@ class BatchQueue(NamedQueue):
 
     def stamp(self, records):
         return [{**one, "headers": [{"name": "x-opt-after" if one["value"] in self.members_of else "x-opt-batch",
-                                     "value": one["key"].rpartition("-")[0]}]} for one in records]
+                                     "value": one["key"].rpartition("-")[0]},
+                                    {"name": "x-opt-may-be-empty", "value": "true"}]} for one in records]
 
     def fail(self, records):
         """The follower dies of its members, without a try."""
