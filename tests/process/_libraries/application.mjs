@@ -79,7 +79,6 @@ function work(job) {
         case "hold and stop":
             return hold(job, false).then(() => worker.stop());
     }
-    return new Error("a returned value means nothing");
 }
 
 async function onError(error, job) {
