@@ -312,7 +312,10 @@ export function rulesSection(queue) {
         ["Fairness", queue.fair ? "keys take turns" : "none: the oldest job goes first"],
         ["Priorities", queue.priorities ? "higher levels go first" : offWords(queue, "priorities")],
         ["Order", queue.ordered ? "by key" : "none"],
-        ["Batches", link(routes.batches(name), queue.batches ? "jobs may run after others" : offWords(queue, "batches"))],
+        [
+          "Batches",
+          link(routes.batches(name), queue.batches ? "jobs may run after others" : offWords(queue, "batches")),
+        ],
         ["Partitions", count(queue.partitions)],
       ]),
     ),
