@@ -195,7 +195,7 @@ class Queue:
             if changes:
                 self._transport.call(Request("PATCH", self._path, changes))
         except KontikiError as error:
-            if error.status != 403 or any(rule != "keep_ms" or rule in found for rule in needed):
+            if not is_forbidden(error) or any(rule != "keep_ms" or rule in found for rule in needed):
                 raise
             if needed:
                 logging.getLogger("kontiki").warning(

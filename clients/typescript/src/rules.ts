@@ -41,7 +41,7 @@ export async function ensureQueue(caller: Caller, name: string, rules: QueueRule
         if (changed || unset.length > 0) await caller.call({ method: "PATCH", path: `/api/queues/${topic}`, body });
     } catch (error) {
         const mayStay = changed === "" || (changed === "keep_ms" && !("keep_ms" in found));
-        if (!(mayStay && error instanceof KontikiError && error.status === 403)) throw error;
+        if (!(mayStay && isForbidden(error))) throw error;
         if (changed) {
             STDERR.warn(
                 `keep_ms of the queue '${name}' stays as it is, because this user may neither read nor alter it. ` +

@@ -26,7 +26,7 @@ class ProduceOutcomes(CommandTest):
         self.use(self.one_broker())
         self.do("topic create prices -c cleanup.policy=compact")
         self.do("queue create jobs --unique-for 5m")
-        self.fails("produce prices -H ttl=1h", NOT_DELIVERED, "key", stdin="a\n")
+        self.fails("produce prices -H trace=1", NOT_DELIVERED, "key", stdin="a\n")
         self.fails("produce jobs -H x-opt-unique-id=", NOT_DELIVERED, "x-opt-unique-id", stdin="a\n")
         usual = self.client_file("client.id=me\ngroup.id=g\npartitioner=murmur2_random\n")
         self.fails(f"produce prices {usual}", NOT_DELIVERED, "key", stdin="a\n")

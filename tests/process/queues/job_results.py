@@ -113,7 +113,7 @@ class JobResults(ResultTest):
         self.fails(f"queue create {'n' * 242} --results 1d", REFUSED, "at most 241")
 
     def test_without_the_rule_progress_lasts_for_its_try_and_results_are_dropped(self):
-        self.start("--backoff 0")
+        self.start("--backoff 0 --results 0")
         self.add("a")
         receipt = self.take()["a"]
         self.assertNotIn("keeps_results", self.taken)
@@ -128,7 +128,8 @@ class JobResults(ResultTest):
         self.verdict("extend", held["a"], progress="50")
         self.assertIn("progress    50", self.do("queue job show q a"))
         self.accept(held)
-        self.assertEqual({self.job("a")[name] for name in ("progress", "result", "result_error", "ended_ms")}, {None})
+        self.assertEqual({self.job("a")[name] for name in ("progress", "result", "ended_ms")}, {None})
+        self.assertIn("has dropped", self.job("a")["result_error"])
         self.fails("topic describe results.q", NOT_FOUND, "results.q")
 
 

@@ -49,7 +49,7 @@ class LettersAndIds(CommandTest):
         self.assertEqual(self.ask("queue list")[0]["ready"], 32)
 
     def test_an_id_needs_a_unique_queue_and_ends_with_a_cancellation(self):
-        self.start()
+        self.start("--unique-until off")
         record = {"value": "x", "unique_id": "a"}
         self.assertEqual(self.http.code("POST", "/api/topics/jobs/messages", record), 40001)
         self.assertEqual(self.http.code("POST", "/topics/jobs", {"records": [record]}, Content_Type=v2_type("text")),

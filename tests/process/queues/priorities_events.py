@@ -18,7 +18,8 @@ class PrioritiesEvents(LevelTest):
             self.addCleanup(link.close)
             broker.options += link.broker_options()
         self.start("", self.launch(*brokers))
-        self.do("produce jobs -H x-opt-priority=7", stdin="older than the rule")
+        self.http.post("/api/topics/jobs/messages",
+                       {"value": "older than the rule", "headers": [{"name": "x-opt-priority", "value": "7"}]})
         self.do("queue alter jobs --priorities")
         wanted = self.fill()
         wanted.insert(DEEP // 4, "older than the rule")
