@@ -110,12 +110,11 @@ function deleteMirror(name) {
 
 /** @param {MirrorTopic} topic @param {string | null} reasonOfMirror */
 function remarksOn(topic, reasonOfMirror) {
-  const { name, reason, lost_offsets, may_lack_deletions, left_out_settings, stopped_partitions } = topic;
+  const { name, reason, lost_offsets, left_out_settings, stopped_partitions } = topic;
   return [
     reason !== reasonOfMirror && reason,
     stopped_partitions.length > 0 && `Only these partitions have stopped: ${stopped_partitions.join(", ")}.`,
     lost_offsets > 0 && `The source deleted ${plural(lost_offsets, "offset")} before they were copied.`,
-    may_lack_deletions && "The copy was behind for longer than delete.retention.ms. Deletions of keys may be missing.",
     left_out_settings.length > 0 && `This cluster refuses the settings ${left_out_settings.join(", ")}.`,
   ].flatMap((remark) => (remark ? [notice("warn", named(name), `: ${remark}`)] : []));
 }

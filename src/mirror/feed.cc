@@ -29,13 +29,25 @@ Problem reading_problem(const Lane& lane, ErrorCode error) {
   return check(error, fmt::format("read {} at the source", place_of(lane)), reason).error();
 }
 
+// A copy that went on would keep those keys for good, and after a restart nothing would tell.
+Trouble missed_deletions(const Lane& lane) {
+  return {
+      states::kFailing,
+      fmt::format(
+          "The copy of {} was behind for longer than delete.retention.ms, and the source has compacted it "
+          "meanwhile. So it may keep keys that the source has deleted. Raise that setting at the source if "
+          "it is short. {}",
+          place_of(lane), kSaveTheCopy)};
+}
+
 struct FetchedBatches {
   std::int64_t end = -1;  // behind the last whole batch; -1: there is none
   std::int64_t first_timestamp_ms = -1;
+  bool has_holes = false;      // an offset from the wanted one up to `end` has no record
   bool is_unreadable = false;  // the copy's leader says why
 };
 
-FetchedBatches batches_in(Bytes records) {
+FetchedBatches batches_in(Bytes records, std::int64_t wanted_offset) {
   FetchedBatches all;
   while (true) {
     const auto batch = RecordBatchView::parse(records);
@@ -44,6 +56,9 @@ FetchedBatches batches_in(Bytes records) {
       return all;
     }
     if (all.end < 0) all.first_timestamp_ms = batch->max_timestamp();
+    if (batch->base_offset().value > std::max(all.end, wanted_offset) ||
+        batch->record_count() <= batch->last_offset_delta())
+      all.has_holes = true;
     all.end = batch->base_offset().value + std::max(batch->last_offset_delta(), 0) + 1;
     records = records.subspan(batch->size());
   }
@@ -263,14 +278,15 @@ void Feed::take(FetchSession::Member& member, const kafka::FetchResponse::Partit
   lane.note_source_end(answer.high_watermark);
   if (is_stale) return;
   Slice records = answer.records ? without_old_messages(answer.records->whole()) : Slice();
-  const FetchedBatches batches = batches_in(records.bytes());
+  const FetchedBatches batches = batches_in(records.bytes(), std::max(lane.end, answer.log_start_offset));
   if (flow_.bytes_per_second > 0)
     flow_.free_us = std::max(flow_.free_us, work_.loop.now_us()) +
                     static_cast<std::int64_t>(records.size()) * kSecondUs / flow_.bytes_per_second;
   if (batches.end <= lane.end && !batches.is_unreadable) records = {};
   if (records.empty() && answer.log_start_offset <= lane.start) return lanes_.succeed(lane);
 
-  if (!records.empty()) lanes_.note_records(lane, batches.first_timestamp_ms);
+  if (!records.empty()) lanes_.note_records(lane, batches.first_timestamp_ms, batches.has_holes);
+  if (lane.may_lack_deletions) return lanes_.loosen(member.held, missed_deletions(lane));
   lane.next = std::max(lane.end, batches.end);
   into.push_back({member.held,
                   {lane.topic_id, lane.at.partition, lane.end, answer.log_start_offset, std::move(records)}});

@@ -104,7 +104,7 @@ void Lanes::succeed(Lane& lane) {
   lane.setback = {};
 }
 
-void Lanes::note_records(Lane& lane, std::int64_t timestamp_ms) {
+void Lanes::note_records(Lane& lane, std::int64_t timestamp_ms, bool has_holes) {
   const std::int64_t now_us = work_.loop.now_us();
   const bool is_empty = lane.end == lane.start;
   if (is_empty && !lane.has_had_records) {
@@ -116,14 +116,9 @@ void Lanes::note_records(Lane& lane, std::int64_t timestamp_ms) {
   }
   lane.has_had_records = true;
   const std::int64_t behind_us = now_us - lane.as_of_us;
-  if (is_empty || lane.may_lack_deletions || lane.deletions_stay_ms < 0 || behind_us <= Setback::kGraceUs ||
-      behind_us / kMillisecondUs <= lane.deletions_stay_ms)
-    return;
-  lane.may_lack_deletions = true;
-  work_.journal.warn(fmt::format(
-      "was behind for longer than delete.retention.ms in partition {} of topic {}, so deletions of keys may be "
-      "missing. To copy the topic again, save the copy with `kontiki backup`, and then delete it.",
-      lane.at.partition, lane.at.topic));
+  if (has_holes && !is_empty && lane.deletions_stay_ms >= 0 && behind_us > Setback::kGraceUs &&
+      behind_us / kMillisecondUs > lane.deletions_stay_ms)
+    lane.may_lack_deletions = true;
 }
 
 void Lanes::note_loss(Lane& lane, std::int64_t offsets) {

@@ -78,8 +78,9 @@ class Lanes {
   // No effect unless `held` is valid.
   void loosen(const LaneTurn& held, const Trouble& trouble);
   void succeed(Lane& lane);
-  // The first of the records that are about to be written has this time.
-  void note_records(Lane& lane, std::int64_t timestamp_ms);
+  // The first of the fetched records has this time. `has_holes` says that the source has removed some among or before
+  // them. They must not be written if the lane then has `may_lack_deletions`.
+  void note_records(Lane& lane, std::int64_t timestamp_ms, bool has_holes);
   void note_loss(Lane& lane, std::int64_t offsets);
 
   void report(TopicsProgress& into) const;

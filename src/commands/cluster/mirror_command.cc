@@ -77,8 +77,6 @@ void print_mirror_remarks(Io& io, const MirrorStatus& status) {
       remark(fmt::format("It was promoted at these offsets, by partition: {}", fmt::join(cut, " ")));
     if (topic.lost_offsets > 0)
       remark(fmt::format("The source deleted {} offsets before they were copied.", topic.lost_offsets));
-    if (topic.may_lack_deletions)
-      remark("The copy was behind for longer than delete.retention.ms, so deletions of keys may be missing.");
     if (!topic.left_out.empty())
       remark(fmt::format("The copy lacks settings that this cluster refuses: {}.",
                          fmt::join(topic.left_out, ", ")));

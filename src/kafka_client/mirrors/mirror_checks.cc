@@ -30,12 +30,14 @@ void add_troubles(const MirrorStatus& status, Inspection& into) {
     const auto add = [&](std::int8_t verdict, const std::string& text) {
       into.lines.push_back({verdict, "topic", topic.name, fmt::format("The copy '{}' {}", topic.name, text)});
     };
-    if (is_mirror_trouble(topic.state)) add(InspectedLine::kBlocks, "does not go on. " + topic.reason);
+    if (is_mirror_trouble(topic.state))
+      add(InspectedLine::kBlocks, "does not go on. " + topic.reason);
+    else if (topic.may_lack_deletions)
+      add(InspectedLine::kBlocks, "may keep keys that the source has deleted.");
     if (topic.lost_offsets > 0)
       add(InspectedLine::kWarns,
           fmt::format("lacks {} offsets, which the source deleted before they were copied.",
                       topic.lost_offsets));
-    if (topic.may_lack_deletions) add(InspectedLine::kWarns, "may lack deletions of keys.");
     for (const std::string& setting : topic.left_out)
       add(InspectedLine::kWarns, fmt::format("lacks its setting {}.", setting));
   }

@@ -1,11 +1,14 @@
 """Each trouble of a source gives a state and a log line. The copy stays as it is, and the other topics go on."""
 import shutil
+import time
 import unittest
 
 from _cluster import UNREACHABLE, free_ports
 from _commands import DEGRADED, NOT_FOUND, REFUSED, USAGE
 from _metrics import series
 from _mirrors import MirrorTest, lines
+
+GRACE_SECONDS = 3.5  # A copy may always be behind for three seconds.
 
 
 class MirrorTroubles(MirrorTest):
@@ -30,6 +33,34 @@ class MirrorTroubles(MirrorTest):
         self.create_mirror()
         self.await_copy("large")
         self.assertEqual(self.do("consume large -e -f %S"), str(size))
+
+    def test_a_compacted_copy_stops_only_if_it_may_have_missed_a_deletion(self):
+        self.start_source()
+        target, = self.start_target()
+        with self.source():
+            for topic in "missed", "whole":
+                self.do(f"topic create {topic} -p 1 -c cleanup.policy=compact -c segment.bytes=1MiB "
+                        "-c delete.retention.ms=0")
+                self.send(topic, {"key": "gone", "value": "old"})
+        self.create_mirror()
+        for topic in "missed", "whole":
+            self.await_copy(topic)
+        self.assertEqual(target.stop(), 0)
+        with self.source():
+            self.send("whole", {"key": "new", "value": "v"})
+            self.send("missed", {"key": "gone", "value": None})
+            for _ in range(3):
+                self.do("produce missed -K :", stdin=f"filler:{'v' * 20_000}\n" * 60)
+            written = time.monotonic()
+            self.eventually("compaction has taken a filler", lambda: len(self.do("consume missed -e -f x")) < 180)
+        self.eventually("the copies are behind for too long", lambda: time.monotonic() > written + GRACE_SECONDS)
+        target.start()
+        target.wait_ready()
+        self.assertIn("may keep keys that the source has deleted", self.await_topic("missed", "failing")["reason"])
+        self.await_copy("whole")
+        self.fails("mirror promote old --topics missed", REFUSED, "missed")
+        self.do("topic delete missed --yes")
+        self.await_topic("missed", "copying")
 
     def test_topics_that_are_taken_deleted_or_made_anew(self):
         self.start_source()
