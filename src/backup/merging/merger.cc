@@ -284,7 +284,9 @@ Outcome<void> merge_queue(Io& io, Session& session, const RestoreOptions& option
         merged.error().message + "; the merge is incomplete: run the same command again to continue it");
   print_merge(io, options, manifest, jobs, letters,
               plan->batches ? plan->batches->strays() : MergedJobBatches::Strays{});
-  return {};
+  if (options.is_dry_run || manifest.lacks.empty()) return {};
+  return failed(ExitCode::kNotDelivered,
+                "the merge has ended, but the backup was incomplete; it lacked the parts named above");
 }
 
 }  // namespace kontiki::backup

@@ -94,7 +94,11 @@ class Restore {
     print_restored(io_, options_, plan_,
                    {manifest_.groups.size() - failed_groups_.size(), rules_, quotas_, schemas_, schedules_,
                     users, problems_});
-    if (problems_.empty()) return {};
+    if (problems_.empty() && manifest_.lacks.empty()) return {};
+    if (problems_.empty())
+      return failed(
+          ExitCode::kNotDelivered,
+          "the restore has ended, but the backup was incomplete; the cluster lacks the parts named above");
     return failed(ExitCode::kRefused,
                   fmt::format("these parts were not restored:\n  {}", fmt::join(problems_, "\n  ")));
   }

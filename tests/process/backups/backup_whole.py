@@ -56,7 +56,10 @@ class Whole(GateTest):
         result = self.back_up(at_first_fetch(lambda: self.do("topic trim z --before-offset 1 --yes")))
         self.assertEqual((result["messages"], result["expired"]), (3, 1))
         self.back_up(at_first_fetch(lambda: self.do("topic trim z --before-offset 2 --yes")), lacks=("deleted", "z"))
-        self.assertEqual(lacks_in(self.restore()), [("deleted", "z")])
+        self.broker = self.start_gated()
+        code, out, err = self.attempt(f"restore {self.saved} --json")
+        self.assertEqual((code, lacks_in(json.loads(out))), (NOT_DELIVERED, [("deleted", "z")]), err)
+        self.assertEqual(self.values("a"), ["read first"])
 
     def test_a_job_that_a_handler_adds_to_a_new_partition_is_saved(self) -> None:
         def work() -> None:

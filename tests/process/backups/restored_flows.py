@@ -3,6 +3,7 @@ import json
 import signal
 import unittest
 
+from _commands import NOT_DELIVERED
 from _flow_site import FlowTest, follower, members
 from _gaps import GAP, SKIP_OFFSETS, skip_offsets
 from _gate import PRODUCE, GateTest
@@ -106,7 +107,7 @@ class Restored(FlowTest):
         edit_manifest(saved, lambda manifest, _: manifest["lacks"].append(
             {"kind": "too_slow", "topic": "q", "message": "the backup may lack jobs"}))
         self.new_site(1)
-        self.fails(f"restore {saved}", 0, "wait for `kontiki queue job run`")
+        self.fails(f"restore {saved}", NOT_DELIVERED, "wait for `kontiki queue job run`")
         self.work("a")
         self.take()
         self.do("queue job run q join")
