@@ -1,5 +1,5 @@
 """A writer can use added partitions at once. An open reader gets all their messages, even if its share group starts
-new topics at their end. The keys of an ordered subscription move then, so its user is warned."""
+new topics at their end. The keys of an ordered subscription move then, so it must have no unfinished events."""
 import unittest
 
 from _table import Column
@@ -8,7 +8,6 @@ from _table import Column
 class AddedPartitions(Column):
     cannot_occur = dict.fromkeys(("fifo", "ordered-queue", "priority-queue", "batch-queue", "flow"),
                                  "the queue refuses further partitions")
-    told = {"ordered-subscription"}
 
     def cell(self, way):
         way.create(partitions=1)
@@ -16,14 +15,13 @@ class AddedPartitions(Column):
         if way.is_queue:
             way.set_group("share.auto.offset.reset=latest")
         way.begin(way.records("during"))
+        if way.guards_keys:
+            self.assertIn("unfinished events", self.admin.attempt(f"topic alter {way.topic} --partitions 3")[2])
+            way.finish()
         way.partitions = 3
         for topic in way.topics:
             code, _, warning = self.admin.attempt(f"topic alter {topic} --partitions 3")
             self.assertEqual(code, 0, warning)
-        if way.guards_keys:
-            way.await_notice("a warning or a finding names the risk",
-                             lambda: way.group in warning or "split_keys" in self.findings())
-            way.forget_order()
         way.write(way.records("after"))
         way.verify()
         ends = [one["latest"] for one in self.admin.ask(f"topic describe {way.topic}")[0]["partitions"]]

@@ -1,4 +1,4 @@
-"""Django's worker says that the jobs of a schedule lack their task's priority."""
+"""The jobs of a Django task's schedule have the task's priority."""
 import unittest
 
 from _frameworks import DjangoTest
@@ -8,15 +8,19 @@ URGENT = """
 def urgent():
     pass
 """
+LIST = """
+from django.tasks import default_task_backend
+print([(one["name"], one["priority"]) for one in default_task_backend.client.schedules()])
+"""
 
 
 class DjangoSchedules(DjangoTest):
     def test_a_scheduled_task_with_a_priority(self):
         self.save("shop/tasks.py", URGENT, "a")
         self.configure(tasks={f"shop.tasks.{name}": {"cron": "@yearly"} for name in ("urgent", "count_users")})
-        worker = self.manage("kontiki_worker", "--processes", "1", "--burst")
-        worker.logs("The task shop.tasks.urgent has a priority")
-        self.assertEqual(worker.ends().count("has a priority"), 1)
+        self.manage("kontiki_worker", "--processes", "1", "--burst").ends()
+        shown = self.manage("shell", "-c", LIST).ends()
+        self.assertIn("[('shop.tasks.count_users', 'normal'), ('shop.tasks.urgent', 'high')]", shown)
 
 
 if __name__ == "__main__":

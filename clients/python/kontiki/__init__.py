@@ -31,7 +31,18 @@ from ._new_job import Added, NewJob
 from ._queue import Queue
 from ._tasks.app import App, Task
 from ._topic import Subscription, Topic
-from ._types import BatchInfo, JobInfo, JobTry, Place, Priority, QueueInfo, QueueRules, When
+from ._types import (
+    BatchInfo,
+    JobInfo,
+    JobTry,
+    Place,
+    Priority,
+    QueueInfo,
+    QueueRules,
+    ScheduleInfo,
+    SubscriptionInfo,
+    When,
+)
 from ._version import __version__
 from ._worker import Worker
 
@@ -64,8 +75,10 @@ __all__ = [
     "QueueRules",
     "Reject",
     "Retry",
+    "ScheduleInfo",
     "Snooze",
     "Subscription",
+    "SubscriptionInfo",
     "Task",
     "Topic",
     "Unavailable",

@@ -9,6 +9,7 @@ from ._time import Duration, Wait
 from ._types import PRIORITIES, Priority, When
 
 BATCH_NAME_BYTES_MAX = 256
+WAIT_DAYS_MAX = 11_574
 
 
 def seconds(name: str, value: Duration, *, may_be_zero: bool = True) -> float:
@@ -30,6 +31,12 @@ def wait(name: str, value: Wait) -> float:
     return seconds(name, 0 if isinstance(value, (int, float)) and value < 0 else value)
 
 
+def wait_of_verdict(value: Wait) -> float:
+    if (wait_seconds := wait("wait", value)) > WAIT_DAYS_MAX * 86_400:
+        raise ValueError(f"wait must be at most {WAIT_DAYS_MAX} days, not {value!r}.")
+    return wait_seconds
+
+
 def seconds_as_ms(name: str, duration: Duration) -> int:
     if not math.isfinite(value := seconds(name, duration)):
         raise ValueError(f"{name} must be a finite number of seconds.")
@@ -41,6 +48,12 @@ def text(name: str, value: str) -> str:
         raise TypeError(f"{name} must be a string, not {type(value).__name__}.")
     if not value:
         raise ValueError(f"{name} must not be empty.")
+    return value
+
+
+def flag(name: str, value: bool) -> bool:
+    if not isinstance(value, bool):
+        raise TypeError(f"{name} must be True or False, not {value!r}.")
     return value
 
 

@@ -1,18 +1,21 @@
 """The entry to a cluster."""
 from collections.abc import Callable, Sequence
-from typing import Self
+from typing import Self, cast
 
 from . import _checks
 from ._adder import EVENTS, Adder
 from ._address import Address
 from ._encoder import Encoder, Plain
 from ._hooks import Extensions, Hook
+from ._listing import listed
 from ._login import Login
 from ._queue import Queue
+from ._schedules import list_schedules
 from ._time import Duration
 from ._tls import File, Tls
 from ._topic import Topic
 from ._transport import Transport
+from ._types import QueueInfo, ScheduleInfo
 from ._watcher import Watchers
 
 
@@ -71,6 +74,16 @@ class Client:
     def queue(self, name: str) -> Queue:
         """Names a queue. This sends no request, and creates nothing."""
         return Queue(self._transport, self._adder, name, self._extensions, self._watchers)
+
+    def queues(self) -> list[QueueInfo]:
+        """Lists the queues that the user may describe, with their rules and counts. Each `name` lacks the prefix."""
+        prefix = self._transport.prefix
+        return [cast(QueueInfo, row | {"name": row["name"].removeprefix(prefix)})
+                for row in listed(self._transport, "queues")]
+
+    def schedules(self) -> list[ScheduleInfo]:
+        """Lists the schedules of those queues."""
+        return list_schedules(self._transport, self._extensions.encoder)
 
     def topic(self, name: str) -> Topic:
         """Names a topic for events. This sends no request, and creates nothing."""

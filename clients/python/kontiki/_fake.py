@@ -1,8 +1,9 @@
 """A client that records jobs in memory, and runs them inline."""
 import asyncio
 import json
+import math
 from bisect import insort
-from collections import deque
+from collections import Counter, deque
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from contextvars import copy_context
@@ -10,7 +11,7 @@ from dataclasses import dataclass
 from datetime import datetime, timezone
 from operator import itemgetter
 from typing import Any
-from urllib.parse import parse_qsl
+from urllib.parse import parse_qsl, unquote
 
 from ._batch_results import getter_of
 from ._client import Client
@@ -23,6 +24,7 @@ from ._errors import BAD_REQUEST, CONFLICT, NOT_FOUND, KontikiError, UnknownName
 from ._fake_batches import Entry, FakeBatches, is_step_of
 from ._fake_refusals import mistakes_in
 from ._fake_rules import DROPPED_RESULT, FakeRules
+from ._fake_schedules import FakeSchedules
 from ._flow import REASON_OF_DEAD_FOLLOWER
 from ._flow_marks import BEGINS_FLOW, ON_FAILURE, pop_marks
 from ._hooks import Hook
@@ -69,6 +71,7 @@ class Memory(Transport):
 
     def clear(self) -> None:
         self.rules.forget_first_uses()
+        self.schedules = FakeSchedules(self.rules)
         self.entries: list[dict[str, Any]] = []
         self.lines: dict[tuple[str, str], deque[dict[str, Any]]] = {}  # the ready entries, by queue and priority
         self._by_id: dict[tuple[str, str], dict[str, Any]] = {}
@@ -96,10 +99,17 @@ class Memory(Transport):
 
     def _answer(self, request: Request) -> Any:
         path, _, query = request.path.partition("?")
+        if path in ("/api/queues", "/api/schedules"):
+            rows = self._queues() if path == "/api/queues" else self.schedules.of(dict(parse_qsl(query)).get("queue"))
+            return {"total": len(rows), path.removeprefix("/api/"): rows}
+        if path.startswith("/api/schedules/"):
+            return self.schedules.answer(request.method, unquote(path.removeprefix("/api/schedules/")), request.body)
         _, queue, *route = path.removeprefix("/api").split("/")[1:]
         body: Any = request.body
         if route == ["publish"]:
             return {"jobs": [self._publish(queue, event) for event in json.loads(body)["jobs"]]}
+        if route[:1] == ["subscriptions"] and request.method == "GET":
+            return self._backlog(queue, f"{queue}.{route[1]}")
         if route[:1] == ["subscriptions"]:
             self._read.setdefault(f"{queue}.{route[1]}", len(self.events) if body.get("start") == "latest" else 0)
             return {}
@@ -131,7 +141,7 @@ class Memory(Transport):
             if not self._end(queue, "cancelled", lambda job: job["id"] in body.get("ids", ())
                              or {"partition": 0, "offset": job["offset"]} in body.get("jobs", ())):
                 raise KontikiError("The job is unknown or over.", 409, CONFLICT)
-        elif request.method != "PUT" and route not in (["pause"], ["resume"]):
+        elif route not in (["pause"], ["resume"]):
             raise KontikiError(NEEDS_BROKER)
         return {}
 
@@ -182,6 +192,19 @@ class Memory(Transport):
             self._line_up(entry)
         return entry
 
+    def _queues(self) -> list[dict[str, Any]]:
+        names = self.rules.queues() | {one["topic"] for one in self.entries}
+        counts = Counter((one["topic"], "waiting" if one["state"] == "ready" and _seconds_in(one, "delay")
+                          else one["state"]) for one in self.entries)
+        return [self.rules.of(name) | {"name": name} | {state: counts[name, state] for state in (*OPEN, "locked", "dead")}
+                for name in sorted(names)]
+
+    def _backlog(self, topic: str, group: str) -> dict[str, Any]:
+        if group not in self._read:
+            raise KontikiError(f"There is no subscription '{group}'.", 404, NOT_FOUND)
+        ready = sum(event["topic"] == topic for event in self.events[self._read[group]:])
+        return {"backlog": ready, "ready": ready, "locked": 0, "waiting": 0, "dead": 0, "has_workers": False}
+
     def _line_up(self, entry: Entry) -> None:
         entry["state"] = "ready"
         # A released follower keeps its place among the jobs of its priority.
@@ -194,16 +217,30 @@ class Memory(Transport):
         dead = [one for one in entries if one["state"] == "dead"
                 and chosen.get("error_contains", "") in one["last_error"]
                 and all(one[field] == chosen[name] for name, field in fields.items() if name in chosen)]
-        going = [one for one in dead if not is_redrive or self.batches.may_return(one)]
+        with_expired = chosen.get("with_expired", False)
+        going = self._returning(dead, with_expired) if is_redrive else dead
         for entry in going:
             entry.update(state="finished", outcome="redriven-or-dropped")
-        count = self._send_back(going) if is_redrive else len(going)
+        count = self._send_back(going, with_expired) if is_redrive else len(going)
         answer: dict[str, Any] = {"count": count, "is_complete": True}
         if len(going) < len(dead):
-            answer["warning"] = "The letters of some followers stay, because their flow has begun anew."
+            answer["warning"] = ("Some letters stay, because their ttl is over, an unfinished job has their unique id, "
+                                 "or their flow has begun anew.")
+        if not with_expired and (expired := sum(_ttl_left_ms(one) <= 0 for one in dead if one["state"] == "dead")):
+            answer["expired"] = expired
         return answer
 
-    def _send_back(self, letters: list[Entry]) -> int:
+    def _returning(self, letters: list[Entry], with_expired: bool) -> list[Entry]:
+        going, ids = [], set()
+        for one in letters:
+            takes_id = "unique_id" in one and not self.rules.of(one["topic"]).get("unique_ms")
+            is_twin = takes_id and (one["id"] in ids or self._twin_of(one["topic"], one) is not None)
+            if not is_twin and (with_expired or _ttl_left_ms(one) > 0) and self.batches.may_return(one):
+                going.append(one)
+                ids |= {one["id"]} if takes_id else set()
+        return going
+
+    def _send_back(self, letters: list[Entry], with_expired: bool) -> int:
         """The later steps of their flows return too, and on_failure waits again. Returns the number of all letters."""
         count = 0
         while letters:
@@ -211,15 +248,17 @@ class Memory(Transport):
             returned = []
             for entry in letters:
                 entry.update(state="finished", outcome="redriven-or-dropped")
-                job = {name: value for name, value in self._added[entry["offset"]].items() if name != "delay"}
+                job = {name: value for name, value in self._added[entry["offset"]].items() if name not in ("delay", "ttl")}
+                if 0 < (left_ms := _ttl_left_ms(entry)) < math.inf:
+                    job["ttl"] = f"{math.ceil(left_ms)}ms"
                 returned.append(self._store(entry["topic"], job, entry))
             letters = []
             members = {(one["topic"], one["batch"]): one for one in returned}
             for member in members.values():
                 batch = self.batches.repaired_by(member)
                 followers = [] if batch is None else batch.followers
-                letters += [one for one in followers
-                            if (one["state"], one["last_error"]) == ("dead", REASON_OF_DEAD_FOLLOWER)]
+                letters += self._returning([one for one in followers if one["state"] == "dead"
+                                            and one["last_error"] == REASON_OF_DEAD_FOLLOWER], with_expired)
                 if batch is not None and ON_FAILURE in member["headers"] and not any(
                         (one["state"], one["when"]) == ("waiting", "failed") for one in followers):
                     job = json.loads(member["headers"][ON_FAILURE])
@@ -257,6 +296,12 @@ def _seconds_in(entry: dict[str, Any], field: str) -> float | None:
     return int(entry[field].removesuffix("ms")) / 1000 if field in entry else None
 
 
+def _ttl_left_ms(entry: Entry) -> float:
+    if (ttl := _seconds_in(entry, "ttl")) is None:
+        return math.inf
+    return float(entry["timestamp_ms"]) + (ttl + (_seconds_in(entry, "delay") or 0) - datetime.now().timestamp()) * 1000
+
+
 class FakeClient(Client):
     """A Client for unit tests. It needs no broker, and accepts and refuses the adds that a broker does."""
 
@@ -275,7 +320,7 @@ class FakeClient(Client):
         return [self._recorded(event) for event in self._memory.events]
 
     def clear(self) -> None:
-        """Forgets all jobs and events."""
+        """Forgets all jobs, events and schedules."""
         self._memory.clear()
         self._adder.homes.clear()
 

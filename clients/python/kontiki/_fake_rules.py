@@ -6,6 +6,7 @@ from ._errors import BAD_REQUEST, KontikiError, error_in
 from ._limits import pop_limits
 
 OWN_TRIES_MAX = 1000
+IN_PLACE_MS_MAX = 900_000
 DROPPED_RESULT = "The queue has dropped the job's result, because its results_ms was 0."
 # Each feature has its name, its rule, and the value that its first use gives that rule.
 FEATURES: dict[str, tuple[str, object]] = {
@@ -20,6 +21,9 @@ class FakeRules:
     def of(self, queue: str) -> dict[str, Any]:
         """Has only the rules that are set."""
         return self._by_first_use.get(queue, {}) | self._chosen.get(queue, {})
+
+    def queues(self) -> set[str]:
+        return set(self._chosen)
 
     def forget_first_uses(self) -> None:
         self._by_first_use.clear()
@@ -41,7 +45,8 @@ class FakeRules:
     def check(self, queue: str, jobs: Sequence[Mapping[str, Any]]) -> None:
         rules = self.of(queue)
         for place, job in enumerate(jobs):
-            objections = [_objection_to_tries(rules, job), *(_objection_to(rules, one) for one in _features_of(job))]
+            objections = [_objection_to_tries(rules, job), _objection_to_delay(rules, job),
+                          *(_objection_to(rules, one) for one in _features_of(job))]
             if objection := next(filter(None, objections), None):
                 raise _refusal(f"Job {place} is refused, because {objection}.")
 
@@ -79,6 +84,14 @@ def _objection_to(rules: Mapping[str, Any], feature: str) -> str | None:
     if rule in rules or (feature == "unique ids" and "unique_ms" in rules):
         setting = "queue." + rule.replace("_", ".")
         return f"{feature} are turned off in this queue: set its {setting} to {str(value).lower()}"
+    return None
+
+
+def _objection_to_delay(rules: Mapping[str, Any], job: Mapping[str, Any]) -> str | None:
+    is_long = int(job.get("delay", "0").removesuffix("ms")) > IN_PLACE_MS_MAX
+    if is_long and rules.get("ordered") and "key" in job and job.get("keeps_place", True):
+        return ("the queue is ordered, and a job keeps its place through a delay of at most 15 minutes: shorten the "
+                "delay, drop the key, or let later jobs of the key pass with keeps_place=False")
     return None
 
 

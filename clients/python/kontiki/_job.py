@@ -142,15 +142,15 @@ class Reject(Exception):
 
 
 class Retry(Exception):
-    """Raise it in a handler to fail this try. The next comes after `wait` seconds, 24 days at most."""
+    """Raise it in a handler to fail this try. The next comes after `wait` seconds."""
 
     def __init__(self, wait: Wait) -> None:
         super().__init__(wait)
-        self.wait = _checks.wait("wait", wait)
+        self.wait = _checks.wait_of_verdict(wait)
 
 
 class Snooze(Exception):
-    """Raise it in a handler to put the job off by `wait` seconds, 24 days at most. This costs no try.
+    """Raise it in a handler to put the job off by `wait` seconds. This costs no try.
 
     The job's history shows the `reason`.
     """
@@ -160,7 +160,7 @@ class Snooze(Exception):
     def __init__(self, wait: Wait, reason: str | None = None) -> None:
         super().__init__(wait)
         self.reason = None if reason is None else str(reason)
-        self.wait = _checks.wait("wait", wait)
+        self.wait = _checks.wait_of_verdict(wait)
 
 
 def ungrouped(error: BaseException) -> BaseException:

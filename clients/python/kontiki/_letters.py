@@ -8,6 +8,7 @@ from ._transport import Request, Transport
 
 Action = Literal["redrive", "drop"]
 LATE_LETTERS = "Some dead letters have not arrived yet. See `kontiki cluster health`, and try again."
+EXPIRED = " A redrive with with_expired=True runs the expired jobs too."
 
 
 def late_letter(action: Action) -> Unavailable:
@@ -23,7 +24,7 @@ def letter_topic(prefix: str, name: str) -> str:
 
 def move_letters(transport: Transport, topic: str, action: Action, origin: str, *, reason: str | None = None,
                  error_contains: str | None = None, name: str | None = None, batch: str | None = None,
-                 after: str | None = None, ranges: object = None) -> int:
+                 after: str | None = None, ranges: object = None, with_expired: bool = False) -> int:
     """Returns the number of the chosen letters in the topic that have come from `origin`."""
     chosen: dict[str, object] = {"topic": origin}
     for field, value in (("reason", reason), ("error_contains", error_contains), ("name", name)):
@@ -32,6 +33,8 @@ def move_letters(transport: Transport, topic: str, action: Action, origin: str, 
     for field, value in (("batch", batch), ("after", after)):
         if value is not None:
             chosen[field] = _checks.batch_name(field, value)
+    if _checks.flag("with_expired", with_expired):
+        chosen["with_expired"] = True
     if ranges is not None:
         chosen["ranges"] = ranges
     request = Request("POST", f"/api/topics/{topic}/dead-letters/{action}", chosen, may_repeat=False)
@@ -40,7 +43,7 @@ def move_letters(transport: Transport, topic: str, action: Action, origin: str, 
         handled = transport.call(request)
         count += int(handled["count"])
         if "warning" in handled:
-            logging.getLogger("kontiki").warning("%s", handled["warning"])
+            logging.getLogger("kontiki").warning("%s%s", handled["warning"], EXPIRED * ("expired" in handled))
         if handled["is_complete"]:
             return count
         chosen["ranges"] = handled["rest"]

@@ -37,6 +37,7 @@ class NewJob(TypedDict):
     after: NotRequired[str | None]
     when: NotRequired[When | None]
     may_be_empty: NotRequired[bool]
+    keeps_place: NotRequired[bool]
     queue: NotRequired[str]
     """`Task.job` sets it. Any other queue refuses the job."""
 
@@ -150,8 +151,8 @@ def _pack(job: NewJob, encoder: Encoder, on_failure: str | None = None) -> Packe
     if (batch, after, when) != (None, None, None):
         for name, value in _checks.batch_fields(batch, after, when, delay is not None).items():
             fields += f',"{name}":{quoted(value)}'
-    if (may_be_empty := job.get("may_be_empty", False)) is not False:
-        if may_be_empty is not True:
-            raise TypeError(f"may_be_empty must be True or False, not {may_be_empty!r}.")
+    if (keeps_place := job.get("keeps_place", True)) is not True and not _checks.flag("keeps_place", keeps_place):
+        fields += ',"keeps_place":false'
+    if (may_be_empty := job.get("may_be_empty", False)) is not False and _checks.flag("may_be_empty", may_be_empty):
         fields += ',"may_be_empty":true'
     return with_delay(PackedJob(unique_id or id or token, key, "{" + fields + "}", batch, after), delay)

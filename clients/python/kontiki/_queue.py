@@ -22,9 +22,10 @@ from ._job_batch_homes import refusal_of_stray
 from ._letters import LATE_LETTERS, Action, late_letter, letter_topic, move_letters
 from ._new_job import Added, NewJob, PackedJob, checked_jobs, hooked, job_value, pack_jobs
 from ._rules import changed_rules, unset_rules
+from ._schedules import delete_schedule, list_schedules, schedule_path
 from ._time import Duration, Wait
 from ._transport import Request, Transport
-from ._types import BatchInfo, JobInfo, Place, Priority, QueueChoices, QueueInfo, When, Why
+from ._types import BatchInfo, JobInfo, Place, Priority, QueueChoices, QueueInfo, ScheduleInfo, When, Why
 from ._waiting import Source, Waiting
 from ._watcher import Watchers
 
@@ -70,6 +71,7 @@ class Queue:
         after: str | None = None,
         when: When | None = None,
         may_be_empty: bool = False,
+        keeps_place: bool = True,
     ) -> Added:
         """Stores a job, and returns once it is on disk. The queue gets one job, also if an answer is lost.
 
@@ -92,13 +94,15 @@ class Queue:
             when: The job then runs if all members were `accepted` (the default), if one has `failed`, or in both
                 cases (`ended`).
             may_be_empty: Without it, the queue refuses the job if the batch `after` has no members.
+            keeps_place: With False, later jobs of the key pass this delayed job in an ordered queue. Such a queue
+                otherwise refuses a key with a delay above 15 minutes.
 
         Raises:
             Unavailable: The job may be stored all the same, if the error has `may_have_effect`.
         """
         job = NewJob(name=name, data=data, key=key, delay=delay, unique_id=unique_id, priority=priority,
                      headers=headers, id=id, token=token, tries=tries, timeout=timeout, backoff=backoff, ttl=ttl,
-                     batch=batch, after=after, when=when, may_be_empty=may_be_empty)
+                     batch=batch, after=after, when=when, may_be_empty=may_be_empty, keeps_place=keeps_place)
         return self.add_many([job])[0]
 
     def add_many(self, jobs: Iterable[NewJob]) -> list[Added]:
@@ -142,11 +146,12 @@ class Queue:
         after: str | None = None,
         when: When | None = None,
         may_be_empty: bool = False,
+        keeps_place: bool = True,
     ) -> Added:
         """Like `add`, without blocking the event loop. A cancelled call may still store its job."""
         job = NewJob(name=name, data=data, key=key, delay=delay, unique_id=unique_id, priority=priority,
                      headers=headers, id=id, token=token, tries=tries, timeout=timeout, backoff=backoff, ttl=ttl,
-                     batch=batch, after=after, when=when, may_be_empty=may_be_empty)
+                     batch=batch, after=after, when=when, may_be_empty=may_be_empty, keeps_place=keeps_place)
         with hooked(self._hooks, self.name, [job]) as jobs:
             return (await self._store_async(pack_jobs(jobs, self._encoder)))[0]
 
@@ -271,23 +276,25 @@ class Queue:
         return int(self._transport.call(Request("POST", f"{self._path}/purge", may_repeat=False))["purged"])
 
     def redrive(self, *, reason: str | None = None, error_contains: str | None = None, name: str | None = None,
-                batch: str | None = None, after: str | None = None) -> int:
+                batch: str | None = None, after: str | None = None, with_expired: bool = False) -> int:
         """Makes new jobs of this queue's dead letters, or of those with these fields. Returns their number.
 
         `reason` is the whole error, and `error_contains` a part of it. `name` is the job's name.
+        A letter stays if its `ttl` is over, unless `with_expired` is given, or if an unfinished job has its unique id.
         """
         topic = self.describe()["dead_letters"] if self._transport.has_rules else f"dlq.{self._topic}"
         if topic is None:
             raise KontikiError(f"The queue '{self.name}' keeps no dead letters. Give it the setting dead_letters.")
         return move_letters(self._transport, topic, "redrive", self._topic, reason=reason,
-                            error_contains=error_contains, name=name, batch=batch, after=after)
+                            error_contains=error_contains, name=name, batch=batch, after=after,
+                            with_expired=with_expired)
 
-    def redrive_job(self, job: Place | str) -> bool:
-        """Makes a new job of one dead letter, by its job's id or place. Returns False unless that job is dead.
+    def redrive_job(self, job: Place | str, *, with_expired: bool = False) -> bool:
+        """Like `redrive` for one job, by its id or place. Returns False if it is not dead, or if its letter stays.
 
         The later steps of its flow return with it.
         """
-        return self._move_letter("redrive", job)
+        return self._move_letter("redrive", job, with_expired)
 
     def drop_job(self, job: Place | str) -> bool:
         """Deletes one dead letter, by its job's id or place. Returns False unless that job is dead."""
@@ -355,17 +362,22 @@ class Queue:
         zone: str | None = None,
         every: Duration | None = None,
         skip_unfinished: bool = False,
+        *,
+        key: str | None = None,
+        priority: Priority | None = None,
     ) -> None:
         """Creates or replaces a schedule, so an application may call it at each start. A pause stays.
 
         Args:
-            id: Names the schedule among all with the client's prefix, and is the key of its jobs.
+            id: Names the schedule among all with the client's prefix.
             name: Chooses the handler.
             data: Any value that JSON can hold.
             cron: The times, such as `"30 2 * * *"`.
             zone: The time zone of `cron`, such as `"Europe/Berlin"`. The default is UTC.
             every: The seconds between two jobs, in place of `cron`.
             skip_unfinished: Leaves a time out while the schedule's last job is not finished.
+            key: The key of its jobs. The default is the schedule's id, with the prefix.
+            priority: The priority of its jobs.
         """
         if (cron is None) == (every is None):
             raise ValueError("Give either cron or every.")
@@ -376,19 +388,18 @@ class Queue:
             "zone": zone,
             "every_ms": None if every is None else _checks.seconds_as_ms("every", every),
             "skip_unfinished": skip_unfinished,
+            "key": None if key is None else _checks.text("key", key),
+            "priority": None if priority is None else _checks.priority(priority),
         }
-        self._transport.call(Request("PUT", self._schedule_path(id), body))
+        self._transport.call(Request("PUT", schedule_path(self._transport, id), body))
 
     def unschedule(self, id: str) -> None:
         """Deletes a schedule of this queue. An unknown id is no error, but a schedule of another queue is."""
-        request = Request("GET", self._schedule_path(id))
-        schedule = self._transport.call_unless(request, NOT_FOUND)
-        if schedule is None:
-            return
-        if schedule["queue"] != self._topic:
-            message = f"The schedule '{id}' belongs to the queue '{schedule['queue']}', not to '{self._topic}'."
-            raise KontikiError(message, 409, CONFLICT)
-        self._transport.call_unless(request._replace(method="DELETE"), NOT_FOUND, NO_QUEUE)
+        delete_schedule(self._transport, self._topic, id)
+
+    def schedules(self) -> list[ScheduleInfo]:
+        """Lists this queue's schedules."""
+        return list_schedules(self._transport, self._encoder, self._topic)
 
     def _store(self, jobs: list[PackedJob]) -> list[Added]:
         self._check_followers(jobs)
@@ -458,14 +469,12 @@ class Queue:
                 return None
             raise
 
-    def _move_letter(self, action: Action, job: Place | str) -> bool:
+    def _move_letter(self, action: Action, job: Place | str, with_expired: bool = False) -> bool:
         found = self._find(job)
         if found is not None and found.get("is_complete") is False:
             raise late_letter(action)
         if found is None or found["state"] != "dead" or (letter := found["letter"]) is None:
             return False
         place = {"partition": letter["partition"], "first": letter["offset"], "last": letter["offset"]}
-        return move_letters(self._transport, letter["topic"], action, self._topic, ranges=[place]) > 0
-
-    def _schedule_path(self, id: str) -> str:
-        return "/api/schedules/" + quote(self._transport.prefix + _checks.text("The id of a schedule", id), safe="")
+        return move_letters(self._transport, letter["topic"], action, self._topic, ranges=[place],
+                            with_expired=with_expired) > 0

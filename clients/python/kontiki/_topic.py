@@ -1,7 +1,7 @@
 """Events: a topic, and its subscriptions. A subscription is a share group."""
 from collections.abc import Mapping
 from datetime import timedelta
-from typing import Literal, TypedDict, Unpack
+from typing import Literal, TypedDict, Unpack, cast
 
 from . import _checks
 from ._adder import Adder
@@ -11,6 +11,7 @@ from ._letters import move_letters
 from ._new_job import Added, NewJob, hooked, pack_jobs
 from ._time import Duration
 from ._transport import Request, Transport
+from ._types import SubscriptionInfo
 
 
 class SubscriptionRules(TypedDict, total=False):
@@ -113,6 +114,7 @@ class Subscription:
         self.name = _checks.queue_name(name, "subscription")
         self._transport = topic._transport
         self._group = f"{topic._topic}.{name}"
+        self._path = f"/api/topics/{topic._topic}/subscriptions/{name}"
         if "." in name:
             raise ValueError(f"The name of a subscription has no dot, unlike {name!r}.")
 
@@ -130,8 +132,11 @@ class Subscription:
             raise TypeError(f"There is no option {unknown.pop()!r}. Use {', '.join(known)}.")
         body = {rule: _checks.seconds_as_ms(rule, value) if isinstance(value, timedelta) else value
                 for rule, value in rules.items()}
-        path = f"/api/topics/{self.topic._topic}/subscriptions/{self.name}"
-        self._transport.call(Request("PUT", path, body))
+        self._transport.call(Request("PUT", self._path, body))
+
+    def describe(self) -> SubscriptionInfo:
+        """Counts the events that the subscription has not finished, and its dead letters."""
+        return cast(SubscriptionInfo, self._transport.call(Request("GET", self._path)))
 
     def redrive(self, *, reason: str | None = None, error_contains: str | None = None, name: str | None = None) -> int:
         """Gives its dead letters to this subscription again, and returns their number. It filters as a queue does."""

@@ -66,6 +66,40 @@ class QueueInfo(QueueRules):
     blocking_key: dict[str, Any] | None
 
 
+class ScheduleInfo(TypedDict):
+    """`id` and `queue` lack the client's prefix. `name` and `data` are those of its jobs, if its `value` has them."""
+
+    id: str
+    queue: str
+    name: str | None
+    data: NotRequired[Any]
+    value: str | None
+    cron: str | None
+    zone: str
+    every_ms: int | None
+    key: str | None
+    priority: Priority
+    skip_unfinished: bool
+    paused: bool
+    creator: str | None
+    created_ms: int
+    next_ms: int | None
+    last_ms: int | None
+    problem: str | None
+    advice: str | None
+
+
+class SubscriptionInfo(TypedDict):
+    """The counts of a subscription's events. `backlog` is the sum of the next three. None: a leader is missing."""
+
+    backlog: int | None
+    ready: int | None
+    locked: int | None
+    waiting: int | None
+    dead: int | None
+    has_workers: bool | None
+
+
 class BatchInfo(TypedDict):
     """The counts of a batch's members. Every end but an acceptance is `failed`."""
 

@@ -11,6 +11,7 @@ const ADVICE: [pattern: RegExp, words: string][] = [
     [/create a queue with --partitions 1/, "use a queue with partitions: 1"],
     [/see `kontiki queue list`/, "ensure() creates it"],
     [/`kontiki dlq` redrives or drops its letter/, "redriveJob() runs it again, and dropJob() drops its letter"],
+    [/keeps_place=false \(`kontiki produce[^)]*\)/, "keepsPlace: false"],
     [/the time of --keep or --results/, "the time of keepMs or resultsMs"],
     [/the time of --keep/, "the time of keepMs"],
 ];

@@ -1,6 +1,9 @@
 // Checks of arguments, for the mistakes that types do not catch, and for plain JavaScript.
 import { inspect, types } from "node:util";
 
+const DAY_MS = 86_400_000;
+export const WAIT_MS_MAX = 11_574 * DAY_MS;
+
 export function checkMs(name: string, value: number, least = 0): number {
     if (typeof value === "number" && value >= least) return value;
     throw new RangeError(`${name} must be a number of milliseconds of at least ${least}, not ${inspect(value)}.`);
@@ -13,6 +16,13 @@ export function checkWait(name: string, value: number | Date): number {
     throw new RangeError(`${name} must be a number of milliseconds or a Date, not ${inspect(value)}.`);
 }
 
+/** Like `checkWait`, for the wait of a verdict. */
+export function checkWaitOfVerdict(value: number | Date): number {
+    const ms = checkWait("waitMs", value);
+    if (ms <= WAIT_MS_MAX) return ms;
+    throw new RangeError(`waitMs must be at most ${WAIT_MS_MAX / DAY_MS} days, not ${inspect(value)}.`);
+}
+
 /** Gives whole milliseconds. */
 export function checkDuration(name: string, value: number): number {
     if (checkMs(name, value) <= Number.MAX_SAFE_INTEGER) return Math.round(value);
@@ -23,6 +33,11 @@ export function checkText(name: string, value: string): string {
     if (typeof value !== "string") throw new TypeError(`${name} must be a string, not ${typeof value}.`);
     if (value === "") throw new RangeError(`${name} must not be empty.`);
     return value;
+}
+
+export function checkFlag(name: string, value: boolean): boolean {
+    if (typeof value === "boolean") return value;
+    throw new TypeError(`${name} must be true or false, not ${inspect(value)}.`);
 }
 
 export function checkCount(name: string, value: number, least = 1): number {

@@ -4,10 +4,13 @@ import { checkHooks, type Hook } from "./hooks.js";
 import { readCertificates, type CertificateFiles } from "./http/certificates.js";
 import type { WaitLimit } from "./job-lookup.js";
 import type { JobTypes, Untyped } from "./job-types.js";
+import { listed } from "./listing.js";
 import type { Credentials } from "./login.js";
 import { Queue } from "./queue.js";
+import { listSchedules, type ScheduleInfo } from "./schedules.js";
 import { Topic } from "./topic.js";
 import { Transport, type Settings } from "./transport.js";
+import type { QueueInfo } from "./types.js";
 import { Watcher } from "./watcher.js";
 
 const SETTINGS = Symbol.for("kontiki.settings"); // the same in each copy of the package
@@ -66,6 +69,17 @@ export class Client {
     /** Names a queue. This sends no request, and creates nothing. For `Jobs`, see `JobTypes`. */
     queue<Jobs extends JobTypes<Jobs> = Untyped>(name: string): Queue<Jobs> {
         return new Queue(this.#transport, this.#adder, this.hooks, this.waitLimit, name, this.#watcher);
+    }
+
+    /** Lists the queues that the user may describe, with their rules and counts. Each `name` lacks the prefix. */
+    async queues(): Promise<QueueInfo[]> {
+        const all = await listed<QueueInfo>(this.#transport, "queues");
+        return all.map((one) => ({ ...one, name: one.name.slice(this.#transport.prefix.length) }));
+    }
+
+    /** Lists the schedules of those queues. */
+    schedules(): Promise<ScheduleInfo[]> {
+        return listSchedules(this.#transport);
     }
 
     /** Names a topic for events. This sends no request, and creates nothing. For `Events`, see `JobTypes`. */

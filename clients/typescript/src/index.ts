@@ -6,12 +6,12 @@ export type { Hook, OutgoingJob } from "./hooks.js";
 export type { JobFilter, WaitOptions } from "./job-lookup.js";
 export type { HandlerOf, JobOf, JobTypes } from "./job-types.js";
 export { Reject, Retry, Snooze, type Job } from "./job.js";
-export type { LetterFilter } from "./letters.js";
+export type { LetterFilter, RedriveOptions } from "./letters.js";
 export type { Logger } from "./logger.js";
 export type { Added, AddOptions, NewJob, NewJobOf } from "./new-job.js";
 export { Queue } from "./queue.js";
-export type { ScheduleOptions } from "./schedules.js";
-export { Subscription, Topic, type PublishOptions, type SubscriptionRules, type TopicOptions } from "./topic.js";
+export type { ScheduleInfo, ScheduleOptions } from "./schedules.js";
+export { Subscription, Topic, type PublishOptions, type SubscriptionInfo, type SubscriptionRules, type TopicOptions } from "./topic.js";
 export type { JobInfo, JobTry, Place, Priority, QueueInfo, QueueRules, When } from "./types.js";
 export {
     Aborted,

@@ -1,7 +1,7 @@
 // A job as its handler sees it, and the errors by which a handler chooses a verdict.
 import type { Failure } from "./batches.js";
 import { brand } from "./brand.js";
-import { checkWait } from "./checks.js";
+import { checkWaitOfVerdict } from "./checks.js";
 import type { Priority } from "./types.js";
 
 /** One try of a job. `Job<Mail>` declares the type of `data`, which is not checked at run time. */
@@ -57,7 +57,7 @@ export class Reject extends Error {
     }
 }
 
-/** Throw it in a handler to fail this try. The next comes after `waitMs`, 24 days at most. */
+/** Throw it in a handler to fail this try. The next comes after `waitMs`. */
 export class Retry extends Error {
     override name = "Retry";
     readonly waitMs: number;
@@ -65,11 +65,11 @@ export class Retry extends Error {
     /** @param options Its `cause` becomes the reason of the failure. */
     constructor(waitMs: number | Date, options?: { cause?: unknown }) {
         super("The handler asked for a retry.", options);
-        this.waitMs = checkWait("waitMs", waitMs);
+        this.waitMs = checkWaitOfVerdict(waitMs);
     }
 }
 
-/** Throw it in a handler to put the job off by `waitMs`, 24 days at most. This costs no try. */
+/** Throw it in a handler to put the job off by `waitMs`. This costs no try. */
 export class Snooze extends Error {
     override name = "Snooze";
     readonly waitMs: number;
@@ -79,7 +79,7 @@ export class Snooze extends Error {
     constructor(waitMs: number | Date, reason?: string) {
         super("The handler has put the job off.");
         if (reason) this.reason = String(reason);
-        this.waitMs = checkWait("waitMs", waitMs);
+        this.waitMs = checkWaitOfVerdict(waitMs);
     }
 }
 

@@ -1,6 +1,6 @@
 // Dead letters.
 import { checkBatchName } from "./batch-fields.js";
-import { checkOptions, checkText, inSnakeCase, type InBothCases } from "./checks.js";
+import { checkFlag, checkOptions, checkText, inSnakeCase, type InBothCases } from "./checks.js";
 import { Unavailable } from "./errors.js";
 import { STDERR } from "./logger.js";
 import type { Caller, Request } from "./transport.js";
@@ -9,6 +9,16 @@ import type { JobInfo } from "./types.js";
 export type Action = "redrive" | "drop";
 
 export const LATE_LETTERS = "Some dead letters have not arrived yet. See `kontiki cluster health`, and try again.";
+
+const EXPIRED = " A redrive with { withExpired: true } runs the expired jobs too.";
+
+export interface Handled {
+    count: number;
+    is_complete: boolean;
+    rest?: unknown;
+    expired?: number;
+    warning?: string;
+}
 
 /** A letter must match each given field. */
 export interface LetterFilter {
@@ -24,20 +34,32 @@ export interface LetterFilter {
     after?: string;
 }
 
-export function checkLetterFilter(filter: InBothCases<LetterFilter>): LetterFilter {
-    const { reason, error_contains, name, batch, after } = checkOptions(inSnakeCase<LetterFilter>(filter, "options"), [
+export interface RedriveOptions {
+    /** Also runs the jobs whose `ttlMs` is over. */
+    with_expired?: boolean;
+}
+
+export function checkRedriveOptions(options: InBothCases<RedriveOptions>): RedriveOptions {
+    return checkLetterFilter(checkOptions(options, ["withExpired", "with_expired"]));
+}
+
+export function checkLetterFilter(filter: InBothCases<LetterFilter & RedriveOptions>): LetterFilter & RedriveOptions {
+    const given = inSnakeCase<LetterFilter & RedriveOptions>(filter, "options");
+    const { reason, error_contains, name, batch, after, with_expired } = checkOptions(given, [
         "reason",
         "error_contains",
         "name",
         "batch",
         "after",
+        "with_expired",
     ]);
     if (error_contains !== undefined) checkText("error_contains", error_contains);
     if (name !== undefined) checkText("name", name);
     if (reason !== undefined) checkText("reason", reason);
     if (batch !== undefined) checkBatchName("batch", batch);
     if (after !== undefined) checkBatchName("after", after);
-    return { reason, error_contains, name, batch, after };
+    if (with_expired !== undefined) checkFlag("withExpired", with_expired);
+    return { reason, error_contains, name, batch, after, with_expired };
 }
 
 /** The cluster's name for the rule `dead_letters`. A broker wants `dlq.` at its start. */
@@ -50,27 +72,28 @@ export async function moveLetters(
     caller: Caller,
     topic: string,
     action: Action,
-    choice: LetterFilter & { topic: string; ranges?: unknown },
+    choice: LetterFilter & RedriveOptions & { topic: string; ranges?: unknown },
 ): Promise<number> {
     const path = `/api/topics/${topic}/dead-letters/${action}`;
     for (let count = 0, body = choice; ;) {
         const request: Request = { method: "POST", path, body, isSentOnce: true };
-        const done = await caller.call<{ count: number; is_complete: boolean; rest?: unknown; warning?: string }>(
+        const done = await caller.call<Handled>(
             request,
         );
         count += done.count;
-        if (done.warning) STDERR.warn(done.warning);
+        if (done.warning) STDERR.warn(done.warning + (done.expired ? EXPIRED : ""));
         if (done.is_complete) return count;
         body = { ...choice, ranges: done.rest };
     }
 }
 
-/** Gives `false` unless the job is dead. */
+/** Gives `false` if the job is not dead, or if its letter stays. */
 export async function moveLetterOf(
     caller: Caller,
     queue: string,
     action: Action,
     job: JobInfo | null,
+    options: RedriveOptions,
 ): Promise<boolean> {
     if (job?.is_complete === false) {
         throw new Unavailable(`Cannot ${action} the job. ${LATE_LETTERS}`, { mayHaveEffect: false });
@@ -78,5 +101,5 @@ export async function moveLetterOf(
     if (job?.state !== "dead" || !job.letter) return false;
     const { topic, partition, offset } = job.letter;
     const ranges = [{ partition, first: offset, last: offset }];
-    return (await moveLetters(caller, topic, action, { topic: queue, ranges })) > 0;
+    return (await moveLetters(caller, topic, action, { ...options, topic: queue, ranges })) > 0;
 }

@@ -3,7 +3,7 @@ import { randomUUID } from "node:crypto";
 import { inspect } from "node:util";
 
 import { packBatchFields, type BatchFields } from "./batch-fields.js";
-import { checkDuration, checkMs, checkOptions, checkText, checkWait } from "./checks.js";
+import { checkDuration, checkFlag, checkMs, checkOptions, checkText, checkWait } from "./checks.js";
 import type { DataOf, NameOf } from "./job-types.js";
 import { stringify } from "./json.js";
 import { limitHeaders, type Limits } from "./limits.js";
@@ -25,6 +25,7 @@ const OPTIONS: (keyof AddOptions)[] = [
     "after",
     "when",
     "mayBeEmpty",
+    "keepsPlace",
 ];
 
 export interface AddOptions extends Limits, BatchFields {
@@ -44,6 +45,11 @@ export interface AddOptions extends Limits, BatchFields {
     token?: string;
     /** No try starts later than this after the job is due. The job is then a dead letter. */
     ttlMs?: number;
+    /**
+     * With `false`, later jobs of the key pass this delayed job in an ordered queue.
+     * Such a queue otherwise refuses a key with a delay above 15 minutes.
+     */
+    keepsPlace?: boolean;
 }
 
 /** One job of `Queue.addMany`. */
@@ -115,6 +121,7 @@ export function packJob(name: string, data: unknown, options: AddOptions): Packe
     if (key !== undefined) json += `,"key":${quoted("key", key)}`;
     if (delayMs !== undefined) json += `,"delay":"${checkDuration("delayMs", checkWait("delayMs", delayMs))}ms"`;
     if (ttlMs !== undefined) json += `,"ttl":"${checkDuration("ttlMs", checkMs("ttlMs", ttlMs, 1))}ms"`;
+    if (!checkFlag("keepsPlace", options.keepsPlace ?? true)) json += ',"keeps_place":false';
     if (priority !== undefined) json += `,"priority":"${checkPriority(priority)}"`;
     json += packBatchFields(options, delayMs !== undefined);
     const all = headers === undefined ? limitHeaders(options) : { ...checkHeaders(headers), ...limitHeaders(options) };
@@ -150,7 +157,7 @@ export function checkHeaders(headers: Record<string, string>): Record<string, st
     return headers;
 }
 
-function checkPriority(priority: Priority): Priority {
+export function checkPriority(priority: Priority): Priority {
     if (PRIORITIES.includes(priority)) return priority;
     throw new RangeError(`priority must be highest, high, normal, low or lowest, not ${inspect(priority)}.`);
 }

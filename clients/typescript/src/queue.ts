@@ -19,12 +19,13 @@ import {
     type WaitOptions,
 } from "./job-lookup.js";
 import type { DataOf, JobTypes, NameOf, ResultOf, Untyped } from "./job-types.js";
-import { checkLetterFilter, moveLetterOf, moveLetters, type Action, type LetterFilter } from "./letters.js";
+import { checkLetterFilter, checkRedriveOptions, moveLetterOf, moveLetters } from "./letters.js";
+import type { Action, LetterFilter, RedriveOptions } from "./letters.js";
 import { STDERR } from "./logger.js";
 import { headersIn, jobValue, packJob } from "./new-job.js";
 import type { AddArguments, Added, AddOptions, Awaitable, GivenJob, NewJob, NewJobOf } from "./new-job.js";
 import { ensureQueue } from "./rules.js";
-import { deleteSchedule, putSchedule, type ScheduleOptions } from "./schedules.js";
+import { deleteSchedule, listSchedules, putSchedule, type ScheduleInfo, type ScheduleOptions } from "./schedules.js";
 import { callUnless, type Caller, type Request } from "./transport.js";
 import type { JobInfo, Place, QueueInfo, QueueRules } from "./types.js";
 import type { Watcher } from "./watcher.js";
@@ -180,17 +181,20 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
         return (await this.#transport.call<{ purged: number }>(request)).purged;
     }
 
-    /** Adds the queue's dead letters again, or only those that match. Gives their number. */
-    async redrive(options: InBothCases<LetterFilter> = {}): Promise<number> {
+    /**
+     * Adds the queue's dead letters again, or only those that match. Gives their number.
+     * A letter stays if its `ttlMs` is over, unless `withExpired` is given, or if an unfinished job has its unique id.
+     */
+    async redrive(options: InBothCases<LetterFilter & RedriveOptions> = {}): Promise<number> {
         const filter = checkLetterFilter(options);
         const { dead_letters } = await this.describe();
         if (!dead_letters) throw new KontikiError(`The queue '${this.name}' keeps no dead letters.`);
         return moveLetters(this.#transport, dead_letters, "redrive", { topic: this.#topic, ...filter });
     }
 
-    /** Makes a new job of one dead letter, by its job's id or place. Gives `false` unless that job is dead. */
-    redriveJob(job: Place | string): Promise<boolean> {
-        return this.#moveLetter("redrive", job);
+    /** Like `redrive` for one job, by its id or place. Gives `false` if it is not dead, or if its letter stays. */
+    async redriveJob(job: Place | string, options: InBothCases<RedriveOptions> = {}): Promise<boolean> {
+        return this.#moveLetter("redrive", job, checkRedriveOptions(options));
     }
 
     /** Deletes one dead letter, by its job's id or place. Gives `false` unless that job is dead. */
@@ -266,7 +270,7 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
     /**
      * Creates or replaces a schedule, so an application may call it at each start. A pause stays.
      *
-     * @param id Names the schedule among all with the client's prefix, and is the key of its jobs.
+     * @param id Names the schedule among all with the client's prefix.
      * @param name Chooses the handler.
      */
     async schedule<Data = unknown, Name extends NameOf<Jobs> = NameOf<Jobs>>(
@@ -283,6 +287,11 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
         await deleteSchedule(this.#transport, this.#topic, id);
     }
 
+    /** Lists this queue's schedules. */
+    schedules(): Promise<ScheduleInfo[]> {
+        return listSchedules(this.#transport, this.#topic);
+    }
+
     #addWithHooks(jobs: GivenJob[], way: "addMany" | "addWhole" = "addMany"): Promise<Added[]> {
         return addWithHooks(this.#hooks, this.name, jobs, (packed) => this.#adder[way](this.#topic, packed));
     }
@@ -292,8 +301,8 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
         return found && decoded(found);
     }
 
-    async #moveLetter(action: Action, job: Place | string): Promise<boolean> {
+    async #moveLetter(action: Action, job: Place | string, options: RedriveOptions = {}): Promise<boolean> {
         const found = await this.#find(isPlace(job) ? job : checkText("The id of a job", job));
-        return moveLetterOf(this.#transport, this.#topic, action, found);
+        return moveLetterOf(this.#transport, this.#topic, action, found, options);
     }
 }

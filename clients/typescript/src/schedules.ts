@@ -1,7 +1,10 @@
 // The schedules of a queue. `topic` is the cluster's name for that queue.
 import { checkDuration, checkOptions, checkText } from "./checks.js";
 import { CONFLICT, KontikiError, NO_QUEUE, NOT_FOUND } from "./errors.js";
+import { listed } from "./listing.js";
+import { checkPriority } from "./new-job.js";
 import { callUnless, type Caller, type Request } from "./transport.js";
+import type { Priority } from "./types.js";
 
 export interface ScheduleOptions {
     /** The times, such as `"30 2 * * *"`. */
@@ -12,7 +15,36 @@ export interface ScheduleOptions {
     everyMs?: number;
     /** Leaves a time out while the schedule's last job is not finished. */
     skipUnfinished?: boolean;
+    /** The key of its jobs. Default: the schedule's id, with the prefix. */
+    key?: string;
+    /** The priority of its jobs. Default: `"normal"`. */
+    priority?: Priority;
 }
+
+/** `id` and `queue` lack the client's prefix. `name` and `data` are those of its jobs, if its `value` has them. */
+export interface ScheduleInfo {
+    id: string;
+    queue: string;
+    name: string | null;
+    data?: unknown;
+    value: string | null;
+    cron: string | null;
+    zone: string;
+    every_ms: number | null;
+    key: string | null;
+    priority: Priority;
+    skip_unfinished: boolean;
+    paused: boolean;
+    creator: string | null;
+    created_ms: number;
+    next_ms: number | null;
+    last_ms: number | null;
+    problem: string | null;
+    advice: string | null;
+}
+
+/** A schedule as a broker shows it. */
+export type ScheduleRow = Omit<ScheduleInfo, "id" | "name" | "data"> & { name: string };
 
 export async function putSchedule(
     caller: Caller,
@@ -21,15 +53,19 @@ export async function putSchedule(
     value: string,
     options: ScheduleOptions,
 ): Promise<void> {
-    const { cron, zone, everyMs, skipUnfinished } = checkOptions(options, [
+    const { cron, zone, everyMs, skipUnfinished, key, priority } = checkOptions(options, [
         "cron",
         "zone",
         "everyMs",
         "skipUnfinished",
+        "key",
+        "priority",
     ]);
     if ((cron === undefined) === (everyMs === undefined)) throw new TypeError("Give either cron or everyMs.");
     const every_ms = everyMs === undefined ? undefined : checkDuration("everyMs", everyMs);
-    const body = { queue: topic, value, cron, zone, every_ms, skip_unfinished: skipUnfinished };
+    if (key !== undefined) checkText("key", key);
+    if (priority !== undefined) checkPriority(priority);
+    const body = { queue: topic, value, cron, zone, every_ms, skip_unfinished: skipUnfinished, key, priority };
     await caller.call({ method: "PUT", path: pathOf(caller, id), body });
 }
 
@@ -42,6 +78,30 @@ export async function deleteSchedule(caller: Caller, topic: string, id: string):
         throw new KontikiError(message, { status: 409, code: CONFLICT });
     }
     await callUnless(caller, { ...request, method: "DELETE" }, NOT_FOUND, NO_QUEUE);
+}
+
+/** Without a `topic`, it lists those of all queues with the client's prefix. */
+export async function listSchedules(caller: Caller, topic?: string): Promise<ScheduleInfo[]> {
+    const { prefix } = caller;
+    const rows = await listed<ScheduleRow>(caller, "schedules", topic === undefined ? {} : { queue: topic });
+    return rows
+        .filter(({ queue }) => queue.startsWith(prefix))
+        .map((row) => ({
+            ...row,
+            id: row.name.slice(prefix.length),
+            queue: row.queue.slice(prefix.length),
+            ...jobIn(row.value),
+        }));
+}
+
+/** A command may have given the schedule any value, and a user who may not read the queue gets none. */
+function jobIn(value: string | null): Pick<ScheduleInfo, "name" | "data"> {
+    try {
+        const { name, data } = JSON.parse(value ?? "") as { name: unknown; data: unknown };
+        return typeof name === "string" ? { name, data } : { name: null };
+    } catch {
+        return { name: null };
+    }
 }
 
 function pathOf({ prefix }: Caller, id: string): string {

@@ -119,12 +119,24 @@ export class Topic<Events extends JobTypes<Events> = Untyped> {
     }
 }
 
+/** The counts of a subscription's events. Each is `null` if a leader is missing. */
+export interface SubscriptionInfo {
+    /** The sum of the next three. */
+    backlog: number | null;
+    ready: number | null;
+    locked: number | null;
+    waiting: number | null;
+    dead: number | null;
+    has_workers: boolean | null;
+}
+
 /** Gets each event of its topic, and has its own tries and dead letters. Give it to a `Worker`. */
 export class Subscription {
     readonly name: string;
     /** @internal A Worker of another copy of the package reads it too. */
     readonly source: { prefix: string; topic: string; group: string };
     readonly #publisher: Publisher;
+    readonly #path: string;
 
     /** @internal */
     constructor(publisher: Publisher, topic: string, name: string) {
@@ -133,6 +145,7 @@ export class Subscription {
         if (name.includes(".")) throw new TypeError(`The name of a subscription has no dot, unlike '${name}'.`);
         this.name = name;
         this.source = { prefix, topic, group };
+        this.#path = `/api/topics/${prefix}${topic}/subscriptions/${name}`;
         this.#publisher = publisher;
     }
 
@@ -143,8 +156,12 @@ export class Subscription {
     async ensure(given: InBothCases<SubscriptionRules> = {}): Promise<void> {
         const rules = inSnakeCase<SubscriptionRules>(given);
         const body = checkOptions(rules, ["start", "tries", "backoff_ms", "backoff_max_ms", "lock_ms", "ordered"]);
-        const path = `/api/topics/${this.source.prefix}${this.source.topic}/subscriptions/${this.name}`;
-        await this.#publisher.caller.call({ method: "PUT", path, body });
+        await this.#publisher.caller.call({ method: "PUT", path: this.#path, body });
+    }
+
+    /** Counts the events that the subscription has not finished, and its dead letters. */
+    describe(): Promise<SubscriptionInfo> {
+        return this.#publisher.caller.call({ method: "GET", path: this.#path });
     }
 
     /** Gives its dead letters, or those that match, to this subscription again. Gives their number. */

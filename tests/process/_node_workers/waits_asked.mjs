@@ -16,11 +16,9 @@ async function outcomeOf(error) {
 
 export async function aWaitOfDaysIsObeyed() {
     assert.deepEqual(await outcomeOf(new kontiki.Retry(72 * HOUR_MS)), [72, ""]);
-    assert.deepEqual(await outcomeOf(new kontiki.Snooze(576 * HOUR_MS)), [576, ""]);
+    assert.deepEqual(await outcomeOf(new kontiki.Snooze(720 * HOUR_MS)), [720, ""]);
 }
 
-export async function aCutWaitIsReported() {
-    const [longest, bound] = await outcomeOf(new kontiki.Snooze(Infinity));
-    assert.equal(longest, 576);
-    assert.match(bound, /cut to 24 days/);
+export async function anEndlessWaitIsRefused() {
+    assert.throws(() => new kontiki.Snooze(Infinity), /at most 11574 days/);
 }

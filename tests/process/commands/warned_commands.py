@@ -55,10 +55,9 @@ class WarnedCommands(CommandTest):
         self.serve()
         self.do("queue create q --ordered")
         self.assertEqual(self.warning("produce q -K: --delay 15m", stdin="k:v\n"), "")
-        self.assertIn("loses its place", self.warning("produce q -K: --delay 16m", stdin="a:1\nb:2\n"))
-        self.http.post("/queues/q/q/take")
-        wait_until("the broker warns", lambda: "loses its place" in self.broker.log_text())
-        self.assertEqual(self.broker.log_text().count("loses its place"), 1)
+        self.assertIn("--no-keep-place", self.attempt("produce q -K: --delay 16m", stdin="a:1\nb:2\n")[2])
+        self.assertEqual(self.warning("produce q -K: --delay 16m --no-keep-place", stdin="a:1\n"), "")
+        self.assertEqual(self.ask("queue describe q")["delayed"], 2)
 
     def test_own_limits_of_jobs_in_a_shell_worker(self):
         self.serve()

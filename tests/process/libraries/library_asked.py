@@ -1,4 +1,4 @@
-"""The wait and the tries that a program asks for are obeyed, or their cut is reported."""
+"""The wait and the tries that a program asks for are obeyed."""
 import math
 import threading
 import time
@@ -20,29 +20,24 @@ class LibraryAsked(NodeTest):
 
     def test_the_waits_of_python(self):
         self.serve()
-        client, errors = kontiki.Client([self.url]), []
+        client = kontiki.Client([self.url])
         queue = client.queue("q")
         queue.ensure()
-        raised = {"retry": kontiki.Retry(72 * HOUR), "snooze": kontiki.Snooze(576 * HOUR), "fail": ValueError(),
-                  "endless": kontiki.Snooze(math.inf)}
+        raised = {"retry": kontiki.Retry(72 * HOUR), "snooze": kontiki.Snooze(720 * HOUR), "fail": ValueError()}
+        self.assertRaisesRegex(ValueError, "at most 11574 days", kontiki.Snooze, math.inf)
 
         def handler(job):
             raise raised[job.data]
 
         def outcome_of(name):
-            errors.clear()
             added = queue.add("job", name)
             due_ms = wait_until("the job waits", lambda: queue.get(added.id)["due_ms"], HANG_SECONDS)
             return round((due_ms / 1000 - time.time()) / HOUR)
 
-        def is_reported(words):
-            return wait_until("the cut is reported", lambda: any(words in str(one) for one in errors), HANG_SECONDS)
-
-        worker = kontiki.Worker(client, "q", on_error=lambda error, *_: errors.append(error))
+        worker = kontiki.Worker(client, "q", on_error=lambda *_: None)
         worker.handle("job", handler, backoff=48 * HOUR)
         self.run_worker(worker)
-        self.assertEqual([outcome_of(name) for name in ("retry", "snooze", "fail", "endless")], [72, 576, 48, 576])
-        is_reported("cut to 24 days")
+        self.assertEqual([outcome_of(name) for name in ("retry", "snooze", "fail")], [72, 720, 48])
 
     def test_the_waits_of_typescript(self):
         self.serve()

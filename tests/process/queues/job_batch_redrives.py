@@ -66,7 +66,7 @@ class JobBatchRedrives(FlowTest):
         self.fail_b()
         self.add([{"value": "plain", "id": "plain"}])
         self.reject(self.take("plain"), "plain")
-        self.fails("dlq redrive dlq.q --to large", REFUSED, "The letters of 2 followers stay")
+        self.fails("dlq redrive dlq.q --to large", REFUSED, "2 letters stay")
         self.await_letters(2)
         self.assertEqual(self.ask("queue describe large")["ready"], 2)
         answer = self.http.post("/api/topics/dlq.q/dead-letters/redrive", {"to": "large"})

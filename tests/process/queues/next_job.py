@@ -68,7 +68,7 @@ class NextJob(JobCalls, CommandTest):
                             (f"accept={held}&reason=x", None), (f"accept={held}&release=x", None),
                             (f"receipt={held}", None), ("", {"receipts": [held]}), ("", {"accept": held}),
                             ("", {"accept": [held, 1]}), ("", {"accept": [{"receipt": held, "wait": "1s"}]}),
-                            ("", {"release": [{"receipt": held, "wait": "25d"}]}), ("", {"release": [{}]}),
+                            ("", {"release": [{"receipt": held, "wait": "11575d"}]}), ("", {"release": [{}]}),
                             ("", {"extend": [{"receipt": held, "lock": 5}]}), ("", {"accept": [held] * 1001})):
             self.assertEqual(self.http.code("POST", f"/queues/jobs/jobs/next?{query}", body), 40001, (query, body))
         self.assertEqual(self.http.code("POST", f"/queues/none/none/next?accept={held}"), 40401)

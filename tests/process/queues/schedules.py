@@ -125,7 +125,10 @@ class Schedules(CommandTest):
         self.log_in("bob", "builder")
         self.assertEqual({one["name"]: one["value"] for one in self.ask("schedule list")},
                          {"of-own": "content", "of-seen": None})
-        self.do("schedule pause of-own")
+        for command in ("pause of-own", "delete of-own", "create of-own --queue own --every 2h --value x --replace"):
+            self.fails(f"schedule {command}", REFUSED, "has not created the schedule")
+        self.assertEqual(self.ask("schedule create mine --queue own --every 1h --value x")["creator"], "bob")
+        self.do("schedule pause mine")
         self.fails("schedule pause of-seen", REFUSED, "TOPIC_AUTHORIZATION_FAILED")
         self.fails("schedule delete of-hidden", NOT_FOUND, "no such schedule")
         self.fails("schedule list --queue hidden", REFUSED, "TOPIC_AUTHORIZATION_FAILED")
@@ -136,7 +139,7 @@ class Schedules(CommandTest):
             return [(one["user"], one["details"]["request"]["action"], one["details"]["request"]["schedule"]["name"])
                     for one in lines
                     if one.get("request") == "ChangeSchedule" and one["errors"] == []]
-        wait_until("the pause has its line", lambda: ("bob", "pause", "of-own") in changes())
+        wait_until("the pause has its line", lambda: ("bob", "pause", "mine") in changes())
         self.assertIn(("admin", "create", "of-hidden"), changes())
         self.assertNotIn("content", (self.home / "audit").read_text())
 
@@ -144,7 +147,7 @@ class Schedules(CommandTest):
         self.start()
         for queue in "q", "other":
             self.do(f"queue create {queue}")
-        self.do("schedule create tick --queue q --every 200ms --value go")
+        self.do("schedule create tick --queue q --every 200ms --value go --key acme --priority high")
         self.do("schedule create nightly --queue other --cron @daily --zone Europe/Berlin --value größe")
         self.do("schedule pause nightly")
         self.await_jobs(2)
@@ -152,6 +155,7 @@ class Schedules(CommandTest):
         def definitions():
             return [{**one, "next_ms": 0, "last_ms": 0, "problem": 0, "advice": 0} for one in self.ask("schedule list")]
         before = definitions()
+        self.assertEqual([(one["key"], one["priority"]) for one in before], [(None, "normal"), ("acme", "high")])
         self.assertEqual(self.ask(f"backup {self.home}/all --records")["schedules"], 2)
         self.assertEqual(self.ask(f"backup {self.home}/one --topic q")["schedules"], 1)
         self.broker.kill()

@@ -167,31 +167,39 @@ class Order(SubscriptionTest):
     def send_keys(self):
         self.send("orders", *({"key": f"order-{number}", "value": "x"} for number in range(30)))
 
-    def test_a_second_partitioner_is_a_finding(self):
+    def test_a_second_partitioner_is_refused(self):
         self.start("-p 3 -c key.partitioner=crc32")
         self.subscribe(ordered=True)
         self.send_keys()
-        self.assertEqual((len(self.drain(BILLING)), self.findings()), (30, []))
+        keys = "".join(f"order-{number}:x\n" for number in range(30))
+        self.assertIn("ordered subscription", self.attempt("produce orders -K: -p 0", stdin=keys)[2])
+        self.assertIn("set both", self.attempt("topic alter orders --set key.partitioner=murmur2")[2])
+        both = "topic alter orders --set key.partitioner=murmur2 --set queue.partitioners=murmur2"
+        self.fails(both, REFUSED, "unfinished events")
+        self.drain(BILLING)
+        self.do(both)
+
+    def test_older_events_of_two_partitioners_are_a_finding(self):
+        self.start("-p 3 -c key.partitioner=crc32")
+        self.send_keys()
         self.do("topic alter orders --set key.partitioner=murmur2")
         self.send_keys()
-        self.assertEqual(len(self.drain(BILLING)), 30)
+        self.subscribe(ordered=True)
+        self.assertEqual(len(self.drain(BILLING)), 60)
         self.assertIn(BILLING, until("the keys are split", self.findings)[0]["what"])
         self.assertEqual(self.stderr_of("topic alter orders --set queue.partitioners=any"), "")
         until("the finding ends", lambda: not self.findings())
 
-    def test_added_partitions_are_a_finding_only_beside_unfinished_events(self):
+    def test_partitions_are_added_only_without_unfinished_events(self):
         self.start("-p 2")
         self.subscribe(ordered=True)
         self.send_keys()
+        self.assertIn("unfinished events (30)", self.attempt("topic alter orders --partitions 3")[2])
         self.drain(BILLING)
-        self.assertIn(BILLING, self.stderr_of("topic alter orders --partitions 3"))
+        self.assertEqual(self.ask("topic describe orders")[0]["partitions"][-1]["partition"], 1)
+        self.do("topic alter orders --partitions 3")
         self.send_keys()
-        held = self.take(1, "&lock=1h")
-        self.assertEqual(self.findings(), [])
-        self.do("topic alter orders --partitions 4")
-        self.settle("accept", held)
-        self.drain(BILLING)
-        until("the keys are split", self.findings)
+        self.assertEqual((len(self.drain(BILLING)), self.findings()), (30, []))
 
 
 class Backups(SubscriptionTest):

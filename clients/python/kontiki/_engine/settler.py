@@ -11,7 +11,7 @@ from .lease import Lease
 from .loop import Pool
 from .reporter import Reporter
 from .routes import Reply, Routes, batches
-from .verdict import WAIT_MS_MAX, Verdict, without_result
+from .verdict import Verdict, without_result
 
 REQUESTS_USUAL = 2
 TIMEOUT_SECONDS_FIRST = 2.0
@@ -47,10 +47,6 @@ class Settler:
         """Only the first verdict of a lease counts."""
         if not lease.is_decided:
             lease.is_decided = True
-            if (verdict.wait_ms or 0) > WAIT_MS_MAX:
-                verdict = verdict._replace(wait_ms=WAIT_MS_MAX)
-                self.reporter.report(KontikiError("The job comes again earlier than asked. Its wait is cut to 24 days. "
-                                                  "For more, add a job with a delay."), lease)
             self._new.append(Entry(lease, verdict))
 
     def flush(self, *, may_take: bool) -> None:

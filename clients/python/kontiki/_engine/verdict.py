@@ -1,7 +1,8 @@
 """A worker's answer for one try of a job, within the broker's bounds."""
 from typing import Literal, NamedTuple
 
-WAIT_MS_MAX = 24 * 86_400_000
+from .._checks import WAIT_DAYS_MAX
+
 REASON_BYTES_MAX = 4096
 REASON_HEAD_BYTES = 1024
 REASON_TAIL_BYTES = 3000
@@ -64,8 +65,8 @@ def short_line(line: str) -> str:
 
 
 def _milliseconds(seconds: float) -> int:
-    """An endless wait stays just above the bound, so that the Settler cuts it and reports that."""
-    return round(min(seconds * 1000, WAIT_MS_MAX + 1))
+    """A function for the back-off may grow beyond the bound, which is over 31 years."""
+    return round(min(seconds, WAIT_DAYS_MAX * 86_400) * 1000)
 
 
 def _cut(reason: str) -> str:

@@ -39,20 +39,20 @@ class AddOptions(TypedDict, total=False):
     after: str | None
     when: When | None
     may_be_empty: bool
+    keeps_place: bool
 
 
 class Task(Generic[Arguments, Result]):
     """A function of `App.task`. A direct call runs it inline."""
 
-    def __init__(self, app: "App", function: Callable[Arguments, Result], spec: TaskSpec,
-                 priority: Priority | None) -> None:
+    def __init__(self, app: "App", function: Callable[Arguments, Result], spec: TaskSpec) -> None:
         if inspect.isgeneratorfunction(function) or inspect.isasyncgenfunction(function):
             raise TypeError(f"The task {spec.name!r} is a generator, so a call would not run it. Remove its yield.")
         update_wrapper(self, function)
         self.name = spec.name
         self._app, self._function, self._spec = app, function, spec
         self._signature = signature_of(function)
-        self._options: Mapping[str, object] = {"priority": priority}
+        self._options: Mapping[str, object] = {"priority": spec.priority}
         if spec.cron is not None:
             self._job((), {})
 
@@ -146,12 +146,10 @@ class App:
              priority: Priority | None = None, **options: Any) -> Any:
         """Declares a task. Its options are those of `Queue.add`, `Worker.handle` and `Queue.schedule`."""
         def decorate(function: Callable[..., Any]) -> Task[..., Any]:
-            spec = TaskSpec(_name_of(function) if name is None else name, queue, **options)
+            spec = TaskSpec(_name_of(function) if name is None else name, queue, priority=priority, **options)
             if spec.name in self._tasks:
                 raise ValueError(f"Two tasks have the name {spec.name!r}. Give one another name=.")
-            if spec.cron is not None and priority not in (None, "normal"):
-                raise ValueError(f"The jobs of a schedule have no priority. Remove it from the task {spec.name!r}.")
-            task = self._tasks[spec.name] = Task(self, function, spec, priority)
+            task = self._tasks[spec.name] = Task(self, function, spec)
             return task
         return decorate if function is None else decorate(function)
 

@@ -7,9 +7,9 @@ from collections.abc import Sequence
 from typing import Any, NamedTuple
 
 from .._engine.journal import logger
-from .._errors import KontikiError
+from .._errors import KontikiError, is_forbidden
+from .._listing import listed
 from .._queue import Queue
-from .._transport import Request
 from .spec import TaskSpec
 
 LEASE_SECONDS_MIN = 300
@@ -31,6 +31,7 @@ class Schedules:
 
     def __init__(self, queue: Queue, tasks: Sequence[TaskSpec]) -> None:
         self._queue = queue
+        self._refused: set[str] = set()  # this user may not delete them
         self._prefix = f"task.{queue.name}."
         self._known = {self._prefix + re.sub(r"[^A-Za-z0-9._]", lambda odd: f"-{ord(odd[0]):x}-", task.name): task
                        for task in tasks}
@@ -60,7 +61,8 @@ class Schedules:
         rows = self._rows()
         for id, task in self._wanted.items():
             row, now = rows.pop(id, None), time.time()
-            options: Row = {"cron": task.cron, "zone": task.zone, "skip_unfinished": task.skip_unfinished}
+            options: Row = {"cron": task.cron, "zone": task.zone, "skip_unfinished": task.skip_unfinished,
+                            "priority": task.priority}
             age = 0 if row is None else now - row["created_ms"] / 1000
             seconds = min(max(age, LEASE_SECONDS_MIN), LEASE_SECONDS_MAX)
             lease = Lease(round(now + seconds), zlib.crc32(json.dumps(options).encode()))
@@ -70,6 +72,9 @@ class Schedules:
             try:
                 self._queue.schedule(id, task.name, {"options": lease._asdict()}, **options)
             except KontikiError as error:
+                # This user may not change it. It runs as wanted, and only its lease stays old.
+                if is_forbidden(error) and row is not None and _runs_as(row, task):
+                    continue
                 error.args = (f"The task {task.name!r} cannot be scheduled. {error}",)
                 raise
         return rows
@@ -84,16 +89,27 @@ class Schedules:
 
     def _delete(self, id: str, row: Row, reason: str) -> None:
         """A paused schedule stays. It adds no jobs, and would come back without its pause."""
-        if not row["paused"]:
+        if row["paused"]:
+            return
+        try:
             self._queue.unschedule(id)
+        except KontikiError as error:
+            if not is_forbidden(error):
+                raise
+            if id not in self._refused:
+                logger.warning("The schedule %s goes on, although %s. %s", row["name"], reason, error)
+            self._refused.add(id)
+        else:
             logger.info("The schedule %s is deleted, because %s.", row["name"], reason)
 
     def _rows(self) -> dict[str, Row]:
-        """Returns the schedules of tasks, by id. A broker lists them in pages."""
-        transport, rows = self._queue._transport, list[Row]()
-        while True:
-            page = transport.call(Request("GET", f"/api/schedules?queue={self._queue._topic}&skip={len(rows)}"))
-            rows += page["schedules"]
-            if len(rows) >= page["total"] or not page["schedules"]:
-                return {row["name"].removeprefix(transport.prefix): row for row in rows
-                        if row["name"].startswith(transport.prefix + self._prefix)}
+        """Returns the schedules of tasks, by id."""
+        transport = self._queue._transport
+        return {row["name"].removeprefix(transport.prefix): row
+                for row in listed(transport, "schedules", queue=self._queue._topic)
+                if row["name"].startswith(transport.prefix + self._prefix)}
+
+
+def _runs_as(row: Row, task: TaskSpec) -> bool:
+    shown = row["cron"], row["zone"].casefold(), row["skip_unfinished"], row["priority"]
+    return shown == (task.cron, (task.zone or "UTC").casefold(), task.skip_unfinished, task.priority or "normal")

@@ -9,6 +9,7 @@ from .. import _checks
 from .._engine.handlers import Backoff
 from .._job import Job, Reject
 from .._time import Duration
+from .._types import Priority
 
 
 @dataclass(frozen=True)
@@ -21,6 +22,7 @@ class TaskSpec:
     cron: str | None = None
     zone: str | None = None
     skip_unfinished: bool = False
+    priority: Priority | None = None
 
     def __post_init__(self) -> None:
         _checks.text("The name of a task", self.name)

@@ -12,9 +12,10 @@ from django.utils.module_loading import import_string
 from .._client import Client
 from .._tasks.queues import DAY_MS, Queues, default_urls
 from .._tasks.spec import TaskSpec
+from .._types import Priority
 
 OF_CLIENT = tuple(inspect.signature(Client).parameters)
-OF_TASK = tuple(field.name for field in fields(TaskSpec) if field.name not in ("name", "queue"))
+OF_TASK = tuple(field.name for field in fields(TaskSpec) if field.name not in ("name", "queue", "priority"))
 MODES = "outbox", "on_commit", "immediately"
 COMMIT_SECONDS = 3  # the timeout of a relay after a commit, which holds up a request
 
@@ -56,11 +57,11 @@ class Options:
         options = {"urls": default_urls(), **{name: self.given[name] for name in OF_CLIENT if name in self.given}}
         return Queues(Client(**options | changes), self.given.get("rules", {}), keep_ms=DAY_MS)
 
-    def spec_of(self, name: str, queue: str) -> TaskSpec:
+    def spec_of(self, name: str, queue: str, priority: Priority | None = None) -> TaskSpec:
         options = {**self.tasks.get("*", {}), **self.tasks.get(name, {})}
         if "cron" in options:
             options.setdefault("zone", settings.TIME_ZONE)
-        return TaskSpec(name, queue, **options)
+        return TaskSpec(name, queue, priority=priority, **options)
 
 
 _by_alias: dict[str, Options] = {}

@@ -29,7 +29,17 @@ from .._tasks.spec import arguments_of, signature_of
 from .._worker import Worker
 from . import _declared, _outbox
 from ._backend import Backend
-from ._results import CLASS_NOTE, AnyTask, as_enqueued, new_result, time_at, update, value_of_member, worker_ids
+from ._results import (
+    CLASS_NOTE,
+    AnyTask,
+    as_enqueued,
+    level_of,
+    new_result,
+    time_at,
+    update,
+    value_of_member,
+    worker_ids,
+)
 
 
 class Project:
@@ -50,12 +60,11 @@ class Project:
                                        "modules in the option 'imports'.")
         self.options.check("task", self.options.tasks, ["*", *self._tasks])
         self.modules = sorted({task.func.__module__ for task in self._tasks.values()})
-        self._specs = [self.options.spec_of(name, task.queue_name) for name, task in self._tasks.items()]
+        self._specs = [self.options.spec_of(name, task.queue_name, level_of(task.priority))
+                       for name, task in self._tasks.items()]
         for spec in self._specs:
             if spec.cron is not None:
                 _check_takes_no_arguments(self._tasks[spec.name])
-                if self._tasks[spec.name].priority != 0 and not modules:  # a child process gets the modules
-                    logger.warning("The task %s has a priority, but the jobs of its schedule have none.", spec.name)
 
     @property
     def client(self) -> Client:

@@ -25,6 +25,7 @@ class JobOptions(TypedDict, total=False):
     after: str | None
     when: When | None
     may_be_empty: bool
+    keeps_place: bool
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -4,7 +4,7 @@ import { batchesBy } from "./batches.js";
 import type { Lease, Taken } from "./lease.js";
 import type { Reporter } from "./reporter.js";
 import type { Decision, Reply, Routes } from "./routes.js";
-import { ACCEPT, acceptWithoutResult, duration, WAIT_MS_MAX, waitMsOf, type Verdict } from "./verdict.js";
+import { ACCEPT, acceptWithoutResult, type Verdict } from "./verdict.js";
 
 const REQUESTS_USUAL = 2;
 export const TIMEOUT_MS_FIRST = 2000;
@@ -35,11 +35,6 @@ export class Settler {
     add(lease: Lease, verdict: Verdict): void {
         if (lease.isDecided) return;
         lease.isDecided = true;
-        if (waitMsOf(verdict) > WAIT_MS_MAX) {
-            verdict = { ...verdict, wait: duration(WAIT_MS_MAX) };
-            const problem = "The job comes again earlier than asked. Its wait is cut to 24 days.";
-            this.reporter.report(new KontikiError(`${problem} For more, add a job with a delay.`), lease);
-        }
         this.#new.push({ lease, verdict, timeoutMs: TIMEOUT_MS_FIRST });
     }
 

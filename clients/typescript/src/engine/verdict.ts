@@ -1,7 +1,7 @@
 // A worker's answer for one try of a job, within the broker's bounds.
+import { WAIT_MS_MAX } from "../checks.js";
 
 export const RESULT_BYTES_MAX = 256 * 1024;
-export const WAIT_MS_MAX = 24 * 86_400_000;
 const REASON_BYTES_MAX = 4096;
 const REASON_HEAD_BYTES = 1024;
 const LINE_BYTES_MAX = 200;
@@ -58,13 +58,9 @@ export function shortLine(reason: string): string {
     return head.replace(/\ufffd$/, "") + LINE_GAP + tail.replace(/^\ufffd+/, "");
 }
 
-export function waitMsOf({ wait }: Verdict): number {
-    return wait === undefined ? 0 : Number.parseInt(wait, 10);
-}
-
-/** An endless wait stays just above the bound, so that the Settler cuts it and reports that. */
+/** A function for the back-off may grow beyond the bound, which is over 31 years. */
 export function duration(ms: number): string {
-    return `${Math.round(Math.min(ms, WAIT_MS_MAX + 1))}ms`;
+    return `${Math.round(Math.min(ms, WAIT_MS_MAX))}ms`;
 }
 
 function cut(reason: string): string {

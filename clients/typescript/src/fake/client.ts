@@ -6,18 +6,25 @@ import { shortLine } from "../engine/verdict.js";
 import { CONFLICT, KontikiError, needsBroker, NOT_FOUND } from "../errors.js";
 import { Reject } from "../job.js";
 import type { JobTypes, Untyped } from "../job-types.js";
-import { checkLetterFilter, type Action } from "../letters.js";
+import { checkLetterFilter, type Action, type RedriveOptions } from "../letters.js";
 import { Queue } from "../queue.js";
+import { listSchedules, type ScheduleInfo } from "../schedules.js";
 import { Topic, type SubscriptionRules } from "../topic.js";
 import type { Caller, Request } from "../transport.js";
-import type { QueueRules } from "../types.js";
+import type { QueueInfo, QueueRules } from "../types.js";
 import type { Worker } from "../worker.js";
 import type { Entry, RecordedJob } from "./entry.js";
 import { Events, type RecordedEvent } from "./events.js";
 import { DROPPED_RESULT } from "./rules.js";
+import { Schedules } from "./schedules.js";
 import { Store } from "./store.js";
 
 const FOLLOW_UPS_MAX = 10_000; // of one drain
+
+function callerOf(answer: (request: Request) => object): Caller {
+    const call = <Fields>(request: Request) => new Promise<Fields>((resolve) => resolve(answer(request) as Fields));
+    return { timeoutMs: Infinity, prefix: "", call };
+}
 
 /** Records jobs, and runs them inline. It needs no broker, and accepts and refuses the adds that a broker does. */
 export class FakeClient extends Client {
@@ -25,6 +32,7 @@ export class FakeClient extends Client {
     override readonly isFake = true;
     readonly #store = new Store();
     readonly #events = new Events();
+    readonly #schedules = new Schedules(this.#store.rules);
 
     constructor(options: Pick<ClientOptions, "hooks"> = {}) {
         super("http://unused.invalid", checkOptions(options, ["hooks"]));
@@ -40,30 +48,35 @@ export class FakeClient extends Client {
         return this.#events.recorded;
     }
 
+    /** Each has only its name, the rules that are set, and the counts `ready`, `locked`, `waiting` and `dead`. */
+    override queues(): Promise<QueueInfo[]> {
+        return Promise.resolve(this.#store.queues as QueueInfo[]);
+    }
+
+    override schedules(): Promise<ScheduleInfo[]> {
+        return listSchedules(callerOf((request) => this.#schedules.answer(request)));
+    }
+
     override topic<Types extends JobTypes<Types> = Untyped>(name: string): Topic<Types> {
-        const call = <Fields>({ method, path, body }: Request) => {
-            if (method !== "PUT") return Promise.reject(needsBroker(`${method} ${path}`));
-            this.#events.subscribe(`${name}.${path.replace(/.*\//, "")}`, body as SubscriptionRules);
-            return Promise.resolve({} as Fields);
-        };
-        const caller = { timeoutMs: Infinity, prefix: "", call };
+        const caller = callerOf(({ method, path, body }) => {
+            if (!path.includes("/subscriptions/")) throw needsBroker(`${method} ${path}`);
+            const group = `${name}.${path.replace(/.*\//, "")}`;
+            if (method === "GET") return this.#events.describe(name, group);
+            this.#events.subscribe(group, body as SubscriptionRules);
+            return {};
+        });
         return new Topic({ caller, hooks: this.hooks, adder: this.#events, isFake: true }, name);
     }
 
     override queue<Jobs extends JobTypes<Jobs> = Untyped>(name: string): Queue<Jobs> {
-        const caller: Caller = {
-            timeoutMs: Infinity,
-            prefix: "",
-            call: <Fields>(request: Request) =>
-                new Promise<Fields>((resolve) => resolve(this.#answer(name, request) as Fields)),
-        };
+        const caller = callerOf((request) => this.#answer(name, request));
         const queue = new Queue<Jobs>(caller, this.#store, this.hooks, this.waitLimit, name);
-        queue.unschedule = queue.pause = queue.resume = () => Promise.resolve();
+        queue.pause = queue.resume = () => Promise.resolve();
         queue.ensure = (rules = {}) =>
             new Promise((resolve) => resolve(this.#store.rules.ensure(name, inSnakeCase<QueueRules>(rules))));
         queue.redrive = (options = {}) =>
             new Promise((resolve) => {
-                const { reason, error_contains = "", name: wanted, batch, after } = checkLetterFilter(options);
+                const { reason, error_contains = "", name: wanted, batch, after, with_expired } = checkLetterFilter(options);
                 const matches = (given: string | undefined, own: string | null) => given === undefined || given === own;
                 const isChosen = ({ job, info }: Entry) =>
                     job.queue === name &&
@@ -72,7 +85,7 @@ export class FakeClient extends Client {
                     matches(wanted, job.name) &&
                     matches(batch, info.batch) &&
                     matches(after, info.after);
-                resolve(this.#store.moveLetters("redrive", isChosen));
+                resolve(this.#store.moveLetters("redrive", isChosen, with_expired));
             });
         return queue;
     }
@@ -121,18 +134,20 @@ export class FakeClient extends Client {
         );
     }
 
-    /** Forgets all jobs and events. */
+    /** Forgets all jobs, events and schedules. */
     clear(): void {
         this.#store.clear();
         this.#events.clear();
+        this.#schedules.clear();
     }
 
     #answer(queue: string, { method, path, body }: Request): object {
-        if (path.startsWith("/api/schedules/")) return {};
+        if (path.startsWith("/api/schedules")) return this.#schedules.answer({ method, path, body });
         const action = /^\/api\/topics\/[^/]+\/dead-letters\/(redrive|drop)$/.exec(path)?.[1] as Action | undefined;
         if (action) {
-            const { first } = (body as { ranges: [{ first: number }] }).ranges[0];
-            return { count: this.#store.moveLetters(action, ({ info }) => info.offset === first), is_complete: true };
+            const { ranges, with_expired } = body as RedriveOptions & { ranges: [{ first: number }] };
+            const isChosen = ({ info }: Entry) => info.offset === ranges[0].first;
+            return { count: this.#store.moveLetters(action, isChosen, with_expired), is_complete: true };
         }
         const [route, query] = path.slice(`/api/queues/${queue}`.length).split("?");
         if (route === "/purge") return { purged: this.#store.end("dropped", ({ job }) => job.queue === queue) };

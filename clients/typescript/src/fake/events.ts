@@ -1,5 +1,6 @@
+import { KontikiError, NOT_FOUND } from "../errors.js";
 import type { Added, PackedJob } from "../new-job.js";
-import type { SubscriptionRules } from "../topic.js";
+import type { SubscriptionInfo, SubscriptionRules } from "../topic.js";
 import type { TakenMessage } from "../types.js";
 import type { RecordedJob } from "./entry.js";
 
@@ -33,6 +34,15 @@ export class Events {
 
     subscribe(group: string, { start }: SubscriptionRules): void {
         if (!this.#read.has(group)) this.#read.set(group, start === "latest" ? this.#messages.length : 0);
+    }
+
+    describe(topic: string, group: string): SubscriptionInfo {
+        const read = this.#read.get(group);
+        if (read === undefined) {
+            throw new KontikiError(`There is no subscription '${group}'.`, { status: 404, code: NOT_FOUND });
+        }
+        const ready = this.#messages.slice(read).filter((event) => event.topic === topic).length;
+        return { backlog: ready, ready, locked: 0, waiting: 0, dead: 0, has_workers: false };
     }
 
     take(topic: string, group: string): TakenMessage | undefined {

@@ -5,6 +5,7 @@ import type { QueueRules } from "../types.js";
 
 export const DROPPED_RESULT = "The queue has dropped the job's result, because its results_ms was 0.";
 const OWN_TRIES_MAX = 1000;
+const IN_PLACE_MS_MAX = 900_000;
 /** Each feature has its rule, and the value that its first use gives that rule. */
 const FEATURES = {
     priorities: ["priorities", true],
@@ -15,6 +16,9 @@ type Feature = keyof typeof FEATURES;
 
 /** The fields of an add that ask a queue for something. */
 export interface Asked {
+    key?: string;
+    delay?: string;
+    keeps_place?: boolean;
     priority?: string;
     unique_id?: string;
     batch?: string;
@@ -29,6 +33,10 @@ export class Rules {
     /** Has only the rules that are set. */
     of(queue: string): QueueRules {
         return { ...this.#byFirstUse.get(queue), ...this.#chosen.get(queue) };
+    }
+
+    get queues(): string[] {
+        return [...this.#chosen.keys()];
     }
 
     forgetFirstUses(): void {
@@ -52,7 +60,7 @@ export class Rules {
     check(queue: string, jobs: Asked[]): void {
         const rules = this.of(queue);
         for (const [place, job] of jobs.entries()) {
-            const objections = [objectionToTries(rules, job), ...featuresOf(job).map((one) => objectionTo(rules, one))];
+            const objections = [objectionToTries(rules, job), objectionToDelay(rules, job), ...featuresOf(job).map((one) => objectionTo(rules, one))];
             const objection = objections.find(Boolean);
             if (objection) throw refusal(`Job ${place} is refused, because ${objection}.`);
         }
@@ -99,6 +107,14 @@ function objectionTo(rules: QueueRules, feature: Feature): string | undefined {
     }
     if (!(rule in rules) && !(feature === "unique ids" && "unique_ms" in rules)) return undefined;
     return `${feature} are turned off in this queue: set its queue.${rule.replace("_", ".")} to ${value}`;
+}
+
+function objectionToDelay({ ordered }: QueueRules, { key, delay = "0", keeps_place = true }: Asked): string | undefined {
+    if (!ordered || key === undefined || !keeps_place || parseInt(delay) <= IN_PLACE_MS_MAX) return undefined;
+    return (
+        "the queue is ordered, and a job keeps its place through a delay of at most 15 minutes: shorten the delay, " +
+        "drop the key, or let later jobs of the key pass with keepsPlace: false"
+    );
 }
 
 function objectionToTries({ tries: usual = 5 }: QueueRules, { headers = {} }: Asked): string | undefined {

@@ -4,7 +4,7 @@ import { JobBatchHomes } from "../job-batch-homes.js";
 import type { Action } from "../letters.js";
 import { STDERR } from "../logger.js";
 import type { Added, PackedJob } from "../new-job.js";
-import { PRIORITIES, type JobInfo, type JobTry, type Priority } from "../types.js";
+import { PRIORITIES, type JobInfo, type JobTry, type Priority, type QueueInfo } from "../types.js";
 import { Batches, isStepOf, REASON_OF_DEAD_FOLLOWER } from "./batches.js";
 import type { Entry, RecordedJob, SentJob } from "./entry.js";
 import { mistakeIn } from "./refusals.js";
@@ -32,6 +32,10 @@ const UNTOUCHED = {
 
 function isPending({ info }: Entry): boolean {
     return info.state === "ready" || info.state === "waiting";
+}
+
+function ttlLeftMs({ job: { delayMs = 0, ttlMs = Infinity }, info }: Entry): number {
+    return info.timestamp_ms + delayMs + ttlMs - Date.now();
 }
 
 function noteTry(info: JobInfo, outcome: JobTry["outcome"]): void {
@@ -77,6 +81,19 @@ export class Store {
         throw new KontikiError(`The queue '${queue}' has no such job.`, { status: 404, code: NOT_FOUND });
     }
 
+    /** Each has only its name, the rules that are set, and four counts. */
+    get queues(): Partial<QueueInfo>[] {
+        const names = new Set([...this.rules.queues, ...this.#all.map(({ job }) => job.queue)]);
+        return [...names].sort().map((name) => {
+            const counts = { ready: 0, locked: 0, waiting: 0, dead: 0 };
+            for (const { job, info } of this.#all) {
+                if (job.queue !== name || info.state === "finished") continue;
+                counts[info.state === "ready" && job.delayMs ? "waiting" : info.state]++;
+            }
+            return { ...this.rules.of(name), name, ...counts };
+        });
+    }
+
     deadMembers(queue: string, batch: string): JobInfo[] {
         const isWanted = ({ job, info }: Entry) => job.queue === queue && job.batch === batch && info.state === "dead";
         return this.#all.filter(isWanted).map(({ info }) => info);
@@ -109,16 +126,16 @@ export class Store {
     }
 
     /** Gives the number of the dead letters that it has added again, or dropped. */
-    moveLetters(action: Action, isChosen: (entry: Entry) => boolean): number {
+    moveLetters(action: Action, isChosen: (entry: Entry) => boolean, withExpired = false): number {
         const dead = this.#all.filter((entry) => entry.info.state === "dead" && isChosen(entry));
-        const chosen = dead.filter((entry) => action === "drop" || this.batches.mayReturn(entry));
+        const chosen = action === "drop" ? dead : this.#returning(dead, withExpired);
         if (chosen.length < dead.length) {
-            STDERR.warn("The letters of some followers stay, because their flow has begun anew.");
+            STDERR.warn("Some letters stay, because their ttl is over, an unfinished job has their unique id, " + "or their flow has begun anew.");
         }
         for (const entry of chosen) {
             Object.assign(entry.info, { state: "finished", outcome: "redriven-or-dropped", letter: null });
         }
-        const count = action === "drop" ? chosen.length : this.#sendBack(chosen);
+        const count = action === "drop" ? chosen.length : this.#sendBack(chosen, withExpired);
         this.#decideFollowers();
         return count;
     }
@@ -129,24 +146,40 @@ export class Store {
         for (const map of [this.#newest, this.#byToken, this.#lines, this.batches, this.homes]) map.clear();
     }
 
+    #returning(letters: Entry[], withExpired: boolean): Entry[] {
+        const ids = new Set<string>();
+        return letters.filter((entry) => {
+            const { queue, uniqueId } = entry.job;
+            if ((!withExpired && ttlLeftMs(entry) <= 0) || !this.batches.mayReturn(entry)) return false;
+            if (uniqueId === undefined || this.rules.of(queue).unique_ms) return true;
+            const isTwin = ids.has(uniqueId) || this.#holderOf(queue, uniqueId) !== undefined;
+            ids.add(uniqueId);
+            return !isTwin;
+        });
+    }
+
     /** The later steps of their flows return too, and `onFailure` waits again. Gives the number of all letters. */
-    #sendBack(chosen: Entry[]): number {
+    #sendBack(chosen: Entry[], withExpired: boolean): number {
         let count = 0;
         for (let letters = chosen; letters.length > 0;) {
             count += letters.length;
             const returned = letters.map((dead) => {
                 Object.assign(dead.info, { state: "finished", outcome: "redriven-or-dropped", letter: null });
                 const job = { ...dead.job, delayMs: undefined };
+                const leftMs = ttlLeftMs(dead);
+                if (leftMs <= 0) delete job.ttlMs;
+                else if (job.ttlMs !== undefined) job.ttlMs = leftMs;
                 return this.#all[this.#store(job, dead.info.value!, dead.info.headers, dead)]!;
             });
             const members = new Map(returned.map((one) => [`${one.job.queue} ${one.job.batch}`, one]));
             const repaired = new Map([...members].filter(([, member]) => this.batches.isRepairedBy(member)));
             for (const member of repaired.values()) this.#addOnFailureAgain(member);
-            letters = this.#all.filter((entry) => {
+            const followers = this.#all.filter((entry) => {
                 const { state, last_error, topic, after } = entry.info;
                 if (state !== "dead" || last_error !== REASON_OF_DEAD_FOLLOWER) return false;
-                return repaired.has(`${topic} ${after}`) && this.batches.mayReturn(entry);
+                return repaired.has(`${topic} ${after}`);
             });
+            letters = this.#returning(followers, withExpired);
         }
         return count;
     }
