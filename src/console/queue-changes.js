@@ -40,10 +40,7 @@ function addJob({ name, unique_ms, unique_until, priorities, batches }, done) {
       field("Name", input("job_name", { placeholder: "none; with a name, the value is the job's data in JSON" })),
       field("Value", h("textarea", { name: "value", rows: 6, spellcheck: "false" })),
       fieldRow(field("Id", input("id", { placeholder: "none" })), field("Key", input("key", { placeholder: "none" }))),
-      fieldRow(
-        durationField("Delay", "delay", null, "none"),
-        priorities && field("Priority", prioritySelect()),
-      ),
+      fieldRow(durationField("Delay", "delay", null, "none"), priorities && field("Priority", prioritySelect())),
       batches && batchFields(),
       headersField(),
     ],

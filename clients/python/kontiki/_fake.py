@@ -196,8 +196,8 @@ class Memory(Transport):
         names = self.rules.queues() | {one["topic"] for one in self.entries}
         counts = Counter((one["topic"], "waiting" if one["state"] == "ready" and _seconds_in(one, "delay")
                           else one["state"]) for one in self.entries)
-        return [self.rules.of(name) | {"name": name} | {state: counts[name, state] for state in (*OPEN, "locked", "dead")}
-                for name in sorted(names)]
+        return [self.rules.of(name) | {"name": name}
+                | {state: counts[name, state] for state in (*OPEN, "locked", "dead")} for name in sorted(names)]
 
     def _backlog(self, topic: str, group: str) -> dict[str, Any]:
         if group not in self._read:
@@ -248,7 +248,8 @@ class Memory(Transport):
             returned = []
             for entry in letters:
                 entry.update(state="finished", outcome="redriven-or-dropped")
-                job = {name: value for name, value in self._added[entry["offset"]].items() if name not in ("delay", "ttl")}
+                job = {name: value for name, value in self._added[entry["offset"]].items()
+                       if name not in ("delay", "ttl")}
                 if 0 < (left_ms := _ttl_left_ms(entry)) < math.inf:
                     job["ttl"] = f"{math.ceil(left_ms)}ms"
                 returned.append(self._store(entry["topic"], job, entry))

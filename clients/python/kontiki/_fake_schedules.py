@@ -1,4 +1,4 @@
-"""The schedules of a FakeClient. It lists them and refuses their keys and priorities as a broker does. None adds jobs."""
+"""The schedules of a FakeClient. It lists them, and refuses the keys and priorities that a broker does."""
 import time
 from typing import Any
 

@@ -11,7 +11,14 @@ export type { Logger } from "./logger.js";
 export type { Added, AddOptions, NewJob, NewJobOf } from "./new-job.js";
 export { Queue } from "./queue.js";
 export type { ScheduleInfo, ScheduleOptions } from "./schedules.js";
-export { Subscription, Topic, type PublishOptions, type SubscriptionInfo, type SubscriptionRules, type TopicOptions } from "./topic.js";
+export {
+    Subscription,
+    Topic,
+    type PublishOptions,
+    type SubscriptionInfo,
+    type SubscriptionRules,
+    type TopicOptions,
+} from "./topic.js";
 export type { JobInfo, JobTry, Place, Priority, QueueInfo, QueueRules, When } from "./types.js";
 export {
     Aborted,

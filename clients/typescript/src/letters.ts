@@ -77,9 +77,7 @@ export async function moveLetters(
     const path = `/api/topics/${topic}/dead-letters/${action}`;
     for (let count = 0, body = choice; ;) {
         const request: Request = { method: "POST", path, body, isSentOnce: true };
-        const done = await caller.call<Handled>(
-            request,
-        );
+        const done = await caller.call<Handled>(request);
         count += done.count;
         if (done.warning) STDERR.warn(done.warning + (done.expired ? EXPIRED : ""));
         if (done.is_complete) return count;

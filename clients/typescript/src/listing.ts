@@ -11,7 +11,7 @@ export async function listed<Row extends { name: string }>(
 ): Promise<Row[]> {
     const rows = new Map<string, Row>();
     const filter: Record<string, string> = caller.prefix ? { filter: caller.prefix } : {};
-    for (let skip = 0; ; ) {
+    for (let skip = 0; ;) {
         const parameters = new URLSearchParams({ ...query, ...filter, skip: `${skip}`, limit: `${PAGE_ROWS}` });
         const path = `/api/${kind}?${parameters.toString()}`;
         const page = await caller.call<Record<typeof kind, Row[]> & { total: number }>({ method: "GET", path });

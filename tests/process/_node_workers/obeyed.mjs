@@ -1,9 +1,7 @@
 // Redrives, keyed delays, schedules and lists. library_obeyed.py expects the same of Python.
-import { createRequire } from "node:module";
-
+import { FakeClient } from "../../../clients/typescript/dist/testing.js";
 import { assert, kontiki, name, until, url } from "./rig.mjs";
 
-const { FakeClient } = createRequire(import.meta.url)("../../../clients/typescript/dist/testing.js");
 const MINUTE_MS = 60_000;
 const clients = () => [new FakeClient(), new kontiki.Client(url, { prefix: `${name}.` })];
 

@@ -76,7 +76,14 @@ export class FakeClient extends Client {
             new Promise((resolve) => resolve(this.#store.rules.ensure(name, inSnakeCase<QueueRules>(rules))));
         queue.redrive = (options = {}) =>
             new Promise((resolve) => {
-                const { reason, error_contains = "", name: wanted, batch, after, with_expired } = checkLetterFilter(options);
+                const {
+                    reason,
+                    error_contains = "",
+                    name: wanted,
+                    batch,
+                    after,
+                    with_expired,
+                } = checkLetterFilter(options);
                 const matches = (given: string | undefined, own: string | null) => given === undefined || given === own;
                 const isChosen = ({ job, info }: Entry) =>
                     job.queue === name &&

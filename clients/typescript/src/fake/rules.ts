@@ -60,7 +60,11 @@ export class Rules {
     check(queue: string, jobs: Asked[]): void {
         const rules = this.of(queue);
         for (const [place, job] of jobs.entries()) {
-            const objections = [objectionToTries(rules, job), objectionToDelay(rules, job), ...featuresOf(job).map((one) => objectionTo(rules, one))];
+            const objections = [
+                objectionToTries(rules, job),
+                objectionToDelay(rules, job),
+                ...featuresOf(job).map((one) => objectionTo(rules, one)),
+            ];
             const objection = objections.find(Boolean);
             if (objection) throw refusal(`Job ${place} is refused, because ${objection}.`);
         }
@@ -109,7 +113,10 @@ function objectionTo(rules: QueueRules, feature: Feature): string | undefined {
     return `${feature} are turned off in this queue: set its queue.${rule.replace("_", ".")} to ${value}`;
 }
 
-function objectionToDelay({ ordered }: QueueRules, { key, delay = "0", keeps_place = true }: Asked): string | undefined {
+function objectionToDelay(
+    { ordered }: QueueRules,
+    { key, delay = "0", keeps_place = true }: Asked,
+): string | undefined {
     if (!ordered || key === undefined || !keeps_place || parseInt(delay) <= IN_PLACE_MS_MAX) return undefined;
     return (
         "the queue is ordered, and a job keeps its place through a delay of at most 15 minutes: shorten the delay, " +

@@ -39,7 +39,10 @@ export class Schedules {
         const { queue, value, cron = null, every_ms = null, zone = "UTC", key = null } = sent;
         const { priority = "normal", skip_unfinished = false } = sent;
         if ((this.#byName.get(name) ?? sent).queue !== queue) {
-            throw new KontikiError(`A schedule of another queue has the name '${name}'.`, { status: 409, code: CONFLICT });
+            throw new KontikiError(`A schedule of another queue has the name '${name}'.`, {
+                status: 409,
+                code: CONFLICT,
+            });
         }
         if (Buffer.byteLength(key ?? "") > KEY_BYTES_MAX) {
             const message = `The key of a schedule may have ${KEY_BYTES_MAX} bytes.`;

@@ -130,7 +130,10 @@ export class Store {
         const dead = this.#all.filter((entry) => entry.info.state === "dead" && isChosen(entry));
         const chosen = action === "drop" ? dead : this.#returning(dead, withExpired);
         if (chosen.length < dead.length) {
-            STDERR.warn("Some letters stay, because their ttl is over, an unfinished job has their unique id, " + "or their flow has begun anew.");
+            STDERR.warn(
+                "Some letters stay, because their ttl is over, an unfinished job has their unique id, " +
+                    "or their flow has begun anew.",
+            );
         }
         for (const entry of chosen) {
             Object.assign(entry.info, { state: "finished", outcome: "redriven-or-dropped", letter: null });
