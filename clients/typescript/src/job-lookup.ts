@@ -1,6 +1,6 @@
 // Reads and lists jobs, and waits for the end of one.
 import { inLibraryTerms } from "./advice.js";
-import { checkText } from "./checks.js";
+import { checkMs, checkOptions, checkText } from "./checks.js";
 import { atDeadline, jittered, nowMs, sleep } from "./clock.js";
 import { JobFailed, KontikiError, NOT_FOUND, Unavailable, WaitTimeout } from "./errors.js";
 import { decode, decodeResult, parseExactly, parseObject } from "./json.js";
@@ -214,4 +214,14 @@ function isAccepted(job: JobInfo, subject: string): boolean {
 
 function parameter(name: string, value: string): string {
     return `&${name}=${encodeURIComponent(checkText(name, value))}`;
+}
+
+export function checkWaitArguments(job: Place | string, options: WaitOptions): WaitOptions & { timeoutMs: number } {
+    if (typeof job !== "string" && (job?.partition === undefined || job.offset === undefined)) {
+        throw new TypeError("wait() takes the awaited result of add(), an id, or an object with partition and offset.");
+    }
+    const { timeoutMs = 60_000, signal } = checkOptions(options, ["timeoutMs", "signal"]);
+    checkMs("timeoutMs", timeoutMs);
+    if (signal !== undefined && !signal?.throwIfAborted) throw new TypeError("signal must be an AbortSignal.");
+    return { timeoutMs, signal };
 }

@@ -1,7 +1,7 @@
 import type { JobAdder } from "./adder.js";
 import { describeBatch, readFailure, readFollowed, readResults, type BatchInfo, type Followed } from "./batches.js";
 import { cancelReady } from "./cancel-ready.js";
-import { checkMs, checkOptions, checkQueueName, checkText, inSnakeCase, type InBothCases } from "./checks.js";
+import { checkOptions, checkQueueName, checkText, inSnakeCase, type InBothCases } from "./checks.js";
 import { CONFLICT, KontikiError, NOT_FOUND } from "./errors.js";
 import { planFlow, type Flow, type FlowOptions, type FlowStep } from "./flow.js";
 import { addWithHooks, around, type Hook } from "./hooks.js";
@@ -9,6 +9,7 @@ import { GuardedAdder } from "./job-batch-homes.js";
 import {
     awaitResult,
     cancellationOf,
+    checkWaitArguments,
     decoded,
     FILTERS,
     isPlace,
@@ -255,15 +256,7 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
     wait<Result>(job: unknown extends Jobs ? never : Awaitable<Result>, options?: WaitOptions): Promise<Result>;
     wait<Result = unknown>(job: unknown extends Jobs ? Place | string : string, options?: WaitOptions): Promise<Result>;
     async wait(job: Place | string, options: WaitOptions = {}): Promise<unknown> {
-        if (typeof job !== "string" && (job?.partition === undefined || job.offset === undefined)) {
-            throw new TypeError(
-                "wait() takes the awaited result of add(), an id, or an object with partition and offset.",
-            );
-        }
-        const { timeoutMs = 60_000, signal } = checkOptions(options, ["timeoutMs", "signal"]);
-        checkMs("timeoutMs", timeoutMs);
-        if (signal !== undefined && !signal?.throwIfAborted) throw new TypeError("signal must be an AbortSignal.");
-        const patience = { timeoutMs, signal, limit: this.#waitLimit, watcher: this.#watcher };
+        const patience = { ...checkWaitArguments(job, options), limit: this.#waitLimit, watcher: this.#watcher };
         return awaitResult(this.#transport, this.name, job, patience);
     }
 
