@@ -1,5 +1,5 @@
 // The list of schedules with their next and last times, and the dialogs that change them.
-import { get, rightsOn, send } from "./api.js";
+import { get, rightsOn, send, session } from "./api.js";
 import { h, replace } from "./dom.js";
 import { jobValue, nameAndData } from "./envelope.js";
 import { TIME_UNITS, UNKNOWN, duration, localTime, zone } from "./format.js";
@@ -113,9 +113,12 @@ function deleteSchedule(name, done) {
   });
 }
 
-/** @param {Schedule} schedule @param {() => void} done */
-function buttonsOf(schedule, done) {
-  const { name, queue, paused, value } = schedule;
+/** @param {Schedule} schedule @param {string[] | null} rights on its queue; null: all @param {() => void} done */
+function buttonsOf(schedule, rights, done) {
+  const { name, queue, paused, value, creator } = schedule;
+  if (rights !== null && !rights.includes("send")) return null;
+  // A user who may not read the queue does not see the creator, and may be it.
+  const mayChange = rights === null || rights.includes("delete-topic") || creator === null || creator === session.user;
   const run = async () => {
     await send("POST", schedulePath(name, "/run"));
     toast(`A job of the schedule ${name} is added to the queue ${queue}.`);
@@ -127,9 +130,9 @@ function buttonsOf(schedule, done) {
   };
   return actions(
     button("Run now", run, "small"),
-    value !== null && button("Change", () => defineSchedule(queue, done, schedule), "small"),
-    button(paused ? "Resume" : "Pause", toggle, "small"),
-    button("Delete", () => deleteSchedule(name, done), "small danger"),
+    mayChange && value !== null && button("Change", () => defineSchedule(queue, done, schedule), "small"),
+    mayChange && button(paused ? "Resume" : "Pause", toggle, "small"),
+    mayChange && button("Delete", () => deleteSchedule(name, done), "small danger"),
   );
 }
 
@@ -166,19 +169,19 @@ function valueLine({ value }) {
 /** @param {import("./page.js").Page} page */
 export function show(page) {
   const queue = page.query.get("queue") ?? "";
-  /** Whether the user may change the schedules of a queue. @type {Map<string, Promise<boolean>>} */
-  const mayChange = new Map();
+  /** @type {Map<string, Promise<string[] | null>>} */
+  const rightsByQueue = new Map();
   /** @param {string} topic */
-  const mayChangeIn = (topic) => {
-    const may = mayChange.get(topic) ?? rightsOn({ topic }, page.signal).then((all) => all?.includes("send") ?? true);
-    mayChange.set(topic, may);
-    return may;
+  const rightsIn = (topic) => {
+    const rights = rightsByQueue.get(topic) ?? rightsOn({ topic }, page.signal);
+    rightsByQueue.set(topic, rights);
+    return rights;
   };
   const refresh = () => list.refresh();
   const list = pagedList(page, "Filter schedules", async (slice, signal, order) => {
     /** @type {Schedules} */
     const { total, schedules } = await get("api/schedules", { ...slice, queue }, signal);
-    const rows = await Promise.all(schedules.map(async (one) => ({ ...one, isOwn: await mayChangeIn(one.queue) })));
+    const rows = await Promise.all(schedules.map(async (one) => ({ ...one, rights: await rightsIn(one.queue) })));
     return {
       total,
       content: [
@@ -209,7 +212,7 @@ export function show(page) {
                 (skipped_ms ?? 0) > (last_ms ?? 0) && [h("br"), badge("warn", "skipped since")],
               ],
             },
-            { title: "", cell: (one) => one.isOwn && buttonsOf(one, refresh) },
+            { title: "", cell: (one) => buttonsOf(one, one.rights, refresh) },
           ],
           slice.filter
             ? "No schedule has this text in its name."

@@ -99,11 +99,6 @@ describe("the page of schedules", () => {
       assert.equal(await tab.rows.count(), 2);
       await tab.sees("hidden", rowOf(tab, "weekly"));
       assert.deepEqual(await rowOf(tab, "weekly").getByRole("button").allInnerTexts(), []);
-      assert.deepEqual(await rowOf(tab, "poll").getByRole("button").allInnerTexts(), [
-        "Run now",
-        "Change",
-        "Pause",
-        "Delete",
-      ]);
+      assert.deepEqual(await rowOf(tab, "poll").getByRole("button").allInnerTexts(), ["Run now"]);
     }));
 });

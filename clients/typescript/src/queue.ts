@@ -182,10 +182,7 @@ export class Queue<Jobs extends JobTypes<Jobs> = Untyped> {
         return (await this.#transport.call<{ purged: number }>(request)).purged;
     }
 
-    /**
-     * Adds the queue's dead letters again, or only those that match. Gives their number.
-     * A letter stays if its `ttlMs` is over, unless `withExpired` is given, or if an unfinished job has its unique id.
-     */
+    /** Adds the matching dead letters again, and gives their number. Expired jobs and repeats of a unique id stay. */
     async redrive(options: InBothCases<LetterFilter & RedriveOptions> = {}): Promise<number> {
         const filter = checkLetterFilter(options);
         const { dead_letters } = await this.describe();

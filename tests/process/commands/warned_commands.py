@@ -96,9 +96,10 @@ class WarnedCommands(CommandTest):
         for _ in range(3):
             self.do("produce q --unique-id one --timeout 20s", stdin="job\n")
             self.kill_jobs("q")
-        self.assertIn("2 of the letters repeat", self.warning("dlq redrive q --dry-run"))
+        self.fails("dlq redrive q --dry-run", REFUSED, "2 letters stay")
         answer = self.http.post("/api/topics/dlq.q/dead-letters/redrive", {})
-        self.assertIn("2 of the letters repeat", answer["warning"])
+        self.assertEqual((answer["count"], answer["kept"]), (1, 2))
+        self.assertIn("unique id", answer["warning"])
 
     def test_a_queue_names_its_own_letters(self):
         self.serve()

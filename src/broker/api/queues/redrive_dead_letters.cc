@@ -203,6 +203,12 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
                                          metadata::kTakesDeadLetters)));
   }
 
+  // The header then was no promise.
+  bool origin_ignores_ttl(const kafka::DeadLetter& letter) const {
+    const metadata::Topic* origin = shard_.cluster().topic(letter.topic);
+    return origin != nullptr && !topic_settings(origin->configs, shard_.options()).queue.obeys_ttl();
+  }
+
   // False if it needs another plan.
   Result<bool, Refusal> add(const Letter& letter) {
     const RecordBatchView::Record content = only_record(letter.content);
@@ -219,7 +225,8 @@ class RedriveRun : public std::enable_shared_from_this<RedriveRun> {
       if (std::string why = followers_.objection(letter.facts, content, *target->topic); !why.empty())
         return unexpected(Refusal{ErrorCode::kInvalidRecordState, std::move(why)});
     const std::int64_t now_ms = shard_.dating_ms();
-    const auto expires_ms = stays_letter ? std::nullopt : expiry_of(letter, target->queue);
+    auto expires_ms = stays_letter ? std::nullopt : expiry_of(letter, target->queue);
+    if (expires_ms && origin_ignores_ttl(letter.facts)) expires_ms.reset();
     const bool has_expired = expires_ms && *expires_ms <= now_ms;
     if (has_expired && !request_.with_expired)
       return unexpected(Refusal{ErrorCode::kInvalidRecordState,
