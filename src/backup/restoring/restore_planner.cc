@@ -132,23 +132,28 @@ class RestorePlanner {
                         topic.name, target));
     }
     if (topics_.empty()) return {};
-    choose_default_replicas(brokers);
     // The question takes the name of a topic that does not exist, and that the user may create.
     const auto absent = std::ranges::find_if(
         topics_, [&](const SavedTopic& topic) { return !plan_.begun.contains(topic.name); });
-    if (absent != topics_.end()) return learn_defaults(absent->name);
-    return {};
+    if (absent == topics_.end()) return {};
+    if (auto chosen = choose_default_replicas(absent->name); !chosen) return chosen;
+    return learn_defaults(absent->name);
   }
 
-  // A cluster of one or two brokers could not have three replicas. So the numbers in its backup are nobody's choice, and the
-  // topics get the default of this cluster, unless that may be lower.
-  void choose_default_replicas(std::int64_t brokers) {
+  // A backup does not say whether somebody chose one or two replicas, or the cluster was small. So such topics get the
+  // default of this cluster, unless that is lower. With the default they also grow when this cluster does.
+  Outcome<void> choose_default_replicas(const std::string& absent) {
     constexpr std::int32_t kSafeReplicas = 3;
-    const auto is_safe = [](const SavedTopic& topic) { return topic.replication_factor >= kSafeReplicas; };
-    if (options_.replication_factor > 0 || std::ranges::any_of(topics_, is_safe)) return;
+    const auto is_small = [](const SavedTopic& topic) { return topic.replication_factor < kSafeReplicas; };
+    if (options_.replication_factor > 0 || std::ranges::none_of(topics_, is_small)) return {};
+    const kafka_client::NewTopic trial{absent, 1, -1, {}, true};
+    const auto usual = session_.run(kafka_client::create_topic(session_.client(), trial),
+                                    fmt::format("create topic '{}'", absent));
+    if (!usual) return unexpected(usual.error());
     for (const SavedTopic& topic : topics_)
-      if (topic.replication_factor == 1 || brokers >= kSafeReplicas)
+      if (is_small(topic) && topic.replication_factor <= usual->replication_factor)
         plan_.with_default_replicas.insert(topic.name);
+    return {};
   }
 
   // It names what the cluster cannot keep, where that is no reason to fail.

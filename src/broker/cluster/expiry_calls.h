@@ -44,7 +44,7 @@ struct ExpireCall {
 };
 void serve(ShardContext& at, const ExpireCall& call, CallDone<ExpireCall> done);
 
-// `done` runs once, in a later task. Its limits let nothing go if no majority has answered, if the replica has gone, or
+// `done` runs once, and at once only if the replica is damaged. Its limits let nothing go if no majority has answered, if the replica has gone, or
 // if this broker may have missed a change of the settings.
 using MajorityLimitsDone = std::function<void(const multiraft::ExpiryLimits&)>;
 void ask_majority_limits(PartitionHost& host, MajorityLimitsDone done);

@@ -83,10 +83,13 @@ std::optional<std::int64_t> given_value(const BrokerOptions& process, const Dele
 }
 
 // `own` takes the place of the note of the broker `self`. The value that holds so far yields only to a majority.
+// So brokers that join without a flag change nothing.
 std::optional<std::int64_t> common_value(const metadata::Cluster& cluster, const DeletingSetting& setting,
                                          NodeId self, std::optional<std::int64_t> own) {
   std::optional<std::int64_t> gentlest;
-  std::size_t brokers = 0, with_value = 0;
+  // Seeds that have not registered yet count too.
+  std::size_t brokers = std::max(cluster.founders(), cluster.nodes().size()) - cluster.nodes().size();
+  std::size_t with_value = 0;
   for (const auto& [id, node] : cluster.nodes()) {
     if (cluster.is_gone(id)) continue;
     ++brokers;
@@ -96,7 +99,9 @@ std::optional<std::int64_t> common_value(const metadata::Cluster& cluster, const
     gentlest = setting.gentler(gentlest.value_or(*value), *value);
   }
   const std::optional<std::int64_t> remembered = noted_value(cluster, metadata::kAllBrokers, setting);
-  if (!gentlest) return remembered;
+  // Whoever takes a strict limit from all brokers wants to keep more.
+  if (!gentlest)
+    return remembered && setting.keeps_more_than_built_in(*remembered) ? remembered : std::nullopt;
   if (2 * with_value > brokers) return gentlest;
   return setting.gentler(*gentlest, remembered.value_or(setting.built_in));
 }
@@ -166,7 +171,7 @@ std::optional<metadata::SetBrokerConfigs> next_notes(const metadata::Cluster& cl
   metadata::SetBrokerConfigs own{.node = process.node_id, .set = {}, .remove = {}};
   for (const DeletingSetting& setting : deleting_settings()) {
     std::optional<std::int64_t> value = common_value(cluster, setting, kNoNode, std::nullopt);
-    if (value && !setting.keeps_more_than_built_in(*value)) value.reset();
+    if (value == setting.built_in) value.reset();
     change_note(cluster, setting, value, remembered);
     change_note(cluster, setting, given_value(process, setting), own);
   }

@@ -200,7 +200,7 @@ void add_restore_command(Syntax kontiki) {
                   "check the backup and the cluster, show what would be restored, and change nothing");
   command
       .number("-r,--replication-factor N", options.replication_factor, 1, limits::kReplicasMax,
-              "replicas of each partition (default: as saved, or the default for a backup of one broker)")
+              "replicas of each partition (default: as saved; the cluster's default in place of 1 or 2)")
       .excludes(merge);
   command.boolean("--without-schemas", options.omits_schemas,
                   "leave the schemas out; the ids in the records may then name other schemas");

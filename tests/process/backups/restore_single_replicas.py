@@ -1,4 +1,4 @@
-"""A single broker's backup gets three replicas in a cluster of three, unless the user chooses another number."""
+"""A restore gives the cluster's default to a topic that was saved with fewer replicas, unless the user chooses."""
 import unittest
 
 from _commands import CommandTest
@@ -6,16 +6,16 @@ from _commands import CommandTest
 
 class SingleReplicas(CommandTest):
     def test_the_topics_get_the_default_unless_the_user_has_chosen(self):
-        single, = self.use(*self.make_brokers(9))
-        single.start()
-        single.wait_ready()
-        self.do("topic create a -p 1")
-        self.do("topic create b -p 1")
-        self.do(f"backup {self.home}/copy")
         brokers = self.use(*self.cluster(1, 2, 3))
-        self.do(f"restore {self.home}/copy --topic a")
-        self.do(f"restore {self.home}/copy --topic b --replication-factor 1")
-        self.assertEqual([len(self.describe(brokers, name)[0]["replicas"]) for name in "ab"], [3, 1])
+        for name, count in {"one": 1, "two": 2, "three": 3}.items():
+            self.do(f"topic create {name} -p 1 -r {count}")
+        self.do(f"backup {self.home}/copy")
+        self.do(f"restore {self.home}/copy --topic one --as chosen --replication-factor 1")
+        for name in "one", "two", "three":
+            self.do(f"topic delete {name} --yes")
+        self.do(f"restore {self.home}/copy")
+        counts = [len(self.describe(brokers, name)[0]["replicas"]) for name in ("one", "two", "three", "chosen")]
+        self.assertEqual(counts, [3, 3, 3, 1])
 
 
 if __name__ == "__main__":

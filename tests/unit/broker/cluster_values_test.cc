@@ -78,12 +78,21 @@ TEST_F(ClusterValuesTest, AValueOutlivesItsFlagsAndOneShortFlag) {
   expect_days(7);
 }
 
-TEST_F(ClusterValuesTest, AShortValueNeedsAMajorityAndIsNotRemembered) {
+TEST_F(ClusterValuesTest, AShortValueNeedsAMajorityAndEndsWithItsFlags) {
   start(0, days(1));
   expect_days(7);
   start(1, days(1));
   expect_days(1);
   start_all({});
+  expect_days(7);
+}
+
+TEST_F(ClusterValuesTest, AShortValueHoldsWhileAnyBrokerStillHasIt) {
+  start_all(days(1));
+  start(1, {});
+  start(2, {});
+  expect_days(1);
+  start(0, {});
   expect_days(7);
 }
 
