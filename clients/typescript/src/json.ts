@@ -3,6 +3,8 @@ import { types } from "node:util";
 
 // From here on, JSON has a number with an exponent, which no reader takes for an exact integer.
 const DIGITS_BELOW = 1e21;
+// A deeper value may have a cycle, which JSON.stringify reports.
+const QUICK_DEPTH_MAX = 64;
 const LONG_INTEGER = /(?:^|[[,:\s-])\d{16,}(?![\d.eE])/;
 
 /** Returns undefined unless the text is a JSON object. */
@@ -32,17 +34,30 @@ export function roundingError(subject: string, integer: bigint): RangeError {
     return new RangeError(`${subject} has the integer ${integer}, which JavaScript would round. Send it as a string.`);
 }
 
-/** Like JSON.stringify, which would silently turn a Set into `{}`, and NaN into null. */
-export function stringify(subject: string, value: unknown): string | undefined {
-    const text = JSON.stringify(value); // it comes first, because it refuses cycles
-    const loss = lossIn(value, "");
-    if (!loss) return text;
-    const place = loss.path ? `has ${loss.what} at ${loss.path.replace(/^\./, "")}` : `is ${loss.what}`;
-    throw new TypeError(`${subject} must be a value that JSON can hold, but it ${place}. ${loss.advice}`);
+/**
+ * Like JSON.stringify, which would silently turn a Set into `{}`, and NaN into null.
+ *
+ * @param isOutput An undefined result is null, so an array of results may have one too.
+ */
+export function stringify(subject: string, value: unknown, isOutput = false): string | undefined {
+    if (isPlain(value, QUICK_DEPTH_MAX)) return JSON.stringify(value);
+    const paths = new Map<unknown, string>();
+    return JSON.stringify(value, function (this: Record<string, unknown>, key, converted: unknown) {
+        const [outer, isItem] = [paths.get(this), Array.isArray(this)];
+        const path = outer === undefined ? "" : isItem ? `${outer}[${key}]` : `${outer}${outer && "."}${key}`;
+        const becomesNull = isItem && converted === undefined && !isOutput;
+        const loss = becomesNull ? lost("undefined", "Use null.") : (lossInToJson(this[key]) ?? lossIn(converted));
+        if (loss) {
+            const place = path ? `has ${loss.what} at ${path}` : `is ${loss.what}`;
+            throw new TypeError(`${subject} must be a value that JSON can hold, but it ${place}. ${loss.advice}`);
+        }
+        if (typeof converted === "object") paths.set(converted, path);
+        return converted;
+    });
 }
 
 export function encode(subject: string, value: unknown, bytesMax: number): string {
-    const text = stringify(subject, value) ?? "null";
+    const text = stringify(subject, value, true) ?? "null";
     if (3 * text.length <= bytesMax || Buffer.byteLength(text) <= bytesMax) return text;
     throw new RangeError(`${subject} has ${Buffer.byteLength(text)} bytes as JSON. The limit is ${bytesMax}.`);
 }
@@ -67,37 +82,38 @@ export function decodeResult(subject: string, text: unknown): unknown {
 interface Loss {
     what: string;
     advice: string;
-    path: string;
 }
 
 function lost(what: string, advice: string): Loss {
-    return { what, advice, path: "" };
+    return { what, advice };
 }
 
-/** Visits what JSON.stringify visits. `key` is null for the result of a `toJSON`, which is not converted again. */
-function lossIn(value: unknown, key: string | number | null): Loss | undefined {
+/** True if the value needs no replacer, which makes JSON.stringify several times slower. It calls no `toJSON`. */
+function isPlain(value: unknown, depth: number): boolean {
+    if (typeof value !== "object" || value === null) return !lossIn(value);
+    const fields = value as Record<string, unknown>;
+    if (typeof fields.toJSON === "function") return fields.toJSON === Date.prototype.toJSON && !lossInToJson(value);
+    if (depth === 0 || lossIn(value)) return false;
+    if (Array.isArray(value)) {
+        for (const item of value) if (item === undefined || !isPlain(item, depth - 1)) return false;
+    } else {
+        for (const name of Object.keys(fields)) if (!isPlain(fields[name], depth - 1)) return false;
+    }
+    return true;
+}
+
+/** The `toJSON` of these values hides their loss. */
+function lossInToJson(value: unknown): Loss | undefined {
+    if (types.isDate(value) && Number.isNaN(value.getTime())) return lost("an invalid Date", "Use null for it.");
+    return Buffer.isBuffer(value) ? lost("a Buffer", 'Convert it with toString("base64").') : undefined;
+}
+
+/** It does not look into arrays and objects. */
+function lossIn(value: unknown): Loss | undefined {
     if (typeof value === "number") return lossInNumber(value);
     if (typeof value === "function" || typeof value === "symbol") return lost(`a ${typeof value}`, "Leave it out.");
-    if (typeof value !== "object" || value === null) return undefined;
-    const fields = value as Record<string, unknown>;
-    if (key !== null && typeof fields.toJSON === "function") {
-        if (!types.isDate(value)) return lossIn((value as { toJSON(key: string): unknown }).toJSON(String(key)), null);
-        return Number.isNaN(value.getTime()) ? lost("an invalid Date", "Use null for it.") : undefined;
-    }
-    if (Array.isArray(value)) {
-        for (let index = 0; index < value.length; index++) {
-            const loss = lossIn(value[index], index);
-            if (loss) return { ...loss, path: `[${index}]${loss.path}` };
-        }
-        return undefined;
-    }
-    const ofClass = Object.getPrototypeOf(value) === Object.prototype ? undefined : lossInInstance(value);
-    if (ofClass) return ofClass;
-    for (const name of Object.keys(fields)) {
-        const loss = lossIn(fields[name], name);
-        if (loss) return { ...loss, path: `.${name}${loss.path}` };
-    }
-    return undefined;
+    if (typeof value !== "object" || value === null || Array.isArray(value)) return undefined;
+    return Object.getPrototypeOf(value) === Object.prototype ? undefined : lossInInstance(value);
 }
 
 function lossInNumber(value: number): Loss | undefined {

@@ -13,12 +13,18 @@ async function post(path, body) {
 export async function anAddRefusesWhatJsonWouldChange() {
     await queue.ensure();
     const changed = [new Set([1]), new Map(), new TypeError("x"), NaN, -Infinity, 2 ** 53, -(2 ** 60), new Date(NaN)];
-    changed.push(new Uint8Array(1), /x/, new WeakMap(), Promise.resolve(), [].values(), Symbol(), () => {});
+    changed.push(Buffer.from("x"), new Uint8Array(1), /x/, new WeakMap(), Promise.resolve(), [].values(), Symbol(), () => {});
     for (const value of changed) {
         await assert.rejects(queue.add("job", value), TypeError);
         await assert.rejects(queue.add("job", { to: [1, { toJSON: () => ({ value }) }] }), /at to\[1\]\.value\./);
     }
+    for (const args of [[undefined], Array(1)]) await assert.rejects(queue.add("job", { args }), /at args\[0\]/);
+    const loop = {};
+    await assert.rejects(queue.add("job", Object.assign(loop, { loop })), /circular/);
     assert.equal((await queue.describe()).written, 0);
+    let calls = 0;
+    await queue.add("job", { toJSON: () => ++calls });
+    assert.equal(calls, 1);
     class Order {
         id = Number.MAX_SAFE_INTEGER;
     }
@@ -31,6 +37,13 @@ export async function returnedResultsAreNoEmptyObject() {
     await queue.ensure({ results_ms: 60_000 });
     const worker = work((job) => job.results());
     await assert.rejects(queue.wait(await queue.add("job")), /is a Map. Convert it with Object.fromEntries/);
+    await worker.end();
+}
+
+export async function aResultMayListHandlersWithoutOne() {
+    await queue.ensure({ results_ms: 60_000 });
+    const worker = work(() => Promise.all([1, undefined]));
+    assert.deepEqual(await queue.wait(await queue.add("job")), [1, null]);
     await worker.end();
 }
 

@@ -49,13 +49,35 @@ class PythonSchedules(PythonTest):
         self.assertEqual(self.after(20 * MINUTE, new), {})
 
     def test_a_renamed_task_loses_its_schedule_after_a_day(self):
-        self.deploy(bill="0 1 * * *", paused="0 1 * * *")
+        self.after(MINUTE, self.deploy(bill="0 1 * * *", paused="0 1 * * *"))
         Http(self.broker).post("/api/schedules/task.default.paused/pause")
         new, neighbour = self.deploy(charge="0 1 * * *"), self.deploy(mail="0 2 * * *")
         self.library.queue("default").schedule("task.default.own", "own", every=HOUR)
         kept = {"charge", "mail", "own", "paused"}
         self.assertEqual(self.after(23 * HOUR, new, neighbour).keys(), {"bill", *kept})
         self.assertEqual(self.after(25 * HOUR, new).keys(), kept)
+
+    def refusing(self, call):
+        """As a broker answers a user who may only read the queue."""
+        return mock.patch.object(kontiki.Queue, call, side_effect=kontiki.KontikiError("Not allowed.", 403, 40301))
+
+    def test_a_worker_that_may_only_read_starts_and_keeps_its_schedules(self):
+        crons = {"bill": "0 1 * * *", "old": "0 2 * * *"}
+        self.deploy(bill=crons["bill"])
+        self.library.queue("default").schedule("task.default.old", "old", cron=crons["old"])
+        with self.refusing("schedule") as schedule:
+            reader = self.deploy(**crons)
+            for hours in 1, 2, 3:
+                self.after(hours * HOUR, reader)
+            self.assertEqual(schedule.call_count, 2, "a refused renewal is not repeated")
+            self.assertRaisesRegex(kontiki.KontikiError, "cannot be scheduled", self.deploy, bill="0 3 * * *")
+        self.assertEqual(self.after(72 * HOUR, self.deploy(mail=None)), crons)
+
+    def test_a_refused_deletion_stops_neither_the_worker_nor_other_deletions(self):
+        self.deploy(bill="0 1 * * *", sweep="0 2 * * *")
+        with self.refusing("unschedule") as unschedule, self.assertLogs("kontiki", "WARNING") as logs:
+            self.after(HOUR, self.deploy(bill=None, sweep=None))
+        self.assertEqual((unschedule.call_count, len(logs.output)), (4, 2))
 
     def test_a_steady_schedule_is_not_written_each_minute(self):
         app = self.deploy(bill="0 1 * * *")

@@ -24,6 +24,7 @@ class Lease(NamedTuple):
 
     declared_until: int  # in seconds since 1970
     declared_as: int  # a checksum of the schedule's options
+    is_kept: int  # 1 if a running worker has written it, which shows that the application's workers may renew it
 
 
 class Schedules:
@@ -32,6 +33,7 @@ class Schedules:
     def __init__(self, queue: Queue, tasks: Sequence[TaskSpec]) -> None:
         self._queue = queue
         self._refused: set[str] = set()  # this user may not delete them
+        self._unrenewable: set[str] = set()  # this user may not change them
         self._prefix = f"task.{queue.name}."
         self._known = {self._prefix + re.sub(r"[^A-Za-z0-9._]", lambda odd: f"-{ord(odd[0]):x}-", task.name): task
                        for task in tasks}
@@ -40,23 +42,23 @@ class Schedules:
 
     def declare(self) -> None:
         """For the start of a worker. A removed `cron` ends at once."""
-        for id, row in self._renew().items():
+        for id, row in self._renew(is_running=False).items():
             if id in self._known:
                 self._delete(id, row, "its task has no cron in this worker")
-            elif self._lease_of(row) is None:
+            elif (lease := self._lease_of(row)) is None or not lease.is_kept:
                 logger.warning("The schedule %s has no task here. To end it: kontiki schedule delete %s",
                                row["name"], row["name"])
 
     def keep(self) -> None:
         """A running worker calls it each minute. It deletes no schedule that another worker still declares."""
-        for id, row in self._renew().items():
+        for id, row in self._renew(is_running=True).items():
             lease = self._lease_of(row)
             if id in self._known and (lease is None or time.time() > lease.declared_until):
                 self._delete(id, row, "its task has no cron in this worker")
-            elif lease is not None and time.time() > lease.declared_until + ABANDONED_SECONDS:
+            elif lease is not None and lease.is_kept and time.time() > lease.declared_until + ABANDONED_SECONDS:
                 self._delete(id, row, "no worker has declared it for a day")
 
-    def _renew(self) -> dict[str, Row]:
+    def _renew(self, *, is_running: bool) -> dict[str, Row]:
         """Stores each wanted schedule that is missing, different, or half through its lease. Returns the others."""
         rows = self._rows()
         for id, task in self._wanted.items():
@@ -65,15 +67,19 @@ class Schedules:
                             "priority": task.priority}
             age = 0 if row is None else now - row["created_ms"] / 1000
             seconds = min(max(age, LEASE_SECONDS_MIN), LEASE_SECONDS_MAX)
-            lease = Lease(round(now + seconds), zlib.crc32(json.dumps(options).encode()))
+            lease = Lease(round(now + seconds), zlib.crc32(json.dumps(options).encode()), int(is_running))
             held = None if row is None else self._lease_of(row)
-            if held is not None and held.declared_as == lease.declared_as and held.declared_until > now + seconds / 2:
+            if (held is not None and held.declared_as == lease.declared_as and held.is_kept >= lease.is_kept
+                    and held.declared_until > now + seconds / 2):
+                continue
+            if id in self._unrenewable and row is not None and _runs_as(row, task):
                 continue
             try:
                 self._queue.schedule(id, task.name, {"options": lease._asdict()}, **options)
             except KontikiError as error:
                 # This user may not change it. It runs as wanted, and only its lease stays old.
                 if is_forbidden(error) and row is not None and _runs_as(row, task):
+                    self._unrenewable.add(id)
                     continue
                 error.args = (f"The task {task.name!r} cannot be scheduled. {error}",)
                 raise
