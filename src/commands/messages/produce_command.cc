@@ -21,6 +21,7 @@
 
 #include <string_view>
 #include <unistd.h>
+#include <utility>
 
 namespace kontiki::commands {
 namespace {
@@ -59,6 +60,10 @@ class LineParser {
     if (has_batches_ && !mistake) mistake = mistake_in_batch_fields(*record);
     if (!has_batches_ && is_json_ && json_.names_batch() && idle_.first_uses() == nullptr)
       mistake = "the fields batch, after and when " + lacks_batches_text(options_.topic);
+    if (options_.has_id && std::exchange(has_record_, true))
+      mistake =
+          "--unique-id names one job, so the queue would drop this line as a repeat; with --input json, "
+          "each line can have its own \"unique_id\"";
     if (!mistake) mistake = idle_.check_headers(*record, is_json_ && json_.has_all_fields());
     if (mistake)
       return failed(ExitCode::kUsage, fmt::format("line {} of the input is wrong: {}", lines_, *mistake));
@@ -70,6 +75,7 @@ class LineParser {
   // The same input comes again. Its warnings do not.
   void rewind() {
     lines_ = 0;
+    has_record_ = false;
     idle_.rewind();
   }
   bool has_batches() const { return has_batches_; }
@@ -83,11 +89,6 @@ class LineParser {
       cli::print_notice(io_.err,
                         "kontiki: no message has a key, because no line contains the key delimiter '{}'\n",
                         options_.key_delimiter);
-    if (lines_ > 1 && options_.has_id)
-      cli::print_notice(io_.err,
-                        "kontiki: all {} lines have the same --unique-id, so the queue stores one at most; "
-                        "with --input json, each line can have its own \"unique_id\"\n",
-                        lines_);
     if (has_only_returns_)
       cli::print_notice(
           io_.err,
@@ -130,6 +131,7 @@ class LineParser {
   IdleInputs& idle_;
   records::JsonRecord json_;
   std::uint64_t lines_ = 0;
+  bool has_record_ = false;
   bool has_key_ = false;
   bool may_be_flow_ = false;  // a line had a member or a follower
   bool has_folded_ = false;

@@ -68,6 +68,9 @@ class SparedWork(CommandTest):
         self.do("topic create invoice")
         self.assertEqual(self.attempt("produce invoice", stdin="meant\n"), (0, "", ""))
 
+    def test_one_unique_id_for_several_lines_is_refused(self):
+        self.fails("produce invoices --unique-id order-17", USAGE, "line 2 of the input", stdin="bill\nreminder\n")
+
     def test_a_pipe_finishes_jobs_only_if_asked(self):
         self.fails("consume invoices --share invoices -e", USAGE, "--at-most-once")
         self.assertEqual(self.ready(), 3)
