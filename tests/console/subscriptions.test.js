@@ -63,6 +63,7 @@ try {
     await tab.figure("Dead letters", "20").waitFor();
     await picture("page");
     await tab.press("Delete group");
+    await tab.dialog.getByLabel("Also give up unfinished events").check();
     await tab.press("Delete", tab.dialog);
     await tab.sees("stop them first", tab.dialog);
     await picture("deletion");

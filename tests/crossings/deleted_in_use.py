@@ -19,7 +19,7 @@ class Group(Column):
         way.step()
         # The reader runs during the deletion. One that pauses for seconds looks like one that has ended.
         with ThreadPoolExecutor(1) as pool:
-            deleting = pool.submit(way.refusal_of, lambda: self.admin.do(f"group delete {way.group}"))
+            deleting = pool.submit(way.refusal_of, lambda: self.admin.do(f"group delete --force {way.group}"))
             while isinstance(way, HttpQueue) and wait([deleting], POLL_SECONDS).not_done:
                 way.step()
         if not deleting.result():

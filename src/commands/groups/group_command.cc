@@ -8,6 +8,7 @@
 #include "commands/groups/reset_offsets.h"
 #include "kafka_client/jobs/group_workers.h"
 #include "kafka_client/jobs/subscriptions.h"
+#include "kafka_client/jobs/unfinished_work.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -25,6 +26,7 @@ struct GroupOptions {
   bool json = false;
   bool names_only = false;
   std::int32_t ranges = 20;
+  bool is_forced = false;
 };
 
 using MaybeSubscription = std::optional<kafka_client::Subscription>;
@@ -272,6 +274,11 @@ Outcome<void> ask_after_warning(Io& io, Session& session, const std::string& gro
 }
 
 Outcome<void> delete_groups(Io& io, Session& session, const GroupOptions& options) {
+  for (const std::string& name : options.names) {
+    if (options.is_forced) break;
+    if (auto spared = session.run(kafka_client::refuse_loss_of_events(session.client(), name)); !spared)
+      return spared;
+  }
   for (const std::string& name : options.names)
     if (auto warned = ask_after_warning(io, session, name); !warned) return warned;
   Outcome<void> outcome = confirm(io, fmt::format("delete group {}", fmt::join(options.names, ", ")));
@@ -309,7 +316,9 @@ void add_group_commands(Syntax kontiki) {
 
   const Syntax remove =
       group.command("delete", "Delete groups and their offsets", "kontiki group delete billing");
-  remove.texts("GROUP", runs_connected(remove, delete_groups).names, "names of groups").greedy().required();
+  auto& removing = runs_connected(remove, delete_groups);
+  remove.texts("GROUP", removing.names, "names of groups").greedy().required();
+  remove.boolean("--force", removing.is_forced, "also delete a subscription that has unfinished events");
   add_yes_flag(remove);
 
   add_lag_command(group);

@@ -75,7 +75,13 @@ coro::Task<> prepare_share_group(std::FILE* err, kafka_client::Client& client,
     co_return;
   }
   const kafka_client::NewGroup made = co_await kafka_client::set_up_group(client, queue, start);
-  if (made.start_refusal) co_await unexpected(*made.start_refusal);
+  const bool is_kontiki = co_await client.is_kontiki();
+  if (made.start_refusal && (start || !is_kontiki)) co_await unexpected(*made.start_refusal);
+  if (!made.is_complete) {
+    co_await kafka_client::prepare_group(client, queue);
+    cli::print_notice(err, "kontiki: share group '{}' is new\n", queue.group);
+    co_return;
+  }
   cli::print_notice(err, "kontiki: share group '{}' is new and starts at: {}\n", queue.group, made.start);
   if (!made.dead_letter_topic.empty())
     cli::print_notice(err, "kontiki: its dead letters go to '{}'\n", made.dead_letter_topic);

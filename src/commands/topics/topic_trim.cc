@@ -1,4 +1,5 @@
 // `kontiki topic trim`: deletes the oldest messages of a topic.
+#include "cli/notice.h"
 #include "commands/common/client_commands.h"
 #include "commands/common/common_flags.h"
 #include "commands/terminal/shared.h"
@@ -116,10 +117,13 @@ Outcome<void> run_trim(Io& io, Session& session, const TrimOptions& options) {
   if (!waiting) return unexpected(waiting.error());
   if (*waiting > 0) messages += fmt::format(", up to {} of them not yet due", *waiting);
   const kafka_client::Offsets ends = ends_of_trim(options.topic, *ranges);
-  if (!ends.empty() && !options.is_forced)
-    if (auto spared = session.run(kafka_client::refuse_loss_by_trim(session.client(), options.topic, ends));
-        !spared)
-      return spared;
+  if (!ends.empty() && !options.is_forced) {
+    auto spared = session.run(kafka_client::refuse_loss_by_trim(session.client(), options.topic, ends));
+    if (!spared && !options.dry_run) return spared;
+    if (!spared)
+      cli::print_notice(io.err, "kontiki: the trim would be refused: {}\n",
+                        printable(spared.error().message));
+  }
   if (!options.dry_run) {
     if (auto confirmed = confirm(io, "delete " + messages); !confirmed) return confirmed;
     if (auto done = delete_before(session, ends, "delete " + messages); !done) return done;

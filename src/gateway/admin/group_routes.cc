@@ -9,6 +9,7 @@
 #include "kafka_client/groups.h"
 #include "kafka_client/jobs/group_workers.h"
 #include "kafka_client/jobs/subscriptions.h"
+#include "kafka_client/jobs/unfinished_work.h"
 
 #include <fmt/format.h>
 
@@ -144,6 +145,8 @@ Task<Answer> show_group(Call& call, History& history) {
 
 Task<Answer> remove_group(Call& call) {
   const std::string name = co_await call.required("name");
+  const bool is_forced = co_await call.flag("force");
+  if (!is_forced) co_await kafka_client::refuse_loss_of_events(*call.client, name);
   const std::string warning =
       co_await kafka_client::group_warning(*call.client, name, kafka_client::GroupChange::kDelete);
   co_await delete_group(*call.client, name);
@@ -198,7 +201,7 @@ void add_group_routes(Routes& routes, History& history) {
               "filter skip limit sort topic without_members subscriptions", show_groups});
   routes.add({"GET", "/api/group", Effect::kReads, "name skip limit sort",
               [&history](Call& call) { return show_group(call, history); }});
-  routes.add({"DELETE", "/api/group", Effect::kChanges, "name", remove_group});
+  routes.add({"DELETE", "/api/group", Effect::kChanges, "name force", remove_group});
   routes.add({"POST", "/api/group/rewind", Effect::kChanges, "name", rewind_group});
 }
 

@@ -169,7 +169,8 @@ Task<NewGroup> set_up_group(Client& client, const QueueName& queue, std::optiona
   if (!stored && stored.error().code != Code::kForbidden) co_await unexpected(stored.error());
   if (!stored) {
     made.is_complete = false;
-    made.start_refusal = refuse_new_group(queue, stored.error(), kWithoutLetters).error();
+    const std::string_view harm = start ? "cannot be told where to start" : kWithoutLetters;
+    made.start_refusal = refuse_new_group(queue, stored.error(), harm).error();
     co_return made;
   }
 

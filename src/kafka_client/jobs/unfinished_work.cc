@@ -4,6 +4,7 @@
 #include "kafka/messages/list_delayed.h"
 #include "kafka_client/jobs/queues.h"
 #include "kafka_client/jobs/share_records.h"
+#include "kafka_client/jobs/subscriptions.h"
 #include "kafka_client/mirrors/queue_state.h"
 #include "kafka_client/removal.h"
 #include "metadata/settings/topic_configs.h"
@@ -14,6 +15,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <utility>
 #include <vector>
@@ -22,14 +24,15 @@ namespace kontiki::kafka_client {
 namespace {
 
 constexpr std::size_t kNamedLossesMax = 5;
+constexpr std::int64_t kWholePartition = INT64_MAX;  // as an end
+constexpr std::int32_t kDelaysInPage = 1000;
+constexpr int kPagesOfDelaysMax = 100;  // beyond them, a message counts as waiting before the end
 
 // Those who may have work left in a topic.
 struct WorkOwners {
   std::set<std::string> groups = {};  // with the group that remembers which letters are done
   bool delays = false;
   bool has_hidden_group = false;
-
-  bool is_empty() const { return groups.empty() && !delays && !has_hidden_group; }
 };
 
 Task<WorkOwners> owners_of_work(Client& client, const std::string& topic) {
@@ -47,12 +50,9 @@ Task<WorkOwners> owners_of_work(Client& client, const std::string& topic) {
     co_return owners;
   }
   if (queue.error().code != Code::kNoTopic) co_await unexpected(queue.error());
-  const auto reading = read_settings(client, SettingsOf::kTopic, topic);
-  const auto settings = co_await attempt(reading);
-  if (!settings && settings.error().code != Code::kForbidden) co_await unexpected(settings.error());
-  SettingValues values = settings ? values_of(*settings) : SettingValues();
-  const bool takes_letters = settings ? values[std::string(metadata::kTakesDeadLetters)] == "true"
-                                      : topic.starts_with(metadata::own_dead_letter_topic(""));
+  const std::vector<Setting> settings = co_await read_settings(client, SettingsOf::kTopic, topic);
+  SettingValues values = values_of(settings);
+  const bool takes_letters = values[std::string(metadata::kTakesDeadLetters)] == "true";
   if (takes_letters || !ties.senders.empty()) owners.groups.insert(kafka::redrive_group(topic));
   owners.delays = !values[std::string(metadata::kDeliveryTopic)].empty();
   // The brokers remove this setting with the topic's last share group.
@@ -61,7 +61,7 @@ Task<WorkOwners> owners_of_work(Client& client, const std::string& topic) {
   co_return owners;
 }
 
-// Counts all unfinished messages of each partition in which one may lie before its end.
+// The count is an upper bound if a partition goes only in part. It is 0 if no unfinished message lies before the ends.
 Task<std::int64_t> count_work_of_group(Client& client, const std::string& group, const Offsets& ends) {
   std::vector<TopicPartition> partitions;
   for (const auto& one : ends) partitions.push_back(one.first);
@@ -72,30 +72,46 @@ Task<std::int64_t> count_work_of_group(Client& client, const std::string& group,
     const auto& counts = one.second;
     co_await client.check_needing(counts.error_code, action,
                                   Need(AclOperation::kDescribe, one.first.topic, group));
-    // A job with a long delay may lie before the group's start.
-    if (counts.delayed > 0 || first_unfinished(counts) < ends.at(one.first))
-      count += counts.ready + counts.locked + counts.backing_off + counts.delayed +
-               counts.dead_letters_pending + counts.moving_letters;
+    const std::int64_t unfinished = counts.ready + counts.locked + counts.backing_off + counts.delayed +
+                                    counts.dead_letters_pending + counts.moving_letters;
+    const std::int64_t span = ends.at(one.first) - std::max<std::int64_t>(first_unfinished(counts), 0);
+    count += std::max<std::int64_t>(std::min(unfinished, span), 0);
   }
   co_return count;
 }
 
+// The list goes by due times, so any page may have a message that lies before `end`.
+Task<std::int64_t> count_delays_before(Client& client, const TopicPartition& partition, std::int64_t end) {
+  kafka::ListDelayedRequest request{.topic = partition.topic, .partition = partition.partition};
+  request.records_max = end == kWholePartition ? 0 : kDelaysInPage;
+  const auto is_taken = [end](const auto& record) { return record.offset < end; };
+  for (int pages = 1;; ++pages) {
+    const auto page = co_await client.call_leader(partition, request, Wait(request.timeout_ms));
+    co_await client.check_needing(page.error_code, "count the waiting messages",
+                                  Need(AclOperation::kRead, partition.topic));
+    const std::int64_t on_the_way =
+        page.unread - page.unread_gaps + std::ranges::count_if(page.moving, is_taken);
+    if (end == kWholePartition || pages == kPagesOfDelaysMax || std::ranges::any_of(page.records, is_taken))
+      co_return std::min(page.waiting + on_the_way, end);
+    if (!page.has_more || page.records.empty()) co_return on_the_way;
+    request.after_due_ms = page.records.back().due_ms;
+    request.after_offset = page.records.back().offset;
+  }
+}
+
 Task<std::int64_t> count_work_of_delays(Client& client, const Offsets& ends) {
-  const std::string action = "count the waiting messages";
   std::int64_t count = 0;
   for (const auto& one : ends) {
-    const kafka::ListDelayedRequest request{
-        .topic = one.first.topic, .partition = one.first.partition, .records_max = 0};
-    const auto page = co_await client.call_leader(one.first, request, Wait(request.timeout_ms));
-    co_await client.check_needing(page.error_code, action, Need(AclOperation::kRead, one.first.topic));
-    count += page.waiting + page.unread - page.unread_gaps;
+    const std::int64_t waiting = co_await count_delays_before(client, one.first, one.second);
+    count += waiting;
   }
   co_return count;
 }
 
 // The result has phrases such as "open dead letters: 3".
-Task<std::vector<std::string>> name_losses(Client& client, const std::string& topic, const WorkOwners& owners,
-                                           const Offsets& ends) {
+Task<std::vector<std::string>> name_losses(Client& client, const std::string& topic, const Offsets& ends) {
+  const WorkOwners owners = co_await owners_of_work(client, topic);
+  const std::string_view bound = ends.empty() || ends.begin()->second == kWholePartition ? "" : "up to ";
   std::vector<std::string> losses;
   if (owners.has_hidden_group)
     losses.emplace_back("events of a subscription that this user may not describe: unknown");
@@ -105,16 +121,16 @@ Task<std::vector<std::string>> name_losses(Client& client, const std::string& to
     const std::int64_t count = co_await client.insist(step);
     if (count == 0) continue;
     if (group == topic)
-      losses.push_back(fmt::format("unfinished jobs: {}", count));
+      losses.push_back(fmt::format("unfinished jobs: {}{}", bound, count));
     else if (group == kafka::redrive_group(topic))
-      losses.push_back(fmt::format("open dead letters: {}", count));
+      losses.push_back(fmt::format("open dead letters: {}{}", bound, count));
     else
-      losses.push_back(fmt::format("unfinished messages of the group '{}': {}", group, count));
+      losses.push_back(fmt::format("unfinished messages of the group '{}': {}{}", group, bound, count));
   }
   if (!owners.delays) co_return losses;
   auto of_delays = [&] { return count_work_of_delays(client, ends); };
   const std::int64_t waiting = co_await client.insist(of_delays);
-  if (waiting > 0) losses.push_back(fmt::format("messages that are not yet delivered: {}", waiting));
+  if (waiting > 0) losses.push_back(fmt::format("messages that are not yet delivered: {}{}", bound, waiting));
   co_return losses;
 }
 
@@ -126,27 +142,41 @@ Task<> refuse_loss_by_deletion(Client& client, const std::string& topic) {
   if (!found && found.error().passes()) co_await unexpected(found.error());
   if (!found) co_return;
   Offsets ends;
-  for (const TopicPartition& one : partitions_of(**found)) ends[one] = INT64_MAX;
+  for (const TopicPartition& one : partitions_of(**found)) ends[one] = kWholePartition;
   co_await refuse_loss_by_trim(client, topic, ends);
 }
 
 Task<> refuse_loss_by_trim(Client& client, const std::string& topic, const Offsets& ends) {
-  const WorkOwners owners = co_await owners_of_work(client, topic);
-  if (owners.is_empty()) co_return;
+  const Task<std::vector<std::string>> naming = name_losses(client, topic, ends);
+  const auto losses = co_await attempt(naming);
+  if (losses && losses->empty()) co_return;
   // Force would not help a user who lacks the permission.
   const std::vector<std::string> names(1, topic);
   co_await check_may_delete(client, names);
-  const Task<std::vector<std::string>> naming = name_losses(client, topic, owners, ends);
-  const auto losses = co_await attempt(naming);
   if (!losses) {
     const Problem& problem = losses.error();
     co_await refuse(problem.code == Code::kForbidden ? Code::kForbidden : Code::kConflict,
                     fmt::format("The topic '{}' may have unfinished messages. {} {}", topic, problem.message,
                                 kForceAdvice));
   }
-  if (losses->empty()) co_return;
   co_await refuse(Code::kConflict, fmt::format("The topic '{}' has unfinished work ({}). {}", topic,
                                                fmt::join(*losses, ", "), kForceAdvice));
+}
+
+Task<> refuse_loss_of_events(Client& client, const std::string& group) {
+  const std::optional<Subscription> found = co_await find_subscription(client, group);
+  if (!found) co_return;
+  std::string events = "unknown, because a partition has no leader";
+  if (const auto& counts = found->counts) {
+    const std::int64_t unfinished = counts->ready + counts->locked + counts->waiting + counts->leaving;
+    if (unfinished == 0) co_return;
+    events = std::to_string(unfinished);
+  }
+  co_await refuse(
+      Code::kConflict,
+      fmt::format("The workers of the subscription '{}' have not finished its events ({}). To delete it "
+                  "anyway, add --force, or ?force=true over HTTP.",
+                  group, events));
 }
 
 }  // namespace kontiki::kafka_client

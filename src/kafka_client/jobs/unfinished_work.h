@@ -17,5 +17,7 @@ inline constexpr std::string_view kForceAdvice = "To delete them too, add --forc
 Task<> refuse_loss_by_deletion(Client& client, const std::string& topic);
 // The messages before `ends` are about to go.
 Task<> refuse_loss_by_trim(Client& client, const std::string& topic, const Offsets& ends);
+// The group is about to be deleted. It refuses likewise if that is a subscription with unfinished events.
+Task<> refuse_loss_of_events(Client& client, const std::string& group);
 
 }  // namespace kontiki::kafka_client

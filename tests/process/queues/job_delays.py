@@ -43,7 +43,7 @@ class JobDelays(ProcessTest):
         self.assertEqual(json.loads(self.do("topic delayed jobs --json"))["waiting"], 2)
         wait_until("two jobs that wait, and none that is ready", lambda: [(0, 2)] == [
             (one["ready"], one["waiting"]) for one in json.loads(self.do("queue list --json"))])
-        self.assertIn("up to 2 of them not yet due", self.do("topic trim --force jobs --all --dry-run"))
+        self.assertIn("up to 2 of them not yet due", self.do("topic trim jobs --all --dry-run"))
 
     def test_a_delayed_message_keeps_its_partition(self):
         self.do("topic create orders -p 3")

@@ -64,7 +64,7 @@ class Deletion(SubscriptionTest):
         held = self.take(1, "&worker=web-1&lock=1h")
         self.assertRegex(self.do("group list"), rf"{BILLING} +Working +share +1 worker")
         self.assertRegex(self.do(f"group describe {BILLING}"), r"web-1 +1")
-        self.fails(f"group delete {BILLING}", REFUSED, "workers")
+        self.fails(f"group delete --force {BILLING}", REFUSED, "workers")
         self.settle("accept", held)
 
         # One long take without a name keeps it, too.
@@ -72,7 +72,7 @@ class Deletion(SubscriptionTest):
         waiting = threading.Thread(target=lambda: got.extend(self.take_long()))
         waiting.start()
         until("the take waits", lambda: {"id": "http", "locked": 0} in self.figures()["workers"])
-        self.fails(f"group delete {BILLING}", REFUSED, "workers")
+        self.fails(f"group delete --force {BILLING}", REFUSED, "workers")
         self.publish("b")
         waiting.join()
         self.settle("accept", got)
@@ -153,7 +153,7 @@ class Failures(SubscriptionTest):
         self.assertIn("audit", self.stderr_of(f"dlq redrive dlq.{BILLING} -n 1"))
         first = {"ranges": [{"partition": 0, "first": 1, "last": 1}]}
         self.assertIn("audit", self.http.post(f"/api/topics/dlq.{BILLING}/dead-letters/redrive", first)["warning"])
-        self.assertIn("has dead letters", self.stderr_of(f"group delete {BILLING}"))
+        self.assertIn("has dead letters", self.stderr_of(f"group delete --force {BILLING}"))
         self.fails(f"dlq redrive dlq.{BILLING}", NOT_FOUND, "nobody would get it")
         self.subscribe("invoicing", start="latest")
         self.do(f"dlq redrive dlq.{BILLING} --to orders")

@@ -32,12 +32,15 @@ class SparedWork(CommandTest):
         for topic, loss in losses.items():
             with self.subTest(topic=topic):
                 self.fails(f"topic delete plain {topic}", REFUSED, loss)
-                self.fails(f"topic trim {topic} --all", REFUSED, loss)
+                self.fails(f"topic trim {topic} --all", REFUSED, loss.replace(": ", ": up to "))
+                self.fails(f"topic trim {topic} --all --dry-run", 0, "would delete")
                 for path in f"/api/topics/{topic}", f"/v3/clusters/{cluster}/topics/{topic}":
                     status, answer = self.http.ask("DELETE", path)
                     self.assertEqual(status, 409, answer)
                     self.assertIn(loss, answer["message"])
-        self.do("topic trim invoices --before-offset 1")
+        self.fails("topic trim invoices --before-offset 2", REFUSED, "unfinished jobs: up to 1")
+        self.fails("group delete orders.billing", REFUSED, "not finished its events (1)")
+        self.assertEqual(self.http.ask("DELETE", "/api/group?name=orders.billing")[0], 409)
         self.assertEqual((self.ready(), self.values("plain")), (2, ["placed"]))
 
         self.do("dlq drop dlq.invoices")
@@ -47,6 +50,20 @@ class SparedWork(CommandTest):
         self.http.must("DELETE", "/api/topics/orders?force=true")
         self.assertEqual(self.do("topic list --names").split(), ["dlq.orders.billing"])
 
+    def test_a_delayed_message_stops_only_a_trim_that_takes_it(self):
+        self.do("queue work invoices -e --exec true")
+        self.do("topic create later -c delivery.topic=invoices")
+        self.do("produce later", stdin="d\ne\nf\n")
+        wait_until("they are delivered", lambda: self.ready() == 3)
+        for topic in "invoices", "later":
+            with self.subTest(topic=topic):
+                self.do(f"produce {topic} --delay 30d", stdin="reminder\n")
+                line = f"topic trim {topic} --before-offset 3"
+                wait_until("only finished messages go", lambda line=line: self.attempt(line)[0] == 0)
+        self.do("queue work invoices -e --exec true")
+        for topic in "invoices", "later":
+            self.fails(f"topic trim {topic} --all", REFUSED, "up to 1")
+
     def test_the_topic_of_a_subscription_keeps_its_events(self):
         self.do("topic create orders")
         self.http.must("PUT", "/api/topics/orders/subscriptions/billing", {})
@@ -54,7 +71,8 @@ class SparedWork(CommandTest):
                      "queue create orders --adopt", "queue create orders.billing"):
             with self.subTest(line=line):
                 self.fails(line, REFUSED, "subscription")
-        self.do("group delete orders.billing")
+        self.do("produce orders", stdin="placed\n")
+        self.do("group delete orders.billing --force")
         self.do("topic alter orders --set cleanup.policy=compact")
 
     def test_a_misspelled_queue_becomes_no_topic(self):
@@ -79,6 +97,28 @@ class SparedWork(CommandTest):
             subprocess.run([KONTIKI, "consume", "invoices", "--share", "invoices", "-e", *self.at], stdout=file,
                            check=True, timeout=60)
         self.assertEqual(((self.home / "jobs").read_text(), self.ready()), ("b\nc\n", 0))
+
+
+class WithFewPermissions(CommandTest):
+    def setUp(self):
+        super().setUp()
+        self.use_secured_broker()
+        self.do("user add bob", stdin="builder\n")
+        self.do("produce orders", stdin="placed\n")
+
+    def test_work_that_the_user_cannot_see_is_not_taken_for_none(self):
+        self.do("acl allow bob delete --topic orders")
+        self.log_in("bob", "builder")
+        self.fails("topic delete orders", REFUSED, "describe-configs")
+        self.do("topic delete orders --force")
+
+    def test_a_command_that_may_only_read_begins_a_group_whose_settings_name_dead_letters(self):
+        self.do("acl allow bob read --topic orders --group packers --group others")
+        self.do("topic create dlq.packers -c errors.deadletterqueue.group.enable=true")
+        self.do("group alter packers --set errors.deadletterqueue.topic.name=dlq.packers")
+        self.log_in("bob", "builder")
+        self.fails("consume orders --share others -e --exec cat", REFUSED, "kontiki group create others")
+        self.assertEqual(self.do("consume orders --share packers -e --exec cat"), "placed\n")
 
 
 if __name__ == "__main__":
