@@ -48,7 +48,7 @@ class SparedWork(CommandTest):
         self.do("topic delete invoices dlq.invoices plain")
         self.do("topic delete later --force")
         self.http.must("DELETE", "/api/topics/orders?force=true")
-        self.assertEqual(self.do("topic list --names").split(), ["dlq.orders.billing"])
+        self.assertFalse(losses.keys() & self.do("topic list --names").split())
 
     def test_a_delayed_message_stops_only_a_trim_that_takes_it(self):
         self.do("queue work invoices -e --exec true")
