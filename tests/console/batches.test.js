@@ -25,7 +25,7 @@ async function post(path, body) {
   return JSON.parse(text);
 }
 
-/** @param {{id: string, [field: string]: string}[]} added */
+/** @param {{id: string, [field: string]: string | boolean}[]} added */
 const add = (...added) => post("add", { jobs: added.map((job) => ({ value: "{}", ...job })) });
 
 /** Ends the next ready job. @param {"accept" | "reject"} verb */

@@ -19,6 +19,7 @@ from ._engine.handlers import Backoff, Handler, Handlers
 from ._engine.journal import Journal
 from ._engine.routes import Routes
 from ._engine.stop import Stop
+from ._engine.unknown_names import default_wait
 from ._job import Data, Job
 from ._time import Duration
 from ._topic import Subscription
@@ -41,6 +42,8 @@ class Worker:
         max_memory: A child is replaced if it has more resident bytes after a job.
         start_method: `fork`, `spawn` or `forkserver`. The default is that of `multiprocessing`.
         signals: False leaves SIGTERM and SIGINT to the application.
+        unknown_name_wait: For so many seconds, the jobs of a name without a handler wait for another worker, and then
+            they fail. By default they wait without a limit in a queue, and for 900 seconds in a subscription.
         prefetch: The worker locks so many jobs beyond its slots. A stop gives them back, and a crash costs them a try.
         burst: The worker stops once it has no job, and none has come for 2 seconds, or for 4 while followers wait.
     """
@@ -59,6 +62,7 @@ class Worker:
         max_memory: int | None = None,
         start_method: str | None = None,
         signals: bool = True,
+        unknown_name_wait: Duration | None = None,
         burst: bool = False,
         prefetch: int = 0,
     ) -> None:
@@ -72,10 +76,12 @@ class Worker:
         if processes is not None and concurrency not in (1, processes):
             raise ValueError("Each process runs one job at a time. Give either processes or concurrency.")
         children = None if processes is None else ProcessOptions(processes, max_jobs, max_memory, start_method)
-        self._options = Options(processes or _checks.count("concurrency", concurrency), children, burst,
-                                _checks.count("prefetch", prefetch, least=0))
         name = _checked_name(name)
         self._routes = _routes_of(client, [queues] if isinstance(queues, (str, Subscription)) else list(queues), name)
+        wait = (default_wait(self._routes.group is not None) if unknown_name_wait is None
+                else _checks.seconds("unknown_name_wait", unknown_name_wait))
+        self._options = Options(processes or _checks.count("concurrency", concurrency), wait, children, burst,
+                                _checks.count("prefetch", prefetch, least=0))
         self._journal = Journal(name, on_error)
         self._handlers = Handlers(client._extensions)
         self._stop = Stop(_checks.seconds("grace", grace))

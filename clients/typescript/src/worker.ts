@@ -8,6 +8,7 @@ import type { Delivery } from "./engine/delivery.js";
 import { Handlers } from "./engine/handlers.js";
 import { Runner } from "./engine/runner.js";
 import { watchSignals } from "./engine/signals.js";
+import { defaultPatienceMs, UnknownNames } from "./engine/unknown-names.js";
 import { WorkerLog, type Listeners } from "./engine/worker-log.js";
 import { needsBroker } from "./errors.js";
 import type { HandlerOf, JobTypes, NameOf, Untyped } from "./job-types.js";
@@ -31,6 +32,11 @@ export interface WorkerOptions {
     logger?: Logger;
     /** With false, the worker ignores SIGTERM and SIGINT, and never ends the process. Default: true. */
     signals?: boolean;
+    /**
+     * Jobs of a name without a handler wait so long for another worker, and then fail.
+     * Default: no limit in a queue, and 900,000 in a subscription.
+     */
+    unknownNameWaitMs?: number;
     /** The worker stops once it has no job, and none has come for 2 seconds, or for 4 while followers wait. Default: false. */
     burst?: boolean;
     /** The worker locks so many jobs beyond its slots. A stop gives them back, and a crash costs them a try. Default: 0. */
@@ -70,9 +76,9 @@ export class Worker<Jobs extends JobTypes<Jobs> = Untyped> {
         queues: string | Subscription | readonly string[] | readonly Subscription[],
         options: WorkerOptions = {},
     ) {
-        checkOptions(options, ["concurrency", "graceMs", "onError", "name", "logger", "signals", "burst", "prefetch"]);
+        checkOptions(options, ["concurrency", "graceMs", "onError", "name", "logger", "signals", "unknownNameWaitMs", "burst", "prefetch"]);
         const { concurrency = 1, graceMs = GRACE_MS, onError, logger = STDERR } = options;
-        const { signals = true, burst = false, prefetch = 0 } = options;
+        const { signals = true, unknownNameWaitMs, burst = false, prefetch = 0 } = options;
         if (onError !== undefined && typeof onError !== "function") throw new TypeError("onError must be a function.");
         if (typeof signals !== "boolean") throw new TypeError("signals must be true or false.");
         if (typeof burst !== "boolean") throw new TypeError("burst must be true or false.");
@@ -87,7 +93,12 @@ export class Worker<Jobs extends JobTypes<Jobs> = Untyped> {
             burst,
         };
         const log = new WorkerLog(plan, checkLogger(logger), onError);
-        this.#handlers = new Handlers(log, (queue) => client.queue(queue).followed, client.hooks);
+        const unknownNames = new UnknownNames(
+            unknownNameWaitMs === undefined
+                ? defaultPatienceMs(plan.group !== undefined)
+                : checkMs("unknownNameWaitMs", unknownNameWaitMs),
+        );
+        this.#handlers = new Handlers(log, unknownNames, (queue) => client.queue(queue).followed, client.hooks);
         this.#runner = new Runner(plan, settings, this.#handlers, log);
         this.#isFake = client.isFake;
     }

@@ -8,6 +8,7 @@
 #include "kafka_client/jobs/letters.h"
 #include "kafka_client/jobs/subscriptions.h"
 #include "model/error_line.h"
+#include "model/job_batch_headers.h"
 #include "model/topic_name.h"
 
 #include <fmt/format.h>
@@ -145,7 +146,8 @@ Task<Answer> finish_dead_letters(Call& call, bool drops) {
   const kafka_client::LetterMove how{.drops = drops,
                                      .target = fields.has("to") ? std::string(fields.text("to")) : "",
                                      .passes_followers = true,
-                                     .with_expired = fields.flag("with_expired")};
+                                     .with_expired = fields.flag("with_expired"),
+                                     .search_us = kLettersUs};
   if (fields.has("to") && !is_valid_topic_name(how.target)) fields.reject("to", "the name of a topic");
   const kafka_client::LetterChoice choice = letter_choice_in(body, fields, error);
   kafka_client::Letters letters(*call.client, call.arguments[0], choice);
@@ -176,6 +178,12 @@ Task<Answer> finish_dead_letters(Call& call, bool drops) {
     warning += (warning.empty() || text.empty() ? "" : " ") + text;
   };
   warn(letters.flows().kept_text());
+  // Without a filter, a further request reaches the other letters.
+  const bool is_narrow = choice.reason || !choice.text.is_empty() || letters.is_over();
+  if (letters.has_unread_letters() && is_narrow)
+    warn(fmt::format("The topic has too many letters for one request to read, so later steps of a flow may have "
+                     "stayed. `kontiki dlq redrive {} --reason '{}'` sends all such steps back.",
+                     call.arguments[0], kReasonOfDeadFollower));
   if (letters.expired() > 0) {
     answer["expired"] = letters.expired();
     warn(kafka_client::expired_letters_text(letters.expired()) + ".");

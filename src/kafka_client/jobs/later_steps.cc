@@ -41,6 +41,7 @@ void LaterSteps::note_on_failure(Batch& batch, const records::RecordView& record
 }
 
 void LaterSteps::note_chosen(const records::RecordView& record, const kafka::DeadLetter& letter) {
+  if (chosen_jobs_.empty()) first_letter_ = {record.partition, record.offset};
   if (chosen_jobs_.insert(letter.offset).second) bytes_ += kNotedLetterBytes;
   const JobBatchFields fields = batch_fields_in(record.headers);
   if (!fields.batch) return;

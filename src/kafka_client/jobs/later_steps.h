@@ -41,6 +41,8 @@ class LaterSteps {
   // Returns true if the open letters have named further batches. They must then be noted once more.
   bool begin_further_pass();
 
+  // The partition and the offset of the first chosen letter. The other letters of its flow are usually near it.
+  std::pair<std::int32_t, std::int64_t> first_letter() const { return first_letter_; }
   std::set<std::string> batches() const;
   // A name may have begun anew since a letter was written. `first_members` has the first offset of each present batch.
   Plan plan(const std::map<std::string, std::int64_t>& first_members) const;
@@ -76,6 +78,7 @@ class LaterSteps {
   // It has the batches that the chosen members join or have died of, and those of all dead followers behind them.
   Batches batches_;
   std::set<std::int64_t> chosen_jobs_;
+  std::pair<std::int32_t, std::int64_t> first_letter_{0, 0};
   bool has_further_batches_ = true;
   std::size_t bytes_ = 0;
   std::size_t open_bytes_ = 0;

@@ -52,6 +52,9 @@ struct LetterMove {
   // must then report flows() and expired().
   bool passes_followers = false;
   bool with_expired = false;  // jobs whose ttl is over go back too
+  // continue_flows() reads the open letters for at most so long in a pass, and in all for about three times that. 0 is no
+  // limit. The caller must otherwise report has_unread_letters().
+  std::int64_t search_us = 0;
 };
 
 class Letters {
@@ -90,6 +93,8 @@ class Letters {
   // Call it after the last move(), also after a failed one. It sends the later steps of the moved members back too, and
   // adds the on_failure jobs of their flows again.
   Task<> continue_flows(const LetterMove& how);
+  // It has run out of time, so later steps whose letters lie far from the chosen ones may have stayed.
+  bool has_unread_letters() const { return has_unread_letters_; }
   Task<> prepare(
       const LetterMove& how);  // fails if no letter can be moved; the first move() does it otherwise
   std::int64_t moved() const { return moved_; }      // by all steps, also by one that failed
@@ -125,6 +130,7 @@ class Letters {
   bool skips_jobs_ = false;          // the topic is a queue, and may have jobs between the letters
   bool is_prepared_ = false;
   bool has_late_letters_ = false;
+  bool has_unread_letters_ = false;
   // The late letters will lie in these ranges.
   std::vector<LetterRange> late_;
   std::int64_t moved_ = 0;

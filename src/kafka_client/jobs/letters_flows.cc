@@ -6,6 +6,7 @@
 #include "kafka_client/jobs/letters.h"
 #include "kafka_client/produce/producer.h"
 #include "kafka_client/reader.h"
+#include "metadata/levels.h"
 #include "model/priority.h"
 #include "model/time_headers.h"
 #include "records/json_fields.h"
@@ -26,6 +27,8 @@ using OnFailureJobs = std::span<const LaterSteps::OnFailure>;
 constexpr std::size_t kChosenNotesBytes = 16u << 20;
 constexpr std::size_t kAllNotesBytesMax = 256u << 20;
 constexpr std::size_t kOnFailureJobsAtOnce = 100;
+// The search begins so many letters before the first chosen one.
+constexpr std::int64_t kNearLetters = 10'000;
 
 // The job gets no unique id, for which the queue would drop it, and no ttl. Returns false for a header that a client has
 // passed on from another job, or that no library has written.
@@ -86,32 +89,55 @@ std::size_t bytes_of_notes(const std::map<std::string, LaterSteps>& notes) {
   return bytes;
 }
 
-Task<> note_open_letters(Client& client, const std::string& topic, const std::string& queue, bool is_dry_run,
-                         LaterSteps& steps) {
-  while (steps.begin_further_pass()) {
-    LetterChoice of_queue;
-    of_queue.origin = queue;
-    Letters open(client, topic, std::move(of_queue));
-    co_await open.open();
-    if (open.has_late_letters())
-      co_await refuse(
-          Code::kConflict,
-          fmt::format("The chosen letters are back, but the later steps of their flows are not: {} "
-                      "with the reason \"{}\".",
-                      kLateLetters, kReasonOfDeadFollower));
-    while (!open.is_over() && steps.bytes() <= kAllNotesBytesMax) {
-      const std::vector<Letters::Letter> some = co_await open.read();
-      for (const Letters::Letter& letter : some)
-        if (LaterSteps::concerns(*letter.record, letter.facts))
-          steps.note_open(*letter.record, letter.facts, is_dry_run);
-    }
-    if (!open.is_over())
-      co_await refuse(
-          Code::kConflict,
-          fmt::format("The chosen letters are back, but the later steps of their flows have too many "
-                      "jobs. Redrive those by the reason \"{}\".",
-                      kReasonOfDeadFollower));
+// Returns false if the time has not been enough for all of these letters.
+Task<bool> note_open_letters(Client& client, const std::string& topic, const LetterChoice& choice,
+                             const LetterMove& how, LaterSteps& steps, std::int64_t& left_us) {
+  Letters open(client, topic, choice);
+  co_await open.open();
+  if (open.has_late_letters())
+    co_await refuse(Code::kConflict,
+                    fmt::format("The chosen letters are back, but the later steps of their flows are not: {} "
+                                "with the reason \"{}\".",
+                                kLateLetters, kReasonOfDeadFollower));
+  while (!open.is_over() && left_us > 0) {
+    const std::int64_t since_us = client.loop().now_us();
+    const std::vector<Letters::Letter> some = co_await open.read();
+    for (const Letters::Letter& letter : some)
+      if (LaterSteps::concerns(*letter.record, letter.facts))
+        steps.note_open(*letter.record, letter.facts, how.is_dry_run);
+    left_us -= client.loop().now_us() - since_us;
+    if (steps.bytes() > kAllNotesBytesMax)
+      co_await refuse(Code::kConflict,
+                      fmt::format("The chosen letters are back, but the later steps of their flows have too many "
+                                  "jobs. Redrive those by the reason \"{}\".",
+                                  kReasonOfDeadFollower));
   }
+  co_return open.is_over();
+}
+
+// Reads the letters behind the chosen ones first, so that a limit of time leaves out the least likely. Returns false if it
+// has left out any.
+Task<bool> search_later_steps(Client& client, const std::string& topic, const std::string& queue,
+                              const LetterMove& how, LaterSteps& steps) {
+  const TopicRef found = co_await client.topic(topic);
+  const std::int32_t partition = steps.first_letter().first;
+  const std::int64_t near_from = std::max<std::int64_t>(steps.first_letter().second - kNearLetters, 0);
+  LetterChoice nearby, distant;
+  nearby.origin = distant.origin = queue;
+  nearby.ranges.push_back({.partition = partition, .first = near_from});
+  if (near_from > 0) distant.ranges.push_back({partition, 0, near_from - 1});
+  for (std::int32_t other = 0; other < std::ssize(found->partitions); ++other)
+    if (other != partition) distant.ranges.push_back({.partition = other});
+  const std::int64_t last_pass_us = client.loop().now_us() + 2 * how.search_us;
+  bool has_read_all = true;
+  while (steps.begin_further_pass()) {
+    std::int64_t left_us = how.search_us > 0 ? how.search_us : INT64_MAX;
+    has_read_all = co_await note_open_letters(client, topic, nearby, how, steps, left_us);
+    if (has_read_all && !distant.ranges.empty())
+      has_read_all = co_await note_open_letters(client, topic, distant, how, steps, left_us);
+    if (!has_read_all && client.loop().now_us() > last_pass_us) break;
+  }
+  co_return has_read_all;
 }
 
 }  // namespace
@@ -150,7 +176,8 @@ Task<> Letters::continue_flows(const LetterMove& how) {
   for (; !notes.empty(); notes.erase(notes.begin())) {
     const std::string& queue = notes.begin()->first;
     LaterSteps& steps = notes.begin()->second;
-    co_await note_open_letters(client_, in_.topic, queue, how.is_dry_run, steps);
+    const bool has_read_all = co_await search_later_steps(client_, in_.topic, queue, how, steps);
+    has_unread_letters_ |= !has_read_all;
     const std::set<std::string> names = steps.batches();
     const auto asking = first_members(client_, queue, names);
     auto asked = co_await attempt(asking);
@@ -159,7 +186,11 @@ Task<> Letters::continue_flows(const LetterMove& how) {
     const std::map<std::string, std::int64_t> firsts = co_await std::move(asked);
     const LaterSteps::Plan plan = steps.plan(firsts);
     co_await move_followers(how, plan);
-    for (OnFailureJobs left(plan.on_failure); !left.empty() && !how.is_dry_run;) {
+    if (plan.on_failure.empty() || how.is_dry_run) continue;
+    // A leader of the release before would take a second copy while the first still waits.
+    const std::uint32_t level = co_await client_.feature_level();
+    if (level < metadata::kLevelOfRedrivenIds) continue;
+    for (OnFailureJobs left(plan.on_failure); !left.empty();) {
       const OnFailureJobs some = left.first(std::min(left.size(), kOnFailureJobsAtOnce));
       co_await add_on_failure_again(client_, queue, some);
       left = left.subspan(some.size());

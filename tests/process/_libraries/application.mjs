@@ -35,7 +35,7 @@ const camelCase = (name) => name.replace(/_(.)/g, (_, letter) => letter.toUpperC
 function translated({ token_file, ...given }) {
     const options = token_file ? { token: () => nextToken(token_file) } : {};
     for (const [name, value] of Object.entries(given)) {
-        if (/^(timeout|backoff|ttl|retention|grace|delay|every)$/.test(name)) options[`${camelCase(name)}Ms`] = value * 1000;
+        if (/^(timeout|backoff|ttl|retention|grace|delay|every|unknown_name_wait)$/.test(name)) options[`${camelCase(name)}Ms`] = value * 1000;
         else if (/_file|unique_id|skip_unfinished/.test(name)) options[camelCase(name)] = value ?? undefined;
         else options[name] = value;
     }

@@ -178,11 +178,14 @@ def each_end_of_a_handler_has_its_verdict(scene, queues=None):
               rejected=["Reject", "spam"], retried=["Retry", 100 * HOUR], snoozed=["Snooze", HOUR],
               long=["fail", "€" * 20_000], half=["Reject", "a\ud800"])
     scene.add("twice", limited=["fail", "again"], insisting=["Retry", 0])
-    worker = scene.worker(queues=queues, handlers={"job": {"tries": 9}, "twice": {"tries": 2}}, concurrency=12)
-    scene.counts(dead=8, waiting=2)
+    scene.add("newer", unknown=None)
+    worker = scene.worker(queues=queues, handlers={"job": {"tries": 9}, "twice": {"tries": 2}}, concurrency=12,
+                          unknown_name_wait=0)
+    scene.counts(dead=9, waiting=2)
     has(scene.job("fine"), outcome="accepted")
     for id, tries, reason in (("failed", 3, "no mailbox"), ("later", 3, "no stamp"), ("odd", 3, ""), ("long", 3, "€€"),
-                              ("rejected", 1, "spam"), ("half", 1, "a"), ("limited", 2, "again"), ("insisting", 2, "")):
+                              ("rejected", 1, "spam"), ("half", 1, "a"), ("limited", 2, "again"), ("insisting", 2, ""),
+                              ("unknown", 3, "This worker has no handler for the name 'newer'")):
         job = scene.job(id)
         has(job, state="dead", delivery_count=tries)
         assert job["last_error"].split("Error: ", 1)[-1].startswith(reason), job

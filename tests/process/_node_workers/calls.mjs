@@ -104,7 +104,7 @@ export async function slipsGetClearErrors() {
     await assert.rejects(queue.get(undefined), /id of a job/);
     await assert.rejects(queue.ensure(7), /as an object/);
     assert.throws(() => new kontiki.Client("https://a,https://b"), /as a list/);
-    for (const option of ["logger", "signals"]) {
+    for (const option of ["logger", "signals", "unknownNameWaitMs"]) {
         assert.throws(() => work(() => {}, { [option]: "no" }), new RegExp(`${option} must`));
     }
 }

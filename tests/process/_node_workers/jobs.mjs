@@ -93,6 +93,9 @@ export async function anUnknownNameWaitsForAnotherWorker() {
     await until(async () => (await queue.get(misspelled)).history.length > 1);
     assert.notEqual((await queue.get(misspelled)).state, "dead");
     await newer.end();
+    const impatient = work(() => {}, { handles: "preview", unknownNameWaitMs: 1500 });
+    await assert.rejects(queue.wait(misspelled), /no handler for the name 'prevew'/);
+    await impatient.end();
 }
 
 export async function aFailureShowsItsCauses() {

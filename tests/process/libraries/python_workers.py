@@ -138,6 +138,8 @@ def an_unknown_name_waits_for_another_worker(scene):
     scene.worker(handlers={"lambda": {}})
     scene.job("new", outcome="accepted")
     scene.job("misspelled", state="waiting")
+    scene.worker(handlers={"lambda": {}}, unknown_name_wait=0)
+    scene.job("misspelled", state="dead", last_error="This worker has no handler for the name 'lamda'.")
 
 
 def coroutines_share_a_loop_and_are_cancelled(scene):

@@ -36,6 +36,7 @@ class LaterStepsTest : public testing::Test {
   Jobs taken_along(const Dead& chosen, const std::vector<Dead>& open) {
     steps_ = LaterSteps();
     note(chosen, true);
+    EXPECT_EQ(steps_.first_letter().second, chosen.job);
     while (steps_.begin_further_pass())
       for (const Dead& dead : open) note(dead, false);
     const LaterSteps::Plan plan =

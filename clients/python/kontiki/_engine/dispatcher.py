@@ -41,6 +41,7 @@ CLOSING_SECONDS = 4  # after the grace, for the aborts and the last verdicts
 @dataclass
 class Options:
     concurrency: int  # any thread may change it
+    unknown_name_wait: float
     processes: ProcessOptions | None
     burst: bool
     prefetch: int
@@ -69,7 +70,7 @@ class Dispatcher:
         self._renewer = Renewer(self._requests, routes, self._reporter, self._on_lost)
         self._settler = Settler(self._requests, routes, self._reporter, self._on_settled)
         self._suspects = Suspects()
-        self._unknown_names = UnknownNames(self._reporter)
+        self._unknown_names = UnknownNames(self._reporter, options.unknown_name_wait)
         self._watchdog = Watchdog(handlers, self._runner, self._reporter, stop)
         self._prefetch = Prefetch()
         if options.prefetch:

@@ -9,7 +9,7 @@ import { encode } from "../json.js";
 import { ResultLost, UnknownName } from "../worker-errors.js";
 import { DeliveredJob, type Delivery } from "./delivery.js";
 import { firstLineOf, reasonOf } from "./reason.js";
-import { UnknownNames, waitOfUnknownJob } from "./unknown-names.js";
+import { waitOfUnknownJob, type UnknownNames } from "./unknown-names.js";
 import {
     ACCEPT,
     acceptWith,
@@ -35,10 +35,10 @@ export class Handlers {
     readonly #byName = new Map<string | null, Handler>();
     readonly #missing: Handler = { work: (job) => this.#refuse(job), tries: Infinity, timeoutMs: Infinity };
     readonly #hooks: Hook[];
-    readonly #unknownNames = new UnknownNames();
 
     constructor(
         private readonly log: WorkerLog,
+        private readonly unknownNames: UnknownNames,
         readonly followedIn: (queue: string) => Followed,
         hooks: Hook[] = [],
     ) {
@@ -132,10 +132,12 @@ export class Handlers {
 
     #refuse(job: Job): never {
         const problem = noHandlerFor(job);
-        if (job.name === null) throw new UnknownName(problem);
-        if (this.#unknownNames.isDueForReport(job.name)) {
+        if (job.name === null || !this.unknownNames.mayWait(job.name)) throw new UnknownName(problem);
+        if (this.unknownNames.isDueForReport(job.name)) {
+            const { patienceMs } = this.unknownNames;
+            const limit = patienceMs === Infinity ? "" : ` up to ${patienceMs / 1000} s`;
             const advice = "If a subscription does not want such events, give it a handler '*' that does nothing.";
-            this.log.report(new UnknownName(`${problem} Such jobs wait for a worker that has one. ${advice}`), job);
+            this.log.report(new UnknownName(`${problem} Such jobs wait${limit} for another worker. ${advice}`), job);
         }
         throw new Snooze(waitOfUnknownJob(job.addedAt), problem);
     }
