@@ -52,6 +52,15 @@ def a_subscription_starts_where_it_is_told_and_only_once(scene):
     assert "no dot" in call("ensure", queue=f"{topic}a.b")["message"]
 
 
+def an_unknown_event_waits_only_for_a_time(scene):
+    call, topic = scene.caller().call, f"{scene.queue}/"
+    for queue in topic, f"{topic}billing":
+        call("ensure", queue=queue)
+    call("publish", "shipped", None, queue=topic)
+    worker = scene.worker(queues=[f"{topic}billing"], handlers={"placed": {}})
+    assert "900 s" in worker.awaits("error", kind="UnknownName")["message"]
+
+
 def a_topic_keeps_unfinished_events_and_a_slip_creates_nothing(scene):
     def settings():
         return {one["name"]: one["value"] for one in scene.http.get(f"/api/topics/{scene.queue}/settings")["settings"]}

@@ -73,6 +73,7 @@ SITUATIONS = {
     options.one_letter_is_redriven_or_dropped: SHARED,
     events.each_subscription_has_its_own_tries_and_letters: SHARED,
     events.a_subscription_starts_where_it_is_told_and_only_once: SHARED,
+    events.an_unknown_event_waits_only_for_a_time: SHARED,
     events.a_topic_keeps_unfinished_events_and_a_slip_creates_nothing: SHARED,
     prefetching.prefetched_jobs_are_renewed_and_a_stop_costs_them_no_try: SHARED,
     prefetching.each_prefetched_job_runs_once: SHARED,
