@@ -76,7 +76,17 @@ export class Worker<Jobs extends JobTypes<Jobs> = Untyped> {
         queues: string | Subscription | readonly string[] | readonly Subscription[],
         options: WorkerOptions = {},
     ) {
-        checkOptions(options, ["concurrency", "graceMs", "onError", "name", "logger", "signals", "unknownNameWaitMs", "burst", "prefetch"]);
+        checkOptions(options, [
+            "concurrency",
+            "graceMs",
+            "onError",
+            "name",
+            "logger",
+            "signals",
+            "unknownNameWaitMs",
+            "burst",
+            "prefetch",
+        ]);
         const { concurrency = 1, graceMs = GRACE_MS, onError, logger = STDERR } = options;
         const { signals = true, unknownNameWaitMs, burst = false, prefetch = 0 } = options;
         if (onError !== undefined && typeof onError !== "function") throw new TypeError("onError must be a function.");

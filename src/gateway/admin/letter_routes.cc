@@ -181,9 +181,10 @@ Task<Answer> finish_dead_letters(Call& call, bool drops) {
   // Without a filter, a further request reaches the other letters.
   const bool is_narrow = choice.reason || !choice.text.is_empty() || letters.is_over();
   if (letters.has_unread_letters() && is_narrow)
-    warn(fmt::format("The topic has too many letters for one request to read, so later steps of a flow may have "
-                     "stayed. `kontiki dlq redrive {} --reason '{}'` sends all such steps back.",
-                     call.arguments[0], kReasonOfDeadFollower));
+    warn(fmt::format(
+        "The topic has too many letters for one request to read, so later steps of a flow may have "
+        "stayed. `kontiki dlq redrive {} --reason '{}'` sends all such steps back.",
+        call.arguments[0], kReasonOfDeadFollower));
   if (letters.expired() > 0) {
     answer["expired"] = letters.expired();
     warn(kafka_client::expired_letters_text(letters.expired()) + ".");

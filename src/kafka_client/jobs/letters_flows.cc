@@ -107,10 +107,11 @@ Task<bool> note_open_letters(Client& client, const std::string& topic, const Let
         steps.note_open(*letter.record, letter.facts, how.is_dry_run);
     left_us -= client.loop().now_us() - since_us;
     if (steps.bytes() > kAllNotesBytesMax)
-      co_await refuse(Code::kConflict,
-                      fmt::format("The chosen letters are back, but the later steps of their flows have too many "
-                                  "jobs. Redrive those by the reason \"{}\".",
-                                  kReasonOfDeadFollower));
+      co_await refuse(
+          Code::kConflict,
+          fmt::format("The chosen letters are back, but the later steps of their flows have too many "
+                      "jobs. Redrive those by the reason \"{}\".",
+                      kReasonOfDeadFollower));
   }
   co_return open.is_over();
 }
