@@ -1,6 +1,7 @@
 // Letters: a redrive continues the flows of its letters. See docs/design/batches.md.
 
 #include "base/printable.h"
+#include "kafka_client/jobs/earlier_moves.h"
 #include "kafka_client/jobs/job_batch_fields.h"
 #include "kafka_client/jobs/job_batches.h"
 #include "kafka_client/jobs/letters.h"
