@@ -233,8 +233,8 @@ class Memory(Transport):
     def _returning(self, letters: list[Entry], with_expired: bool) -> list[Entry]:
         going, ids = [], set()
         for one in letters:
-            takes_id = "unique_id" in one and not self.rules.of(one["topic"]).get("unique_ms")
-            is_twin = takes_id and (one["id"] in ids or self._twin_of(one["topic"], one) is not None)
+            takes_id, holder = "unique_id" in one, self._twin_of(one["topic"], one)
+            is_twin = takes_id and (one["id"] in ids or (holder is not None and holder["state"] in (*OPEN, "locked")))
             if not is_twin and (with_expired or _ttl_left_ms(one) > 0) and self.batches.may_return(one):
                 going.append(one)
                 ids |= {one["id"]} if takes_id else set()

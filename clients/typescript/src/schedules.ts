@@ -1,6 +1,7 @@
 // The schedules of a queue. `topic` is the cluster's name for that queue.
 import { checkDuration, checkOptions, checkText } from "./checks.js";
 import { CONFLICT, KontikiError, NO_QUEUE, NOT_FOUND } from "./errors.js";
+import { parseExactly, parseObject } from "./json.js";
 import { listed } from "./listing.js";
 import { checkPriority } from "./new-job.js";
 import { callUnless, type Caller, type Request } from "./transport.js";
@@ -96,12 +97,8 @@ export async function listSchedules(caller: Caller, topic?: string): Promise<Sch
 
 /** A command may have given the schedule any value, and a user who may not read the queue gets none. */
 function jobIn(value: string | null): Pick<ScheduleInfo, "name" | "data"> {
-    try {
-        const { name, data } = JSON.parse(value ?? "") as { name: unknown; data: unknown };
-        return typeof name === "string" ? { name, data } : { name: null };
-    } catch {
-        return { name: null };
-    }
+    const { name, data } = parseObject(value ?? "", parseExactly) ?? {};
+    return typeof name === "string" ? { name, data } : { name: null };
 }
 
 function pathOf({ prefix }: Caller, id: string): string {

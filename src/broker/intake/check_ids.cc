@@ -1,7 +1,6 @@
 // A queue stores one job for each token, and one for each id if its rules say so. Any other topic has only tokens.
 
 #include "broker/intake/checks.h"
-#include "metadata/levels.h"
 
 #include <utility>
 
@@ -22,10 +21,10 @@ UniqueRule unique_rule(const Arrival& arrival) {
 std::optional<Refusal> check_ids(const OpenBatch& batch, const Arrival& arrival, Facts& facts) {
   if (facts.lacks_ids) return std::nullopt;
   if (arrival.origin == Origin::kMove) {
-    const UniqueRule rule = unique_rule(arrival);
-    if (!partition::is_until(rule.of_ids) || arrival.cluster.level() < metadata::kLevelOfRedrivenIds)
-      return std::nullopt;
-    UniqueBatch redriven = find_redriven_repeats(arrival.partition, batch, rule, arrival.topic);
+    const auto& rules = arrival.queue.rules;
+    if (!rules || !redrive_takes_ids(*rules, arrival.topic, arrival.cluster.level())) return std::nullopt;
+    UniqueBatch redriven =
+        find_redriven_repeats(arrival.partition, batch, unique_rule(arrival), arrival.topic);
     if (!redriven.jobs.ids.empty() || !redriven.records.empty()) facts.unique = std::move(redriven);
     return std::nullopt;
   }

@@ -1,6 +1,7 @@
 #include "broker/intake/unique_batch.h"
 
 #include "kafka/job_headers.h"
+#include "metadata/levels.h"
 #include "sasl/crypto.h"
 
 #include <fmt/format.h>
@@ -109,10 +110,15 @@ void forget_tokens_and_gone_jobs(const partition::Uniqueness& known, const Uniqu
   if (known.until.has_job_below(rule.log_start)) jobs.more.free_below = rule.log_start;
 }
 
-std::optional<UniqueIds::Known> unfinished_owner(const partition::Uniqueness& known, const IdHash& id,
-                                                 UniqueRule rule) {
-  rule.window_ms = 0;
-  return owner_of_id(known, id, rule);
+// An id that counts for a time outlasts its job, such as the dead one that a redrive brings back.
+std::optional<UniqueIds::Known> unfinished_owner(const partition::Partition& partition, const IdHash& id,
+                                                 const UniqueRule& rule, std::string_view queue) {
+  const auto owner = owner_of_id(partition.uniqueness(), id, rule);
+  if (!owner || owner->offset < rule.log_start) return std::nullopt;
+  const share::Window* window = partition.share_groups().find(queue);
+  if (window == nullptr) return owner;
+  const share::State state = window->part_from(owner->offset).state;
+  return state == share::State::kFinished || state == share::State::kArchiving ? std::nullopt : owner;
 }
 
 bool is_redriven_job(const OpenBatch::Record& record, std::string_view queue) {
@@ -161,8 +167,14 @@ std::optional<IdHash> unique_id_of(const RecordBatchView::Record& job) {
   return id.empty() ? std::nullopt : std::optional(hash_of_id(id));
 }
 
-bool is_id_taken(const partition::Partition& partition, const IdHash& id, const UniqueRule& rule) {
-  return unfinished_owner(partition.uniqueness(), id, rule).has_value();
+bool redrive_takes_ids(const metadata::QueueRules& rules, std::string_view queue, std::uint32_t level) {
+  const bool is_fifo = rules.unique_ms > 0 && rules.is_ordered && queue.ends_with(".fifo");
+  return rules.drops_repeats() && !is_fifo && level >= metadata::kLevelOfRedrivenIds;
+}
+
+bool is_id_taken(const partition::Partition& partition, const IdHash& id, const UniqueRule& rule,
+                 std::string_view queue) {
+  return unfinished_owner(partition, id, rule, queue).has_value();
 }
 
 UniqueBatch find_redriven_repeats(const partition::Partition& partition, const OpenBatch& batch,
@@ -174,7 +186,7 @@ UniqueBatch find_redriven_repeats(const partition::Partition& partition, const O
   batch.for_each([&](const OpenBatch::Record& record) {
     const auto id = is_redriven_job(record, queue) ? unique_id_of(record) : std::nullopt;
     auto known = id ? earlier_in_batch(new_ids, *id) : std::nullopt;
-    if (id && !known) known = unfinished_owner(partition.uniqueness(), *id, rule);
+    if (id && !known) known = unfinished_owner(partition, *id, rule, queue);
     // A job of an open transaction may never run.
     const bool is_repeat = known && known->transaction == kNoProducer;
     const Offset offset = is_repeat ? known->offset : partition.log_end_offset() + std::int64_t{stored};

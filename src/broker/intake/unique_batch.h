@@ -38,8 +38,11 @@ bool knows_token(const partition::Partition& partition, const partition::IdHash&
                  const UniqueRule& rule);
 // None if the job has no unique id, or an empty one.
 std::optional<partition::IdHash> unique_id_of(const RecordBatchView::Record& job);
-// Whether a job keeps this id until its start or its end.
-bool is_id_taken(const partition::Partition& partition, const partition::IdHash& id, const UniqueRule& rule);
+// A FIFO queue of SQS is exempt: its ids only recognise a repeated send.
+bool redrive_takes_ids(const metadata::QueueRules& rules, std::string_view queue, std::uint32_t level);
+// Whether an unfinished job of `queue` has this id.
+bool is_id_taken(const partition::Partition& partition, const partition::IdHash& id, const UniqueRule& rule,
+                 std::string_view queue);
 
 struct UniqueBatch {
   partition::UniqueJobs jobs = {};  // to be proposed, once it has the queue's group
@@ -51,7 +54,7 @@ struct UniqueBatch {
 Result<UniqueBatch, Refusal> find_repeats(const partition::Partition& partition, const OpenBatch& batch,
                                           const UniqueRule& rule);
 // The same for a moved batch, which cannot be refused. Only jobs that a redrive brings to the workers of `queue` count.
-// Requires a rule that is_until().
+// Requires redrive_takes_ids().
 UniqueBatch find_redriven_repeats(const partition::Partition& partition, const OpenBatch& batch,
                                   const UniqueRule& rule, std::string_view queue);
 

@@ -24,9 +24,9 @@ void learn_key_rule(ShardContext& shard, metadata::SetTopicConfigs change, bool 
     const bool applies = result && result->error == metadata::Error::kNone;
     if (applies && is_guess)
       log(LogLevel::kWarning,
-          "The {} {} has guessed {}, because its first jobs were moved from a topic that does not "
-          "show the rule of its producers. If they have another rule, set {} and {} to it while the queue has "
-          "no unfinished jobs.",
+          "The {} {} has guessed {}, because its first keys were moved from a topic that does not "
+          "show the rule of its producers. If they have another rule, set {} and {} to it when all work is "
+          "finished.",
           kind, queue, learned, metadata::kQueuePartitioners, metadata::kKeyPartitioner);
     else if (applies)
       log(LogLevel::kInfo,

@@ -69,7 +69,8 @@ bool PartitionHost::knows_token(const partition::IdHash& token) const {
 }
 
 bool PartitionHost::is_id_taken(const partition::IdHash& id) const {
-  return intake::is_id_taken(partition_, id, intake::unique_rule(arrival(intake::Origin::kMove)));
+  return intake::is_id_taken(partition_, id, intake::unique_rule(arrival(intake::Origin::kMove)),
+                             name_.topic);
 }
 
 void PartitionHost::forget_expired_ids() {

@@ -195,17 +195,6 @@ Task<std::string> subscription_deletion_warning(Client& client, const std::strin
       of_hold);
 }
 
-Task<std::vector<std::string>> ordered_subscriptions_of(Client& client, const std::string& topic) {
-  const std::vector<std::string> readers = co_await share_groups_of(client, topic);
-  std::vector<std::string> ordered;
-  for (const std::string& group : readers) {
-    if (!metadata::is_subscription_name(group, topic)) continue;
-    const auto value = co_await setting_if_shown(client, SettingsOf::kGroup, group, metadata::kShareOrdered);
-    if (value == "true") ordered.push_back(group);
-  }
-  co_return ordered;
-}
-
 Task<std::string> redrive_warning(Client& client, const std::string& letter_topic) {
   return warning_or_nothing(find_redrive_warning(client, letter_topic));
 }

@@ -26,9 +26,8 @@ Task<std::vector<std::optional<Subscription>>> find_subscriptions(Client& client
 // It has the names of a queue's figures. All that is unknown is null.
 records::json::object subscription_json(const Subscription& subscription);
 
-// These three see only the groups that the user may describe.
+// These two see only the groups that the user may describe.
 Task<std::vector<std::string>> share_groups_of(Client& client, const std::string& topic);
-Task<std::vector<std::string>> ordered_subscriptions_of(Client& client, const std::string& topic);
 Task<std::vector<std::string>> letter_topics_of_subscriptions(Client& client, const std::string& topic);
 
 // The next two give sentences like those of warnings.h.

@@ -14,11 +14,15 @@ namespace {
 
 static_assert(kJobsAtOnceMax == kafka::SettleJobsRequest::kVerdictsMax);
 
-Outcome<Ruling> ruling_in(const kafka::SettleJobsResponse::Result& result) {
+Outcome<Ruling> ruling_in(const kafka::SettleJobsResponse::Result& result, const Verdict& verdict) {
   if (result.error_code == kafka::ErrorCode::kNone) return static_cast<Ruling>(result.ruling);
   std::optional<std::string> reason;
   if (result.error_code == kafka::ErrorCode::kInvalidRecordState)
     reason = "this share group does not renew locks (share.renew.acknowledge.enable=false)";
+  // An older broker refuses it in the same way.
+  if (result.error_code == kafka::ErrorCode::kInvalidRequest &&
+      verdict.ms > kafka::SettleJobsRequest::kShortWaitMsMax)
+    reason = "a wait of more than 24 days needs the feature level 13; upgrade all brokers, or wait for less";
   return unexpected(check(with_level_awaited(result.error_code), kSettleAction, reason).error());
 }
 
@@ -43,7 +47,7 @@ class OwnRequests final : public JobProtocol {
     co_await check_jobs(client, verdicts.queue, response.error_code, kSettleAction);
     if (response.results.size() != verdicts.open.size()) co_await unanswered(leader);
     for (std::size_t i = 0; i < verdicts.open.size(); ++i)
-      *verdicts.open[i].outcome = ruling_in(response.results[i]);
+      *verdicts.open[i].outcome = ruling_in(response.results[i], *verdicts.open[i].verdict);
   }
 };
 

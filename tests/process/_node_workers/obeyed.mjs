@@ -37,6 +37,28 @@ export async function aRedriveLeavesExpiredJobsAndTwins() {
     }
 }
 
+export async function aScheduleShowsALargeIntegerExactly() {
+    const client = clients()[1];
+    await client.queue("q").ensure();
+    const value = '{"name":"job","data":9007199254740993}';
+    const body = JSON.stringify({ queue: `${name}.q`, every: "1h", value });
+    const headers = { "content-type": "application/json" };
+    assert((await fetch(`${url}/api/schedules/${name}.large`, { method: "PUT", headers, body })).ok);
+    assert.equal((await client.schedules())[0].data, 9007199254740993n);
+}
+
+export async function anIdForATimeKeepsALetterToo() {
+    for (const client of clients()) {
+        await client.queue("q").ensure({ uniqueMs: 1000 });
+        await bury(client, "sync", { uniqueId: "ada" });
+        await until(async () => !(await client.queue("q").add("sync", null, { uniqueId: "ada" })).isRepeat);
+        await client.queue("q").ensure({ uniqueMs: 60 * MINUTE_MS });
+        assert.equal(await client.queue("q").redrive(), 0);
+        await work(client, () => {});
+        assert.equal(await client.queue("q").redrive(), 1);
+    }
+}
+
 export async function anOrderedQueueRefusesALongDelay() {
     for (const client of clients()) {
         const queue = client.queue("q");

@@ -39,6 +39,15 @@ class LibraryAsked(NodeTest):
         self.run_worker(worker)
         self.assertEqual([outcome_of(name) for name in ("retry", "snooze", "fail")], [72, 720, 48])
 
+    def test_a_long_wait_names_the_level_that_it_needs(self):
+        self.serve("--feature-level", "12")
+        self.http.post("/api/queues", {"name": "q"})
+        self.http.post("/queues/q/add", {"jobs": [{"value": "job"}]})
+        held, = self.http.post("/queues/q/take?wait=20s")["messages"]
+        status, answer = self.http.ask("POST", "/queues/q/give-back?wait=30d", {"receipts": [held["receipt"]]})
+        self.assertEqual(status, 400)
+        self.assertIn("feature level 13", str(answer))
+
     def test_the_waits_of_typescript(self):
         self.serve()
         self.run_each("waits_asked")

@@ -60,6 +60,18 @@ class Python(NodeTest):
                 self.assertCountEqual(ran, ["sync", "offer"])
                 self.assertEqual(queue.redrive(), 1)
 
+    def test_an_id_for_a_time_keeps_a_letter_too(self):
+        for client in self.clients():
+            with self.subTest(type(client).__name__):
+                queue = client.queue("q")
+                queue.ensure(unique_ms=1000)
+                bury(client, queue, "sync", unique_id="ada")
+                until("the id is free", lambda: not queue.add("sync", unique_id="ada").is_repeat)
+                queue.ensure(unique_ms=3_600_000)
+                self.assertEqual(queue.redrive(), 0)
+                work(client, "q", lambda job: None)
+                self.assertEqual(queue.redrive(), 1)
+
     def test_an_ordered_queue_refuses_a_long_delay_that_keeps_its_place(self):
         for client in self.clients():
             with self.subTest(type(client).__name__):

@@ -84,6 +84,22 @@ TEST_F(KeptLettersTest, AJobTakesItsIdAgainOrStays) {
   EXPECT_EQ(reject_all(), 2u);
 }
 
+TEST_F(KeptLettersTest, AnIdThatCountsForATimeKeepsALetterOnlyForAnUnfinishedJob) {
+  set_topic("queue.unique.ms", "30000");
+  for (const char* id : {"a", "b"}) add_unique(id);
+  ASSERT_EQ(reject_all(), 2u);
+  run(30);
+  for (const char* id : {"a", "c"}) add_unique(id);
+  ASSERT_EQ(reject_all(), 2u);
+  add_unique("b");
+  const auto answer = redrive();
+  EXPECT_EQ(answer.count, 2) << "the first a, and c within its own time";
+  EXPECT_THAT(answer.kept, ElementsAre(1, 2));
+  run(28);
+  add_unique("a");
+  EXPECT_EQ(reject_all(), 3u) << "the time of a has begun anew";
+}
+
 TEST_F(KeptLettersTest, ATwinThatArrivesDuringTheMoveWins) {
   add_unique("a");
   std::uint64_t number = 0;

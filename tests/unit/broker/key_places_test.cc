@@ -111,6 +111,7 @@ TEST_F(KeyPlacesTest, TheTopicOfAnOrderedSubscriptionHasOnePartitionerAndDoesNot
   EXPECT_LT(send_all("orders", Partitioner::kMurmur2), kKeysSent);
   expect_one_partition_for_each_key("orders");
   EXPECT_EQ(growth(), ErrorCode::kInvalidPartitions);
+  EXPECT_THAT(try_set(2, "orders", "queue.partitioners", "crc32,murmur2"), HasSubstr("unfinished events"));
   EXPECT_EQ(try_set(kGroups, "orders.shipping", "share.ordered", "false"), "");
   EXPECT_EQ(send_all("orders", Partitioner::kMurmur2), kKeysSent);
   EXPECT_EQ(growth(), ErrorCode::kNone);

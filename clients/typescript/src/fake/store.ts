@@ -154,8 +154,9 @@ export class Store {
         return letters.filter((entry) => {
             const { queue, uniqueId } = entry.job;
             if ((!withExpired && ttlLeftMs(entry) <= 0) || !this.batches.mayReturn(entry)) return false;
-            if (uniqueId === undefined || this.rules.of(queue).unique_ms) return true;
-            const isTwin = ids.has(uniqueId) || this.#holderOf(queue, uniqueId) !== undefined;
+            if (uniqueId === undefined) return true;
+            const state = this.#holderOf(queue, uniqueId)?.info.state;
+            const isTwin = ids.has(uniqueId) || (state !== undefined && state !== "finished" && state !== "dead");
             ids.add(uniqueId);
             return !isTwin;
         });

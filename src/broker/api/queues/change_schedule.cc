@@ -83,11 +83,10 @@ AdminResult<void> check_order_of_schedule(const metadata::Cluster& cluster, cons
                     "and Sarama fnv1a",
                     queue.name, fmt::join(places->partitioners(), " or "), places->partitioners().front()));
   if (places->partition_of(as_bytes(key)) == partition) return {};
-  return refused(
-      kafka::ErrorCode::kInvalidRequest,
-      fmt::format(
-          "partition: the queue is ordered, and this key belongs into partition {}. A schedule keeps its partition, so delete it first",
-          places->partition_of(as_bytes(key))));
+  return refused(kafka::ErrorCode::kInvalidRequest,
+                 fmt::format("partition: the queue is ordered, and this key belongs into partition {}. "
+                             "A schedule keeps its partition, so delete it first",
+                             places->partition_of(as_bytes(key))));
 }
 
 AdminResult<metadata::Schedule> new_schedule(const RequestContext& context, const kafka::Schedule& wanted,

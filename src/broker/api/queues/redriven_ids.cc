@@ -3,7 +3,6 @@
 #include "broker/intake/unique_batch.h"
 #include "broker/replicas/log_walk.h"
 #include "broker/replicas/partition_host.h"
-#include "metadata/levels.h"
 
 #include <utility>
 
@@ -22,11 +21,9 @@ std::optional<partition::IdHash> RedrivenIds::id_of(const metadata::Cluster& clu
                                                     const RedrivenLetter& letter,
                                                     const RedriveTargets::Target& target) {
   const auto& rules = target.queue.rules;
-  const bool keeps_ids = rules && (rules->unique_until == "finished" || rules->unique_until == "started");
+  const bool takes_ids = rules && intake::redrive_takes_ids(*rules, target.topic->name, cluster.level());
   const bool is_for_workers = target.only_group.empty() || target.only_group == target.topic->name;
-  if (cluster.level() < metadata::kLevelOfRedrivenIds || !keeps_ids || !is_for_workers ||
-      letter.facts.group.empty())
-    return std::nullopt;
+  if (!takes_ids || !is_for_workers || letter.facts.group.empty()) return std::nullopt;
   return intake::unique_id_of(only_record(letter.content));
 }
 

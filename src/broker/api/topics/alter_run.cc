@@ -1,5 +1,7 @@
 #include "broker/api/topics/alter_run.h"
 
+#include "base/log.h"
+#include "broker/admin/ordered_events.h"
 #include "broker/admin/subscription_needs.h"
 #include "broker/admin/tiering_plan.h"
 #include "broker/api/hidden_topics.h"
@@ -213,6 +215,29 @@ AdminResult<PlannedEdit> plan_resource(const RequestContext& context, std::int8_
         "deletes only them resets them.",
         sender_of(context), name, fmt::join(meant.spared, ", "));
   return edit;
+}
+
+void carry_out(ShardContext& shard, PlannedEdit edit, bool only_checks,
+               std::move_only_function<void(AdminError)> done) {
+  const auto* change = std::get_if<metadata::SetTopicConfigs>(&*edit.command);
+  const metadata::Topic* topic = change == nullptr ? nullptr : shard.cluster().topic(change->id);
+  const bool moves_keys =
+      topic != nullptr && changes_partitioner(*topic, metadata::changed(topic->configs, *change));
+  auto go_on = [&shard, planned = std::move(edit), only_checks,
+                then = std::move(done)](const AdminError& objection) mutable {
+    if (objection.code != ErrorCode::kNone || only_checks) return then(objection);
+    const bool is_of_group = std::holds_alternative<metadata::SetGroupConfigs>(*planned.command);
+    const ClusterLimit limit = is_of_group ? ClusterLimit::kGroupSettings : ClusterLimit::kTopics;
+    auto submitted = [limit, note = std::move(planned.note),
+                      answer = std::move(then)](const SubmitResult& result) mutable {
+      const AdminError error = explain(result, limit);
+      if (error.code == ErrorCode::kNone && !note.empty()) log(LogLevel::kWarning, "{}", note);
+      answer(error);
+    };
+    shard.submit(std::move(*planned.command), kAlterTimeoutUs, std::move(submitted));
+  };
+  if (!moves_keys) return go_on(AdminError());
+  check_ordered_events(shard, *topic, KeyMove::kByPartitioner, std::move(go_on));
 }
 
 }  // namespace kontiki::broker

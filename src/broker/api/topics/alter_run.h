@@ -3,7 +3,6 @@
 // its shard.
 #pragma once
 
-#include "base/log.h"
 #include "broker/admin/config_change.h"
 #include "broker/admin/own_settings.h"
 #include "broker/api/handlers.h"
@@ -13,6 +12,7 @@
 #include <fmt/format.h>
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -36,6 +36,9 @@ struct PlannedEdit {
 AdminResult<PlannedEdit> plan_resource(const RequestContext& context, std::int8_t type,
                                        const std::string& name, std::vector<ConfigChange> asked,
                                        EditKind kind);
+// Makes the checks that need the leaders, and then the change. Requires a command. `done` may run before this returns.
+void carry_out(ShardContext& shard, PlannedEdit edit, bool only_checks,
+               std::move_only_function<void(AdminError)> done);
 // Of an IncrementalAlterConfigs request, by its client.
 EditKind kind_of_incremental(const RequestContext& context);
 
@@ -65,21 +68,16 @@ void alter(const RequestContext& context, const Request& request, Respond<Respon
         plan_resource(context, resource.resource_type, resource.resource_name, std::move(changes), kind);
     if (!edit)
       fail(run->response, place, edit.error());
-    else if (edit->command && !request.validate_only)
+    else if (edit->command)
       edits.emplace(place, std::move(*edit));
   }
   for (auto& [place, edit] : edits) {
     run->add_part();
-    const bool is_of_group = std::holds_alternative<metadata::SetGroupConfigs>(*edit.command);
-    const ClusterLimit limit = is_of_group ? ClusterLimit::kGroupSettings : ClusterLimit::kTopics;
-    context.shard.submit(std::move(*edit.command), kAlterTimeoutUs,
-                         [run, limit, at = place, note = std::move(edit.note)](const SubmitResult& result) {
-                           const AdminError error = explain(result, limit);
-                           if (error.code == kafka::ErrorCode::kNone && !note.empty())
-                             log(LogLevel::kWarning, "{}", note);
-                           fail(run->response, at, error);
-                           run->part_done();
-                         });
+    carry_out(context.shard, std::move(edit), request.validate_only,
+              [run, at = place](const AdminError& error) {
+                fail(run->response, at, error);
+                run->part_done();
+              });
   }
   run->part_done();
 }

@@ -49,7 +49,7 @@ void grow(const PendingPartitions& run, std::size_t place, metadata::CreateParti
     run->shard.submit(std::move(growth), timeout_us,
                       [end](const SubmitResult& result) { end(explain(result)); });
   };
-  check_ordered_events(run->shard, *topic, std::move(checked));
+  check_ordered_events(run->shard, *topic, KeyMove::kByPartitions, std::move(checked));
 }
 
 }  // namespace
