@@ -101,7 +101,7 @@ class JobsCopy : public std::enable_shared_from_this<JobsCopy> {
 
   void set_group(PartitionHost& host) {
     const auto page = page_within(request_, host.log_start(), host.partition().high_watermark());
-    auto parts = parts_of_page(page, shard_.clock().wall_ms());
+    auto parts = parts_of_page(page, shard_.clock().wall_ms(), shard_.cluster().level());
     if (!parts || request_.runs.size() > kafka::kUnfinishedRunsMax) return finish(ErrorCode::kInvalidRequest);
     ShareHost& sharing = *host.share();
     const share::Window* window = sharing.window(request_.group_id);

@@ -18,7 +18,9 @@ namespace kontiki::broker {
 static_assert(2 * kafka::kUnfinishedRunsMax + 1 <= JobAdmin::kSetPartsMax);
 
 std::optional<std::vector<share::Part>> parts_of_page(const kafka::SetUnfinishedRequest& page,
-                                                      std::int64_t now_ms, std::int64_t wait_ms_max) {
+                                                      std::int64_t now_ms, std::uint32_t level) {
+  const std::int64_t wait_ms_max =
+      level >= metadata::kLevelOfLongWaits ? share::kWaitMsMax : std::numeric_limits<std::int32_t>::max();
   std::vector<share::Part> parts;
   std::int64_t next = page.from_offset;
   if (next < 0 || page.end_offset < next) return std::nullopt;
@@ -61,9 +63,7 @@ namespace {
 void set_unfinished(ShardContext& at, LogId partition, kafka::SetUnfinishedRequest request, std::int64_t,
                     std::move_only_function<void(kafka::SetUnfinishedResponse)> done) {
   using kafka::ErrorCode;
-  const bool takes_long_waits = at.cluster().level() >= metadata::kLevelOfLongWaits;
-  auto parts = parts_of_page(request, at.clock().wall_ms(),
-                             takes_long_waits ? share::kWaitMsMax : std::numeric_limits<std::int32_t>::max());
+  auto parts = parts_of_page(request, at.clock().wall_ms(), at.cluster().level());
   if (!parts || request.group_id.empty()) return done({ErrorCode::kInvalidRequest});
   with_confirmed_lead(
       at, partition,

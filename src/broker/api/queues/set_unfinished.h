@@ -11,9 +11,10 @@
 
 namespace kontiki::broker {
 
-// For JobAdmin::set_jobs(). None if the runs do not rise within the page.
+// For JobAdmin::set_jobs(). None if the runs do not rise within the page. A wait is cut to what the
+// feature level can store.
 std::optional<std::vector<share::Part>> parts_of_page(const kafka::SetUnfinishedRequest& page,
-                                                      std::int64_t now_ms);
+                                                      std::int64_t now_ms, std::uint32_t level);
 // Requires a page that has parts.
 std::map<Offset, share::Rank> ranks_of_page(const kafka::SetUnfinishedRequest& page);
 
