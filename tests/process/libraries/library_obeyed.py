@@ -138,7 +138,7 @@ class TypeScript(NodeTest):
 
 class Roles(CommandTest):
     def declare(self, user, **crons):
-        app = kontiki.App(kontiki.Client([f"http://{self.broker.http}"], user=user, password="secret"))
+        app = kontiki.App(kontiki.Client([f"http://{self.brokers[0].http}"], user=user, password="secret"))
         for name, cron in crons.items():
             app.task(name=name, cron=cron, priority="low")(lambda: None)
         app.declare()
