@@ -13,6 +13,7 @@ ADVICE = [(re.compile(pattern), words) for pattern, words in (
     (r"see `kontiki queue list`", "ensure() creates it"),
     (r"`kontiki dlq` redrives or drops its letter", "redrive_job() runs it again, and drop_job() drops its letter"),
     (r"keeps_place=false \(`kontiki produce[^)]*\)", "keeps_place=False"),
+    (r"`kontiki dlq redrive --with-expired`", "redrive(with_expired=True)"),
     (r"the time of --keep or --results", "the time of keep_ms or results_ms"),
     (r"the time of --keep", "the time of keep_ms"),
 )]

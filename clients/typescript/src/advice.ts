@@ -12,6 +12,7 @@ const ADVICE: [pattern: RegExp, words: string][] = [
     [/see `kontiki queue list`/, "ensure() creates it"],
     [/`kontiki dlq` redrives or drops its letter/, "redriveJob() runs it again, and dropJob() drops its letter"],
     [/keeps_place=false \(`kontiki produce[^)]*\)/, "keepsPlace: false"],
+    [/`kontiki dlq redrive --with-expired`/, "redrive({ withExpired: true })"],
     [/the time of --keep or --results/, "the time of keepMs or resultsMs"],
     [/the time of --keep/, "the time of keepMs"],
 ];

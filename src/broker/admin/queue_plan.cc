@@ -128,6 +128,14 @@ AdminResult<metadata::CommandBody> QueuePlanner::change(metadata::SetTopicConfig
   if (metadata::queue_with_results_in(cluster_, topic.name) != nullptr)
     if (auto message = metadata::check_results_topic(topic.name, after))
       return refused(ErrorCode::kInvalidConfig, std::move(*message));
+  // A value that has left the topic early would look like null.
+  if (metadata::is_for_auto_results(cluster_, topic.name))
+    for (const std::string_view name : {"retention.ms", "retention.bytes"})
+      if (metadata::topic_config_value(after, name) != metadata::topic_config_value(topic.configs, name))
+        return refused(
+            ErrorCode::kInvalidConfig,
+            fmt::format("The queue {} decides how long its results stay. Give it a time in {} instead.",
+                        metadata::queue_of_results(topic.name), metadata::kQueueResults));
   if (const auto met = check_needs_of_subscriptions(cluster_, topic, after, options_.default_cleanup_policy);
       !met)
     return unexpected(met.error());

@@ -5,6 +5,7 @@
 #include "broker/shard/shard_context.h"
 #include "metadata/result_topics.h"
 #include "metadata/security/acl_advice.h"
+#include "metadata/security/acl_denials.h"
 #include "metadata/security/acl_words.h"
 
 #include <algorithm>
@@ -31,7 +32,8 @@ bool Caller::is_allowed(AclOperation operation, AclResource resource, std::strin
          (resource == AclResource::kTopic && is_allowed_by_queue(operation, name));
 }
 
-// Nobody has asked for the topic of automatic results, so no ACL names it. The deletion of a queue removes it last.
+// Nobody has asked for the topic of automatic results, so it needs no ACL of its own. One that denies still wins.
+// The deletion of a queue removes it last.
 bool Caller::is_allowed_by_queue(AclOperation operation, std::string_view topic) const {
   const std::string_view queue = metadata::queue_of_results(topic);
   if (queue.empty() || (operation != AclOperation::kDescribe && operation != AclOperation::kDelete))
@@ -39,13 +41,15 @@ bool Caller::is_allowed_by_queue(AclOperation operation, std::string_view topic)
   const bool is_left_over =
       cluster().topic(queue) == nullptr && metadata::find_results_topic(cluster(), queue) != nullptr;
   return (is_left_over || metadata::is_for_auto_results(cluster(), topic)) &&
-         is_allowed(operation, AclResource::kTopic, queue);
+         is_allowed(operation, AclResource::kTopic, queue) &&
+         !metadata::is_denied(cluster().acls(), client_, operation, AclResource::kTopic, topic);
 }
 
 bool Caller::may_look_up_in(std::string_view topic) const {
-  return (metadata::is_for_auto_results(cluster(), topic) &&
-          is_allowed(AclOperation::kRead, AclResource::kTopic, metadata::queue_of_results(topic))) ||
-         is_allowed(AclOperation::kRead, AclResource::kTopic, topic);
+  if (is_allowed(AclOperation::kRead, AclResource::kTopic, topic)) return true;
+  return metadata::is_for_auto_results(cluster(), topic) &&
+         is_allowed(AclOperation::kRead, AclResource::kTopic, metadata::queue_of_results(topic)) &&
+         !metadata::is_denied(cluster().acls(), client_, AclOperation::kRead, AclResource::kTopic, topic);
 }
 
 bool Caller::may(AclOperation operation, AclResource resource, std::string_view name) const {

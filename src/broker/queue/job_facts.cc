@@ -57,9 +57,10 @@ void list_outcome_facts(const partition::Partition& state, FactPage& page) {
   add(Offset(0), state.job_notes().known_from() - 1, kForgottenOutcome, 0);
   for (const auto& [first, ending] : state.job_notes().endings()) {
     using End = share::JobNotes::End;
-    const End end =
-        ending.end == End::kResultDropped ? End::kAccepted : ending.end;  // facts have only the outcome
-    add(first, ending.last, static_cast<std::int64_t>(end), ending.deliveries);
+    // Facts have only the outcome. A mark of dropped results may also cover jobs that have not run yet.
+    const End end = ending.end == End::kResultDropped ? End::kAccepted : ending.end;
+    if (end != End::kAccepted || ending.deliveries != 1)
+      add(first, ending.last, static_cast<std::int64_t>(end), ending.deliveries);
   }
 }
 

@@ -183,7 +183,10 @@ Task<> add_stored_result(Client& client, const Queue& queue, QueueJob& job, std:
         co_await refuse(Code::kUnavailable,
                         fmt::format("The topic '{}' is being changed. Try again.", results));
     };
-    co_await client.insist(step);
+    const auto awaiting = client.insist(step);
+    auto known = co_await attempt(awaiting);
+    if (known || known.error().code != Code::kForbidden)
+      co_await std::move(known);  // the search reports that
   }
   const auto searching = newest_result(client, queue, own, action);
   auto found = co_await attempt(searching);

@@ -7,6 +7,7 @@
 #include "kafka_client/jobs/subscriptions.h"
 #include "kafka_client/mirrors/queue_state.h"
 #include "kafka_client/removal.h"
+#include "metadata/result_topics.h"
 #include "metadata/settings/topic_configs.h"
 #include "metadata/subscriptions.h"
 
@@ -134,6 +135,21 @@ Task<std::vector<std::string>> name_losses(Client& client, const std::string& to
   co_return losses;
 }
 
+// Such a queue stores no record for null, so a value that is gone would look like null.
+Task<> refuse_loss_of_auto_results(Client& client, const std::string& topic) {
+  const std::string name(metadata::queue_of_results(topic));
+  if (name.empty()) co_return;
+  const Task<Queue> finding = find_queue(client, name);
+  const Outcome<Queue> queue = co_await attempt(finding);
+  if (!queue && queue.error().passes()) co_await unexpected(queue.error());
+  if (queue && queue->rules.has_auto_results())
+    co_await refuse(
+        Code::kConflict,
+        fmt::format("The topic '{0}' has the results of the queue '{1}', whose jobs would then show null. "
+                    "First give that queue a time, as in `kontiki queue alter {1} --results 1d`.",
+                    topic, name));
+}
+
 }  // namespace
 
 Task<> refuse_loss_by_deletion(Client& client, const std::string& topic) {
@@ -147,6 +163,7 @@ Task<> refuse_loss_by_deletion(Client& client, const std::string& topic) {
 }
 
 Task<> refuse_loss_by_trim(Client& client, const std::string& topic, const Offsets& ends) {
+  co_await refuse_loss_of_auto_results(client, topic);
   const Task<std::vector<std::string>> naming = name_losses(client, topic, ends);
   const auto losses = co_await attempt(naming);
   if (losses && losses->empty()) co_return;

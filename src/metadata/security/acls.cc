@@ -1,5 +1,6 @@
 #include "metadata/security/acls.h"
 
+#include "metadata/security/acl_denials.h"
 #include "metadata/security/address_range.h"
 
 #include <algorithm>
@@ -32,7 +33,21 @@ bool implies(AclOperation allowed, AclOperation wanted) {
   return wanted == kDescribeConfigs && allowed == kAlterConfigs;
 }
 
+bool denies_operation(const Acl& acl, AclOperation operation) {
+  return !acl.allows && (acl.operation == operation || acl.operation == AclOperation::kAll);
+}
+
 }  // namespace
+
+bool is_denied(const Acls& acls, const AclClient& client, AclOperation operation, AclResource resource,
+               std::string_view name) {
+  bool has_rule = false;
+  acls.for_each([&](const Acl& acl) {
+    has_rule |= denies_operation(acl, operation) && covers(acl, resource, name) &&
+                std::ranges::contains(client.principals, acl.principal) && covers_host(acl, client.host);
+  });
+  return has_rule;
+}
 
 AclClient::AclClient(std::string_view user, std::string_view its_host, const std::vector<std::string>& groups)
     : host(its_host) {
@@ -75,7 +90,7 @@ bool Acls::allow(const AclClient& client, AclOperation operation, AclResource re
   for (const std::string& principal : client.principals)
     for (const Acl& acl : of(principal)) {
       if (!covers(acl, resource, name) || !covers_host(acl, client.host)) continue;
-      const bool denies = !acl.allows && (acl.operation == operation || acl.operation == AclOperation::kAll);
+      const bool denies = denies_operation(acl, operation);
       if (denies) return false;
       is_allowed |= acl.allows && implies(acl.operation, operation);
     }

@@ -54,6 +54,7 @@ class LibraryFeatures(NodeTest):
         run(reader, queue, handle)
         self.assertEqual((order[0], order.count(3)), (2, 1))
         self.assertEqual([reader.queue("q").wait(one) for one in (low, high, *flow.jobs)], [1, 2, 4, None, 4])
+        return high
 
     def test_each_feature_works_at_its_first_use(self):
         for client in self.both_clients():
@@ -124,7 +125,13 @@ class LibraryFeatures(NodeTest):
         with self.assertLogs("kontiki", "WARNING") as logs:
             reader.queue("q").ensure(priorities=False)
         self.assertIn("may still turn on priorities", logs.output[0])
-        self.use_each_feature(producer, reader)
+        valued = self.use_each_feature(producer, reader)
+        admin.post("/api/rules", {"user": "reader", "host": "*", "resource": "topic", "name": "results.q",
+                                  "is_prefix": False, "operation": "read", "allow": False})
+        self.assertRaisesRegex(kontiki.KontikiError, "permission", reader.queue("q").wait, valued)
+        self.assertIn("would then show null", admin.ask("DELETE", "/api/topics/results.q")[1]["message"])
+        shorter = {"settings": {"retention.ms": "1000"}}
+        self.assertIn("decides how long", admin.ask("PATCH", "/api/topics/results.q/settings", shorter)[1]["message"])
 
     def test_typescript(self):
         self.serve()

@@ -6,6 +6,7 @@
 #include "broker/shard/shard_context.h"
 #include "metadata/levels.h"
 #include "metadata/subscriptions.h"
+#include "share/dropped_results.h"
 #include "share/spare_try.h"
 #include "share/standing.h"
 #include "share/worker_output.h"
@@ -130,22 +131,11 @@ void JobJournal::count_tries(const ShareRequest& request) {
 // Without the note, the job would look like one that has returned null.
 void JobJournal::note_dropped_results(const std::string& group, const share::Verdicts& verdicts,
                                       const share::Ruled& ruled) {
-  if (!is_own(group) || keeps_results(group) || shard_.cluster().level() < metadata::kLevelOfAutoResults)
+  if (ruled.change.is_empty() || !is_own(group) || shard_.cluster().level() < metadata::kLevelOfAutoResults)
     return;
-  share::AdoptNotes adopted;
-  for (std::size_t i = 0; i < verdicts.records.size(); ++i) {
-    const share::Verdicts::Record& record = verdicts.records[i];
-    if (record.result_kind == share::ResultKind::kNull ||
-        (ruled.rulings[i] != share::Ruling::kDone && ruled.rulings[i] != share::Ruling::kDoneLate))
-      continue;
-    auto& endings = adopted.endings;
-    if (!endings.empty() && endings.back().last + 1 == record.offset &&
-        endings.back().deliveries == record.deliveries)
-      endings.back().last = record.offset;
-    else
-      endings.push_back(
-          {record.offset, record.offset, share::JobNotes::End::kResultDropped, record.deliveries});
-  }
+  share::AdoptNotes adopted{.endings = share::endings_for_results(host_.partition().job_notes(),
+                                                                  log_.window(group)->end(), verdicts,
+                                                                  ruled.rulings, keeps_results(group))};
   if (adopted.endings.empty()) return;
   adopted.group = group;
   log_.propose(partition::encode(adopted), {});

@@ -114,9 +114,12 @@ void Rulings::rule_now(const std::string& group, const share::Verdicts& verdicts
   if (jobs != nullptr && verdicts.kind == share::VerdictKind::kGiveBack && !verdicts.keeps_place)
     jobs->put_behind(ruled.change.parts);
   locks_.take_on(ruled.change);
-  // A late extension locks a job without a delivery.
-  const bool locks_anew = verdicts.kind == share::VerdictKind::kExtend &&
-                          std::ranges::contains(ruled.rulings, share::Ruling::kDoneLate);
+  // A late extension locks a job without a delivery. Only its own tries can have kept it beyond the queue's last one.
+  bool locks_anew = false;
+  for (std::size_t i = 0; verdicts.kind == share::VerdictKind::kExtend && i < verdicts.records.size(); ++i)
+    locks_anew |= ruled.rulings[i] == share::Ruling::kDoneLate &&
+                  share::is_last_try(verdicts.records[i].deliveries, settings) &&
+                  log_.own_tries().of(verdicts.records[i].offset) == 0;
   const auto answer =
       std::make_shared<RulingsUnderWay>(RulingsUnderWay{std::move(ruled.rulings), std::move(done)});
   // A leader that was replaced does not know the takes of the next one, and would call their verdicts conflicts.
