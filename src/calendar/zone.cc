@@ -36,15 +36,21 @@ std::string tzdata_version_in(const std::filesystem::path& folder) {
 
 // The archive and the image have their tzdata beside the program. The folder with the newest rules comes first. The other one
 // supplies the zones that it lacks, such as the old names that Debian 13 has moved to a package of their own.
-std::vector<std::filesystem::path> zone_folders() {
+std::vector<std::filesystem::path> installed_zone_folders() {
   std::error_code error;
-  if (const char* named = std::getenv("TZDIR"); named != nullptr && *named != 0)
-    return {std::filesystem::absolute(named, error)};
   const std::filesystem::path of_system = "/usr/share/zoneinfo";
   const auto own = std::filesystem::read_symlink("/proc/self/exe", error).parent_path() / "zoneinfo";
   if (error || !std::filesystem::is_directory(own, error)) return {of_system};
   if (tzdata_version_in(of_system) > tzdata_version_in(own)) return {of_system, own};
   return {own, of_system};
+}
+
+std::vector<std::filesystem::path> zone_folders() {
+  std::error_code error;
+  if (const char* named = std::getenv("TZDIR"); named != nullptr && *named != 0)
+    return {std::filesystem::absolute(named, error)};
+  static const std::vector<std::filesystem::path> kInstalled = installed_zone_folders();
+  return kInstalled;
 }
 
 // The name becomes a path. The folder's other files, such as localtime and right/UTC, begin with a small letter.

@@ -34,19 +34,17 @@ Outcome<void> check_replicas_of_copy(Io& io, Session& session, const RestoreOpti
 }
 
 // Only reading all objects would show whether a message has expired. So --keep-expired applies in any case.
-Outcome<void> judge_retention_of_objects(Io& io, const RestoreOptions& options, const StoredLogs& logs,
-                                         ExpiredMessages& expired, SavedTopic& topic) {
+void judge_retention_of_objects(Io& io, const RestoreOptions& options, const StoredLogs& logs,
+                                RestorePlan& plan, ExpiredMessages& expired, SavedTopic& topic) {
   if (options.keeps_expired && topic.retention("retention.ms") >= 0) {
     topic.settings["retention.ms"] = "-1";
     cli::print_notice(io.err, "kontiki: topic '{}' gets retention.ms=-1\n", topic.name);
-    return {};
+    return;
   }
   for (const auto& [partition, log] : logs)
     for (const StoredObject& object : log) expired.add(partition, object.below - 1, object.name.newest_ms);
-  const auto notice = expired.settle(options);
-  if (!notice) return unexpected(notice.error());
-  if (!notice->empty()) cli::print_notice(io.err, "kontiki: {}\n", *notice);
-  return {};
+  const std::string notice = expired.settle(options, !plan.begun.empty(), plan.expiry_losses);
+  if (!notice.empty()) cli::print_notice(io.err, "kontiki: {}\n", notice);
 }
 
 void tell_of_left_out_objects(Io& io, const StoredLogs& logs, const SavedTopic& topic) {
@@ -139,8 +137,7 @@ Outcome<void> BucketTopics::plan(Io& io, Session& session, const RestoreOptions&
   if (auto checked = check_whole(io, options, plan.manifest, topic); !checked) return checked;
   ExpiredMessages expired(plan.manifest, topic, wall_clock_ms());
   if (auto planned = plan_offsets(io, plan, topic, expired); !planned) return planned;
-  if (auto judged = judge_retention_of_objects(io, options, stored.logs, expired, topic); !judged)
-    return judged;
+  judge_retention_of_objects(io, options, stored.logs, plan, expired, topic);
   tell_of_left_out_objects(io, stored.logs, topic);
   for (const auto& [partition, log] : stored.logs) {
     objects_ += log.size();

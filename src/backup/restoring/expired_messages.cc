@@ -7,6 +7,9 @@
 #include "metadata/settings/topic_configs.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <utility>
 
 namespace kontiki::backup {
 namespace {
@@ -43,27 +46,39 @@ void ExpiredMessages::add(std::int32_t partition, std::int64_t offset, std::int6
     harmed_group_ = reader->second.group;
 }
 
-Outcome<std::string> ExpiredMessages::settle(const RestoreOptions& options) {
-  if (!has_expired_) return std::string();
-  const std::string finding = fmt::format("topic '{}' has messages older than its retention of {}",
-                                          topic_.name, cli::duration_text(retention_ms_));
-  if (options.keeps_expired) {
+std::string ExpiredMessages::settle(const RestoreOptions& options, bool is_continued,
+                                    std::vector<std::string>& losses) {
+  // Results are meant to expire, and so are the finished messages beside the unfinished ones.
+  if (!has_expired_ || metadata::takes_results(topic_.settings)) return {};
+  if (harmed_group_.empty() && retention_spares_unfinished(topic_) && !options.keeps_expired) return {};
+  const bool loses_all = !has_fresh_ && !topic_.frees_finished();
+  const bool is_needed = loses_all || !harmed_group_.empty();
+  std::string finding =
+      fmt::format("topic '{}' has {} older than its retention of {}", topic_.name,
+                  loses_all ? "only messages" : "messages", cli::duration_text(retention_ms_));
+  if (!harmed_group_.empty())
+    finding += fmt::format(", and group '{}' has not read them all", printable(harmed_group_));
+  // A copy is wanted for its old messages. A message may also expire between two runs, which must not stop the second.
+  const bool keeps = options.keeps_expired || !options.new_name.empty() ||
+                     (is_needed && (options.keeps_needed || is_continued));
+  if (keeps && !options.drops_expired) {
     topic_.settings["retention.ms"] = "-1";
     return finding + "; it gets retention.ms=-1";
   }
-  // Results are meant to expire, and so are the finished messages beside the unfinished ones.
-  if (metadata::takes_results(topic_.settings)) return std::string();
-  if (harmed_group_.empty() && retention_spares_unfinished(topic_)) return std::string();
-  const bool loses_all = !has_fresh_ && !topic_.frees_finished();
-  if (options.drops_expired || (harmed_group_.empty() && !loses_all))
+  if (!is_needed || options.drops_expired)
     return finding + "; the brokers delete them, as the old ones would have";
+  losses.push_back(std::move(finding));
+  return {};
+}
+
+Outcome<void> refuse_expiry_losses(const std::vector<std::string>& losses) {
+  if (losses.empty()) return {};
   return failed(
       ExitCode::kRefused,
-      fmt::format("{}, so the brokers would delete {} right after the restore; nothing was changed: add "
-                  "--keep-expired to keep them, or --drop-expired to let them go",
-                  finding,
-                  loses_all ? "all its messages"
-                            : fmt::format("some that group '{}' has not read", printable(harmed_group_))));
+      fmt::format(
+          "nothing was restored, because the brokers would delete these messages at once:\n  {}\n"
+          "add --keep-needed to give these topics retention.ms=-1, or --drop-expired to let the messages go",
+          fmt::join(losses, "\n  ")));
 }
 
 }  // namespace kontiki::backup

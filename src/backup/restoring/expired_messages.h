@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <vector>
 
 namespace kontiki::backup {
 
@@ -21,9 +22,10 @@ class ExpiredMessages {
   // It takes a saved message, or the last offset and the newest time of an object. A time below 0 never expires.
   void add(std::int32_t partition, std::int64_t offset, std::int64_t time_ms);
 
-  // Turns the topic's retention off if the options keep expired messages. Without a choice in the options, it fails if
-  // retention would delete all messages of the topic, or one that a group has not read. The result is a notice, or empty.
-  Outcome<std::string> settle(const RestoreOptions& options);
+  // Turns the topic's retention off if its expired messages are to be kept. They are *needed* if they are all that the topic
+  // has, or if a group has not read one. Without a choice in the options, needed ones add a sentence to `losses`, unless an
+  // earlier run has begun the restore. The result is a notice, or empty.
+  std::string settle(const RestoreOptions& options, bool is_continued, std::vector<std::string>& losses);
 
  private:
   struct Reader {
@@ -42,5 +44,8 @@ class ExpiredMessages {
   // It has not read an expired message. Invariant: it is empty unless has_expired_.
   std::string harmed_group_;
 };
+
+// Fails unless `losses` is empty.
+Outcome<void> refuse_expiry_losses(const std::vector<std::string>& losses);
 
 }  // namespace kontiki::backup

@@ -36,7 +36,9 @@ struct RestoreOptions {
   bool merges = false;
   bool merges_again = false;
   bool is_dry_run = false;
+  // At most one of these three is set.
   bool keeps_expired = false;
+  bool keeps_needed = false;
   bool drops_expired = false;
   bool omits_schemas = false;
   bool json = false;
@@ -66,6 +68,8 @@ struct RestorePlan {
   // These topics get the cluster's default number of replicas, and not the saved one.
   std::set<std::string> with_default_replicas = {};
   RestoredRanks ranks = {};
+  // Each sentence names a topic of which retention would delete needed messages. The user has to choose then.
+  std::vector<std::string> expiry_losses = {};
   SchemaMarks schema_marks = {};  // of the records, if topics are chosen
   bool is_kontiki = false;        // the cluster; Kafka takes no facts, and cannot skip offsets
                                   // The work of an interrupted restore.

@@ -92,6 +92,7 @@ class RestorePlanner {
     if (auto checked = check_schedules(); !checked) return checked;
     for (SavedTopic& topic : topics_)
       if (auto checked = check_records(topic); !checked) return checked;
+    if (auto spared = refuse_expiry_losses(plan_.expiry_losses); !spared) return spared;
     if (auto kept = keep_order_of_members(io_.err, plan_); !kept) return kept;
     if (plan_.is_kontiki) plan_.offsets.avoid_old_offsets(plan_.manifest);
     plan_.ranks.settle(plan_.offsets);
@@ -317,9 +318,8 @@ class RestorePlanner {
     });
     progress.reset();
     if (!read) return read;
-    const auto notice = expired.settle(options_);
-    if (!notice) return unexpected(notice.error());
-    if (!notice->empty()) cli::print_notice(io_.err, "kontiki: {}\n", *notice);
+    const std::string notice = expired.settle(options_, !plan_.begun.empty(), plan_.expiry_losses);
+    if (!notice.empty()) cli::print_notice(io_.err, "kontiki: {}\n", notice);
     return {};
   }
 

@@ -5,6 +5,8 @@
 #include "metadata/names.h"
 #include "metadata/security/acl_words.h"
 
+#include <fmt/format.h>
+
 #include <set>
 #include <string>
 #include <utility>
@@ -25,7 +27,8 @@ bool may_hide_a_topic(const kafka_client::AccessRule& rule) {
 // Only the brokers know which rules apply to this user. So they are asked for a name that only a rule for all topics
 // allows, and for the name in each rule that denies.
 Outcome<void> note_hidden_topics(Session& session, Manifest& manifest) {
-  std::set<std::string> names{"kontiki-permission-probe"};
+  const std::string any_topic = "kontiki-permission-probe";
+  std::set<std::string> names{any_topic};
   for (const kafka_client::AccessRule& rule : manifest.rules)
     if (may_hide_a_topic(rule) && metadata::is_valid_topic_name(rule.resource_name) &&
         !kafka_client::is_internal_at_any_cluster(rule.resource_name))
@@ -34,10 +37,15 @@ Outcome<void> note_hidden_topics(Session& session, Manifest& manifest) {
     const auto is_hidden = is_hidden_topic(session, name);
     if (!is_hidden) return unexpected(is_hidden.error());
     if (!*is_hidden) continue;
+    const std::string advice = name == any_topic
+                                   ? std::string("allow it `read,describe-configs --topic '*'`")
+                                   : fmt::format("see the rules for '{}' in `kontiki acl list`", name);
     manifest.lacks.push_back(
         {"permission", "",
-         "this user may not describe every topic, and the backup lacks those that it cannot see; allow it "
-         "`read,describe-configs --topic '*'` and deny it no topic, or choose topics with --topic"});
+         fmt::format(
+             "this user may not describe every topic, and the backup lacks those that it cannot see; {}, "
+             "or choose topics with --topic",
+             advice)});
     break;
   }
   return {};

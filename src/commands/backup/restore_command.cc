@@ -71,8 +71,6 @@ Outcome<backup::Renaming> rename_chosen(Io& io, backup::RestoreOptions& options,
   for (std::string& name : options.topics) name = renaming->topic(name);
   // An import could change the versions of the original's subjects.
   options.omits_schemas = true;
-  // A copy is wanted for its old messages.
-  options.keeps_expired = !options.drops_expired;
   return renaming;
 }
 
@@ -206,15 +204,21 @@ void add_restore_command(Syntax kontiki) {
                   "leave the schemas out; the ids in the records may then name other schemas");
   const auto keep_expired =
       command
-          .boolean(
-              "--keep-expired", options.keeps_expired,
-              "set retention.ms=-1 on topics with messages that are older than their retention (the default with --as)")
+          .boolean("--keep-expired", options.keeps_expired,
+                   "set retention.ms=-1 on topics with messages that are older than their retention")
           .excludes(merge);
+  const auto keep_needed =
+      command
+          .boolean("--keep-needed", options.keeps_needed,
+                   "do that only for topics that would lose unread messages, or all their messages")
+          .excludes(merge)
+          .excludes(keep_expired);
   command
       .boolean("--drop-expired", options.drops_expired,
                "let retention delete those messages, even unread ones or all of a topic")
       .excludes(merge)
-      .excludes(keep_expired);
+      .excludes(keep_expired)
+      .excludes(keep_needed);
   const auto tiered =
       command
           .name("--bucket ADDRESS", options.bucket,

@@ -189,7 +189,9 @@ class Restores(TierTest):
         start = self.describe(self.nodes, "t")[0]["earliest"]
         self.eventually("all trimmed objects go", lambda: self.offsets_of(self.objects()[0])[0] == start)
         had = self.move_on()
-        self.fails(f"restore {self.backup} --bucket {TIER}", REFUSED, "would delete all its messages")
+        self.fails(f"restore {self.backup} --bucket {TIER}", REFUSED, "'aged' has only messages older")
+        self.do(f"restore {self.backup} --bucket {TIER} --topic t --as fresh")
+        self.assertEqual(self.settings("fresh")["retention.ms"], str(30 * 86_400_000))
         self.do(f"restore {self.backup} --bucket {TIER} --keep-expired")
         self.assertEqual(self.describe(self.nodes, "t")[0]["earliest"], start)
         self.assert_same(self.read(), had)

@@ -2,11 +2,14 @@
 #include "backup/restoring/expired_messages.h"
 
 #include "backup/restoring/restore_plan.h"
+#include "metadata/settings/queue_rules.h"
+#include "metadata/settings/topic_configs.h"
 
 #include <gmock/gmock.h>
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace kontiki::backup {
@@ -32,13 +35,15 @@ class ExpiredInRestore : public testing::Test {
     ExpiredMessages expired(manifest, topic, kNowMs);
     std::int64_t offset = 0;
     for (const std::int64_t time_ms : times_ms) expired.add(0, offset++, time_ms);
-    const auto notice = expired.settle(options);
-    return notice ? *notice : "refused: " + notice.error().message;
+    std::vector<std::string> losses;
+    const std::string notice = expired.settle(options, is_continued, losses);
+    return losses.empty() ? notice : "refused: " + losses.front();
   }
 
   Manifest manifest;
   SavedTopic topic;
   RestoreOptions options;
+  bool is_continued = false;
 };
 
 TEST_F(ExpiredInRestore, FreshMessagesAndThoseWithoutATimeChangeNothing) {
@@ -48,9 +53,9 @@ TEST_F(ExpiredInRestore, FreshMessagesAndThoseWithoutATimeChangeNothing) {
 }
 
 TEST_F(ExpiredInRestore, ATopicThatWouldBeEmptyTakesAChoice) {
-  EXPECT_THAT(verdict_on({kOldMs, kOldMs}), testing::ContainsRegex("^refused: .* all its messages"));
+  EXPECT_THAT(verdict_on({kOldMs, kOldMs}), testing::ContainsRegex("^refused: .* only messages"));
   options.drops_expired = true;
-  EXPECT_THAT(verdict_on({kOldMs, kOldMs}), testing::StartsWith("topic 't' has messages older"));
+  EXPECT_THAT(verdict_on({kOldMs, kOldMs}), testing::HasSubstr("the brokers delete them"));
   EXPECT_EQ(topic.settings.at("retention.ms"), "1000");
   options.drops_expired = false;
   options.keeps_expired = true;
@@ -71,6 +76,28 @@ TEST_F(ExpiredInRestore, UnfinishedJobsTakeAChoiceOnlyIfRetentionWouldTakeThem) 
   EXPECT_THAT(verdict_on({kOldMs, kFreshMs}), testing::StartsWith("refused: "));
   topic.settings["retention.unfinished"] = "true";
   EXPECT_EQ(verdict_on({kOldMs, kOldMs}), "");
+}
+
+TEST_F(ExpiredInRestore, OnlyNeededMessagesStayWithKeepNeededOrInASecondRun) {
+  for (bool* choice : {&options.keeps_needed, &is_continued}) {
+    topic.settings["retention.ms"] = "1000";
+    *choice = true;
+    EXPECT_THAT(verdict_on({kOldMs, kFreshMs}), testing::HasSubstr("the brokers delete them"));
+    EXPECT_THAT(verdict_on({kOldMs}), testing::EndsWith("it gets retention.ms=-1"));
+    *choice = false;
+  }
+}
+
+TEST_F(ExpiredInRestore, ACopyKeepsItsOldMessagesButNoResultsOrFinishedJobs) {
+  options.new_name = "t";
+  for (const std::string_view setting : {metadata::kTakesResults, metadata::kTakesDeadLetters}) {
+    topic.settings[std::string(setting)] = "true";
+    EXPECT_EQ(verdict_on({kOldMs, kFreshMs}), "");
+    topic.settings.erase(std::string(setting));
+  }
+  EXPECT_EQ(verdict_on({kFreshMs}), "");
+  EXPECT_EQ(topic.settings.at("retention.ms"), "1000");
+  EXPECT_THAT(verdict_on({kOldMs, kFreshMs}), testing::EndsWith("it gets retention.ms=-1"));
 }
 
 }  // namespace
