@@ -43,8 +43,8 @@ class LibraryAsked(NodeTest):
         self.serve("--feature-level", "12")
         self.http.post("/api/queues", {"name": "q"})
         self.http.post("/queues/q/add", {"jobs": [{"value": "job"}]})
-        held, = self.http.post("/queues/q/take?wait=20s")["messages"]
-        status, answer = self.http.ask("POST", "/queues/q/give-back?wait=30d", {"receipts": [held["receipt"]]})
+        held, = self.http.post("/queues/q/q/take?wait=20s")["messages"]
+        status, answer = self.http.ask("POST", "/queues/q/q/give-back?wait=30d", {"receipts": [held["receipt"]]})
         self.assertEqual(status, 400)
         self.assertIn("feature level 13", str(answer))
 
