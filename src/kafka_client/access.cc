@@ -64,6 +64,8 @@ Task<AccessRules> list_rules(Client& client) {
     all.why_off = response.error_message.value_or("the brokers do not check access rules");
   else
     co_await check(response.error_code, "list the rules", response.error_message);
+  // Kontiki also lists the rules that it stores but does not check, and then says why.
+  if (!response.resources.empty()) all.why_off = response.error_message.value_or("");
   for (const auto& resource : response.resources)
     for (const auto& one : resource.acls)
       all.rules.push_back({resource.resource_type, resource.resource_name, resource.pattern_type,

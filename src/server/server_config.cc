@@ -1,6 +1,7 @@
 #include "server/server_config.h"
 
 #include "bucket/bucket.h"
+#include "cli/text_file.h"
 #include "env/loopback.h"
 #include "posix/machine_share.h"
 #include "server/key_names.h"
@@ -10,7 +11,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cctype>
 #include <filesystem>
+#include <set>
 
 namespace kontiki::server {
 namespace {
@@ -21,6 +24,37 @@ bool has_unguarded_peer(const ServerConfig& config) {
   return asks_clients && !config.is_alone && config.peer_tls.certificate.empty();
 }
 
+// The certificates of a PEM file, in base64. The start reports a file that cannot be read.
+std::set<std::string> certificates_in(const std::string& path) {
+  constexpr std::string_view kBegin = "-----BEGIN CERTIFICATE-----";
+  std::set<std::string> found;
+  const std::string text = cli::read_text(path, "certificates").value_or("");
+  for (std::size_t at = text.find(kBegin); at != text.npos; at = text.find(kBegin, at)) {
+    at += kBegin.size();
+    std::string body = text.substr(at, text.find('-', at) - at);
+    std::erase_if(body, [](unsigned char c) { return std::isspace(c) != 0; });
+    found.insert(std::move(body));
+  }
+  return found;
+}
+
+bool has_authority_for_clients_and_peers(const ServerConfig& config) {
+  if (config.client_tls.authorities.empty() || config.peer_tls.authorities.empty()) return false;
+  const std::set<std::string> of_peers = certificates_in(config.peer_tls.authorities);
+  return std::ranges::any_of(certificates_in(config.client_tls.authorities),
+                             [&](const std::string& one) { return of_peers.contains(one); });
+}
+
+// Empty items of --oauth-name-prefix are the way to say that issuers have the same users.
+bool merges_users_of_issuers(const OauthConfig& oauth) {
+  const auto providers = providers_of(oauth);
+  if (!providers || providers->size() < 2) return false;
+  std::set<std::string> prefixes;
+  return oauth.rules.name_prefix.empty() || std::ranges::any_of(*providers, [&](const OauthConfig& one) {
+           return !one.rules.name_prefix.empty() && !prefixes.insert(one.rules.name_prefix).second;
+         });
+}
+
 // Refuses the settings with which somebody could get around the logins.
 ConfigResult check_ways_around_logins(const ServerConfig& config) {
   if (has_unguarded_peer(config) && !config.peer_open && !config.only_external_log_in &&
@@ -29,15 +63,14 @@ ConfigResult check_ways_around_logins(const ServerConfig& config) {
         "--peer {} has no TLS, so anybody who reaches it could read and change all data without a login; give "
         "--peer-tls-certificate, --peer-tls-key and --peer-tls-ca, or --peer-open true if only brokers can reach it",
         config.peer.text()));
-  if (!config.users_file.empty() && !config.peer_tls.authorities.empty() &&
-      config.peer_tls.authorities == config.client_tls.authorities)
+  if (!config.users_file.empty() && has_authority_for_clients_and_peers(config))
     return wrong(
-        "--peer-tls-ca and --tls-client-ca name one file, so each client could act as a broker without a login; "
-        "sign the brokers with a CA of their own");
-  if (config.oauth.rules.issuer.contains(',') && config.oauth.rules.name_prefix.empty())
+        "--peer-tls-ca and --tls-client-ca have a CA in common, so its clients could act as brokers without a "
+        "login; sign the brokers with a CA of their own");
+  if (merges_users_of_issuers(config.oauth))
     return wrong(
         "several issuers need --oauth-name-prefix, because equal names in their tokens would be one user; give "
-        "each a prefix, such as a/,b/, or only the commas if they have the same users");
+        "each its own prefix, such as a/,b/, or only the commas if they have the same users");
   return {};
 }
 
@@ -181,6 +214,10 @@ std::vector<std::string> warnings_of(const ServerConfig& config) {
   if (config.oauth.is_on() && !config.acls)
     warnings.emplace_back(
         "Security: everybody with a token for this audience may do everything. Set --acls true.");
+  if (config.access.accepts_weaker)
+    warnings.emplace_back(
+        "Security: with --accept-weaker-access, this broker starts even if it lacks the cluster's logins or ACLs. "
+        "Remove the setting once all brokers have the same access settings.");
   if (config.access.allows_without_rule)
     warnings.emplace_back(
         "Security: with --allow.everyone.if.no.acl.found, every user may change the rules unless the cluster "

@@ -160,8 +160,10 @@ Task<Answer> poll(Call& call, Consumer& consumer) {
   if (wait_ms <= 0) wait_ms = consumer.settings().wait_ms;
   co_await call.hold_for_answer(kPollBytes);
   call.count_answer(0);  // most of a poll is waiting
+  const bool is_cut_short = call.cuts_wait(wait_ms);
   std::string text = co_await consumer.poll(std::min(wait_ms, kPollMsMax) * kMillisecondUs,
                                             static_cast<std::size_t>(bytes_max), call.exchange);
+  if (is_cut_short && text == "[]") co_await unexpected(call.too_many_waits());
   Answer answer = Answer::of_text(std::move(text));
   answer.response.content_type = type;
   co_return answer;

@@ -45,7 +45,7 @@ class AccessCopy {
 
   Task<> copy_rules() {
     const kafka_client::AccessRules theirs = co_await kafka_client::list_rules(work_.source.client());
-    if (!theirs.why_off.empty())
+    if (!theirs.why_off.empty() && theirs.rules.empty())
       list_.warns("rule", "", "The source does not check access rules, so it has none to copy.");
     if (theirs.rules.empty()) co_return;
     const auto listing = at_home(kafka_client::list_rules(work_.home.client()));

@@ -1,6 +1,8 @@
 // No broker serves with weaker access settings than its cluster has, and no rule is stored in vain.
 #include "kafka/messages/alter_configs.h"
 #include "kafka/messages/create_acls.h"
+#include "kafka/messages/delete_acls.h"
+#include "kafka/messages/describe_acls.h"
 #include "login.h"
 #include "sim/cluster/process_exit.h"
 #include "support/kafka_printer.h"
@@ -126,6 +128,23 @@ TEST_F(AccessGuardTest, ARuleIsRefusedUnlessItAppliesOrIsPrepared) {
   ASSERT_EQ(refusal_of(0, {.users = true, .prepares = true}), "");
   EXPECT_EQ(add_rule(), kafka::ErrorCode::kNone);
   EXPECT_EQ(world.broker(0).shard(0).cluster().acls().size(), 1u);
+}
+
+TEST_F(AccessGuardTest, StoredRulesWithoutEffectAreListedAsSuchAndCanBeDeleted) {
+  found({.users = true, .prepares = true});
+  ASSERT_EQ(add_rule(), kafka::ErrorCode::kNone);
+  ASSERT_EQ(refusal_of(0, {.users = true}), "");
+  TestClient client = world.client(0);
+  ASSERT_EQ(log_in(client, sasl::Mechanism::kPlain, "admin", kPassword), kafka::ErrorCode::kNone);
+  constexpr std::int8_t kAny = 1;
+  const kafka::DescribeAclsRequest all{kAny, std::nullopt, kAny, std::nullopt, std::nullopt, kAny, kAny};
+  const auto listed = client.call(all, 3);
+  EXPECT_EQ(listed.resources.size(), 1u);
+  EXPECT_THAT(listed.error_message.value_or(""), testing::HasSubstr("ACLs are off"));
+  kafka::DeleteAclsRequest deletion;
+  deletion.filters.push_back({kAny, std::nullopt, kAny, std::nullopt, std::nullopt, kAny, kAny});
+  EXPECT_EQ(client.call(deletion, 3).filter_results.at(0).matching_acls.size(), 1u);
+  EXPECT_EQ(client.call(all, 3).error_code, kafka::ErrorCode::kSecurityDisabled);
 }
 
 }  // namespace

@@ -14,6 +14,8 @@ TEST_F(CrowdedPortTest, IdleTakesLeaveRoomForAddsAndForTakesThatFindAJob) {
   start();
   ask("POST /api/topics", R"({"name":"idle"})");
   ask("POST /queues/idle/w/take");
+  ask("POST /consumers/g", R"({"name":"c"})");
+  ask("POST /consumers/g/instances/c/assignments", R"({"partitions":[{"topic":"idle","partition":0}]})");
   std::vector<std::unique_ptr<Asked>> takes;
   for (std::size_t i = 0; i < requests_max_; ++i) {
     takes.push_back(begin("POST /queues/idle/w/take?wait=30s"));
@@ -24,6 +26,10 @@ TEST_F(CrowdedPortTest, IdleTakesLeaveRoomForAddsAndForTakesThatFindAJob) {
   EXPECT_THAT(ask("POST /queues/idle/w/next?wait=30s"), ::testing::HasSubstr("lets no further request wait"));
   EXPECT_THAT(ask("GET /topics/t/messages?follow=true"),
               ::testing::HasSubstr("lets no further request wait"));
+  EXPECT_THAT(ask("GET /consumers/g/instances/c/records?timeout=20000"),
+              ::testing::HasSubstr("lets no further request wait"));
+  EXPECT_THAT(ask("POST /queues/idle/wait", R"({"partition":0,"offsets":[0]})"),
+              ::testing::HasSubstr("begins no wait"));
   EXPECT_THAT(ask("POST /topics/t", to_all_partitions(1)), ::testing::HasSubstr("200 OK"));
   EXPECT_THAT(ask("POST /queues/t/w/take?wait=30s"), ::testing::HasSubstr("receipt"));
 }

@@ -164,18 +164,43 @@ TEST(ServerConfig, NoSettingLeavesAWayAroundTheLogins) {
   EXPECT_EQ(error_with({{"peer-open", "true"}}), "");
   EXPECT_EQ(error_with({{"peer", "localhost:9093"}, {"seeds", "localhost:9093"}}), "");
 
-  Flags tls{{"tls-certificate", "a"},      {"tls-key", "b"},      {"tls-client-ca", "c"},
-            {"peer-tls-certificate", "d"}, {"peer-tls-key", "e"}, {"peer-tls-ca", "f"}};
-  EXPECT_EQ(error_with(tls), "");
-  tls["peer-tls-ca"] = "c";
-  EXPECT_THAT(error_with(tls), HasSubstr("name one file"));
-
   Flags issuers{{"peer-open", "true"},
                 {"oauth-issuer", "https://a.test,https://b.test"},
                 {"oauth-audience", "kontiki"}};
   EXPECT_THAT(error_with(issuers), HasSubstr("several issuers need --oauth-name-prefix"));
-  issuers["oauth-name-prefix"] = ",";
-  EXPECT_EQ(error_with(issuers), "");
+  for (const char* prefixes : {"a/", "a/,a/"}) {
+    issuers["oauth-name-prefix"] = prefixes;
+    EXPECT_THAT(error_with(issuers), HasSubstr("several issuers need --oauth-name-prefix"));
+  }
+  for (const char* prefixes : {",", "a/,b/"}) {
+    issuers["oauth-name-prefix"] = prefixes;
+    EXPECT_EQ(error_with(issuers), "");
+  }
+}
+
+TEST_F(ConfigFile, ClientsAndBrokersHaveNoAuthorityInCommon) {
+  const auto pem = [](const std::string& body) {
+    return "-----BEGIN CERTIFICATE-----\n" + body + "\n-----END CERTIFICATE-----\n";
+  };
+  const std::string of_clients = write(pem("AAAA") + pem("BBBB"));
+  const std::string of_peers = of_clients + ".peers";
+  const Flags flags{{"users", "u"},
+                    {"tls-certificate", "a"},
+                    {"tls-key", "b"},
+                    {"tls-client-ca", of_clients},
+                    {"peer-tls-certificate", "c"},
+                    {"peer-tls-key", "d"},
+                    {"peer-tls-ca", of_peers}};
+  std::ofstream(of_peers) << pem("CCCC");
+  EXPECT_EQ(error_of_flags(flags), "");
+  std::ofstream(of_peers) << pem("CCCC") << pem("BB\nBB");
+  EXPECT_THAT(error_of_flags(flags), HasSubstr("a CA in common"));
+  std::filesystem::remove(of_peers);
+}
+
+TEST(ServerConfig, EachStartRemindsOfAWeakerAccess) {
+  const auto config = make_server_config(std::nullopt, {{"accept-weaker-access", "true"}});
+  EXPECT_THAT(warnings_of(config.value()), ::testing::ElementsAre(HasSubstr("Remove the setting")));
 }
 
 TEST(ServerConfig, Addresses) {

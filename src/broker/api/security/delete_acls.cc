@@ -16,7 +16,7 @@ constexpr std::int64_t kDeleteAclsTimeoutUs = 30'000'000;  // the request does n
 void handle(const RequestContext& context, kafka::DeleteAclsRequest request,
             Respond<kafka::DeleteAclsResponse> respond) {
   kafka::DeleteAclsResponse response;
-  if (!context.shard.options().keeps_acls()) {
+  if (!context.shard.options().keeps_acls() && context.shard.cluster().acls().size() == 0) {
     response.filter_results.assign(request.filters.size(),
                                    {kafka::ErrorCode::kSecurityDisabled, kNoAuthorizer, {}});
     return respond(response);

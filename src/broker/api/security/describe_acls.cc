@@ -16,12 +16,15 @@ namespace kontiki::broker {
 void handle(const RequestContext& context, kafka::DescribeAclsRequest request,
             Respond<kafka::DescribeAclsResponse> respond) {
   kafka::DescribeAclsResponse response;
-  if (!context.shard.options().keeps_acls()) {
+  const bool keeps_acls = context.shard.options().keeps_acls();
+  // Rules from a time with --acls stay visible, so that backups have them. The message says that they have no effect.
+  if (!keeps_acls && context.shard.cluster().acls().size() == 0) {
     response.error_code = kafka::ErrorCode::kSecurityDisabled;
     response.error_message = kNoAuthorizer;
     return respond(response);
   }
   response.error_message.reset();
+  if (!keeps_acls) response.error_message = kNoAuthorizer;
   const kafka::DeleteAclsRequest::Filter filter{
       .resource_type_filter = request.resource_type_filter,
       .resource_name_filter = std::move(request.resource_name_filter),
