@@ -158,7 +158,7 @@ class FirstBucket(ScheduleTest):
             self.log_in("backup", "secret")
             saved = self.home / f"saved-{number}"
             code, _, err = self.attempt(f"backup {saved}")
-            self.assertEqual(code, 0 if is_whole else NOT_DELIVERED, err)
+            self.assertEqual(code, 0 if is_whole else NOT_DELIVERED, f"{rule}: {err}")
             for text in err, (saved / "cluster.json").read_text():
                 self.assertEqual("may not describe every topic" in text, not is_whole, text)
 

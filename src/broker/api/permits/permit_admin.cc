@@ -278,12 +278,15 @@ Permit<kafka::DescribeAclsResponse> permit(const CallerRef& caller, kafka::Descr
   using Response = kafka::DescribeAclsResponse;
   return amended(need_cluster<Response>(caller, AclOperation::kDescribe), [caller](Response& response) {
     if (caller->may_cluster(AclOperation::kAlter)) return;
-    std::erase_if(response.resources, [&](const auto& one) {
+    const std::size_t hidden = std::erase_if(response.resources, [&](const auto& one) {
       const auto resource = static_cast<AclResource>(one.resource_type);
       if (resource == AclResource::kGroup) return is_group_of_hidden_topic(*caller, one.resource_name);
       return resource == AclResource::kTopic && one.resource_name != metadata::kAnyName &&
              hides_topic(*caller, one.resource_name);
     });
+    // Nothing else tells a user with a rule for all topics that some are denied to it. A backup has to know that.
+    if (hidden > 0 && caller->may(AclOperation::kDescribe, AclResource::kTopic, metadata::kAnyName))
+      response.error_message = "The rules for topics that are denied to this user are left out.";
   });
 }
 
