@@ -233,8 +233,7 @@ void obey_own_limits(const kafka_client::Job& job, JobResult& result) {
     result.verdict->kind = JobVerdict::kReject;
     result.cause += "; that was its last try";
   } else if (const auto wait_ms = own_limit_among(job.record.headers, kBackoffHeader)) {
-    result.verdict->ms =
-        static_cast<std::int32_t>(std::min<std::int64_t>(*wait_ms, kafka::SettleJobsRequest::kWaitMsMax));
+    result.verdict->ms = std::min(*wait_ms, kafka::SettleJobsRequest::kWaitMsMax);
   }
 }
 
