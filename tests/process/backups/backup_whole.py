@@ -59,7 +59,7 @@ class Whole(GateTest):
         self.broker = self.start_gated()
         code, out, err = self.attempt(f"restore {self.saved} --json")
         self.assertEqual((code, lacks_in(json.loads(out))), (NOT_DELIVERED, [("deleted", "z")]), err)
-        self.assertEqual(self.values("a"), ["read first"])
+        self.assertEqual([one["value"] for one in self.records("a")], ["read first"])
 
     def test_a_job_that_a_handler_adds_to_a_new_partition_is_saved(self) -> None:
         def work() -> None:
