@@ -106,7 +106,7 @@ class Schedules:
                 logger.warning("The schedule %s goes on, although %s. %s", row["name"], reason, error)
             self._refused.add(id)
         else:
-            logger.info("The schedule %s is deleted, because %s.", row["name"], reason)
+            logger.warning("The schedule %s is deleted, because %s.", row["name"], reason)
 
     def _rows(self) -> dict[str, Row]:
         """Returns the schedules of tasks, by id."""
