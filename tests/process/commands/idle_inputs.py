@@ -85,7 +85,8 @@ class IdleInputs(CommandTest):
         producers = {"idempotent": self.spawn_producer("plain"), "acks 1": self.spawn_producer("plain", "-a", "1")}
         wait_until("the first lines are there", lambda: len(self.values("plain")) == 2)
         waiting = {line: self.spawn(line) for line in (
-            "consume jobs", "consume jobs --group g", "consume jobs --share s", "queue work jobs --exec true")}
+            "consume jobs", "consume jobs --group g", "consume jobs --share s --at-most-once",
+            "queue work jobs --exec true")}
         wait_until("the members have joined", lambda: len(self.ask("group list")) == 3)
         self.broker.pause()
         waiting.update({line: self.spawn(line) for line in ("cluster health --wait", "cluster drain 1")}, **producers)
