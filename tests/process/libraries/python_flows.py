@@ -132,7 +132,8 @@ class WithBroker(PythonTest):
         app, f, _ = app_of(self.library, rules={"default": {"partitions": 2}})
         with self.assertNoLogs("kontiki"):
             app.declare()
-        self.assertRaisesRegex(kontiki.KontikiError, "No job is stored.*one partition", app.add_flow, [f.job(1)])
+        self.assertRaisesRegex(kontiki.KontikiError, "refused.*one partition", app.add_flow, [f.job(1)])
+        self.assertEqual(f.queue.describe()["written"], 0)
         self.assertEqual(f.add(1).offset, 0)
 
     def test_the_command_gives_results_to_its_children(self):
@@ -221,7 +222,8 @@ class WithoutBatches(PythonTest):
         self.library.queue(f.queue.name).ensure(partitions=2)
         with self.assertNoLogs("kontiki"):
             app.declare()
-        self.assertRaisesRegex(kontiki.KontikiError, "No job is stored.*setting batches", app.add_flow, [f.job(1)])
+        self.assertRaisesRegex(kontiki.KontikiError, "refused.*one partition", app.add_flow, [f.job(1)])
+        self.assertEqual(f.queue.describe()["written"], 0)
         self.assertEqual(f.add(1).offset, 0)
 
 
