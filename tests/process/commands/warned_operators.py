@@ -56,16 +56,17 @@ class WarnedOperators(MirrorTest):
         self.do("mirror promote old --force")
         self.assertEqual(self.warning("topic delete late"), "")
 
-    def test_delayed_messages_for_a_topic_that_has_grown(self):
+    def test_delayed_messages_from_a_topic_that_has_grown(self):
         broker, = self.use(self.one_broker())
         self.do("topic create now -p 2")
         self.do("topic create later --set delivery.topic=now")
+        self.assertIn("First give that topic 3 partitions", self.attempt("topic alter now --partitions 3")[2])
         for count in 0, 1:
             for value in "ab":
                 self.do("produce later -p 0", stdin=f"{value}{count}\n")
                 wait_until("it is delivered", lambda: f"{value}{count}" in self.do("consume now -e"))
             self.assertEqual(broker.log_text().count("later-0 delivers to the topic now"), count)
-            self.do(f"topic alter now --partitions {3 + count}")
+            self.do(f"topic alter later --partitions {3 + count}")
 
     def test_settings_that_let_in_too_many(self):
         self.assertIn("may change the rules", self.checked(*self.logins(), "--allow.everyone.if.no.acl.found", "true"))
