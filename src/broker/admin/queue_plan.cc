@@ -276,10 +276,14 @@ AdminResult<void> QueuePlanner::add_results(const std::string& queue, const meta
         {.id = present->id, .set = {{"retention.ms", std::to_string(results_ms)}}, .remove = {}});
     return {};
   }
-  auto topic = topics_.create(one_partition_named(name, replicas));
+  // The planner of topics still sees the queue's old rule, which may reserve the name and has another time.
+  auto wanted = one_partition_named(name, replicas);
+  wanted.configs.push_back({std::string(metadata::kTakesResults), "true"});
+  auto topic = topics_.create(wanted);
   if (!topic)
     return refused(topic.error().code, fmt::format("The topic {} for results cannot be created. {}", name,
                                                    topic.error().message));
+  topic->configs.erase("retention.ms");
   metadata::complete_results_topic(results_ms, topic->configs);
   command.created.push_back(std::move(*topic));
   return {};

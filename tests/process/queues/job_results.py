@@ -79,7 +79,7 @@ class JobResults(ResultTest):
             self.assertEqual(client.queue("q").wait(kontiki.Place(added.partition, added.offset)), "BOB")
 
     def test_a_job_from_before_the_setting_says_that_its_result_is_missing(self):
-        self.start("")
+        self.start("--results 0")
         self.add("early")
         held = self.take()
         self.do("queue alter q --results 1h")
@@ -87,6 +87,13 @@ class JobResults(ResultTest):
         self.finish("later")
         self.assertEqual(self.verdict("accept", held["early"]), 200)
         self.fails("queue job wait q early", REFUSED, "had started before")
+
+    def test_a_queue_with_automatic_results_gets_a_time_before_its_first_result(self):
+        self.start("")
+        self.do("queue alter q --results 1h")
+        self.assertEqual(self.settings("results.q")["retention.ms"], "3600000")
+        self.finish("a")
+        self.assert_results("a")
 
     def test_bad_input_changes_nothing(self):
         self.start()
