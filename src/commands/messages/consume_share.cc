@@ -29,6 +29,25 @@ coro::Task<bool> has_read_topic(kafka_client::Client& client, const kafka_client
       positions, [&](const auto& one) { return one.first.topic == queue.topic && one.second.offset >= 0; });
 }
 
+coro::Task<kafka_client::GroupOffsets> offsets_at_start(kafka_client::Client& client, const std::string& name,
+                                                        std::int64_t moment) {
+  const kafka_client::TopicRef topic = co_await client.topic(name);
+  const auto partitions = kafka_client::partitions_of(*topic);
+  const kafka_client::Offsets starts = co_await kafka_client::offsets_at(client, partitions, moment);
+  kafka_client::GroupOffsets offsets;
+  for (const auto& one : starts) offsets[one.first].offset = one.second;
+  co_return offsets;
+}
+
+// The brokers begin the group of a user who may not change its settings at the oldest record.
+coro::Task<> move_new_group_to_end(kafka_client::Client& client, const kafka_client::QueueName& queue) {
+  const kafka_client::GroupOffsets ends = co_await offsets_at_start(client, queue.topic, kafka_client::kEnd);
+  const coro::Task<> setting = kafka_client::set_share_offsets(client, queue.group, ends);
+  const auto set = co_await attempt(setting);
+  // A member that has joined meanwhile has chosen the start.
+  if (!set && set.error().error != kafka::ErrorCode::kNonEmptyGroup) co_await unexpected(set.error());
+}
+
 // A group's setting names its start in all topics. So --from for a further topic of the group sets offsets.
 coro::Task<> start_further_topic(kafka_client::Client& client, const kafka_client::QueueName& queue,
                                  const std::string& start) {
@@ -36,12 +55,8 @@ coro::Task<> start_further_topic(kafka_client::Client& client, const kafka_clien
   if (has_read) co_return;
   const std::string stored = co_await kafka_client::start_of_group(client, queue.group);
   if (stored == start) co_return;
-  const kafka_client::TopicRef topic = co_await client.topic(queue.topic);
-  const auto partitions = kafka_client::partitions_of(*topic);
   const std::int64_t moment = start == "latest" ? kafka_client::kEnd : kafka_client::kBeginning;
-  const kafka_client::Offsets starts = co_await kafka_client::offsets_at(client, partitions, moment);
-  kafka_client::GroupOffsets offsets;
-  for (const auto& one : starts) offsets[one.first].offset = one.second;
+  const kafka_client::GroupOffsets offsets = co_await offsets_at_start(client, queue.topic, moment);
   const coro::Task<> setting = kafka_client::set_share_offsets(client, queue.group, offsets);
   const auto set = co_await attempt(setting);
   if (set) co_return;
@@ -79,6 +94,7 @@ coro::Task<> prepare_share_group(std::FILE* err, kafka_client::Client& client,
   if (made.start_refusal && (start || !is_kontiki)) co_await unexpected(*made.start_refusal);
   if (!made.is_complete) {
     co_await kafka_client::prepare_group(client, queue);
+    if (start == "latest") co_await move_new_group_to_end(client, queue);
     cli::print_notice(err, "kontiki: share group '{}' is new\n", queue.group);
     co_return;
   }
