@@ -10,7 +10,9 @@ class LastRefusal:
         self._noted: tuple[float, Unavailable] | None = None
 
     def note(self, error: Unavailable) -> None:
-        if error.code is not None:
+        """A proxy's answer counts too, but does not replace a broker's."""
+        has_reason = self._noted is not None and self._noted[1].code is not None
+        if error.code is not None or (error.status is not None and not has_reason):
             self._noted = clock(), error
 
     def explain(self, error: Unavailable, since: float) -> Unavailable:
@@ -18,7 +20,7 @@ class LastRefusal:
         if error.code is not None or self._noted is None:
             return error
         when, refusal = self._noted
-        if when < since:
+        if when < since or (refusal.code is None and error.status is not None):
             return error
         message = with_sentence(error, f"An earlier request was refused: {refusal}")
         return Unavailable(message, refusal.status, refusal.code)

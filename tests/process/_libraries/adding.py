@@ -39,9 +39,10 @@ def a_bad_add_stores_nothing(scene):
     call = scene.caller().call
     has(call("add", "job", 1), kind="KontikiError", status=404)
     assert scene.queue not in scene.http.get("/topics")
-    scene.create()
+    scene.create(unique_until="off")
+    setting = {"python": "unique_until", "typescript": "uniqueUntil"}[scene.language]
     for text, options in (("delay", {"delay": "soon"}), ("dealy", {"dealy": 1}), ("key", {"key": 7}),
-                          ("empty", {"unique_id": ""}), ("unique_until", {"unique_id": "u"})):
+                          ("empty", {"unique_id": ""}), (setting, {"unique_id": "u"})):
         assert text in call("add", "job", 1, **options)["message"], options
         assert text in call("add_many", [{"name": "fine"}, {"name": "job", **options}])["message"], options
     has(call("add_many", []), value=[])

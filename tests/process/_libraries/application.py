@@ -70,7 +70,6 @@ def work(job):
         case ["hold and stop"]:
             hold(job, False)
             worker.stop()
-    return ValueError("a returned value means nothing")
 
 
 def next_token():

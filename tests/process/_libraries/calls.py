@@ -87,11 +87,12 @@ def every_form_of_an_answer_is_read(scene):
         has(call("describe"), value={"a": "ü"})
 
 
-def a_missing_route_names_the_url_and_the_upgrade(scene):
-    call = scene.caller([f"{scene.urls[0]}/no-such-prefix/"]).call
+def a_missing_route_names_the_url_and_no_missing_job(scene):
+    call = scene.caller([f"{scene.urls[0]}/no-such-prefix/"], timeout=5).call
     for method in ("get", "cancel", "unschedule"):
-        message = call(method, "id")["message"]
-        assert "Check the URL" in message and "upgrade the brokers first" in message, message
+        error = call(method, "id")
+        has(error, kind="Unavailable", code=None)
+        assert "/no-such-prefix/" in error["message"] and "Check the URL" in error["message"], error
 
 
 def mistakes_are_refused_at_once(scene):

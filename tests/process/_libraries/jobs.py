@@ -1,5 +1,6 @@
 """Situations of a worker in a healthy cluster."""
 import json
+import re
 import signal
 import time
 
@@ -232,7 +233,7 @@ def run_needs_a_queue(scene):
     has(scene.worker().ends(), kind="KontikiError", status=404, code=40401)
     scene.http.post("/api/topics", {"name": scene.queue})
     assert "is not a queue" in scene.worker().ends()["message"]
-    assert "--adopt" in scene.caller().call("ensure")["message"]
+    assert re.search(r"ensure\(.*adopt", scene.caller().call("ensure")["message"])
 
 
 def a_deleted_queue_ends_the_worker(scene):

@@ -37,7 +37,7 @@ def a_job_has_its_own_tries_timeout_and_backoff(scene):
     for wrong in ({"tries": 0}, {"timeout": 0}, {"backoff": -1}):
         assert " must be " in call("add", "job", None, **wrong)["message"]
     worker = scene.worker(handlers={"job": {"tries": 1}})
-    for id, count in (("two", 2), ("many", 3), ("usual", 1)):
+    for id, count in (("two", 2), ("many", 9), ("usual", 1)):
         scene.job(id, state="dead", delivery_count=count)
     patient = scene.job("patient", state="waiting", delivery_count=1)
     assert patient["due_ms"] >= patient["timestamp_ms"] + 3_000_000

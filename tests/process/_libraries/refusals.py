@@ -26,6 +26,12 @@ def a_later_failure_does_not_hide_the_reason(scene):
         has_the_reason(call("describe"))
 
 
+def silence_does_not_hide_the_answer_of_a_proxy(scene):
+    proxy = scene.proxy()
+    proxy.fate = lambda path: SILENCE if proxy.requests else 520
+    has(scene.caller([proxy.url], timeout=5).call("describe"), kind="Unavailable", status=520, code=None)
+
+
 def adds_that_wait_get_the_reason_and_later_ones_do_not(scene):
     proxy, call = refusing(scene, 5, SILENCE)  # all adds have begun before the last refusal
     jobs = [{"name": "job", "data": None, "key": "one"}] * 5
