@@ -19,7 +19,8 @@ class AddedPartitions(Column):
             self.assertIn("unfinished events", self.admin.attempt(f"topic alter {way.topic} --partitions 3")[2])
             way.finish()
         way.partitions = 3
-        for topic in way.topics:
+        # A topic that delays messages must grow before their target.
+        for topic in sorted(way.topics, key=lambda name: name != way.inlet):
             code, _, warning = self.admin.attempt(f"topic alter {topic} --partitions 3")
             self.assertEqual(code, 0, warning)
         way.write(way.records("after"))
