@@ -96,8 +96,9 @@ class WholeLetters(CommandTest):
         self.assertEqual(self.http.ask("DELETE", "/api/group?name=jobs")[0], 409)
         self.assertEqual((self.ready("jobs"), len(self.letters("dlq.jobs", 1))), (1, 1))
 
-        for group, topic in ("jobs", "jobs"), ("kontiki-dlq.dlq.jobs", "dlq.jobs"):
-            self.fails(f"group reset-offsets {group} -t {topic} --to-latest", 0, "A move forward")
+        self.fails("group reset-offsets jobs -t jobs --to-latest", 0, "finishes jobs that no worker has done")
+        self.do("dlq drop dlq.jobs")  # makes the group
+        self.fails("group reset-offsets kontiki-dlq.dlq.jobs -t dlq.jobs --to-latest", 0, "drops letters")
         rewound = self.http.must("POST", "/api/group/rewind?name=mail", {"topic": "mail", "to": "end"})
         self.assertIn("finishes jobs", rewound["warning"])
         self.assertEqual([self.attempt(f"topic {line} plain")[2] for line in ("trim --all", "delete")], ["", ""])
