@@ -276,6 +276,8 @@ class OpenApi(ConsoleTest):
                   topic="news", subscription="readers")
         self.filled("groups", "GET /api/groups", subscriptions=True)
         self.call("POST /topics/{topic}/publish", {"jobs": [{"value": "v", "token": "t"}]}, topic="news")
+        self.assertEqual(self.filled("backlog", "GET /api/topics/{topic}/subscriptions/{subscription}", topic="news",
+                                     subscription="readers"), 1)
 
     def whole(self):
         self.do("topic create moving -r 1")
