@@ -77,7 +77,7 @@ class LibraryWatches(NodeTest):
 
         callers = self.callers("many", 1100, brokers[0])
         self.await_watches(callers, 1100)
-        self.finish("many", callers, [None] * 1100)
+        self.finish("many", callers, list(range(1100)))
         for _, proxy in callers:
             # On a slow machine, a request may time out, or a wait may check its job.
             early = proxy.requests[0].time + 3
