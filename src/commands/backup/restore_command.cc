@@ -4,6 +4,7 @@
 #include "backup/merging/merger.h"
 #include "backup/restoring/bucket_topics.h"
 #include "backup/restoring/restore_planner.h"
+#include "backup/restoring/restored_rules.h"
 #include "backup/restoring/restorer.h"
 #include "base/limits.h"
 #include "bucket/bucket.h"
@@ -18,6 +19,10 @@
 
 namespace kontiki::commands {
 namespace {
+
+struct RestoreFlags : backup::RestoreOptions {
+  bool omits_rules = false;
+};
 
 void print_backups(Io& io, const backup::BackupStore& store, const std::vector<backup::ListedBackup>& backups,
                    bool as_json) {
@@ -115,8 +120,8 @@ Outcome<void> show_restore_plan(Io& io, Session& session, const backup::RestoreO
   return {};
 }
 
-int run_restore(Io& io, const backup::RestoreOptions& given) {
-  backup::RestoreOptions options = given;
+int run_restore(Io& io, const RestoreFlags& given) {
+  RestoreFlags options = given;
   if ((options.merges || !options.new_name.empty()) && options.topics.size() != 1)
     return fail(io,
                 {ExitCode::kUsage, fmt::format("{} takes exactly one --topic; run the command once for each",
@@ -144,6 +149,8 @@ int run_restore(Io& io, const backup::RestoreOptions& given) {
   if (const int code = options.bucket.empty() ? 0 : run_in_session(io, find_tiered); code != 0) return code;
   if (const auto checked = backup::check_chosen_topics(options, *manifest); !checked)
     return fail(io, checked.error());
+  const auto saved_rules = manifest->rules;
+  if (options.omits_rules) manifest->rules.clear();
   auto renaming = rename_chosen(io, options, *manifest);
   if (!renaming) return fail(io, renaming.error());
   const backup::BackupReader reader(**store, manifest->parts, std::move(*renaming));
@@ -152,8 +159,16 @@ int run_restore(Io& io, const backup::RestoreOptions& given) {
     if (!options.is_only_named && options.new_name.empty())
       if (auto added = backup::add_parts_to_restore(session, io.err, *manifest, options.topics); !added)
         return added;
+    if (auto fits = options.topics.empty() ? backup::check_rules_fit(session, *manifest) : Outcome<void>{};
+        !fits)
+      return fits;
     auto plan = backup::plan_restore(io, session, options, reader, std::move(*manifest), tiered.get());
     if (!plan) return unexpected(plan.error());
+    if (!options.new_name.empty() && !options.omits_rules)
+      if (auto denied =
+              backup::deny_copies_like_originals(io, session, *plan, saved_rules, options.is_dry_run);
+          !denied)
+        return denied;
     if (options.is_dry_run) return show_restore_plan(io, session, options, *plan);
     catch_interrupts();
     return backup::carry_out_restore(io, session, options, *plan);
@@ -202,6 +217,10 @@ void add_restore_command(Syntax kontiki) {
       .excludes(merge);
   command.boolean("--without-schemas", options.omits_schemas,
                   "leave the schemas out; the ids in the records may then name other schemas");
+  command
+      .boolean("--without-rules", options.omits_rules,
+               "add no ACLs, although users whom they kept out may then read the messages")
+      .excludes(merge);
   const auto keep_expired =
       command
           .boolean("--keep-expired", options.keeps_expired,

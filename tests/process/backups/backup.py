@@ -41,6 +41,37 @@ class Backup(CommandTest):
         self.assertEqual(self.values("t --share workers"), ["new"])
         self.fails(f"restore {self.saved}", REFUSED, "exists already")
 
+    def test_brokers_without_acls_get_no_message_of_a_backup_with_rules(self):
+        self.use_secured_broker()
+        self.do("acl deny bob read --topic t")
+        self.do("produce t", stdin="secret\n")
+        self.back_up_and_lose_cluster()
+        self.use(self.one_broker())
+        for flags in "--dry-run", "":
+            self.fails(f"restore {self.saved} {flags}", REFUSED, "--users FILE --acls true")
+        self.assertEqual(self.ask("topic list"), [])
+        self.assertEqual(self.ask(f"restore {self.saved} --without-rules")["rules"], 0)
+        self.assertEqual(self.values("t"), ["secret"])
+
+    def test_a_copy_denies_what_its_original_denies(self):
+        self.use_secured_broker()
+        self.do("user add bob", stdin="builder\n")
+        self.do("queue create payroll")
+        for topic in "payroll", "dlq.payroll":
+            self.do(f"produce {topic}", stdin="secret\n")
+        self.do(f"backup {self.home}/saved")
+        self.do("acl allow bob read --topic *")
+        self.do("acl deny bob read --topic payroll --topic dlq.pay*")
+        rules = self.ask("acl list")
+        self.fails(f"restore {self.home}/saved --topic payroll --as old --dry-run", 0, "would get 2 ACLs")
+        self.do(f"restore {self.home}/saved --topic payroll --as open --without-rules")
+        self.assertEqual(self.ask("acl list"), rules)
+        self.do(f"restore {self.home}/saved --topic payroll --as old")
+        self.log_in("bob", "builder")
+        for topic in "old", "dlq.old":
+            self.fails(f"consume {topic} -e", REFUSED, "AUTHORIZATION_FAILED")
+        self.assertEqual(self.values("open"), ["secret"])
+
     def test_rules_return_and_users_are_listed(self):
         self.use_secured_broker()
         self.do("user add bob", stdin="builder\n")
