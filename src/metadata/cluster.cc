@@ -298,23 +298,6 @@ Error Cluster::check_command(const DeleteTopic& command) const {
   return has_room || !leaves_tombstone(*found) ? Error::kNone : Error::kLimit;
 }
 
-void Cluster::execute(const DeleteTopic& command, ApplyResult& result) {
-  const auto it = topics_.find(names_.at(command.id));
-  if (leaves_tombstone(it->second)) tiering_.tombstones.emplace(command.id, it->first);
-  for (const PartitionInfo& partition : it->second.partitions) {
-    places_.remove_from(partition.log_id);
-    count_replicas(partition, -1);
-    reassigning_.erase(partition.log_id);
-    schedules_.remove_all_in(partition.log_id);
-  }
-  collisions_.erase(collision_key(it->first));
-  names_.erase(command.id);
-  subscriptions_.remove_topic(command.id);
-  links_.change_topic(it->first, it->second.configs, {});
-  result.changes.push_back(TopicDeleted{std::move(it->second)});
-  topics_.erase(it);
-}
-
 Error Cluster::check_command(const CreatePartitions& command) const {
   const Topic* found = topic(command.id);
   return found != nullptr && found->is_copy() ? Error::kIsCopy : check_growth(command);

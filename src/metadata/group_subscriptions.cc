@@ -1,14 +1,19 @@
-// Cluster: the commands that change which topics share groups read, and the making of queues.
+// Cluster: the commands that change which topics share groups read, the making of queues, and the deletion of topics.
 #include "base/limits.h"
 #include "metadata/cluster.h"
 #include "metadata/names.h"
 #include "metadata/replay_levels.h"
 #include "metadata/subscriptions.h"
 
+#include <cstdint>
 #include <iterator>
+#include <utility>
 
 namespace kontiki::metadata {
 namespace {
+
+// From this level on, a subscription is deleted with its topic.
+constexpr std::uint32_t kLevelOfEndingSubscriptions = 13;
 
 bool is_name_of_a_group(std::string_view group) {
   return !group.empty() && group.size() <= limits::kMetadataTextBytesMax;
@@ -100,6 +105,29 @@ void Cluster::execute(const ReleaseTopics& command, ApplyResult& result) {
               result);
   }
   if (is_deletion) group_configs_.note_deletion(command.group, applied_);
+}
+
+void Cluster::execute(const DeleteTopic& command, ApplyResult& result) {
+  const auto it = topics_.find(names_.at(command.id));
+  if (leaves_tombstone(it->second)) tiering_.tombstones.emplace(command.id, it->first);
+  // A new topic of this name lacks the settings that keep unfinished events, so no take may revive a subscription.
+  // The mirror of a copy brings both back.
+  if (level_ >= kLevelOfEndingSubscriptions && !it->second.is_copy())
+    for (const auto& hold : subscriptions_of(command.id))
+      if (has_subscription(*this, it->second, hold.first) && subscriptions_.topics_of(hold.first).size() == 1)
+        group_configs_.note_deletion(hold.first, applied_);
+  for (const PartitionInfo& partition : it->second.partitions) {
+    places_.remove_from(partition.log_id);
+    count_replicas(partition, -1);
+    reassigning_.erase(partition.log_id);
+    schedules_.remove_all_in(partition.log_id);
+  }
+  collisions_.erase(collision_key(it->first));
+  names_.erase(command.id);
+  subscriptions_.remove_topic(command.id);
+  links_.change_topic(it->first, it->second.configs, {});
+  result.changes.push_back(TopicDeleted{std::move(it->second)});
+  topics_.erase(it);
 }
 
 }  // namespace kontiki::metadata

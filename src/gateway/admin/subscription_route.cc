@@ -87,6 +87,14 @@ Task<> keep_unfinished_events(Client& client, const std::string& topic, bool onl
   co_await std::move(changed);
 }
 
+// A restart with another log.cleanup.policy would compact a topic that has no policy of its own.
+Task<> store_cleanup_policy(Client& client, const std::string& topic) {
+  const auto stored = co_await kafka_client::read_settings(client, kafka_client::SettingsOf::kTopic, topic);
+  SettingChanges changes;
+  changes["cleanup.policy"] = kafka_client::values_of(stored)["cleanup.policy"];
+  co_await kafka_client::change_settings(client, kafka_client::SettingsOf::kTopic, topic, changes);
+}
+
 Task<Answer> put_subscription(Call& call) {
   const json::value body = co_await call.json_body("start tries backoff_ms backoff_max_ms lock_ms ordered");
   std::string error;
@@ -114,6 +122,12 @@ Task<Answer> put_subscription(Call& call) {
   if (held.settings) co_await check_subscribed_topic(name, held, namesake);
   if (held.settings && !held.settings->queue.keeps_unfinished)
     co_await keep_unfinished_events(client, name.topic, false);
+  if (held.settings && !held.configs.contains("cleanup.policy")) {
+    const Task<> storing = store_cleanup_policy(client, name.topic);
+    const Outcome<> stored = co_await attempt(storing);
+    // A user who may only read can subscribe to a topic that has retention.unfinished.
+    if (!stored && stored.error().passes()) co_await unexpected(stored.error());
+  }
   co_return Answer(json::object{{"group", name.group}});
 }
 

@@ -97,6 +97,35 @@ class Deletion(SubscriptionTest):
         self.do("group delete orders.own")
         self.assertEqual(self.drain("orders.own"), ["a"])
 
+    def test_it_goes_with_its_topic(self):
+        self.start()
+        self.subscribe()
+        self.publish("old")
+        self.do("topic delete orders --force")
+        self.do("topic create orders -p 1")
+        self.publish("new")
+        status, answer = self.http.ask("POST", f"/queues/orders/{BILLING}/take")
+        self.assertEqual((status, answer["error_code"]), (404, 40405))
+        self.subscribe()
+        self.fails("topic alter orders --set retention.unfinished=false", REFUSED, "has subscriptions")
+        self.assertEqual(self.drain(BILLING), ["new"])
+
+    def test_a_restart_with_another_default_does_not_compact_its_topic(self):
+        self.start()
+        self.do("topic create plain")
+        self.subscribe()
+        broker, = self.brokers
+        broker.stop()
+        broker.options += ["--log.cleanup.policy", "compact"]
+        broker.start()
+        broker.wait_ready()
+
+        def policy(topic):
+            shown = self.http.get(f"/api/topics/{topic}/settings")["settings"]
+            return next(one["value"] for one in shown if one["name"] == "cleanup.policy")
+        until("the default applies", lambda: policy("plain") == "compact")
+        self.assertEqual(policy("orders"), "delete")
+
     def test_the_last_one_frees_only_the_hold_of_a_subscription(self):
         def holds():
             shown = self.http.get("/api/topics/orders/settings")["settings"]

@@ -46,5 +46,24 @@ TEST_F(SubscriptionsTest, ADeclaredOneIsDeletedUntilItHoldsItsTopicAgain) {
   EXPECT_FALSE(is_deleted_subscription(cluster, "t", "t.a"));
 }
 
+TEST_F(SubscriptionsTest, ADeclaredOneIsDeletedWithItsTopic) {
+  subscribe(13, temporary_hold());
+  apply(SetGroupConfigs{"t.a", {{"share.release.backoff.mode", "exponential"}}, {}});
+  apply(SetGroupConfigs{"t.b", {{"share.auto.offset.reset", "earliest"}}, {}});
+  apply(DeleteTopic{uuid(1)});
+  apply(CreateTopic{"t", uuid(2), {}, {nodes({1})}});
+  EXPECT_TRUE(is_deleted_subscription(cluster, "t", "t.a"));
+  EXPECT_FALSE(cluster.is_deleted_group("t.b"));
+  apply(HoldTopic{"t.a", uuid(2), 6});
+  EXPECT_FALSE(is_deleted_subscription(cluster, "t", "t.a"));
+}
+
+TEST_F(SubscriptionsTest, AtLevel12ItOutlivesItsTopicAsOnReleasedBrokers) {
+  subscribe(12, temporary_hold());
+  apply(SetGroupConfigs{"t.a", {{"share.release.backoff.mode", "exponential"}}, {}});
+  apply(DeleteTopic{uuid(1)});
+  EXPECT_FALSE(cluster.is_deleted_group("t.a"));
+}
+
 }  // namespace
 }  // namespace kontiki::metadata
