@@ -74,6 +74,13 @@ ConfigResult check_ways_around_logins(const ServerConfig& config) {
   return {};
 }
 
+// An empty variable for such a setting is mostly one that a compose file has failed to fill.
+bool turns_protection_on(std::string_view key) {
+  return key == "users" || key == "acls" || key == "oauth-issuer" || key == "tls-certificate" ||
+         key == "tls-key" || key == "tls-client-ca" || key == "peer-tls-certificate" ||
+         key == "peer-tls-key" || key == "peer-tls-ca";
+}
+
 ConfigResult check_backups(const ServerConfig& config) {
   const std::string& place = config.backups.place;
   if (place.empty() && (config.given.contains("backup-every") || config.given.contains("backup-keep")))
@@ -181,6 +188,10 @@ Result<ServerConfig, std::string> make_server_config(const std::optional<std::st
   }
   for (const auto& [name, value] : environment) {
     const auto named = find_key(name, Source::kEnvironment);
+    if (value.empty() && named && turns_protection_on(named->key.name()))
+      return unexpected(fmt::format(
+          "the environment variable {} is empty, so the broker could run without that protection; give it a value, or unset it",
+          name));
     if (value.empty() || (!named && is_variable_of_others(name, value))) continue;
     if (!named)
       return unexpected(

@@ -76,7 +76,8 @@ Outcome<TopicInfo> topic_of_letters(Session& session, const DlqOptions& options)
   if (!have_arrived) return topic;
   topic = session.topic(options.topic);
   if (!topic && !*have_arrived)
-    topic.error().message += fmt::format(". Also, {}", kafka_client::kLateLetters);
+    topic.error().message += fmt::format(
+        ". Dead jobs wait for this topic; create it with `kontiki topic create {}`", options.topic);
   return topic;
 }
 

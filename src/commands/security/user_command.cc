@@ -76,7 +76,8 @@ int run_add(Io& io, const UserOptions& options) {
   return run_in_session(io, [&](Session& session) {
     auto added = session.run(kafka_client::store_password(session.client(), options.name, *line),
                              "change user " + options.name, kUserDoubt);
-    if (added) fmt::print(io.out, "user {} can log in\n", printable(options.name));
+    if (added)
+      fmt::print(io.out, "user {} can log in to brokers that run with --users\n", printable(options.name));
     return added;
   });
 }

@@ -195,7 +195,9 @@ Outcome<void> run_topic_delete(Io& io, Session& session, const TopicOptions& opt
   // A refusal leaves all topics, since they may be the parts of one queue.
   for (const std::string& name : options.names) {
     if (options.is_forced) break;
-    if (auto spared = session.run(kafka_client::refuse_loss_by_deletion(session.client(), name)); !spared)
+    if (auto spared =
+            session.run(kafka_client::refuse_loss_by_deletion(session.client(), name, options.names));
+        !spared)
       return spared;
   }
   for (const std::string& name : options.names)

@@ -109,8 +109,11 @@ Task<> Letters::await_arrivals() {
   const auto finding = client_.current_topic(in_.topic);
   const auto topic = co_await attempt(finding);
   if (!topic && topic.error().code == Code::kNoTopic)
-    co_await refuse(Code::kConflict,
-                    fmt::format("The topic '{}' does not exist, and {}.", in_.topic, kLateLetters));
+    co_await refuse(
+        Code::kConflict,
+        fmt::format(
+            "The topic '{0}' does not exist, and dead jobs wait for it. Create it with `kontiki topic create {0}`.",
+            in_.topic));
 }
 
 // The broker knows whether a queue takes letters. A user who may not ask that cannot move letters either.

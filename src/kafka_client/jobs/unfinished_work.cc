@@ -1,12 +1,14 @@
 #include "kafka_client/jobs/unfinished_work.h"
 
 #include "kafka/dead_letter.h"
+#include "kafka/messages/describe_ties.h"
 #include "kafka/messages/list_delayed.h"
 #include "kafka_client/jobs/queues.h"
 #include "kafka_client/jobs/share_records.h"
 #include "kafka_client/jobs/subscriptions.h"
 #include "kafka_client/mirrors/queue_state.h"
 #include "kafka_client/removal.h"
+#include "metadata/queues.h"
 #include "metadata/result_topics.h"
 #include "metadata/settings/topic_configs.h"
 #include "metadata/subscriptions.h"
@@ -150,16 +152,72 @@ Task<> refuse_loss_of_auto_results(Client& client, const std::string& topic) {
                     topic, name));
 }
 
-}  // namespace
-
-Task<> refuse_loss_by_deletion(Client& client, const std::string& topic) {
+// The result is empty if the topic does not exist, or is hidden from this user.
+Task<Offsets> ends_of_whole_topic(Client& client, const std::string& topic) {
   const Task<TopicRef> finding = client.current_topic(topic);
   const Outcome<TopicRef> found = co_await attempt(finding);
   if (!found && found.error().passes()) co_await unexpected(found.error());
-  if (!found) co_return;
   Offsets ends;
+  if (!found) co_return ends;
   for (const TopicPartition& one : partitions_of(**found)) ends[one] = kWholePartition;
+  co_return ends;
+}
+
+// The open letters of a queue could not be sent back without it.
+Task<> refuse_loss_of_origin(Client& client, const std::string& topic) {
+  const Task<Queue> finding = find_queue(client, topic);
+  const Outcome<Queue> queue = co_await attempt(finding);
+  if (!queue && queue.error().passes()) co_await unexpected(queue.error());
+  const std::string letters = metadata::own_dead_letter_topic(topic);
+  if (!queue || queue->rules.dead_letter_topic != letters) co_return;
+  const Offsets ends = co_await ends_of_whole_topic(client, letters);
+  if (ends.empty()) co_return;
+  const Task<std::vector<std::string>> naming = name_losses(client, letters, ends);
+  const auto losses = co_await attempt(naming);
+  if (losses && losses->empty()) co_return;
+  const std::vector<std::string> names(1, topic);
+  co_await check_may_delete(client, names);
+  const std::string work = losses ? fmt::format("{}", fmt::join(*losses, ", ")) : losses.error().message;
+  co_await refuse(
+      Code::kConflict,
+      fmt::format("The queue '{}' {} unfinished work in '{}' ({}). To delete it anyway, add --force, or "
+                  "?force=true over HTTP.",
+                  topic, losses ? "has" : "may have", letters, work));
+}
+
+// Dead jobs wait for as long as the topic of their letters is missing.
+Task<> refuse_loss_of_letter_topic(Client& client, const std::string& topic,
+                                   std::span<const std::string> together) {
+  kafka::DescribeTiesRequest request{.wants_letter_sources = true};
+  request.topics.push_back(topic);
+  auto step = [&] { return client.ask_any(request); };
+  const kafka::DescribeTiesResponse response = co_await client.insist(step);
+  co_await check(response.error_code, "find the sources of dead letters");
+  std::string sender;
+  for (const kafka::TopicTies& ties : response.topics)
+    for (const kafka::LetterSource& source : ties.letter_sources)
+      if (sender.empty() && source.topic != topic && !std::ranges::contains(together, source.topic))
+        sender = source.group;
+  if (sender.empty()) co_return;
+  const std::vector<std::string> names(1, topic);
+  co_await check_may_delete(client, names);
+  co_await refuse(
+      Code::kConflict,
+      fmt::format("The topic '{}' takes the dead letters of '{}', whose dead jobs would be stuck without it. "
+                  "To delete it anyway, add --force, or ?force=true over HTTP.",
+                  topic, sender));
+}
+
+}  // namespace
+
+Task<> refuse_loss_by_deletion(Client& client, const std::string& topic,
+                               std::span<const std::string> together) {
+  const Offsets ends = co_await ends_of_whole_topic(client, topic);
+  if (ends.empty()) co_return;
   co_await refuse_loss_by_trim(client, topic, ends);
+  if (!co_await client.is_kontiki()) co_return;
+  co_await refuse_loss_of_origin(client, topic);
+  co_await refuse_loss_of_letter_topic(client, topic, together);
 }
 
 Task<> refuse_loss_by_trim(Client& client, const std::string& topic, const Offsets& ends) {

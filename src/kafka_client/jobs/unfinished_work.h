@@ -5,6 +5,7 @@
 
 #include "kafka_client/offsets.h"
 
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -14,7 +15,9 @@ inline constexpr std::string_view kForceAdvice = "To delete them too, add --forc
 
 // Both refuse with Code::kConflict, and also fail if the work cannot be counted. They leave it to the deletion to
 // report a missing topic.
-Task<> refuse_loss_by_deletion(Client& client, const std::string& topic);
+// A deletion is also refused if it parts a queue from its dead letters. The topics of `together` go as well.
+Task<> refuse_loss_by_deletion(Client& client, const std::string& topic,
+                               std::span<const std::string> together = {});
 // The messages before `ends` are about to go.
 Task<> refuse_loss_by_trim(Client& client, const std::string& topic, const Offsets& ends);
 // The group is about to be deleted. It refuses likewise if that is a subscription with unfinished events.

@@ -29,7 +29,7 @@ class UnfinishedRestore(ScheduleTest):
         self.stop_half_way()
         advised, = re.findall(r"`kontiki (topic alter [^`]+)`", self.attempt("cluster health")[1])
         self.do(advised.replace("TOPIC", "jobs"))
-        self.do("topic delete dlq.jobs")
+        self.do("topic delete dlq.jobs --force")
         self.do("queue create jobs --adopt")
         self.assertEqual(self.health(), (0, {}))
 

@@ -151,7 +151,7 @@ class Groups(WorkTest):
         self.start(1)
         self.do("produce t", stdin="a\n")
         self.assertEqual(self.values("t --share g"), ["a"])
-        self.do("topic delete dlq.g")
+        self.do("topic delete dlq.g --force")
         self.do("produce t", stdin="b\n")
         worker = self.spawn("consume t --share g -e --exec", "exit 65")
         self.await_line(worker, "the dead-letter topic 'dlq.g' does not exist")

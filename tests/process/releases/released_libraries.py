@@ -26,6 +26,13 @@ SCRIPTS = (
     ("libraries/result_manual.py", "typescript"),
     ("queues/workers_through_stops.py", "python_worker_of_the_manual", "node_worker_of_the_manual"),
 )
+# The changelog's upgrade steps, as changes to the release's situations: a file of _libraries, its old text and the new.
+UPGRADE_STEPS = (
+    ("scene.py", '"keep_ms": None}', '"keep_ms": None, "results_ms": 0}'),
+    ("adding.py", "scene.create()\n    for text, options", 'scene.create(unique_until="off")\n    for text, options'),
+    ("adding.py", "no_mistake(scene):\n    scene.create()", 'no_mistake(scene):\n    scene.create(unique_until="off")'),
+    ("options.py", '("many", 3)', '("many", 9)'),
+)
 
 
 def tutorials_in(folder):
@@ -41,6 +48,10 @@ class ReleasedLibraries(unittest.TestCase):
         packed = subprocess.run(["git", "-C", ROOT, "archive", RELEASE, *FILES], stdout=subprocess.PIPE, check=False)
         self.assertEqual(packed.returncode, 0, f"this clone lacks {RELEASE}; run: git fetch --unshallow")
         subprocess.run(["tar", "-x", "-C", folder], input=packed.stdout, check=True)
+        for name, old, new in UPGRADE_STEPS:
+            file = folder / "tests/process/_libraries" / name
+            self.assertEqual(file.read_text().count(old), 1, old)
+            file.write_text(file.read_text().replace(old, new))
         # The release's own helpers choose its libraries. Today's helpers would choose today's.
         variables = {**os.environ, "PYTHONPATH": f"{folder}/tests/process", "KONTIKI_REWRITE": "0"}
 

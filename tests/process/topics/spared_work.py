@@ -50,6 +50,24 @@ class SparedWork(CommandTest):
         self.http.must("DELETE", "/api/topics/orders?force=true")
         self.assertFalse(losses.keys() & self.do("topic list --names").split())
 
+    def test_a_queue_and_its_dead_letters_are_parted_only_by_force(self):
+        self.fails("topic delete dlq.invoices", REFUSED, "takes the dead letters of 'invoices'")
+        self.assertEqual(self.http.ask("DELETE", "/api/topics/dlq.invoices")[0], 409)
+        self.do("topic delete dlq.invoices --force")
+        for job in self.http.post("/queues/invoices/invoices/take?max=3&wait=5s")["messages"]:
+            self.http.post("/queues/invoices/invoices/reject", {"receipts": [job["receipt"]], "reason": "no"})
+        self.assertIn("`kontiki topic create dlq.invoices`", self.attempt("dlq list dlq.invoices")[2])
+        self.do("topic create dlq.invoices")
+        wait_until("the letters have arrived", lambda: self.values("dlq.invoices") == ["a", "b", "c"])
+        wait_until("only letters are left",
+                   lambda: "in 'dlq.invoices' (open dead letters: 3)" in self.attempt("topic delete invoices")[2])
+        self.assertEqual(self.http.ask("DELETE", "/api/topics/invoices")[0], 409)
+        self.do("topic delete invoices --force")
+        self.fails("dlq redrive dlq.invoices", NOT_FOUND, "again, or name another one with --to")
+
+    def test_a_user_is_not_said_to_need_a_login_on_an_open_broker(self):
+        self.assertIn("to brokers that run with --users", self.do("user add bob", stdin="wonderland\n"))
+
     def test_a_delayed_message_stops_only_a_trim_that_takes_it(self):
         self.do("queue work invoices -e --exec true")
         self.do("topic create later -c delivery.topic=invoices")

@@ -286,6 +286,15 @@ TEST(ServerConfig, TheVariablesOfClientsAndOfKubernetesAreNoMistake) {
   EXPECT_THAT(warnings_of(*config), ::testing::IsEmpty());
 }
 
+TEST(ServerConfig, AnEmptyVariableOfAProtectionIsAnError) {
+  for (const char* name : {"KONTIKI_USERS", "KONTIKI_ACLS", "KONTIKI_TLS_CERTIFICATE",
+                           "KONTIKI_TLS_CLIENT_CA", "KONTIKI_PEER_TLS_CA", "KONTIKI_OAUTH_ISSUER"}) {
+    const auto config = make_server_config(std::nullopt, {}, {{name, ""}});
+    ASSERT_FALSE(config.has_value()) << name;
+    EXPECT_THAT(config.error(), HasSubstr(std::string(name) + " is empty"));
+  }
+}
+
 TEST(ServerConfig, AnUnknownVariableAndABadValueAreErrors) {
   EXPECT_THAT(make_server_config(std::nullopt, {}, {{"KONTIKI_USER", "users"}}).error(),
               HasSubstr("KONTIKI_USER names no setting (did you mean 'KONTIKI_USERS'?)"));

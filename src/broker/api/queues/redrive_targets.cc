@@ -25,8 +25,11 @@ Result<const metadata::Topic*, RedriveTargets::Refusal> RedriveTargets::topic_fo
     return unexpected(
         Refusal{ErrorCode::kInvalidTopicException, fmt::format("topic '{}' is internal", name)});
   if (const metadata::Topic* topic = shard_.cluster().topic(name)) return topic;
+  const bool is_own_target = operation == metadata::AclOperation::kWrite && request_.target_topic.empty();
+  const char* advice =
+      is_own_target ? "; create that queue or topic again, or name another one with --to" : "";
   return unexpected(
-      Refusal{ErrorCode::kUnknownTopicOrPartition, fmt::format("there is no topic '{}'", name)});
+      Refusal{ErrorCode::kUnknownTopicOrPartition, fmt::format("there is no topic '{}'{}", name, advice)});
 }
 
 // The target takes a moved batch unseen, so its rules are checked here.
