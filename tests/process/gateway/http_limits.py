@@ -27,6 +27,10 @@ def records_of(value, count):
     return ('{"records":[' + ",".join([f'{{"value":{value}}}'] * count) + "]}").encode()
 
 
+def v3_path(http):
+    return f"/v3/clusters/{http.get('/v3/clusters')['data'][0]['cluster_id']}/topics/t/records"
+
+
 class Limits(ProcessTest):
     def start(self, run_in, *options):
         if subprocess.run([*run_in, "true"], capture_output=True, check=False).returncode != 0:
@@ -41,13 +45,19 @@ class Limits(ProcessTest):
         self.broker = self.start(WITH_LITTLE_MEMORY)
         self.http = Http(self.broker, headers={"Content-Type": v2_type("json")})
         self.http.post("/topics/t", records_of(1, 1))
-        self.v3 = f"/v3/clusters/{self.http.get('/v3/clusters')['data'][0]['cluster_id']}/topics/t/records"
+        self.v3 = v3_path(self.http)
 
     def connect(self, address, text=""):
         client = socket.create_connection(address.split(":"), HANG_SECONDS)
         self.addCleanup(client.close)
         client.sendall(text.encode())
         return client
+
+    def begin_stream(self, broker, path, value):
+        """Sends one record, leaves the request open, and returns the start of its answer."""
+        record = json.dumps({"value": {"type": "STRING", "data": value}})
+        return self.connect(broker.http, f"POST {path} HTTP/1.1\r\nHost: localhost\r\n"
+                            f"Transfer-Encoding: chunked\r\n\r\n{len(record):x}\r\n{record}\r\n").recv(100)
 
     def test_no_route_takes_more_memory_than_its_body_may_have(self):
         self.with_little_memory()
@@ -78,11 +88,8 @@ class Limits(ProcessTest):
 
     def test_idle_streams_of_records_keep_no_memory_from_others(self):
         self.with_little_memory()
-        record = json.dumps({"value": {"type": "STRING", "data": "x" * 500_000}})
         for _ in range(8):
-            client = self.connect(self.broker.http, f"POST {self.v3} HTTP/1.1\r\nHost: localhost\r\n"
-                                  f"Transfer-Encoding: chunked\r\n\r\n{len(record):x}\r\n{record}\r\n")
-            self.assertIn(b"200 OK", client.recv(100))
+            self.assertIn(b"200 OK", self.begin_stream(self.broker, self.v3, "x" * 500_000))
 
     def assert_probes_answer(self, broker):
         self.assertEqual([broker.get(path)[0] for path in ("/live", "/ready") * 3], [200] * 6)
@@ -94,6 +101,9 @@ class Limits(ProcessTest):
         for _ in range(120):
             client = self.connect(broker.http, "GET /topics/t/messages?follow=true HTTP/1.1\r\nHost: localhost\r\n\r\n")
             self.assertRegex(client.recv(100), b"200 OK|503 Service")
+        path = v3_path(http)  # readers leave a quarter of the requests to others
+        for _ in range(40):
+            self.assertRegex(self.begin_stream(broker, path, "x"), b"200 OK|503 Service")
         self.assertEqual(http.code("GET", "/topics"), 50302)
         self.assert_probes_answer(broker)
         for address in [broker.kafka] * 350 + [broker.http] * 200:
