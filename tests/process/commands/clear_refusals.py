@@ -55,11 +55,13 @@ class OneBroker(CommandTest):
         self.fails("queue delete jobs", REFUSED, "unfinished jobs of the group 'other': 3")
         self.do("queue delete jobs --force")
 
-    def test_deleting_the_topic_of_a_queue_warns(self):
+    def test_deleting_the_topic_of_a_queue_with_jobs_needs_force(self):
         self.do("queue create jobs")
         self.do("topic create t")
-        code, _, err = self.attempt("topic delete jobs t")
-        self.assertEqual((code, err.count("is a queue")), (0, 1), err)
+        self.do("produce jobs", stdin="1\n")
+        self.fails("topic delete t jobs", REFUSED, "'jobs' has unfinished work")
+        self.do("topic describe t")
+        self.do("topic delete t jobs --force")
 
     def test_compacted_messages_before_the_first_unread_one_are_no_lag(self):
         topics = ("none", "zstd")

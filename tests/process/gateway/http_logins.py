@@ -55,6 +55,7 @@ class Logins(ProcessTest):
 
     def begin_all(self, broker):
         """A stream, a take, a poll and a v3 stream of alice, all waiting."""
+        self.admin.post("/queues/t/w/take")  # creates the group's dead letters, which alice may not
         self.alice.post("/queues/t/w/take")
         self.alice.post("/consumers/g", {"name": "c", "format": "text", "consumer.request.timeout.ms": 30000})
         self.alice.post(CONSUMER + "/subscription", {"topics": ["t"]})

@@ -15,7 +15,7 @@ class Pointers(ProcessTest):
         self.http.produce("t", ["old"])
 
     def create_again(self, *values):
-        self.http.must("DELETE", "/api/topics/t")
+        self.http.must("DELETE", "/api/topics/t?force=true")
         self.create_topic([self.broker], "t")
         self.http.produce("t", values)
 
