@@ -53,6 +53,7 @@ def _mistakes_of_flows(jobs: list[Entry], originals: list[Entry], queue: str,
         are_earlier = {"offset" in original for job, original in zip(jobs[place:], originals[place:])
                        if is_step_of(flow, job["after"] if job.get("when") == "failed" else job.get("batch", ""))}
         if False in are_earlier and batches.is_unfinished(queue, flow):
-            yield place, f"the flow '{flow}' has not ended yet: give each run its own name, or wait for its end"
+            yield place, (f"the flow '{flow}' has not ended yet: if this add repeats it, ignore the refusal; "
+                          "a new run must wait for its end, or have another name")
         elif len(are_earlier) > 1:
             yield place, f"only some jobs of the flow '{flow}' repeat a unique id, so it would run in part"

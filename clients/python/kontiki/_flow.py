@@ -86,7 +86,7 @@ def job_of_flow(where: str, given: object) -> NewJob:
     job = checked_job(where, given)
     if job.get("token") is not None:
         raise ValueError(f"{where} has a token. If the queue dropped it for that, the next step would start early. "
-                         "To repeat a flow, give it a name, and give its jobs unique ids.")
+                         "Give the flow a name instead, so that the queue refuses a repeat while it runs.")
     return job
 
 

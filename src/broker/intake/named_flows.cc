@@ -58,7 +58,8 @@ std::optional<Refusal> NamedFlows::refusal(const partition::Partition& state) co
     must_wait |= earlier == EarlierRun::kEnding;
     if (earlier == EarlierRun::kUnfinished)
       bad.add(run.place, kafka::ErrorCode::kInvalidRecord,
-              fmt::format("the flow '{}' has not ended yet: give each run its own name, or wait for its end",
+              fmt::format("the flow '{}' has not ended yet: if this add repeats it, ignore the refusal; "
+                          "a new run must wait for its end, or have another name",
                           printable(run.flow)));
     else if (run.has_earlier_job)
       bad.add(run.place, kafka::ErrorCode::kInvalidRecord,

@@ -55,10 +55,12 @@ Task<DescribeBatchesResponse> describe_batches(Client& client, const DescribeBat
 
 MemberResult result_of_member(std::int64_t offset, kafka::ListResultsResponse::Result stored) {
   if (!stored.is_found)
-    return {.offset = offset,
-            .error =
-                "No result is kept: it has expired or was deleted, or the job ended while the queue kept no "
-                "results."};
+    return {
+        .offset = offset,
+        .error =
+            "No result is kept: it has expired or was deleted, or the job ended while the queue kept no "
+            "results. If flows last longer than results stay, raise the queue's results_ms (--results). Then "
+            "redrive the flow, or add it again if the result is still missing."};
   return {offset, std::move(stored.id), std::move(stored.result), std::move(stored.result_error),
           stored.is_unique};
 }

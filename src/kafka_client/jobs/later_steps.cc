@@ -126,11 +126,20 @@ LaterSteps::Plan LaterSteps::plan(const std::map<std::string, std::int64_t>& fir
     if (!with_returned_member.contains(&name)) continue;
     if (is_in(name, batch.carrier)) found.on_failure.push_back({name, batch.on_failure});
     for (const Follower& follower : batch.followers) {
+      const bool is_of_earlier_run =
+          follower.batch != nullptr && !is_member(follower) && !is_in(name, follower.job);
+      if (is_of_earlier_run) continue;
       found.letters.emplace_back(follower.partition, follower.offset);
       revive(follower);
     }
   }
+  // A chosen member's batch may be forgotten, or have begun anew. The broker then keeps its followers, and says why.
+  for (const auto& [name, batch] : batches_)
+    if (batch.newest_chosen >= 0 && !is_in(name, batch.newest_chosen))
+      for (const Follower& follower : batch.followers)
+        if (!is_in(name, follower.job)) found.letters.emplace_back(follower.partition, follower.offset);
   std::ranges::sort(found.letters);
+  found.letters.erase(std::ranges::unique(found.letters).begin(), found.letters.end());
   return found;
 }
 

@@ -200,10 +200,10 @@ Task<> Letters::continue_flows(const LetterMove& how) {
   }
 }
 
-// The broker keeps the followers of an earlier run of a name. Nobody has chosen them, so they count as no failure.
 Task<> Letters::move_followers(LetterMove how, const LaterSteps::Plan& plan) {
   how.passes_followers = true;
   Letters followers(client_, in_.topic);
+  followers.flows_ = flows_;
   const std::int64_t moved_before = moved_;
   for (auto next = plan.letters.begin(); next != plan.letters.end();) {
     followers.in_.partition = next->first;
@@ -213,6 +213,7 @@ Task<> Letters::move_followers(LetterMove how, const LaterSteps::Plan& plan) {
       offsets.push_back((next++)->second);
     co_await followers.ask_to_move(how, offsets);
     moved_ = moved_before + followers.moved_;
+    flows_ = followers.flows_;
     expired_ += std::exchange(followers.expired_, 0);
   }
 }

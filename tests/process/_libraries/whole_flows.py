@@ -45,7 +45,7 @@ def a_named_flow_is_dropped_or_refused_as_a_whole(flows):
     same(add(unique("a"), unique("b")), [True, True])
     for steps, options in (([job("c"), job("d")], {}), ([unique("a"), job("d")], {}), ([job("c"), unique("b")], {}),
                            ([unique("a"), unique("b")], {"on_failure": job("c")})):
-        has(flows.refuses("has not ended", "add_flow", steps, name="f", **options), status=400)
+        has(flows.refuses("has not ended.*ignore the refusal", "add_flow", steps, name="f", **options), status=400)
     same([flows.get("c"), flows.get("d")], [None, None])
     flows.runs("a", "b")
     same(add(unique("a"), unique("b")), [False, False])

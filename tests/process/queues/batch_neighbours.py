@@ -54,6 +54,7 @@ class Neighbours(BatchTest):
         rows = self.pages("batch/results", "results", name="b")
         self.assertEqual([(row["offset"], row["result"], bool(row["result_error"])) for row in rows],
                          [(offset, None, True) for offset in range(12)])
+        self.assertIn("raise the queue's results_ms", rows[0]["result_error"])
         self.fails("queue batch jobs b --results", REFUSED, "lacks the result of 12 accepted members")
 
     def test_all_workers_obey_and_other_groups_ignore_batches(self):

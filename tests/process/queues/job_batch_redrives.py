@@ -94,6 +94,20 @@ class JobBatchRedrives(FlowTest):
             self.work(name)
         self.work("other-join", "other-last")
 
+    def test_the_member_of_an_earlier_run_says_that_its_later_step_stays(self):
+        def add_run(first, second):
+            begins = {**members("f/1", first)[0], "headers": {"kontiki-begins-flow": "f"}}
+            self.add([begins], follower(second, "f/1", batch="f/2"))
+
+        self.begin()
+        add_run("a", "b")
+        self.reject(self.take("a"), "a")
+        self.await_letters(2)
+        add_run("c", "d")
+        answer = self.http.post("/api/topics/dlq.q/dead-letters/redrive", {"batch": "f/1"})
+        self.assertEqual((answer["count"], answer["kept"]), (1, 1))
+        self.assertIn("begun anew", answer["warning"])
+
     def test_on_failure_waits_for_the_step_before_an_expired_one(self):
         self.begin()
         self.add(members("1", "a"), follower("b", "1", batch="2", ttl="1ms"), follower("undo", "2", when="failed"))

@@ -77,6 +77,12 @@ TEST_F(LaterStepsTest, AnEarlierRunOfTheNameNeitherStartsNorStopsTheFlow) {
   EXPECT_EQ(taken_along({10, "f/1"}, {{1, "f/1"}, {12, "f/2", "f/1"}}), Jobs({12}));
 }
 
+TEST_F(LaterStepsTest, TheBrokerIsAskedForAnEarlierRunsStepsOnlyWithTheirOwnMember) {
+  const std::vector<Dead> open{{2, "f/2", "f/1"}, {12, "f/2", "f/1"}};
+  EXPECT_EQ(taken_along({1, "f/1"}, open), Jobs({2}));
+  EXPECT_EQ(taken_along({10, "f/1"}, open), Jobs({12}));
+}
+
 TEST_F(LaterStepsTest, AMemberThatFailsAgainAtOnceStillGetsItsOnFailure) {
   const std::string mark = JobBatchFields{.batch = "f/1"}.returned_mark(Offset(10));
   EXPECT_EQ(taken_along({10, "f/1", "", "undo"}, {{30, "f/1", "", "undo", mark}}), Jobs());

@@ -38,7 +38,7 @@ function mistakeOfFlows(jobs: SentJob[], earlier: Set<SentJob>, { name, batches 
         const own = jobs.slice(place).filter(isOwn);
         if (own.every((job) => earlier.has(job))) continue;
         if (batches.isUnfinished(name, flow)) {
-            return `the flow '${flow}' has not ended yet: give each run its own name, or wait for its end`;
+            return `the flow '${flow}' has not ended yet: if this add repeats it, ignore the refusal; a new run must wait for its end, or have another name`;
         }
         if (own.some((job) => earlier.has(job))) {
             return `only some jobs of the flow '${flow}' repeat a unique id, so it would run in part`;
