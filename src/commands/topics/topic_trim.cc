@@ -4,7 +4,9 @@
 #include "commands/common/common_flags.h"
 #include "commands/terminal/shared.h"
 #include "kafka/messages/list_delayed.h"
+#include "kafka_client/jobs/share_records.h"
 #include "kafka_client/jobs/unfinished_work.h"
+#include "metadata/mirrors.h"
 
 #include <fmt/format.h>
 
@@ -100,6 +102,18 @@ Outcome<void> delete_before(Session& session, const kafka_client::Offsets& ends,
   return unexpected(session.failure(deleted.error(), what));
 }
 
+// A mirror's copy refuses each trim, so the advice to force one would mislead.
+Outcome<void> spare_unfinished_work(Session& session, const std::string& topic,
+                                    const kafka_client::Offsets& ends) {
+  auto spared = session.run(kafka_client::refuse_loss_by_trim(session.client(), topic, ends));
+  if (spared || spared.error().code != ExitCode::kRefused) return spared;
+  const std::vector<kafka_client::TopicPartition> first(1, ends.begin()->first);
+  const auto found = session.wait(kafka_client::describe_share_records(session.client(), topic, first, 0));
+  if (found && !found->empty() && found->begin()->second.is_copy)
+    return failed(ExitCode::kRefused, metadata::copy_refusal(topic));
+  return spared;
+}
+
 Outcome<void> run_trim(Io& io, Session& session, const TrimOptions& options) {
   const auto ranges = plan_trim(session, options);
   if (!ranges) return unexpected(ranges.error());
@@ -118,7 +132,7 @@ Outcome<void> run_trim(Io& io, Session& session, const TrimOptions& options) {
   if (*waiting > 0) messages += fmt::format(", up to {} of them not yet due", *waiting);
   const kafka_client::Offsets ends = ends_of_trim(options.topic, *ranges);
   if (!ends.empty() && !options.is_forced) {
-    auto spared = session.run(kafka_client::refuse_loss_by_trim(session.client(), options.topic, ends));
+    auto spared = spare_unfinished_work(session, options.topic, ends);
     if (!spared && !options.dry_run) return spared;
     if (!spared)
       cli::print_notice(io.err, "kontiki: the trim would be refused: {}\n",
