@@ -32,7 +32,7 @@ class JobDelays(ProcessTest):
         return [job["value"] for job in jobs]
 
     def test_a_short_delay_holds_up_its_key_and_a_long_one_nothing(self):
-        self.do("produce jobs -K : --delay 365d", stdin="a:far\n")
+        self.do("produce jobs -K : --delay 365d --no-keep-place", stdin="a:far\n")
         self.ask("POST", "/topics/jobs?delay=1h", {"records": [{"value": "far"}]}, "application/vnd.kafka.text.v2+json")
         sent = time.monotonic()
         self.ask("POST", "/api/topics/jobs/messages?delay=2s", {"key": "a", "value": "first"})
