@@ -31,6 +31,7 @@ UPGRADE_STEPS = (
     ("scene.py", '"keep_ms": None}', '"keep_ms": None, "results_ms": 0}'),
     ("adding.py", "scene.create()\n    for text, options", 'scene.create(unique_until="off")\n    for text, options'),
     ("adding.py", "no_mistake(scene):\n    scene.create()", 'no_mistake(scene):\n    scene.create(unique_until="off")'),
+    ("adding.py", '("unique_until", {', '("queue.unique.until", {'),  # the wording of the broker's refusal
     ("options.py", '("many", 3)', '("many", 9)'),
 )
 
