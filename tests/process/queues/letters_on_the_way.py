@@ -125,11 +125,16 @@ class LettersOnTheWay(CommandTest):
         self.do("group alter jobs --set share.auto.offset.reset=earliest "
                 "--set errors.deadletterqueue.topic.name=dlq.other")
         self.do("queue create source --dead-letters failed")
+        # Only a line of `consume --json` may have headers that its topic does not obey.
+        times = {"x-opt-delivery-delay": "3600000", "ttl": "1"}
+        self.do("produce model", stdin="job\n")
+        copy = {**json.loads(self.do("consume model -e --json")),
+                "headers": [{"name": name, "value": value} for name, value in times.items()]}
         for target, queue in ("other", "other"), ("later", "behind"):
             with self.subTest(target=target):
-                self.do("produce jobs -H x-opt-delivery-delay=3600000 -H ttl=1", stdin="job\n")
+                self.send("jobs", copy)
                 self.reject("jobs")
-                self.letters("dlq.other")
+                self.assertLessEqual(times.items(), headers(self.letters("dlq.other")[0]).items())
                 self.do(f"dlq redrive dlq.other --to {target}")
                 self.assertEqual([(job["value"], list(headers(job))) for job in self.take(queue)],
                                  [("job", ["__dlq.redrives"])])
