@@ -17,8 +17,8 @@ OF_TOPICS = (
     ("record.ttl.enable=false", "queue.enable=true", ""),
     ("queue.backoff.max.ms=5000", "queue.enable=true queue.backoff.ms=0", "queue.enable=true"),
     ("sqs.delay.seconds=5", "", "queue.enable=true"),
-    ("queue.partitioners=murmur2", "", "queue.enable=true queue.ordered=true"),
-    ("queue.partitioners=crc32", "queue.enable=true", None),
+    ("queue.partitioners=murmur2", "queue.enable=true", "queue.enable=true queue.ordered=true"),
+    ("queue.partitioners=crc32", "queue.enable=true", ""),  # an ordered subscription obeys it
     ("compression.zstd.level=5", "compression.type=gzip", "compression.type=zstd"),
     ("segment.jitter.ms=5", "", None),
     ("segment.bytes=1000", "", None),
