@@ -70,7 +70,7 @@ class DjangoTest(FrameworkTest):
 
     def leave_rows(self, code):
         """Runs the code as a process that dies right after each commit, so that its rows stay in the outbox."""
-        return self.shell(f"from kontiki.django._committer import Committer; Committer.relay = id\n{code}")
+        return self.shell(f"from kontiki.django._committer import Committer; Committer.relay = lambda _: 0\n{code}")
 
     def sql(self, text):
         return subprocess.check_output([PROGRAMS.with_name("psql"), "-h", "127.0.0.1", "-p", self.port, "-U",

@@ -1,7 +1,9 @@
 """Flows of Django's tasks: at the commit, by the outbox, and with Django's own backends."""
+import json
 import unittest
 
 from _frameworks import DjangoTest, recipe, until
+from _http import Http
 
 BACKENDS = """
 TASKS["default"]["QUEUES"] = ["default", "bulk"]
@@ -42,6 +44,24 @@ class DjangoFlows(DjangoTest):
         for mode in ("on_commit", "outbox"):
             self.configure(enqueue=mode)
             self.check("stray()")
+
+    def values(self):
+        return [json.loads(value)["data"]["args"][0] for value in Http(self.broker).values("default")]
+
+    def test_a_repeated_flow_is_dropped_as_a_whole_and_for_good(self):
+        self.check("click(1); click(2)")
+        self.assertEqual(self.rows(), [])
+        self.leave_rows("from shop.flows import *; click(3); click(4)").ends()
+        self.queue.pause()
+        self.manage("kontiki_worker", "--threads", "1").logs("repeats an unfinished one")
+        until("no row is left for a later add", lambda: not self.sql("select id from kontiki_outbox"))
+        self.assertEqual(self.values(), [*(f"{step}-{flow} 1" for flow in "abcd" for step in ("charge", "ship")),
+                                         "only-e 1"])
+
+    def test_a_flow_with_a_refused_later_step_stays_as_a_whole(self):
+        self.configure(max_bytes=3_000_000)
+        self.check("add_flow([job(echo, 1), job(echo, 'x' * 2_000_000)]); echo.enqueue(2)")
+        self.assertEqual((len(self.rows()), self.values()), (2, [2]))
 
     def test_no_follower_passes_a_member_in_the_outbox(self):
         self.configure(enqueue="outbox", max_bytes=3_000_000)

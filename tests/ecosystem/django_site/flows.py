@@ -96,6 +96,16 @@ def stage(name, first):
     check.assertRaisesRegex(kontiki.KontikiError, "still in the outbox", backend.cancel, flow.jobs[0].id)
 
 
+def click(number):
+    def step(name, is_unique=True):
+        return job(using(echo, unique_id=name) if is_unique else echo, f"{name} {number}")
+    add_flow([step("charge-a"), step("ship-a")])
+    add_flow([step("charge-b"), step("ship-b", False)], name="b")
+    add_flow([step("charge-c"), step("ship-c")], name="c")
+    add_flow([step("charge-d"), step("ship-d", False)])
+    add_flow([step("only-e", False)], name="e")
+
+
 def stray():
     with transaction.atomic():
         using(echo, queue="bulk", batch="split").enqueue(1)

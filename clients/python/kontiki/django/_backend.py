@@ -82,7 +82,7 @@ class Backend(BaseTaskBackend):
         job.update(cast(NewJob, chosen))
         return job, new_result(task, own_id or token, data)
 
-    def _enqueue(self, jobs: list[NewJob], results: list[AnyResult]) -> None:
+    def _enqueue(self, jobs: list[NewJob], results: list[AnyResult], *, is_flow: bool = False) -> None:
         """The jobs have one queue, and keep their order."""
         options = self._options
         queue = options.queues.queue(results[0].task.queue_name)
@@ -98,7 +98,7 @@ class Backend(BaseTaskBackend):
 
         if options.enqueue == "outbox":
             committer = committer_of(options)
-            committer.note(_outbox.store(options, queue.name, jobs))
+            committer.note(_outbox.store(options, queue.name, jobs, is_flow=is_flow))
             _after_commit(options.database, committer.relay)
             _after_commit(options.database, finish)
         elif options.enqueue == "on_commit" and transaction.get_connection(options.database).in_atomic_block:

@@ -69,7 +69,8 @@ def add_flow(steps: Iterable[TaskCall | Iterable[TaskCall]], on_failure: TaskCal
     if isinstance(backend, Backend):
         prepared = [backend._prepare(call.task, call.args, call.kwargs) for call in calls]
         results = [result for _, result in prepared]
-        backend._enqueue([{**whole, **linked} for (whole, _), linked in zip(prepared, plan.jobs)], results)
+        backend._enqueue([{**whole, **linked} for (whole, _), linked in zip(prepared, plan.jobs)], results,
+                         is_flow=True)
     elif isinstance(backend, ImmediateBackend):
         results = _run_inline(plan, calls)
     else:

@@ -1,6 +1,7 @@
 """Stores jobs in the caller's transaction, and relays them. docs/design/libraries.md says why each is added once."""
 import hashlib
 import json
+import re
 import secrets
 import threading
 import time
@@ -8,6 +9,7 @@ from collections import defaultdict
 from collections.abc import Iterator
 from contextlib import contextmanager, nullcontext, suppress
 from datetime import datetime
+from itertools import groupby
 from typing import Any, NamedTuple
 from weakref import WeakKeyDictionary
 
@@ -37,6 +39,8 @@ LOOKUP_SECONDS = 3  # of a round, so that a slow link leaves time for the add
 CLOSING_SECONDS = 0.5
 HELD_SECONDS = 1
 SCANNED_ROWS = 100
+# A broker refuses a flow with these words if it repeats an unfinished one.
+REPEATED_FLOW = re.compile("has the same unique id|repeat a unique id|has not ended yet")
 
 # A running member has added these rows to its own batch.
 _own_members: WeakKeyDictionary[Job[Any], list[tuple[Options, int]]] = WeakKeyDictionary()
@@ -61,14 +65,14 @@ def is_job_of(packed: str, job: JobInfo) -> bool:
     return bool(fields["token"] == job["id"] or fields["value"] == job.get("value"))
 
 
-def store(options: Options, queue: str, jobs: list[NewJob]) -> list[int]:
+def store(options: Options, queue: str, jobs: list[NewJob], *, is_flow: bool = False) -> list[int]:
     """Stores all jobs or none, and returns the ids of their rows. The delay of each job is a time."""
     encoder, hooks = options.queues.client._extensions
     times = [job.pop("delay", None) for job in jobs]
     for job, run_after in zip(jobs, times):
         _checks.batch_fields(job.get("batch"), job.get("after"), job.get("when"), run_after is not None)
     rows, running, ids = rows_of(options), current_job(), []
-    with hooked(hooks, queue, jobs) as staged, transaction.atomic(rows.db) if len(jobs) > 1 else nullcontext():
+    with hooked(hooks, queue, jobs) as staged, transaction.atomic(rows.db) if is_flow else nullcontext():
         all_packed = pack_jobs(staged, encoder)
         options.queues.queue(queue)._check_followers(all_packed)
         for job, packed, run_after in zip(jobs, all_packed, times):
@@ -78,6 +82,8 @@ def store(options: Options, queue: str, jobs: list[NewJob]) -> list[int]:
             ids.append(row.id)
             if running is not None and running.batch is not None and packed.batch == running.batch:
                 _own_members.setdefault(running, []).append((options, row.id))
+        if is_flow:
+            rows.filter(id__in=ids).update(flow_end=ids[-1])
     return ids
 
 
@@ -130,11 +136,28 @@ class Row(NamedTuple):
     job: str
     run_after: datetime | None
     claims: int
+    flow_end: int | None
 
     def packed(self) -> PackedJob:
         fields = _order_fields(self.job)
         job = PackedJob(self.token, fields.get("key"), self.job, fields.get("batch"), fields.get("after"))
         return with_delay(job, self.run_after)
+
+
+def _unsent(queue: Queue, flow: list[Row]) -> list[Row]:
+    """A flow is stored in order. An earlier claim may have added all of it, or the start of a large one."""
+    if all(row.claims == 1 for row in flow):
+        return flow
+    if _has_job(queue, flow[-1].job):
+        return []
+    return [row for row in flow if not _has_job(queue, row.job)] if _has_job(queue, flow[0].job) else flow
+
+
+def _by_flow(rows: list[Row]) -> Iterator[list[Row]]:
+    """Gives each flow at the place of its first row, and the other rows between the flows."""
+    firsts = {row.flow_end: row.id for row in reversed(rows) if row.flow_end is not None}
+    in_order = sorted(rows, key=lambda row: row.id if row.flow_end is None else firsts[row.flow_end])
+    return (list(group) for _, group in groupby(in_order, lambda row: row.flow_end))
 
 
 class Blocker(NamedTuple):
@@ -208,26 +231,62 @@ class Round:
         is_free = Case(When(backend=self._backend, claimed_until__lte=now, then=True), default=False)
         oldest: QuerySet[Any] = QuerySet(free.model, using=free.db).filter(is_free, self._wanted)
         ids: list[int] = []
+        flow_ends: set[int] = set()
         total = 0
-        for id, size in oldest.order_by("id").values_list("id", "size")[:JOBS_MAX]:
+        for id, size, flow_end in oldest.order_by("id").values_list("id", "size", "flow_end")[:JOBS_MAX]:
             if (total := total + size) > BYTES_MAX and ids:
                 break
             ids.append(id)
+            if flow_end is not None:
+                flow_ends.add(flow_end)
         if ids:
-            span, self.last_id = (ids[0], ids[-1]), ids[-1]
-            free.filter(id__range=span).update(claims=F("claims") + 1, claimed_by=mark,
-                                               claimed_until=now + CLAIM_SECONDS)
+            span, self.last_id = (ids[0], max([ids[-1], *flow_ends])), ids[-1]
+            chosen = free.filter(Q(id__lte=ids[-1]) | Q(flow_end__in=flow_ends), id__range=span)
+            chosen.update(claims=F("claims") + 1, claimed_by=mark, claimed_until=now + CLAIM_SECONDS)
             self._rows = self._rows.filter(id__range=span, claimed_by=mark)
         return bool(ids)
 
     def _relay(self, name: str, rows: list[Row]) -> None:
         try:
             with self._queues.using(name) as queue:
-                self._add(queue, list(self._missing(queue, rows)))
+                for group in _by_flow(rows):
+                    if clock() >= self._began + CLAIM_SECONDS:
+                        return
+                    if group[0].flow_end is None:
+                        self._add(queue, list(self._missing(queue, group)))
+                    else:
+                        self._add_flow(queue, group)
         except KontikiError as error:
             self.has_failed = True
             seconds = REFUSED_SECONDS if is_final(error) else CLAIM_SECONDS
-            self._put_off(rows, error, 0 if self._is_at_commit else seconds)
+            done = set(self._done)
+            self._put_off([row for row in rows if row.id not in done], error, 0 if self._is_at_commit else seconds)
+
+    def _add_flow(self, queue: Queue, flow: list[Row]) -> None:
+        """Adds, drops or keeps all its rows. Its parts would pass the checks by which a broker refuses the whole."""
+        end = flow[0].flow_end
+        own = self._all_rows.filter(id__lte=end, flow_end=end)
+        if own.exclude(claimed_by=self._mark).exists() or (
+                self._without_early_rows(queue, flow, [row.packed() for row in flow]) != flow):
+            own.filter(claimed_by=self._mark).update(claimed_by=0, claimed_until=int(time.time()) + HELD_SECONDS)
+            return
+        rows = _unsent(queue, flow)
+        if clock() >= self._began + CLAIM_SECONDS and rows:
+            if len(rows) < len(flow):  # the next claim need not look these up again
+                self._done += [row.id for row in set(flow) - set(rows)]
+            return
+        try:
+            if rows:
+                queue._store([row.packed() for row in rows])
+        except KontikiError as error:
+            if error.status != 413 and not is_final(error):
+                raise
+            if not REPEATED_FLOW.search(str(error)):
+                return self._put_off(flow, error, REFUSED_SECONDS)
+            own.delete()  # at once, because a later add would find the earlier flow ended, and run this one too
+            logger.warning("A flow of %d job(s) for the queue %r is dropped, because it repeats an unfinished one: %s",
+                           len(flow), queue.name, error)
+        self._done += [row.id for row in flow]
 
     def _missing(self, queue: Queue, rows: list[Row]) -> Iterator[Row]:
         """An earlier claim may have added a job so long ago that the broker has forgotten its token."""

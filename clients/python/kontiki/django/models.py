@@ -14,6 +14,7 @@ class OutboxJob(models.Model):
     job = models.TextField()  # its JSON for the route `add`, without the delay
     size = models.IntegerField()  # of `job`
     run_after = models.DateTimeField(null=True)
+    flow_end = models.BigIntegerField(null=True)  # each row of a flow has the id of its last row
     claims = models.IntegerField(default=0)  # a relay commits its claim before it sends the job
     claimed_by = models.BigIntegerField(default=0)
     claimed_until = models.BigIntegerField(default=0)  # in seconds since 1970
