@@ -36,3 +36,11 @@ export interface Entry {
     job: RecordedJob;
     info: JobInfo;
 }
+
+export function isPending({ info }: Entry): boolean {
+    return info.state === "ready" || info.state === "waiting";
+}
+
+export function ttlLeftMs({ job: { delayMs = 0, ttlMs = Infinity }, info }: Entry): number {
+    return info.timestamp_ms + delayMs + ttlMs - Date.now();
+}

@@ -6,7 +6,7 @@ import { STDERR } from "../logger.js";
 import type { Added, PackedJob } from "../new-job.js";
 import { PRIORITIES, type JobInfo, type JobTry, type Priority, type QueueInfo } from "../types.js";
 import { Batches, isStepOf, REASON_OF_DEAD_FOLLOWER } from "./batches.js";
-import type { Entry, RecordedJob, SentJob } from "./entry.js";
+import { isPending, ttlLeftMs, type Entry, type RecordedJob, type SentJob } from "./entry.js";
 import { mistakeIn } from "./refusals.js";
 import { Rules } from "./rules.js";
 
@@ -29,14 +29,6 @@ const UNTOUCHED = {
     result: null,
     result_error: null,
 } as const;
-
-function isPending({ info }: Entry): boolean {
-    return info.state === "ready" || info.state === "waiting";
-}
-
-function ttlLeftMs({ job: { delayMs = 0, ttlMs = Infinity }, info }: Entry): number {
-    return info.timestamp_ms + delayMs + ttlMs - Date.now();
-}
 
 function noteTry(info: JobInfo, outcome: JobTry["outcome"]): void {
     const started_ms = (info.started_ms ??= Date.now());
