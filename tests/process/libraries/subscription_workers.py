@@ -43,10 +43,11 @@ def it_is_deleted_only_once_its_worker_has_stopped(scene):
     scene.add("shipped", unwanted=None)
     has(worker.awaits("error"), id="unwanted")
     assert "handler '*'" in worker.awaits("error")["message"]
-    same(scene.http.ask("DELETE", group)[0], 409)
+    same(scene.http.ask("DELETE", f"{group}&force=true")[0], 409)
     worker.process.terminate()
     worker.ends()
-    scene.http.must("DELETE", group)
+    assert "have not finished its events (1)" in scene.http.ask("DELETE", group)[1]["message"]
+    scene.http.must("DELETE", f"{group}&force=true")
 
 
 def a_crashing_event_kills_no_neighbour(scene):
