@@ -15,6 +15,9 @@ class RevokedRight(Column):
 
     def cell(self, way):
         way.create()
+        if way.name in ("share-session", "http-queue"):
+            # The user may not create the topic for the dead letters of a new share group.
+            self.admin.do(f"group create {way.group} --topic {way.topic}")
         way.user = User(self.nodes, self.folder, way.name)
         topics = " ".join(f"--topic {topic}" for topic in way.topics + way.further_topics)
         self.admin.do(f"user add {way.name}", way.name)
