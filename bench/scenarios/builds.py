@@ -30,7 +30,7 @@ def rows_of(what: str, unit: str, ours: list[float], others: list[float], other_
 
 
 def other_build(bench: Any) -> Result:
-    """The six loads of `peers` beside the binary $KONTIKI_TEST_OTHER, in turns of a second; without it, beside itself."""
+    """The six loads of `peers` beside $KONTIKI_TEST_OTHER, in turns of a second; without it, beside itself."""
     other = Contender(os.environ.get("KONTIKI_TEST_OTHER_NAME", "the other build"), "kafka",
                       lambda: kontiki(NODES, binary=os.environ.get("KONTIKI_TEST_OTHER")))
     seconds = min(TURN_SECONDS, bench.seconds)

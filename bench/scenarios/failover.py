@@ -1,4 +1,4 @@
-"""How long clients wait when a broker ends, in turns with the binary $KONTIKI_TEST_OTHER. Each turn has a new cluster."""
+"""How long clients wait when a broker ends, in turns with $KONTIKI_TEST_OTHER. Each turn has a new cluster."""
 import http.client
 import json
 import math
@@ -181,7 +181,8 @@ def span(values: list[float]) -> str:
 def compare(bench: Any, result: Result, cases: dict[str, Case]) -> Result:
     """A row has the median of the turns, and their range in its name."""
     other = os.environ.get("KONTIKI_TEST_OTHER_NAME", "the other build")
-    builds = {"this build": None} | ({other: os.environ["KONTIKI_TEST_OTHER"]} if "KONTIKI_TEST_OTHER" in os.environ else {})
+    other_binary = os.environ.get("KONTIKI_TEST_OTHER")
+    builds = {"this build": None} | ({other: other_binary} if other_binary else {})
     for name, case in cases.items():
         figures: dict[str, list[dict[str, float]]] = {build: [] for build in builds}
         for number in range(bench.repeats(case.turns)):

@@ -156,7 +156,7 @@ def workers_at(servers: Kontiki, side: str, count: int, take: int, backlog: int)
 
 
 def jobs(bench: Any) -> Result:
-    """Jobs of 100 bytes from a backlog, at one broker: by HTTP and SQS beside BullMQ, and beside $KONTIKI_TEST_OTHER."""
+    """Jobs of 100 bytes from a backlog, at one broker: by HTTP and SQS beside BullMQ and $KONTIKI_TEST_OTHER."""
     result = Result()
     with ExitStack() as running:
         servers = running.enter_context(kontiki(1))
