@@ -62,7 +62,6 @@ void KeyQueues::unlink(JobNode& node) {
   IndexedJob& entry = node.second;
   KeyQueue& key = *std::exchange(entry.chain, nullptr);
   if (key.newest == &node) key.newest = entry.before;
-  if (key.returned == &node) key.returned = entry.before;
   if (std::exchange(entry.is_shortcut, false)) shortcuts_.erase({entry.key_queue(), node.first});
   (entry.before == nullptr ? key.first : entry.before->second.after) = entry.after;
   (entry.after == nullptr ? key.last : entry.after->second.before) = entry.before;
@@ -113,19 +112,6 @@ void KeyQueues::step_back(const Window& window, JobNode& node, Offset end) {
     if (window.part_from(other->first).deliveries == 0) return;
     if (++passed == kOldJobsPassedMax) return void(rank = last);
   }
-}
-
-void KeyQueues::take_turn(JobNode& node, Offset end) {
-  KeyQueue& key = queue_of(node.second.key_queue());
-  JobNode* const next = key.returned != nullptr ? key.returned->second.after : key.first;
-  const bool passes_next = next != nullptr && is_in_turn(next->second, end);
-  Rank& rank = node.second.rank;
-  if (JobNode* const passed = passes_next ? next : key.returned) {
-    rank = std::max(rank, passed->second.rank);
-    key.newest = passed;  // link() begins its walk there
-  }
-  if (!passes_next && key.parked_from) rank = std::max(rank, *key.parked_from);
-  key.returned = &node;
 }
 
 // ---- order -----------------------------------------------------------------------------------------------
