@@ -27,7 +27,8 @@ constexpr QueueState kQueueStates[] = {
     {kafka::kFollowerFacts, Carrier::kFacts, "JobBatches.followers"},
     {"schedules", Carrier::kSchedules,
      "Schedule.name Schedule.partition Schedule.cron Schedule.zone Schedule.every_ms Schedule.value "
-     "Schedule.created_ms Schedule.is_paused Schedule.skips_unfinished Moves.arrived"},
+     "Schedule.created_ms Schedule.is_paused Schedule.skips_unfinished Schedule.key Schedule.priority "
+     "Schedule.creator Moves.arrived"},
     {"the log's own numbers", Carrier::kNone,
      "Partition.applied Partition.started_term Partition.epochs Rare.copy Rare.tier Rare.expired Moves.last_number "
      "Moves.keeps_jobs_in_place Uniqueness.announced Schedule.id Schedule.since_ms JobBatches.announced JobBatches.unseen"},

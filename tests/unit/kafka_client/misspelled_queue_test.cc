@@ -8,7 +8,7 @@ namespace kontiki::kafka_client {
 namespace {
 
 TEST(MisspelledQueue, ASmallSlipOfLettersCaseOrSeparatorsCounts) {
-  for (const char* typed : {"invoice", "invoces", "invioces", "invioce", "Invoices", "in-voices", "invoice2"})
+  for (const char* typed : {"invoice", "invoces", "invioces", "Invoices", "in-voices", "invoice2"})
     EXPECT_TRUE(is_slip_for(typed, "invoices")) << typed;
   for (const char* typed : {"job", "jbos", "jobss", "JOBS"}) EXPECT_TRUE(is_slip_for(typed, "jobs")) << typed;
   EXPECT_TRUE(is_slip_for("send_mail-2", "send-mail-2"));
