@@ -49,10 +49,11 @@ class FirstUseTest : public QueuesTest {
 
   // The offsets of the jobs that it gets, with their counts of deliveries.
   std::map<std::int64_t, std::int16_t> take(std::int32_t lock_ms = 600'000) {
+    member = "m" + std::to_string(++takes);
     const kafka::TakeJobsRequest request{.group_id = "t",
                                          .topic_id = topic_named("t")->id,
                                          .partitions = {0},
-                                         .member_id = "m",
+                                         .member_id = member,
                                          .max_wait_ms = 500,
                                          .max_records = 10,
                                          .lock_ms = lock_ms};
@@ -68,7 +69,7 @@ class FirstUseTest : public QueuesTest {
     kafka::SettleJobsRequest request{
         "t",
         topic_named("t")->id,
-        {{.offset = job, .delivery_count = deliveries, .member_id = "m", .result = result}}};
+        {{.offset = job, .delivery_count = deliveries, .member_id = member, .result = result}}};
     request.verdicts[0].kind = static_cast<std::int8_t>(kind);
     EXPECT_EQ(world.client(leader()).call(request, 0).results.at(0).error_code, kafka::ErrorCode::kNone);
   }
@@ -89,6 +90,8 @@ class FirstUseTest : public QueuesTest {
   }
 
   int tokens = 0;
+  int takes = 0;
+  std::string member;  // of the last take; as with a worker, each take has its own
 };
 
 TEST_F(FirstUseTest, TheFirstJobTurnsEachFeatureOnAndIsObeyed) {
