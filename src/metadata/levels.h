@@ -41,6 +41,8 @@ inline constexpr std::uint32_t kLevelOfRedrivenIds = 13;
 inline constexpr std::uint32_t kLevelOfLongWaits = 13;
 // The topic of an ordered subscription learns the partitioner of its producers.
 inline constexpr std::uint32_t kLevelOfOrderedTopics = 13;
+// A take may ask for jobs that wait in its worker, and every broker's pause, purge and cancel outwaits them.
+inline constexpr std::uint32_t kLevelOfPrefetch = 13;
 
 // The highest level that this program knows.
 inline constexpr std::uint32_t kLevelMax = 13;

@@ -15,6 +15,7 @@ namespace {
 constexpr std::int64_t kExpiredRangesMax = 2048;
 constexpr std::size_t kLeftoverPartsMax = 4096;  // in one change
 constexpr std::int64_t kOftenMax = 5;            // deliveries that make a suspect, however high the limit is
+constexpr std::int32_t kPrefetchTriesMin = 3;    // so a lost first try leaves one that is not the last
 
 std::int64_t allowance(const Window& window, const std::string& member, const Settings& settings,
                        std::int64_t records_max) {
@@ -30,6 +31,11 @@ std::optional<OffsetSet::Run> earlier_run(const std::optional<OffsetSet::Run>& o
 
 }  // namespace
 
+bool allows_prefetch(std::int32_t tries, const JobLimits& limits) {
+  return (tries < 0 || tries >= kPrefetchTriesMin) && !limits.limits_queue() && !limits.limits_keys() &&
+         !limits.is_fair;
+}
+
 Acquisition::Acquisition(const Groups& groups, const std::string& group, Lock lock, const Settings& settings,
                          std::int64_t records_max, Offset log_start, const Choice& choice)
     : window_(*groups.find(group)),
@@ -37,7 +43,8 @@ Acquisition::Acquisition(const Groups& groups, const std::string& group, Lock lo
       records_max_(records_max),
       choice_(choice),
       from_(std::max(window_.start(), log_start)),
-      left_(allowance(window_, lock.member, settings, records_max)),
+      left_(allowance(window_, lock.member, settings, records_max + choice.prefetch)),
+      slots_(std::min(left_, records_max)),
       room_(groups.room_of(group)) {
   change_.group = group;
   change_.lock = std::move(lock);
@@ -162,6 +169,11 @@ bool Acquisition::take(Offset last) {
   return has_taken;
 }
 
+void Acquisition::end_prefetch() {
+  ends_prefetch_ = true;
+  left_ = std::min(left_, slots_);
+}
+
 bool Acquisition::is_last_delivery(std::int16_t deliveries_so_far) const {
   return choice_.isolates_suspects && deliveries_so_far + 1 >= settings_.delivery_count_limit;
 }
@@ -177,7 +189,11 @@ bool Acquisition::take_new(Offset first, Offset last) {
 
 bool Acquisition::take_again(Offset first, Offset last) {
   const auto& [start, range] = *window_.find(first);
-  std::int64_t count = std::min(last - first + 1, left_);
+  if (range.deliveries > 0 && slots_ <= 0) {
+    end_prefetch();
+    return false;
+  }
+  std::int64_t count = std::min(last - first + 1, range.deliveries > 0 ? std::min(slots_, left_) : left_);
   const std::int64_t often =
       std::clamp<std::int64_t>((std::int64_t{settings_.delivery_count_limit} + 1) / 2, 2, kOftenMax);
   const bool is_last = is_last_delivery(range.deliveries);
@@ -192,6 +208,7 @@ bool Acquisition::take_again(Offset first, Offset last) {
   const bool is_first = choice_.index != nullptr && first == window_.start();
   const bool has_room = is_whole || room_ > 0 || is_first;
   if (!has_room) out_of_room_ = true;
+  if (is_suspect || (!has_room && range.deliveries > 0)) end_prefetch();
   if (!has_room || (is_suspect && !acquired_.empty())) {
     from_ = range.last + 1;  // another time
     return false;
@@ -211,6 +228,7 @@ void Acquisition::acquire(Offset first, std::int64_t count, std::int16_t deliver
   append(acquired_, part);
   from_ = part.last + 1;
   left_ -= count;
+  slots_ = std::max<std::int64_t>(slots_ - count, 0);
   for (Offset at = first; has_followers_ && left_ > 0 && at <= part.last; ++at) unblock_follower(at);
 }
 

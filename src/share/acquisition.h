@@ -14,6 +14,7 @@
 #pragma once
 
 #include "model/ids.h"
+#include "model/job_limits.h"
 #include "model/priority.h"
 #include "share/groups.h"
 #include "share/offset_set.h"
@@ -35,7 +36,13 @@ struct Choice {
   bool several_of_a_key = false;    // a key gives all the jobs that it can before the next key gives one
   bool isolates_suspects = true;    // records that were delivered often
   std::optional<Priority> priority = {};  // only the jobs of this priority go, and none from `end` on
+  // So many jobs may follow the first `records_max`. They will wait in the worker, so each must be in its first try.
+  std::int64_t prefetch = 0;
 };
+
+// Whether the jobs of a queue may wait in a worker. A crash costs each of them a try, and they hold their place in a limit
+// while they do not run. `tries` is negative if they are unlimited.
+bool allows_prefetch(std::int32_t tries, const JobLimits& limits);
 
 class Acquisition {
  public:
@@ -58,6 +65,8 @@ class Acquisition {
   std::vector<Offset> passed_over() const;
   // There would be more, but the group has no room for further ranges (Groups::room_of).
   bool is_out_of_room() const { return out_of_room_; }
+  // It has met a job that may not wait, or one that must run without others. No prefetched job may follow.
+  bool ends_prefetch() const { return ends_prefetch_; }
   Change change() &&;  // is_empty(): nothing to propose
 
  private:
@@ -71,6 +80,7 @@ class Acquisition {
   std::optional<OffsetSet::Run> next_ready(Offset from) const;  // by the index
   bool take_new(Offset first, Offset last);
   bool take_again(Offset first, Offset last);
+  void end_prefetch();
   bool is_last_delivery(std::int16_t deliveries_so_far) const;
   void acquire(Offset first, std::int64_t count, std::int16_t deliveries);
 
@@ -80,12 +90,14 @@ class Acquisition {
   Choice choice_;
   Change change_;
   std::vector<Part> acquired_;
-  Offset from_;            // everything below has been decided
-  Offset again_from_{0};   // with an index: jobs below it are not delivered again in this turn
-  std::int64_t left_ = 0;  // records that the member may still get
-  std::int64_t room_ = 0;  // ranges that may still be added
+  Offset from_;             // everything below has been decided
+  Offset again_from_{0};    // with an index: jobs below it are not delivered again in this turn
+  std::int64_t left_ = 0;   // records that the member may still get
+  std::int64_t slots_ = 0;  // those of them that need not be in their first try
+  std::int64_t room_ = 0;   // ranges that may still be added
   std::int64_t passed_old_ = 0;
   mutable bool out_of_room_ = false;
+  bool ends_prefetch_ = false;
 
   // For Choice::several_of_a_key, and for an index with key queues.
   OffsetSet chosen_;     // the jobs that fill the answer key by key; empty: any job may go

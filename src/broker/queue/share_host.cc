@@ -208,6 +208,11 @@ ShareDecision ShareHost::take(const ShareRequest& request, ShareDone done) {
     done(ErrorCode::kNone, {.has_jobs = is_ready});
     return {.records = is_ready && request.only_looks ? 1 : 0};
   }
+  if (request.slots() == 0 && !acquirer_.allows_prefetch(base_.settings_of(request.group))) {
+    const bool is_ready = request.is_first && acquirer_.has_jobs(request.group);
+    done(ErrorCode::kNone, {.ends_prefetch = is_ready});
+    return {.ends_prefetch = is_ready};
+  }
   // The take ends at once, as a watch that has found a job does. Its sender repeats it, and expects results.
   if (base_.is_early_take(request.group, request.taker)) {
     done(ErrorCode::kNone, {.has_jobs = true});

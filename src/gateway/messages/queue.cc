@@ -62,6 +62,7 @@ Task<Answer> hand_out(Call& call, kafka_client::Takers& takers, const kafka_clie
   const std::int64_t patience_us = std::min(taken.lock_ms(), kTakeWaitMsMax) * kMillisecondUs;
   std::string text = R"({"messages":[)";
   const char* separator = "";
+  const bool has_jobs = taken.has_more();
   while (taken.has_more()) {
     if (text.size() >= kTakePieceBytes) {
       if (!call.is_streaming()) call.begin_stream("application/json");
@@ -79,6 +80,7 @@ Task<Answer> hand_out(Call& call, kafka_client::Takers& takers, const kafka_clie
   if (taken.has_leftovers()) co_await taken.settle_leftovers(*call.client);
   text.append(R"(],"lock_ms":)").append(std::to_string(taken.lock_ms()));
   if (taken.keeps_results()) text.append(R"(,"keeps_results":true)");
+  if (has_jobs && taken.allows_prefetch()) text.append(R"(,"allows_prefetch":true)");
   if (const std::string warning = takers.next_warning(*call.client, queue); !warning.empty()) {
     log(LogLevel::kWarning, "{}", printable(warning));
     text.append(R"(,"warning":)").append(json_text(json::value(warning)));
@@ -105,10 +107,16 @@ Task<kafka_client::Wanted> wanted_by(Call& call) {
     co_await refuse(Code::kBadRequest, fmt::format("\"worker\" must be {}.", kWorkerNameForm));
   wanted.worker = worker.value_or("");
   wanted.has_spare_try = co_await call.flag("spare");
-  const std::int64_t jobs_max = co_await call.number("max", 1, 1, kReceiptsMax);
+  const std::int64_t jobs_max = co_await call.number("max", 1, 0, kReceiptsMax);
+  const std::int64_t prefetch = co_await call.number("prefetch", 0, 0, kReceiptsMax);
+  if (jobs_max + prefetch < 1 || jobs_max + prefetch > static_cast<std::int64_t>(kReceiptsMax))
+    co_await refuse(
+        Code::kBadRequest,
+        fmt::format("\"max\" and \"prefetch\" must add up to a number from 1 to {}.", kReceiptsMax));
   const std::optional<std::int32_t> wait_ms = co_await duration_parameter(call, "wait", kTakeWaitMsMax);
   wanted.jobs_max = static_cast<std::int32_t>(jobs_max);
-  wanted.wait_ms = wait_ms.value_or(0);
+  wanted.prefetch = static_cast<std::int32_t>(prefetch);
+  wanted.wait_ms = jobs_max == 0 ? 0 : wait_ms.value_or(0);
   wanted.lock_ms = co_await duration_parameter(call, "lock", kafka_client::kLockMsMax);
   wanted.bytes_max = std::min(kTakeBytes, call.services.answers.bytes_max() / kTakesInMemory);
   co_await call.hold_for_answer(kTakeBytes);
@@ -179,10 +187,12 @@ Task<Answer> settle_and_take(Call& call, kafka_client::Takers& takers) {
 
 void add_queue_routes(Routes& routes, kafka_client::Takers& takers) {
   const auto taking = [&takers](Call& call) { return take(call, takers); };
-  routes.add({"POST", "/queues/{}/{}/take", Effect::kMessages, "max wait lock worker spare", taking, true});
-  routes.add({"POST", "/queues/take", Effect::kMessages, "from max wait lock worker spare", taking, true});
+  routes.add(
+      {"POST", "/queues/{}/{}/take", Effect::kMessages, "max prefetch wait lock worker spare", taking, true});
+  routes.add(
+      {"POST", "/queues/take", Effect::kMessages, "from max prefetch wait lock worker spare", taking, true});
   routes.add({"POST", "/queues/{}/{}/next", Effect::kMessages,
-              "max wait lock worker spare accept release give_back reject extend reason",
+              "max prefetch wait lock worker spare accept release give_back reject extend reason",
               [&takers](Call& call) { return settle_and_take(call, takers); }, true, false, kVerdictFields});
   const auto add = [&](std::string_view path, std::string_view parameters, Verdict::Kind kind) {
     routes.add({"POST", path, Effect::kMessages, parameters,

@@ -60,6 +60,7 @@ struct SteerJobsResponse {
   std::int32_t found = 0;
   std::int32_t changed = 0;
   std::int64_t cursor = -1;  // not -1: more jobs may have the id, so ask again with a new token
+  bool has_locked = false;   // of a cancellation: a worker has one of the jobs
 
   friend bool operator==(const SteerJobsResponse&, const SteerJobsResponse&) = default;
   template <class V>
@@ -69,6 +70,7 @@ struct SteerJobsResponse {
     v("found", found);
     v("changed", changed);
     v("cursor", cursor);
+    v.tagged("has_locked", has_locked, 10, since(0));
   }
 };
 

@@ -4,6 +4,9 @@
 // Its verdicts are those of SettleJobs. Each partition rules on them before it gives records, and one commit serves both.
 // An answer without `results` has not carried them out: the request has an error.
 //
+// With `prefetch`, the first max_records jobs of the answer are for the worker's free slots, and the others may wait in it
+// (share/acquisition.h). Then max_records may be 0, and such a take does not wait.
+//
 // GROUP_ID_NOT_FOUND: the group does not hold the topic, and may_begin is false.
 // UNKNOWN_SUBSCRIPTION_ID: the group is a subscription that was deleted.
 // UNSUPPORTED_VERSION: the request has a taker, and this broker is below feature level 13.
@@ -50,6 +53,7 @@ struct TakeJobsRequest {
   bool isolates_suspects = true;     // jobs that have often failed come with fewer others
   std::vector<SettleJobsRequest::Verdict> verdicts = {};  // not with kTether
   SentTaker taker = {};
+  std::int32_t prefetch = 0;  // jobs beyond max_records
 
   friend bool operator==(const TakeJobsRequest&, const TakeJobsRequest&) = default;
   template <class V>
@@ -68,6 +72,7 @@ struct TakeJobsRequest {
     v("isolates_suspects", isolates_suspects);
     v.tagged("verdicts", verdicts, 0, since(0));
     v.tagged("taker", taker, 1, since(0));
+    v.tagged("prefetch", prefetch, 10, since(0));
   }
 };
 
@@ -106,6 +111,8 @@ struct TakeJobsResponse {
   bool keeps_results = false;     // of the jobs that this group accepts
   bool reads_takers = false;      // the cluster has feature level 13, so the next request may have a taker
   bool grants_own_tries = false;  // a job's header kontiki-tries raises `tries`
+  bool allows_prefetch = false;
+  bool needs_slot = false;  // max_records was 0, and the next job may not wait in a worker
 
   friend bool operator==(const TakeJobsResponse&, const TakeJobsResponse&) = default;
   template <class V>
@@ -120,6 +127,8 @@ struct TakeJobsResponse {
     v.tagged("has_priorities", has_priorities, 3, since(0));
     v.tagged("reads_takers", reads_takers, 4, since(0));
     v.tagged("grants_own_tries", grants_own_tries, 5, since(0));
+    v.tagged("allows_prefetch", allows_prefetch, 10, since(0));
+    v.tagged("needs_slot", needs_slot, 11, since(0));
   }
 };
 

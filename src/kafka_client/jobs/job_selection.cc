@@ -1,6 +1,7 @@
 #include "kafka_client/jobs/job_selection.h"
 
 #include "base/utf8.h"
+#include "kafka_client/jobs/held_jobs.h"
 #include "kafka_client/partition_requests.h"
 
 #include <fmt/format.h>
@@ -300,6 +301,7 @@ Task<> steer_selected_jobs(Client& client, const Queue& queue, Steer how, const 
   co_await check_job_filter(request);
   request.value_bytes_max = 0;
   const std::int64_t until_us = client.loop().now_us() + kSelectionTurnUs;
+  bool has_locked = false;
   while (next.partition < queue.partitions && limit > 0 && client.loop().now_us() < until_us) {
     request.jobs_max = static_cast<std::int32_t>(std::min<std::int64_t>(limit, ListJobsRequest::kJobsMax));
     SiftedJobs sifted;
@@ -313,8 +315,10 @@ Task<> steer_selected_jobs(Client& client, const Queue& queue, Steer how, const 
     const SteeredJobs steered = co_await steer_offsets(client, queue, how, request.partition, offsets, scope);
     sweep.steered.found += std::ssize(offsets);
     sweep.steered.changed += steered.changed;
+    has_locked |= steered.has_locked;
     limit -= std::ssize(offsets);
   }
+  if (has_locked) co_await outwait_held_jobs(client);
   sweep.cursor = next.text_in(queue);
   if (sweep.cursor.empty())
     sweep.without_error += co_await count_retries_without_error(client, queue, selection);

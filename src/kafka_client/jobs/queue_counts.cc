@@ -2,6 +2,7 @@
 #include "kafka/dead_letter.h"
 #include "kafka_client/groups.h"
 #include "kafka_client/jobs/earlier_moves.h"
+#include "kafka_client/jobs/held_jobs.h"
 #include "kafka_client/jobs/queues.h"
 #include "kafka_client/jobs/share_records.h"
 #include "kafka_client/jobs/unfinished_work.h"
@@ -247,6 +248,7 @@ Task<std::int64_t> purge_queue(Client& client, const std::string& name) {
             "and purge again.",
             name));
   co_await std::move(deleted);
+  co_await outwait_held_jobs(client);
   co_return counts.ready + counts.locked + counts.waiting;
 }
 

@@ -75,6 +75,7 @@ struct SteeredJobs {
   // An offset among known ones of its partition is here only if the user may read the queue.
   std::vector<JobName> unknown = {};
   std::string warning = {};
+  bool has_locked = false;  // a worker has one of the cancelled jobs
 };
 // After a cancellation: one of the first ids also names an older job's result, which outlasts the cancelled job.
 Task<std::string> older_result_warning(Client& client, const Queue& queue, const std::vector<JobName>& names);
@@ -89,6 +90,7 @@ struct SteeringScope {
   bool runs_followers = false;
 };
 // Up to 1,000 jobs of one partition. It also succeeds if none has changed, and leaves `unknown` empty.
+// With `has_locked`, the caller must outwait_held_jobs().
 Task<SteeredJobs> steer_offsets(Client& client, const Queue& queue, Steer how, std::int32_t partition,
                                 const std::vector<std::int64_t>& offsets, SteeringScope scope);
 

@@ -1,6 +1,7 @@
 // Finds, creates and changes queues.
 #include "kafka_client/jobs/queues.h"
 
+#include "kafka_client/jobs/held_jobs.h"
 #include "kafka_client/jobs/unfinished_restore.h"
 #include "kafka_client/offsets.h"
 #include "metadata/names.h"
@@ -130,6 +131,7 @@ Task<Queue> change_topic(Client& client, const std::string& name, const QueueCha
   if (!settings.empty()) co_await change_settings(client, SettingsOf::kTopic, name, settings);
   const Queue queue = co_await find_queue(client, name);
   co_await await_leaders(client, queue);
+  if (rules.is_paused) co_await outwait_held_jobs(client);
   co_return queue;
 }
 

@@ -1,6 +1,7 @@
 // Cancels, runs and releases the jobs of a queue.
 #include "kafka/messages/steer_jobs.h"
 
+#include "kafka_client/jobs/held_jobs.h"
 #include "kafka_client/jobs/queue_jobs.h"
 #include "kafka_client/partition_requests.h"
 #include "sasl/crypto.h"
@@ -30,6 +31,7 @@ Task<SteeredJobs> steer_in(Client& client, kafka::SteerJobsRequest request, std:
     const auto answer = co_await ask_partition(client, request, action);
     steered.found += answer.found;
     steered.changed += answer.changed;
+    steered.has_locked |= answer.has_locked;
     request.cursor = answer.cursor;
   } while (request.cursor >= 0);
   co_return steered;
@@ -128,6 +130,7 @@ Task<SteeredJobs> steer_jobs(Client& client, const Queue& queue, Steer how,
   const auto add = [&all](const SteeredJobs& more) {
     all.found += more.found;
     all.changed += more.changed;
+    all.has_locked |= more.has_locked;
   };
   std::vector<DoubtedName> doubted;
   auto ask = [&](std::int32_t partition) {
@@ -164,9 +167,11 @@ Task<SteeredJobs> steer_jobs(Client& client, const Queue& queue, Steer how,
     request.offsets.assign(1, place.offset);
     const SteeredJobs one = co_await ask(place.partition);
     all.changed += one.changed;
+    all.has_locked |= one.has_locked;
     // Its cancelled original may be counted already.
     all.found = std::max(all.found, all.changed);
   }
+  if (all.has_locked) co_await outwait_held_jobs(client);
   if (all.changed == 0 && !all.unknown.empty())
     co_await refuse(Code::kNotFound, unknown_jobs_text(queue, all.unknown) + " No job has changed.");
   if (all.changed == 0) co_await refuse_unchanged(client, queue, how, names.front());

@@ -4,7 +4,6 @@
 
 #include "kafka_client/taking/jobs.h"
 
-#include "base/prng.h"
 #include "kafka_client/jobs/new_group.h"
 #include "kafka_client/taking/job_errors.h"
 #include "kafka_client/taking/job_protocol.h"
@@ -12,6 +11,7 @@
 #include "kafka_client/taking/joined_calls.h"
 #include "kafka_client/taking/lost_takes.h"
 #include "kafka_client/taking/riding_verdicts.h"
+#include "kafka_client/taking/take_turns.h"
 #include "kafka_client/taking/taken.h"
 #include "kafka_client/taking/tether.h"
 #include "metadata/types.h"
@@ -19,7 +19,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <numeric>
 #include <set>
 #include <utility>
 
@@ -34,7 +33,7 @@ constexpr std::int64_t kJoiningWaitMsMin = 1000;  // a shorter wait could end be
 constexpr std::int64_t kAtLeaderMs =
     50;  // short, because the leader checks the rights only when a take comes
 constexpr std::int64_t kHeldBackMsMin = 250;  // for which jobs wait for the verdicts of their call
-constexpr std::size_t kTurnsMax = 10'000;
+constexpr std::size_t kNotedQueuesMax = 10'000;
 
 Outcome<> check_wanted(const Wanted& wanted) {
   const auto weighed =
@@ -42,11 +41,16 @@ Outcome<> check_wanted(const Wanted& wanted) {
   if (wanted.queues.empty()) return refuse(Code::kBadRequest, "Name a queue to take from.");
   if (weighed != 0 && weighed != std::ssize(wanted.queues))
     return refuse(Code::kBadRequest, "Give a weight to all queues, or to none.");
-  if (wanted.jobs_max < 1 || wanted.jobs_max > kJobsAtOnceMax)
+  const std::int64_t jobs = std::int64_t{wanted.jobs_max} + wanted.prefetch;
+  if (wanted.jobs_max < 0 || wanted.prefetch < 0 || jobs < 1 || jobs > kJobsAtOnceMax)
     return refuse(Code::kBadRequest, fmt::format("Take 1 to {} jobs at once.", kJobsAtOnceMax));
   if (wanted.lock_ms && (*wanted.lock_ms < 0 || *wanted.lock_ms > kLockMsMax))
     return refuse(Code::kBadRequest, "A lock lasts 12 hours at most.");
   return {};
+}
+
+std::int64_t wait_us_of(const Wanted& wanted) {
+  return wanted.jobs_max == 0 ? 0 : wanted.wait_ms * kMillisecondUs;
 }
 
 Taker taker_for(const Wanted& wanted, bool expects_no_results) {
@@ -66,42 +70,12 @@ std::string warning_of_deleted_group(const QueueName& name, const kafka::TakeJob
       name.group, name.topic);
 }
 
-// The places of the queues. With weights, each comes next with a chance that is proportional to its weight.
-std::vector<std::size_t> order_of(const std::vector<Wanted::Queue>& queues, Prng& prng) {
-  std::vector<std::size_t> order(queues.size());
-  std::iota(order.begin(), order.end(), std::size_t{0});
-  const auto weight = [&](std::size_t at) {
-    return static_cast<std::uint64_t>(std::max(queues[order[at]].weight, 0));
-  };
-  std::uint64_t total = 0;
-  for (std::size_t at = 0; at < order.size(); ++at) total += weight(at);
-  for (std::size_t next = 0; total > 0; total -= weight(next++)) {
-    std::size_t chosen = next;
-    for (std::uint64_t lot = prng.below(total); lot >= weight(chosen); ++chosen) lot -= weight(chosen);
-    std::swap(order[next], order[chosen]);
-  }
-  return order;
-}
-
-// The leaders with their partitions, in the order in which they come from the partition `turn` on.
-using Led = std::vector<std::pair<std::int32_t, std::vector<std::int32_t>>>;
-Led leaders_in_turn(const kafka::MetadataResponse::Topic& topic, std::size_t turn) {
-  Led led;
-  for (std::size_t i = 0; i < topic.partitions.size(); ++i) {
-    const auto& partition = topic.partitions[(turn + i) % topic.partitions.size()];
-    if (partition.leader_id < 0) continue;
-    auto at = std::ranges::find(led, partition.leader_id, &Led::value_type::first);
-    if (at == led.end()) at = led.insert(at, {partition.leader_id, {}});
-    at->second.push_back(partition.partition_index);
-  }
-  return led;
-}
-
-// Of several places that a take asks: the search ends at jobs or at a lasting Problem, and fails only if none answers.
+// Of several places that a take asks: the search ends at jobs, at a job that needs a slot, or at a lasting Problem.
+// It fails only if none answers.
 class Search {
  public:
   bool ends_with(Outcome<Taken> taken) {
-    const bool is_final = taken ? taken->has_more() : !taken.error().passes();
+    const bool is_final = taken ? taken->has_more() || taken->needs_slot() : !taken.error().passes();
     if (is_final || !best_) best_ = std::move(taken);
     return is_final;
   }
@@ -121,7 +95,7 @@ class Takers::State {
  public:
   explicit State(const Loop& loop)
       : loop_(loop),
-        prng_(static_cast<std::uint64_t>(loop.now_us())),
+        turns_(static_cast<std::uint64_t>(loop.now_us())),
         joined_(loop, [this](const ClientRef& client, const JobCall& call) { return send(client, call); }) {}
 
   Task<Rulings> settle_joined(ClientRef client, const QueueName& queue,
@@ -135,7 +109,7 @@ class Takers::State {
   Task<Settled> settle_and_take(ClientRef client, const QueueName& queue,
                                 const std::vector<Verdict>& verdicts, const Wanted& wanted) {
     co_await check_wanted(wanted);
-    const std::int64_t deadline_us = loop_.now_us() + wanted.wait_ms * kMillisecondUs;
+    const std::int64_t deadline_us = loop_.now_us() + wait_us_of(wanted);
     Settled settled;
     if (!verdicts.empty()) {
       // The verdicts go first if the take may fail, or would wait behind others.
@@ -149,7 +123,8 @@ class Takers::State {
       const Task<Settled> settling = joined_.run(client, call);
       settled = co_await settling;
       const auto is_open = [](const Outcome<Ruling>& one) { return !one && one.error().passes(); };
-      if (!settled.taken || settled.taken->has_more() || std::ranges::any_of(settled.rulings, is_open))
+      if (!settled.taken || settled.taken->has_more() || std::ranges::any_of(settled.rulings, is_open) ||
+          (takes && wanted.jobs_max == 0))
         co_return settled;
     }
     const Task<Taken> taking = take(client, wanted, deadline_us);
@@ -159,7 +134,7 @@ class Takers::State {
 
   Task<Taken> take(ClientRef client, const Wanted& wanted, std::optional<std::int64_t> until_us = {}) {
     co_await check_wanted(wanted);
-    const std::int64_t deadline_us = until_us.value_or(loop_.now_us() + wanted.wait_ms * kMillisecondUs);
+    const std::int64_t deadline_us = until_us.value_or(loop_.now_us() + wait_us_of(wanted));
     // A queue behind one with a backlog would not be looked at.
     for (std::size_t i = 0; i < wanted.queues.size() && wanted.queues.size() > 1; ++i) {
       auto find = [&] { return client->topic(wanted.queues[i].name.topic); };
@@ -261,7 +236,7 @@ class Takers::State {
 
   // The lock time of the take, if other takes wait at all its queues. Then it joins them without asking the leaders.
   std::optional<std::int32_t> lock_while_idle(const Client& client, const Wanted& wanted) const {
-    if (wanted.wait_ms < kJoiningWaitMsMin) return std::nullopt;
+    if (wait_us_of(wanted) < kJoiningWaitMsMin * kMillisecondUs) return std::nullopt;
     std::optional<std::int32_t> lock_ms;
     for (const Wanted::Queue& queue : wanted.queues) {
       const auto watch = watches_.find({&client, queue.name});
@@ -297,7 +272,7 @@ class Takers::State {
   }
 
   Task<Taken> take_from_any(const ClientRef& client, const Wanted& wanted, std::int64_t wait_ms) {
-    const std::vector<std::size_t> order = order_of(wanted.queues, prng_);
+    const std::vector<std::size_t> order = turns_.order_of(wanted.queues);
     Search search;
     for (const std::size_t queue : order) {
       const Task<Taken> taking = take_from(client, wanted, queue, -1, wait_ms);
@@ -313,8 +288,8 @@ class Takers::State {
                         std::int32_t only_leader, std::int64_t wait_ms) {
     const QueueName& name = wanted.queues[queue].name;
     const TopicRef topic = co_await client->topic(name.topic);
-    if (turns_.size() >= kTurnsMax) turns_.clear();
-    const Led led = leaders_in_turn(*topic, turns_.try_emplace(name, prng_.below(kTurnsMax)).first->second++);
+    const std::size_t turn = turns_.next_turn(name);
+    const Led led = leaders_in_turn(*topic, turn);
     Search search;
     for (const auto& one : led) {
       if (only_leader >= 0 && one.first != only_leader) continue;
@@ -328,10 +303,12 @@ class Takers::State {
           .max_bytes = static_cast<std::int32_t>(std::clamp<std::size_t>(wanted.bytes_max, 1, INT32_MAX)),
           .lock_ms = wanted.lock_ms.value_or(-1),
           .several_of_a_key = wanted.takes_several_of_a_key,
-          .isolates_suspects = wanted.isolates_suspects};
+          .isolates_suspects = wanted.isolates_suspects,
+          .prefetch = wanted.prefetch};
       const Task<Taken> taking = take_at(client, wanted, queue, *topic, one.first, request);
       Outcome<Taken> taken = co_await attempt(taking);
       if (!taken) client->forget_topics();
+      if (taken && taken->needs_slot() && !taken->has_more()) turns_.keep_turn(name, turn);
       if (search.ends_with(std::move(taken))) break;
     }
     Outcome<Taken> result = std::move(search).result();
@@ -367,7 +344,7 @@ class Takers::State {
       if (response.error_code == kafka::ErrorCode::kGroupIdNotFound && !request.may_begin) {
         co_await prepare_group(*client, name);
         std::string warning = warning_of_deleted_group(name, response);
-        if (warnings_.size() >= kTurnsMax) warnings_.clear();
+        if (warnings_.size() >= kNotedQueuesMax) warnings_.clear();
         if (!warning.empty()) warnings_[{client.get(), name}] = std::move(warning);
         request.may_begin = true;
         continue;
@@ -379,18 +356,22 @@ class Takers::State {
       Taken taken(queue, name, protocol, answer);
       if (taken.has_more()) co_return taken;
       const bool had_gaps = taken.has_leftovers();
+      // Below feature level 13 nothing is prefetched, and a leader of the release before refuses a take without slots.
+      if (wanted.jobs_max == 0 && !reads_takers_ && response.error_code == kafka::ErrorCode::kInvalidRequest)
+        co_return taken;
       co_await taken.settle_leftovers(*client);
       co_await check_take(*client, name, first_error(response),
                           fmt::format("take jobs of the topic '{}'", name.topic));
       const std::int64_t spent_us = loop_.now_us() - since_us;
-      if (spent_us >= (had_gaps ? kGapsUs : response.has_jobs ? kBacklogUs : 0)) co_return taken;
+      const bool has_backlog = response.has_jobs && wanted.jobs_max > 0;
+      if (spent_us >= (had_gaps ? kGapsUs : has_backlog ? kBacklogUs : 0)) co_return taken;
       if (!had_gaps) co_await loop_.pause(std::min(spent_us / 4, 50 * kMillisecondUs));
     }
   }
 
   void note_results(const QueueName& name, const kafka::TakeJobsResponse& response) {
     if (name.group != name.topic || response.error_code != kafka::ErrorCode::kNone) return;
-    if (with_results_.size() >= kTurnsMax) with_results_.clear();
+    if (with_results_.size() >= kNotedQueuesMax) with_results_.clear();
     if (response.keeps_results)
       with_results_.insert(name.topic);
     else
@@ -398,16 +379,15 @@ class Takers::State {
   }
 
   const Loop& loop_;
-  Prng prng_;
+  TakeTurns turns_;
   bool is_stopped_ = false;
-  bool reads_takers_ = false;               // as the last answer of a leader has said
-  std::map<QueueName, std::size_t> turns_;  // bounded by kTurnsMax
-  // The queues that kept results at their last take. It is emptied when it reaches kTurnsMax.
+  bool reads_takers_ = false;  // as the last answer of a leader has said
+  // The queues that kept results at their last take. It is emptied when it reaches kNotedQueuesMax.
   std::set<std::string> with_results_;
   // A watch that runs keeps its client. Those that have ended go when a new one is made.
   std::map<WatchKey, std::shared_ptr<JobWatch>> watches_;
   std::set<WatchKey> at_leader_;  // of the takes that wait at a leader
-  // It is emptied when it reaches kTurnsMax.
+  // It is emptied when it reaches kNotedQueuesMax.
   std::map<WatchKey, std::string> warnings_;
   const std::vector<Verdict> no_verdicts_;
   LostTakes lost_;

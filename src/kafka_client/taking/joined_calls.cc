@@ -107,8 +107,8 @@ void JoinedCalls::Party::deal(Settled settled) {
 std::optional<JoinedCalls::Kind> JoinedCalls::kind_of(const Client& client, const JobCall& call) {
   Kind kind{.client = &client, .takes = call.wanted != nullptr, .queue = call.queue};
   if (const Wanted* wanted = call.wanted) {
-    if (wanted->jobs_max != 1 || wanted->queues.size() != 1 || wanted->queues.front().name != call.queue ||
-        wanted->tether != nullptr || wanted->protocol != nullptr)
+    if (wanted->jobs_max != 1 || wanted->prefetch != 0 || wanted->queues.size() != 1 ||
+        wanted->queues.front().name != call.queue || wanted->tether != nullptr || wanted->protocol != nullptr)
       return std::nullopt;
     kind.lock_ms = wanted->lock_ms.value_or(-1);
     kind.bytes_max = wanted->bytes_max;

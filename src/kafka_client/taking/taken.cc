@@ -39,7 +39,9 @@ Taken::Taken(std::size_t queue, QueueName name, JobProtocol& protocol, const Job
       tries_(answer.response.tries),
       has_priorities_(answer.response.has_priorities),
       keeps_results_(answer.response.keeps_results),
-      grants_own_tries_(answer.response.grants_own_tries) {
+      grants_own_tries_(answer.response.grants_own_tries),
+      allows_prefetch_(answer.response.allows_prefetch),
+      needs_slot_(answer.response.needs_slot) {
   for (const auto& one : answer.response.partitions) {
     Part part{one.partition_index, one.records ? one.records->whole() : Slice()};
     for (const auto& range : one.acquired_records)
@@ -105,6 +107,7 @@ Taken Taken::split_off(bool is_last) {
   one.is_compressed_ = is_compressed_;
   one.tries_ = tries_;
   one.grants_own_tries_ = grants_own_tries_;
+  one.allows_prefetch_ = allows_prefetch_;
   one.has_priorities_ = has_priorities_;
   if (has_more()) {
     Part& part = parts_.front();

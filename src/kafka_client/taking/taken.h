@@ -25,6 +25,8 @@ class Taken {
   std::size_t queue() const { return queue_; }
   std::int32_t lock_ms() const { return lock_ms_; }
   bool keeps_results() const { return keeps_results_; }
+  bool allows_prefetch() const { return allows_prefetch_; }
+  bool needs_slot() const { return needs_slot_; }  // as in a TakeJobsResponse
   bool has_more() const { return !parts_.empty(); }
   bool is_compressed() const { return is_compressed_; }  // some of it
   // The jobs of the next batch, or some of them, or none. See Selection::memory_bytes.
@@ -74,6 +76,8 @@ class Taken {
   bool has_priorities_ = false;
   bool keeps_results_ = false;
   bool grants_own_tries_ = false;
+  bool allows_prefetch_ = false;
+  bool needs_slot_ = false;
   std::list<Part> parts_;  // Invariant: each has an open offset
   bool has_given_jobs_ = false;
   std::vector<Verdict> leftovers_;

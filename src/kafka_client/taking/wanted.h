@@ -35,6 +35,8 @@ struct Wanted {
   RidingVerdicts* riding = nullptr;     // set by Takers
   std::string worker = {};              // see model/worker_name.h; not with a tether
   bool has_spare_try = false;           // see share/spare_try.h; not with a tether
+  // Further jobs, which may wait in the worker (share/acquisition.h). With some, jobs_max may be 0. Such a take does not wait.
+  std::int32_t prefetch = 0;
 };
 
 // The result of a call that settles jobs and takes others. Each part fails by itself.

@@ -111,16 +111,20 @@ void answer_steer_jobs(ShardContext& at, LogId partition, kafka::SteerJobsReques
                                 .runs_followers = runs_followers};
     for (const auto& job : found.jobs) job_admin.jobs.emplace_back(job.offset);
     std::ranges::sort(job_admin.jobs);
-    host->share()->job_admin().steer(std::move(job_admin), [jobs = found.jobs.size(), cursor = found.cursor,
-                                                            last = std::move(answer_to)](
-                                                               ErrorCode error, std::size_t count) mutable {
+    JobAdmin& admin = host->share()->job_admin();
+    std::vector<Offset> cancelled = cancels ? job_admin.jobs : std::vector<Offset>();
+    admin.steer(std::move(job_admin), [&admin, named = std::move(cancelled), jobs = found.jobs.size(),
+                                       cursor = found.cursor, last = std::move(answer_to)](
+                                          ErrorCode error, std::size_t count) mutable {
       last({.error_code = error,
             .error_message = error == ErrorCode::kPolicyViolation
                                  ? "the partition has too many gaps between its jobs; let workers finish some"
                                  : "",
             .found = static_cast<std::int32_t>(std::max(jobs, count)),
             .changed = static_cast<std::int32_t>(count),
-            .cursor = cursor});
+            .cursor = cursor,
+            .has_locked = error == ErrorCode::kNone &&
+                          std::ranges::any_of(named, [&](Offset job) { return admin.is_locked(job); })});
     });
   };
   search_jobs(at, partition, std::move(query), std::move(steer));

@@ -97,6 +97,10 @@ void serve(ShardContext& shard, SharePass& pass, SharePass::Visit& visit) {
                               ? share->take(request, std::move(done))
                               : share->serve(request, std::move(done));
   pass.request.records_max -= decided.records;
+  if (decided.ends_prefetch) {
+    pass.request.records_max = pass.request.slots();
+    pass.request.prefetch = 0;
+  }
   pass.request.bytes_max -= std::min(pass.request.bytes_max, decided.bytes);
   pass.taken += decided.records;
   // A download wakes the run as a commit does, so the other partitions do not wait for the bucket.
@@ -228,6 +232,7 @@ void ShareRun::look_up() {
   std::ranges::sort(visits_, {}, [&](const SharePass::Visit& visit) {
     return std::pair(std::ranges::find(order, visit.shard) - order.begin(), visit.place);
   });
+  for (std::size_t turn = 0; turn < visits_.size(); ++turn) places_[visits_[turn].place].turn = turn;
 }
 
 void ShareRun::start(std::uint64_t id) {

@@ -39,6 +39,7 @@ struct SharePlace {
   NodeId leader = kNoNode;  // with kNotLeaderOrFollower, if it is known
   std::int32_t leader_epoch = -1;
   ShareAnswer answer = {};
+  std::size_t turn = 0;  // the run visits its places in this order
 };
 
 struct SharePass {

@@ -31,8 +31,10 @@ ErrorCode check_take(const metadata::Cluster& cluster, const TakeJobsRequest& re
   if (!topic) return topic.error();
   const bool is_sound =
       request.action >= TakeJobsRequest::kTake && request.action <= TakeJobsRequest::kTether &&
-      (request.action == TakeJobsRequest::kWatch || is_taker(request.member_id)) && request.max_records > 0 &&
-      request.max_bytes > 0 && is_job_time(request.lock_ms) &&
+      (request.action == TakeJobsRequest::kWatch || is_taker(request.member_id)) &&
+      request.max_records >= 0 && request.prefetch >= 0 &&
+      (request.max_records > 0 || request.prefetch > 0) && request.max_bytes > 0 &&
+      is_job_time(request.lock_ms) &&
       request.verdicts.size() <=
           (request.action == TakeJobsRequest::kTether ? 0 : kafka::SettleJobsRequest::kVerdictsMax) &&
       request.partitions.size() <= ShareSessions::kPartitionsMax &&
@@ -54,10 +56,14 @@ ErrorCode tether(const RequestContext& context, const TakeJobsRequest& request) 
   return context.shard.share_sessions().tether(context.connection, std::move(step));
 }
 
-TakeJobsResponse answer_to_take(ShardContext& shard, std::int32_t lock_ms, std::vector<SharePlace> places) {
-  TakeJobsResponse response{.lock_ms = lock_ms, .reads_takers = stores_takers(shard.cluster())};
+TakeJobsResponse answer_to_take(ShardContext& shard, const TakeJobsRequest& request,
+                                std::vector<SharePlace> places) {
+  TakeJobsResponse response{.lock_ms = request.lock_ms, .reads_takers = stores_takers(shard.cluster())};
+  // The jobs for the slots come first.
+  if (request.prefetch > 0) std::ranges::sort(places, {}, &SharePlace::turn);
   for (SharePlace& place : places) {
     response.has_jobs |= place.answer.has_jobs;
+    response.needs_slot |= request.max_records == 0 && place.answer.ends_prefetch;
     if (place.error == ErrorCode::kNone && place.answer.is_over_limit)
       place.error = ErrorCode::kPolicyViolation;
     if (place.error == ErrorCode::kNone && place.answer.is_damaged)
@@ -72,12 +78,14 @@ TakeJobsResponse answer_to_take(ShardContext& shard, std::int32_t lock_ms, std::
     response.tries = place.answer.tries;
     response.has_priorities = place.answer.has_priorities;
     response.grants_own_tries = place.answer.grants_own_tries;
+    response.allows_prefetch = place.answer.allows_prefetch;
     shown.tells_suspects = place.answer.suspects.has_value();
     if (place.answer.suspects) shown.suspects = std::move(*place.answer.suspects);
     shown.records.emplace(std::move(place.answer.batches));
     for (const share::Part& part : place.answer.acquired)
       shown.acquired_records.push_back({part.first.value, part.last.value, part.deliveries});
   }
+  if (response.needs_slot) response.has_jobs = false;  // the same take would get nothing again
   return response;
 }
 
@@ -90,7 +98,7 @@ struct TakeUnderWay {
     if (--open > 0) return;
     if (auto cut = giving_back(shard, request.group_id, request.member_id, places))
       respond.when_cut(std::move(cut));
-    TakeJobsResponse response = answer_to_take(shard, request.lock_ms, std::move(places));
+    TakeJobsResponse response = answer_to_take(shard, request, std::move(places));
     for (const auto& result : results) shard.count_error(result.error_code);
     response.results = std::move(results);
     const metadata::Topic* topic = shard.cluster().topic(request.topic_id);
@@ -145,16 +153,18 @@ void handle(const RequestContext& context, TakeJobsRequest request, Respond<Take
       .request = {.group = request.group_id,
                   .member = request.member_id,
                   .taker = taker_of(request.member_id, request.taker),
-                  .records_max = request.max_records,
+                  .records_max = std::int64_t{request.max_records} + request.prefetch,
                   .bytes_max = is_watch ? 1
                                         : std::min(static_cast<std::size_t>(request.max_bytes),
                                                    limits.fetch_response_bytes_max),
                   .lock_ms = request.lock_ms,
                   .several_of_a_key = request.several_of_a_key,
                   .isolates_suspects = request.isolates_suspects,
-                  .only_looks = is_watch},
-      .wait_us =
-          std::clamp<std::int64_t>(std::int64_t{request.max_wait_ms} * 1000, 0, limits.fetch_wait_us_max),
+                  .only_looks = is_watch,
+                  .prefetch = request.prefetch},
+      .wait_us = request.max_records == 0 ? 0
+                                          : std::clamp<std::int64_t>(std::int64_t{request.max_wait_ms} * 1000,
+                                                                     0, limits.fetch_wait_us_max),
       .is_behind = respond.is_behind()};
   std::vector<SharePlace> places;
   for (const std::int32_t partition : request.partitions)

@@ -9,6 +9,7 @@
 #include "broker/shard/shard_context.h"
 #include "kafka/compression.h"
 #include "kafka/job_headers.h"
+#include "metadata/levels.h"
 #include "partition/redrive_marks.h"
 
 #include <algorithm>
@@ -94,23 +95,28 @@ share::NextJobs Acquirer::next_jobs(const std::string& group, Offset end) {
   return next;
 }
 
+bool Acquirer::allows_prefetch(const metadata::GroupSettings& settings) const {
+  return shard_.cluster().level() >= metadata::kLevelOfPrefetch &&
+         share::allows_prefetch(settings.delivery_count_limit, settings.limits);
+}
+
 share::Acquisition Acquirer::acquisition_for(const ShareRequest& request,
                                              const metadata::GroupSettings& settings, Offset end) {
   const share::NextJobs next = next_jobs(request.group, end);
+  const bool is_halted = next.must_wait || settings.is_paused || host_.replica()->awaits_cleaning();
   return {log_.live(),
           request.group,
           share::Lock::of(request.member, request.taker,
                           request.lock_ms.value_or(settings.record_lock_duration_ms)),
           rules_of(settings),
-          next.must_wait || settings.is_paused || host_.replica()->awaits_cleaning()
-              ? 0
-              : std::min(request.records_max, limits_.allowance(request.group, settings)),
+          is_halted ? 0 : std::min(request.slots(), limits_.allowance(request.group, settings)),
           host_.log_start(),
           {.index = log_.index(request.group),
            .end = std::min(end, next.end),
            .several_of_a_key = request.several_of_a_key,
            .isolates_suspects = request.isolates_suspects,
-           .priority = next.priority}};
+           .priority = next.priority,
+           .prefetch = is_halted || !allows_prefetch(settings) ? 0 : request.records_max - request.slots()}};
 }
 
 bool Acquirer::read_index(const ShareRequest& request, const metadata::GroupSettings& settings,
@@ -164,6 +170,7 @@ void Acquirer::acquire(const ShareRequest& request, const metadata::GroupSetting
   read_batches(acquisition, request, settings, answer, decided);
   answer.acquired = acquisition.acquired();
   decided.records = share::records_in(answer.acquired);
+  answer.ends_prefetch = decided.ends_prefetch = acquisition.ends_prefetch();
   if (acquisition.is_out_of_room()) starts_.note_without_room(request.group);
   answer.is_over_limit = acquisition.is_out_of_room() && answer.acquired.empty();
   answer.is_damaged = decided.is_damaged && answer.acquired.empty();
@@ -257,6 +264,7 @@ std::size_t Acquirer::cut_batches(const share::Acquisition& acquisition, ShareAn
 void Acquirer::note_delivered(const metadata::GroupSettings& settings, ShareAnswer& answer) {
   answer.tries = settings.delivery_count_limit;
   answer.has_priorities = settings.limits.has_priorities;
+  answer.allows_prefetch = allows_prefetch(settings);
   tries_.delivered(answer);
   ShareMetrics& metrics = shard_.metrics().share;
   for (const share::Part& part : answer.acquired)

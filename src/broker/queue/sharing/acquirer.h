@@ -23,6 +23,7 @@ class Acquirer : SharePart {
 
   // Whether a take may get a record now. Waiting requests are woken when that becomes true.
   bool has_jobs(const std::string& group);
+  bool allows_prefetch(const metadata::GroupSettings& settings) const;
   // Adds to the change, and stages the addition. The group has a window.
   void acquire(const ShareRequest& request, const metadata::GroupSettings& settings, share::Change& change,
                ShareAnswer& answer, ShareDecision& decided);

@@ -116,6 +116,12 @@ share::NoteJobs JobAdmin::release_of(const std::vector<Offset>& jobs) const {
   return note;
 }
 
+bool JobAdmin::is_locked(Offset job) const {
+  return std::ranges::any_of(log_.live().windows(), [job](const auto& one) {
+    return one.second.part_from(job).state == share::State::kAcquired;
+  });
+}
+
 void JobAdmin::steer(Request job_admin, SteeredDone done) {
   using kafka::ErrorCode;
   const std::string& group = host_.name().topic;
@@ -132,12 +138,7 @@ void JobAdmin::steer(Request job_admin, SteeredDone done) {
   if (known == nullptr || !log_.may_propose() || is_cancelling(job_admin.token) ||
       (!job_admin.cancels && !job_admin.releases && !knows_all))
     return done(ErrorCode::kRequestTimedOut, 0);
-  const auto is_locked = [this](Offset job) {
-    return std::ranges::any_of(log_.live().windows(), [job](const auto& one) {
-      return one.second.part_from(job).state == share::State::kAcquired;
-    });
-  };
-  if (job_admin.spares_locked) std::erase_if(job_admin.jobs, is_locked);
+  if (job_admin.spares_locked) std::erase_if(job_admin.jobs, [this](Offset job) { return is_locked(job); });
   std::vector<Offset> parked = job_admin.jobs;
   std::erase_if(parked, [known](Offset job) { return !known->parked().offsets().contains(job); });
   if (!parked.empty() && !job_admin.releases) {

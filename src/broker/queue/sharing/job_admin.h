@@ -45,6 +45,7 @@ class JobAdmin : SharePart {
   // POLICY_VIOLATION: the windows have no room for further gaps.
   using SteeredDone = std::move_only_function<void(kafka::ErrorCode, std::size_t)>;
   void steer(Request job_admin, SteeredDone done);
+  bool is_locked(Offset job) const;  // in any group
 
   // job_admin_delayed.cc
   // Whether one of these jobs has not been delivered to the queue's own group.

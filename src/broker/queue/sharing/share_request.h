@@ -8,6 +8,7 @@
 #include "share/acknowledgement.h"
 #include "share/verdict.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -35,6 +36,10 @@ struct ShareRequest {
   bool several_of_a_key = false;             // of an ordered group: several of a key at once
   bool isolates_suspects = true;             // as of share::Choice
   bool only_looks = false;                   // it acquires nothing; see Acquirer::has_jobs()
+  std::int64_t prefetch = 0;                 // the last so many of records_max would wait in the worker
+
+  // The part of records_max that any job may fill.
+  std::int64_t slots() const { return std::max<std::int64_t>(records_max - prefetch, 0); }
 };
 
 struct ShareAnswer {
@@ -53,6 +58,8 @@ struct ShareAnswer {
   bool is_over_limit =
       false;                // there are records, and the group may lock no more: see share::Groups::room_of()
   bool is_damaged = false;  // it has no records, because the next ones await their repair
+  bool allows_prefetch = false;  // the rules of the queue do
+  bool ends_prefetch = false;    // see share::Acquisition::ends_prefetch()
 };
 
 // A request that waits for records is served once: by the first partition that has a new batch for it, or by its own
@@ -66,6 +73,7 @@ struct ShareDecision {
   std::optional<ReadPlace> pending = {};  // only the disk has the next records: await them and ask again
   bool lacks_start = false;               // the group has not begun here: await_start() and ask again
   bool is_damaged = false;                // the next records await their repair
+  bool ends_prefetch = false;             // as in the answer
 };
 
 // Each runs when the decision is committed. That may be at once, or while the partition's log applies.
