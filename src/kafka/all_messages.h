@@ -53,6 +53,7 @@
 #include "kafka/messages/inspect_source.h"
 #include "kafka/messages/job_batches.h"
 #include "kafka/messages/job_facts.h"
+#include "kafka/messages/job_steps.h"
 #include "kafka/messages/join_group.h"
 #include "kafka/messages/leave_group.h"
 #include "kafka/messages/list_config_resources.h"

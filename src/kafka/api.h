@@ -108,7 +108,10 @@
   API(32057, ChangeSchemas, 0, 0, 0, 0, 0, kYes)            \
   API(32060, DescribeBatches, 0, 0, 0, 0, 0, kNo)           \
   API(32061, ListResults, 0, 0, 0, 0, 0, kNo)               \
-  API(32070, SkipOffsets, 0, 0, 0, 0, 0, kYes)
+  API(32070, SkipOffsets, 0, 0, 0, 0, 0, kYes)              \
+  API(32080, SaveSteps, 0, 0, 0, 0, 0, kNo)                 \
+  API(32081, ListSteps, 0, 0, 0, 0, 0, kNo)                 \
+  API(32082, SignalJob, 0, 0, 0, 0, 0, kNo)
 
 // One line per message that travels as bytes inside others, with a version of its own:
 //   MESSAGE(name, versions of the codec); none is flexible

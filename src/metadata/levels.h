@@ -43,6 +43,8 @@ inline constexpr std::uint32_t kLevelOfLongWaits = 13;
 inline constexpr std::uint32_t kLevelOfOrderedTopics = 13;
 // A take may ask for jobs that wait in its worker, and every broker's pause, purge and cancel outwaits them.
 inline constexpr std::uint32_t kLevelOfPrefetch = 13;
+// A job saves steps, and waits in them.
+inline constexpr std::uint32_t kLevelOfSteps = 13;
 
 // The highest level that this program knows.
 inline constexpr std::uint32_t kLevelMax = 13;

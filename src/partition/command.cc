@@ -45,7 +45,8 @@ using Kinds = CommandKinds<Command,                                    //
                            KindRow<71, JobBatchPage>,                  //
                            KindRow<72, ForgetJobBatches>,              //
                            KindRow<80, AddObject>,                     //
-                           KindRow<81, ReplaceObjects>>;
+                           KindRow<81, ReplaceObjects>,                //
+                           KindRow<90, SaveSteps>>;
 
 std::uint8_t kind_of_command(const Command& command) {
   if (const auto* change = std::get_if<share::Change>(&command); change && change->lock.stated_taker)
@@ -114,6 +115,7 @@ struct CommandFields {
     if constexpr (kIsRead<decltype(self)>) self.notes_cut = kind == kPromoteCopyWithCut;
   }
   void fields(auto& io, Is<share::NoteJobs> auto& self) const { io.by(self, share::write, share::read); }
+  void fields(auto& io, Is<SaveSteps> auto& self) const { io.by(self, write, read); }
   void fields(auto& io, Is<NoteGaps> auto& self) const { io(self.gaps); }
   void fields(auto& io, Is<share::AdoptNotes> auto& self) const { io.by(self, share::write, share::read); }
   template <class Self>

@@ -15,6 +15,7 @@
 #include "partition/job_batches/job_batch_commands.h"
 #include "partition/move_commands.h"
 #include "partition/scheduled_jobs.h"
+#include "partition/steps/step_commands.h"
 #include "partition/tier.h"
 #include "partition/uniqueness.h"
 #include "share/change.h"
@@ -60,11 +61,11 @@ struct NoteGaps {
 };
 
 // share::Change and the commands after it are proposed only once all brokers know share groups.
-using Command =
-    std::variant<DeleteRecords, ExpireProducers, BeginTransaction, share::Change, ScheduleRecords, MovePlan,
-                 EndMove, CancelRecords, UniqueJobs, KeepJobsInPlace, CancelJobs, FollowSource, PromoteCopy,
-                 ForgetSchedules, share::NoteJobs, NoteGaps, IdPage, SkipTime, share::AdoptNotes,
-                 JoinJobBatches, JobBatchPage, ForgetJobBatches, AddObject, ReplaceObjects, ExpireRecords>;
+using Command = std::variant<DeleteRecords, ExpireProducers, BeginTransaction, share::Change, ScheduleRecords,
+                             MovePlan, EndMove, CancelRecords, UniqueJobs, KeepJobsInPlace, CancelJobs,
+                             FollowSource, PromoteCopy, ForgetSchedules, share::NoteJobs, NoteGaps, IdPage,
+                             SkipTime, share::AdoptNotes, JoinJobBatches, JobBatchPage, ForgetJobBatches,
+                             AddObject, ReplaceObjects, ExpireRecords, SaveSteps>;
 
 Slice encode(const Command& command);
 std::optional<Command> decode(Bytes bytes);

@@ -184,6 +184,8 @@ void Partition::apply(const Entry& entry, RecentEnds* ends, TryLog* tries) {
       // A leader may append further ones in its term; only the first opens it.
       if (entry.header.term > started_term_) epochs_.begin(entry.header.term, high_watermark_);
       started_term_ = entry.header.term;
+      // A new leader may put other jobs at the offsets whose steps came ahead of their records.
+      drop_steps(high_watermark_, share::kOffsetMax);
       break;
     case EntryKind::kData:
       apply_data(entry, announced);
@@ -257,6 +259,11 @@ void Partition::pop_pending(const EntryHeader& header) {
 }
 
 void Partition::apply_change(const share::Change& change) {
+  follow_in_steps(change);
+  apply_to_groups(change);
+}
+
+void Partition::apply_to_groups(const share::Change& change) {
   follow_in_batches(change);
   if (job_notes_->is_empty())
     share_groups_.edit().apply(change);
@@ -266,7 +273,10 @@ void Partition::apply_change(const share::Change& change) {
 }
 
 void Partition::apply_note(const share::NoteJobs& note) {
-  for (const share::Change& change : note.changes) follow_in_batches(change);
+  for (const share::Change& change : note.changes) {
+    follow_in_batches(change);
+    follow_in_steps(change);
+  }
   job_notes_.edit().apply(note, share_groups_.edit());
   if (Uniqueness* ids = uniqueness_.find())
     for (const share::Change& change : note.changes) ids->follow(change, *share_groups_);
@@ -275,6 +285,15 @@ void Partition::apply_note(const share::NoteJobs& note) {
   for (const Offset job : note.cancelled) jobs.cancel.records.push_back({0, job, 0});
   moves_.edit().apply(jobs);
   if (Uniqueness* ids = uniqueness_.find()) ids->cancel(note.cancelled);
+}
+
+void Partition::apply_gaps(const OffsetGaps& gaps) {
+  for (const OffsetGap& gap : gaps.all()) {
+    rare_.edit().gaps.add(gap);
+    if (Uniqueness* ids = uniqueness_.find()) ids->lose(gap.from, gap.to);
+    if (JobBatchState* known = find_batches()) known->applied.lose(gap, is_unpromoted_copy());
+    drop_steps(gap.from, gap.to - 1);
+  }
 }
 
 void Partition::apply_command(const Entry& entry, RecentEnds* ends, TryLog* tries) {
@@ -317,8 +336,10 @@ void Partition::apply_command(const Entry& entry, RecentEnds* ends, TryLog* trie
       moves_.edit().delete_below(log_start_);
   } else if (const auto* plan = std::get_if<MovePlan>(&*command)) {
     moves_.edit().apply(*plan);
-    if (!plan->is_delay() && plan->replaces == 0) apply_change(plan->share_change());
+    if (!plan->is_delay() && plan->replaces == 0)
+      plan->is_redrive() ? apply_change(plan->share_change()) : apply_to_groups(plan->share_change());
   } else if (const auto* end = std::get_if<EndMove>(&*command)) {
+    drop_steps_of_plan(end->number);
     moves_.edit().apply(*end);
   } else if (const auto* cancel = std::get_if<CancelRecords>(&*command)) {
     moves_.edit().apply(*cancel);
@@ -336,7 +357,10 @@ void Partition::apply_command(const Entry& entry, RecentEnds* ends, TryLog* trie
   } else if (const auto* note = std::get_if<share::NoteJobs>(&*command)) {
     apply_note(*note);
   } else if (const auto* adopted = std::get_if<share::AdoptNotes>(&*command)) {
-    for (const share::Change& one : adopted->changes) follow_in_batches(one, true);
+    for (const share::Change& one : adopted->changes) {
+      follow_in_batches(one, true);
+      follow_in_steps(one);
+    }
     job_notes_.edit().apply(*adopted, share_groups_.edit());
     if (Uniqueness* ids = uniqueness_.find())
       for (const share::Change& one : adopted->changes) ids->follow(one, *share_groups_);
@@ -346,11 +370,9 @@ void Partition::apply_command(const Entry& entry, RecentEnds* ends, TryLog* trie
   } else if (const auto* page = std::get_if<IdPage>(&*command)) {
     uniqueness_.edit().replace(*page, high_watermark_, *share_groups_, *transactions_);
   } else if (const auto* noted = std::get_if<NoteGaps>(&*command)) {
-    for (const OffsetGap& gap : noted->gaps.all()) rare_.edit().gaps.add(gap);
-    if (Uniqueness* ids = uniqueness_.find())
-      for (const OffsetGap& gap : noted->gaps.all()) ids->lose(gap.from, gap.to);
-    if (JobBatchState* known = find_batches())
-      for (const OffsetGap& gap : noted->gaps.all()) known->applied.lose(gap, is_unpromoted_copy());
+    apply_gaps(noted->gaps);
+  } else if (const auto* save = std::get_if<SaveSteps>(&*command)) {
+    apply_steps(*save, entry.header.index);
   } else if (!apply_to_batches(*command)) {
     producers_.expire();
   }

@@ -34,6 +34,7 @@
 #include "partition/leader_epochs.h"
 #include "partition/moves.h"
 #include "partition/producer_table.h"
+#include "partition/steps/step_table.h"
 #include "partition/transactions.h"
 #include "share/groups.h"
 #include "share/job_notes.h"
@@ -194,6 +195,7 @@ class Partition {
   const Uniqueness& uniqueness() const { return *uniqueness_; }
   const JobBatches& batches() const { return rare_->batches->applied; }
   const PendingJoins& pending_joins() const { return rare_->batches->pending; }
+  const StepTable& steps() const { return *rare_->steps; }
   const OffsetGaps& gaps() const { return rare_->gaps; }
   const Tier& tier() const { return rare_->tier; }
   // Its settings say so, or it has had objects.
@@ -253,6 +255,7 @@ class Partition {
     OffsetGaps gaps;  // also those below the start of the log
     share::SpentKeys spent_keys;
     Lazy<JobBatchState> batches;
+    Lazy<StepTable> steps;
     Tier tier;
     ExpiredJobs expired;
     friend bool operator==(const Rare&, const Rare&) = default;
@@ -272,6 +275,9 @@ class Partition {
   void apply_beginning(const TransactionEvent& event, const EntryHeader& header);
   void apply_command(const Entry& entry, RecentEnds* ends, TryLog* tries);
   void apply_change(const share::Change& change);
+  // The steps do not follow this one.
+  void apply_to_groups(const share::Change& change);
+  void apply_gaps(const OffsetGaps& gaps);
   void apply_note(const share::NoteJobs& note);
   // partition_job_batches.cc
   JobBatchState* find_batches();
@@ -280,6 +286,13 @@ class Partition {
   bool apply_to_batches(Command& command);
   void follow_in_batches(const share::Change& change, bool has_ended_elsewhere = false);
   void follow_in_batches(const Entry& entry);
+
+  // steps/partition_steps.cc
+  StepTable* find_steps();
+  void apply_steps(const SaveSteps& save, Index entry);
+  void follow_in_steps(const share::Change& change);
+  void drop_steps(Offset first, Offset last);
+  void drop_steps_of_plan(std::uint64_t number);
 
   // partition_start.cc
   void move_start(Offset offset);

@@ -25,6 +25,7 @@ void Partition::move_start(Offset offset) {
   epochs_.cut(log_start_);
   if (Rare* rare = rare_.find()) rare->tier.delete_below(log_start_);
   if (Moves* moves = moves_.find()) moves->delete_below(log_start_);
+  drop_steps(Offset(0), log_start_ - 1);
   forget_fates(log_start_, limits::kFatesBytesKept);
 }
 

@@ -31,6 +31,8 @@ constexpr std::uint16_t kBatchesVersion = 15;
 constexpr std::uint16_t kFirstAddsVersion = 17;
 // It has the number and the state of one of the versions above, and then the takers of the locks.
 constexpr std::uint16_t kTakersVersion = 18;
+// It has the number and the state of a version below 18, whether takers follow, the takers, and then the steps.
+constexpr std::uint16_t kStepsVersion = 19;
 
 share::Form form_of_groups(std::uint16_t version) {
   return version >= kParkedJobsVersion ? share::Form::kLong : share::Form::kShort;
@@ -76,8 +78,11 @@ Slice Partition::snapshot(const RecentEnds* ends, const TryLog* tries) const {
                                 : !transactions_->is_empty()  ? kTransactionsVersion
                                                               : kPlainVersion;
   const bool has_takers = share_groups_->has_stated_takers();
-  ByteWriter out = begin_saved_state(kMagic, has_takers ? kTakersVersion : version);
-  if (has_takers) out.fixed(version);
+  const bool has_steps = !steps().is_empty();
+  ByteWriter out = begin_saved_state(kMagic, has_steps    ? kStepsVersion
+                                             : has_takers ? kTakersVersion
+                                                          : version);
+  if (has_steps || has_takers) out.fixed(version);
   write_fields(out, PlainFields{}, applied_, started_term_, high_watermark_, log_start_, epochs_, producers_);
   if (version >= kTransactionsVersion) transactions_->write(out);
   if (version >= kShareGroupsVersion) share_groups_->write(out, form_of_groups(version));
@@ -93,7 +98,9 @@ Slice Partition::snapshot(const RecentEnds* ends, const TryLog* tries) const {
   if (version >= kJobEndsVersion) ends->write(out);
   if (has_tries) tries->write(out);
   if (has_batches) batches().write(out);
+  if (has_steps) write_fields(out, PlainFields{}, has_takers);
   if (has_takers) share_groups_->write_takers(out);
+  if (has_steps) steps().write(out);
   return tier().around(end_saved_state(std::move(out)));
 }
 
@@ -101,7 +108,7 @@ Result<void, RestoreError> Partition::restore(Bytes snapshot, RecentEnds* ends, 
   Tier saved_tier;
   const auto inside = saved_tier.take_from(snapshot);
   if (!inside) return unexpected(inside.error());
-  auto saved = open_saved_state(*inside, kMagic, kTakersVersion);
+  auto saved = open_saved_state(*inside, kMagic, kStepsVersion);
   if (!saved) return unexpected(saved.error());
   Partition restored(config_);
   RecentEnds restored_ends;
@@ -118,9 +125,11 @@ Result<void, RestoreError> Partition::restore(Bytes snapshot, RecentEnds* ends, 
 }
 
 bool Partition::read_state(ByteReader& in, std::uint16_t version, RecentEnds& ends, TryLog& tries) {
-  const bool has_takers = version == kTakersVersion;
-  if (has_takers) version = in.fixed<std::uint16_t>();
-  if (has_takers && (version < kShareGroupsVersion || version > kFirstAddsVersion)) return false;
+  const bool has_steps = version == kStepsVersion;
+  bool has_takers = version == kTakersVersion;
+  if (has_steps || has_takers) version = in.fixed<std::uint16_t>();
+  if (version < (has_takers ? kShareGroupsVersion : kPlainVersion) || version > kFirstAddsVersion)
+    return false;
   if (!read_fields(in, PlainFields{}, applied_, started_term_, high_watermark_, log_start_, epochs_,
                    producers_))
     return false;
@@ -142,7 +151,9 @@ bool Partition::read_state(ByteReader& in, std::uint16_t version, RecentEnds& en
   if (version >= kBatchesVersion &&
       !rare_.edit().batches.edit().applied.read(in, version >= kFirstAddsVersion))
     return false;
+  if (has_steps && !read_fields(in, PlainFields{}, has_takers)) return false;
   if (has_takers && !share_groups_.edit().read_takers(in)) return false;
+  if (has_steps && !rare_.edit().steps.edit().read(in)) return false;
   if (!in.at_end()) return false;
   if (log_start_ < Offset(0) || log_start_ > high_watermark_) return false;
   const bool has_epochs = !epochs_.starts().empty();

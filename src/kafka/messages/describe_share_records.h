@@ -122,6 +122,10 @@ struct DescribeShareRecordsResponse {
     std::int64_t delayed = 0;  // not due yet
     // This part of `delayed` waits for a batch.
     std::int64_t followers = 0;
+    // These parts of `delayed` wait in a step. They are not in `backing_off`.
+    std::int64_t sleeping = 0;
+    std::int64_t awaiting_signal = 0;
+    std::int64_t awaiting_children = 0;
     std::int64_t oldest_ready_ms = 0;  // since it is ready
     std::int64_t end_offset = 0;
     std::int64_t blocked = 0;  // ready records behind an earlier one of `blocking_key`; no other key has more
@@ -186,6 +190,9 @@ struct DescribeShareRecordsResponse {
       v.tagged("is_subscription", is_subscription, 70, since(0));
       v.tagged("letter_topic", letter_topic, 71, since(0));
       v.tagged("workers", workers, 72, since(0));
+      v.tagged("sleeping", sleeping, 80, since(0));
+      v.tagged("awaiting_signal", awaiting_signal, 81, since(0));
+      v.tagged("awaiting_children", awaiting_children, 82, since(0));
     }
   };
 

@@ -108,7 +108,7 @@ struct ListJobsResponse {
   struct Job {
     // The values of `why` and of `outcome`.
     static constexpr std::int8_t kDelay = 1, kBackOff = 2, kKey = 3, kKeyLimit = 4, kTransaction = 5,
-                                 kBatch = 6;
+                                 kBatch = 6, kSleep = 7, kSignal = 8, kChildren = 9;
     static constexpr std::int8_t kAccepted = 0, kCancelled = 1, kDropped = 3;
 
     std::int64_t offset = 0;
@@ -139,9 +139,14 @@ struct ListJobsResponse {
     std::int64_t started_ms = -1;
     std::int64_t run_ms = -1;
     bool has_no_result = false;  // the job is finished, and the topic of results need not be asked
+    // The job is in a queue, and ListSteps has steps for it.
+    bool has_steps = false;
 
     // Jobs without a fixed due time come last.
-    std::int64_t place_ms() const { return why == kDelay || why == kBackOff ? due_ms : INT64_MAX; }
+    std::int64_t place_ms() const {
+      return why == kDelay || why == kBackOff || (waits_for_step() && due_ms >= 0) ? due_ms : INT64_MAX;
+    }
+    bool waits_for_step() const { return why >= kSleep && why <= kChildren; }
 
     friend bool operator==(const Job&, const Job&) = default;
     template <class V>
@@ -171,6 +176,7 @@ struct ListJobsResponse {
       v.tagged("started_ms", started_ms, 9, since(0), std::int64_t{-1});
       v.tagged("run_ms", run_ms, 10, since(0), std::int64_t{-1});
       v.tagged("has_no_result", has_no_result, 11, since(0));
+      v.tagged("has_steps", has_steps, 20, since(0));
     }
   };
 

@@ -37,6 +37,8 @@ struct RedriveDeadLettersRequest {
   // A letter that INVALID_RECORD_STATE would refuse stays open, and the request goes on.
   bool passes_followers = false;
   bool with_expired = false;  // a job whose ttl is over goes back too, without a ttl
+  // The jobs go back without their steps.
+  bool from_start = false;
 
   friend bool operator==(const RedriveDeadLettersRequest&, const RedriveDeadLettersRequest&) = default;
   template <class V>
@@ -53,6 +55,7 @@ struct RedriveDeadLettersRequest {
     v.tagged("offsets", offsets, 0, since(0));
     v.tagged("passes_followers", passes_followers, 5, since(0));
     v.tagged("with_expired", with_expired, 7, since(0));
+    v.tagged("from_start", from_start, 10, since(0));
   }
 };
 

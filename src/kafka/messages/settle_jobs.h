@@ -64,6 +64,10 @@ struct SettleJobsRequest {
     SentTaker taker = {};                // that of the take
     // It takes the place of `ms`, which is then INT32_MAX, so that an older broker refuses the verdict.
     std::int64_t long_ms = 0;
+    // A release or a rejection may name the wait or the call that has failed, with its StepKind. If the job becomes a
+    // dead letter, its redrive repeats that step.
+    std::string failed_step = {};
+    std::int8_t failed_step_kind = 0;
 
     std::int64_t time_ms() const { return long_ms > 0 ? long_ms : ms; }
     friend bool operator==(const Verdict&, const Verdict&) = default;
@@ -84,6 +88,8 @@ struct SettleJobsRequest {
       v.tagged("progress", progress, 5, since(0));
       v.tagged("taker", taker, 6, since(0));
       v.tagged("long_ms", long_ms, 7, since(0));
+      v.tagged("failed_step", failed_step, 10, since(0));
+      v.tagged("failed_step_kind", failed_step_kind, 11, since(0));
     }
   };
 

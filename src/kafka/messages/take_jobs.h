@@ -86,6 +86,8 @@ struct TakeJobsResponse {
     // A queue's own group and a subscription tell them, but only if a job is in a repeated last try.
     bool tells_suspects = false;
     std::vector<std::int64_t> suspects = {};
+    // These jobs have steps, which SaveSteps reads. The offsets rise.
+    std::vector<std::int64_t> with_steps = {};
 
     friend bool operator==(const Partition&, const Partition&) = default;
     template <class V>
@@ -96,6 +98,7 @@ struct TakeJobsResponse {
       v("acquired_records", acquired_records);
       v.tagged("tells_suspects", tells_suspects, 0, since(0));
       v.tagged("suspects", suspects, 1, since(0));
+      v.tagged("with_steps", with_steps, 10, since(0));
     }
   };
 
@@ -111,6 +114,8 @@ struct TakeJobsResponse {
   bool keeps_results = false;     // of the jobs that this group accepts
   bool reads_takers = false;      // the cluster has feature level 13, so the next request may have a taker
   bool grants_own_tries = false;  // a job's header kontiki-tries raises `tries`
+  // The jobs of this group can save steps.
+  bool keeps_steps = false;
   bool allows_prefetch = false;
   bool needs_slot = false;  // max_records was 0, and the next job may not wait in a worker
 
@@ -127,6 +132,7 @@ struct TakeJobsResponse {
     v.tagged("has_priorities", has_priorities, 3, since(0));
     v.tagged("reads_takers", reads_takers, 4, since(0));
     v.tagged("grants_own_tries", grants_own_tries, 5, since(0));
+    v.tagged("keeps_steps", keeps_steps, 10, since(0));
     v.tagged("allows_prefetch", allows_prefetch, 10, since(0));
     v.tagged("needs_slot", needs_slot, 11, since(0));
   }

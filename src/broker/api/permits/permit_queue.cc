@@ -8,6 +8,7 @@
 #include "kafka/messages/describe_ties.h"
 #include "kafka/messages/job_batches.h"
 #include "kafka/messages/job_facts.h"
+#include "kafka/messages/job_steps.h"
 #include "kafka/messages/list_delayed.h"
 #include "kafka/messages/list_jobs.h"
 #include "kafka/messages/redrive_dead_letters.h"
@@ -141,6 +142,21 @@ Permit<kafka::AwaitJobsResponse> permit(const CallerRef& caller, kafka::AwaitJob
 Permit<kafka::SteerJobsResponse> permit(const CallerRef& caller, kafka::SteerJobsRequest& request) {
   const AclOperation operation = request.cancels ? AclOperation::kDelete : AclOperation::kWrite;
   return need_topic<kafka::SteerJobsResponse>(caller, operation, request.topic);
+}
+
+Permit<kafka::SaveStepsResponse> permit(const CallerRef& caller, kafka::SaveStepsRequest& request) {
+  using Response = kafka::SaveStepsResponse;
+  auto permit = need_topic<Response>(caller, AclOperation::kRead, request.topic);
+  if (permit.refusal) return permit;
+  return need_group<Response>(caller, AclOperation::kRead, request.topic);
+}
+
+Permit<kafka::ListStepsResponse> permit(const CallerRef& caller, kafka::ListStepsRequest& request) {
+  return need_topic<kafka::ListStepsResponse>(caller, AclOperation::kRead, request.topic);
+}
+
+Permit<kafka::SignalJobResponse> permit(const CallerRef& caller, kafka::SignalJobRequest& request) {
+  return need_topic<kafka::SignalJobResponse>(caller, AclOperation::kWrite, request.topic);
 }
 
 Permit<kafka::DescribeJobsResponse> permit(const CallerRef& caller, kafka::DescribeJobsRequest& request) {
