@@ -25,7 +25,7 @@ constexpr std::size_t kSummonedMax = 256;
 
 Task<JobWatch::Woken> JobWatch::wait(const ClientRef& client,
                                      const std::vector<std::shared_ptr<JobWatch>>& watches,
-                                     const std::string& worker, std::int64_t deadline_us) {
+                                     const std::string& worker, std::int64_t deadline_us, bool may_move_up) {
   struct Places {
     std::vector<std::pair<JobWatch*, std::list<Place>::iterator>> all;
     ~Places() {
@@ -35,7 +35,7 @@ Task<JobWatch::Woken> JobWatch::wait(const ClientRef& client,
   const Loop& loop = client->loop();
   Future<bool> woken(loop.executor);
   woken.set_after(std::max<std::int64_t>(deadline_us - loop.now_us(), 0), false);
-  Waiter waiter{woken.setter(), worker};
+  Waiter waiter{woken.setter(), worker, may_move_up};
   Places places;
   for (std::size_t i = 0; i < watches.size(); ++i) {
     JobWatch& watch = *watches[i];
@@ -48,6 +48,18 @@ Task<JobWatch::Woken> JobWatch::wait(const ClientRef& client,
   co_await waiting;
   if (waiter.problem) co_await unexpected(*waiter.problem);
   co_return std::move(waiter.woken);
+}
+
+bool JobWatch::call_up() {
+  for (const Place& place : waiters_) {
+    Waiter& waiter = *place.waiter;
+    if (waiter.woken.is_called_up) return true;
+    if (!waiter.may_move_up || !waiter.wake) continue;
+    waiter.woken.is_called_up = true;
+    std::exchange(waiter.wake, nullptr)(true);
+    return true;
+  }
+  return false;
 }
 
 bool JobWatch::is_idle(std::int64_t now_us) const {

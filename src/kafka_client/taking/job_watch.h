@@ -36,14 +36,17 @@ class JobWatch {
 
   struct Woken {
     std::size_t watch = 0;                  // its place among the watches
-    std::shared_ptr<Summons> summons = {};  // null: the deadline has come
+    std::shared_ptr<Summons> summons = {};  // null: the deadline has come, or the take is called up
+    bool is_called_up = false;
   };
   // Waits at all these watches. Fails if a topic is deleted, or a right is revoked.
   static Task<Woken> wait(const ClientRef& client, const std::vector<std::shared_ptr<JobWatch>>& watches,
-                          const std::string& worker, std::int64_t deadline_us);
+                          const std::string& worker, std::int64_t deadline_us, bool may_move_up);
+  // Wakes the oldest take that may move up to the leader (front_takes.h), unless one is woken for that already.
+  // False: there is none.
+  bool call_up();
   void fail_all(const Problem& problem);  // the takes that wait now
   bool is_running() const { return is_running_; }
-  bool has_waiters() const { return !waiters_.empty(); }
   // Takes wait here, and for a while no leader has had a job or failed.
   bool is_idle(std::int64_t now_us) const;
   std::int32_t lock_ms() const { return lock_ms_; }  // of the queue; requires is_idle()
@@ -52,6 +55,7 @@ class JobWatch {
   struct Waiter {
     Setter<bool> wake = {};  // empty once it is woken
     std::string worker = {};
+    bool may_move_up = false;
     Woken woken = {};
     std::optional<Problem> problem = {};
   };

@@ -1,10 +1,11 @@
 // Takers of jobs.h. A take asks the leaders of its queues one after the other, so that it never gets too much. If none has a
-// job, it waits at the queues' watches, and asks only the leader to which one of them sends it. A take that has only one
-// leader to ask first waits there for a moment, where it gets a job in the job's own commit.
+// job, it waits at the queues' watches, and asks only the leader to which one of them sends it. If there is only one
+// leader to ask, the oldest take waits there (front_takes.h).
 
 #include "kafka_client/taking/jobs.h"
 
 #include "kafka_client/jobs/new_group.h"
+#include "kafka_client/taking/front_takes.h"
 #include "kafka_client/taking/job_errors.h"
 #include "kafka_client/taking/job_protocol.h"
 #include "kafka_client/taking/job_watch.h"
@@ -14,6 +15,7 @@
 #include "kafka_client/taking/take_turns.h"
 #include "kafka_client/taking/taken.h"
 #include "kafka_client/taking/tether.h"
+#include "metadata/subscriptions.h"
 #include "metadata/types.h"
 
 #include <fmt/format.h>
@@ -30,8 +32,8 @@ constexpr std::int64_t kBacklogUs = 2'200 * kMillisecondUs;
 constexpr std::int64_t kGapsUs = 10 * kSecondUs;  // for which a take passes over compacted offsets
 constexpr std::int64_t kSessionTurnMs = 50;       // without a watch, a take waits at one leader at a time
 constexpr std::int64_t kJoiningWaitMsMin = 1000;  // a shorter wait could end before a watch has told of a job
-constexpr std::int64_t kAtLeaderMs =
-    50;  // short, because the leader checks the rights only when a take comes
+// A take at a leader asks again after this time. So it learns of new partitions, and the leader lists its worker.
+constexpr std::int64_t kAtLeaderMs = metadata::kSubscriberAsksMs;
 constexpr std::int64_t kHeldBackMsMin = 250;  // for which jobs wait for the verdicts of their call
 constexpr std::size_t kNotedQueuesMax = 10'000;
 
@@ -96,6 +98,7 @@ class Takers::State {
   explicit State(const Loop& loop)
       : loop_(loop),
         turns_(static_cast<std::uint64_t>(loop.now_us())),
+        front_(loop, [this](const WatchKey& key) { return call_up(key); }),
         joined_(loop, [this](const ClientRef& client, const JobCall& call) { return send(client, call); }) {}
 
   Task<Rulings> settle_joined(ClientRef client, const QueueName& queue,
@@ -142,32 +145,28 @@ class Takers::State {
     }
     if (!protocol_for(wanted).can_watch()) co_return co_await take_in_turns(client, wanted, deadline_us);
 
+    FrontTakes::Place place(front_);
+    const Task<bool> looking = may_wait_at_leader(*client, wanted, deadline_us);
+    if (co_await looking) place.claim({client.get(), wanted.queues.front().name}, false);
     // A named worker also asks an idle queue, so that the leaders list it.
     const std::optional<std::int32_t> idle_lock_ms =
-        wanted.worker.empty() ? lock_while_idle(*client, wanted) : std::nullopt;
+        wanted.worker.empty() && !place.is_held() ? lock_while_idle(*client, wanted) : std::nullopt;
     Taken taken(idle_lock_ms.value_or(0));
     if (!idle_lock_ms) {
-      const JobCall call{wanted.queues.front().name, no_verdicts_, &wanted, deadline_us};
+      const JobCall call{wanted.queues.front().name, no_verdicts_, &wanted,
+                         place.is_held() ? deadline_us : 0};
       const Task<Settled> asking = joined_.run(client, call);
       Settled first = co_await asking;
       taken = co_await std::move(first.taken);
     }
-    while (!taken.has_more() && loop_.now_us() < deadline_us) {
-      if (is_stopped_) co_await stopping();
-      const auto watches = watches_of(*client, wanted);
-      JobWatch::Woken woken = co_await JobWatch::wait(client, watches, wanted.worker, deadline_us);
-      if (woken.summons == nullptr) break;
-      const Task<Taken> taking = take_from(client, wanted, woken.watch, woken.summons->leader, 0);
-      Outcome<Taken> outcome = co_await attempt(taking);
-      if (outcome && outcome->has_more()) ++woken.summons->served;
-      woken.summons.reset();
-      if (outcome || !outcome.error().passes()) taken = co_await std::move(outcome);
-    }
-    co_return taken;
+    if (taken.has_more()) co_return taken;
+    const Task<Taken> waiting = wait_for_jobs(client, wanted, deadline_us, place, std::move(taken));
+    co_return co_await waiting;
   }
 
   void stop() {
     is_stopped_ = true;
+    front_.end_waits();
     for (const auto& [key, watch] : watches_) watch->fail_all(stopping().error());
   }
   std::string next_warning(const Client& client, const QueueName& queue) {
@@ -179,7 +178,7 @@ class Takers::State {
   LostTakes& lost_takes() { return lost_; }
 
  private:
-  using WatchKey = std::pair<const Client*, QueueName>;
+  using WatchKey = QueueOfClient;
 
   static JobProtocol& protocol_for(const Wanted& wanted) {
     return wanted.protocol != nullptr ? *wanted.protocol : own_requests();
@@ -195,7 +194,10 @@ class Takers::State {
     RidingVerdicts riding(*client, call.queue, call.verdicts);
     Wanted wanted = *call.wanted;
     if (!call.verdicts.empty()) wanted.riding = &riding;
-    auto round = [&] { return take_first(client, wanted, call.deadline_us); };
+    auto round = [&] {
+      return call.deadline_us > loop_.now_us() ? wait_at_leader(client, wanted, call.deadline_us)
+                                               : take_from_any(client, wanted, 0);
+    };
     const Task<Taken> taking = client->insist(round);
     settled.taken = co_await attempt(taking);
     if (call.verdicts.empty()) co_return settled;
@@ -207,32 +209,63 @@ class Takers::State {
     co_return settled;
   }
 
-  // One take of a client and queue waits at the leader, and only if it passes no take that came before it.
-  Task<Taken> take_first(const ClientRef& client, const Wanted& wanted, std::int64_t deadline_us) {
-    const WatchKey key(client.get(), wanted.queues.front().name);
-    const TopicRef topic = co_await client->topic(key.second.topic);
-    const std::int64_t wait_ms = std::min((deadline_us - loop_.now_us()) / kMillisecondUs, kAtLeaderMs);
-    const auto watch = watches_.find(key);
-    const bool waits = wait_ms > 0 && wanted.queues.size() == 1 && leaders_in_turn(*topic, 0).size() == 1 &&
-                       (watch == watches_.end() || !watch->second->has_waiters()) &&
-                       !at_leader_.contains(key);
-    std::optional<AtLeader> place;
-    if (waits) place.emplace(at_leader_, key);
-    const Task<Taken> taking = take_from_any(client, wanted, waits ? wait_ms : 0);
-    co_return co_await taking;
+  // `taken` has no jobs, and is the result if none comes.
+  Task<Taken> wait_for_jobs(const ClientRef& client, const Wanted& wanted, std::int64_t deadline_us,
+                            FrontTakes::Place& place, Taken taken) {
+    bool is_called_up = false;
+    while (!taken.has_more() && loop_.now_us() < deadline_us) {
+      if (is_stopped_) co_await stopping();
+      const Task<bool> looking = may_wait_at_leader(*client, wanted, deadline_us);
+      const bool may_move_up = co_await looking;
+      if (may_move_up) place.claim({client.get(), wanted.queues.front().name}, is_called_up);
+      is_called_up = false;
+      if (may_move_up && place.is_held()) {
+        const Task<Taken> taking = wait_at_leader(client, wanted, deadline_us);
+        Outcome<Taken> outcome = co_await attempt(taking);
+        if (outcome || !outcome.error().passes() || is_stopped_) {
+          taken = co_await std::move(outcome);
+          continue;
+        }
+      }
+      // The watch follows a change of leaders. The take keeps its place meanwhile, so that no other one fails as it did.
+      const std::int64_t until_us = place.is_held()
+                                        ? std::min(deadline_us, loop_.now_us() + kAtLeaderMs * kMillisecondUs)
+                                        : deadline_us;
+      const auto watches = watches_of(*client, wanted);
+      JobWatch::Woken woken = co_await JobWatch::wait(client, watches, wanted.worker, until_us, may_move_up);
+      is_called_up = woken.is_called_up;
+      if (woken.summons == nullptr) continue;
+      const Task<Taken> taking = take_from(client, wanted, woken.watch, woken.summons->leader, 0);
+      Outcome<Taken> outcome = co_await attempt(taking);
+      if (outcome && outcome->has_more()) ++woken.summons->served;
+      woken.summons.reset();
+      if (outcome || !outcome.error().passes()) taken = co_await std::move(outcome);
+    }
+    co_return taken;
   }
 
-  class AtLeader {
-   public:
-    AtLeader(std::set<WatchKey>& all, const WatchKey& key) : all_(all), at_(all.insert(key).first) {}
-    ~AtLeader() { all_.erase(at_); }
-    AtLeader(const AtLeader&) = delete;
-    AtLeader& operator=(const AtLeader&) = delete;
+  // A take that waited at several leaders could get too many jobs.
+  Task<bool> may_wait_at_leader(Client& client, const Wanted& wanted, std::int64_t deadline_us) {
+    if (wanted.queues.size() != 1 || loop_.now_us() >= deadline_us) co_return false;
+    const Task<TopicRef> finding = client.topic(wanted.queues.front().name.topic);
+    const Outcome<TopicRef> topic = co_await attempt(finding);  // the take reports a failure
+    co_return topic&& has_one_leader(**topic);
+  }
 
-   private:
-    std::set<WatchKey>& all_;
-    const std::set<WatchKey>::iterator at_;
-  };
+  Task<Taken> wait_at_leader(const ClientRef& client, const Wanted& wanted, std::int64_t deadline_us) {
+    const std::int64_t wait_ms =
+        std::clamp<std::int64_t>((deadline_us - loop_.now_us() - 1) / kMillisecondUs + 1, 0, kAtLeaderMs);
+    const WatchKey key(client.get(), wanted.queues.front().name);
+    const auto waiting = front_.wait(key, take_from_any(client, wanted, wait_ms));
+    std::optional<Taken> taken = co_await waiting;
+    if (!taken) co_await stopping();
+    co_return std::move(*taken);
+  }
+
+  bool call_up(const WatchKey& key) {
+    const auto watch = watches_.find(key);
+    return watch != watches_.end() && watch->second->call_up();
+  }
 
   // The lock time of the take, if other takes wait at all its queues. Then it joins them without asking the leaders.
   std::optional<std::int32_t> lock_while_idle(const Client& client, const Wanted& wanted) const {
@@ -290,6 +323,8 @@ class Takers::State {
     const TopicRef topic = co_await client->topic(name.topic);
     const std::size_t turn = turns_.next_turn(name);
     const Led led = leaders_in_turn(*topic, turn);
+    const bool may_wait =
+        !protocol_for(wanted).can_watch() || has_one_leader(*topic);  // that may have changed
     Search search;
     for (const auto& one : led) {
       if (only_leader >= 0 && one.first != only_leader) continue;
@@ -298,7 +333,7 @@ class Takers::State {
           .topic_id = topic->topic_id,
           .partitions = one.second,
           .may_begin = false,
-          .max_wait_ms = static_cast<std::int32_t>(wait_ms),
+          .max_wait_ms = static_cast<std::int32_t>(may_wait ? wait_ms : 0),
           .max_records = wanted.jobs_max,
           .max_bytes = static_cast<std::int32_t>(std::clamp<std::size_t>(wanted.bytes_max, 1, INT32_MAX)),
           .lock_ms = wanted.lock_ms.value_or(-1),
@@ -326,6 +361,8 @@ class Takers::State {
       if (is_stopped_) co_await stopping();
       JobProtocol& protocol = protocol_for(wanted);
       kafka::TakeJobsRequest sent = request;
+      sent.max_wait_ms -= static_cast<std::int32_t>(
+          std::min<std::int64_t>((loop_.now_us() - since_us) / kMillisecondUs, sent.max_wait_ms));
       const bool expects_no_results = name.group == name.topic && !with_results_.contains(name.topic);
       const Receipt take = new_take(
           wanted.tether != nullptr ? wanted.tether->next_take_digits() : random_take_digits(),
@@ -386,7 +423,7 @@ class Takers::State {
   std::set<std::string> with_results_;
   // A watch that runs keeps its client. Those that have ended go when a new one is made.
   std::map<WatchKey, std::shared_ptr<JobWatch>> watches_;
-  std::set<WatchKey> at_leader_;  // of the takes that wait at a leader
+  FrontTakes front_;
   // It is emptied when it reaches kNotedQueuesMax.
   std::map<WatchKey, std::string> warnings_;
   const std::vector<Verdict> no_verdicts_;

@@ -25,7 +25,7 @@ struct JobCall {
   const QueueName& queue;  // of the verdicts
   const std::vector<Verdict>& verdicts;
   const Wanted* wanted = nullptr;  // null: it takes nothing
-  std::int64_t deadline_us = 0;    // a take that goes alone may wait at the leader until then
+  std::int64_t deadline_us = 0;    // a take that goes alone waits at the leader until then (front_takes.h)
 };
 
 class JoinedCalls {

@@ -17,6 +17,12 @@ Led leaders_in_turn(const kafka::MetadataResponse::Topic& topic, std::size_t tur
   return led;
 }
 
+bool has_one_leader(const kafka::MetadataResponse::Topic& topic) {
+  return !topic.partitions.empty() && std::ranges::all_of(topic.partitions, [&](const auto& one) {
+    return one.leader_id >= 0 && one.leader_id == topic.partitions.front().leader_id;
+  });
+}
+
 std::vector<std::size_t> TakeTurns::order_of(const std::vector<Wanted::Queue>& queues) {
   std::vector<std::size_t> order(queues.size());
   std::iota(order.begin(), order.end(), std::size_t{0});

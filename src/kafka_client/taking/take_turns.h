@@ -19,6 +19,7 @@ namespace kontiki::kafka_client {
 // The leaders with their partitions, in the order in which they come from the partition `turn` on.
 using Led = std::vector<std::pair<std::int32_t, std::vector<std::int32_t>>>;
 Led leaders_in_turn(const kafka::MetadataResponse::Topic& topic, std::size_t turn);
+bool has_one_leader(const kafka::MetadataResponse::Topic& topic);  // for all partitions
 
 class TakeTurns {
  public:

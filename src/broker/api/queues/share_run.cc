@@ -263,6 +263,7 @@ void ShareRun::serve() {
 
 // A member whose connection has ended must get no records: they would be locked until their time is up.
 void ShareRun::serve_again() {
+  if (options_.is_allowed && !options_.is_allowed()) options_.request.records_max = 0;
   is_wanted_() ? serve() : abandon();
 }
 

@@ -88,6 +88,8 @@ class ShareRun {
     std::int64_t wait_us = 0;   // for records
     std::size_t bytes_min = 0;  // that it waits for, in one partition
     bool is_behind = false;     // the client has yet to take earlier answers
+    // If set: whether the client still has its rights. A run that has waited acquires nothing without them.
+    std::function<bool()> is_allowed = {};
   };
   using Done = std::move_only_function<void(std::vector<SharePlace>)>;
   // `is_wanted`: whether the client is still there.

@@ -16,6 +16,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <set>
 #include <utility>
 
@@ -59,6 +60,7 @@ ErrorCode tether(const RequestContext& context, const TakeJobsRequest& request) 
 TakeJobsResponse answer_to_take(ShardContext& shard, const TakeJobsRequest& request,
                                 std::vector<SharePlace> places) {
   TakeJobsResponse response{.lock_ms = request.lock_ms, .reads_takers = stores_takers(shard.cluster())};
+  std::optional<std::int32_t> lock_ms;
   // The jobs for the slots come first.
   if (request.prefetch > 0) std::ranges::sort(places, {}, &SharePlace::turn);
   for (SharePlace& place : places) {
@@ -75,6 +77,7 @@ TakeJobsResponse answer_to_take(ShardContext& shard, const TakeJobsRequest& requ
     shard.count_error(place.error);
     if (place.error != ErrorCode::kNone) continue;  // what was acquired is not committed
     ready_batches(shard, place);
+    lock_ms = std::min(lock_ms.value_or(INT32_MAX), place.answer.lock_ms);
     response.tries = place.answer.tries;
     response.has_priorities = place.answer.has_priorities;
     response.grants_own_tries = place.answer.grants_own_tries;
@@ -85,8 +88,28 @@ TakeJobsResponse answer_to_take(ShardContext& shard, const TakeJobsRequest& requ
     for (const share::Part& part : place.answer.acquired)
       shown.acquired_records.push_back({part.first.value, part.last.value, part.deliveries});
   }
+  if (lock_ms || request.lock_ms < 0)
+    response.lock_ms =
+        lock_ms ? *lock_ms : lock_ms_in(shard, request.group_id, shard.cluster().topic(request.topic_id));
   if (response.needs_slot) response.has_jobs = false;  // the same take would get nothing again
   return response;
+}
+
+// A change of the rules ends the wait (ShardBroker::follow_access), and the client's next request gets the refusal.
+std::function<bool()> rights_of_take(CallerRef caller, std::string topic, std::string group) {
+  return [who = std::move(caller), its_topic = std::move(topic), its_group = std::move(group)] {
+    return who->may(metadata::AclOperation::kRead, metadata::AclResource::kTopic, its_topic) &&
+           who->may(metadata::AclOperation::kRead, metadata::AclResource::kGroup, its_group);
+  };
+}
+
+// A take whose client has left must not lock the next job. The task runs when the connection is gone.
+std::move_only_function<void()> ending_wait(ShardContext& shard, std::uint64_t id) {
+  return [&shard, id] {
+    shard.executor().post([&shard, id] {
+      if (ShareRun* run = shard.share_runs().find(id)) run->expire();
+    });
+  };
 }
 
 // Answers when the take and its verdicts are committed.
@@ -108,7 +131,7 @@ struct TakeUnderWay {
   }
 
   ShardContext& shard;
-  TakeJobsRequest request;  // with the lock time that counts
+  TakeJobsRequest request;
   Respond<TakeJobsResponse> respond;
   int open = 1;
   std::vector<SharePlace> places;
@@ -148,7 +171,6 @@ void handle(const RequestContext& context, TakeJobsRequest request, Respond<Take
   const bool is_watch = request.action == TakeJobsRequest::kWatch;
   const metadata::Topic& topic = *shard.cluster().topic(request.topic_id);
   note_work_shard(context, topic, request.partitions);
-  if (request.lock_ms < 0) request.lock_ms = lock_ms_in(shard, request.group_id, &topic);
   ShareRun::Options options{
       .request = {.group = request.group_id,
                   .member = request.member_id,
@@ -157,7 +179,7 @@ void handle(const RequestContext& context, TakeJobsRequest request, Respond<Take
                   .bytes_max = is_watch ? 1
                                         : std::min(static_cast<std::size_t>(request.max_bytes),
                                                    limits.fetch_response_bytes_max),
-                  .lock_ms = request.lock_ms,
+                  .lock_ms = request.lock_ms < 0 ? std::nullopt : std::optional(request.lock_ms),
                   .several_of_a_key = request.several_of_a_key,
                   .isolates_suspects = request.isolates_suspects,
                   .only_looks = is_watch,
@@ -166,6 +188,12 @@ void handle(const RequestContext& context, TakeJobsRequest request, Respond<Take
                                           : std::clamp<std::int64_t>(std::int64_t{request.max_wait_ms} * 1000,
                                                                      0, limits.fetch_wait_us_max),
       .is_behind = respond.is_behind()};
+  const std::uint64_t id = shard.new_run_id();
+  if (options.wait_us > 0 && !is_watch) {
+    if (context.caller != nullptr)
+      options.is_allowed = rights_of_take(context.caller, topic.name, request.group_id);
+    respond.when_cut(ending_wait(shard, id));
+  }
   std::vector<SharePlace> places;
   for (const std::int32_t partition : request.partitions)
     places.push_back({.partition = {request.topic_id, partition}});
@@ -175,7 +203,6 @@ void handle(const RequestContext& context, TakeJobsRequest request, Respond<Take
     take->places = std::move(answered);
     take->part_done();
   };
-  const std::uint64_t id = shard.new_run_id();
   shard.share_runs().add(id, std::make_unique<ShareRun>(
                                  shard, std::move(options), std::move(places),
                                  [take] { return take->respond.wanted(); }, std::move(done)));

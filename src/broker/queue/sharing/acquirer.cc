@@ -175,7 +175,7 @@ void Acquirer::acquire(const ShareRequest& request, const metadata::GroupSetting
   answer.is_over_limit = acquisition.is_out_of_room() && answer.acquired.empty();
   answer.is_damaged = decided.is_damaged && answer.acquired.empty();
   if (answer.is_damaged) await_repair(request.group);
-  note_delivered(settings, answer);
+  note_delivered(request, settings, answer);
   journal_.time_tries(request.group, answer);
   add(limits_.spend(acquisition, request.group, settings));
 }
@@ -261,7 +261,9 @@ std::size_t Acquirer::cut_batches(const share::Acquisition& acquisition, ShareAn
   return looked_at;
 }
 
-void Acquirer::note_delivered(const metadata::GroupSettings& settings, ShareAnswer& answer) {
+void Acquirer::note_delivered(const ShareRequest& request, const metadata::GroupSettings& settings,
+                              ShareAnswer& answer) {
+  answer.lock_ms = request.lock_ms.value_or(settings.record_lock_duration_ms);
   answer.tries = settings.delivery_count_limit;
   answer.has_priorities = settings.limits.has_priorities;
   answer.allows_prefetch = allows_prefetch(settings);
@@ -302,7 +304,7 @@ std::optional<share::Change> Acquirer::acquire_uncommitted(const ShareRequest& r
   }
   if (answer.batches.empty()) return std::nullopt;
   answer.acquired = acquisition.acquired();
-  note_delivered(settings, answer);
+  note_delivered(request, settings, answer);
   journal_.time_tries(request.group, answer);
   share::Change change = limits_.spend(acquisition, request.group, settings);
   locks_.take_on(change);

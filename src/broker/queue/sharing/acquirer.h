@@ -41,7 +41,8 @@ class Acquirer : SharePart {
                     const metadata::GroupSettings& settings, ShareAnswer& answer, ShareDecision& decided);
   // Takes the records of others out of the answer's batches. The value is about how many bytes that has looked at.
   std::size_t cut_batches(const share::Acquisition& acquisition, ShareAnswer& answer, ShareDecision& decided);
-  void note_delivered(const metadata::GroupSettings& settings, ShareAnswer& answer);
+  void note_delivered(const ShareRequest& request, const metadata::GroupSettings& settings,
+                      ShareAnswer& answer);
   void await_repair(const std::string& group);
 
   JobJournal& journal_;

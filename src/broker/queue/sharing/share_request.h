@@ -58,6 +58,7 @@ struct ShareAnswer {
   bool is_over_limit =
       false;                // there are records, and the group may lock no more: see share::Groups::room_of()
   bool is_damaged = false;  // it has no records, because the next ones await their repair
+  std::int32_t lock_ms = 0;      // of the acquired records
   bool allows_prefetch = false;  // the rules of the queue do
   bool ends_prefetch = false;    // see share::Acquisition::ends_prefetch()
 };
