@@ -2,10 +2,12 @@
 // Design: docs/design/child-jobs.md. Encoding: docs/format/child-jobs.md.
 #pragma once
 
-#include "base/bytes_io.h"
+#include "base/slice.h"
 #include "model/child_jobs.h"
+#include "model/job_step.h"
 #include "share/change.h"
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -56,10 +58,12 @@ struct SettleChildren {
   std::int64_t due_ms = 0;
   // These children have got their earlier steps.
   std::vector<Offset> resumed = {};
+  // The queue of these calls' parents is gone. Their children are settled as soon as they end.
+  std::vector<CallId> orphaned = {};
   // No parent needs these jobs any more. They are ordinary jobs from now on.
   std::vector<Offset> settled = {};
-  // It finishes those of them that get neither a dead letter nor a stored result.
-  share::Change change = {};
+  // They finish those of them that get neither a dead letter nor a stored result.
+  std::vector<share::Change> changes = {};
   friend bool operator==(const SettleChildren&, const SettleChildren&) = default;
 };
 
@@ -82,6 +86,8 @@ struct Call {
     std::optional<Slice> text = {};
     Slice steps = {};
     bool starts_anew = false;
+
+    std::size_t bytes() const { return (text ? text->size() : 0) + steps.size(); }
     friend bool operator==(const Words&, const Words&) = default;
   };
 
@@ -98,6 +104,8 @@ struct Call {
   std::vector<Child> children = {};
   // These ended children have a text or steps that the open step does not have yet. The key is the child's number.
   std::map<std::uint16_t, Words> words = {};
+
+  StepKey key() const { return key_of_step(StepKind::kCall, name); }
   friend bool operator==(const Call&, const Call&) = default;
 };
 

@@ -44,11 +44,11 @@ struct StoredChildFields {
     for (const ChildRows& call : self.calls)
       for (const ChildRows::Row& row : call.rows) io.require(row.job >= self.from && row.job < self.to);
   }
+  static void fields(auto& io, Is<share::Change> auto& self) { share::ShareFields{}.fields(io, self); }
   static void fields(auto& io, Is<SettleChildren> auto& self) {
-    io(self.at_ms, self.due_ms, self.resumed, self.settled);
-    io.by(self.change, share::write, share::read);
+    io(self.at_ms, self.due_ms, self.resumed, self.orphaned, self.settled, self.changes);
     io.require(is_time(self.at_ms) && is_time(self.due_ms) && are_offsets(self.resumed) &&
-               are_offsets(self.settled) && self.change.kind == share::Change::Kind::kParts);
+               are_offsets(self.settled));
   }
 
   static void fields(auto& io, Is<Call::Child> auto& self) {
